@@ -1,19 +1,19 @@
 #!/usr/bin/env node
-// The command `troupe`: the command line of a node, and the programs that stand above the node, each loaded when it is called.
-// By the module's name: a name that an old Node.js does not export would end it before it can be told.
+// Entry point of the `troupe` command.
+// Default import: on an old Node.js a missing named export would fail before the version check.
 import module from 'node:module'
 import type { FurtherProgram } from './node/console/further-program.ts'
 
-/** Each is a first word, and where its tasks are. */
+/** Subcommand groups, loaded on demand. */
 const programs: readonly FurtherProgram[] = [
   {
     name: 'scenario',
-    tells: 'what can be played on a cluster, and how it ends',
+    tells: 'covers running scenarios on a cluster',
     load: async () => (await import('./scenarios/stage/scenario-tasks.ts')).scenarioTasks,
   },
   {
     name: 'chaos',
-    tells: 'how a cluster is broken on purpose, and judged',
+    tells: 'covers fault injection and its checks',
     load: async () => (await import('./scenarios/chaos/chaos-tasks.ts')).chaosTasks,
   },
 ]
@@ -26,7 +26,7 @@ if (Number.parseInt(process.versions.node) < nodeMajorMin) {
   )
   process.exitCode = 2
 } else {
-  // What is loaded from here on is compiled once, and kept for the next start.
+  // Cache compiled modules to speed up the next start.
   module.enableCompileCache()
   const { runCommandLine } = await import('./node/cli.ts')
   await runCommandLine(process.argv.slice(2), programs)

@@ -1,11 +1,10 @@
-// The columns of an actor: how lists show it, and what is remarkable about it in words.
+// Table columns and status notes for actors.
 import { timeText } from './time-text.ts'
 import type { ActorView } from '../../runtime/inspect.ts'
 import type { Located, Placed } from '../verbs/spot.ts'
 import type { Column } from './columns.ts'
 import type { Style } from './style.ts'
 
-/** For lists in which each actor has a line. */
 export const actorColumns: readonly Column<ActorView & Placed>[] = [
   { title: 'PATH', field: 'path', tint: 'strong' },
   { title: 'DEFINITION', field: 'definition' },
@@ -20,7 +19,7 @@ export const actorColumns: readonly Column<ActorView & Placed>[] = [
   { title: 'CHILDREN', field: 'children', align: 'right' },
 ]
 
-/** The same with the node and the thread of each, where there are several. */
+/** Adds NODE and THREAD columns if the rows have them. */
 export function withPlace<R extends Placed>(
   columns: readonly Column<R>[],
   rows: readonly R[],
@@ -32,7 +31,7 @@ export function withPlace<R extends Placed>(
   return withNode([first, ...thread, ...more], rows)
 }
 
-/** The same with the node of each, where several were asked. */
+/** Adds a NODE column if the rows have one. */
 export function withNode<R extends Located>(
   columns: readonly Column<R>[],
   rows: readonly R[],
@@ -42,7 +41,7 @@ export function withNode<R extends Located>(
   return [first, { title: 'NODE', field: 'node' }, ...more]
 }
 
-/** What stands out, after its status: `5 waiting, 2 restarts, starts in 1.2s`. */
+/** Notes shown after the status: `5 waiting, 2 restarts, starts in 1.2s`. */
 export function remarks(view: ActorView, style: Style): string {
   const { waiting, stashed, restarts, dead, busyMs, message, startsInMs, behaviour } = view
   const parts = [

@@ -1,4 +1,4 @@
-// Arguments: the words of a line, read as the values of a verb's parameters.
+// Parses tokens into the values of a command's parameters.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { argumentInvalid, optionUnknown } from '../verbs/input.ts'
@@ -8,20 +8,19 @@ import type { AnyParameter } from '../verbs/parameter.ts'
 import type { AnySignature } from '../verbs/verb.ts'
 import type { Token } from './tokens.ts'
 
-/** What a line gave: values by parameter, not yet checked against their bounds. */
+/** Parsed values, not yet checked against their bounds. */
 export interface Given {
   readonly values: Record<string, unknown>
   /** `--json`, which every command takes. */
   readonly isJson: boolean
   /** `--help`, likewise. */
   readonly isHelp: boolean
-  /** Words that were left where reading was told to stop at the first position. */
+  /** The tokens left over with `stopsAtPosition`. */
   readonly rest: readonly Token[]
 }
 
-/** How words are read. */
 export interface ReadingOptions {
-  /** Everything from the first word that is no option is somebody else's. */
+  /** Stop parsing at the first positional argument. */
   readonly stopsAtPosition?: boolean
 }
 
@@ -57,7 +56,7 @@ class Reading implements Given {
     this.#how = how
   }
 
-  /** Tells options from positions. */
+  /** Separates options from positional arguments. */
   sort(tokens: readonly Token[]): void {
     for (let at = 0; at < tokens.length; at++) {
       const token = tokens[at]
@@ -79,7 +78,7 @@ class Reading implements Given {
   /** Turns words into values. */
   async read(): Promise<void> {
     for (const { named, text } of this.#options) {
-      // Options are few; one after the other keeps the first fault the first.
+      // Sequential, so that the first invalid option is the one reported.
       this.#put(named, await valueOf(this.#signature.name, named, text))
     }
     let at = 0
@@ -115,7 +114,7 @@ class Reading implements Given {
     return parametersOf(this.#signature).find(([, { short }]) => short === letter)
   }
 
-  /** Takes an option; says whether it took the next word too. */
+  /** Returns whether the option also consumed the next token. */
   #takeOption(text: string, next: string | undefined): boolean {
     const cut = text.indexOf('=')
     const word = text.startsWith('--') ? text.slice(2, cut === -1 ? undefined : cut) : ''
@@ -150,7 +149,7 @@ class Reading implements Given {
         { verb: this.#signature.name, name: `--${optionName(name)}` },
         'given twice',
         'given once',
-        'Give it once.',
+        'Pass the option only once.',
       )
   }
 
@@ -169,7 +168,7 @@ class Reading implements Given {
       'argument-missing',
       `Cannot run "${this.#signature.name}": --${optionName(name)} has no value`,
       {
-        hint: `Write: ${usageOf(this.#signature)}`,
+        hint: `Usage: ${usageOf(this.#signature)}`,
       },
     )
   }
@@ -177,9 +176,9 @@ class Reading implements Given {
   #unexpected(text: string): Fault {
     return new Fault(
       'argument-unexpected',
-      `Cannot run "${this.#signature.name}": "${escapeText(text, 60)}" is one word too many`,
+      `Cannot run "${this.#signature.name}": unexpected argument "${escapeText(text, 60)}"`,
       {
-        hint: `Write: ${usageOf(this.#signature)}`,
+        hint: `Usage: ${usageOf(this.#signature)}`,
       },
     )
   }
@@ -212,7 +211,7 @@ function duration(verb: string, name: string, text: string): number {
   throw argumentInvalid(
     { verb, name },
     text,
-    'a time with its unit',
+    'a duration with a unit',
     isNumber
       ? `Write ${text}s for seconds or ${text}ms for milliseconds.`
       : 'Write a number and ms, s, m or h: 200ms, 5s, 2m.',

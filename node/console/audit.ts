@@ -1,17 +1,17 @@
-// The command audit: the sums of all messages, and whether they reconcile.
+// Console output for `audit`.
 import { audit as verb } from '../verbs/audit.ts'
 import { answering } from './command.ts'
 import { pairLines } from './pairs.ts'
 import type { Audited } from '../verbs/audit.ts'
 import type { AnyCommand } from './command.ts'
 
-/** What there is to say of threads where the node has some. */
+/** Extra rows for a node with worker threads. */
 function threadPairs({ onTheWay, threads, lostThreads, silent = [] }: Audited): [string, string][] {
   if (onTheWay === undefined) return []
   return [
-    ['on the way', `${onTheWay} between ${threads} threads`],
-    ['lost', lostThreads === 0 ? '' : `${lostThreads} threads with what they had counted`],
-    ['no answer', silent.length === 0 ? '' : `threads ${silent.join(', ')}`],
+    ['in transit', `${onTheWay} between ${threads} threads`],
+    ['lost', lostThreads === 0 ? '' : `${lostThreads} threads and their counters`],
+    ['no response', silent.length === 0 ? '' : `threads ${silent.join(', ')}`],
   ]
 }
 
@@ -31,7 +31,7 @@ export const audit: AnyCommand = answering(verb, {
         [
           [
             'accepted',
-            `${accepted} = ${handled} handled + ${waiting} waiting + ${stashed} stashed + ${inHand} in hand + ${dead} dead`,
+            `${accepted} = ${handled} handled + ${waiting} waiting + ${stashed} stashed + ${inHand} in progress + ${dead} dead`,
           ],
           ['refused', String(refused)],
           ['actors', String(actors)],

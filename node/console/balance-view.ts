@@ -1,4 +1,4 @@
-// The view of a balancing: each move with its reason and what became of it.
+// Console output shared by `spread` and `rebalance`.
 import { tableLines } from './columns.ts'
 import { table } from './command.ts'
 import { timeText } from './time-text.ts'

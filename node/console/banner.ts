@@ -1,17 +1,17 @@
-// The banner: what a newcomer sees first: three lines to try, made for what is loaded.
+// The startup banner, with three example commands for the loaded definitions.
 import type { Node } from '../node.ts'
 import type { Style } from './style.ts'
 
 export function banner(node: Node, version: string, style: Style): string {
   const definitions = node.definitions.list().map(({ definition }) => definition)
   const names = definitions.map(({ name }) => name)
-  const what = names.length === 0 ? 'no definitions yet' : `it knows ${style.safe(names.join(', '), 200)}`
+  const what = names.length === 0 ? 'no definitions yet' : `loaded ${style.safe(names.join(', '), 200)}`
   const head = `${style.paint('strong', `Troupe ${version}`)}, node ${style.safe(node.name)}${threadsText(node)}${clusterText(node, style)}; ${what}. Try:`
   const tries = linesToTry(node).map((line) => `  ${style.paint('active', style.safe(line))}`)
   return [
     head,
     ...tries,
-    style.paint('faint', '"help" shows all commands, Tab completes, Ctrl-D leaves.'),
+    style.paint('faint', '"help" shows all commands, Tab completes, Ctrl-D exits.'),
   ].join('\n')
 }
 

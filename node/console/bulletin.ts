@@ -1,4 +1,4 @@
-// A bulletin: what failed and healed while nobody asked, told at the prompt, and never more than one can read.
+// Rate-limited notifications of failures and recoveries, shown at the prompt.
 import { Fault } from '../../runtime/fault.ts'
 import { newsOfAll } from '../verbs/news-of.ts'
 import type { EventKind } from '../../runtime/event-log.ts'
@@ -6,9 +6,9 @@ import type { Node } from '../node.ts'
 import type { Happening } from '../verbs/happening.ts'
 import type { Style } from './style.ts'
 
-/** Lines that are told at once; the others are counted. */
+/** Maximum lines per flush; the rest are counted. */
 const linesMax = 4
-/** Time between two tellings, in milliseconds. */
+/** Minimum time between flushes. */
 const pauseMs = 250
 
 const told: readonly EventKind[] = [
@@ -28,10 +28,10 @@ const told: readonly EventKind[] = [
 
 const good: ReadonlySet<EventKind> = new Set(['restarted', 'node-joined', 'node-thawed'])
 
-/** What every node sees: one's own word is enough. */
+/** Every node emits these, so only the local event is shown. */
 const seenByAll: ReadonlySet<EventKind> = new Set(['node-joined', 'node-lost'])
 
-/** Follows the events of a node, and of the others of its cluster, from its making until `close`. */
+/** Subscribes to events from the whole cluster until `close`. */
 export class Bulletin {
   readonly #node: Node
   readonly #style: Style
@@ -50,12 +50,12 @@ export class Bulletin {
     void this.#follow()
   }
 
-  /** Keeps what comes to itself while a command runs. */
+  /** Buffers notifications while a command runs. */
   hold(): void {
     this.#isHeld = true
   }
 
-  /** Tells what has come meanwhile, and from now on what comes. */
+  /** Flushes the buffer and resumes notifications. */
   release(): void {
     this.#isHeld = false
     this.#flush()
@@ -66,7 +66,7 @@ export class Bulletin {
     this.#alarm?.cancel()
   }
 
-  /** Hears of all nodes and threads. Where too many follow the events already, nothing is told. */
+  /** Shows nothing if the subscriber limit has been reached. */
   async #follow(): Promise<void> {
     const { signal } = this.#closed
     try {
@@ -87,7 +87,7 @@ export class Bulletin {
     return node === this.#node.name
   }
 
-  /** Not from within the event: whoever causes it is in the middle of something. */
+  /** Deferred, to avoid writing from inside the code that emitted the event. */
   #flushSoon(): void {
     const { clock } = this.#node.runtime.host
     this.#alarm ??= clock.alarm(clock.now() + pauseMs, () => {

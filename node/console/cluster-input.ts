@@ -1,4 +1,4 @@
-// The cluster that a command line names: the options of its node, and what does not go together.
+// Builds and validates cluster options from the command line.
 import { basename, resolve } from 'node:path'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -12,14 +12,15 @@ export type ClusterInput = Pick<
   'cluster' | 'listen' | 'announce' | 'seed' | 'label' | 'relay' | 'discover' | 'passphraseFile' | 'name'
 >
 
-/** The environment variable that names the file with the passphrase; the passphrase itself never stands in one. */
+/** Names the passphrase file. The passphrase itself is never read from the environment. */
 export const passphraseVariable = 'TROUPE_PASSPHRASE_FILE'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
 /**
- * Undefined for a node that is alone.
- * @throws {Fault} `trust-missing` it is to listen without keys · `argument-invalid` another option needs `--cluster`
+ * Undefined for a standalone node.
+ * @throws {Fault} `trust-missing` for `--listen` without keys · `argument-invalid` if another option needs
+ * `--cluster`
  */
 export function clusterFrom(input: ClusterInput, env: Environment): ClusterOptions | undefined {
   const { cluster, listen, announce, seed, label, relay, discover } = input
@@ -40,7 +41,7 @@ export function clusterFrom(input: ClusterInput, env: Environment): ClusterOptio
   }
 }
 
-/** The name of the node: what was given, else that of its cluster's folder, if it can be one. */
+/** `--name`, or else the cluster folder's name if that is a valid node name. */
 export function nodeNameFrom({ name, cluster }: Pick<ProgramInput, 'name' | 'cluster'>): string | undefined {
   if (name !== undefined || cluster === undefined) return name
   const own = basename(resolve(cluster))
@@ -56,24 +57,20 @@ function refuseAlone(input: ClusterInput): void {
     const value = input[name]
     const isGiven = Array.isArray(value) ? value.length > 0 : value !== undefined && value !== false
     if (!isGiven) continue
-    throw new Fault(
-      'argument-invalid',
-      `Cannot run "troupe": --${optionName(name)} is given without --cluster, and the node is in no cluster`,
-      {
-        hint: 'Give --cluster FOLDER too, or leave it out.',
-        details: { parameter: `--${optionName(name)}` },
-      },
-    )
+    throw new Fault('argument-invalid', `Cannot run "troupe": --${optionName(name)} requires --cluster`, {
+      hint: 'Add --cluster FOLDER, or remove the option.',
+      details: { parameter: `--${optionName(name)}` },
+    })
   }
 }
 
-/** Nothing else listens: a node without keys has no door at all. */
+/** A node without keys never accepts connections. */
 function listensAlone(address: string): Fault {
   return new Fault(
     'trust-missing',
-    `Cannot listen at "${escapeText(address, 100)}": there is no --cluster FOLDER with the node's keys, and no node is reached without`,
+    `Cannot listen at "${escapeText(address, 100)}": listening requires --cluster FOLDER with the node's keys`,
     {
-      hint: 'Found a cluster with "troupe cluster init FOLDER", or join one, and start the node with --cluster FOLDER.',
+      hint: 'Create a cluster with "troupe cluster init FOLDER" or join one, then start the node with --cluster FOLDER.',
     },
   )
 }

@@ -1,4 +1,4 @@
-// The program `troupe cluster`: founds and joins clusters, and looks after the keys in a node's folder.
+// `troupe cluster`: creates and joins clusters and manages a node's keys.
 import { clusterTasks } from './cluster-tasks.ts'
 import { FamilyProgram } from './family-program.ts'
 import type { ClusterTask } from './cluster-tasks.ts'
@@ -8,7 +8,6 @@ import type { SessionOptions } from './session.ts'
 import type { Surface } from './showing.ts'
 import type { TrustDesk } from './trust-desk.ts'
 
-/** What it needs of the world; a test brings its own. */
 export interface ClusterSurroundings extends Omit<FamilySurroundings, 'clock'> {
   readonly desk: TrustDesk
 }

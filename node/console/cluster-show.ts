@@ -1,4 +1,4 @@
-// The task `cluster show`: whose keys are in a folder, until when they are good, and whom they keep out.
+// `troupe cluster show`: prints a node folder's identity, certificate, peers and revocations.
 import { addressesOf, bookOf, keyOptions } from './trust-desk.ts'
 import { pairLines } from './pairs.ts'
 import { readAuthority, readIdentity, readLeaf, readRoots } from '../trust/trust.ts'
@@ -14,9 +14,9 @@ import type { Style } from './style.ts'
 
 interface Shown {
   readonly cluster: string
-  /** Empty while it has not begun to join. */
+  /** Empty before the first join attempt. */
   readonly peer: string
-  /** Of the node that has the authority's key. */
+  /** Present if the node holds the certificate authority's key. */
   readonly authority?: {
     readonly stage: AuthorityStage
     readonly fingerprint: string
@@ -35,7 +35,7 @@ interface Shown {
 
 export const clusterShow: TrustTask<FolderInput, Shown> = {
   name: 'cluster show',
-  summary: 'Shows whose keys are in a folder, how long they are good, who is known and who is kept out.',
+  summary: 'Show the identity, certificate expiry, known peers and revocations in a node folder.',
   risk: 'low',
   role: 'view',
   parameters: {},
@@ -106,6 +106,6 @@ function certificateText({ certificate }: Shown, style: Style): string {
   if (certificate === undefined) return style.paint('warning', 'none yet: the node has not joined')
   const { serial, endsAt, leftMs } = certificate
   return leftMs > 0
-    ? `${serial}, good until ${endsAt}, for ${timeText(leftMs)}`
-    : `${serial}, ${style.paint('warning', `over since ${endsAt}`)}`
+    ? `${serial}, valid until ${endsAt}, for ${timeText(leftMs)}`
+    : `${serial}, ${style.paint('warning', `expired at ${endsAt}`)}`
 }

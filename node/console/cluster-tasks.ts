@@ -1,4 +1,4 @@
-// The tasks of `troupe cluster`: what can be done to the keys in a node's folder, most of it while the node does not run.
+// The subcommands of `troupe cluster`.
 import { clusterShow } from './cluster-show.ts'
 import { clusterInit, clusterJoin, clusterRevoke, clusterRotate, clusterToken } from './cluster-trust.ts'
 import { file, option } from '../verbs/parameter.ts'
@@ -24,14 +24,12 @@ export const clusterTasks: readonly ClusterTask[] = [
   bound(clusterShow),
 ]
 
-/** Forgets the types of one task: its input has gone through `inputOf` with the parameters of its own signature. */
+/** Erases a task's types. Safe because `inputOf` validates the input against the same signature. */
 function bound<I extends FolderInput, D>(task: TrustTask<I, D>): ClusterTask {
   const { name, parameters, examples } = task
   const folder: Parameters<FolderInput> = {
-    folder: file("the node's folder, which --cluster names when it is started"),
-    passphraseFile: option(
-      file('holds the passphrase of the keys; so does the file that TROUPE_PASSPHRASE_FILE names'),
-    ),
+    folder: file("the node's folder, as passed to --cluster"),
+    passphraseFile: option(file('file containing the key passphrase; default TROUPE_PASSPHRASE_FILE')),
   }
   return {
     ...task,

@@ -1,4 +1,4 @@
-// The tasks that change a node's keys: found a cluster, make a token, join, revoke, rotate.
+// Subcommands that change a node's keys: init, token, join, revoke and rotate.
 import { addressesOf, bookOf, keyOptions, tokenFrom, withNewKey } from './trust-desk.ts'
 import { choice, duration, file, flag, option, optionOr, repeated, text } from '../verbs/parameter.ts'
 import { escapeText } from '../../runtime/escape.ts'
@@ -19,12 +19,12 @@ interface Entered {
   readonly folder: string
   readonly cluster: string
   readonly peer: string
-  /** Where the passphrase is, unless the environment says it. */
+  /** Omitted if it comes from the environment. */
   readonly passphraseFile?: string
 }
 
 const makePassphrase: Parameter<string | undefined> = option(
-  file('makes a passphrase, and this file for it, which is not there yet'),
+  file('generate a passphrase and write it to this new file'),
 )
 
 interface InitInput extends FolderInput, NewKeyInput {
@@ -33,16 +33,14 @@ interface InitInput extends FolderInput, NewKeyInput {
 
 export const clusterInit: TrustTask<InitInput, Entered> = {
   name: 'cluster init',
-  summary: 'Founds a cluster: makes its authority, and the keys of its first node.',
+  summary: 'Create a cluster: its certificate authority and the keys of its first node.',
   details:
-    'The folder is what the authority is: whoever has it and the passphrase lets nodes in. Keep a copy of both, and never two of it running.',
+    'Anyone with the folder and its passphrase can admit nodes. Back up both, and never run two copies of the folder at once.',
   risk: 'high',
   role: 'admin',
   parameters: {
     makePassphrase,
-    life: option(
-      duration('how long the certificates of nodes are good; default 24h', boundsOf(leafLifeMsBounds)),
-    ),
+    life: option(duration('lifetime of node certificates; default 24h', boundsOf(leafLifeMsBounds))),
   },
   examples: ['cluster init ./amsterdam --make-passphrase ./passphrase'],
   run: (desk, input) =>
@@ -50,7 +48,7 @@ export const clusterInit: TrustTask<InitInput, Entered> = {
       const founded = await foundCluster(trustIn(input), { ...options, leafLifeMs: input.life })
       return entered(input, founded)
     }),
-  print: (data, style) => enteredText(`cluster ${data.cluster} is founded`, data, style),
+  print: (data, style) => enteredText(`created cluster ${data.cluster}`, data, style),
 }
 
 interface TokenTaskInput extends FolderInput {
@@ -67,19 +65,17 @@ interface MadeToken {
 
 export const clusterToken: TrustTask<TokenTaskInput, MadeToken> = {
   name: 'cluster token',
-  summary: 'Makes a token by which one node may join once; also while the node of the folder runs.',
+  summary: 'Create a single-use join token; works while the node is running.',
   details:
-    'Prints nothing but the token, which is a secret. The node of the folder has to run, and be reached, when another one joins.',
+    'Prints only the token, which is a secret. The issuing node must be running and reachable when the token is used.',
   risk: 'high',
   role: 'admin',
   parameters: {
     address: repeated(
-      option(
-        text('where the node of the folder is reached: /ip4/10.0.0.1/tcp/4001; default where it was last'),
-      ),
+      option(text('address of the issuing node, such as /ip4/10.0.0.1/tcp/4001; default its last address')),
     ),
-    kind: optionOr(choice('what the node may be in the cluster; default trusted', joinKinds), 'trusted'),
-    life: option(duration('how long it is good; default 1h', boundsOf(tokenLifeMsBounds))),
+    kind: optionOr(choice('kind of node to admit; default trusted', joinKinds), 'trusted'),
+    life: option(duration('token lifetime; default 1h', boundsOf(tokenLifeMsBounds))),
   },
   examples: [
     'cluster token ./amsterdam',
@@ -105,17 +101,17 @@ type JoinInput = FolderInput & NewKeyInput & TokenInput
 
 export const clusterJoin: TrustTask<JoinInput, Entered> = {
   name: 'cluster join',
-  summary: 'Joins a cluster with a token: makes the keys of a node and gets its first certificate.',
+  summary: 'Join a cluster with a token: generate node keys and obtain a certificate.',
   details:
-    'If it fails half way it may be tried again with the same token. Afterwards the node finds the cluster by itself.',
+    'A failed join can be retried with the same token. Afterwards the node finds the cluster automatically.',
   risk: 'high',
   role: 'admin',
   parameters: {
     token: {
-      ...option(text('what "troupe cluster token" has printed; - reads it from the pipe')),
+      ...option(text('output of "troupe cluster token"; - reads it from stdin')),
       place: 'position',
     },
-    tokenFile: option(file('holds the token, so that it does not stand in the list of processes')),
+    tokenFile: option(file('file containing the token; keeps it out of the process list')),
     makePassphrase,
   },
   examples: [
@@ -153,15 +149,15 @@ interface Revoked {
 
 export const clusterRevoke: TrustTask<RevokeInput, Revoked> = {
   name: 'cluster revoke',
-  summary: 'Revokes a node, or one certificate: nobody in the cluster speaks with it any more.',
+  summary: 'Revoke a node or a certificate, so that the cluster rejects its connections.',
   details:
-    'Where the node of the folder runs it hears of it within seconds and tells all others; else it does with its next start.',
+    "If the folder's node is running, it distributes the revocation within seconds; otherwise at its next start.",
   risk: 'high',
   role: 'admin',
   parameters: {
-    node: text('its name or its peer id, as "troupe cluster show" has them'),
-    certificate: flag('NODE is the serial number of one certificate, and the node may get another one'),
-    reason: optionOr(text('why, for those who come later'), 'revoked by an operator'),
+    node: text('node name or peer id; see "troupe cluster show"'),
+    certificate: flag('treat NODE as a certificate serial number; the node can obtain a new certificate'),
+    reason: optionOr(text('reason to record'), 'revoked by an operator'),
   },
   examples: ['cluster revoke ./amsterdam berlin --reason "the machine was stolen"'],
   async run(desk, input) {
@@ -185,9 +181,9 @@ interface Rotated {
 
 export const clusterRotate: TrustTask<FolderInput, Rotated> = {
   name: 'cluster rotate',
-  summary: "Goes one step on in changing the authority's key; the node of the folder must not run.",
+  summary: "Advance the rotation of the certificate authority's key; the node must be stopped.",
   details:
-    'A change takes three steps. Let the cluster run for as long as a certificate is good after each: then all nodes have heard of it.',
+    'A rotation has three steps. After each, run the cluster for one certificate lifetime so that all nodes pick it up.',
   risk: 'high',
   role: 'admin',
   parameters: {},
@@ -201,10 +197,10 @@ export const clusterRotate: TrustTask<FolderInput, Rotated> = {
 
 /** What each stage means to an operator. */
 export const stageText: Readonly<Record<AuthorityStage, string>> = {
-  steady: 'one key signs, and is believed',
-  published: 'a second key is believed, the first one signs; rotate again once all certificates are renewed',
+  steady: 'one trusted signing key',
+  published: 'the new key is trusted and the old key signs; rotate again once all certificates are renewed',
   switched:
-    'the second key signs, the first one is still believed; rotate again once its certificates are over',
+    'the new key signs and the old key is still trusted; rotate again once its certificates have expired',
 }
 
 export function trustIn({ folder }: FolderInput): string {
@@ -249,11 +245,11 @@ async function peerOf(desk: TrustDesk, { folder, node }: RevokeInput): Promise<s
   const found = entries.find(({ name }) => name === node)
   if (found !== undefined) return found.peer
   const names = entries.map(({ name }) => name).filter((name) => name !== '')
-  const known = names.length === 0 ? 'nobody' : names.join(', ')
+  const known = names.length === 0 ? 'none' : names.join(', ')
   throw new Fault(
     'node-unknown',
-    `Cannot revoke "${escapeText(node, 100)}": the node of this folder knows ${known} by name`,
-    { hint: 'Give the peer id of the node; "troupe cluster show" has those that are known.' },
+    `Cannot revoke "${escapeText(node, 100)}": unknown node (known names: ${known})`,
+    { hint: 'Pass the node\'s peer id; "troupe cluster show" lists the known peers.' },
   )
 }
 
@@ -264,9 +260,9 @@ function boundsOf([min, max]: readonly [number, number]): { readonly min: number
 function noAddress(folder: string): Fault {
   return new Fault(
     'address-missing',
-    `Cannot make a token: the node of "${escapeText(folder, 300)}" was never reached anywhere`,
+    `Cannot create a token: the node in "${escapeText(folder, 300)}" has no recorded address`,
     {
-      hint: 'Start it once, or give --address ADDRESS.',
+      hint: 'Start the node once, or pass --address ADDRESS.',
     },
   )
 }

@@ -1,4 +1,4 @@
-// The command cluster upgrade: who has moved to newer code and how they fare; before it takes somebody who cannot come back it asks.
+// Console output for `cluster upgrade`, with a confirmation for irreversible moves.
 import { cancelledFault } from '../verbs/within.ts'
 import { clusterUpgrade as verb } from '../verbs/cluster-upgrade.ts'
 import { flag } from '../verbs/parameter.ts'
@@ -14,7 +14,7 @@ import type { Style } from './style.ts'
 import type { Tally } from '../../runtime/accounting.ts'
 import type { Upgraded, UpgradeInput } from '../verbs/cluster-upgrade.ts'
 
-/** Roots without a way back that are told by name. */
+/** Maximum irreversible roots listed. */
 const shownMax = 10
 
 interface Input extends UpgradeInput {
@@ -23,11 +23,11 @@ interface Input extends UpgradeInput {
 
 const asking: OwnVerb<Input, Upgraded> = {
   ...verb,
-  parameters: { ...verb.parameters, yes: flag('does not ask about those who cannot come back') },
+  parameters: { ...verb.parameters, yes: flag('do not ask before moving roots that cannot be rolled back') },
   async run({ node, confirm, style }, { yes, ...input }, context) {
     if (confirm !== undefined && !yes && !input.dryRun) {
       const { oneWay } = await perform(node, verb, { ...input, dryRun: true }, context)
-      const question = `${oneWayLines(oneWay, style).join('\n')}\nMove all the same?`
+      const question = `${oneWayLines(oneWay, style).join('\n')}\nMove anyway?`
       if (oneWay.length > 0 && !(await confirm(question, context.signal))) throw cancelledFault()
     }
     return await perform(node, verb, input, context)
@@ -41,7 +41,7 @@ export const clusterUpgrade: AnyCommand = own(asking, {
     hasRefused(moves) || failing.length > 0 || worse.length > 0 || wasInterrupted,
   print(upgraded, style) {
     const { percent, moves, oneWay, wasInterrupted, back } = upgraded
-    if (moves.length === 0) return `nothing to move: ${percent} % run the newest code that is there`
+    if (moves.length === 0) return `nothing to move: ${percent} % already run the newest code`
     return [
       movesText(moves, style),
       ...oneWayLines(oneWay, style),
@@ -59,24 +59,24 @@ function verdictLines({ watchedMs, failing, worse, wasInterrupted }: Upgraded, s
     ...(failing.length === 0 ? [] : [`${style.safe(failing.join(', '), 1_000)} failed`]),
     ...worse.map(
       ({ definition, before, since }) =>
-        `of the messages to ${style.safe(definition)} ${percentText(since)} failed, before ${percentText(before)}`,
+        `failure rate of ${style.safe(definition)} rose to ${percentText(since)} from ${percentText(before)}`,
     ),
   ]
   if (bad.length > 0) return bad.map((what) => style.paint('bad', `${failed} ${watched}: ${what}`))
-  return wasInterrupted || watchedMs === 0 ? [] : [style.paint('good', `${ok} ${watched}: none has failed`)]
+  return wasInterrupted || watchedMs === 0 ? [] : [style.paint('good', `${ok} ${watched}: no failures`)]
 }
 
 function percentText(tally: Tally): string {
   return `${Math.round(shareOf(tally) * 1_000) / 10} %`
 }
 
-/** Who has moved stays: nobody has waited for the end that would have decided it. */
+/** An interrupted upgrade is not rolled back. */
 function interruptedLine({ moves, back, watchedMs }: Upgraded, style: Style): string {
   const moved = countOf(moves) - countOf(back)
   const how =
     moved === 0
       ? 'nothing has moved'
-      : `${moved} ${moved === 1 ? 'has' : 'have'} moved and ${moved === 1 ? 'stays' : 'stay'}; go on with the same command, or back with "cluster rollback" or "move"`
+      : `${moved} ${moved === 1 ? 'has' : 'have'} moved and ${moved === 1 ? 'stays' : 'stay'}; rerun the command to continue, or undo with "cluster rollback" or "move"`
   return style.paint('warning', `${style.characters.more} interrupted after ${timeText(watchedMs)}: ${how}`)
 }
 
@@ -84,13 +84,13 @@ function countOf(moves: readonly NodeMoveEnd[]): number {
   return moves.filter(({ outcome }) => outcome === 'moved').length
 }
 
-/** `2 cannot come back:` and a line for each, with the reason. */
+/** Lists the roots that cannot be rolled back, with reasons. */
 function oneWayLines(oneWay: readonly OneWay[], style: Style): string[] {
   if (oneWay.length === 0) return []
   const { more } = style.characters
   const left = oneWay.length - shownMax
   return [
-    style.paint('warning', `${more} ${oneWay.length} cannot come back:`),
+    style.paint('warning', `${more} ${oneWay.length} cannot be rolled back:`),
     ...oneWay
       .slice(0, shownMax)
       .map(({ path, fault }) => `  ${style.safe(path, 600)}  ${style.safe(fault.message, 500)}`),

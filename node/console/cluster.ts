@@ -1,4 +1,4 @@
-// The command cluster: how the cluster stands, as this node sees it.
+// Console output for `cluster`.
 import { answering } from './command.ts'
 import { cluster as verb } from '../verbs/cluster.ts'
 import { pairLines } from './pairs.ts'
@@ -21,7 +21,7 @@ export const cluster: AnyCommand = answering(verb, {
         ['members', `${countsText(data.members)}, view ${view}`],
         ['leader', leaderText(data, style)],
         ['voters', style.safe(voters.join(', '), 500)],
-        ['council', `term ${term}, ${committed} decided, ${applied} applied here`],
+        ['council', `term ${term}, ${committed} committed, ${applied} applied here`],
         ['lease', leaseText(data, style)],
         ['homes', [String(homes), ...lacking].join(', ')],
         ['shards', style.safe(shardsText(data.shards), 500)],
@@ -34,15 +34,14 @@ export const cluster: AnyCommand = answering(verb, {
 })
 
 function leaderText({ leader, node }: ClusterStanding, style: Style): string {
-  if (leader === null)
-    return style.paint('bad', `${style.characters.failed} nobody, as far as this node knows`)
+  if (leader === null) return style.paint('bad', `${style.characters.failed} none known to this node`)
   return leader === node ? `${style.safe(leader, 120)}, this node` : style.safe(leader, 120)
 }
 
 function leaseText({ mayAct, leaseLeftMs, isFrozen }: ClusterStanding, style: Style): string {
-  if (mayAct) return style.paint('good', `valid for ${timeText(leaseLeftMs)} more at least`)
-  if (!isFrozen) return 'awaited: the node does not act yet'
-  return style.paint('bad', `${style.characters.failed} over: the node is frozen`)
+  if (mayAct) return style.paint('good', `valid for at least ${timeText(leaseLeftMs)}`)
+  if (!isFrozen) return 'pending: the node is not active yet'
+  return style.paint('bad', `${style.characters.failed} expired: the node is frozen`)
 }
 
 /** `2 up, 1 draining`; nothing for counts that are 0. */
@@ -64,6 +63,6 @@ function mirrorsText({ mirrors }: ClusterStanding): string {
 
 function shardsText(shards: Readonly<Record<string, number>>): string {
   return Object.entries(shards)
-    .map(([name, count]) => `${count} ${name === '' ? 'with nobody' : name}`)
+    .map(([name, count]) => `${count} ${name === '' ? 'unassigned' : name}`)
     .join(', ')
 }

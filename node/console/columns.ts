@@ -1,4 +1,4 @@
-// Columns: a table for people, whose every column is a field of the data.
+// Text tables whose columns map to fields of the data.
 import type { Style, Tint } from './style.ts'
 
 /** One column of rows of type `R`. */
@@ -12,7 +12,6 @@ export interface Column<R> {
   text?(row: R, style: Style): string
 }
 
-/** A cell before it is painted: its width counts. */
 const gap = '  '
 /** Characters of one cell. */
 const cellMax = 120

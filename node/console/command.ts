@@ -1,4 +1,4 @@
-// A command: a verb bound to how people see its answer, or something that the console does itself.
+// Console commands: an admin command or a built-in, paired with a view of its result.
 import { performStream } from '../verbs/perform-stream.ts'
 import { perform } from '../verbs/perform.ts'
 import type { Disk, DurableDisk } from '../../runtime/disk.ts'
@@ -21,7 +21,7 @@ export interface Shell {
   runScript(file: string, lines: readonly string[], signal: AbortSignal): Promise<number>
   /** Makes the console end after this command. */
   leave(): void
-  /** Asks whoever has typed the command for a yes; undefined where nobody has. */
+  /** Asks the user to confirm; undefined when not interactive. */
   readonly confirm: Output['confirm']
 }
 
@@ -31,23 +31,23 @@ export interface Table<D, R> {
   readonly columns: readonly Column<R>[]
 }
 
-/** How one answer is shown. */
+/** Renders a single result. */
 export interface View<D> {
-  /** For people; without an end of line. Empty prints nothing. */
+  /** Human-readable text without a trailing newline. An empty string prints nothing. */
   print(data: D, style: Style): string
   /** What is tabulated, if anything is. */
   readonly table?: Table<D, never>
-  /** What the numbers of its progress are; default a plain count. */
+  /** The progress unit; default a plain count. */
   readonly counts?: 'bytes'
-  /** Whoever interrupts it waits for the answer all the same: it says what became of what was begun. */
+  /** Wait for the result even after cancellation, because it reports the partial outcome. */
   readonly hasLastWord?: boolean
-  /** The answer is no: exit code 1 without a fault. */
+  /** Whether the result means failure: exit code 1 without a fault. */
   isNo?(data: D): boolean
 }
 
 /** How a stream of records is shown. */
 export interface StreamView<I, R> {
-  /** What stands above the records. */
+  /** Header printed before the records. */
   head?(input: I, style: Style): string
   record(record: R, style: Style): string
   /** The whole screen for one record, on a terminal that is redrawn. */
@@ -61,7 +61,6 @@ interface AnyView extends AnySignature {
   readonly table?: Table<never, never>
 }
 
-/** A command with one answer. */
 export interface AnsweringCommand extends AnyView {
   readonly answers: 'once'
   run(shell: Shell, input: unknown, context: VerbContext): unknown
@@ -71,7 +70,6 @@ export interface AnsweringCommand extends AnyView {
   readonly hasLastWord?: boolean
 }
 
-/** A command that goes on answering. */
 export interface StreamingCommand extends AnyView {
   readonly answers: 'stream'
   run(shell: Shell, input: unknown, context: VerbContext): AsyncIterable<unknown>
@@ -83,10 +81,10 @@ export interface StreamingCommand extends AnyView {
 
 export type AnyCommand = AnsweringCommand | StreamingCommand
 
-// The makers below forget the types of one verb, so that a table can hold all of them: what `run` is given has gone through `inputOf`
-// with the same parameters, and what `print` is given came from the same `run`.
+// These factories erase types so that one registry can hold all commands. This is safe because `run` receives input
+// validated by `inputOf`, and `print` receives the result of the same `run`.
 
-/** Binds a verb to its view. */
+/** Binds an admin command to its view. */
 export function answering<I, D>(verb: Verb<I, D> | MainVerb<I, D>, view: View<D>): AnyCommand {
   const print = (data: D, style: Style): string => withSilent(view.print(data, style), data, style)
   const run = (shell: Shell, input: I, context: VerbContext): D | Promise<D> =>
@@ -94,12 +92,12 @@ export function answering<I, D>(verb: Verb<I, D> | MainVerb<I, D>, view: View<D>
   return own({ ...verb, run }, { ...view, print })
 }
 
-/** Says which threads and nodes an answer lacks. */
+/** Appends warnings for threads and nodes missing from a result. */
 function withSilent(text: string, data: unknown, style: Style): string {
   const { silent = [], silentNodes = [], refusedNodes = [] } = Object(data) as Incomplete
   const lines = [
-    silent.length === 0 ? '' : `${listed('thread', silent.map(String))}: no answer in time; see "threads"`,
-    silentNodes.length === 0 ? '' : `${listed('node', silentNodes)}: no answer in time; see "nodes"`,
+    silent.length === 0 ? '' : `${listed('thread', silent.map(String))}: timed out; see "threads"`,
+    silentNodes.length === 0 ? '' : `${listed('node', silentNodes)}: timed out; see "nodes"`,
     ...refusedNodes.map(({ node, code }) => `node ${node}: it refused with ${code}`),
   ].filter((line) => line !== '')
   const told = lines.map((line) =>
@@ -113,12 +111,12 @@ function listed(noun: string, names: readonly string[]): string {
   return `${noun}${names.length === 1 ? '' : 's'} ${names.join(', ')}`
 }
 
-/** What the console does itself. */
+/** A command implemented by the console itself. */
 export interface OwnVerb<I, D> extends Signature<I> {
   run(shell: Shell, input: I, context: VerbContext): D | Promise<D>
 }
 
-/** Binds something that only a console does to its view. */
+/** Binds a built-in to its view. */
 export function own<I, D>(verb: OwnVerb<I, D>, view: View<D>): AnyCommand {
   const command = {
     ...verb,
@@ -133,7 +131,7 @@ export function own<I, D>(verb: OwnVerb<I, D>, view: View<D>): AnyCommand {
   return command as unknown as AnsweringCommand
 }
 
-/** Binds a streaming verb to its view. */
+/** Binds a streaming command to its view. */
 export function streaming<I, R>(verb: StreamingVerb<I, R>, view: StreamView<I, R>): AnyCommand {
   const command = {
     ...verb,

@@ -1,4 +1,4 @@
-// Completion: what Tab offers, made from the table of commands and from what lives now.
+// Tab completion from the command registry and the running actors.
 import { farPaths, nodeNames } from './far-offers.ts'
 import { gather } from '../verbs/gather.ts'
 import { info } from '../verbs/info.ts'
@@ -15,7 +15,7 @@ import type { AnyCommand } from './command.ts'
 import type { Called } from './family.ts'
 import type { Token } from './tokens.ts'
 
-/** Paths that are offered at once; more help nobody. */
+/** Maximum suggestions. */
 export const offeredMax = 50
 /** How long Tab waits for other threads, in milliseconds. */
 const offerMsMax = 200
@@ -153,7 +153,7 @@ async function messagesOf(node: Node, path: string): Promise<readonly string[]> 
   const here = node.runtime.cellAt(path)
   if (here !== undefined || node.fleet === undefined) return here?.definition.messages() ?? []
   const name = node.fleet.office.homes.get(path)?.order.definition
-  // All threads have the same definitions: of a root nobody has to be asked.
+  // All threads share the same definitions, so a root needs no remote call.
   if (name !== undefined) return node.definitions.find(name)?.messages() ?? []
   const { clock } = node.runtime.host
   const signal = new AbortController().signal

@@ -1,4 +1,4 @@
-// A console: runs lines on a node, one after the other, and shows what comes of them.
+// Executes command lines sequentially on a node and prints their results.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { cancelledFault } from '../verbs/within.ts'
@@ -18,7 +18,7 @@ import type { Output } from './output.ts'
 import type { Style } from './style.ts'
 import type { Token } from './tokens.ts'
 
-/** Scripts that may run each other. */
+/** Maximum script nesting depth. */
 export const scriptDepthMax = 16
 
 export interface ConsoleParts {
@@ -28,11 +28,11 @@ export interface ConsoleParts {
   readonly commands: readonly AnyCommand[]
   readonly style: Style
   readonly output: Output
-  /** Every answer is an envelope. */
+  /** Print every result as a JSON envelope. */
   readonly isJson?: boolean
 }
 
-/** Runs at most one line at a time: whoever has lines waits for each. */
+/** Runs one line at a time; callers must await each line. */
 export class Console implements Shell {
   readonly node: Node
   readonly disk: Disk
@@ -44,7 +44,7 @@ export class Console implements Shell {
   readonly #jobs = new Jobs()
   #running: AbortController | undefined = undefined
   #scriptDepth = 0
-  /** Whether the line that runs now answers in envelopes: a script's lines then do too. */
+  /** Whether the current line prints JSON. Script lines inherit this. */
   #isJsonNow = false
   #isLeaving = false
 
@@ -73,19 +73,22 @@ export class Console implements Shell {
     return this.#isJsonNow || isScript ? undefined : output.confirm?.bind(output)
   }
 
-  /** Ends the command that runs now, or else the streams beside it; says whether there was one. What it has begun goes on. */
+  /**
+   * Cancels the foreground command, or else the background jobs, and returns whether there were any. Nothing is
+   * undone.
+   */
   cancel(): boolean {
     if (this.#running === undefined) return this.#jobs.cancel()
     this.#running.abort()
     return true
   }
 
-  /** Ends what goes on beside the lines. */
+  /** Stops the background jobs. */
   close(): Promise<void> {
     return this.#jobs.close()
   }
 
-  /** Runs a line, or words that a shell has cut already, and shows the answer or the fault. Never throws. */
+  /** Runs a line or a list of tokens and prints the result or fault. Never throws. */
   async execute(line: string | readonly Token[]): Promise<Outcome> {
     const controller = new AbortController()
     this.#running = controller
@@ -99,14 +102,17 @@ export class Console implements Shell {
     }
   }
 
-  /** Runs the lines of a script; returns how many were no comments. @throws {ScriptFailed} at the first line that fails */
+  /**
+   * Runs a script and returns the number of commands executed.
+   * @throws {ScriptFailed} at the first line that fails
+   */
   async runScript(file: string, lines: readonly string[], signal: AbortSignal): Promise<number> {
     if (this.#scriptDepth >= scriptDepthMax) {
       throw new Fault(
         'script-too-deep',
-        `Cannot run "${escapeText(file, 300)}": ${scriptDepthMax} scripts run each other already`,
+        `Cannot run "${escapeText(file, 300)}": scripts are nested more than ${scriptDepthMax} deep`,
         {
-          hint: 'Look for scripts that run each other in a circle.',
+          hint: 'Check for scripts that run each other recursively.',
         },
       )
     }
@@ -125,7 +131,6 @@ export class Console implements Shell {
       if (this.#isLeaving || signal.aborted) break
       if (/^\s*(?:#|$)/.test(line)) continue
       this.#isJsonNow = isJson
-      // The lines of a script run one after the other.
       const outcome = await this.#perform(line, signal)
       count++
       if (outcome.code !== 0) throw new ScriptFailed(`${escapeText(file, 300)}:${index + 1}`, outcome)
@@ -149,7 +154,7 @@ export class Console implements Shell {
   }
 
   #show({ command, input, isJson, isBackground }: Order, signal: AbortSignal): Promise<Outcome> {
-    // The lines of a script begin while the line that runs it is under way.
+    // Script lines inherit `--json` from the enclosing `run`.
     this.#isJsonNow ||= isJson
     const stage = {
       clock: this.node.runtime.host.clock,
@@ -202,7 +207,9 @@ class ScriptFailed extends Error {
 }
 
 function answerNo(): Fault {
-  return new Fault('answer-no', 'Cannot go on: the answer is no', { hint: 'Read the lines above.' })
+  return new Fault('answer-no', 'Cannot continue: the command reported a failure', {
+    hint: 'See its output above.',
+  })
 }
 
 function exitCodeOf(fault: Fault, isUnderstood: boolean): ExitCode {
@@ -216,7 +223,7 @@ function firstWord(line: string | readonly Token[]): string {
   return escapeText(word, 60)
 }
 
-/** A line that cannot be understood may still have said how its fault is to be told. */
+/** Honours `--json` even if the line does not parse. */
 function isJsonLine(line: string | readonly Token[]): boolean {
   return typeof line === 'string'
     ? /(?:^|\s)--json(?:\s|$)/.test(line)

@@ -1,4 +1,4 @@
-// The text of a count: a number and what it counts.
+// Formats counts, sizes and durations.
 
 /** `1 record`, `2 records`. */
 export function countText(count: number, noun: string): string {

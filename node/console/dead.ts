@@ -1,4 +1,4 @@
-// The command dead: the messages that were not handled.
+// Console output for `dead`.
 import { dead as verb } from '../verbs/dead.ts'
 import { tableLines } from './columns.ts'
 import { withNode } from './actor-columns.ts'
@@ -11,7 +11,7 @@ import type { Column } from './columns.ts'
 import type { AnyCommand } from './command.ts'
 import type { Style } from './style.ts'
 
-/** Also for what `why` tells. */
+/** Also used by `why`. */
 export const letterColumns: readonly Column<Letter>[] = [
   { title: 'ID', field: 'id', align: 'right' },
   { title: 'AT', field: 'at', text: ({ at }) => dayTime(at) },
@@ -31,7 +31,7 @@ export const dead: AnyCommand = answering(verb, {
   table: table(({ letters }) => letters, letterColumns),
   print(data, style) {
     const { letters, replayed, kept } = data
-    if (replayed.length > 0) return `${replayed.length} sent again`
+    if (replayed.length > 0) return `${replayed.length} replayed`
     const left = kept - letters.length
     const more =
       left === 0

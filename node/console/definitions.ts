@@ -1,5 +1,5 @@
-// The command definitions: what can be spawned.
-import { definitions as verb } from '../verbs/definitions.ts'
+// Console output for `definitions`.
+import { definitions as definitionsCommand } from '../verbs/definitions.ts'
 import { tableLines } from './columns.ts'
 import { withNode } from './actor-columns.ts'
 import { answering, table } from './command.ts'
@@ -14,7 +14,7 @@ const columns: readonly Column<Kind>[] = [
   { title: 'FILE', field: 'source', text: ({ source }) => decodeURI(source.replace(/^file:\/\//, '')) },
 ]
 
-export const definitions: AnyCommand = answering(verb, {
+export const definitions: AnyCommand = answering(definitionsCommand, {
   table: table((data) => data.definitions, columns),
   print: (data, style) =>
     data.definitions.length === 0

@@ -1,4 +1,4 @@
-// The command drain: what went away from a node, and what still lives there and why.
+// Console output for `drain`.
 import { answering } from './command.ts'
 import { drain as verb } from '../verbs/drain.ts'
 import { timeText } from './time-text.ts'
@@ -24,9 +24,9 @@ export const drain: AnyCommand = answering(verb, {
 function headOf({ node, status, moved, pausedMsMax }: Drained, style: Style): string {
   const name = style.safe(node, 120)
   const { ok, status: signs } = style.characters
-  if (status !== 'draining') return `${style.paint('good', `${ok} ${status}`)}  ${name} takes roots`
+  if (status !== 'draining') return `${style.paint('good', `${ok} ${status}`)}  ${name} accepts roots`
   const away = moved === 0 ? '' : `; ${moved} moved away, paused for ${timeText(pausedMsMax)} at most`
-  return `${style.paint('warning', `${signs.stopping} draining`)}  ${name} takes no new roots${away}`
+  return `${style.paint('warning', `${signs.stopping} draining`)}  ${name} accepts no new roots${away}`
 }
 
 /** `2 roots and 1 shard there`. */
@@ -39,6 +39,6 @@ function stayingText({ path, to, fault }: Staying, style: Style): string {
   if (fault !== null)
     return `${shown}  ${style.paint('bad', style.safe(fault.code))}: ${style.safe(fault.message, 500)}`
   return to === null
-    ? `${shown}  nobody else can have it`
+    ? `${shown}  no eligible node`
     : `${shown}  ${style.characters.arrow} ${style.safe(to, 120)}`
 }

@@ -1,4 +1,4 @@
-// An echo: a terminal's output as readline sees it, which can be silent while something else has the screen.
+// Readline's output stream, which can be muted during a full-screen view.
 import { Writable } from 'node:stream'
 
 /** The parts of a terminal that readline asks for. */

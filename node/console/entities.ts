@@ -1,4 +1,4 @@
-// The command entities: a line for each entity definition.
+// Console output for `entities`.
 import { entities as verb } from '../verbs/entities.ts'
 import { tableLines } from './columns.ts'
 import { withNode } from './actor-columns.ts'
@@ -10,17 +10,17 @@ import type { AnyCommand } from './command.ts'
 
 const columns: readonly Column<EntityLine>[] = [
   { title: 'NAME', field: 'definition', tint: 'strong' },
-  { title: 'AWAKE', field: 'resident', align: 'right' },
+  { title: 'ACTIVE', field: 'resident', align: 'right' },
   { title: 'MAX', field: 'residentMax', align: 'right' },
-  { title: 'SLEEPS AFTER', field: 'idleMs', align: 'right', text: ({ idleMs }) => timeText(idleMs) },
-  { title: 'WOKEN', field: 'activated', align: 'right' },
-  { title: 'SLEPT', field: 'passivated', align: 'right' },
-  { title: 'FOR ROOM', field: 'evicted', align: 'right' },
+  { title: 'IDLE TIMEOUT', field: 'idleMs', align: 'right', text: ({ idleMs }) => timeText(idleMs) },
+  { title: 'ACTIVATED', field: 'activated', align: 'right' },
+  { title: 'PASSIVATED', field: 'passivated', align: 'right' },
+  { title: 'EVICTED', field: 'evicted', align: 'right' },
   { title: 'FAILED', field: 'failed', align: 'right' },
   { title: 'FULL', field: 'refusedFull', align: 'right' },
   { title: 'COOLING', field: 'refusedCooling', align: 'right' },
   {
-    title: 'KEPT AWAKE BY',
+    title: 'KEPT ACTIVE BY',
     field: 'keptAwake',
     text: ({ keptAwake }) =>
       Object.entries(keptAwake)
@@ -34,8 +34,8 @@ export const entities: AnyCommand = answering(verb, {
   print: (data, style) => {
     if (data.entities.length === 0)
       return style.paint('faint', 'No entities. A program declares them with node.entities(definition).')
-    const waiting = data.waiting === 0 ? '' : `, ${data.waiting} offers wait`
-    const sum = `${data.resident} of ${data.residentMax} awake${waiting}`
+    const waiting = data.waiting === 0 ? '' : `, ${data.waiting} offers waiting`
+    const sum = `${data.resident} of ${data.residentMax} active${waiting}`
     return [
       ...tableLines(data.entities, withNode(columns, data.entities), style),
       style.paint('faint', sum),

@@ -1,10 +1,10 @@
-// An envelope: one answer as a line of JSON for programs, versioned.
+// The versioned JSON line format of `--json`.
 import type { Fault, FaultRecord } from '../../runtime/fault.ts'
 
-/** Rises when a field changes or goes; new fields come without. */
+/** Bump when a field changes or is removed; added fields are compatible. */
 export const envelopeSchema = 'troupe.console/v1'
 
-/** Why a stream ended: it had reached its bounds, or somebody had enough. */
+/** The last entry of a stream. */
 export interface StreamEnd {
   readonly records: number
   readonly reason: 'complete' | 'cancelled'
@@ -22,7 +22,6 @@ export interface Answer {
   readonly error?: FaultRecord
 }
 
-/** What goes into an envelope. */
 export type Content = { readonly data: unknown } | { readonly end: StreamEnd } | { readonly error: Fault }
 
 /** Writes one line, without an end of line. */

@@ -1,4 +1,4 @@
-// The command events: a line for each event of the journal.
+// Console output for `events`.
 import { dayTime } from './time-text.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { events as verb } from '../verbs/events.ts'
@@ -8,7 +8,7 @@ import type { AnyCommand } from './command.ts'
 import type { EventLine } from '../verbs/events.ts'
 import type { Style } from './style.ts'
 
-/** Characters of a name, or of all tags: what the journal holds may be anybody's. */
+/** Length limit for names and tags, which are untrusted. */
 const nameMax = 120
 
 export const events: AnyCommand = streaming(verb, { record: lineText })

@@ -1,4 +1,4 @@
-// The text of an exit: how an actor ended, in a line.
+// Formats an actor's exit.
 import type { Exit } from '../../runtime/exit.ts'
 import type { Style } from './style.ts'
 

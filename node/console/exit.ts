@@ -1,4 +1,4 @@
-// The command exit: leaves the console; the node then stops kindly.
+// The `exit` built-in.
 import { own } from './command.ts'
 import type { AnyCommand } from './command.ts'
 
@@ -7,7 +7,7 @@ type ExitInput = Readonly<Record<string, never>>
 export const exit: AnyCommand = own<ExitInput, object>(
   {
     name: 'exit',
-    summary: 'Leaves the console; all actors are stopped kindly.',
+    summary: 'Exit the console and stop all actors gracefully.',
     risk: 'high',
     role: 'admin',
     parameters: {},

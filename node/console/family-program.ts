@@ -1,4 +1,4 @@
-// A family program: tasks behind one first word that need no console, such as `troupe journal ls ./data`; how they are called and answer.
+// Runs a group of subcommands that need no console, such as `troupe journal ls ./data`.
 import { called, actsOf } from './family.ts'
 import { commandLines, helpPage } from './help-page.ts'
 import { envelope } from './envelope.ts'
@@ -17,13 +17,12 @@ import type { Output } from './output.ts'
 import type { SessionOptions } from './session.ts'
 import type { Surface } from './showing.ts'
 
-/** What it needs of the world; a test brings its own. */
 export interface FamilySurroundings {
   readonly stdout: Writable & { readonly isTTY?: boolean; readonly columns?: number }
   readonly stderr: Writable & { readonly isTTY?: boolean }
   readonly env: Readonly<Record<string, string | undefined>>
   readonly clock: Clock
-  /** Aborted when somebody does not want it any more. */
+  /** Aborted on interrupt. */
   readonly signal: AbortSignal
 }
 
@@ -35,7 +34,7 @@ export interface FamilyTask extends AnySignature {
 export interface Family<T extends FamilyTask> {
   /** The first word of all its tasks. */
   readonly name: string
-  /** What its help shows behind a task. */
+  /** Operands shown in the usage line. */
   readonly operands: string
   readonly tasks: readonly T[]
   /** The input has gone through `inputOf` with the parameters of the task. */
@@ -90,7 +89,7 @@ export class FamilyProgram<T extends FamilyTask> {
     }
   }
 
-  /** @returns undefined if help was asked for, which is said then @throws {Fault} */
+  /** @returns undefined after printing help @throws {Fault} */
   async #understand(): Promise<Understood<T> | undefined> {
     const { words } = this.#options
     const { name, operands, tasks } = this.#family

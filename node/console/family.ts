@@ -1,4 +1,4 @@
-// A family of commands: those whose names begin with the same word, such as `journal ls` and `journal show`.
+// Resolves command names, including groups such as `journal ls` and `journal show`.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { nearest } from '../../runtime/nearest.ts'
@@ -23,7 +23,7 @@ export function called<C extends Named>(commands: readonly C[], tokens: readonly
   return { command: commandNamed(commands, name), words: tokens.slice(1) }
 }
 
-/** What may stand behind the first word of a family, in the order of the table; empty for a word that is none. */
+/** A group's subcommands in registry order; empty if `first` is not a group. */
 export function actsOf(commands: readonly Named[], first: string): string[] {
   return commands.flatMap(({ name }) => (name.startsWith(`${first} `) ? [name.slice(first.length + 1)] : []))
 }
@@ -40,15 +40,22 @@ export function commandNamed<C extends Named>(commands: readonly C[], name: stri
   const shown = escapeText(name, 60)
   const acts = actsOf(commands, name)
   if (acts.length > 0) {
-    throw new Fault('command-unknown', `Cannot run "${shown}": it is ${acts.length} commands`, {
-      hint: `Write one of: ${acts.map((act) => `${name} ${act}`).join(', ')}.`,
-    })
+    throw new Fault(
+      'command-unknown',
+      `Cannot run "${shown}": it requires one of ${acts.length} subcommands`,
+      {
+        hint: `Use one of: ${acts.map((act) => `${name} ${act}`).join(', ')}.`,
+      },
+    )
   }
   const near = nearest(
     name,
     commands.map((command) => command.name),
   )
   throw new Fault('command-unknown', `Cannot run "${shown}": there is no such command`, {
-    hint: near === undefined ? 'See all with "help".' : `Did you mean "${near}"? See all with "help".`,
+    hint:
+      near === undefined
+        ? 'List commands with "help".'
+        : `Did you mean "${near}"? List commands with "help".`,
   })
 }

@@ -1,20 +1,20 @@
-// Far offers: what Tab offers of other nodes: their names, the names that the cluster knows, and what lives below them.
+// Tab completion for node names and for actors on other nodes.
 import { expired, within } from '../verbs/within.ts'
 import { paths } from '../verbs/paths.ts'
 import { runFar } from '../verbs/far-verb.ts'
 import type { Member } from '../../actors/cluster/state/member.ts'
 import type { Node } from '../node.ts'
 
-/** Names that are offered of one node, and of the cluster. */
+/** Maximum suggestions per source. */
 const offersMax = 50
-/** Names of the cluster that one Tab looks at. */
+/** Maximum cluster roots scanned. */
 const homesLookedMax = 20_000
-/** Nodes that one Tab asks; of more than these only the names that all know are offered. */
+/** Maximum nodes queried. Larger clusters complete only named roots. */
 const askedMax = 16
 /** How long Tab waits for other nodes, in milliseconds. */
 const offerMsMax = 200
 
-/** Names of nodes, and "all" where somebody has begun to write it. */
+/** Matching node names, plus "all". */
 export function nodeNames({ cluster }: Node, word: string): string[] {
   if (cluster === undefined) return []
   const found = [...cluster.facts.members()].map(({ name }) => name).filter((name) => name.startsWith(word))
@@ -36,7 +36,7 @@ export async function farPaths(node: Node, word: string): Promise<string[]> {
   return [...named, ...answers.flat()]
 }
 
-/** Who may know more: who has the root that the word is below, or all if they are few. */
+/** The nodes to query: the host of the enclosing root, or all of them in a small cluster. */
 function membersFor({ cluster }: Node, word: string): Member[] {
   if (cluster === undefined) return []
   const { facts, member: own } = cluster
@@ -57,7 +57,7 @@ async function pathsIn({ fleet, runtime }: Node, { number }: Member, word: strin
     if (answer === expired) enough.abort()
     return Array.isArray(answer) ? answer.filter((path) => typeof path === 'string') : []
   } catch {
-    // Who refuses or is gone offers nothing.
+    // Completion ignores nodes that refuse or are unreachable.
     return []
   }
 }

@@ -1,4 +1,4 @@
-// The text of a fault: what happened and what to do, for people.
+// Formats a fault and its hint.
 import type { Fault } from '../../runtime/fault.ts'
 import type { Style } from './style.ts'
 

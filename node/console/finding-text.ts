@@ -1,4 +1,4 @@
-// The text of a finding: what is not as it was written in a journal, and where.
+// Formats a journal verification finding.
 import type { JournalFinding } from '../journal/upkeep.ts'
 import type { Style } from './style.ts'
 

@@ -1,4 +1,4 @@
-// A further program: a family of tasks that stands above the node, such as `troupe scenario`; the door of the package hands it in.
+// Subcommand groups from higher layers, such as `troupe scenario`, injected by the entry point.
 import { FamilyProgram } from './family-program.ts'
 import { showAnswer } from './showing.ts'
 import type { ExitCode, Outcome } from './outcome.ts'
@@ -14,7 +14,7 @@ export interface FurtherProgram {
   readonly name: string
   /** What `troupe --help` says of it, after `"troupe NAME --help"`. */
   readonly tells: string
-  /** Loads its tasks: only who calls it waits for them. */
+  /** Loads the tasks lazily. */
   load(): Promise<readonly FurtherTask[]>
 }
 
@@ -23,12 +23,12 @@ export interface FurtherTask extends FamilyTask {
   show(input: Readonly<Record<string, unknown>>, surface: Surface): Promise<Outcome>
 }
 
-/** A task as it is written: named as it is called, `scenario run`, without the `troupe` before it. */
+/** A task definition. Its name omits `troupe`: `scenario run`. */
 export interface FurtherVerb<I, D> extends Signature<I> {
   run(input: I, context: VerbContext, surface: Surface): Promise<D>
 }
 
-/** Binds what a task does to how people see its answer; whoever asks for JSON gets the answer itself. */
+/** Binds a task to its view. `--json` bypasses the view. */
 export function furtherTask<I, D>(verb: FurtherVerb<I, D>, view: View<D>): FurtherTask {
   const { name, examples } = verb
   return {
@@ -37,14 +37,14 @@ export function furtherTask<I, D>(verb: FurtherVerb<I, D>, view: View<D>): Furth
     command: name,
     examples: examples.map((example) => `troupe ${example}`),
     show: (input, surface) => {
-      // The view is given what the same `run` has returned, and `run` what the parameters have made of the words.
+      // The casts are safe: `run` receives validated input, and the view receives the result of `run`.
       const command = {
         name,
         print: (data: unknown, style: Style) => view.print(data as D, style),
         isNo: (data: unknown) => view.isNo?.(data as D) ?? false,
       }
       const run = (context: VerbContext): Promise<D> => verb.run(input as I, context, surface)
-      // It ends by itself when it is cancelled, and is waited for: it may have processes to end.
+      // Wait for the task even after cancellation: it may have child processes to stop.
       const patient = { ...surface, signal: new AbortController().signal }
       return showAnswer({ command, run: (context) => run({ ...context, signal: surface.signal }) }, patient)
     },

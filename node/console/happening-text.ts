@@ -1,4 +1,4 @@
-// The text of a happening: one lifecycle event in a line.
+// Formats a lifecycle event as one line.
 import { dayTime } from './time-text.ts'
 import type { EventKind } from '../../runtime/event-log.ts'
 import type { Happening } from '../verbs/happening.ts'

@@ -1,4 +1,4 @@
-// The help page: what a command takes, and the list of all commands, made from their signatures.
+// Generates help pages and the command reference from signatures.
 import { durationText, optionOf, parametersOf, summaryOf, usageOf } from '../verbs/usage.ts'
 import type { AnyParameter } from '../verbs/parameter.ts'
 import type { AnySignature } from '../verbs/verb.ts'
@@ -6,7 +6,7 @@ import type { Style } from './style.ts'
 
 /** Columns of a help page. */
 const columnsMax = 80
-/** Characters of a name beside which its summary stands; a longer one has a line of its own. */
+/** Longer names get a line of their own. */
 const nameMax = 18
 
 /** Everything about one command. */
@@ -63,7 +63,7 @@ function leftOf(name: string, parameter: AnyParameter): string {
   return `${short}${optionOf(name, parameter)}`
 }
 
-/** What documents say of all commands: Markdown, made from the same signatures. */
+/** The Markdown reference for all commands. */
 export function reference(signatures: readonly AnySignature[]): string {
   return signatures.map((signature) => referenceOf(signature).join('\n')).join('\n\n')
 }

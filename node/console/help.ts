@@ -1,4 +1,4 @@
-// The command help: all commands, or one of them.
+// The `help` built-in.
 import { optional, text } from '../verbs/parameter.ts'
 import { parametersOf, usageOf } from '../verbs/usage.ts'
 import { own } from './command.ts'
@@ -27,12 +27,12 @@ interface Helped {
 export const help: AnyCommand = own<HelpInput, Helped>(
   {
     name: 'help',
-    summary: 'Shows what there is to say, or what one command takes.',
+    summary: "List commands, or show one command's usage.",
     risk: 'low',
     role: 'view',
     parameters: {
-      command: optional(text('which command')),
-      act: optional(text('the second word of its name, if it has two')),
+      command: optional(text('command name')),
+      act: optional(text('subcommand name')),
     },
     examples: ['help', 'help ask', 'help journal', 'help journal ls'],
     run({ commands }, { command, act }) {
@@ -52,7 +52,7 @@ export const help: AnyCommand = own<HelpInput, Helped>(
       return [
         ...commandLines(commands, style),
         '',
-        style.paint('faint', '"help COMMAND" tells more; Tab completes; Ctrl-C cancels; "exit" leaves.'),
+        style.paint('faint', '"help COMMAND" shows details; Tab completes; Ctrl-C cancels; "exit" quits.'),
       ].join('\n')
     },
   },

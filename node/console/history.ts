@@ -1,4 +1,4 @@
-// The history: the lines that were typed, kept for the next console; never a reason to fail.
+// Persistent command history. I/O errors are ignored.
 import { join } from 'node:path'
 import type { Disk } from '../../runtime/disk.ts'
 
@@ -6,10 +6,10 @@ import type { Disk } from '../../runtime/disk.ts'
 export const historyLinesMax = 1_000
 /** Characters of a line that is kept. */
 const lineMax = 4_000
-/** Bytes of the file that are read; a longer one is begun anew. */
+/** A larger file is not loaded. */
 const bytesMax = 4_000_000
 
-/** After XDG: state that may be lost. Undefined where there is no home. */
+/** The XDG state path; undefined without a home directory. */
 export function historyPath(env: Readonly<Record<string, string | undefined>>): string | undefined {
   const state = env['XDG_STATE_HOME']
   if (state !== undefined && state.startsWith('/')) return join(state, 'troupe', 'history')
@@ -17,7 +17,7 @@ export function historyPath(env: Readonly<Record<string, string | undefined>>): 
   return home === undefined || home === '' ? undefined : join(home, '.local', 'state', 'troupe', 'history')
 }
 
-/** Lines go to the file as they come, so that several consoles can share it; only its owner may read it. */
+/** Appends each line immediately, so consoles can share the file. Only the owner can read it. */
 export class History {
   readonly #disk: Disk
   readonly #path: string | undefined
@@ -28,7 +28,7 @@ export class History {
     this.#path = path
   }
 
-  /** The kept lines, the newest first, as readline wants them; cuts the file where it has grown too long. */
+  /** Returns lines newest first, as readline expects, and trims an overlong file. */
   async load(): Promise<string[]> {
     const path = this.#path
     if (path === undefined) return []
@@ -40,7 +40,7 @@ export class History {
     return kept.toReversed()
   }
 
-  /** Keeps a line, unless it begins with a space: that is how one keeps a secret out. */
+  /** Lines that start with a space are not saved, which keeps secrets out of the file. */
   add(line: string): void {
     const path = this.#path
     if (path === undefined || line.trim() === '' || line.startsWith(' ') || line.length > lineMax) return
@@ -53,7 +53,7 @@ export class History {
   }
 
   #write(write: () => Promise<void>): Promise<void> {
-    // A disk that is full or forbidden costs the history, nothing else.
+    // History is best effort.
     this.#writing = this.#writing.then(write).catch(() => {})
     return this.#writing
   }

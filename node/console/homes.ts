@@ -1,4 +1,4 @@
-// The command homes: a line for each named root of the cluster.
+// Console output for `homes`.
 import { answering, table } from './command.ts'
 import { homes as verb } from '../verbs/homes.ts'
 import { tableLines } from './columns.ts'
@@ -17,7 +17,7 @@ const columns: readonly Column<HomeLine>[] = [
 export const homes: AnyCommand = answering(verb, {
   table: table((data) => data.homes, columns),
   print({ homes: all, total }, style) {
-    if (all.length === 0) return style.paint('faint', 'No homes. A root that is spawned with a name has one.')
+    if (all.length === 0) return style.paint('faint', 'No homes. Only named roots have one.')
     const left = total - all.length
     const more = style.paint(
       'faint',
@@ -27,9 +27,9 @@ export const homes: AnyCommand = answering(verb, {
   },
 })
 
-/** `b`, `b (starts)`, `nobody, waits for b`. */
+/** `b`, `b (starting)`, `none, waiting for b`. */
 function nodeText({ node, member, isSettled, onLoss, lastNode }: HomeLine): string {
   if (member === 0)
-    return onLoss === 'wait' || onLoss === 'follow' ? `nobody, waits for ${lastNode}` : 'nobody yet'
-  return isSettled ? node : `${node} (starts)`
+    return onLoss === 'wait' || onLoss === 'follow' ? `none, waiting for ${lastNode}` : 'unassigned'
+  return isSettled ? node : `${node} (starting)`
 }

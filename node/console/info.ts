@@ -1,4 +1,4 @@
-// The command info: what one actor is, in pairs.
+// Console output for `info`.
 import { info as verb } from '../verbs/info.ts'
 import { remarks } from './actor-columns.ts'
 import { answering } from './command.ts'
@@ -42,7 +42,7 @@ function whatItDid(actor: Info): Pairs {
     ['mailbox', `${actor.waiting} of ${actor.messagesMax} waiting, ${actor.overflow} when full`],
     [
       'accepted',
-      `${actor.accepted} = ${actor.handled} handled + ${actor.waiting} waiting + ${actor.stashed} stashed + ${actor.inHand} in hand + ${actor.dead} dead`,
+      `${actor.accepted} = ${actor.handled} handled + ${actor.waiting} waiting + ${actor.stashed} stashed + ${actor.inHand} in progress + ${actor.dead} dead`,
     ],
     ['refused', actor.refused === 0 ? '' : String(actor.refused)],
     ['timers', actor.timers === 0 ? '' : String(actor.timers)],
@@ -58,13 +58,15 @@ function journalText({ journal }: Info): string {
   const { seq, epoch, letters, durableTimers } = journal
   return [
     `record ${seq}, epoch ${epoch}`,
-    ...(letters === 0 ? [] : [`${letters} ${letters === 1 ? 'letter' : 'letters'} on the way`]),
+    ...(letters === 0
+      ? []
+      : [`${letters} reliable ${letters === 1 ? 'message' : 'messages'} unacknowledged`]),
     ...(durableTimers === 0 ? [] : [`${durableTimers} durable ${durableTimers === 1 ? 'timer' : 'timers'}`]),
   ].join('; ')
 }
 
 function entityText({ entity }: Info): string {
   if (entity === null) return ''
-  const kept = entity.keptAwakeBy === null ? '' : `; kept awake by ${entity.keptAwakeBy}`
-  return `sleeps when idle for ${timeText(entity.idleMs)}${kept}`
+  const kept = entity.keptAwakeBy === null ? '' : `; kept active by ${entity.keptAwakeBy}`
+  return `passivates when idle for ${timeText(entity.idleMs)}${kept}`
 }

@@ -1,7 +1,6 @@
-// Jobs: the streams that go on while the prompt is free.
+// Background streams, started with a trailing `&`.
 import { Fault } from '../../runtime/fault.ts'
 
-/** Streams that may go on at once. */
 export const jobsMax = 8
 
 export class Jobs {
@@ -16,9 +15,9 @@ export class Jobs {
     if (this.#running.size >= jobsMax) {
       throw new Fault(
         'jobs-full',
-        `Cannot go on with this beside the prompt: ${this.#running.size} of ${jobsMax} streams do`,
+        `Cannot start a background job: ${this.#running.size} of ${jobsMax} are running`,
         {
-          hint: 'End them with Ctrl-C, or give them bounds.',
+          hint: 'Stop them with Ctrl-C, or limit them with --count or --for.',
         },
       )
     }
@@ -27,14 +26,14 @@ export class Jobs {
     this.#running.set(controller, job)
   }
 
-  /** Ends all; says whether there was one. */
+  /** Cancels all jobs and returns whether there were any. */
   cancel(): boolean {
     const had = this.#running.size > 0
     for (const controller of this.#running.keys()) controller.abort()
     return had
   }
 
-  /** Ends all and waits until they have. */
+  /** Cancels all jobs and waits for them. */
   async close(): Promise<void> {
     const ends = [...this.#running.values()]
     this.cancel()

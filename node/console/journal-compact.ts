@@ -1,4 +1,4 @@
-// The command journal compact: how much room the journal has given back.
+// Console output for `journal compact`.
 import { journalCompact as verb } from '../verbs/journal-compact.ts'
 import { answering } from './command.ts'
 import { countText } from './count-text.ts'

@@ -1,4 +1,4 @@
-// The command journal export: writes the journal into a file of lines of JSON.
+// The `journal export` command.
 import { archiveOf } from '../verbs/archive-of.ts'
 import { exportJournal } from '../journal/journal-export.ts'
 import { file, option, text } from '../verbs/parameter.ts'
@@ -16,16 +16,15 @@ export interface JournalExportInput {
 
 export const journalExportSignature: Signature<JournalExportInput> = {
   name: 'journal export',
-  summary:
-    'Writes all records of the journal into a new file, one line of JSON for each, so that "journal import" brings them back.',
+  summary: 'Export the journal to a new NDJSON file that "journal import" can restore.',
   details:
-    'What is appended meanwhile is not in it. How far projections have come is left out: positions are those of this journal; ' +
-    'they begin anew elsewhere.',
+    'Records appended during the export are not included. Neither are projection checkpoints, because positions are specific to one journal; ' +
+    'projections start over after an import.',
   risk: 'medium',
   role: 'admin',
   parameters: {
-    file: file('a file that is not there yet'),
-    actor: option(text('only these: * stands for any part of a segment, ** for any segments')),
+    file: file('output file; must not exist'),
+    actor: option(text('path pattern: * matches within a segment, ** matches any segments')),
   },
   examples: ['journal export ./backup.ndjson', `journal export ./bank.ndjson --actor 'bank/**'`],
 }

@@ -1,4 +1,4 @@
-// The command journal import: brings back what an export has written.
+// The `journal import` command.
 import { archiveOf } from '../verbs/archive-of.ts'
 import { importJournal } from '../journal/journal-import.ts'
 import { file } from '../verbs/parameter.ts'
@@ -14,14 +14,13 @@ export interface JournalImportInput {
 
 export const journalImportSignature: Signature<JournalImportInput> = {
   name: 'journal import',
-  summary:
-    'Adds the records of an export to the journal, for actors that have none, or only the first of those in the file.',
+  summary: 'Import an export file; each actor must have no records yet, or a prefix of those in the file.',
   details:
-    'The file is checked as a whole before anything is added. An import that broke off can be run again, and goes on where it was. ' +
-    'Actors whose first records were dropped before the export begin with record 1.',
+    'The whole file is validated first. Run an interrupted import again to resume it. ' +
+    'Actors whose early records were dropped before the export are renumbered from 1.',
   risk: 'high',
   role: 'admin',
-  parameters: { file: file('what "journal export" has written') },
+  parameters: { file: file('a file written by "journal export"') },
   examples: ['journal import ./backup.ndjson'],
 }
 
@@ -30,9 +29,9 @@ export const journalImportView: View<Imported> = {
   print({ records, present, loose, actors, renumbered }, style) {
     return [
       `${style.paint('good', `${style.characters.ok} ${countText(records, 'record')}`)} of ${countText(actors, 'actor')}`,
-      ...(present === 0 ? [] : [`${present} there already`]),
-      ...(renumbered === 0 ? [] : [`${countText(renumbered, 'actor')} with other numbers than in the file`]),
-      ...(loose === 0 ? [] : [`${countText(loose, 'record')} left out that nothing lies before`]),
+      ...(present === 0 ? [] : [`${present} already present`]),
+      ...(renumbered === 0 ? [] : [`${countText(renumbered, 'actor')} renumbered`]),
+      ...(loose === 0 ? [] : [`${countText(loose, 'record')} skipped (earlier records missing)`]),
     ].join(', ')
   },
 }

@@ -1,4 +1,4 @@
-// The command journal ls: a line for each actor that has records.
+// Console output for `journal ls`.
 import { journalLs as verb } from '../verbs/journal-ls.ts'
 import { tableLines } from './columns.ts'
 import { answering, table } from './command.ts'
@@ -26,11 +26,10 @@ export const journalLsView: View<KeptList> = {
         : [
             style.paint(
               'faint',
-              `${style.characters.more} there may be more; go on with --after ${style.safe(after, 600)}`,
+              `${style.characters.more} there may be more; continue with --after ${style.safe(after, 600)}`,
             ),
           ]
-    if (actors.length === 0 && after === null)
-      return style.paint('faint', 'No actor of that kind has records.')
+    if (actors.length === 0 && after === null) return style.paint('faint', 'No matching actor has records.')
     return [...tableLines(actors, columns, style), ...more].join('\n')
   },
 }

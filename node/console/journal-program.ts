@@ -1,4 +1,4 @@
-// The program `troupe journal`: looks after the journal in a folder, without a node.
+// `troupe journal`: offline journal maintenance.
 import { resolve } from 'node:path'
 import { FamilyProgram } from './family-program.ts'
 import { journalTasks } from './journal-tasks.ts'
@@ -11,7 +11,6 @@ import type { SessionOptions } from './session.ts'
 import type { Surface } from './showing.ts'
 import type { Task } from './journal-tasks.ts'
 
-/** What it needs of the world; a test brings its own. */
 export interface JournalSurroundings extends Omit<FamilySurroundings, 'clock'> {
   readonly offline: OfflineParts
 }
@@ -45,7 +44,7 @@ async function perform(offline: OfflineParts, order: Order, surface: Surface): P
   }
 }
 
-/** The end of a long log is read first: that may take its time, too. */
+/** Opening scans the log's tail, which can be slow, so it reports progress. */
 async function open(
   offline: OfflineParts,
   { task, input }: Order,

@@ -1,4 +1,4 @@
-// The command journal show: a line for each record, and below it what it says.
+// Console output for `journal show`.
 import { journalShow as verb } from '../verbs/journal-show.ts'
 import { streaming } from './command.ts'
 import { timeText } from './time-text.ts'
@@ -10,7 +10,7 @@ import type { Style } from './style.ts'
 
 /** Characters of one value. */
 const valueMax = 400
-/** Characters of a name: what a journal holds may be anybody's. */
+/** Length limit for names, which are untrusted. */
 const nameMax = 200
 const whatWidth = 8
 
@@ -18,7 +18,7 @@ export const journalShowView: StreamView<JournalShowInput, ShownRecord> = { reco
 
 export const journalShow: AnyCommand = streaming(verb, journalShowView)
 
-/** `12  2026-01-01T00:00:00.000Z  commit  epoch 1  [money]`, and a line for each thing that it says. */
+/** `12  2026-01-01T00:00:00.000Z  commit  epoch 1  [money]`, then one line per entry. */
 function recordText({ seq, at, kind, epoch, tags, says }: ShownRecord, style: Style): string {
   const head = [
     style.paint('strong', String(seq)),

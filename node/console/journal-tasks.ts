@@ -1,4 +1,4 @@
-// The tasks of `troupe journal`: what can be done to the journal in a folder while its node does not run.
+// The subcommands of `troupe journal`, for a journal whose node is stopped.
 import { compactJournal, journalCompact } from '../verbs/journal-compact.ts'
 import { exportJournal } from '../journal/journal-export.ts'
 import { file, option, text } from '../verbs/parameter.ts'
@@ -26,7 +26,7 @@ import type { StreamView, View } from './command.ts'
 import type { Outcome } from './outcome.ts'
 import type { Surface } from './showing.ts'
 
-/** An open journal, and the disk that files beside it are on. */
+/** An open journal and the disk for import and export files. */
 export interface Bench {
   readonly archive: OfflineArchive
   readonly disk: DurableDisk
@@ -35,17 +35,16 @@ export interface Bench {
 export interface Task extends AnySignature {
   /** As it is called in a console: `journal ls`. */
   readonly command: string
-  /** Whose a journal becomes that is made for it; undefined if it needs one that is there. */
+  /** The identity for a newly created journal; undefined if the task needs an existing one. */
   makeFor(disk: DurableDisk, input: unknown): Promise<LogIdentity> | undefined
   show(bench: Bench, input: unknown, surface: Surface): Promise<Outcome>
 }
 
-/** What each takes first. */
 interface InFolder {
   readonly folder: string
 }
 
-// The makers forget the types of one task: its input has gone through `inputOf` with the parameters of its own signature.
+// These factories erase types. Safe because `inputOf` validates the input against the same signature.
 
 function answer<I, D>(
   signature: Signature<I>,
@@ -90,7 +89,7 @@ function stream<I, R>(
 
 function inFolder<I>(signature: Signature<I>): Omit<Task, 'show'> {
   const { name, examples, parameters } = signature
-  const folder: Parameters<InFolder> = { folder: file('where the journal is') }
+  const folder: Parameters<InFolder> = { folder: file('journal folder') }
   return {
     ...signature,
     name: `troupe ${name}`,
@@ -101,7 +100,6 @@ function inFolder<I>(signature: Signature<I>): Omit<Task, 'show'> {
   }
 }
 
-/** Whose a journal becomes that an import makes. */
 interface ImportInput {
   readonly file: string
   readonly node: string | undefined
@@ -113,14 +111,14 @@ const importTask: Task = {
       ...journalImportSignature,
       parameters: {
         ...journalImportSignature.parameters,
-        node: option(text('whose journal it becomes where there is none; default: that of the export')),
+        node: option(text('node name for a newly created journal; default the name in the export')),
       },
     },
     ({ archive, disk }, input, context) => importJournal(archive, disk, input.file, context),
     journalImportView,
   ),
   makeFor: async (disk, input) => {
-    // Its own parameters.
+    // Validated against this task's parameters.
     const { file: path, node } = input as ImportInput
     const head = await exportHead(disk, path)
     return { node: node ?? head.node ?? 'local', cluster: head.cluster ?? noCluster }
@@ -134,8 +132,8 @@ interface Accepted {
 
 const acceptSignature: Signature<Readonly<Record<string, never>>> = {
   name: 'journal accept',
-  summary: 'Takes the damage in a journal as a loss: its actors live on with what can be read of them.',
-  details: 'Keep a copy of the folder first: what was lost is not looked for again.',
+  summary: 'Accept journal damage as data loss, so that actors recover from the readable records.',
+  details: 'Back up the folder first: accepted losses are permanent.',
   risk: 'high',
   role: 'admin',
   parameters: {},
@@ -153,10 +151,7 @@ const accept: Task = answer(
     print: ({ accepted, findings }, style) =>
       [
         accepted === 0
-          ? style.paint(
-              'faint',
-              'There was no damage at this opening; what was suspected is suspected no more.',
-            )
+          ? style.paint('faint', 'No damage found on opening; earlier damage markers were cleared.')
           : style.paint('good', `${style.characters.ok} accepted as a loss:`),
         ...findings.map((finding) => `  ${findingText(finding, style)}`),
       ].join('\n'),

@@ -1,4 +1,4 @@
-// The command journal verify: whether the journal is whole, and what is not.
+// Console output for `journal verify`.
 import { journalVerify as verb } from '../verbs/journal-verify.ts'
 import { answering } from './command.ts'
 import { countText } from './count-text.ts'
@@ -19,7 +19,7 @@ export const journalVerifyView: View<Verified> = {
     const left = findingsCount - Math.min(findings.length, findingsShownMax)
     return [
       isWhole
-        ? style.paint('good', `${ok} the journal is whole`)
+        ? style.paint('good', `${ok} the journal is intact`)
         : style.paint('bad', `${failed} ${damaged} ${damaged === 1 ? 'place is' : 'places are'} damaged`),
       ...pairLines(
         [

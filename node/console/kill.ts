@@ -1,9 +1,9 @@
-// The command kill: prints how the actor stands after it.
-import { kill as verb } from '../verbs/kill.ts'
+// Console output for `kill`.
+import { kill as killCommand } from '../verbs/kill.ts'
 import { answering } from './command.ts'
 import type { AnyCommand } from './command.ts'
 
-export const kill: AnyCommand = answering(verb, {
+export const kill: AnyCommand = answering(killCommand, {
   print: ({ status, restarts }, style) =>
     `${style.status(status)}${restarts === 0 ? '' : `, ${restarts} restart${restarts === 1 ? '' : 's'}`}`,
 })

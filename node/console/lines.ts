@@ -1,9 +1,9 @@
-// Lines: a stream of bytes cut into lines, none of them longer than a console reads.
+// Splits a byte stream into lines of bounded length.
 import { lineCharactersMax } from './tokens.ts'
 
 /**
- * Yields each line as soon as its end has come; LF and CRLF both end one, and a byte order mark is no part of the first. Of a line that is
- * too long only so much is kept that whoever reads it sees that it is.
+ * Accepts LF and CRLF and strips a byte order mark. An overlong line is truncated just above the limit, so the
+ * consumer can still reject it.
  */
 export async function* linesOf(chunks: AsyncIterable<Uint8Array | string>): AsyncGenerator<string> {
   const decoder = new TextDecoder()

@@ -1,4 +1,4 @@
-// A literal: a payload as it is typed, JSON5.
+// Parses JSON5 payload literals.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 
@@ -9,7 +9,7 @@ const shownMax = 40
 export async function literal(text: string): Promise<unknown> {
   const strict = json(text)
   if (strict !== undefined) return strict
-  // Most payloads are JSON: who never types more does not wait for the parser of JSON5.
+  // Load the JSON5 parser lazily: most payloads are plain JSON.
   const { default: json5 } = await import('json5')
   try {
     return json5.parse<unknown>(text)
@@ -37,7 +37,7 @@ function literalInvalid(text: string, error: unknown): Fault {
     `Cannot read "${escapeText(text, shownMax)}" as a payload: ${escapeText(told, 200)}`,
     {
       hint: isWords
-        ? `Quote a text: '${text}'.`
+        ? `Quote strings: '${text}'.`
         : `Write a JSON5 literal, such as 3, 'text', [1, 2] or {amount: 5}.`,
     },
   )

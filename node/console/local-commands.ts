@@ -1,4 +1,4 @@
-// The commands of local nodes: what the console of `troupe up` can do to the processes that it has started.
+// The `local` commands, which control the processes started by `troupe up`.
 import { own, table } from './command.ts'
 import { tableLines } from './columns.ts'
 import { text } from '../verbs/parameter.ts'
@@ -24,7 +24,6 @@ const columns: readonly Column<LocalNode>[] = [
   { title: 'FOLDER', field: 'folder' },
 ]
 
-/** All of them, for the table of a console. */
 export function localCommands(nodes: LocalNodes): readonly AnyCommand[] {
   return [listing(nodes), killing(nodes), ending(nodes), starting(nodes)]
 }
@@ -33,7 +32,7 @@ function listing(local: LocalNodes): AnyCommand {
   return own<Readonly<Record<string, never>>, Listed>(
     {
       name: 'local ls',
-      summary: 'Lists the processes of the local nodes.',
+      summary: 'List the local node processes.',
       risk: 'low',
       role: 'view',
       parameters: {},
@@ -50,10 +49,7 @@ function listing(local: LocalNodes): AnyCommand {
 function killing(local: LocalNodes): AnyCommand {
   return own<NameInput, LocalNode | undefined>(
     {
-      ...named(
-        'kill',
-        'Kills the process of a local node, as kill -9 does: the others find out by themselves.',
-      ),
+      ...named('kill', 'Kill a local node with SIGKILL, leaving the others to detect the failure.'),
       run: async (_shell, { name }) => {
         await local.kill(name)
         return local.nodes.find((node) => node.name === name)
@@ -66,7 +62,7 @@ function killing(local: LocalNodes): AnyCommand {
 function ending(local: LocalNodes): AnyCommand {
   return own<NameInput, LocalNode | undefined>(
     {
-      ...named('stop', 'Ends a local node kindly: what lives there goes to the others first.'),
+      ...named('stop', 'Stop a local node gracefully, moving its actors to other nodes first.'),
       run: async (_shell, { name }) => {
         await local.end(name)
         return local.nodes.find((node) => node.name === name)
@@ -79,7 +75,7 @@ function ending(local: LocalNodes): AnyCommand {
 function starting(local: LocalNodes): AnyCommand {
   return own<NameInput, LocalNode | undefined>(
     {
-      ...named('start', 'Starts a local node that has ended, and waits until it is up.'),
+      ...named('start', 'Start a stopped local node and wait until it is up.'),
       run: async (_shell, { name }) => {
         await local.start(name)
         return local.nodes.find((node) => node.name === name)
@@ -98,7 +94,7 @@ function named(act: 'kill' | 'stop' | 'start', summary: string): Signature<NameI
     summary,
     risk: 'high',
     role: 'admin',
-    parameters: { name: text('of the node: n1, n2, …') },
+    parameters: { name: text('node name: n1, n2, …') },
     examples: [`local ${act} n2`],
   }
 }

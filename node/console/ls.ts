@@ -1,4 +1,4 @@
-// The command ls: a line for each actor.
+// Console output for `ls`.
 import { ls as verb } from '../verbs/ls.ts'
 import { actorColumns, withPlace } from './actor-columns.ts'
 import { tableLines } from './columns.ts'

@@ -1,4 +1,4 @@
-// The command mailbox: the messages that wait, in their order.
+// Console output for `mailbox`.
 import { mailbox as verb } from '../verbs/mailbox.ts'
 import { tableLines } from './columns.ts'
 import { answering, table } from './command.ts'
@@ -22,8 +22,8 @@ const columns: readonly Column<Waiting>[] = [
 export const mailbox: AnyCommand = answering(verb, {
   table: table(({ messages }) => messages, columns),
   print({ waiting, stashed, messagesMax, offers, messages }, style) {
-    const aside = `${stashed === 0 ? '' : `, ${stashed} stashed`}${offers === 0 ? '' : `, ${offers} senders wait for room`}`
-    const head = `${waiting} of ${messagesMax} messages wait${aside}`
+    const aside = `${stashed === 0 ? '' : `, ${stashed} stashed`}${offers === 0 ? '' : `, ${offers} senders blocked`}`
+    const head = `${waiting} of ${messagesMax} messages queued${aside}`
     const left = waiting - messages.length
     const more =
       left === 0 || messages.length === 0

@@ -1,4 +1,4 @@
-// The command mirrors: a line for each mirror of each node, or for each node that has records of one actor.
+// Console output for `mirrors`.
 import { answering, table } from './command.ts'
 import { mirrors as verb } from '../verbs/mirrors.ts'
 import { tableLines } from './columns.ts'
@@ -39,6 +39,6 @@ export const mirrors: AnyCommand = answering(verb, {
   print({ mirrors: all, copies }, style) {
     if (copies.length > 0) return tableLines(copies, copyColumns, style).join('\n')
     if (all.length > 0) return tableLines(all, columns, style).join('\n')
-    return style.paint('faint', 'No records. Durable actors of nodes with a journal have them.')
+    return style.paint('faint', 'No records. Only durable actors on nodes with a journal are replicated.')
   },
 })

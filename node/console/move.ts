@@ -1,4 +1,4 @@
-// The command move: what would move, or how long it took; before others are kept waiting it asks.
+// Console output for `move`, with a confirmation for disruptive moves.
 import { cancelledFault } from '../verbs/within.ts'
 import { flag } from '../verbs/parameter.ts'
 import { move as verb } from '../verbs/move.ts'
@@ -11,7 +11,7 @@ import type { Moved } from '../verbs/moved.ts'
 import type { MoveInput } from '../verbs/move.ts'
 import type { Style } from './style.ts'
 
-/** An expected pause, in milliseconds, from which on somebody at a terminal is asked first. */
+/** The estimated pause at which an interactive user must confirm. */
 export const askedPauseMsMin = 250
 
 interface Input extends MoveInput {
@@ -20,7 +20,7 @@ interface Input extends MoveInput {
 
 const asking: OwnVerb<Input, Moved> = {
   ...verb,
-  parameters: { ...verb.parameters, yes: flag('moves it without asking') },
+  parameters: { ...verb.parameters, yes: flag('skip the confirmation') },
   async run({ node, confirm, style }, { yes, ...input }, context) {
     if (confirm !== undefined && !yes && !input.dryRun) {
       const plan = await perform(node, verb, { ...input, dryRun: true }, context)
@@ -41,12 +41,12 @@ export const move: AnyCommand = own(asking, {
     if (whyNot !== null)
       return `${style.paint('bad', `${failed} ${style.safe(whyNot.code)}`)}: ${style.safe(whyNot.message, 500)}`
     const [from, to] = endsOf(moved, style)
-    if (from === to) return `${style.safe(path, 600)} lives ${toNode === null ? 'in' : 'on'} ${to} already`
+    if (from === to) return `${style.safe(path, 600)} is already ${toNode === null ? 'in' : 'on'} ${to}`
     return hasMoved ? movedText(moved, style) : planText(moved, style)
   },
 })
 
-/** Others would notice it, or go along, or there is no way back. */
+/** The move includes children, causes a long pause or is irreversible. */
 function isGrave({ actors, pauseMs, whyNot, oneWay, from, to, fromNode, toNode }: Moved): boolean {
   if (whyNot !== null || (from === to && fromNode === toNode)) return false
   return actors > 1 || (pauseMs ?? 0) >= askedPauseMsMin || oneWay !== null
@@ -63,10 +63,12 @@ function movedText(moved: Moved, style: Style): string {
   const { pausedMs, stranded, wasLate } = moved
   const { ok, more } = style.characters
   const done = `${style.paint('good', `${ok} moved`)} ${wayText(moved, style)}, paused for ${timeText(pausedMs ?? 0)}`
-  const late = 'it was decided already when it was to be taken back'
+  const late = 'too late to cancel: the move had already committed'
   const notes = [
     ...(wasLate ? [late] : []),
-    ...(stranded === null ? [] : [`it lives in the main thread there: ${style.safe(stranded.message, 500)}`]),
+    ...(stranded === null
+      ? []
+      : [`it is running in the target's main thread: ${style.safe(stranded.message, 500)}`]),
   ]
   return [done, ...notes.map((note) => style.paint('warning', `${more} ${note}`))].join('\n')
 }

@@ -1,4 +1,4 @@
-// The commands that move roots between nodes by a plan: each move with its reason and what became of it.
+// Console output for `cluster spread`, `cluster rebalance` and `cluster rollback`.
 import { answering, table } from './command.ts'
 import { clusterRebalance as rebalanceVerb } from '../verbs/cluster-rebalance.ts'
 import { clusterRollback as rollbackVerb } from '../verbs/cluster-rollback.ts'
@@ -35,21 +35,23 @@ export const clusterSpread: AnyCommand = answering(spreadVerb, {
   table: table(({ moves }) => moves, moveColumns),
   isNo: ({ moves }) => hasRefused(moves),
   print: ({ moves }, style) =>
-    moves.length === 0 ? 'nothing to move: the nodes are about level' : movesText(moves, style),
+    moves.length === 0 ? 'nothing to move: the nodes are balanced' : movesText(moves, style),
 })
 
 export const clusterRebalance: AnyCommand = answering(rebalanceVerb, {
   table: table(({ moves }) => moves, moveColumns),
   isNo: ({ moves }) => hasRefused(moves),
   print: ({ moves }, style) =>
-    moves.length === 0 ? 'nothing to move: nobody is sent more from another node' : movesText(moves, style),
+    moves.length === 0
+      ? 'nothing to move: no root receives more messages from another node'
+      : movesText(moves, style),
 })
 
 export const clusterRollback: AnyCommand = answering(rollbackVerb, {
   table: table(({ moves }) => moves, moveColumns),
   isNo: ({ moves }) => hasRefused(moves),
   print: ({ moves }, style) =>
-    moves.length === 0 ? 'nothing to move: all run the oldest code that is there' : movesText(moves, style),
+    moves.length === 0 ? 'nothing to move: all roots already run the oldest code' : movesText(moves, style),
 })
 
 export function hasRefused(moves: readonly NodeMoveEnd[]): boolean {

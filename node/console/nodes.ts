@@ -1,4 +1,4 @@
-// The command nodes: a line for each member of the cluster.
+// Console output for `nodes`.
 import { answering, table } from './command.ts'
 import { nodes as verb } from '../verbs/nodes.ts'
 import { tableLines } from './columns.ts'
@@ -29,7 +29,7 @@ const columns: readonly Column<NodeLine>[] = [
   },
   { title: 'ROOTS', field: 'roots', align: 'right' },
   { title: 'ACTORS', field: 'actors', align: 'right' },
-  { title: 'KNOWS', field: 'definitions', align: 'right' },
+  { title: 'DEFS', field: 'definitions', align: 'right' },
   { title: 'LABELS', field: 'labels', text: ({ labels }) => labels.join(' ') },
   { title: 'ADDRESS', field: 'addresses', text: ({ addresses }) => addresses[0] ?? '' },
 ]

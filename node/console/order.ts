@@ -1,4 +1,4 @@
-// An order: one line understood as a command with its input.
+// Parses a line into a command and its validated input.
 import { Fault } from '../../runtime/fault.ts'
 import { inputOf } from '../verbs/input.ts'
 import { readArguments } from './arguments.ts'
@@ -17,7 +17,7 @@ export interface Order {
 }
 
 /**
- * Understands a line; `--help` makes it a call for help.
+ * Parses a line. `--help` turns it into a `help` command.
  * @returns undefined for a line without words
  * @throws {Fault} `command-unknown` and those of `readArguments` and `inputOf`
  */
@@ -45,7 +45,6 @@ function helpOn(commands: readonly AnyCommand[], name: string): Order {
   }
 }
 
-/** Whatever a line ran into, as a fault. */
 export function faultOf(error: unknown, line: string): Fault {
   return Fault.wrap(error, 'command-failed', `Cannot run "${line}"`)
 }

@@ -1,4 +1,4 @@
-// An outcome: how one line ended, and the exit code that stands for it.
+// Command outcomes and exit codes.
 import type { Fault } from '../../runtime/fault.ts'
 
 /** Of a line and of the whole process. */
@@ -6,9 +6,9 @@ export type ExitCode = 0 | 1 | 2 | 130
 
 /** What each code means, for help and documents. */
 export const exitCodes: readonly (readonly [code: ExitCode, meaning: string])[] = [
-  [0, 'every line did what it says; also when the reader of the output went away'],
-  [1, 'a line ran and met a fault, or its answer is no'],
-  [2, 'a line could not be understood, or an option is wrong'],
+  [0, 'all commands succeeded, or the output pipe was closed'],
+  [1, 'a command failed or reported a negative result'],
+  [2, 'invalid command, argument or option'],
   [130, 'interrupted'],
 ]
 

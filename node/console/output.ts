@@ -1,29 +1,28 @@
-// Output: where a console's words go. A contract; the terminal, a pipe and tests have one each.
+// The console's output interface, implemented by the terminal, pipes and tests.
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
 
 /** A screen that is redrawn. */
 export interface Screen {
   show(text: string): void
-  /** Puts back what was there before. */
+  /** Restores the previous screen. */
   giveBack(): void
 }
 
 /** One line that is redrawn in its place. */
 export interface RedrawnLine {
   show(text: string): void
-  /** Leaves nothing of it. */
   clear(): void
 }
 
 export interface Output {
-  /** One answer or record, without an end of line. */
+  /** Writes a result or record and appends a newline. */
   write(text: string): void
-  /** Faults and notices for people, likewise. */
+  /** Writes a fault or notice and appends a newline. */
   notice(text: string): void
   /** Takes the whole screen; undefined where there is none. */
   takeScreen(onKey: (key: string) => void): Screen | undefined
-  /** A line below all that was written, until something else is; undefined where nothing can be redrawn. */
+  /** A status line below the output; undefined if redrawing is unsupported. */
   takeLine(): RedrawnLine | undefined
-  /** Asks for a yes, and resolves once there is an answer, or the signal is aborted, which is a no; left out where nobody can be asked. */
+  /** Asks for confirmation; an abort counts as no. Absent when not interactive. */
   confirm?(question: string, signal: CancelSignal): Promise<boolean>
 }

@@ -1,4 +1,4 @@
-// Pairs: names and what they are, one below the other.
+// Formats aligned key-value lines.
 import type { Style } from './style.ts'
 
 /** Lines such as `status    ● running`; empty values are left out. Values may be painted. */

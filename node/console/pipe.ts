@@ -1,10 +1,9 @@
-// A pipe: lines from a file or a program, run in their order without a prompt.
+// Non-interactive mode: runs lines from a file or pipe.
 import type { Console } from './console.ts'
 import type { ExitCode } from './outcome.ts'
 import type { Output } from './output.ts'
 import type { Token } from './tokens.ts'
 
-/** What a pipe or a test is written to. */
 export interface Sink {
   write(text: string): unknown
 }
@@ -26,7 +25,7 @@ export async function runLines(
   return first
 }
 
-/** Answers to one stream, faults and notices to the other. */
+/** Writes results to `out`, and faults and notices to `err`. */
 export function plainOutput(out: Sink, err: Sink): Output {
   return {
     write: (text) => void out.write(`${text}\n`),

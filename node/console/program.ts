@@ -1,4 +1,4 @@
-// The program: what `troupe` takes on the command line, and what it says of itself.
+// The options and help text of `troupe`.
 import { flag, option, repeated, text, file } from '../verbs/parameter.ts'
 import { exit } from './exit.ts'
 import { help } from './help.ts'
@@ -33,41 +33,29 @@ export interface ProgramInput {
 
 export const program: Signature<ProgramInput> = {
   name: 'troupe',
-  summary: 'Starts a node and opens a console on it.',
+  summary: 'Start a node and open a console on it.',
   risk: 'high',
   role: 'admin',
   parameters: {
-    load: repeated(
-      option(file('loads a file of definitions; may be given again; default: the hello scenario')),
-    ),
-    name: option(text('the name of the node; default local, in a cluster the name of its folder')),
-    threads: option(
-      text(
-        'worker threads that actors live in: a number from 0, or auto for one less than there are cores; default 0',
-      ),
-    ),
-    journal: option(file('a folder that keeps durable actors; made if it is not there')),
-    cluster: option(
-      file('a folder that "troupe cluster init" or "join" has made: the node is in that cluster'),
-    ),
+    load: repeated(option(file('load a module of definitions; repeatable; default the hello scenario'))),
+    name: option(text('node name; default local, or the name of the cluster folder')),
+    threads: option(text('number of worker threads, or auto for one fewer than the CPU cores; default 0')),
+    journal: option(file('journal folder for durable actors; created if missing')),
+    cluster: option(file('node folder created by "troupe cluster init" or "join"')),
     listen: repeated(
-      option(
-        text('where the others reach it: /ip4/10.0.0.1/tcp/4001; default any port of this machine alone'),
-      ),
+      option(text('listen address, such as /ip4/10.0.0.1/tcp/4001; default a free loopback port')),
     ),
-    announce: repeated(option(text('the address that the others use, if it is not where it listens'))),
-    seed: repeated(option(text('the address of a node of the cluster, besides those that the folder knows'))),
-    label: repeated(option(text('what placement may ask for: gpu'))),
-    relay: repeated(option(text('the address of a relay that others reach it through'))),
-    discover: flag('looks for nodes on the same network by mDNS'),
-    passphraseFile: option(
-      file('holds the passphrase of the keys; so does the file that TROUPE_PASSPHRASE_FILE names'),
-    ),
-    exec: repeated({ ...option(text('runs a line and leaves; may be given again')), short: 'e' }),
-    noStrict: flag('does not check that payloads could travel, and does not freeze them'),
-    color: flag('colours also where there is no terminal'),
-    noColor: flag('no colours; so does NO_COLOR=1'),
-    version: { ...flag('prints the version'), short: 'v' },
+    announce: repeated(option(text('address to advertise, if different from the listen address'))),
+    seed: repeated(option(text('address of a cluster node, in addition to the known peers'))),
+    label: repeated(option(text('node label for placement, such as gpu'))),
+    relay: repeated(option(text('address of a relay for inbound connections'))),
+    discover: flag('discover nodes on the local network with mDNS'),
+    passphraseFile: option(file('file containing the key passphrase; default TROUPE_PASSPHRASE_FILE')),
+    exec: repeated({ ...option(text('run a command and exit; repeatable')), short: 'e' }),
+    noStrict: flag('do not freeze payloads or check that they are serializable'),
+    color: flag('use colour even without a terminal'),
+    noColor: flag('disable colour; same as NO_COLOR=1'),
+    version: { ...flag('print the version'), short: 'v' },
   },
   examples: [
     'troupe',
@@ -81,8 +69,7 @@ export const program: Signature<ProgramInput> = {
   ],
 }
 
-/** Of every command, and so of the program. */
-const json = flag('every answer is one line of JSON')
+const json = flag('print each result as one line of JSON')
 
 /** What `troupe --help` prints; made without loading the kernel. */
 export function programHelp(
@@ -104,9 +91,9 @@ export function programHelp(
     style.paint('strong', 'Exit codes'),
     ...exitCodes.map(([code, meaning]) => `  ${String(code).padStart(3)}  ${meaning}`),
     '',
-    style.paint('faint', 'Lines are also read from a pipe. "troupe COMMAND --help" tells more of a command,'),
-    style.paint('faint', '"troupe journal --help" what can be done to a journal whose node does not run,'),
-    style.paint('faint', '"troupe cluster --help" how a cluster is founded and joined.'),
+    style.paint('faint', 'Commands can also be piped in. "troupe COMMAND --help" describes a command.'),
+    style.paint('faint', '"troupe journal --help" covers offline journal maintenance.'),
+    style.paint('faint', '"troupe cluster --help" covers creating and joining a cluster.'),
     ...further.map(({ name, tells }) => style.paint('faint', `"troupe ${name} --help" ${tells}.`)),
   ].join('\n')
 }

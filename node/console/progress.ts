@@ -1,21 +1,20 @@
-// Progress: how far long work is, as a line that is redrawn on a terminal, and as a line now and then elsewhere.
+// Progress reporting: a redrawn bar on a terminal, periodic lines elsewhere.
 import { sizeText } from './size-text.ts'
 import { timeText } from './time-text.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { RedrawnLine } from './output.ts'
 import type { Style } from './style.ts'
 
-/** How long work may take before anything is said of it, in milliseconds. */
+/** Delay before the bar first appears. */
 const quietMs = 300
-/** Between two looks of a line that is redrawn. */
 const redrawMs = 100
-/** Between two lines where nothing can be redrawn. */
+/** Interval between lines without a terminal. */
 const tellMs = 5_000
 /** Cells of the bar itself. */
 const cellsMax = 30
 /** Columns that the numbers beside the bar take at most. */
 const numbersMax = 52
-/** Of the rate, how much the last look counts beside those before. */
+/** Weight of the latest sample in the moving average of the rate. */
 const lastShare = 0.3
 
 export interface ProgressParts {
@@ -23,23 +22,22 @@ export interface ProgressParts {
   readonly style: Style
   /** What is being done: `journal verify`. */
   readonly name: string
-  /** What the numbers are; default a plain count. */
+  /** The unit; default a plain count. */
   readonly counts?: 'bytes' | undefined
-  /** Where it is redrawn; undefined where lines are told instead. */
+  /** Undefined if redrawing is unsupported. */
   readonly line: RedrawnLine | undefined
   tell(text: string): void
 }
 
-/** How work stands at one look. */
 export interface Stand {
   readonly done: number
   readonly all: number
   readonly elapsedMs: number
-  /** A second; 0 as long as nobody knows. */
+  /** Units per second; 0 until known. */
   readonly rate: number
 }
 
-/** One piece of long work. `report` costs next to nothing: the looks are the clock's. */
+/** Tracks one operation. `report` is cheap because a timer does the rendering. */
 export class Progress {
   readonly #parts: ProgressParts
   readonly #startMs: number
@@ -62,7 +60,7 @@ export class Progress {
     this.#all = all
   }
 
-  /** Takes the line away, and says no more. */
+  /** Stops reporting and clears the line. */
   end(): void {
     this.#alarm.cancel()
     if (this.#isShown) this.#parts.line?.clear()
@@ -76,7 +74,7 @@ export class Progress {
   #look(): void {
     const { line, clock } = this.#parts
     this.#alarm = this.#lookIn(line === undefined ? tellMs : redrawMs)
-    // Work of which nothing is known yet has nothing to say.
+    // The total is not known yet.
     if (this.#all <= 0) return
     this.#measure(clock.now())
     const stand = {
@@ -118,7 +116,7 @@ export function progressLine(stand: Stand, { style, counts }: Look): string {
   return `${style.isUnicode ? bar : `[${bar}]`}  ${text.slice(0, style.columns - cells - 5)}`
 }
 
-/** What was done is at most what there is: whoever reports may have guessed. */
+/** Clamped, because the total may be an estimate. */
 function share({ done, all }: Stand): number {
   return Math.min(1, Math.max(0, done / all))
 }
@@ -132,7 +130,7 @@ function numbers(stand: Stand, counts: 'bytes' | undefined): string {
   return `${percent}, ${text(Math.min(done, all))} of ${text(all)}${speed}${left}`
 }
 
-/** Whole seconds: a guess is not better than that. */
+/** Rounds an estimate up to whole seconds. */
 function roundedMs(ms: number): number {
   return Math.max(0, Math.ceil(ms / 1_000) * 1_000)
 }

@@ -1,4 +1,4 @@
-// The command projections: a line for each, and the state of one.
+// Console output for `projections`.
 import { answering, table } from './command.ts'
 import { projections as verb } from '../verbs/projections.ts'
 import { tableLines } from './columns.ts'

@@ -1,11 +1,11 @@
-// A redrawn line on a terminal: what is shown takes the place of what was shown before.
+// A terminal status line that is redrawn in place.
 import type { Writable } from 'node:stream'
 import type { RedrawnLine } from './output.ts'
 
-/** Back to the first column, and nothing left of the line. */
+/** Carriage return, then erase the line. */
 const erase = '\r\u001B[2K'
 
-/** @param isTaken says whether somebody else has the line now, as a prompt has: then nothing is drawn */
+/** @param isTaken whether the line is in use, for example by the prompt; nothing is drawn then */
 export function redrawnLine(output: Writable, isTaken: () => boolean = () => false): RedrawnLine {
   let isShown = false
   return {

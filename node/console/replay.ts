@@ -1,4 +1,4 @@
-// The command replay: an event and the state after it, one after the other.
+// Console output for `replay`.
 import { replay as verb } from '../verbs/replay.ts'
 import { streaming } from './command.ts'
 import { valueLine } from './value.ts'

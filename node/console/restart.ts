@@ -1,9 +1,9 @@
-// The command restart: prints how the actor stands after it.
-import { restart as verb } from '../verbs/restart.ts'
+// Console output for `restart`.
+import { restart as restartCommand } from '../verbs/restart.ts'
 import { answering } from './command.ts'
 import type { AnyCommand } from './command.ts'
 
-export const restart: AnyCommand = answering(verb, {
+export const restart: AnyCommand = answering(restartCommand, {
   print: ({ status, restarts }, style) =>
     `${style.status(status)}${restarts === 0 ? '' : `, ${restarts} restart${restarts === 1 ? '' : 's'}`}`,
 })

@@ -1,4 +1,4 @@
-// The command run: runs a file of console lines.
+// The `run` built-in.
 import { file } from '../verbs/parameter.ts'
 import { cancelledFault } from '../verbs/within.ts'
 import { own } from './command.ts'
@@ -13,18 +13,18 @@ interface RunInput {
 
 interface Ran {
   readonly file: string
-  /** Lines that were run: not the empty ones, not the comments. */
+  /** Commands executed, excluding blank lines and comments. */
   readonly lines: number
 }
 
 export const run: AnyCommand = own<RunInput, Ran>(
   {
     name: 'run',
-    summary: 'Runs a file of console lines, one after the other, and stops at the first that fails.',
-    details: 'A line that begins with # is a comment. "exit" in a file ends the file and the console.',
+    summary: 'Run a script of console commands, stopping at the first failure.',
+    details: 'Lines that start with # are comments. "exit" in a script also exits the console.',
     risk: 'high',
     role: 'admin',
-    parameters: { file: file('a text file with one command in each line') },
+    parameters: { file: file('a text file with one command per line') },
     examples: ['run ./demo.troupe'],
     async run(shell, input, { signal }) {
       const text = await shell.disk.read(input.file, scriptBytesMax)

@@ -1,4 +1,4 @@
-// A session: one node with one console on it, from its start to its kind end.
+// Runs a node and its console from startup to graceful shutdown.
 import { Node } from '../node.ts'
 import { threadsMax } from '../threads/crew.ts'
 import { argumentInvalid } from '../verbs/input.ts'
@@ -24,7 +24,6 @@ import type { ProgramInput } from './program.ts'
 import type { TerminalOutput } from './terminal.ts'
 import type { Token } from './tokens.ts'
 
-/** What a session needs of the world; a test brings its own. */
 export interface Surroundings {
   readonly stdin: Readable & { readonly isTTY?: boolean }
   readonly stdout: TerminalOutput & { readonly isTTY?: boolean }
@@ -33,7 +32,7 @@ export interface Surroundings {
   readonly disk: Disk
   readonly durableDisk: DurableDisk
   readonly contracts: NodeContracts
-  /** Brings the node into its cluster; only called for one that is to be in one. */
+  /** Joins the cluster; not called for a standalone node. */
   enterCluster(node: Node, options: ClusterOptions): Promise<void>
   /** Commands besides those that every console has. */
   readonly moreCommands?: readonly AnyCommand[]
@@ -43,13 +42,13 @@ export interface Surroundings {
 export interface SessionOptions {
   readonly input: ProgramInput
   readonly isJson: boolean
-  /** One command with its words; then nothing else is read. */
+  /** A single command from the command line; if present, stdin is not read. */
   readonly words: readonly Token[]
 }
 
-/** Lines about code that failed where nobody waited: the first few, and then ever fewer. */
+/** Uncaught errors reported in full; after that only at powers of two. */
 const uncaughtToldMax = 5
-/** After how many milliseconds somebody who waits for a cluster is told so. */
+/** Delay before the "waiting for its cluster" notice. */
 const patienceMs = 2_000
 
 export class Session {
@@ -97,22 +96,22 @@ export class Session {
     })
   }
 
-  /** Loads, runs what there is to run, and stops the node kindly. @throws {Fault} those of loading */
+  /** Loads definitions, runs the commands and stops the node gracefully. @throws {Fault} if loading fails */
   async run(): Promise<ExitCode> {
-    // Without it the process would end in the middle of a command that waits for what only an actor can bring.
+    // Keeps the event loop alive while a command waits for an actor.
     const alive = this.#surroundings.contracts.clock.alarm(Infinity, () => {})
     try {
       return await Promise.race([this.#work(), this.#interrupted.promise])
     } finally {
       await this.#console.close()
-      // What failed where nobody waited is known only when the event loop turns.
+      // Unhandled rejections are reported only on the next event-loop turn.
       await new Promise<void>((resolve) => this.#surroundings.contracts.clock.later(resolve))
       await this.#node.stop()
       alive.cancel()
     }
   }
 
-  /** A signal to end: cancels what runs; the node then stops kindly. */
+  /** Cancels the running command and starts a graceful shutdown. */
   interrupt(): void {
     this.#console.leave()
     this.#console.cancel()
@@ -120,12 +119,11 @@ export class Session {
     this.#interrupted.resolve(130)
   }
 
-  /** Says something to people that is no answer. */
   notice(text: string): void {
     this.#output.notice(this.#style.paint('faint', text))
   }
 
-  /** Code of a definition has failed where nobody waited for it: that is told and counted, and the node lives on. */
+  /** Reports and counts an uncaught error from actor code. The node keeps running. */
   uncaught(thrown: unknown): void {
     this.#uncaught++
     const isTold = this.#uncaught <= uncaughtToldMax || Number.isInteger(Math.log2(this.#uncaught))
@@ -141,7 +139,7 @@ export class Session {
   async #load(): Promise<void> {
     const { load } = this.#options.input
     const files = load.length > 0 ? load : helloFiles
-    // In their order: a name that is taken twice is the later file's fault.
+    // Sequential, so that a duplicate name is reported against the later file.
     for (const file of files) await this.#node.definitions.load(file)
     await this.#node.openThreads()
   }
@@ -150,7 +148,7 @@ export class Session {
     if (this.#cluster === undefined) return
     const { contracts, enterCluster } = this.#surroundings
     const { clock } = contracts
-    const waits = `${this.#node.name} looks for its cluster; interrupt it to stop waiting`
+    const waits = `${this.#node.name} is waiting for its cluster; press Ctrl-C to stop`
     const late = clock.alarm(clock.now() + patienceMs, () =>
       this.#output.notice(this.#style.paint('faint', waits)),
     )
@@ -177,7 +175,7 @@ function threadsFrom(text: string): number | 'auto' {
   if (text === 'auto') return text
   if (/^\d{1,6}$/.test(text) && Number(text) < threadsMax) return Number(text)
   const place = { verb: 'troupe', name: '--threads' }
-  throw argumentInvalid(place, text, 'a number of threads', `Give 0 to ${threadsMax - 1}, or auto.`)
+  throw argumentInvalid(place, text, 'a number of threads', `Pass 0 to ${threadsMax - 1}, or auto.`)
 }
 
 /** The style of a session, or of a help page before there is one. */

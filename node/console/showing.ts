@@ -1,4 +1,4 @@
-// Showing: runs an order and writes its answer, record by record where it goes on answering.
+// Runs a command and renders its result or stream.
 import { unlessAborted } from '../verbs/within.ts'
 import { envelope } from './envelope.ts'
 import { OK } from './outcome.ts'
@@ -11,7 +11,6 @@ import type { Outcome } from './outcome.ts'
 import type { Output, Screen } from './output.ts'
 import type { Style } from './style.ts'
 
-/** What a showing needs besides the order. */
 export interface Surface {
   /** The node's own time. */
   readonly clock: Clock
@@ -19,17 +18,16 @@ export interface Surface {
   readonly output: Output
   readonly isJson: boolean
   readonly signal: AbortSignal
-  /** Others may have the screen. */
+  /** Background jobs must not take over the screen. */
   readonly isBackground?: boolean
 }
 
-/** A command with what it is run on and with. */
 export interface Call<C> {
   readonly command: C
   run(context: VerbContext): unknown
 }
 
-/** A command that goes on answering; its input may have to suit where the output goes. */
+/** A streaming call. Its input may be adapted to the output device. */
 export interface StreamCall<C> {
   readonly command: C
   readonly input: unknown
@@ -60,7 +58,7 @@ function progressOf({ name, counts }: Answering, { clock, style, output }: Surfa
   return new Progress({ clock, style, name, counts, line, tell: (text) => output.notice(text) })
 }
 
-/** Keeps on until the stream ends, somebody cancels it or leaves its screen. Made to be followed once. */
+/** Renders a stream until it ends or the user cancels or quits. Single use. */
 export class StreamShowing {
   readonly #command: Streaming
   readonly #surface: Surface
@@ -97,7 +95,6 @@ export class StreamShowing {
     return signal.aborted ? { code: 130 } : OK
   }
 
-  /** Shows record after record, until there are no more or somebody has enough. */
   async #follow(records: AsyncIterator<unknown>): Promise<void> {
     const { isJson, style, output } = this.#surface
     try {
@@ -112,7 +109,7 @@ export class StreamShowing {
     } catch (error) {
       if (!this.#either.aborted) throw error
     } finally {
-      // Not waited for: a verb that hears no signal must not hold the console.
+      // Not awaited: a command that ignores cancellation must not block the console.
       void records.return?.()
     }
   }

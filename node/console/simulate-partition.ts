@@ -1,4 +1,4 @@
-// The command cluster simulate-partition: what would come of a cut.
+// Console output for `cluster simulate-partition`.
 import { answering, table } from './command.ts'
 import { simulate as verb } from '../verbs/simulate-partition.ts'
 import { tableLines } from './columns.ts'
@@ -20,6 +20,6 @@ export const simulate: AnyCommand = answering(verb, {
       ...tableLines(nodes, columns, style),
       '',
       ...lines.map((line) => style.safe(line, 500)),
-      style.paint('faint', 'Nothing was cut.'),
+      style.paint('faint', 'Simulation only: no links were cut.'),
     ].join('\n'),
 })

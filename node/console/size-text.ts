@@ -1,4 +1,4 @@
-// The text of a size: as long as a glance takes.
+// Formats byte sizes.
 
 const units = ['KiB', 'MiB', 'GiB'] as const
 

@@ -1,7 +1,7 @@
-// The command spread: prints each move with its reason.
-import { spread as verb } from '../verbs/spread.ts'
+// Console output for `spread`.
+import { spread as spreadCommand } from '../verbs/spread.ts'
 import { balanceView } from './balance-view.ts'
 import { answering } from './command.ts'
 import type { AnyCommand } from './command.ts'
 
-export const spread: AnyCommand = answering(verb, balanceView)
+export const spread: AnyCommand = answering(spreadCommand, balanceView)

@@ -1,4 +1,4 @@
-// The command state: prints the state as a literal.
+// Console output for `state`.
 import { state as verb } from '../verbs/state.ts'
 import { answering } from './command.ts'
 import { valueText } from './value.ts'

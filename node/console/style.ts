@@ -1,12 +1,11 @@
-// A style: how text may look where it goes: colour, width and characters.
+// Output styling: colour, width and character set.
 import { styleText } from 'node:util'
 import { escapeText } from '../../runtime/escape.ts'
 import type { ActorStatus } from '../../runtime/inspect.ts'
 
-/** What a text means; a meaning has a colour, and never only that. */
+/** Semantic colours. Colour is never the only indicator. */
 export type Tint = 'good' | 'bad' | 'warning' | 'active' | 'strong' | 'faint'
 
-/** What is known of where the text goes. */
 export interface StyleOptions {
   /** Environment variables. */
   readonly env: Readonly<Record<string, string | undefined>>
@@ -17,7 +16,6 @@ export interface StyleOptions {
   readonly color?: boolean | undefined
 }
 
-/** Columns where nobody says how many there are. */
 const columnsDefault = 80
 /** Narrower than this nothing can be shown in columns. */
 const columnsMin = 20
@@ -102,7 +100,7 @@ export class Style {
     return this.paint(statusTints[status], `${this.characters.status[status]} ${status}`)
   }
 
-  /** Text from outside, fit to be shown; on a terminal without a tail that would not fit. */
+  /** Escapes and truncates untrusted text for display. */
   safe(text: string, max: number = 200): string {
     const escaped = escapeText(text, max)
     return this.isUnicode ? escaped : escaped.replaceAll(/[^ -~]/gu, '?')

@@ -1,9 +1,9 @@
-// The command suspend: prints how the actor stands after it.
-import { suspend as verb } from '../verbs/suspend.ts'
+// Console output for `suspend`.
+import { suspend as suspendCommand } from '../verbs/suspend.ts'
 import { answering } from './command.ts'
 import type { AnyCommand } from './command.ts'
 
-export const suspend: AnyCommand = answering(verb, {
+export const suspend: AnyCommand = answering(suspendCommand, {
   print: ({ status, waiting, isNew }, style) =>
     `${style.status(status)}${waiting === 0 ? '' : `, ${waiting} waiting`}${isNew ? '' : ', as before'}`,
 })

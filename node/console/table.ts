@@ -1,4 +1,4 @@
-// The table of commands: all that can be typed, in the order in which help shows them.
+// The registry of console commands, in help order.
 import { ask } from './ask.ts'
 import { audit } from './audit.ts'
 import { cluster } from './cluster.ts'

@@ -1,4 +1,4 @@
-// The command tail: a line for each event.
+// Console output for `tail`.
 import { tail as verb } from '../verbs/tail.ts'
 import { streaming } from './command.ts'
 import { happeningText } from './happening-text.ts'

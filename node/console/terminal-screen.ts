@@ -1,4 +1,4 @@
-// A terminal screen: the whole terminal, redrawn in place, and given back as it was.
+// Full-screen rendering on the terminal's alternate screen.
 import type { Screen } from './output.ts'
 
 interface Terminal {

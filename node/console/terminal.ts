@@ -1,4 +1,4 @@
-// A terminal: a prompt with editing, completion and history, and keys that cancel and leave.
+// The interactive prompt: line editing, completion, history and interrupts.
 import { createInterface } from 'node:readline'
 import { Bulletin } from './bulletin.ts'
 import { completion } from './completion.ts'
@@ -16,12 +16,11 @@ import type { ExitCode } from './outcome.ts'
 import type { Output, RedrawnLine, Screen } from './output.ts'
 import type { Style } from './style.ts'
 
-/** A second Ctrl-C within this time leaves, in milliseconds. */
+/** A second Ctrl-C within this time exits. */
 export const leaveMsMax = 2_000
 /** Lines that the arrow keys go back. */
 const recalledMax = 1_000
 
-/** What a terminal is written to. */
 export type TerminalOutput = Writable & { readonly columns?: number; readonly rows?: number }
 
 export interface TerminalParts {
@@ -45,7 +44,7 @@ export class Terminal implements Output {
   #isAtPrompt = false
   #isWorking = false
   #line: RedrawnLine | undefined = undefined
-  /** What is asked instead of the prompt, and who waits for the answer. */
+  /** The pending confirmation, shown instead of the prompt. */
   #question: { readonly text: string; answer(line: string): void } | undefined = undefined
 
   constructor(parts: TerminalParts) {
@@ -53,7 +52,7 @@ export class Terminal implements Output {
     this.#echo = new Echo(parts.output)
   }
 
-  /** Text that comes while somebody types goes above the line that is typed. */
+  /** Output that arrives while the user is typing appears above the input line. */
   write(text: string): void {
     const { output, style } = this.#parts
     if (!this.#isAtPrompt) {
@@ -118,7 +117,7 @@ export class Terminal implements Output {
     }
   }
 
-  /** Reads and runs lines until somebody leaves; returns the exit code. */
+  /** Runs the read-eval loop and returns the exit code. */
   async open(console: Console, history: History): Promise<ExitCode> {
     this.#console = console
     this.#history = history
@@ -147,7 +146,7 @@ export class Terminal implements Output {
     return code
   }
 
-  /** Ctrl-C: cancels the command, or the line; twice leaves. */
+  /** Ctrl-C cancels the command or clears the line; a second one exits. */
   interrupt(): void {
     const { clock, style } = this.#parts
     const isSecond = clock.now() - this.#interruptedMs <= leaveMsMax
@@ -160,7 +159,7 @@ export class Terminal implements Output {
     const wasRunning = this.#console?.cancel() ?? false
     if (this.#isWorking) return
     this.#dropLine()
-    if (!wasRunning) this.notice(style.paint('faint', 'Ctrl-C again leaves.'))
+    if (!wasRunning) this.notice(style.paint('faint', 'Press Ctrl-C again to exit.'))
   }
 
   /** Empties the line that is typed. */
@@ -169,7 +168,7 @@ export class Terminal implements Output {
     this.#readline?.write(null, { ctrl: true, name: 'u' })
   }
 
-  /** Ends the reading; gives the terminal back as it was. */
+  /** Stops reading and restores the terminal. */
   leave(code: ExitCode): void {
     this.#isAtPrompt = false
     this.#isWorking = true
@@ -216,7 +215,7 @@ export class Terminal implements Output {
     this.#readline?.prompt()
   }
 
-  /** The node may be frozen by now, or no more. */
+  /** The node's frozen state may have changed. */
   #renewPrompt(): void {
     if (this.#console !== undefined)
       this.#readline?.setPrompt(this.#question?.text ?? promptOf(this.#console.node, this.#parts.style))
@@ -233,7 +232,7 @@ export class Terminal implements Output {
   }
 }
 
-/** The node's name, and whether it may not do what must be unique any more. */
+/** The node name, marked if the node is frozen. */
 function promptOf({ name, cluster }: Node, style: Style): string {
   const isFrozen = cluster?.isFrozen === true
   const mark = isFrozen ? ` ${style.paint('warning', `${style.characters.status.suspended} frozen`)}` : ''

@@ -1,4 +1,4 @@
-// The command threads: a line for each thread of the node.
+// Console output for `threads`.
 import { threads as verb } from '../verbs/threads.ts'
 import { tableLines } from './columns.ts'
 import { withNode } from './actor-columns.ts'
@@ -46,7 +46,7 @@ export const threads: AnyCommand = answering(verb, {
   print: (data, style) => {
     const lines = tableLines(data.threads, withNode(columns, data.threads), style)
     const isAlone = data.threads.length === 1
-    const hint = 'All actors live in the main thread; "troupe --threads 2" starts two more.'
+    const hint = 'All actors run in the main thread; "troupe --threads 2" starts two workers.'
     return [...lines, ...(isAlone ? [style.paint('faint', hint)] : [])].join('\n')
   },
 })

@@ -1,4 +1,4 @@
-// The text of a time: as long as a glance takes.
+// Formats durations and times of day.
 
 /** `0.4ms`, `320ms`, `1.2s`, `3m 20s`, `2h 5m`, `4d 3h`. */
 export function timeText(ms: number): string {

@@ -1,7 +1,6 @@
-// Tokens: one line cut into words, where quotes and brackets hold together what belongs together.
+// Splits a line into tokens, keeping quoted and bracketed text together.
 import { Fault } from '../../runtime/fault.ts'
 
-/** Characters of one line: a paste of a megabyte is data, more is a slip. */
 export const lineCharactersMax = 1_048_576
 
 /** A word of the line as it was written, quotes and brackets included. */
@@ -15,7 +14,7 @@ export interface Token {
 const closers: Readonly<Record<string, string>> = { '(': ')', '[': ']', '{': '}' }
 
 /**
- * Cuts a line. A line that is empty or begins with `#` has no tokens.
+ * Tokenizes a line. Blank lines and `#` comments have no tokens.
  * @throws {Fault} `line-invalid` a quote or bracket is not closed, or closed twice
  * @throws {Fault} `line-too-long`
  */
@@ -40,7 +39,7 @@ export function tokensOf(line: string): Token[] {
   return tokens
 }
 
-/** Words that a shell has cut already. */
+/** Wraps arguments that a shell has already split. */
 export function tokensFrom(words: readonly string[]): Token[] {
   let start = 0
   return words.map((text) => {
@@ -73,7 +72,7 @@ function endOfToken(line: string, start: number): number {
   return at
 }
 
-/** The place of the quote that ends the text which begins at `start`. */
+/** The index of the quote that closes the string at `start`. */
 function endOfText(line: string, start: number): number {
   for (let at = start + 1; at < line.length; at++) {
     if (line[at] === '\\') at++
@@ -98,7 +97,7 @@ function mismatch(line: string, at: number, openedAt: number): Fault {
     'line-invalid',
     `Cannot read the line: the ${line[at]} at character ${at + 1} does not close ${opened}`,
     {
-      hint: 'Close brackets in the order in which they were opened.',
+      hint: 'Close the innermost bracket first.',
     },
   )
 }

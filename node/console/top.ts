@@ -1,4 +1,4 @@
-// The command top: the actors that stand out; a screen that is redrawn on a terminal, one look elsewhere.
+// Console output for `top`.
 import { top as verb } from '../verbs/top.ts'
 import { actorColumns, withPlace } from './actor-columns.ts'
 import { tableLines } from './columns.ts'
@@ -34,7 +34,7 @@ const columns: readonly Column<Row>[] = [
 export const top: AnyCommand = streaming(verb, {
   table: table(({ rows }) => rows, columns),
   record: frameText,
-  screen: (frame, style) => `${frameText(frame, style)}\n\n${style.paint('faint', 'q leaves')}`,
+  screen: (frame, style) => `${frameText(frame, style)}\n\n${style.paint('faint', 'q quits')}`,
   suit: (input, style) => (style.isTerminal || input.count !== undefined ? input : { ...input, once: true }),
 })
 

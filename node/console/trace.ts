@@ -1,4 +1,4 @@
-// The command trace: a sequence diagram on a terminal, plain lines elsewhere.
+// Console output for `trace`.
 import { trace as verb } from '../verbs/trace.ts'
 import { streaming } from './command.ts'
 import { dayTime } from './time-text.ts'
@@ -23,7 +23,7 @@ function line({ at, kind, from, path, message, isAsk, outcome }: Step, style: St
   return `${dayTime(at)}  handled  ${style.safe(path, 600)}  ${what}  ${outcome}`
 }
 
-/** The two ends of the diagram: whoever sends, and the traced actor. */
+/** The diagram's two lifelines: the senders and the traced actor. */
 function lanes({ actor }: TraceInput, style: Style): string {
   const { bar } = pen(style)
   const pad = ' '.repeat(timeWidth + 2)

@@ -1,4 +1,4 @@
-// The command tree: draws who looks after whom.
+// Console output for `tree`.
 import { tree as verb } from '../verbs/tree.ts'
 import { remarks } from './actor-columns.ts'
 import { answering } from './command.ts'
@@ -21,7 +21,7 @@ function ofNode({ node, total, left }: NodeCount, branches: readonly Branch[], s
   return [head, ...below({ below: own, left }, '', style)].join('\n')
 }
 
-/** A branch that was asked for stands at the left, with its whole path. */
+/** A requested subtree is printed unindented, with its full path. */
 function subtree(branch: Branch, style: Style): string[] {
   return [lineOf(branch, branch.path, style), ...below(branch, '', style)]
 }

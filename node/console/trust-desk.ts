@@ -1,4 +1,4 @@
-// A trust desk: what the tasks on a node's keys need of the world, and how they come by a passphrase and by a token.
+// Dependencies of the key management subcommands, and passphrase and token input.
 import { AddressBook } from '../cluster/address-book.ts'
 import { callDesk } from '../cluster/call-desk.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -25,16 +25,15 @@ export interface TrustDesk {
   readonly durableDisk: DurableDisk
   readonly guard: PathGuard
   readonly clock: Clock
-  /** What is on the pipe. */
+  /** Standard input. */
   readonly input: AsyncIterable<Uint8Array | string>
-  /** The file that holds the passphrase where a task names none. */
+  /** The default passphrase file. */
   readonly passphraseFile: string | undefined
   call(token: JoinToken): Promise<OpenCall>
-  /** Of folders that are made: see `scryptPowerDefault`. */
+  /** The scrypt cost for new folders; see `scryptPowerDefault`. */
   readonly scryptPower?: number
 }
 
-/** The real one. */
 export function systemTrustDesk(
   clock: Clock,
   {
@@ -57,17 +56,19 @@ export function systemTrustDesk(
   }
 }
 
-/** How a task is told the passphrase. */
 export interface KeyInput {
   readonly passphraseFile: string | undefined
 }
 
-/** The same for a task that may make one. */
+/** For tasks that can generate a passphrase. */
 export interface NewKeyInput extends KeyInput {
   readonly makePassphrase: string | undefined
 }
 
-/** What opens a folder of keys. @throws {Fault} `passphrase-invalid` `key-exposed` `file-unreadable` */
+/**
+ * Options for opening a key folder.
+ * @throws {Fault} `passphrase-invalid` `key-exposed` `file-unreadable`
+ */
 export async function keyOptions(desk: TrustDesk, input: KeyInput): Promise<TrustVerbOptions> {
   const { disk, durableDisk, guard, clock, scryptPower } = desk
   const passphraseFile = input.passphraseFile ?? desk.passphraseFile
@@ -76,8 +77,8 @@ export async function keyOptions(desk: TrustDesk, input: KeyInput): Promise<Trus
 }
 
 /**
- * The same, with a passphrase that is made if that was asked for; its file is gone again where the task comes to nothing.
- * @throws {Fault} `argument-invalid` both were asked for · `disk-failed` there is such a file
+ * Runs a task with an existing or generated passphrase. A generated file is removed if the task fails.
+ * @throws {Fault} `argument-invalid` if both are requested · `disk-failed` if the file exists
  */
 export async function withNewKey<T>(
   desk: TrustDesk,
@@ -88,7 +89,7 @@ export async function withNewKey<T>(
   if (made === undefined) return await run(await keyOptions(desk, input))
   if (passphraseFile !== undefined) throw bothGiven()
   const { durableDisk, guard, clock } = desk
-  // Nobody guesses what was made: to make each guess dear would only make each start slow.
+  // A generated passphrase has high entropy, so a costly KDF would only slow down startup.
   const [scryptPower] = scryptPowerBounds
   const file = resolve(made)
   const passphrase = await writePassphrase(file, durableDisk)
@@ -114,30 +115,26 @@ export async function tokenFrom(desk: TrustDesk, { token, tokenFile }: TokenInpu
   throw oneToken()
 }
 
-/** The nodes that the node of a folder has spoken with. */
+/** The folder's known peers. */
 export async function bookOf(desk: TrustDesk, folder: string): Promise<AddressBook> {
   const book = new AddressBook(desk.disk, `${folder}/peers.json`)
   await book.open()
   return book
 }
 
-/** Where the node of a folder was reached last. */
+/** The node's last recorded addresses. */
 export async function addressesOf(desk: TrustDesk, folder: string): Promise<string[]> {
   return await new OwnAddresses(desk.disk, `${folder}/addresses.json`).read()
 }
 
 function bothGiven(): Fault {
-  return new Fault(
-    'argument-invalid',
-    'Cannot use the passphrase: one is to be made, and a file with one is given',
-    {
-      hint: 'Give --make-passphrase for a new one, or --passphrase-file for one that is there.',
-    },
-  )
+  return new Fault('argument-invalid', 'Cannot use both --make-passphrase and --passphrase-file', {
+    hint: 'Pass --make-passphrase for a new passphrase, or --passphrase-file for an existing one.',
+  })
 }
 
 function oneToken(): Fault {
-  return new Fault('argument-missing', 'Cannot join: it takes one token', {
-    hint: 'Give it as an argument, in a file with --token-file FILE, or on the pipe with -.',
+  return new Fault('argument-missing', 'Cannot join: exactly one token is required', {
+    hint: 'Pass it as an argument, with --token-file FILE, or on stdin with -.',
   })
 }

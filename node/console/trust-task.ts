@@ -1,14 +1,14 @@
-// A trust task: something that can be done to the keys in a node's folder, with its types.
+// Types for the key management subcommands.
 import type { KeyInput, TrustDesk } from './trust-desk.ts'
 import type { Signature } from '../verbs/verb.ts'
 import type { View } from './command.ts'
 
-/** What each takes. */
+/** Input common to all tasks. */
 export interface FolderInput extends KeyInput {
   readonly folder: string
 }
 
-/** Its own parameters: those of `FolderInput` all tasks have. */
+/** Declares only the parameters beyond `FolderInput`. */
 export interface TrustTask<I, D> extends Signature<Omit<I, keyof FolderInput>>, View<D> {
   run(desk: TrustDesk, input: I): Promise<D>
 }

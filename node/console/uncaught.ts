@@ -1,9 +1,9 @@
-// An uncaught failure: what code threw where nobody waited, told with its place.
+// Formats uncaught errors from actor code.
 import { describeThrown } from '../../runtime/thrown.ts'
 import { stackHead } from '../verbs/stack-head.ts'
 import type { Style } from './style.ts'
 
-/** Lines of the stack that are told. */
+/** Stack frames shown. */
 const linesMax = 3
 
 /** @param count how many there were, this one included */
@@ -15,6 +15,6 @@ export function uncaughtText(thrown: unknown, count: number, style: Style): stri
     ...stackHead(thrown)
       .slice(0, linesMax)
       .map((line) => `  ${style.safe(line, 300)}`),
-    `${style.paint('faint', style.characters.arrow)} Await it in the handler that began it; the node goes on (${count} so far).`,
+    `${style.paint('faint', style.characters.arrow)} Await the promise in the handler that created it; the node keeps running (${count} so far).`,
   ].join('\n')
 }

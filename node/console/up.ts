@@ -1,4 +1,4 @@
-// The program `troupe up`: a cluster of local nodes with trust set up, and one console that is a node of it too.
+// `troupe up`: starts a local cluster and a console node that joins it.
 import { count, file, option, optionOr } from '../verbs/parameter.ts'
 import { helpPage } from './help-page.ts'
 import { inputOf } from '../verbs/input.ts'
@@ -20,19 +20,17 @@ interface UpInput {
   readonly dir: string | undefined
 }
 
-/** What was asked for. */
 export interface UpOrder extends UpInput {
   readonly isJson: boolean
 }
 
-/** What it needs of the world. */
 export interface UpSurroundings {
   readonly clock: Clock
-  /** Aborted when somebody does not want it any more. */
+  /** Aborted on interrupt. */
   readonly signal: AbortSignal
-  /** Tells people how far it is. */
+  /** Reports progress. */
   tell(text: string): void
-  /** Opens a console on a node of the cluster, with more commands than others have. */
+  /** Runs a console session with extra commands. */
   hold(options: SessionOptions, commands: readonly AnyCommand[]): Promise<number>
 }
 
@@ -41,16 +39,15 @@ export const consoleName = 'console'
 
 export const upSignature: Signature<UpInput> = {
   name: 'troupe up',
-  summary:
-    'Starts a cluster of nodes n1, n2 and so on, each a process of its own, and a console that is in it too.',
+  summary: 'Start a local cluster of processes n1, n2 and so on, with a console node.',
   details:
-    'They trust each other by keys in the folder, and are reached from this machine alone. The console has "local ls", "local kill NAME", "local stop NAME" ' +
-    'and "local start NAME" besides all other commands; when it ends, so do they. What stands before "up" is for all of them: --load, --threads.',
+    'The nodes use keys from the folder and listen on loopback only. The console adds "local ls", "local kill NAME", "local stop NAME" ' +
+    'and "local start NAME", and stops all nodes on exit. Options before "up", such as --load and --threads, apply to every node.',
   risk: 'high',
   role: 'admin',
   parameters: {
-    nodes: optionOr(count('how many', { min: 1, max: localNodesMax }), 3),
-    dir: option(file('keeps keys and decisions for the next time; default a folder that is gone at the end')),
+    nodes: optionOr(count('number of nodes', { min: 1, max: localNodesMax }), 3),
+    dir: option(file('folder that keeps keys and cluster state between runs; default a temporary folder')),
   },
   examples: ['troupe up --nodes 3', 'troupe --load ./account.ts up --nodes 5 --dir ./trial'],
 }
@@ -63,7 +60,10 @@ export async function readUp(words: readonly Token[], style: Style): Promise<UpO
   return { ...(inputOf(upSignature, values) as unknown as UpInput), isJson }
 }
 
-/** Starts all, opens the console, and ends all. @throws {Fault} those of `startLocalNodes`, and of the console */
+/**
+ * Starts the nodes, runs the console, then stops the nodes.
+ * @throws {Fault} those of `startLocalNodes`, and of the console
+ */
 export async function runUp(
   order: UpOrder,
   { input, isJson }: SessionOptions,
@@ -79,7 +79,7 @@ export async function runUp(
   }
 }
 
-/** Undefined if somebody did not want to wait. */
+/** Undefined if interrupted. */
 async function startUnlessAborted(
   order: UpOrder,
   input: ProgramInput,
@@ -104,14 +104,14 @@ async function startUnlessAborted(
     if (signal.aborted) return undefined
     throw fault
   } finally {
-    // From now on commands say what they have done, and events what has happened.
+    // After startup, commands and events report status changes.
     isStarting = false
   }
 }
 
 async function consoleInput(nodes: LocalNodes, input: ProgramInput): Promise<ProgramInput> {
   const { folder, seeds, passphraseFile } = await nodes.admit(consoleName)
-  // Only who is trusted may operate the others; so it takes in roots as they do.
+  // The console node must be trusted to operate the others, so it also hosts roots.
   return { ...input, cluster: folder, seed: seeds, passphraseFile, name: consoleName }
 }
 

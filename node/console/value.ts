@@ -1,4 +1,4 @@
-// A value: plain data written for people as a JSON5 literal, so that what was shown can be sent again.
+// Formats plain data as JSON5 that can be pasted back as a payload.
 import type { Plain } from '../plain.ts'
 import type { Style } from './style.ts'
 
@@ -48,7 +48,7 @@ class Writer {
     return members.length === 0 ? '{}' : `{ ${members.join(', ')} }`
   }
 
-  /** What JSON does not know, as it was marked when it was copied; undefined for ordinary data. */
+  /** Formats tagged non-JSON values; undefined for ordinary data. */
   #special(value: object): string | undefined {
     const entries = Object.entries(value) as [string, Plain][]
     const [mark, content] = entries[0] ?? ['', null]
@@ -75,7 +75,7 @@ class Writer {
     }
   }
 
-  /** A member of a map; where the map was cut it is no pair. */
+  /** A map entry, or the truncation marker. */
   #pair(pair: Plain): string {
     const [key, member] = membersOf(pair)
     return key === undefined || member === undefined
@@ -111,7 +111,7 @@ function membersOf(value: Plain): readonly Plain[] {
   return Array.isArray(value) ? (value as readonly Plain[]) : []
 }
 
-/** What stands under a mark, in a word. */
+/** Short text for a tagged value's content. */
 function wordOf(content: Plain): string {
   if (typeof content !== 'object' || content === null) return String(content)
   const { code } = content as { readonly code?: Plain }

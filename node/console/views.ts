@@ -1,4 +1,4 @@
-// The command views: who has come and gone.
+// Console output for `views`.
 import { answering, table } from './command.ts'
 import { dayTime } from './time-text.ts'
 import { happeningText } from './happening-text.ts'
@@ -25,7 +25,7 @@ export const views: AnyCommand = answering(verb, {
   print({ view, ended, events }, style) {
     const ends =
       ended.length === 0
-        ? [style.paint('faint', 'No member has ended yet.')]
+        ? [style.paint('faint', 'No member has left or been removed.')]
         : tableLines(ended, columns, style)
     const seen =
       events.length === 0

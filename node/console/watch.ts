@@ -1,7 +1,9 @@
-// The command watch: prints how the actor ended.
-import { watch as verb } from '../verbs/watch.ts'
+// Console output for `watch`.
+import { watch as watchCommand } from '../verbs/watch.ts'
 import { answering } from './command.ts'
 import { exitText } from './exit-text.ts'
 import type { AnyCommand } from './command.ts'
 
-export const watch: AnyCommand = answering(verb, { print: ({ exit }, style) => exitText(exit, style) })
+export const watch: AnyCommand = answering(watchCommand, {
+  print: ({ exit }, style) => exitText(exit, style),
+})

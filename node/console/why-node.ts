@@ -1,4 +1,4 @@
-// The account of a node in words: what it is now, and why each of its former lives has ended.
+// Console output for `why NODE`.
 import { dayTime } from './time-text.ts'
 import { pairLines } from './pairs.ts'
 import type { EndedLine } from '../verbs/ended-line.ts'
@@ -10,7 +10,7 @@ export function whyNodeText(data: WhyNode, style: Style): string {
   const head = pairLines(
     [
       ['node', style.paint('strong', style.safe(node, 120))],
-      ['status', number === null ? 'no member now' : `${status ?? ''}, member ${number}`],
+      ['status', number === null ? 'not a member' : `${status ?? ''}, member ${number}`],
       [
         'suspected',
         opinion === null
@@ -22,11 +22,11 @@ export function whyNodeText(data: WhyNode, style: Style): string {
     style,
   )
   if (ended.length === 0)
-    return [...head, style.paint('faint', 'None of its lives has ended that is remembered.')].join('\n')
+    return [...head, style.paint('faint', 'No departures are recorded for this node.')].join('\n')
   return [...head, ...ended.flatMap((one) => ['', endedLines(one, style).join('\n')])].join('\n')
 }
 
-/** The whole decision: its line, what became of the roots, and all that was known. */
+/** A departure's reason, root outcomes and evidence. */
 function endedLines(ended: EndedLine, style: Style): string[] {
   const { number, end, view, at, lines, by } = ended
   const [why = '', ...facts] = lines
@@ -38,16 +38,16 @@ function endedLines(ended: EndedLine, style: Style): string[] {
   ]
 }
 
-/** `2 went elsewhere, 1 waits`. */
+/** `2 rehomed, 1 waiting`. */
 export function rootsText({
   rehomed,
   waiting,
   stopped,
 }: Pick<EndedLine, 'rehomed' | 'waiting' | 'stopped'>): string {
   const parts = [
-    rehomed === 0 ? '' : `${rehomed} went elsewhere`,
-    waiting === 0 ? '' : `${waiting} ${waiting === 1 ? 'waits' : 'wait'}`,
-    stopped === 0 ? '' : `${stopped} let go`,
+    rehomed === 0 ? '' : `${rehomed} rehomed`,
+    waiting === 0 ? '' : `${waiting} waiting`,
+    stopped === 0 ? '' : `${stopped} stopped`,
   ].filter((part) => part !== '')
   return parts.length === 0 ? 'none' : parts.join(', ')
 }

@@ -1,4 +1,4 @@
-// The command why: what an actor does, what it failed of, how it is looked after, and what happened to it; or what became of a node.
+// Console output for `why`.
 import { isOfNode, why as verb } from '../verbs/why.ts'
 import { whyNodeText } from './why-node.ts'
 import { remarks } from './actor-columns.ts'
@@ -27,7 +27,7 @@ function whyText(data: Why, style: Style): string {
         ['node', style.safe(data.node ?? '', 120)],
         ['thread', data.thread === undefined ? '' : String(data.thread)],
         ['last fault', fault === null ? 'none' : faultLines(fault, style)],
-        ['looked after', care === null ? '' : careText(care, style)],
+        ['supervision', care === null ? '' : careText(care, style)],
       ],
       style,
     ),

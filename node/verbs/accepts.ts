@@ -1,4 +1,4 @@
-// Acceptance: a payload from outside against the schema that the definition declares for its message.
+// Validates an external payload against the schema declared for its message.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { nearest } from '../../runtime/nearest.ts'
@@ -6,7 +6,6 @@ import { unlessAborted } from './within.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 
-/** What goes to whom. */
 export interface OutsideMessage {
   /** The actor's path, for the fault. */
   readonly actor: string
@@ -15,7 +14,7 @@ export interface OutsideMessage {
   readonly payload: unknown
 }
 
-/** Issues of one payload that are told. */
+/** Maximum schema issues reported per payload. */
 const issuesMax = 20
 
 /**
@@ -49,7 +48,7 @@ async function validate(
     throw Fault.wrap(
       error,
       'payload-refused',
-      `Cannot send "${outside.message}" to "${outside.actor}": its schema gave no answer`,
+      `Cannot send "${outside.message}" to "${outside.actor}": schema validation threw`,
     )
   }
 }
@@ -62,7 +61,7 @@ function refused(outside: OutsideMessage, issues: readonly StandardSchemaV1.Issu
   const more = issues.length > told.length ? `; and ${issues.length - told.length} more` : ''
   return new Fault(
     'payload-refused',
-    `Cannot send "${outside.message}" to "${outside.actor}": its payload is not what the definition accepts: ${list}${more}`,
+    `Cannot send "${outside.message}" to "${outside.actor}": invalid payload: ${list}${more}`,
     {
       hint: `See what "${outside.message}" accepts in the definition "${outside.definition.name}".`,
       details: { issues: told },
@@ -78,7 +77,8 @@ function pathOf(issue: StandardSchemaV1.Issue): string {
 function messageUnknown({ actor, definition, message }: OutsideMessage): Fault {
   const messages = definition.messages()
   const near = nearest(message, messages)
-  const all = messages.length === 0 ? 'It has none.' : `It has ${messages.slice(0, 50).join(', ')}.`
+  const all =
+    messages.length === 0 ? 'It defines no messages.' : `Valid messages: ${messages.slice(0, 50).join(', ')}.`
   const shown = escapeText(message, 60)
   return new Fault(
     'message-unknown',

@@ -1,4 +1,4 @@
-// Across: how a verb is asked of other nodes of a cluster than the one on which it was typed, and of whom.
+// Selects the cluster nodes that a command runs on.
 import { clusterOf } from './cluster-of.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { memberCalled } from './member-called.ts'
@@ -7,36 +7,36 @@ import type { Node } from '../node.ts'
 import type { Sources } from './source.ts'
 import type { NodePart } from './spot.ts'
 
-/** Every node but this one as well: what `--node` takes beside a name. */
+/** The `--node` value that selects every node. */
 const everyNode = 'all'
 
-/** Whom a verb asks that names no node. */
+/** The target when `--node` is omitted. */
 export type Unasked = 'own' | 'all'
 
-/** Of a verb with one answer. */
+/** Fan-out rules for a single-result command. */
 export interface Across<I, D> {
   unasked(input: I): Unasked
-  /** Makes one answer of those of the nodes, this one's first if it was asked. */
+  /** Merges the nodes' results. The local result, if any, comes first. */
   merge(parts: readonly NodePart<D>[], input: I): D
 }
 
-/** Of a verb that goes on answering. */
+/** Fan-out rules for a streaming command. */
 export interface StreamAcross<I, R> {
   unasked(input: I): Unasked
-  /** Makes one stream of those of the nodes, whose records say where they come from. */
+  /** Merges the nodes' streams. Records already carry their node name. */
   merge(sources: Sources<R>, input: I): AsyncIterable<R>
 }
 
-/** Other nodes that are asked, and whether this one is. */
+/** The remote targets, and whether the local node is included. */
 export interface Asked {
   readonly members: readonly Member[]
   readonly isOwn: boolean
-  /** It was asked by its name: its silence is a fault. */
+  /** The node was selected by name, so a timeout is a fault. */
   readonly isNamed: boolean
 }
 
 /**
- * Decides whom a verb is asked of.
+ * Resolves `--node` to the target nodes.
  * @returns undefined: this node alone, as if there were no cluster
  * @throws {Fault} `cluster-missing` `node-unknown`
  */
@@ -61,14 +61,9 @@ export function nodesAsked(
   return { members: [memberCalled(cluster.facts, wanted, `${verb} --node`)], isOwn: false, isNamed: true }
 }
 
-/** The fault of a node that was asked by name and says nothing. */
 export function nodeSilent(node: string, verb: string, ms: number): Fault {
-  return new Fault(
-    'node-silent',
-    `Cannot run "${verb}" on node "${node}": it gave no answer within ${ms} ms`,
-    {
-      hint: 'See with "nodes" whether it is reached, and with "why" and its name what is known of it.',
-      outcome: 'unknown',
-    },
-  )
+  return new Fault('node-silent', `Cannot run "${verb}" on node "${node}": timed out after ${ms} ms`, {
+    hint: 'Check its connection with "nodes" and its status with "why NODE".',
+    outcome: 'unknown',
+  })
 }

@@ -1,4 +1,4 @@
-// The actor that a verb is about: found by its path, or not found with the nearest path that is.
+// Looks up actors in this thread by path, and suggests a similar path on failure.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { nearest } from '../../runtime/nearest.ts'
@@ -7,18 +7,18 @@ import { away } from '../../runtime/cell-flags.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { Ground } from './ground.ts'
 
-/** Paths that are compared with a wrong one. */
+/** Maximum candidates for a suggestion. */
 const comparedMax = 1_000
 
 /** @throws {Fault} `actor-unknown` */
 export function actorAt(ground: Ground, path: string): Cell {
   const cell = path === '' ? undefined : ground.runtime.cellAt(path)
-  // One that is on its way to another thread is there, or comes back.
+  // An actor in the middle of a move counts as absent.
   if (cell !== undefined && (cell.flags & away) === 0) return cell
   throw actorUnknown(ground, path)
 }
 
-/** The same for a message, which wakes an entity that sleeps there. @throws {Fault} `actor-unknown` and why it cannot be woken */
+/** Like `actorAt`, but activates a passivated entity. @throws {Fault} `actor-unknown` or an activation fault */
 export function receiverAt(ground: Ground, path: string): Cell {
   const found =
     ground.runtime.cellAt(path) === undefined ? ground.runtime.host.awakener?.awaken(path) : undefined
@@ -26,15 +26,15 @@ export function receiverAt(ground: Ground, path: string): Cell {
   return found ?? actorAt(ground, path)
 }
 
-/** The fault for a path where nobody lives. @param known paths to compare it with; default those of the ground */
+/** @param known candidate paths for the suggestion; defaults to this thread's actors */
 export function actorUnknown(ground: Ground, path: string, known?: readonly string[]): Fault {
   const near = known === undefined ? nearestPath(ground, path) : nearest(path, known)
   const shown = escapeText(path, 120)
-  return new Fault('actor-unknown', `Cannot find "${shown}": no actor lives there`, {
+  return new Fault('actor-unknown', `Cannot find "${shown}": no such actor`, {
     hint:
       near === undefined
-        ? 'See who lives with "tree", or spawn it.'
-        : `Did you mean "${near}"? See who lives with "tree".`,
+        ? 'List actors with "tree", or spawn it.'
+        : `Did you mean "${near}"? List actors with "tree".`,
   })
 }
 
@@ -56,7 +56,7 @@ export function* actorsUnder(ground: Ground, path: string | undefined): Generato
   yield* below(top)
 }
 
-/** Without recursion: a tree may be deep, and a generator in a generator costs every level for each actor. */
+/** Iterative, because nested generators cost O(depth) per actor. */
 function* below(top: Cell): Generator<Cell> {
   let cell = top.firstChild
   while (cell !== undefined) {

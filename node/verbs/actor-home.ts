@@ -1,4 +1,4 @@
-// The home of an actor that a verb is about: in which thread it lives, or the fault that says that nobody lives there.
+// Resolves the thread or node that hosts an actor.
 import { Fault } from '../../runtime/fault.ts'
 import { actorUnknown } from './actor-at.ts'
 import { gather } from './gather.ts'
@@ -13,18 +13,18 @@ import type { Fleet } from '../threads/fleet.ts'
 import type { Spot } from './spot.ts'
 import type { VerbContext } from './verb.ts'
 
-/** Actors of one thread whose paths are compared with a wrong one. */
+/** Maximum suggestion candidates per thread. */
 const comparedMax = 1_000
-/** How long whoever is told of a wrong path waits for the paths of other threads, in milliseconds. */
+/** Timeout for collecting suggestions from other threads. */
 const nearMsMax = 250
-/** How long a verb waits for a root that no node has at the moment, in milliseconds. */
+/** How long a command waits for a root with no assigned node. */
 export const homeMsMax = 5_000
-/** Names of the cluster that are looked through for one like a wrong one. */
+/** Maximum cluster roots scanned for a suggestion. */
 const homesLookedMax = 10_000
 
 /**
- * Where a path leads, once its root is settled; undefined where no root's path is a beginning of it.
- * @throws {Fault} why an entity that sleeps there cannot be woken, if it is to be
+ * Resolves a path's home once its root has settled; undefined if no root matches.
+ * @throws {Fault} an activation fault, if `wakes` is set
  */
 export async function homeOf(
   { office }: Fleet,
@@ -41,7 +41,7 @@ export async function homeOf(
 }
 
 /**
- * The same, in a cluster for no longer than a root may be without a node: one that waits for its own may wait for days.
+ * Like `homeOf`, with a timeout in a cluster: a root may wait indefinitely for its lost node.
  * @throws {Fault} `home-unsettled` and those of `homeOf`
  */
 export async function settledHome(
@@ -58,23 +58,21 @@ export async function settledHome(
   const shown = escapeText(where.path, 120)
   throw new Fault(
     'home-unsettled',
-    `Cannot reach "${shown}": no node has had it for ${homeMsMax} ms${node === '' ? '' : `, the last was "${node}", and it is to ${onLoss}`}`,
-    { hint: 'See with "homes" whom it waits for, and with "nodes" who is there.' },
+    `Cannot reach "${shown}": no node has hosted it for ${homeMsMax} ms${node === '' ? '' : ` (last node "${node}", on node loss: ${onLoss})`}`,
+    { hint: 'Run "homes" to see which node it is waiting for, and "nodes" to list the members.' },
   )
 }
 
-/** Its thread. */
 export function spotOf(fleet: Fleet, { thread }: Home): Spot {
   const spot = { slot: fleet.slotOf(thread), id: thread }
   return fleet.crew.serving.length === 0 ? { ...spot, isOnly: true } : spot
 }
 
-/** Whether a thread has said that nobody lives there. */
 export function isUnknown(fault: unknown): boolean {
   return Fault.is(fault) && fault.code === 'actor-unknown'
 }
 
-/** The fault for a path where nobody lives, with the nearest one of all threads, and of the names that the cluster knows. */
+/** Builds `actor-unknown` with a suggestion drawn from all threads and the cluster's named roots. */
 export async function unknownAnywhere(
   node: Node,
   path: string,

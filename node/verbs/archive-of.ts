@@ -1,11 +1,11 @@
-// The archive of a node: its journal as the verbs see it that look after it.
+// Gives journal commands access to a running node's journal.
 import { Fault } from '../../runtime/fault.ts'
 import { refAt } from '../../runtime/ref.ts'
 import type { Ref } from '../../runtime/actor.ts'
 import type { Archive } from '../journal/archive.ts'
 import type { Ground } from './ground.ts'
 
-/** A node, as far as verbs of the journal need one: they run in the main thread. */
+/** The part of a node that journal commands need. They run in the main thread. */
 type Keeper = Ground & { find?(path: string): Ref | undefined }
 
 /** @throws {Fault} `journal-missing` */

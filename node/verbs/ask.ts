@@ -23,16 +23,16 @@ export interface Asked {
 
 export const ask: Verb<AskInput, Asked> = {
   name: 'ask',
-  summary: 'Sends a message and waits for the reply.',
-  details: 'If the time is over the outcome is unknown: the message may still be handled.',
+  summary: 'Send a message and wait for the reply.',
+  details: 'After a timeout the outcome is unknown: the message may still be handled.',
   risk: 'high',
   role: 'operate',
   answers: 'once',
   parameters: {
-    actor: path('whom'),
-    message: message('which of its messages'),
-    payload: payload('what goes with it: a JSON5 literal up to the end of the line'),
-    timeout: optionOr(duration('how long to wait; default 5s', { min: 1, max: 2_147_483_647 }), 5_000),
+    actor: path('actor path'),
+    message: message('message name'),
+    payload: payload('a JSON5 literal; takes the rest of the line'),
+    timeout: optionOr(duration('reply timeout; default 5s', { min: 1, max: 2_147_483_647 }), 5_000),
   },
   examples: ['ask clicks value', `ask hi greet 'Ada'`, 'ask clicks value --timeout 200ms'],
   where: ({ actor }) => ({ in: 'home', path: actor, wakes: true }),

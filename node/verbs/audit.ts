@@ -1,4 +1,4 @@
-// audit: adds up all messages and says whether the sums reconcile.
+// audit: checks that the message counters reconcile.
 import { acrossNodes } from './parameter.ts'
 import { sumsOf } from '../threads/books.ts'
 import { inMain } from './where.ts'
@@ -14,19 +14,19 @@ export interface AuditInput {
 /** `onTheWay`, `threads`, `lostThreads` and `silent` are there on a node with threads. */
 export type Audited = Audit &
   Partial<NodeAudit> & {
-    /** The nodes whose sums these are; left out where one node alone was asked. */
+    /** The nodes included; omitted for a local audit. */
     readonly nodes?: readonly string[]
   }
 
-/** Differences that are told; more say nothing new. */
+/** Maximum mismatches reported. */
 const differencesMax = 100
 
 export const audit: MainVerb<AuditInput, Audited> = {
   name: 'audit',
-  summary: 'Adds up all messages: accepted = handled + waiting + stashed + in hand + dead.',
+  summary: 'Check the message counters: accepted = handled + waiting + stashed + in progress + dead.',
   details:
-    'Walks over all actors. The answer is no (exit code 1) if a sum does not reconcile. With threads each thread adds up ' +
-    'its own, and what one has sent and another not yet read is on the way.',
+    'Scans all actors and exits with code 1 if the counters do not reconcile. Each thread counts separately; ' +
+    'messages sent by one thread and not yet read by another are reported as in transit.',
   risk: 'medium',
   role: 'view',
   answers: 'once',
@@ -40,7 +40,7 @@ export const audit: MainVerb<AuditInput, Audited> = {
   },
 }
 
-/** Each node's own sums; what is on its way between nodes is in none of them. */
+/** Sums the nodes' counters. Messages in transit between nodes are not counted. */
 function auditOfNodes(parts: readonly NodePart<Audited>[]): Audited {
   const books = parts.map(({ data }) => data)
   const sum = (of: (one: Audited) => number | undefined): number =>

@@ -1,4 +1,4 @@
-// Balancing: measures what the roots take and whom the threads talk to, plans moves and makes them one after the other.
+// Measures root load and inter-thread traffic, then plans and executes moves between threads.
 import { Fault } from '../../runtime/fault.ts'
 import { imbalance, planMoves } from '../threads/rebalance.ts'
 import { callerIn, ratesOf, talkOf } from '../threads/root-rates.ts'
@@ -18,7 +18,7 @@ export interface BalanceInput {
   readonly dryRun: boolean
 }
 
-/** A move of the plan and what became of it. */
+/** A planned move and its outcome. */
 export interface BalanceMove extends PlannedMove {
   readonly outcome: 'planned' | 'moved' | 'refused'
   readonly pausedMs: number | null
@@ -28,12 +28,12 @@ export interface BalanceMove extends PlannedMove {
 
 export interface Balanced {
   readonly goal: Goal
-  /** For how long it was measured, in milliseconds. */
+  /** Measurement period. */
   readonly overMs: number
-  /** Difference between the busiest and the idlest thread as a part of a thread's time, as it is and as it would be. */
+  /** Utilization gap between the busiest and the idlest thread, from 0 to 1. */
   readonly imbalanceBefore: number
   readonly imbalanceAfter: number
-  /** Roots that were looked at. */
+  /** Movable roots considered. */
   readonly roots: number
   readonly moves: readonly BalanceMove[]
 }
@@ -56,7 +56,7 @@ export async function balance(
   const plan = planMoves(goal, facts, { movesMax: limit }).map(inWords)
   const moves: BalanceMove[] = []
   for (const planned of plan) {
-    // One after the other: each is a pause, and the next one may not be wanted any more.
+    // Sequential: each move pauses a root, and the command may be cancelled between moves.
     moves.push(dryRun ? { ...planned, ...untried } : await tryMove(fleet, planned, signal))
   }
   return {
@@ -69,9 +69,9 @@ export async function balance(
   }
 }
 
-/** A thread that stands for its callers is not to be taken for an actor. */
+/** Rewords the pseudo-root that represents a thread's senders, so it does not read as an actor path. */
 function inWords(move: PlannedMove): PlannedMove {
-  return { ...move, why: move.why.replace(/"thread (\d+)" in thread \1/, 'those in thread $1') }
+  return { ...move, why: move.why.replace(/"thread (\d+)" in thread \1/, 'senders in thread $1') }
 }
 
 const untried = { outcome: 'planned', pausedMs: null, fault: null } as const
@@ -86,7 +86,7 @@ async function tryMove(fleet: Fleet, planned: PlannedMove, signal: AbortSignal):
   }
 }
 
-/** Where the roots would be, or are. */
+/** The placement after the moves. */
 function afterwards(facts: BalanceFacts, moves: readonly BalanceMove[]): BalanceFacts {
   const to = new Map(
     moves.flatMap(({ path, to: slot, outcome }) => (outcome === 'refused' ? [] : [[path, slot] as const])),

@@ -1,4 +1,4 @@
-// A burden: the probe for what would move with a root, and what keeps it from moving.
+// Probe for the size of a root's subtree and anything that prevents moving it.
 import { actorAt } from './actor-at.ts'
 import { surveyOf } from '../threads/survey.ts'
 import type { Probe } from './probe.ts'

@@ -1,4 +1,4 @@
-// cluster rebalance: moves roots to the nodes that talk to them most.
+// cluster rebalance: moves roots closer to their senders.
 import { balanceParameters } from './balance-parameters.ts'
 import { clusterOf } from './cluster-of.ts'
 import { inMain } from './where.ts'
@@ -11,10 +11,10 @@ import type { SpreadOut } from './cluster-spread.ts'
 
 export const clusterRebalance: MainVerb<BalanceInput, SpreadOut> = {
   name: 'cluster rebalance',
-  summary: 'Moves roots to the node that sends them most of their messages, unless that is much busier.',
+  summary: 'Move each root to the node that sends it the most messages, unless that node is much busier.',
   details:
-    'All nodes count for a while who sends to whom. Counted is which node sends to a root, not which of those that live there. ' +
-    'What waits for its node when that is lost, or shares a path with another root, stays.',
+    'Traffic is sampled per sending node, not per sending actor. ' +
+    'Roots that wait for their node after a node loss, or share a path with another root, are not moved.',
   risk: 'high',
   role: 'operate',
   answers: 'once',

@@ -1,4 +1,4 @@
-// cluster rollback: takes roots back to nodes with older code, through the downgrade of their state.
+// cluster rollback: moves roots to nodes with older code and downgrades their state.
 import { clusterOf } from './cluster-of.ts'
 import { definition, flag, option, text } from './parameter.ts'
 import { foresee } from './foresight.ts'
@@ -21,17 +21,17 @@ export interface RolledBack {
 
 export const clusterRollback: MainVerb<RollbackInput, RolledBack> = {
   name: 'cluster rollback',
-  summary: 'Takes roots back to nodes with older code, with all that they have done since.',
+  summary: 'Move roots back to nodes with older code, keeping their current state.',
   details:
-    'Older is the lowest version of the definition, or what runs on the nodes with a label. A root whose version is higher goes back through the ' +
-    'downgrade of its definition; one without stays, and is told with the reason: then the answer is no.',
+    'Targets the nodes with the lowest version of the definition, or those selected by --label. State is converted by the downgrade ' +
+    'function of the definition. Roots that need one and have none stay and are reported, and the exit code is 1.',
   risk: 'high',
   role: 'operate',
   answers: 'once',
   parameters: {
-    definition: option(definition('one alone; default all')),
-    label: option(text('older is what runs on the nodes with this label')),
-    dryRun: flag('moves nothing, and says who can go back'),
+    definition: option(definition('only this definition; default all')),
+    label: option(text('roll back to the nodes with this label')),
+    dryRun: flag('show which roots can be rolled back without moving them'),
   },
   examples: ['cluster rollback --dry-run', 'cluster rollback --definition basket'],
   where: () => inMain,

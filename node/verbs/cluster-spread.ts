@@ -1,4 +1,4 @@
-// cluster spread: moves roots so that all nodes have about as much to do.
+// cluster spread: evens out load across nodes.
 import { clusterOf } from './cluster-of.ts'
 import { count, flag, optionOr } from './parameter.ts'
 import { inMain } from './where.ts'
@@ -16,20 +16,19 @@ export interface SpreadOut {
   readonly moves: readonly NodeMoveEnd[]
 }
 
-/** Moves of one call. */
 const limitMax = 100_000
 
 export const clusterSpread: MainVerb<SpreadInput, SpreadOut> = {
   name: 'cluster spread',
-  summary: 'Moves roots from full nodes to empty ones, while messages flow, until they are about level.',
+  summary: 'Move running roots between nodes to even out the load.',
   details:
-    'Counted are named roots and how busy a node says it is. What waits for its node when that is lost, or shares a path with another root, stays.',
+    'Uses the number of named roots and the reported load of each node. Roots that wait for their node after a node loss, or share a path with another root, are not moved.',
   risk: 'high',
   role: 'operate',
   answers: 'once',
   parameters: {
-    limit: optionOr(count('moves at most; default 100', { min: 1, max: limitMax }), 100),
-    dryRun: flag('moves nothing'),
+    limit: optionOr(count('maximum number of moves; default 100', { min: 1, max: limitMax }), 100),
+    dryRun: flag('show the plan without moving anything'),
   },
   examples: ['cluster spread --dry-run', 'cluster spread'],
   where: () => inMain,

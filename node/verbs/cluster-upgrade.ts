@@ -1,4 +1,4 @@
-// cluster upgrade: moves roots to nodes with newer code, a share at a time, looks how they fare there, and takes them back if they fail.
+// cluster upgrade: moves a percentage of roots to newer code, monitors them, and rolls back on failure.
 import { clusterOf } from './cluster-of.ts'
 import { count, definition, duration, flag, option, optionOr, text } from './parameter.ts'
 import { unlessAborted, within } from './within.ts'
@@ -25,41 +25,43 @@ export interface UpgradeInput {
 export interface Upgraded {
   readonly percent: number
   readonly moves: readonly NodeMoveEnd[]
-  /** For how long it was looked, in milliseconds. */
+  /** Duration of monitoring. */
   readonly watchedMs: number
-  /** Paths of those that have restarted since they moved, or have ended as they were not meant to. */
+  /** Roots that restarted or exited abnormally after moving. */
   readonly failing: readonly string[]
-  /** Definitions of whose messages more fail than before. */
+  /** Definitions whose failure rate increased. */
   readonly worse: readonly Worse[]
-  /** It was given up before all was over: what has moved stays where it is. */
+  /** The command was cancelled; moved roots stay on their new nodes. */
   readonly wasInterrupted: boolean
-  /** Roots of the plan that cannot come back once they have gone. */
+  /** Planned roots that cannot be rolled back. */
   readonly oneWay: readonly OneWay[]
-  /** What went back because of that, or could not. */
+  /** Results of the automatic rollback. */
   readonly back: readonly NodeMoveEnd[]
 }
 
 export const clusterUpgrade: MainVerb<UpgradeInput, Upgraded> = {
   name: 'cluster upgrade',
-  summary:
-    'Moves roots to nodes with newer code, through the upgrade of their state, and back if they fail there.',
+  summary: 'Move roots to nodes with newer code, upgrading their state, and roll back if they fail.',
   details:
-    'Newer is a higher version of the definition, or what runs on the nodes with a label. Begin with --percent 5: the same roots are the first each ' +
-    'time, so that a larger share goes on from there. If one of them restarts or fails for good, or more of their messages fail than before, all that ' +
-    'have moved go back, and the answer is no. An interrupt leaves them where they are, and says how to go on or back. ' +
-    'Who could not go back, because the newer version has no downgrade, is told before. To go back later, use "cluster rollback".',
+    'Targets the nodes with a higher version of the definition, or those selected by --label. Start with --percent 5 as a canary: roots are chosen ' +
+    'in a stable order, so a higher percentage continues the rollout. If a moved root restarts or fails permanently, or the message failure rate rises, ' +
+    'all moved roots are rolled back and the exit code is 1. An interrupt leaves them in place. ' +
+    'Roots whose new version has no downgrade are reported first. To roll back later, use "cluster rollback".',
   risk: 'high',
   role: 'operate',
   answers: 'once',
   parameters: {
-    definition: option(definition('one alone; default all')),
-    label: option(text('newer is what runs on the nodes with this label')),
+    definition: option(definition('only this definition; default all')),
+    label: option(text('upgrade to the nodes with this label')),
     percent: optionOr(
-      count('of the roots that are to run the newest version; default 100', { min: 1, max: 100 }),
+      count('percentage of roots to run on the newest version; default 100', { min: 1, max: 100 }),
       100,
     ),
-    watch: optionOr(duration('how long to look for failures; default 5s', { min: 0, max: 3_600_000 }), 5_000),
-    dryRun: flag('moves nothing'),
+    watch: optionOr(
+      duration('how long to monitor for failures; default 5s', { min: 0, max: 3_600_000 }),
+      5_000,
+    ),
+    dryRun: flag('show the plan without moving anything'),
   },
   examples: [
     'cluster upgrade --dry-run',
@@ -75,7 +77,7 @@ export const clusterUpgrade: MainVerb<UpgradeInput, Upgraded> = {
     const plan = upgrading(cluster.facts, wish)
     const { moves: foreseen, oneWay } = await foresee(cluster, plan, context)
     if (dryRun || plan.length === 0) return { percent, moves: foreseen, oneWay, ...notWatched }
-    // Who fails while others still move is to be seen as well.
+    // Start monitoring first, to catch roots that fail while others are still moving.
     using probation = new Probation(node, cluster, plan)
     await probation.begin(context.signal)
     const moves = await makeMoves(cluster, plan, context)
@@ -91,7 +93,7 @@ export const clusterUpgrade: MainVerb<UpgradeInput, Upgraded> = {
 
 const notWatched = { watchedMs: 0, failing: [], worse: [], wasInterrupted: false, back: [] }
 
-/** Lets time pass, or less if that is enough for whoever has asked; returns how much it was. */
+/** Waits for `ms` or until cancelled, and returns the elapsed time. */
 async function watchedFor(clock: Clock, ms: number, signal: AbortSignal): Promise<number> {
   const fromMs = clock.now()
   await within(clock, { ms, signal }, new Promise<never>(() => undefined)).catch((fault: unknown) => {
@@ -106,6 +108,6 @@ function turnedRound(moves: readonly NodeMoveEnd[]): NodeMove[] {
     path,
     from: to,
     to: from,
-    why: `not all fare well on "${to}"`,
+    why: `upgrade failed on "${to}"`,
   }))
 }

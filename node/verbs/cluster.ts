@@ -1,4 +1,4 @@
-// cluster: tells how the cluster stands as this node sees it: its council, its lease and what it has agreed on.
+// cluster: reports the council, lease and replicated state as seen by this node.
 import { clusterOf } from './cluster-of.ts'
 import { inMain } from './where.ts'
 import { mirrorsOf } from './mirrors.ts'
@@ -10,12 +10,11 @@ import type { MainVerb } from './verb.ts'
 import type { MirrorLine } from './mirrors.ts'
 import type { MemberStatus } from '../../actors/cluster/state/member.ts'
 
-/** It takes nothing. */
 export type ClusterInput = Readonly<Record<string, never>>
 
 export interface ClusterStanding {
   readonly cluster: string
-  /** The node that was asked, and its number as a member; 0 while it is none. */
+  /** The local node and its member number (0 before it joins). */
   readonly node: string
   readonly member: number
   readonly view: number
@@ -23,36 +22,36 @@ export interface ClusterStanding {
   readonly leader: string | null
   readonly role: CouncilRole
   readonly term: number
-  /** Names; a voter that is no member any more by its seat. */
+  /** Voter names; the voter id for a former member. */
   readonly voters: readonly string[]
   readonly committed: number
   readonly applied: number
-  /** Whether this node may do what must be unique, and for how long at least, in milliseconds. */
+  /** Whether the node holds a valid lease, and the minimum time left on it. */
   readonly mayAct: boolean
   readonly leaseLeftMs: number
-  /** It may not any more; false also before the first lease of a node that has just joined. */
+  /** The lease has expired. False while a new node waits for its first lease. */
   readonly isFrozen: boolean
   readonly members: Readonly<Record<MemberStatus, number>>
   readonly homes: number
-  /** Roots that nobody has at the moment, and those that were taken over and do not run yet. */
+  /** Roots with no node, and roots that were reassigned but have not started yet. */
   readonly homeless: number
   readonly unsettled: number
-  /** How many shards each member has, by its name; those that nobody has under an empty one. */
+  /** Shard counts by member name; unassigned shards are under the empty name. */
   readonly shards: Readonly<Record<string, number>>
-  /** Those of the node that was asked; "mirrors" has all. */
+  /** The local node's mirrors. */
   readonly mirrors: readonly MirrorLine[]
-  /** Connections, calls and words of others that this node has refused, and words that were lost, by reason. */
+  /** Counts of rejected connections, calls and messages, and of lost messages, by reason. */
   readonly refused: Readonly<Record<string, number>>
 }
 
-/** Roots that are looked through for those that do not run yet. */
+/** Maximum roots scanned for `unsettled`. */
 const homesLookedMax = 100_000
 
 export const cluster: MainVerb<ClusterInput, ClusterStanding> = {
   name: 'cluster',
-  summary: 'Tells how the cluster stands as this node sees it: its council, its lease, its homes and shards.',
+  summary: 'Show the cluster status as seen by this node: council, lease, homes and shards.',
   details:
-    'A node without a valid lease is frozen: it does nothing that must be unique. See also "cluster simulate-partition".',
+    'A node whose lease has expired is frozen, so that no actor runs twice. See also "cluster simulate-partition".',
   risk: 'low',
   role: 'view',
   answers: 'once',
@@ -90,7 +89,7 @@ export const cluster: MainVerb<ClusterInput, ClusterStanding> = {
 
 function nameOfSeat({ facts }: Cluster, seat: number): string {
   const member = [...facts.members()].find(({ peer }) => seatOf(peer) === seat)
-  return member?.name ?? `seat ${seat}`
+  return member?.name ?? `voter ${seat}`
 }
 
 function leaseLeftMs({ vigil, mayAct }: Cluster, nowMs: number): number {

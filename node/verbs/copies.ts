@@ -1,24 +1,24 @@
-// The copies of one actor's records: what each node has of them, and what it lacks.
+// Replication status of one actor's records on each node.
 import { numberingSpan } from '../../runtime/journal.ts'
 import { shardOf } from '../../actors/cluster/placement/shard-of.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Located } from './spot.ts'
 import type { Node } from '../node.ts'
 
-/** `home` it lives there, or sleeps · `mirror` of that node · `former` neither: it may have lived there */
+/** `home` owns the actor · `mirror` replicates the home · `former` neither, such as a previous home */
 export type CopyPart = 'home' | 'mirror' | 'former'
 
 export interface CopyLine extends Located {
   readonly part: CopyPart
-  /** Number of the last record that is there; 0 if there is none. A copy may count from a higher beginning. */
+  /** Last stored sequence number, or 0. A replica may number from a higher base. */
   readonly seq: number
-  /** Records that its home has and this node has not; null while the home does not answer. */
+  /** Records behind the home; null if the home did not respond. */
   readonly behind: number | null
   /** Whether it may take the actor over when its node is lost. */
   readonly isHeir: boolean
 }
 
-/** What this node has of an actor; undefined if it has nothing and nothing to do with it. */
+/** This node's replica status; undefined if it has no records and no role for the actor. */
 export async function copyAt(
   { runtime }: Pick<Node, 'runtime'>,
   { facts, member, mirrors }: Cluster,
@@ -31,12 +31,12 @@ export async function copyAt(
   const isMirror = facts.member(home)?.mirrors.includes(member) === true
   const part = home === member ? 'home' : isMirror ? 'mirror' : 'former'
   if (head === undefined && (top === undefined || part === 'former')) return undefined
-  // An entity goes with its shard, which a mirror gets.
+  // Entities fail over with their shard, which is assigned to a mirror.
   const isHeir = isMirror && (top === undefined || mirrors?.estate.has(home, top.top) === true)
   return { part, seq: head?.seq ?? 0, behind: part === 'home' ? 0 : null, isHeir }
 }
 
-/** Says what each lacks, once all have told what they have. */
+/** Computes each replica's lag behind the home. */
 export function withLags(lines: readonly CopyLine[]): CopyLine[] {
   const home = lines.find(({ part }) => part === 'home')
   if (home === undefined) return [...lines]

@@ -1,6 +1,6 @@
-// The text of a date: a time of the journal in UTC.
+// Formats journal timestamps.
 
-/** `2026-01-01T00:00:00.000Z`; a clock that was far off gives milliseconds. */
+/** ISO 8601 in UTC, or raw milliseconds if out of range. */
 export function dateText(ms: number): string {
   const date = new Date(ms)
   return Number.isNaN(date.getTime()) ? String(ms) : date.toISOString()

@@ -1,4 +1,4 @@
-// dead: shows the messages that were not handled, and sends them again.
+// dead: lists and replays dead letters.
 import { Fault } from '../../runtime/fault.ts'
 import { actorUnknown, isUnder } from './actor-at.ts'
 import { livesSomewhere } from './ground.ts'
@@ -24,31 +24,34 @@ export interface DeadInput {
 }
 
 export interface Dead {
-  /** The newest that are kept, the oldest first. */
+  /** The most recent dead letters, oldest first. */
   readonly letters: readonly Letter[]
-  /** Kept ones that fit the filters. */
+  /** Retained dead letters that match the filters. */
   readonly kept: number
-  /** All there ever were on this node. */
+  /** Total since the node started. */
   readonly total: number
   readonly reasons: Readonly<Record<string, number>>
-  /** The ids of those that were sent again. */
+  /** Ids of the replayed dead letters. */
   readonly replayed: readonly (number | string)[]
 }
 
 export const dead: Verb<DeadInput, Dead> = {
   name: 'dead',
-  summary: 'Shows the messages that were not handled and why, and sends them again with --replay.',
+  summary: 'List dead letters, or resend them with --replay.',
   details:
-    'A replayed message is a tell, and no dead letter any more. "all" leaves out those whose actor does not live, ' +
-    'and the quarantined ones (message-poisoned), which have to be named. A number is that of a letter on this node, or on the one of --node.',
+    'A replayed message is sent as a tell and removed from the list. "all" skips messages whose actor no longer exists ' +
+    'and quarantined messages (message-poisoned), which must be replayed by id. An id refers to this node, or to the one given by --node.',
   risk: 'medium',
   role: 'operate',
   answers: 'once',
   parameters: {
-    path: optional(path('only those for this actor and all below it')),
-    reason: option(text('only those that died of this')),
-    replay: option(text('a number from the list, or "all" that fit the filters')),
-    limit: optionOr(count(`lines at most; default ${listedDefault}`, { min: 1, max: 1_100 }), listedDefault),
+    path: optional(path('only this actor and its descendants')),
+    reason: option(text('only dead letters with this reason')),
+    replay: option(text('an id from the list, or "all" for every match')),
+    limit: optionOr(
+      count(`maximum number of rows; default ${listedDefault}`, { min: 1, max: 1_100 }),
+      listedDefault,
+    ),
     node: acrossNodes('all'),
   },
   examples: ['dead', 'dead clicks --reason handler-failed', 'dead --replay 17', 'dead clicks --replay all'],
@@ -81,7 +84,7 @@ export const dead: Verb<DeadInput, Dead> = {
   },
 }
 
-/** A letter with a number is in one thread, whose letters alone are looked through. */
+/** A replay by id runs only in the thread that holds the dead letter. */
 function placeOf(input: DeadInput): Where<Dead> {
   const [, thread, letter] = /^(?:(\d{1,10})\.)?(\d{1,15})$/.exec(input.replay ?? '') ?? []
   if (letter === undefined) return { in: 'all', merge: (parts) => mergeDead(parts, input.limit) }
@@ -95,7 +98,7 @@ function placeOf(input: DeadInput): Where<Dead> {
   }
 }
 
-/** The letters of all threads by their times. */
+/** Merges the threads' dead letters by time. */
 export function mergeDead(parts: readonly Part<Dead>[], limit: number): Dead {
   return mergedDead(
     parts.map(({ data, ...spot }) => ({
@@ -126,7 +129,7 @@ async function send(ground: Ground, which: string, fits: readonly DeadLetter[]):
   if (which === 'all') return await sendAll(ground, fits)
   const id = Number(which)
   if (!/^\d{1,15}$/.test(which))
-    throw argumentInvalid({ verb: 'dead', name: 'replay' }, which, 'a number from the list, or "all"')
+    throw argumentInvalid({ verb: 'dead', name: 'replay' }, which, 'an id from the list, or "all"')
   const letter = fits.find((kept) => kept.id === id)
   if (letter === undefined) throw letterUnknown(which)
   if (!(await livesSomewhere(ground, letter.envelope.to.path)))
@@ -153,7 +156,7 @@ function resend({ operator, runtime }: Ground, letter: DeadLetter): void {
 }
 
 function letterUnknown(which: string): Fault {
-  return new Fault('letter-unknown', `Cannot replay ${which}: no dead letter of that number is kept`, {
-    hint: 'See which are kept with "dead"; older ones are only counted.',
+  return new Fault('letter-unknown', `Cannot replay ${which}: no dead letter has that id`, {
+    hint: 'List the retained dead letters with "dead"; older ones are only counted.',
   })
 }

@@ -1,4 +1,4 @@
-// definitions: lists what can be spawned.
+// definitions: lists the loaded actor definitions.
 import { acrossNodes, definition, optional } from './parameter.ts'
 import { locatedAt } from './spot.ts'
 import { inMain } from './where.ts'
@@ -28,11 +28,11 @@ export interface Kinds {
 
 export const definitions: MainVerb<DefinitionsInput, Kinds> = {
   name: 'definitions',
-  summary: 'Lists what can be spawned, with its messages.',
+  summary: 'List the loaded actor definitions and their messages.',
   risk: 'low',
   role: 'view',
   answers: 'once',
-  parameters: { definition: optional(definition('only this one')), node: acrossNodes('this one') },
+  parameters: { definition: optional(definition('only this definition')), node: acrossNodes('this one') },
   examples: ['definitions', 'definitions counter'],
   where: () => inMain,
   across: {

@@ -1,4 +1,4 @@
-// drain: brings away what lives on a node, and lets it take no new roots.
+// drain: moves all roots off a node and excludes it from placement.
 import { clusterOf } from './cluster-of.ts'
 import { emptying } from '../../actors/cluster/placement/emptying.ts'
 import { evacuate } from '../cluster/moves/evacuation.ts'
@@ -19,7 +19,7 @@ export interface DrainInput {
   readonly dryRun: boolean
 }
 
-/** A root that lives there still, and where it would go or why it could not. */
+/** A root still on the node, with its planned target or the reason it could not move. */
 export interface Staying {
   readonly path: string
   readonly to: string | null
@@ -33,31 +33,31 @@ export interface Drained {
   /** Roots that went to other nodes, and the longest pause among them. */
   readonly moved: number
   readonly pausedMsMax: number
-  /** Roots that still live there, and the first of them. */
+  /** The number of remaining roots, and the first few. */
   readonly roots: number
   readonly staying: readonly Staying[]
-  /** Shards that it still has, or has to let go. */
+  /** Shards that the node still owns or is handing off. */
   readonly shards: number
 }
 
-/** Roots that are told by name. */
+/** Maximum remaining roots listed. */
 const stayingMax = 20
 
 export const drain: MainVerb<DrainInput, Drained> = {
   name: 'drain',
-  summary: 'Moves what lives on a node to the others while messages flow, and lets it take no new roots.',
+  summary: 'Move all roots off a node and stop placing new ones on it.',
   details:
-    'Roots go with all that they know, also those without a name. Entities are put to sleep, and wake elsewhere with what they have persisted. What ' +
-    'cannot move stays until it ends or the node is stopped, and is told with the reason: then the answer is no. An interrupt lets the rest stay. ' +
-    '--undo lets the node take roots again; none comes back by itself.',
+    'Named and unnamed roots move with their state. Entities are passivated and recover their persisted state on another node. ' +
+    'Roots that cannot move keep running and are reported, and the exit code is 1. An interrupt skips the remaining moves. ' +
+    '--undo makes the node accept roots again but does not move any back.',
   risk: 'high',
   role: 'operate',
   answers: 'once',
   parameters: {
-    node: nodeName('which node of the cluster'),
-    undo: flag('lets it take roots again'),
-    noMove: flag('lets what lives there live on'),
-    dryRun: flag('changes nothing, and says where each root would go'),
+    node: nodeName('node name'),
+    undo: flag('accept new roots again'),
+    noMove: flag('leave existing roots on the node'),
+    dryRun: flag('show where each root would go without changing anything'),
   },
   examples: ['drain b', 'drain b --dry-run', 'drain b --undo'],
   where: () => inMain,
@@ -74,10 +74,10 @@ export const drain: MainVerb<DrainInput, Drained> = {
   },
 }
 
-/** How long it is waited for the last shards, in milliseconds: an entity that works may take a while to sleep. */
+/** Timeout for shard handoff: a busy entity can be slow to passivate. */
 const shardsMsMax = 10_000
 
-/** Waits until a member has none that another is to have. */
+/** Waits until the member has no pending shard handoffs. */
 async function shardsGone(
   { facts, agreement }: Cluster,
   number: number,

@@ -1,4 +1,4 @@
-// The end of a member as data: what was decided, by whom, and all that was known.
+// Serializable view of a member's departure and the decision behind it.
 import { dateText } from './date-text.ts'
 import { explain } from '../../actors/cluster/failure/explain.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
@@ -11,15 +11,15 @@ export interface EndedLine {
   /** The first view without it. */
   readonly view: number
   readonly at: string
-  /** Who proposed it: a node's name, a number of one that is no more, or empty for an operator. */
+  /** The proposer: a node name, a former member's number, or empty for an operator. */
   readonly by: string
   readonly why: string
-  /** What became of its roots. */
+  /** Root counts by outcome. */
   readonly rehomed: number
   readonly waiting: number
   readonly stopped: number
   readonly facts: readonly DecisionFact[]
-  /** The same for people, the first line being `why`. */
+  /** Human-readable explanation; the first line is `why`. */
   readonly lines: readonly string[]
 }
 

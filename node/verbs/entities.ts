@@ -1,4 +1,4 @@
-// entities: lists the entity definitions of the node, and what has happened to their entities.
+// entities: lists entity types with their activation statistics.
 import { Fault } from '../../runtime/fault.ts'
 import { sumCounts } from '../threads/books.ts'
 import { within } from '../threads/within-time.ts'
@@ -19,19 +19,19 @@ export interface EntitiesInput {
 /** One entity definition. */
 export interface EntityLine extends Located {
   readonly definition: string
-  /** Awake or being woken, in all threads. */
+  /** Active or activating, across all threads. */
   readonly resident: number
   readonly residentMax: number
   readonly idleMs: number
   readonly activated: number
   readonly passivated: number
-  /** Of those, to make room. */
+  /** Passivations caused by the capacity limit. */
   readonly evicted: number
-  /** Lives that have failed for good. */
+  /** Activations that failed permanently. */
   readonly failed: number
   readonly refusedFull: number
   readonly refusedCooling: number
-  /** How often each reason has kept one awake that would have slept. */
+  /** Skipped passivations by reason. */
   readonly keptAwake: Readonly<Record<string, number>>
 }
 
@@ -39,18 +39,18 @@ export interface EntityList {
   readonly entities: readonly EntityLine[]
   readonly resident: number
   readonly residentMax: number
-  /** Offers that wait until one more may be awake. */
+  /** Offers waiting for activation capacity. */
   readonly waiting: number
 }
 
-/** How long a thread may take to say what is awake in it, in milliseconds. */
+/** Timeout for a thread's entity statistics. */
 const wardsMsMax = 500
 
 export const entities: MainVerb<EntitiesInput, EntityList> = {
   name: 'entities',
-  summary: 'Lists the entity definitions: how many entities are awake, and how often they woke and slept.',
+  summary: 'List entity types with their active, activated and passivated counts.',
   details:
-    'What has kept them awake is summed over all looks. A thread that is silent is left out of that sum.',
+    'Reasons for skipping passivation are summed over all sweeps, excluding threads that do not respond.',
   risk: 'low',
   role: 'view',
   answers: 'once',
@@ -107,7 +107,7 @@ function lineOf({ definition, rules, resident, tally }: EntityKind, wards: reado
     residentMax: rules.residentMax,
     idleMs: rules.idleMs,
     ...tally,
-    // Those that were put to sleep and woken in the same moment are known to their thread alone.
+    // Only the hosting thread counts entities that were reactivated immediately after passivation.
     activated: tally.activated + revived,
     passivated: tally.passivated + revived,
     keptAwake: sumCounts(own.map(({ kept }) => kept)),

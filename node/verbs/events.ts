@@ -1,4 +1,4 @@
-// events: reads what actors have persisted, in the order of the journal.
+// events: streams persisted events in journal order.
 import { count, flag, option, repeated, text } from './parameter.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { inMain } from './where.ts'
@@ -32,20 +32,20 @@ export interface EventLine {
 
 export const events: StreamingVerb<EventsInput, EventLine> = {
   name: 'events',
-  summary: 'Shows the events that actors have persisted, in the order of the journal.',
+  summary: 'Show persisted events in journal order.',
   details:
-    'An actor is a path in which * stands for any characters of one segment and ** for any segments. ' +
-    'With --follow and without --from it begins with what comes next. ' +
+    'In --actor, * matches within one path segment and ** matches any number of segments. ' +
+    '--follow without --from shows only new events. ' +
     'An actor that was forgotten leaves the event $forgotten.',
   risk: 'medium',
   role: 'view',
   answers: 'stream',
   parameters: {
-    from: option(count('begins at this position of the journal', { min: 1, max: Number.MAX_SAFE_INTEGER })),
-    actor: option(text("only those of this actor, or of all that a pattern such as 'bank/*' stands for")),
-    tag: repeated(text('only those with this tag; of several, with one of them')),
-    follow: flag('goes on with what comes next'),
-    count: option(count('ends after so many', { min: 1, max: 1_000_000 })),
+    from: option(count('start at this journal position', { min: 1, max: Number.MAX_SAFE_INTEGER })),
+    actor: option(text("only actors that match this path or pattern, such as 'bank/*'")),
+    tag: repeated(text('only events with this tag; repeat to match any of several')),
+    follow: flag('keep streaming new events'),
+    count: option(count('stop after this many events', { min: 1, max: 1_000_000 })),
   },
   examples: [
     'events',
@@ -80,6 +80,6 @@ async function* lines(
 
 function noJournal(): Fault {
   return new Fault('journal-missing', 'Cannot read events: this thread has no journal', {
-    hint: 'Ask the main thread, which reads the journal for all.',
+    hint: 'Read events from the main thread, which owns the journal.',
   })
 }

@@ -1,9 +1,8 @@
-// A far verb: one that runs in another thread, asked for from the main one.
+// Client that runs an admin command in another thread or node.
 import { unlessAborted } from './within.ts'
 import type { Fleet } from '../threads/fleet.ts'
 import type { RecordBatch, VerbOrder } from './verb-order.ts'
 
-/** What runs where. */
 export interface FarErrand {
   readonly fleet: Fleet
   readonly thread: number
@@ -15,8 +14,8 @@ export interface FarErrand {
 let lastId = 0
 
 /**
- * Runs a verb that answers once.
- * @throws {Fault} what stands in its way, `thread-lost`, and `command-cancelled` when the signal was aborted: the verb is told
+ * Runs a single-result command. Cancellation is forwarded to the remote side.
+ * @throws {Fault} the command's faults, `thread-lost`, `command-cancelled`
  */
 export async function runFar(errand: FarErrand, signal: AbortSignal): Promise<unknown> {
   const { name, input } = errand
@@ -27,18 +26,18 @@ export async function runFar(errand: FarErrand, signal: AbortSignal): Promise<un
     return text === '' ? undefined : (JSON.parse(text) as unknown)
   } catch (fault) {
     if (signal.aborted) cancel(errand, id)
-    // Nobody waits for it any more.
+    // Avoid an unhandled rejection.
     answer.catch(() => undefined)
     throw fault
   }
 }
 
-/** A batch with what was lost before it. */
+/** A batch and the number of records dropped before it. */
 export type FarBatch = Pick<RecordBatch, 'records' | 'dropped'>
 
 /**
- * Begins a verb that goes on answering, at once; whoever calls it must iterate. The thread sends a batch when the one before was read.
- * @throws {Fault} while it is iterated: what stands in its way, and `thread-lost`
+ * Opens a remote stream immediately; the caller must iterate it. Batches are pulled one at a time.
+ * @throws {Fault} during iteration: the command's faults, `thread-lost`
  */
 export function openFar(errand: FarErrand, signal: AbortSignal): AsyncIterable<FarBatch> {
   const { name, input } = errand

@@ -1,43 +1,43 @@
-// Faring: whether roots fare worse on newer code than they did before. A decision; whoever has moved them acts on it.
+// Pure policy that decides whether upgraded roots fail more often than before.
 import type { Exit } from '../../runtime/exit.ts'
 import type { RootTally } from './tallies.ts'
 import type { Tally } from '../../runtime/accounting.ts'
 import { isAbnormal } from '../../runtime/exit.ts'
 
-/** Failures more than the old share would have brought: fewer may be chance. */
+/** Minimum failures above the baseline's prediction; fewer may be noise. */
 export const surplusMin = 5
-/** The share of messages that may fail whatever it was before. */
+/** A failure rate that is tolerated regardless of the baseline. */
 export const shareFreeMax = 0.01
-/** How many times as large the share may become; of what goes well, how many times smaller. */
+/** Maximum factor by which the failure rate may grow or the success rate may shrink. */
 export const shareGrowthMax = 2
 
 /** One root that has moved. */
 export interface Trial {
   readonly path: string
-  /** Undefined where nobody could tell. */
+  /** Undefined if the counters were unavailable. */
   readonly before: RootTally | undefined
   readonly after: RootTally | undefined
-  /** How it has ended since. */
+  /** Its exit, if it has stopped. */
   readonly exit: Exit | undefined
 }
 
-/** The messages of all roots of one definition that have moved. */
+/** Message counters summed over the moved roots of one definition. */
 export interface Worse {
   readonly definition: string
-  /** From the birth of each to its move. */
+  /** From spawn until the move. */
   readonly before: Tally
   readonly since: Tally
 }
 
 export interface Verdict {
-  /** Paths of roots that have restarted, have ended as they were not meant to, or cannot be found. */
+  /** Roots that restarted, exited abnormally or cannot be found. */
   readonly failing: readonly string[]
   readonly worse: readonly Worse[]
 }
 
 /**
- * One restart is enough, for a root has few. Messages are judged by definition, because those of one root alone are too few: among thousands of
- * roots some always have bad luck.
+ * A single restart fails a root. Failure rates are compared per definition, because per-root samples are too small
+ * to avoid false positives among thousands of roots.
  */
 export function faring(trials: readonly Trial[]): Verdict {
   const sums = new Map<string, Worse>()
@@ -60,14 +60,14 @@ export function faring(trials: readonly Trial[]): Verdict {
 
 const none: Tally = { good: 0, failed: 0 }
 
-/** Of whom nothing is known from before, an end alone can be told. */
+/** Without a baseline, only an exit or a missing root counts as a failure. */
 function hasFailed({ before, after, exit }: Trial): boolean {
   if (exit !== undefined) return isAbnormal(exit)
   if (before === undefined || after === undefined) return after === undefined
   return after.restarts > before.restarts || isAnew(before, after)
 }
 
-/** What is counted never falls: who has less than before was lost with its thread, and has come back. */
+/** Counters are monotonic, so a decrease means the root was respawned after a thread loss. */
 function isAnew(before: Tally, after: Tally): boolean {
   return after.good + after.failed < before.good + before.failed
 }
@@ -79,7 +79,6 @@ function isWorse({ before, since }: Worse): boolean {
   return is > Math.max(shareFreeMax, was * shareGrowthMax) || 1 - is < (1 - was) / shareGrowthMax
 }
 
-/** Of its messages, the part that has failed. */
 export function shareOf({ good, failed }: Tally): number {
   return failed === 0 ? 0 : failed / (good + failed)
 }

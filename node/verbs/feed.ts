@@ -1,9 +1,9 @@
-// A feed: records that come when they come, handed on one by one to whoever iterates.
+// A bounded queue that adapts pushed records to an async iterator.
 
-/** Records that may wait for a slow reader; more are dropped and counted, so that a reader cannot fill the memory. */
+/** Buffer limit; further records are dropped and counted. */
 export const feedRecordsMax = 10_000
 
-/** For one reader. It ends after what it holds when `end` is called, and at once when the reader leaves. */
+/** Single-consumer. After `end` the buffer is drained; if the consumer stops iterating, the feed ends immediately. */
 export class Feed<T> implements AsyncIterable<T> {
   readonly #waiting: T[] = []
   readonly #whenLeft: () => void
@@ -11,7 +11,7 @@ export class Feed<T> implements AsyncIterable<T> {
   #isEnded = false
   #dropped = 0
 
-  /** @param whenLeft called once, when the reader has had all or leaves */
+  /** @param whenLeft called once, when iteration ends */
   constructor(whenLeft: () => void = () => {}) {
     this.#whenLeft = whenLeft
   }
@@ -33,13 +33,13 @@ export class Feed<T> implements AsyncIterable<T> {
     this.#wake?.()
   }
 
-  /** The first records that wait, once there is one; none when it has ended. For a reader who does not iterate. */
+  /** Waits for records and takes up to `max`. Returns none once the feed has ended. */
   async take(max: number): Promise<T[]> {
     while (this.#waiting.length === 0 && !this.#isEnded) await this.#next()
     return this.#waiting.splice(0, max)
   }
 
-  /** The first records that wait now. */
+  /** Takes up to `max` buffered records without waiting. */
   takeNow(max: number): T[] {
     return this.#waiting.splice(0, max)
   }
@@ -50,7 +50,6 @@ export class Feed<T> implements AsyncIterable<T> {
         yield* this.#waiting.splice(0)
         if (this.#waiting.length > 0) continue
         if (this.#isEnded) return
-        // The next record is what there is to wait for.
         await this.#next()
       }
     } finally {

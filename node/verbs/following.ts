@@ -1,4 +1,4 @@
-// Following: hearing each lifecycle event as it happens, if there is room for one more who does.
+// Subscriptions to lifecycle events.
 import { Fault } from '../../runtime/fault.ts'
 import { expired, within } from './within.ts'
 import type { Cell } from '../../runtime/cell.ts'
@@ -18,14 +18,14 @@ export function following(
 ): () => void {
   const { events } = ground.runtime.host
   if (!events.follow(follow)) {
-    throw new Fault('followers-full', `Cannot ${attempt}: as many follow the events as may`, {
-      hint: 'End another "tail" first.',
+    throw new Fault('followers-full', `Cannot ${attempt}: too many event subscribers`, {
+      hint: 'Stop another "tail" first.',
     })
   }
   return () => events.unfollow(follow)
 }
 
-/** An act on one actor, and the first event of it that shows what came of the act. */
+/** An action on an actor and the events that signal its completion. */
 export interface ActAndEvent {
   readonly cell: Cell
   readonly kinds: readonly EventKind[]
@@ -35,8 +35,8 @@ export interface ActAndEvent {
 }
 
 /**
- * Acts and waits for one of the events, which may come before the act returns. Where no further follower is admitted it acts all the
- * same, and waits for a turn of the event loop instead: an operator must be able to act on a node that is watched by many.
+ * Runs the action and waits for one of the events, which may fire synchronously. At the subscriber limit it waits
+ * one event-loop turn instead, so that operators can still act.
  * @returns false if none came in time
  * @throws {Fault} `command-cancelled`
  */

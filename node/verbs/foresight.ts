@@ -1,4 +1,4 @@
-// A foresight: what a plan of moves between nodes would come to, looked up before anything moves.
+// Dry run of planned moves between nodes.
 import { Fault } from '../../runtime/fault.ts'
 import { movesAtOnceDefault } from '../cluster/moves/moves.ts'
 import { onlyPlanned } from './node-moves.ts'
@@ -9,7 +9,7 @@ import type { NodeMove } from '../../actors/cluster/placement/levelling.ts'
 import type { NodeMoveEnd } from './node-moves.ts'
 import type { VerbContext } from './verb.ts'
 
-/** A root that could not come back from where it is to go. */
+/** A root that could not be moved back from its target. */
 export interface OneWay {
   readonly path: string
   readonly fault: FaultRecord
@@ -21,7 +21,7 @@ export interface Foresight {
   readonly oneWay: readonly OneWay[]
 }
 
-/** Asks whoever has each root, without weighing what it has. */
+/** Runs each root's preflight check on its node, without measuring its size. */
 export async function foresee(
   { moves }: Pick<Cluster, 'moves'>,
   plan: readonly NodeMove[],

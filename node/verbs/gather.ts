@@ -1,4 +1,4 @@
-// Gathering: the same question to all threads of a node, for a bounded time.
+// Scatter-gather over all threads of a node, with a timeout.
 import { Fault } from '../../runtime/fault.ts'
 import { runFar } from './far-verb.ts'
 import { expired, within } from './within.ts'
@@ -7,10 +7,10 @@ import type { Fleet } from '../threads/fleet.ts'
 import type { Ground } from './ground.ts'
 import type { Part, Spot } from './spot.ts'
 
-/** How long a thread may take to answer an operator, in milliseconds: it may be blocked, and is replaced then. */
+/** Default timeout; a blocked thread never responds. */
 export const gatherMsMax = 2_000
 
-/** A verb or a probe that answers in any thread. */
+/** A command or probe that can run in any thread. */
 export interface Question<I, D> {
   readonly name: string
   run(ground: Ground, input: I, context: { readonly signal: AbortSignal }): D | Promise<D>
@@ -19,7 +19,7 @@ export interface Question<I, D> {
 export interface Gathered<D> {
   /** In the order of their slots, the main thread's first. */
   readonly parts: readonly Part<D>[]
-  /** Slots of the threads that gave no answer in time, or were lost while it was awaited. */
+  /** Slots of the threads that timed out or were lost. */
   readonly silent: readonly number[]
 }
 
@@ -32,7 +32,7 @@ export function spotsOf({ crew }: Fleet): Spot[] {
   return [{ slot: 0, id: 0 }, ...crew.serving.map(({ slot, id }) => ({ slot, id }))]
 }
 
-/** Asks one thread. @throws {Fault} what stands in the way, `thread-lost`, `command-cancelled` */
+/** Queries one thread. @throws {Fault} the query's faults, `thread-lost`, `command-cancelled` */
 export async function askThread<I, D>(
   node: Node,
   { spot, question, input }: { readonly spot: Spot; readonly question: Question<I, D>; readonly input: I },
@@ -42,7 +42,7 @@ export async function askThread<I, D>(
   const data =
     spot.id === 0 || fleet === undefined
       ? await question.run(node, input, { signal })
-      : // The same question runs there: its types are the same.
+      : // The remote thread runs the same query, so the result has type D.
         ((await runFar({ fleet, thread: spot.id, name: question.name, input }, signal)) as D)
   return { ...spot, data }
 }

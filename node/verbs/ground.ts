@@ -1,4 +1,4 @@
-// A ground: what a verb stands on: the part of a node that is in one thread.
+// The per-thread context that admin commands run against.
 import { Outlet } from '../../transports/link/outlet.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import type { Definitions } from '../definitions.ts'
@@ -6,19 +6,19 @@ import type { JournalUpkeep } from '../journal/upkeep.ts'
 import type { Operator } from '../operator.ts'
 import type { Projections } from '../projections/projections.ts'
 
-/** A `Node` is the ground of its main thread. */
+/** In the main thread this is the `Node`. */
 export interface Ground {
   readonly name: string
   readonly runtime: Runtime
   readonly definitions: Definitions
   readonly operator: Operator
-  /** What reads the journal; in the main thread alone. */
+  /** Main thread only. */
   readonly projections?: Projections
-  /** What can be done to the journal as a whole; undefined where it has no files, and in other threads. */
+  /** Journal maintenance; undefined for in-memory journals and in worker threads. */
   readonly journalUpkeep?: JournalUpkeep | undefined
 }
 
-/** Whether somebody may live at a path, in whatever thread: of one below a root elsewhere only the root is known. */
+/** Whether an actor may exist at the path. For a remote path only the root is checked. */
 export async function livesSomewhere({ runtime }: Ground, path: string): Promise<boolean> {
   if (runtime.cellAt(path) !== undefined) return true
   const { elsewhere } = runtime.host

@@ -1,4 +1,4 @@
-// A happening: one lifecycle event of an actor, as data.
+// Serializable view of a lifecycle event.
 import { Fault } from '../../runtime/fault.ts'
 import { wallText } from './moment.ts'
 import type { EventKind, LifecycleEvent } from '../../runtime/event-log.ts'
@@ -11,13 +11,13 @@ export interface Happening extends Placed {
   readonly at: string
   readonly kind: EventKind
   readonly path: string
-  /** In words; empty if the kind says it all. */
+  /** Human-readable detail; may be empty. */
   readonly text: string
-  /** The same as data: a fault, an exit, a number of restarts, a line of a log. */
+  /** Structured detail: a fault, an exit, a restart count or a log line. */
   readonly detail: Plain
 }
 
-/** Describes an event; the path is made here, not when it happened. */
+/** The path is computed here rather than when the event is recorded. */
 export function happeningOf(ground: Ground, { seq, kind, subject, atMs, detail }: LifecycleEvent): Happening {
   return {
     seq,
@@ -35,7 +35,6 @@ function detailOf(ground: Ground, detail: unknown): Plain {
   return ground.operator.plain(detail) ?? null
 }
 
-/** What the kernel gives with its events, in words. */
 function textOf(detail: unknown): string {
   if (Fault.is(detail)) return `${detail.code}: ${detail.message}`
   if (typeof detail === 'number') return `${detail} restart${detail === 1 ? '' : 's'} so far`
@@ -47,7 +46,7 @@ function textOf(detail: unknown): string {
   if (typeof tries === 'number') return `"${String(message)}" after ${tries} tries`
   if (typeof attempt === 'number') return `attempt ${attempt} in ${Math.round(Number(delayMs))} ms`
   if (typeof by === 'string')
-    return by === 'itself' ? 'by itself' : `by ${by === 'sibling' ? 'a sibling' : 'order'}`
+    return by === 'itself' ? 'by itself' : `by ${by === 'sibling' ? 'a sibling' : 'request'}`
   if (typeof cause !== 'string') return ''
   const code = (fault as { readonly code?: unknown } | undefined)?.code
   return typeof code === 'string' ? `${cause}: ${code}` : cause

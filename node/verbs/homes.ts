@@ -17,9 +17,9 @@ export interface HomesInput {
 
 export interface HomeLine {
   readonly path: string
-  /** Who has it; empty while nobody does. */
+  /** The hosting node; empty if unassigned. */
   readonly node: string
-  /** 0 while nobody has it. */
+  /** 0 if unassigned. */
   readonly member: number
   readonly epoch: number
   readonly onLoss: OnLoss
@@ -34,24 +34,23 @@ export interface HomeLine {
 
 export interface HomeList {
   readonly homes: readonly HomeLine[]
-  /** All that the search found. */
+  /** Matches before the limit is applied. */
   readonly total: number
 }
 
 export const homes: MainVerb<HomesInput, HomeList> = {
   name: 'homes',
-  summary:
-    'Lists the named roots of the cluster: which node has each, since which epoch, and what a loss means.',
+  summary: 'List the named roots of the cluster with their node, epoch and node-loss policy.',
   details:
-    'Each node knows all of them. Roots without a name have no home: their path says where they were born.',
+    'Every node has the full list. Unnamed roots have no home; their path identifies the node that spawned them.',
   risk: 'medium',
   role: 'view',
   answers: 'once',
   parameters: {
-    glob: optional(text('only these: * stands for any part of a segment, ** for any segments')),
-    node: option(nodeName('only those that this node has')),
+    glob: optional(text('path pattern: * matches within a segment, ** matches any segments')),
+    node: option(nodeName('only roots on this node')),
     limit: optionOr(
-      count(`lines at most; default ${listedDefault}`, { min: 1, max: listedMax }),
+      count(`maximum number of rows; default ${listedDefault}`, { min: 1, max: listedMax }),
       listedDefault,
     ),
   },

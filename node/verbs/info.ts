@@ -1,4 +1,4 @@
-// info: tells what one actor is.
+// info: describes one actor.
 import { actorAt } from './actor-at.ts'
 import { entityView } from '../entities/entity-view.ts'
 import { path } from './parameter.ts'
@@ -22,20 +22,20 @@ export interface Info extends ActorView, Placed {
   readonly behaviours: readonly string[]
   readonly restart: RestartType
   readonly significant: boolean
-  /** Null: it may take as long as it likes. */
+  /** Null means no limit. */
   readonly shutdownMs: number | null
   readonly messagesMax: number
   readonly overflow: Overflow
   readonly timers: number
-  /** Those that hear when it ends, actors and others. */
+  /** Watchers, including those that are not actors. */
   readonly watchers: number
   /** Actors that it watches. */
   readonly watching: number
-  /** How long this life has lasted, in milliseconds; null if the events no longer tell. */
+  /** Uptime of this incarnation; null if its start is no longer in the event log. */
   readonly upMs: number | null
-  /** Null of one that is no entity. */
+  /** Null unless the actor is an entity. */
   readonly entity: EntityView | null
-  /** Null of one that is not durable, or does not live yet. */
+  /** Null unless the actor is durable and has started. */
   readonly journal: JournalView | null
 }
 
@@ -44,18 +44,18 @@ export interface JournalView {
   /** Number of the last record. */
   readonly seq: number
   readonly epoch: number
-  /** Reliable messages of its own that have not arrived. */
+  /** Unacknowledged outgoing reliable messages. */
   readonly letters: number
   readonly durableTimers: number
 }
 
 export const info: Verb<InfoInput, Info> = {
   name: 'info',
-  summary: 'Tells what one actor is: its definition, messages, options and figures.',
+  summary: "Show an actor's definition, messages, options and counters.",
   risk: 'low',
   role: 'view',
   answers: 'once',
-  parameters: { actor: path('whom') },
+  parameters: { actor: path('actor path') },
   examples: ['info clicks'],
   where: ({ actor }) => ({
     in: 'home',

@@ -1,4 +1,4 @@
-// The input of a verb: values from outside, checked against its parameters and completed.
+// Validates command input against the declared parameters and applies defaults.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { nearest } from '../../runtime/nearest.ts'
@@ -10,8 +10,7 @@ import type { AnySignature } from './verb.ts'
 const shownMax = 60
 
 /**
- * Checks values that came by the console, by HTTP or from a program, and fills in what may be left out. A verb's parameters tie the result
- * to the type of its input.
+ * Validates external values and fills in defaults. The result has the input type that the parameters describe.
  * @throws {Fault} `argument-missing` `argument-invalid` `option-unknown`
  */
 export function inputOf(
@@ -26,34 +25,35 @@ export function inputOf(
   return input
 }
 
-/** The fault for an option that a verb does not have. */
 export function optionUnknown(signature: AnySignature, name: string): Fault {
   const options = parametersOf(signature).flatMap(([key, { place }]) =>
     place === 'option' ? [optionName(key)] : [],
   )
   const near = nearest(name, options)
-  const all = options.length === 0 ? 'It has none.' : `It has ${options.map((key) => `--${key}`).join(', ')}.`
+  const all =
+    options.length === 0
+      ? 'It takes no options.'
+      : `Valid options: ${options.map((key) => `--${key}`).join(', ')}.`
   return new Fault(
     'option-unknown',
-    `Cannot run "${signature.name}": there is no option "${escapeText(name, shownMax)}"`,
+    `Cannot run "${signature.name}": unknown option "${escapeText(name, shownMax)}"`,
     {
-      hint: near === undefined ? all : `Write --${near}. ${all}`,
+      hint: near === undefined ? all : `Did you mean --${near}? ${all}`,
     },
   )
 }
 
-/** Which value of which verb. */
+/** Identifies a parameter of a command. */
 export interface ArgumentPlace {
   readonly verb: string
   readonly name: string
 }
 
-/** The fault for a value that a parameter cannot take. */
 export function argumentInvalid(
   { verb, name }: ArgumentPlace,
   value: unknown,
   allowed: string,
-  hint: string = `Give ${allowed}; see "help ${verb}".`,
+  hint: string = `Pass ${allowed}; see "help ${verb}".`,
 ): Fault {
   const shown = typeof value === 'string' ? `"${escapeText(value, shownMax)}"` : `a ${typeof value}`
   return new Fault('argument-invalid', `Cannot run "${verb}": ${name} is ${shown}, not ${allowed}`, {
@@ -66,7 +66,7 @@ function valueOf(signature: AnySignature, name: string, parameter: AnyParameter,
   if (value === undefined) {
     if (!parameter.isRequired) return parameter.fallback
     throw new Fault('argument-missing', `Cannot run "${signature.name}": ${name.toUpperCase()} is missing`, {
-      hint: `Write: ${usageOf(signature)}`,
+      hint: `Usage: ${usageOf(signature)}`,
     })
   }
   const values: readonly unknown[] = parameter.isRepeated === true && Array.isArray(value) ? value : [value]
@@ -99,7 +99,7 @@ function checkNumber(place: ArgumentPlace, parameter: AnyParameter, value: unkno
   const isTime = parameter.kind === 'duration'
   if (typeof value === 'number' && value >= min && value <= max && (isTime || Number.isInteger(value))) return
   const allowed = isTime
-    ? `a time from ${durationText(min)} to ${durationText(max)}`
+    ? `a duration from ${durationText(min)} to ${durationText(max)}`
     : `a whole number from ${min} to ${max}`
   const shown = typeof value === 'number' ? (isTime ? durationText(value) : String(value)) : value
   throw argumentInvalid(place, shown, allowed)
@@ -114,6 +114,6 @@ function checkChoice(place: ArgumentPlace, parameter: AnyParameter, value: unkno
     place,
     value,
     allowed,
-    near === undefined ? undefined : `Write ${near}, or another of ${choices.join(', ')}.`,
+    near === undefined ? undefined : `Did you mean ${near}? Valid values: ${choices.join(', ')}.`,
   )
 }

@@ -1,27 +1,27 @@
-// Interleaving: the records of all threads in the order of their times, as far as they come about at once.
+// Merges streams by timestamp within a short reordering window.
 import { Fault } from '../../runtime/fault.ts'
 import { Feed } from './feed.ts'
 import { pause } from '../../runtime/pause.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Source, SourceBatch, Sources } from './source.ts'
 
-/** How long a record waits for older ones out of other threads, in milliseconds. */
+/** The reordering window. */
 const togetherMs = 20
-/** How often new threads are looked for, in milliseconds. */
+/** Polling interval for new sources. */
 const lookMs = 250
-/** Records that are put in order at once. */
+/** Maximum records sorted at once. */
 const sortedMax = 10_000
 
 /** How the records of one kind are interleaved. */
 export interface Interleaving<R> {
-  /** The records of a batch as they are to be shown, with one more where some were lost. */
+  /** The records to emit for a batch, including a notice if some were dropped. */
   recordsOf(batch: SourceBatch<R>): readonly R[]
   compare(a: R, b: R): number
-  /** Ends after so many. */
+  /** Maximum records emitted. */
   readonly count: number
 }
 
-/** Begins at once and goes on until all threads' streams have ended, or there were enough records; whoever calls it must iterate. */
+/** Starts immediately and runs until all sources end or `count` is reached. The caller must iterate it. */
 export function interleaved<R>(sources: Sources<R>, how: Interleaving<R>): AsyncGenerator<R, void, void> {
   return inOrder(new Joined(sources, how.recordsOf), sources.clock, how)
 }
@@ -66,7 +66,7 @@ class Joined<R> {
 
   close(): void {
     this.#end()
-    // Not waited for: who waits for a record of a calm thread may wait for long.
+    // Not awaited: `return` blocks until an idle source produces its next record.
     for (const iterator of this.#iterators) void iterator.return?.()
   }
 
@@ -90,11 +90,11 @@ class Joined<R> {
       for (let next = await iterator.next(); next.done !== true; next = await iterator.next())
         for (const record of this.#recordsOf(next.value)) this.feed.push(record)
     } catch (error) {
-      this.fault = Fault.wrap(error, 'command-failed', 'Cannot go on')
+      this.fault = Fault.wrap(error, 'command-failed', 'Cannot continue the stream')
     }
     this.#iterators.delete(iterator)
     if (this.#iterators.size === 0 || this.fault !== undefined) this.#end()
-    // All have the same bounds; a thread that is blocked does not come to its own.
+    // All sources have the same limits, but a blocked thread never reaches them: end shortly after the main thread.
     else if (id === 0) this.#alarm = clock.alarm(clock.now() + lookMs, () => this.#end())
   }
 }

@@ -1,4 +1,4 @@
-// journal compact: drops what the journal has and nobody needs any more.
+// journal compact: removes obsolete records.
 import { Fault } from '../../runtime/fault.ts'
 import { archiveOf } from './archive-of.ts'
 import { inMain } from './where.ts'
@@ -6,13 +6,11 @@ import type { Archive } from '../journal/archive.ts'
 import type { CompactReport, JournalUpkeep } from '../journal/upkeep.ts'
 import type { MainVerb, VerbContext } from './verb.ts'
 
-/** It takes nothing. */
 export type JournalCompactInput = Readonly<Record<string, never>>
 
 export const journalCompact: MainVerb<JournalCompactInput, CompactReport> = {
   name: 'journal compact',
-  summary:
-    'Gives back the room of records that nobody needs any more: those of actors that are forgotten, or before kept snapshots.',
+  summary: 'Reclaim the space used by forgotten actors and by records older than the retained snapshots.',
   risk: 'high',
   role: 'admin',
   answers: 'once',
@@ -22,7 +20,10 @@ export const journalCompact: MainVerb<JournalCompactInput, CompactReport> = {
   run: (node, _input, context) => compactJournal(archiveOf(node, 'compact the journal'), context),
 }
 
-/** The same on any journal. @throws {Fault} `upkeep-missing` */
+/**
+ * Also used offline.
+ * @throws {Fault} `upkeep-missing`
+ */
 export async function compactJournal(
   archive: Archive,
   { signal, progress }: VerbContext,
@@ -34,7 +35,7 @@ export async function compactJournal(
 /** @throws {Fault} `upkeep-missing` */
 export function upkeepOf({ upkeep }: Archive, attempt: string): JournalUpkeep {
   if (upkeep !== undefined) return upkeep
-  throw new Fault('upkeep-missing', `Cannot ${attempt}: it is one that is kept in memory`, {
-    hint: 'Start the node with --journal FOLDER to have a journal of files.',
+  throw new Fault('upkeep-missing', `Cannot ${attempt}: not supported by an in-memory journal`, {
+    hint: 'Start the node with --journal FOLDER to use a journal on disk.',
   })
 }

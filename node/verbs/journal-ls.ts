@@ -10,7 +10,7 @@ import type { Journal, JournalHead } from '../../runtime/journal.ts'
 import type { Archive } from '../journal/archive.ts'
 import type { MainVerb, VerbContext } from './verb.ts'
 
-/** Actors that one listing looks at: below a second. */
+/** Maximum actors scanned per listing; takes under a second. */
 export const headsLookedMax = 200_000
 /** Heads that are read at once. */
 const pageMax = 1_000
@@ -28,32 +28,32 @@ export interface Kept {
   readonly firstSeq: number
   readonly seq: number
   readonly epoch: number
-  /** When the last one was kept. */
+  /** Time of the last record. */
   readonly at: string
   /** Number of the newest snapshot or whole record. */
   readonly snapshotSeq: number | null
-  /** When it has to be awake: a date, or `now`. */
+  /** Next scheduled activation: a date, or `now`. */
   readonly wake: string | null
   readonly isEnded: boolean
 }
 
 export interface KeptList {
   readonly actors: readonly Kept[]
-  /** Where to go on with `--after`; null if that is all. */
+  /** Cursor for `--after`; null on the last page. */
   readonly after: string | null
 }
 
 export const journalLs: MainVerb<JournalLsInput, KeptList> = {
   name: 'journal ls',
-  summary: 'Lists the actors that have records in the journal, by their paths, whether they live or not.',
+  summary: 'List the actors that have journal records, running or not, sorted by path.',
   risk: 'low',
   role: 'view',
   answers: 'once',
   parameters: {
-    glob: optional(text('only these: * stands for any part of a segment, ** for any segments')),
-    after: option(path('begins behind this one')),
+    glob: optional(text('path pattern: * matches within a segment, ** matches any segments')),
+    after: option(path('start after this path')),
     limit: optionOr(
-      count(`lines at most; default ${listedDefault}`, { min: 1, max: listedMax }),
+      count(`maximum number of rows; default ${listedDefault}`, { min: 1, max: listedMax }),
       listedDefault,
     ),
   },
@@ -62,7 +62,7 @@ export const journalLs: MainVerb<JournalLsInput, KeptList> = {
   run: (node, input, context) => listKept(archiveOf(node, 'list the journal'), input, context),
 }
 
-/** The same on any journal. */
+/** Also used offline. */
 export async function listKept(
   { journal }: Archive,
   { glob, after, limit }: JournalLsInput,
@@ -83,7 +83,7 @@ export async function listKept(
   return { actors, after: null }
 }
 
-/** Paths are of ASCII: nothing lies between a text without its last character and the text but what begins like it. */
+/** A cursor before all paths with the prefix: the prefix without its last character. Paths are ASCII. */
 function firstAfter(after: string | undefined, start: string): string | undefined {
   const before = start === '' ? undefined : start.slice(0, -1)
   if (before === undefined || before === '') return after

@@ -1,4 +1,4 @@
-// journal show: tells what the records of one actor say.
+// journal show: decodes one actor's records.
 import { Fault } from '../../runtime/fault.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { archiveOf } from './archive-of.ts'
@@ -14,7 +14,6 @@ import type { NumberBounds } from './parameter.ts'
 import type { Said } from './said.ts'
 import type { StreamingVerb, VerbContext } from './verb.ts'
 
-/** Numbers of records. */
 export const seqBounds: NumberBounds = { min: 1, max: Number.MAX_SAFE_INTEGER }
 
 export interface JournalShowInput {
@@ -39,16 +38,16 @@ export interface ShownRecord {
 
 export const journalShow: StreamingVerb<JournalShowInput, ShownRecord> = {
   name: 'journal show',
-  summary: 'Tells what the records of an actor say: events, states, timers, letters and replies.',
-  details: 'Large payloads are cut where they are marked $cut; "journal export" has them whole.',
+  summary: "Show an actor's journal records: events, states, timers, reliable messages and replies.",
+  details: 'Large payloads are truncated and marked $cut; "journal export" writes them in full.',
   risk: 'low',
   role: 'view',
   answers: 'stream',
   parameters: {
-    actor: path('whose records'),
-    from: option(count('begins with this number', seqBounds)),
-    to: option(count('ends with this number', seqBounds)),
-    limit: option(count('ends after so many', { min: 1, max: 1_000_000 })),
+    actor: path('actor path'),
+    from: option(count('first sequence number', seqBounds)),
+    to: option(count('last sequence number', seqBounds)),
+    limit: option(count('maximum number of records', { min: 1, max: 1_000_000 })),
   },
   examples: ['journal show bank/ada', 'journal show bank/ada --from 100 --limit 20'],
   where: () => inMain,
@@ -57,7 +56,10 @@ export const journalShow: StreamingVerb<JournalShowInput, ShownRecord> = {
     showRecords(archiveOf(ground, `show the records of "${escapeText(input.actor, 120)}"`), input, context),
 }
 
-/** The same on any journal. @throws {Fault} `record-unknown` */
+/**
+ * Also used offline.
+ * @throws {Fault} `record-unknown`
+ */
 export async function* showRecords(
   archive: Archive,
   { actor, from = 1, to = Infinity, limit = Infinity }: JournalShowInput,
@@ -72,7 +74,6 @@ export async function* showRecords(
   if (shown === 0) throw await recordUnknown(archive, actor, from)
 }
 
-/** The fault for records that are not there. */
 export async function recordUnknown(
   { journal }: Pick<Archive, 'journal'>,
   id: string,
@@ -82,16 +83,12 @@ export async function recordUnknown(
   const [first] = await journal.read(id, 1, 1)
   if (first === undefined) {
     return new Fault('record-unknown', `Cannot read the records of "${shown}": the journal has none`, {
-      hint: 'See who has some with "journal ls".',
+      hint: 'List the actors that have records with "journal ls".',
     })
   }
-  return new Fault(
-    'record-unknown',
-    `Cannot read the records of "${shown}" from ${from} on: there are fewer`,
-    {
-      hint: 'See how many there are with "journal ls".',
-    },
-  )
+  return new Fault('record-unknown', `Cannot read the records of "${shown}" from ${from}: out of range`, {
+    hint: 'Check the available sequence numbers with "journal ls".',
+  })
 }
 
 function shownOf(record: JournalRecord, codec: CommitCodec): ShownRecord {

@@ -1,17 +1,16 @@
-// journal verify: reads all that the journal has and says whether it is whole.
+// journal verify: checks the journal's integrity.
 import { archiveOf } from './archive-of.ts'
 import { inMain } from './where.ts'
 import { verifyJournal } from '../journal/verification.ts'
 import type { Verified } from '../journal/verification.ts'
 import type { MainVerb } from './verb.ts'
 
-/** It takes nothing. */
 export type JournalVerifyInput = Readonly<Record<string, never>>
 
 export const journalVerify: MainVerb<JournalVerifyInput, Verified> = {
   name: 'journal verify',
-  summary: 'Reads everything that the journal has, and says what is damaged; changes nothing.',
-  details: 'The answer is no (exit code 1) if something is lost or cannot be read.',
+  summary: 'Check the whole journal for damage without changing it.',
+  details: 'Exits with code 1 if any data is missing or unreadable.',
   risk: 'medium',
   role: 'view',
   answers: 'once',

@@ -1,4 +1,4 @@
-// kill: ends an actor's life at once.
+// kill: terminates an actor immediately.
 import { actorAt } from './actor-at.ts'
 import { followedBy } from './following.ts'
 import { flag, path } from './parameter.ts'
@@ -12,25 +12,24 @@ export interface KillInput {
 
 export interface Killed {
   readonly path: string
-  /** How it stands after it: `ended`, or what its supervisor made of it. */
+  /** The status after the supervisor's decision. */
   readonly status: ActorStatus
   readonly restarts: number
 }
 
-/** How long the supervisor may take to decide before how things stand is told, in milliseconds. */
+/** How long to wait for the supervisor's decision. */
 const answerMsMax = 1_000
 
 export const kill: Verb<KillInput, Killed> = {
   name: 'kill',
-  summary: `Ends an actor's life at once, without a last word; its supervisor decides whether it gets another.`,
-  details:
-    'What it handles is abandoned and becomes a dead letter. The mail that waits is kept for the next life.',
+  summary: 'Terminate an actor immediately, skipping its stop hook; its supervisor may restart it.',
+  details: 'The message in progress becomes a dead letter. Queued messages are kept for the restarted actor.',
   risk: 'high',
   role: 'operate',
   answers: 'once',
   parameters: {
-    actor: path('whom'),
-    forGood: flag('and does not let it be started again'),
+    actor: path('actor path'),
+    forGood: flag('do not restart it'),
   },
   examples: ['kill clicks', 'kill clicks --for-good'],
   where: ({ actor }) => ({ in: 'home', path: actor }),

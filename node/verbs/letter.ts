@@ -1,4 +1,4 @@
-// A letter: one dead message, as data.
+// Serializable view of a dead letter.
 import { wallText } from './moment.ts'
 import type { DeadLetter } from '../../runtime/dead-letters.ts'
 import type { Plain } from '../plain.ts'
@@ -7,7 +7,7 @@ import type { Ground } from './ground.ts'
 
 /** One message that was not handled. */
 export interface Letter extends Located {
-  /** By which it can be sent again; of a letter in another thread `3.17`, with the number of the thread. */
+  /** The id for `--replay`. In a worker it is prefixed with the thread id: `3.17`. */
   readonly id: number | string
   readonly at: string
   readonly reason: string
@@ -20,7 +20,7 @@ export interface Letter extends Located {
   readonly fault: string
 }
 
-/** The letter as it is known outside of its thread: another one in the same place begins to count anew. */
+/** Qualifies the id with the thread id rather than the slot, because a replacement thread restarts numbering. */
 export function letterFrom<L extends { readonly id: number | string }>(letter: L, { id }: Spot): L {
   return id === 0 ? letter : { ...letter, id: idFrom(letter.id, { id }) }
 }

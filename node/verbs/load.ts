@@ -15,9 +15,8 @@ export interface Loaded {
 
 export const load: MainVerb<LoadInput, Loaded> = {
   name: 'load',
-  summary: 'Loads a file of definitions, so that they can be spawned by name.',
-  details:
-    'A file runs once: changed code needs a new node. With threads all of them load it, or it cannot be spawned.',
+  summary: 'Load a module of actor definitions so that they can be spawned by name.',
+  details: 'A module is loaded only once; restart the node to pick up changes. It must load in every thread.',
   risk: 'high',
   role: 'admin',
   answers: 'once',

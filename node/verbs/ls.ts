@@ -18,7 +18,7 @@ export interface LsInput {
 
 export interface Listed {
   readonly actors: readonly (ActorView & Placed)[]
-  /** All that live, or all that the walk found where it was narrowed. */
+  /** Matches before the limit is applied. */
   readonly total: number
 }
 
@@ -26,16 +26,16 @@ const statuses: readonly ActorStatus[] = ['running', 'starting', 'busy', 'suspen
 
 export const ls: Verb<LsInput, Listed> = {
   name: 'ls',
-  summary: 'Lists actors, parents before their children.',
+  summary: 'List actors, parents before their children.',
   risk: 'low',
   role: 'view',
   answers: 'once',
   parameters: {
-    path: optional(path('this actor and all below it')),
+    path: optional(path('only this actor and its descendants')),
     definition: option(definition('only actors of this definition')),
     status: option(choice('only actors in this status', statuses)),
     limit: optionOr(
-      count(`lines at most; default ${listedDefault}`, { min: 1, max: listedMax }),
+      count(`maximum number of rows; default ${listedDefault}`, { min: 1, max: listedMax }),
       listedDefault,
     ),
     node: acrossNodes('all'),
@@ -53,7 +53,7 @@ export const ls: Verb<LsInput, Listed> = {
     const scan = new Scan('ls')
     let total = 0
     for (const cell of actorsUnder(ground, top)) {
-      // Without a filter the node knows how many there are: nobody has to count.
+      // Without a filter the total is already known.
       if (!isNarrowed && actors.length === limit) break
       scan.step()
       if (name !== undefined && cell.definition.name !== name) continue
@@ -71,7 +71,7 @@ function listedOfNodes(parts: readonly NodePart<Listed>[], limit: number): Liste
   return { actors: actors.slice(0, limit), total: parts.reduce((sum, { data }) => sum + data.total, 0) }
 }
 
-/** Lists those of the main thread first, each thread's own in their order. */
+/** Concatenates the threads' lists, main thread first. */
 export function mergeListed(parts: readonly Part<Listed>[], limit: number): Listed {
   const actors = parts.flatMap(({ data, ...spot }) => data.actors.map((actor) => placedAt(actor, spot)))
   return { actors: actors.slice(0, limit), total: parts.reduce((sum, { data }) => sum + data.total, 0) }

@@ -1,4 +1,4 @@
-// mailbox: shows what waits for an actor.
+// mailbox: shows an actor's queued messages.
 import { actorAt } from './actor-at.ts'
 import { count, optionOr, path } from './parameter.ts'
 import type { Overflow } from '../../runtime/actor.ts'
@@ -12,9 +12,8 @@ export interface MailboxInput {
   readonly peek: number
 }
 
-/** A message that waits. */
 export interface Waiting {
-  /** Its place in the line, from 1. */
+  /** 1-based queue position. */
   readonly position: number
   readonly message: string
   /** The sending actor's path; empty for others. */
@@ -29,19 +28,19 @@ export interface Line {
   readonly stashed: number
   readonly messagesMax: number
   readonly overflow: Overflow
-  /** Senders that wait for room. */
+  /** Senders waiting for mailbox capacity. */
   readonly offers: number
   readonly messages: readonly Waiting[]
 }
 
 export const mailbox: Verb<MailboxInput, Line> = {
   name: 'mailbox',
-  summary: 'Shows what waits for an actor, the next message first.',
+  summary: "Show an actor's queued messages in delivery order.",
   risk: 'low',
   role: 'view',
   answers: 'once',
   parameters: {
-    actor: path('whose'),
+    actor: path('actor path'),
     peek: optionOr(count('messages to show; default 10', { min: 0, max: 1_000 }), 10),
   },
   examples: ['mailbox clicks', 'mailbox clicks --peek 100'],

@@ -1,4 +1,4 @@
-// The member that a name stands for, or the fault that says which names there are.
+// Looks up a cluster member by name.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { nearest } from '../../runtime/nearest.ts'
@@ -16,10 +16,8 @@ export function memberCalled(facts: ClusterFacts, name: string, verb: string): M
   const near = nearest(name, names)
   const shown = names.slice(0, shownMax).join(', ')
   const left = names.length > shownMax ? ` and ${names.length - shownMax} more` : ''
-  throw new Fault('node-unknown', `Cannot run "${verb}": no node is called "${escapeText(name, 120)}"`, {
+  throw new Fault('node-unknown', `Cannot run "${verb}": unknown node "${escapeText(name, 120)}"`, {
     hint:
-      near === undefined
-        ? `Use one of: ${shown}${left}.`
-        : `Did you mean "${near}"? There are ${shown}${left}.`,
+      near === undefined ? `Use one of: ${shown}${left}.` : `Did you mean "${near}"? Nodes: ${shown}${left}.`,
   })
 }

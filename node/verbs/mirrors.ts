@@ -1,4 +1,4 @@
-// mirrors: tells which nodes have copies of what the durable roots of others persist, and how far behind they are.
+// mirrors: reports journal replicas and their lag.
 import { acrossNodes, optional, path } from './parameter.ts'
 import { clusterOf } from './cluster-of.ts'
 import { copyAt, withLags } from './copies.ts'
@@ -18,31 +18,30 @@ export interface MirrorsInput {
 export interface MirrorLine extends Located {
   /** Its name; null where the node has none. */
   readonly mirror: string | null
-  /** Durable roots and entities awake that it is to have, and those of which it has everything. */
+  /** Durable roots and active entities to replicate, and how many are fully replicated. */
   readonly roots: number
   readonly held: number
-  /** Actors whose copies lack what somebody waits for. */
+  /** Actors with writes waiting for replication. */
   readonly behind: number
-  /** For how long it has owed an answer, in milliseconds; 0 if it owes none. */
+  /** How long a response has been outstanding; 0 if none is. */
   readonly lateMs: number
 }
 
 export interface MirrorList {
   readonly mirrors: readonly MirrorLine[]
-  /** Of one actor, where it was asked for: what each node has. */
+  /** Per-node status of the requested actor. */
   readonly copies: readonly CopyLine[]
 }
 
 export const mirrors: MainVerb<MirrorsInput, MirrorList> = {
   name: 'mirrors',
-  summary:
-    'Tells which nodes have copies of what durable actors persist, who has everything, and who is behind.',
+  summary: 'Show the journal replicas of each node and their replication lag.',
   details:
-    'Of one actor it tells what each node has of it, also where it lived before. When its node is lost, a mirror that has everything takes over.',
+    'With ACTOR, shows its records on each node, including former homes. When a node is lost, an up-to-date mirror takes over.',
   risk: 'low',
   role: 'view',
   answers: 'once',
-  parameters: { actor: optional(path('of this one alone')), node: acrossNodes('all') },
+  parameters: { actor: optional(path('only this actor')), node: acrossNodes('all') },
   examples: ['mirrors', 'mirrors bank/ada'],
   where: () => inMain,
   across: {
@@ -60,7 +59,7 @@ export const mirrors: MainVerb<MirrorsInput, MirrorList> = {
   },
 }
 
-/** The mirrors of this node, or that it has none; nothing of one that keeps no records. */
+/** This node's mirrors: a placeholder row if it has none, and no rows if it has no journal. */
 export function mirrorsOf({ facts, mirrors: own }: Cluster, nowMs: number): MirrorLine[] {
   if (own === undefined) return []
   if (own.all.length === 0) return [{ mirror: null, roots: 0, held: 0, behind: 0, lateMs: 0 }]

@@ -1,4 +1,4 @@
-// A moment: the node's times as dates that people and programs can read.
+// Converts node-relative times to ISO dates.
 import type { Ground } from './ground.ts'
 
 /** A time since the node's start, as events and dead letters carry it, as an ISO date. */

@@ -1,4 +1,4 @@
-// A move to another node, as the verb `move` plans and makes it.
+// The node-to-node case of `move`.
 import { clusterOf } from './cluster-of.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { memberCalled } from './member-called.ts'
@@ -16,7 +16,10 @@ interface Wish {
   readonly dryRun: boolean
 }
 
-/** Looks before anything is paused. @throws {Fault} `cluster-missing` `node-unknown`, and those of `Moves` */
+/**
+ * Runs the preflight check before pausing the root.
+ * @throws {Fault} `cluster-missing` `node-unknown`, and those of `Moves`
+ */
 export async function moveToNode(
   node: Node,
   { actor, to: name, timeout, dryRun }: Wish,
@@ -28,7 +31,7 @@ export async function moveToNode(
   const all = { ...plan, from: null, to: null, fromNode, toNode }
   if (dryRun || fromNode === toNode) return { ...all, ...notMoved }
   if (plan.whyNot !== null) throw Fault.from(plan.whyNot)
-  // Whoever interrupts it learns what it came to: it is taken back, or was decided already.
+  // Wait for the outcome even after cancellation: the move either aborts or has already committed.
   const { from: _, to: __, pausedMs, ...moved } = await moves.move(actor, target, { signal, progress })
   const roundedMs = Math.round(pausedMs * 1_000) / 1_000
   return { ...all, ...moved, pausedMs: roundedMs, hasMoved: true, wasLate: signal.aborted }

@@ -13,7 +13,7 @@ import type { Moved } from './moved.ts'
 
 export interface MoveInput {
   readonly actor: string
-  /** The place of a thread, or the name of a node. */
+  /** A thread slot or a node name. */
   readonly to: string
   readonly timeout: number
   readonly dryRun: boolean
@@ -21,25 +21,25 @@ export interface MoveInput {
 
 export const move: MainVerb<MoveInput, Moved> = {
   name: 'move',
-  summary: 'Moves an actor and all below it to another thread or node while messages flow.',
+  summary: 'Move a running actor and its descendants to another thread or node.',
   details:
-    'Refs, mail, timers and watches go along. With --dry-run it says what would move and why it could not; the answer is ' +
-    'no (exit code 1) if it could not. Thread 0 is the main one. An interrupt takes it back from another node until the cluster has decided that it lives there.',
+    'Refs, queued messages, timers and watches are preserved. --dry-run shows what would move, and exits with ' +
+    'code 1 if the move is not possible. Thread 0 is the main thread. An interrupt aborts a move between nodes unless it has already committed.',
   risk: 'high',
   role: 'operate',
   answers: 'once',
   parameters: {
-    actor: path('whom: one that was spawned by the node, not by an actor'),
-    to: nodeName('the number of a thread, see "threads", or the name of a node, see "nodes"'),
+    actor: path('path of a root actor (one spawned by the node)'),
+    to: nodeName('a thread number (see "threads") or a node name (see "nodes")'),
     timeout: optionOr(
-      duration('how long its running handlers may take to end; default 5s', { min: 1, max: 600_000 }),
+      duration('how long to wait for running handlers; default 5s', { min: 1, max: 600_000 }),
       5_000,
     ),
-    dryRun: flag('moves nothing'),
+    dryRun: flag('show the plan without moving anything'),
   },
   examples: ['move clicks 2', 'move clicks berlin', 'move clicks berlin --dry-run'],
   where: () => inMain,
-  // From node to node the cluster itself finds who has it.
+  // For node moves the cluster locates the root itself.
   subject: ({ actor, to }) => (isThread(to) ? actor : undefined),
   async run(node, input, context) {
     return isThread(input.to)
@@ -48,7 +48,7 @@ export const move: MainVerb<MoveInput, Moved> = {
   },
 }
 
-/** A node whose name is a number is not moved to by this name. */
+/** A numeric target always means a thread, even if a node has that name. */
 function isThread(to: string): boolean {
   return /^\d{1,6}$/.test(to)
 }
@@ -63,7 +63,7 @@ async function moveToThread(
   if (dryRun || plan.from === plan.to) return { ...plan, ...notMoved }
   if (plan.whyNot !== null) throw Fault.from(plan.whyNot)
   const { fleet } = node
-  // A node without threads has thrown.
+  // Narrows the type: `planOf` has already checked this.
   if (fleet === undefined) throw noThreads(actor)
   const { actors, pausedMs } = await unlessAborted(signal, fleet.move(actor, thread, timeout))
   return { ...plan, ...notMoved, actors, hasMoved: true, pausedMs: Math.round(pausedMs * 1_000) / 1_000 }
@@ -71,7 +71,10 @@ async function moveToThread(
 
 type Plan = Omit<Moved, keyof typeof notMoved>
 
-/** Looks before anything is paused. @throws {Fault} `actor-unknown` `thread-unknown` `move-refused` */
+/**
+ * Runs the preflight check before pausing the root.
+ * @throws {Fault} `actor-unknown` `thread-unknown` `move-refused`
+ */
 async function planOf(
   node: Node,
   { actor, thread }: { readonly actor: string; readonly thread: number },

@@ -1,4 +1,4 @@
-// The news of a node: some kinds of events of all its threads.
+// Streams selected lifecycle events from all threads or nodes.
 import { interleaved } from './interleave.ts'
 import { news } from './news.ts'
 import { NodeSources } from './node-sources.ts'
@@ -9,7 +9,10 @@ import type { Node } from '../node.ts'
 import type { Happening } from './happening.ts'
 import type { NewsInput } from './news.ts'
 
-/** Begins at once and goes on until the signal is aborted; whoever calls it must iterate. @throws {Fault} `followers-full` */
+/**
+ * Starts immediately and runs until aborted. The caller must iterate it.
+ * @throws {Fault} `followers-full`
+ */
 export function newsOf(node: Node, input: NewsInput, signal: AbortSignal): AsyncIterable<Happening> {
   if (node.fleet === undefined) return news.run(node, input, { signal })
   const sources = new OpenedSources<Happening>(node, (spot) =>
@@ -18,7 +21,7 @@ export function newsOf(node: Node, input: NewsInput, signal: AbortSignal): Async
   return interleaved(sources, { recordsOf, compare: byTime, count: Infinity })
 }
 
-/** The same of all nodes of its cluster. */
+/** Streams from every node of the cluster. */
 export function newsOfAll(node: Node, input: NewsInput, signal: AbortSignal): AsyncIterable<Happening> {
   const { fleet, name, cluster, runtime } = node
   if (cluster === undefined || fleet === undefined) return newsOf(node, input, signal)

@@ -1,4 +1,4 @@
-// News: the probe that goes on telling of some kinds of events in one thread.
+// Probe that streams selected lifecycle events from one thread.
 import { Feed } from './feed.ts'
 import { following } from './following.ts'
 import { happeningOf } from './happening.ts'

@@ -1,10 +1,10 @@
-// Moves between nodes by a plan: made many at a time, each with its reason and what became of it.
+// Executes planned moves between nodes concurrently.
 import type { Cluster } from '../cluster/cluster.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 import type { NodeMove } from '../../actors/cluster/placement/levelling.ts'
 import type { VerbContext } from './verb.ts'
 
-/** A move of the plan and what became of it. */
+/** A planned move and its outcome. */
 export interface NodeMoveEnd extends NodeMove {
   readonly outcome: 'planned' | 'moved' | 'refused'
   readonly pausedMs: number | null
@@ -12,7 +12,7 @@ export interface NodeMoveEnd extends NodeMove {
   readonly fault: FaultRecord | null
 }
 
-/** An interrupt lets those stay that have not begun: they are told as planned. */
+/** After cancellation, moves that have not started are reported as `planned`. */
 export async function makeMoves(
   { moves }: Cluster,
   plan: readonly NodeMove[],

@@ -1,4 +1,4 @@
-// Node sources: the streams of one verb in several nodes; members that join later are opened when somebody looks for them.
+// Opens a command's stream on several nodes, including members that join later.
 import { Fault } from '../../runtime/fault.ts'
 import { locatedAt } from './spot.ts'
 import type { Asked } from './across.ts'
@@ -10,13 +10,13 @@ import type { Source, SourceBatch, Sources } from './source.ts'
 export interface NodeSourceParts<R> {
   readonly name: string
   readonly clock: Clock
-  /** Who is to be asked now. */
+  /** The current targets. */
   asked(): Asked
   own(): AsyncIterable<R>
   far(member: Member): AsyncIterable<FarBatch>
 }
 
-/** Of this node the source has the number 0, of another one its number as a member below zero. */
+/** The local source has id 0; a remote source has its negated member number. */
 export class NodeSources<R> implements Sources<R> {
   readonly #opened = new Set<number>()
   readonly #parts: NodeSourceParts<R>
@@ -62,13 +62,13 @@ async function* located<R>(
   { number, name }: Member,
 ): AsyncGenerator<SourceBatch<R>, void, void> {
   for await (const { records, dropped } of batches) {
-    // The same verb runs there: its records are of the same type.
+    // The remote node runs the same command, so the records have type R.
     const here = (records as readonly R[]).map((record) => locatedAt(record, name))
     yield { slot: 0, id: -number, records: here, dropped }
   }
 }
 
-/** What is lost with a node, or refused by it, are its own records; the others go on. */
+/** A fault on one node ends only that node's stream. */
 async function* untilLost<R>(
   batches: AsyncIterable<SourceBatch<R>>,
 ): AsyncGenerator<SourceBatch<R>, void, void> {

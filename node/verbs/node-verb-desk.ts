@@ -1,4 +1,4 @@
-// A node's verb desk: runs verbs on this whole node for operators of other nodes of its cluster, each with streams of its own.
+// Serves admin commands to other cluster members, with separate streams and limits per member.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { gather } from './gather.ts'
@@ -18,7 +18,7 @@ import type { Node } from '../node.ts'
 import type { VerbOrder } from './verb-order.ts'
 import type { VerbRunner } from './verb-desk.ts'
 
-/** From now on operators of other nodes may ask this one; what they have begun ends with their membership, or with this node's. */
+/** Starts serving. A member's commands are cancelled when its membership or this node's ends. */
 export function serveVerbs(node: Node, cluster: Cluster): void {
   const desk = new NodeVerbDesk(node)
   cluster.errands.onVerb = (order, member) => desk.take(order, member)
@@ -41,7 +41,7 @@ export class NodeVerbDesk {
     this.#runner = onNode(node)
   }
 
-  /** Carries out an order of a member. @throws {Fault} `command-unknown` `streams-full`, and what stands in the verb's way */
+  /** Handles a member's request. @throws {Fault} `command-unknown` `streams-full`, and the command's faults */
   take(order: VerbOrder, member: number): Promise<string> {
     let desk = this.#desks.get(member)
     if (desk === undefined) {
@@ -51,7 +51,7 @@ export class NodeVerbDesk {
     return desk.take(order)
   }
 
-  /** A member is none any more: nobody fetches what it has begun. */
+  /** Cancels the commands of a former member. */
   ended(member: number): void {
     this.#desks.get(member)?.close()
     this.#desks.delete(member)
@@ -62,7 +62,7 @@ export class NodeVerbDesk {
   }
 }
 
-/** What comes from another node is looked at as what a console sends. */
+/** Remote input is validated like console input. */
 function onNode(node: Node): VerbRunner {
   return {
     run(name, input, signal) {
@@ -71,7 +71,7 @@ function onNode(node: Node): VerbRunner {
       if (name === tallies.name) return talliesOf(node, talliesInput(input), signal)
       const verb = named(name, 'once')
       const checked = checkedInput(verb, input)
-      // The table forgets the types of its verbs; `inputOf` has looked at the input.
+      // The registry erases types; `inputOf` has validated the input.
       return performHere(node, verb as unknown as MainVerb<unknown, unknown>, checked, {
         signal,
         isFar: true,
@@ -89,20 +89,20 @@ function onNode(node: Node): VerbRunner {
 function named(name: string, answers: AnyVerb['answers']): AnyVerb {
   const verb = verbs.find((one) => one.name === name && one.answers === answers)
   if (verb !== undefined) return verb
-  throw refused(name, 'it has no such verb')
+  throw refused(name, 'unknown command')
 }
 
-/** @throws {Fault} `command-unknown` for what is done on the node's own console alone, and those of `inputOf` */
+/** @throws {Fault} `command-unknown` for local-only commands, and the faults of `inputOf` */
 function checkedInput(verb: AnyVerb, given: unknown): unknown {
   const known: Record<string, unknown> = {}
   for (const [key, value] of Object.entries(Object(given) as Record<string, unknown>))
     if (value !== undefined) known[key] = value
   const input = inputOf(verb, known)
-  // The types are those of the verb's own parameters.
+  // `inputOf` has validated the input.
   const own = input as never
   if (verb.across !== undefined || verb.where(own).in === 'home' || verb.subject?.(own) !== undefined)
     return input
-  throw refused(verb.name, 'that is done on its own console alone')
+  throw refused(verb.name, 'the command is local only')
 }
 
 async function pathsOf(node: Node, input: unknown, signal: AbortSignal): Promise<string[]> {
@@ -112,7 +112,7 @@ async function pathsOf(node: Node, input: unknown, signal: AbortSignal): Promise
 }
 
 function refused(name: string, why: string): Fault {
-  return new Fault('command-unknown', `Cannot do "${escapeText(name, 60)}" for another node: ${why}`, {
-    hint: 'Run the same version on all nodes, or use the console of that one.',
+  return new Fault('command-unknown', `Cannot run "${escapeText(name, 60)}" for another node: ${why}`, {
+    hint: "Run the same version on all nodes, or use the target node's console.",
   })
 }

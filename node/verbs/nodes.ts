@@ -1,4 +1,4 @@
-// nodes: lists the members of the cluster, as all have agreed, and how this node reaches them.
+// nodes: lists cluster members and their connectivity from this node.
 import { clusterOf } from './cluster-of.ts'
 import { expired, within } from './within.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -14,32 +14,31 @@ import type { Node } from '../node.ts'
 import type { Pulse } from './pulse.ts'
 import type { NodeKind } from '../../runtime/transport.ts'
 
-/** It takes nothing. */
 export type NodesInput = Readonly<Record<string, never>>
 
-/** How this node reaches a member: `up` a connection stands · `down` none does · `silent` it stands, and no answer came · `self`. */
+/** `up` responded · `down` not connected · `silent` connected but timed out · `self` this node */
 export type LinkState = 'self' | 'up' | 'down' | 'silent'
 
 export interface NodeLine {
   readonly name: string
-  /** Which life of the node it is. */
+  /** The member number, unique per incarnation. */
   readonly number: number
   readonly kind: NodeKind
   readonly status: MemberStatus
   /** `leader`, `voter`, or neither. */
   readonly council: 'leader' | 'voter' | ''
-  /** The part of the last while that it was busy, from 0 to 1, as it told the cluster last. */
+  /** Last reported utilization, from 0 to 1. */
   readonly load: number
   /** Named roots. */
   readonly roots: number
-  /** All actors, as it says itself; null if it did not. */
+  /** Null if the node did not report it. */
   readonly actors: number | null
   /** Definitions that it can run. */
   readonly definitions: number
   readonly link: LinkState
-  /** There and back, in milliseconds; null if no answer came. */
+  /** Null if the node did not respond. */
   readonly rttMs: number | null
-  /** It may not do what must be unique any more, as it says itself; null if it did not. */
+  /** Whether its lease has expired; null if the node did not report it. */
   readonly isFrozen: boolean | null
   /** Whether this node suspects that it is gone. */
   readonly isSuspected: boolean
@@ -55,13 +54,13 @@ export interface NodeList {
   readonly nodes: readonly NodeLine[]
 }
 
-/** How long a node may take to say how it fares, in milliseconds. */
+/** Timeout for a node's statistics. */
 const pulseMsMax = 500
 
 export const nodes: MainVerb<NodesInput, NodeList> = {
   name: 'nodes',
-  summary: 'Lists the members of the cluster: what they are, how they fare and how this node reaches them.',
-  details: 'A node that is silent is not gone: only the council decides that; see "views".',
+  summary: 'List cluster members with their status, load and connectivity.',
+  details: 'An unresponsive node remains a member until the council removes it; see "views".',
   risk: 'low',
   role: 'view',
   answers: 'once',
@@ -78,7 +77,6 @@ export const nodes: MainVerb<NodesInput, NodeList> = {
   },
 }
 
-/** What came of asking a member how it fares. */
 interface Heard {
   readonly pulse: Pulse | undefined
   readonly rttMs: number | undefined
@@ -89,7 +87,7 @@ const nothing: Heard = { pulse: undefined, rttMs: undefined }
 async function hear(node: Node, member: Member, signal: AbortSignal): Promise<Heard> {
   const { cluster, fleet, runtime } = node
   if (cluster?.member === member.number) return { pulse: pulse(node), rttMs: 0 }
-  invariant(fleet !== undefined, 'A node of a cluster has no fleet')
+  invariant(fleet !== undefined, 'A cluster node must have a thread coordinator')
   const { clock } = runtime.host
   const startMs = clock.now()
   const took = (): number => Math.round((clock.now() - startMs) * 1_000) / 1_000
@@ -103,7 +101,7 @@ async function hear(node: Node, member: Member, signal: AbortSignal): Promise<He
     return nothing
   } catch (error) {
     if (signal.aborted || !Fault.is(error)) throw error
-    // It has answered, if only that it tells this kind of node nothing.
+    // A refusal still proves that the node is reachable.
     return error.code === 'call-forbidden' ? { pulse: undefined, rttMs: took() } : nothing
   }
 }

@@ -1,4 +1,4 @@
-// Opened sources: the streams of one verb in all threads of a node; threads that come later are opened when somebody looks for them.
+// Opens a command's stream in every thread, including threads that start later.
 import { Fault } from '../../runtime/fault.ts'
 import { openFar } from './far-verb.ts'
 import { spotsOf } from './gather.ts'
@@ -8,13 +8,12 @@ import type { Ground } from './ground.ts'
 import type { Source, SourceBatch, Sources } from './source.ts'
 import type { Spot } from './spot.ts'
 
-/** A verb or a probe that goes on answering, in any thread. */
+/** A streaming command or probe that can run in any thread. */
 export interface StreamQuestion<I, R> {
   readonly name: string
   run(ground: Ground, input: I, context: { readonly signal: AbortSignal }): AsyncIterable<R>
 }
 
-/** What a source is opened with. */
 export interface SourceRequest<I, R> {
   readonly node: Node
   readonly verb: StreamQuestion<I, R>
@@ -22,12 +21,12 @@ export interface SourceRequest<I, R> {
   readonly signal: AbortSignal
 }
 
-/** Opens the stream of one thread, at once. @throws {Fault} of the main thread's own stream; of others while it is iterated */
+/** Opens one thread's stream. Main-thread faults are thrown immediately, worker faults during iteration. */
 export function openSource<I, R>(request: SourceRequest<I, R>, spot: Spot): AsyncIterable<SourceBatch<R>> {
   const { node, verb, input, signal } = request
   const { fleet } = node
   if (spot.id === 0 || fleet === undefined) return oneByOne(verb.run(node, input, { signal }), spot)
-  // The same verb runs there: its records are of the same type.
+  // The remote thread runs the same command, so the records have type R.
   const far = openFar({ fleet, thread: spot.id, name: verb.name, input }, signal)
   return placed(far as AsyncIterable<Omit<SourceBatch<R>, keyof Spot>>, spot)
 }
@@ -71,7 +70,7 @@ async function* placed<R>(
   for await (const { records, dropped } of batches) yield { slot, id, records, dropped }
 }
 
-/** What is lost with a thread are its own records; the others go on. */
+/** Losing a thread ends only that thread's stream. */
 async function* untilLost<R>(
   batches: AsyncIterable<SourceBatch<R>>,
 ): AsyncGenerator<SourceBatch<R>, void, void> {

@@ -1,4 +1,4 @@
-// A parameter of a verb: its kind, place and bounds, from which parsing, help, completion and documents are made.
+// Command parameter declarations, which drive parsing, help, completion and the reference docs.
 
 /** What a parameter's value stands for; it decides how text becomes a value and what Tab offers. */
 export type ParameterKind =
@@ -23,29 +23,29 @@ export interface AnyParameter {
   readonly summary: string
   readonly place: Place
   readonly isRequired: boolean
-  /** What the verb gets when nothing is given. */
+  /** The default value. */
   readonly fallback?: unknown
   /** Bounds of a count or of a duration in milliseconds, both included. */
   readonly min?: number
   readonly max?: number
   readonly choices?: readonly string[]
-  /** Takes several values; the verb gets a list. */
+  /** Accepts several values as a list. */
   readonly isRepeated?: boolean
   /** One letter for `-x`. */
   readonly short?: string
 }
 
-/** `T` is the type of the value that the verb gets; durations are milliseconds. */
+/** `T` is the parsed type. Durations are in milliseconds. */
 export interface Parameter<T> extends AnyParameter {
   readonly fallback?: T
-  /** Never there: it makes two parameters of different types different. */
+  /** Phantom member that makes `T` invariant. */
   readonly is?: (value: T) => T
 }
 
-/** The parameters of a verb whose input is `I`, in the order of their positions. */
+/** The parameters for input `I`, in positional order. */
 export type Parameters<I> = { readonly [K in keyof I]-?: Parameter<I[K]> }
 
-/** Bounds and fallback of a number. */
+/** Inclusive bounds. */
 export interface NumberBounds {
   readonly min: number
   readonly max: number
@@ -60,9 +60,9 @@ export function nodeName(summary: string): Parameter<string> {
   return { kind: 'node', summary, place: 'position', isRequired: true }
 }
 
-/** `--node NAME|all` of a verb that can be asked of other nodes. */
+/** The `--node NAME|all` option. */
 export function acrossNodes(unasked: 'this one' | 'all'): Parameter<string | undefined> {
-  return option(nodeName(`of which node of the cluster, by its name, or "all"; default ${unasked}`))
+  return option(nodeName(`a node name, or "all"; default ${unasked}`))
 }
 
 export function definition(summary: string): Parameter<string> {
@@ -106,12 +106,11 @@ export function choice<T extends string>(summary: string, choices: readonly T[])
   return { kind: 'choice', summary, place: 'position', isRequired: true, choices }
 }
 
-/** An option that is there or not. */
+/** A boolean option. */
 export function flag(summary: string): Parameter<boolean> {
   return { kind: 'flag', summary, place: 'option', isRequired: false, fallback: false }
 }
 
-/** The same parameter, which may be left out. */
 export function optional<T>(parameter: Parameter<T>): Parameter<T | undefined> {
   const { kind, summary, place, min, max, choices, short } = parameter
   return {
@@ -126,17 +125,17 @@ export function optional<T>(parameter: Parameter<T>): Parameter<T | undefined> {
   }
 }
 
-/** The same parameter as `--name VALUE`, by default left out. */
+/** Turns a parameter into an optional `--name VALUE`. */
 export function option<T>(parameter: Parameter<T>): Parameter<T | undefined> {
   return { ...optional(parameter), place: 'option' }
 }
 
-/** The same parameter as `--name VALUE` with a value for those who leave it out. */
+/** Like `option`, with a default. */
 export function optionOr<T>(parameter: Parameter<T>, fallback: T): Parameter<T> {
   return { ...parameter, place: 'option', isRequired: false, fallback }
 }
 
-/** The same option, which may be given again and again. */
+/** Makes an option repeatable. */
 export function repeated<T>(parameter: Parameter<T>): Parameter<readonly NonNullable<T>[]> {
   const { kind, summary, short } = parameter
   return {

@@ -1,4 +1,4 @@
-// The past of an actor: its state as it was after a record, made again of its journal in a scratch of its own; the live one is not touched.
+// Rebuilds an actor's historical state from the journal without affecting the running actor.
 import { Fault } from '../../runtime/fault.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { appliedTo, Replay } from '../../runtime/durable/replay.ts'
@@ -10,11 +10,10 @@ import type { Commit } from '../../runtime/commit.ts'
 import type { Archive } from '../journal/archive.ts'
 import type { Ground } from './ground.ts'
 
-/** Whose past it is, and what it is made with. */
 export interface PastOf {
   readonly id: string
   readonly definition: ActorDefinition
-  /** What the state factory is given. */
+  /** Arguments for the state factory. */
   readonly args: readonly unknown[]
 }
 
@@ -25,9 +24,8 @@ export interface Step {
 }
 
 /**
- * Finds out what an actor is an actor of: one that lives here says so itself; of any other its definition is named, or it stands at the
- * head of an entity's path.
- * @throws {Fault} `definition-unknown` `argument-missing` nothing says it
+ * Finds the definition from an explicit name, the running actor, or the first segment of an entity path.
+ * @throws {Fault} `definition-unknown` `argument-missing`
  */
 export function pastOf(ground: Ground, id: string, name: string | undefined, attempt: string): PastOf {
   const cell = ground.runtime.cellAt(id)
@@ -38,14 +36,13 @@ export function pastOf(ground: Ground, id: string, name: string | undefined, att
   if (entity !== undefined && key.length > 0) return { id, definition: entity, args: [key.join('/')] }
   throw new Fault(
     'argument-missing',
-    `Cannot ${attempt}: it does not live in this thread, and DEFINITION is missing`,
+    `Cannot ${attempt}: the actor is not running in this thread and DEFINITION is missing`,
     {
-      hint: 'Name its definition with --definition; "definitions" lists them.',
+      hint: 'Pass --definition; "definitions" lists the choices.',
     },
   )
 }
 
-/** One actor's past, gone through record by record. */
 export class Past {
   readonly #archive: Archive
   readonly #of: PastOf
@@ -68,7 +65,7 @@ export class Past {
   }
 
   /**
-   * Goes through all records that have anything to do with the state at `to` or before; whoever iterates applies each.
+   * Yields the records needed to rebuild the state up to `to`. The caller must apply each one.
    * @throws {Fault} `record-unknown` there are none, or the first that is kept comes later
    */
   async *steps(to: number): AsyncGenerator<Step, void, void> {
@@ -86,7 +83,7 @@ export class Past {
   /** Applies a record. @throws {Fault} those of a recovery */
   apply({ record, commit }: Step): void {
     const { kind, seq } = record
-    // A snapshot says what has been applied already; the first record may be one.
+    // Skip a snapshot of state that has already been rebuilt.
     if (kind === 'snapshot' && this.#seq >= seq) return
     if (kind !== 'commit') this.#replay = new Replay(this.#of, freshState(this.#of))
     this.#replay.take(kind, seq, commit)
@@ -109,6 +106,6 @@ function freshState({ id, definition, args }: PastOf): unknown {
   try {
     return definition.spec.state?.(...args)
   } catch (error) {
-    throw Fault.wrap(error, 'start-failed', `Cannot make the state of "${escapeText(id, 120)}" again`)
+    throw Fault.wrap(error, 'start-failed', `Cannot rebuild the state of "${escapeText(id, 120)}"`)
   }
 }

@@ -1,9 +1,9 @@
-// Paths: the probe for those of the actors in one thread that begin with a text.
+// Probe for the actor paths in one thread that start with a prefix.
 import type { Cell } from '../../runtime/cell.ts'
 import type { Ground } from './ground.ts'
 import type { Probe } from './probe.ts'
 
-/** Siblings without a name that are looked at. */
+/** Maximum siblings scanned for unnamed actors. */
 const siblingsMax = 100_000
 
 export interface PathsInput {
@@ -11,7 +11,7 @@ export interface PathsInput {
   readonly limit: number
 }
 
-/** Named ones from the registry, others from the siblings below what is given; sorted. */
+/** Named actors come from the registry, unnamed ones from the parent's children. Sorted. */
 export const paths: Probe<PathsInput, string[]> = {
   name: 'paths',
   run(ground, { start, limit }) {

@@ -1,4 +1,4 @@
-// Performing here: runs a verb in whatever thread of the node it has to run, or in the node in which its actor lives, and makes one answer.
+// Routes a command to the right threads, or to the node that hosts its actor, and merges the results.
 import { Fault } from '../../runtime/fault.ts'
 import { actorUnknown } from './actor-at.ts'
 import { isUnknown, settledHome, spotOf, unknownAnywhere } from './actor-home.ts'
@@ -13,7 +13,6 @@ import type { Part, Spot } from './spot.ts'
 import type { MainVerb, Verb, VerbContext } from './verb.ts'
 import type { AtHome, InAll, InThread } from './where.ts'
 
-/** One verb with what it is run with. */
 interface Errand<I, D> {
   readonly node: Node
   readonly fleet: Fleet
@@ -22,7 +21,7 @@ interface Errand<I, D> {
   readonly context: VerbContext
 }
 
-/** An answer that lacks what some threads would have said. */
+/** Marks a partial result. */
 export interface Incomplete {
   /** Slots of the threads that gave no answer in time; left out if all did. */
   readonly silent?: readonly number[]
@@ -33,8 +32,8 @@ export interface Incomplete {
 }
 
 /**
- * Runs a verb on the whole node, or in the one in which its actor lives: the one place where it is decided in which thread.
- * @throws {Fault} what stands in its way; `thread-lost` with an unknown outcome where a thread is lost in which something was to be changed
+ * Runs a command on this node or on the actor's node. All thread routing happens here.
+ * @throws {Fault} the command's faults; `thread-lost` with an unknown outcome for a mutating command
  */
 export function performHere<I, D>(
   node: Node,
@@ -59,12 +58,12 @@ export function performHere<I, D>(
   }
 }
 
-/** A verb that needs the whole node says so of every input. */
+/** A main-thread command returns `main` for every input. */
 function isMain<I, D>(verb: Verb<I, D> | MainVerb<I, D>, input: I): verb is MainVerb<I, D> {
   return verb.where(input).in === 'main'
 }
 
-/** In the main thread: of this node, or of that of the actor that it is about. */
+/** Runs in the main thread of this node, or of the node that hosts the command's subject. */
 function inMain<I, D>(
   errand: Omit<Errand<I, D>, 'verb'> & { readonly verb: MainVerb<I, D> },
 ): D | Promise<D> {
@@ -104,11 +103,11 @@ async function atHome<I, D>(errand: Errand<I, D>, where: AtHome<D>): Promise<D> 
   throw await unknownAnywhere(node, where.path, context)
 }
 
-/** An answer in a cluster says from which node it is. */
+/** In a cluster, the result is tagged with its node. */
 async function askHome<I, D>(errand: Errand<I, D>, where: AtHome<D>, home: Home): Promise<D> {
   const { node, fleet, context } = errand
   if (isNode(home.thread)) {
-    // It was here when the other node asked: that one looks again.
+    // The actor has moved; the calling node retries the lookup.
     if (context.isFar === true) throw actorUnknown(node, where.path)
     return await inNode(errand, home.thread)
   }
@@ -117,7 +116,7 @@ async function askHome<I, D>(errand: Errand<I, D>, where: AtHome<D>, home: Home)
   return node.cluster === undefined || context.isFar === true ? data : locatedAt(data, node.name)
 }
 
-/** The same verb runs there on the whole node: its types are the same. */
+/** The remote node runs the same command, so the result has type D. */
 async function inNode<I, D>(
   {
     node,
@@ -153,7 +152,7 @@ function ask<I, D>({ node, verb, input, context }: Errand<I, D>, spot: Spot): Pr
   return askThread(node, { spot, question: verb, input }, context.signal)
 }
 
-/** Whether the actor may be found elsewhere now: it has moved meanwhile, or comes back elsewhere and looking twice does no harm. */
+/** Retry if the actor has moved, or if its host was lost and the command is safe to repeat. */
 function isWorthAsking<I, D>(
   { node, fleet, verb, context }: Errand<I, D>,
   fault: unknown,
@@ -171,7 +170,7 @@ function isWorthAsking<I, D>(
   return now !== undefined && (now.state !== 'settled' || now.epoch !== asked.epoch)
 }
 
-/** What the threads remember that had the actor last. */
+/** Asks every thread for its record of a stopped actor. */
 async function formerly<I, D>(
   { node, fleet, verb, input, context }: Errand<I, D>,
   where: AtHome<D>,

@@ -1,4 +1,4 @@
-// Performing of verbs that go on answering: in whatever nodes and threads they run, their records come as one stream.
+// Routes a streaming command to threads and nodes and merges their records.
 import { actorUnknown } from './actor-at.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { isNode } from '../../transports/link/border.ts'
@@ -18,8 +18,8 @@ import type { StreamingVerb, VerbContext } from './verb.ts'
 import type { AtHome } from './where.ts'
 
 /**
- * Begins a verb on the nodes that it is asked of, or on this one, at once; whoever calls it must iterate.
- * @throws {Fault} before the first record or while it is iterated: what stands in its way, `thread-lost` `node-lost`
+ * Starts the command on its target nodes immediately. The caller must iterate the result.
+ * @throws {Fault} immediately or during iteration: the command's faults, `thread-lost` `node-lost`
  */
 export function performStream<I, R>(
   node: Node,
@@ -35,13 +35,13 @@ export function performStream<I, R>(
   const first = ask()
   if (across === undefined || first === undefined) return performStreamHere(node, verb, input, context)
   const { fleet, runtime, name } = node
-  invariant(fleet !== undefined, 'A node of a cluster has no fleet')
+  invariant(fleet !== undefined, 'A cluster node must have a thread coordinator')
   const enough = new AbortController()
   const signal = AbortSignal.any([context.signal, enough.signal])
   const sources = new NodeSources<R>({
     name,
     clock: runtime.host.clock,
-    // Whoever was asked by name has been found; a later look must not fail because it is gone.
+    // Resolve a named node only once, so that polling does not throw after it leaves.
     asked: () => (first.isNamed ? first : (ask() ?? first)),
     own: () => performStreamHere(node, verb, input, { ...context, signal, isFar: true }),
     far: ({ number }) => openFar({ fleet, thread: -number, name: verb.name, input }, signal),
@@ -49,7 +49,7 @@ export function performStream<I, R>(
   return untilLeft(across.merge(sources, input), enough)
 }
 
-/** The same on this node, or in the one in which its actor lives. */
+/** Starts the command on this node, or on the node that hosts its actor. */
 export function performStreamHere<I, R>(
   node: Node,
   verb: StreamingVerb<I, R>,
@@ -81,7 +81,7 @@ interface MainRequest<I, R> {
   readonly context: VerbContext
 }
 
-/** In the main thread of the node in which the actor lives that it is about. */
+/** Runs in the main thread of the node that hosts the actor. */
 async function* inMainOf<I, R>(
   { node, verb, input, context }: MainRequest<I, R>,
   path: string,
@@ -94,12 +94,12 @@ async function* inMainOf<I, R>(
   }
   const name = cluster?.facts.member(-home.thread)?.name ?? ''
   const batches = openFar({ fleet, thread: home.thread, name: verb.name, input }, context.signal)
-  // The same verb runs there: its records are of the same type.
+  // The remote node runs the same command, so the records have type R.
   for await (const { records } of batches)
     for (const record of records as readonly R[]) yield locatedAt(record, name)
 }
 
-/** Ends what goes on in other threads when whoever iterates leaves: they may have nothing to tell for long. */
+/** Cancels remote streams when the consumer stops, since they may be idle indefinitely. */
 async function* untilLeft<R>(
   records: AsyncIterable<R>,
   enough: AbortController,
@@ -117,7 +117,7 @@ interface StreamHome<R> {
 }
 
 interface HomeRequest<I, R> extends SourceRequest<I, R> {
-  /** Another node asks. */
+  /** The request came from another node. */
   readonly isFar: boolean
 }
 
@@ -127,7 +127,7 @@ function streamAtHome<I, R>(request: HomeRequest<I, R>, at: StreamHome<R>): Asyn
   return followHome(request, at, opened)
 }
 
-/** The stream of an actor that has moved is opened anew where it lives then. */
+/** Reopens the stream at the new home when the actor moves. */
 async function* followHome<I, R>(
   request: HomeRequest<I, R>,
   at: StreamHome<R>,
@@ -171,7 +171,7 @@ async function openAtHome<I, R>(
 ): Promise<HomeStream<R> | undefined> {
   const home = await settledHome(request.node, where, request)
   if (home === undefined) return undefined
-  // It was here when the other node asked: that one looks again.
+  // The actor has moved; the calling node retries the lookup.
   if (isNode(home.thread) && request.isFar) throw actorUnknown(request.node, where.path)
   return { home, batches: openSource(request, spotOf(fleet, home)) }
 }

@@ -1,4 +1,4 @@
-// Performing: runs a verb on the nodes of the cluster that it is asked of, or on this one, and makes one answer of what comes back.
+// Runs a command on its target nodes and merges the results.
 import { expired, within } from './within.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
@@ -12,10 +12,9 @@ import type { Node } from '../node.ts'
 import type { NodePart } from './spot.ts'
 import type { MainVerb, Verb, VerbContext } from './verb.ts'
 
-/** How long another node may take to answer, in milliseconds: it waits for its own threads meanwhile. */
+/** Timeout for a remote node; longer than that node's timeout for its own threads. */
 export const nodesMsMax = 3_000
 
-/** One verb with what it is asked of several nodes with. */
 interface Round<I, D> {
   readonly node: Node
   readonly verb: Verb<I, D> | MainVerb<I, D>
@@ -25,8 +24,8 @@ interface Round<I, D> {
 }
 
 /**
- * Runs a verb: the one place where it is decided in which nodes.
- * @throws {Fault} what stands in its way; `thread-lost` `node-lost` with an unknown outcome where what was to be changed was lost
+ * Runs a command. All fan-out to nodes happens here.
+ * @throws {Fault} the command's faults; `thread-lost` or `node-lost` with an unknown outcome for a mutating command
  */
 export function perform<I, D>(
   node: Node,
@@ -59,7 +58,7 @@ async function inNodes<I, D>(round: Round<I, D>, { members, isOwn, isNamed }: As
   return { ...round.across.merge(parts, round.input), ...lacking }
 }
 
-/** No answer in time; any other silence is the code of a refusal. */
+/** Marks a timeout; any other value is a fault code. */
 const silenceLate = ''
 
 async function inOwn<I, D>({ node, verb, input, context }: Round<I, D>): Promise<Answer<D>> {
@@ -69,14 +68,14 @@ async function inOwn<I, D>({ node, verb, input, context }: Round<I, D>): Promise
 async function inMember<I, D>(round: Round<I, D>, member: Member, isNamed: boolean): Promise<Answer<D>> {
   const { node, verb, input, context } = round
   const { fleet, runtime } = node
-  invariant(fleet !== undefined, 'A node of a cluster has no fleet')
+  invariant(fleet !== undefined, 'A cluster node must have a thread coordinator')
   const { signal } = context
   const enough = new AbortController()
   const errand = { fleet, thread: -member.number, name: verb.name, input }
   try {
     const answer = runFar(errand, AbortSignal.any([signal, enough.signal]))
     const data = await within(runtime.host.clock, { ms: nodesMsMax, signal }, answer)
-    // The same verb runs there: its types are the same.
+    // The remote node runs the same command, so the result has type D.
     if (data !== expired) return { node: member.name, data: data as D }
     enough.abort()
     if (isNamed) throw nodeSilent(member.name, verb.name, nodesMsMax)

@@ -1,4 +1,4 @@
-// A probation: roots are counted and watched from before they move to newer code until it is known how they fare there.
+// Collects counters and exits of roots before and after an upgrade.
 import { expired, within } from './within.ts'
 import { faring } from './faring.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -13,12 +13,12 @@ import type { NodeMove } from '../../actors/cluster/placement/levelling.ts'
 import type { RootTally } from './tallies.ts'
 import type { Verdict } from './faring.ts'
 
-/** Roots that are looked at of one plan. Each costs the node a watch; of more, every second or third stands for the others. */
+/** Maximum roots monitored. Each needs a watch, so larger plans are sampled evenly. */
 const onProbationMax = 10_000
-/** How often somebody is looked for who has just moved on. */
+/** Lookup attempts for a root that has just moved. */
 const looksMax = 3
 
-/** Where a root was when it was planned: the cluster does not know those without a name before they move. */
+/** A root's node at planning time; the cluster does not track unnamed roots until they move. */
 type Whereabouts = Pick<NodeMove, 'path' | 'from'>
 
 export class Probation implements Disposable {
@@ -29,7 +29,7 @@ export class Probation implements Disposable {
   readonly #unwatch: (() => void)[]
   #before: ReadonlyMap<string, RootTally> = new Map()
 
-  /** Watches from now on: an end is heard of wherever the root has gone. */
+  /** Starts watching immediately. Watches follow roots across moves. */
   constructor(node: Node, cluster: Cluster, plan: readonly NodeMove[]) {
     this.#node = node
     this.#cluster = cluster
@@ -40,12 +40,15 @@ export class Probation implements Disposable {
     )
   }
 
-  /** Counts what has been until now. @throws {Fault} `command-cancelled` */
+  /**
+   * Records the baseline.
+   * @throws {Fault} `command-cancelled`
+   */
   async begin(signal: AbortSignal): Promise<void> {
     this.#before = await this.#count(this.#roots, signal)
   }
 
-  /** Says how those fare that have moved; of ends alone if the signal is aborted, for then nobody is asked. */
+  /** Evaluates the moved roots. After cancellation only exits are considered. */
   async end(moved: ReadonlySet<string>, signal: AbortSignal): Promise<Verdict> {
     const roots = this.#roots.filter(({ path }) => moved.has(path))
     const after = await this.#count(roots, signal).catch((fault: unknown) => {
@@ -72,7 +75,7 @@ export class Probation implements Disposable {
     for (let looksLeft = looksMax; looksLeft > 0; looksLeft--) {
       const missing = roots.filter(({ path }) => !found.has(path) && !this.#exits.has(path))
       if (missing.length === 0) break
-      // It has moved on a moment ago.
+      // The root may just have moved: catch up with the council before retrying.
       if (looksLeft < looksMax)
         await new Promise((resolve) => this.#cluster.agreement.applied.catchUp(resolve))
       const answers = await Promise.all([...this.#byMember(missing)].map((ask) => this.#ask(ask, signal)))
@@ -93,7 +96,7 @@ export class Probation implements Disposable {
     return byMember
   }
 
-  /** Of who does not answer there is nothing. */
+  /** Returns partial results if the member times out or fails. */
   async #ask(
     [member, paths]: readonly [number, readonly string[]],
     signal: AbortSignal,
@@ -118,7 +121,7 @@ export class Probation implements Disposable {
     const { fleet } = this.#node
     if (member === this.#cluster.member || fleet === undefined)
       return await talliesOf(this.#node, tops, signal)
-    // The same runs there: its types are the same.
+    // The remote node runs the same probe.
     return (await runFar({ fleet, thread: -member, name: tallies.name, input: tops }, signal)) as RootTally[]
   }
 }

@@ -1,4 +1,4 @@
-// The input of the probes that another node may ask for, checked.
+// Validates probe input received from other nodes.
 import { eventKinds } from '../../runtime/event-log.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { talliedRootsMax } from './tallies.ts'
@@ -6,7 +6,7 @@ import type { EventKind } from '../../runtime/event-log.ts'
 import type { NewsInput } from './news.ts'
 import type { PathsInput } from './paths.ts'
 
-/** Characters of a beginning of a path, and paths, that another node may ask for. */
+/** Limits on prefix length and result count. */
 const startMax = 4_096
 const limitMax = 1_000
 
@@ -42,7 +42,7 @@ export function newsInput(input: unknown): NewsInput {
 }
 
 function malformed(name: string): Fault {
-  return new Fault('argument-invalid', `Cannot do "${name}" for another node: what it sent is malformed`, {
+  return new Fault('argument-invalid', `Cannot run "${name}" for another node: malformed request`, {
     hint: 'Run the same version on all nodes.',
   })
 }

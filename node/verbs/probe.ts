@@ -1,20 +1,20 @@
-// A probe: what the main thread asks of each thread for verbs of its own; no operator can.
+// Probes are internal per-thread queries used by admin commands. Operators cannot call them directly.
 import type { Ground } from './ground.ts'
 
-/** What it returns can be written as JSON. */
+/** The result must be JSON-serializable. */
 export interface Probe<I, D> {
-  /** No verb has it. */
+  /** Must differ from every command name. */
   readonly name: string
   run(ground: Ground, input: I): D
 }
 
-/** A probe whose types are known to itself alone. */
+/** A type-erased probe. */
 export interface AnyProbe {
   readonly name: string
   run(ground: Ground, input: never): unknown
 }
 
-/** A probe that goes on answering, likewise. */
+/** A type-erased streaming probe. */
 export interface AnyStreamProbe {
   readonly name: string
   run(ground: Ground, input: never, context: { readonly signal: AbortSignal }): AsyncIterable<unknown>

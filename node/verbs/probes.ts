@@ -1,4 +1,4 @@
-// The table of probes: all that the main thread asks of the others for verbs of its own.
+// The registry of probes.
 import { burden } from './burden.ts'
 import { news } from './news.ts'
 import { paths } from './paths.ts'
@@ -9,5 +9,4 @@ import type { AnyProbe, AnyStreamProbe } from './probe.ts'
 
 export const probes: readonly AnyProbe[] = [burden, paths, shares, tallies, vitals]
 
-/** Those that go on answering. */
 export const streamProbes: readonly AnyStreamProbe[] = [news]

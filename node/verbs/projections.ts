@@ -1,4 +1,4 @@
-// projections: lists the read models of the node, and shows what one has made of the events.
+// projections: lists the node's projections, or shows the state of one.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { inMain } from './where.ts'
@@ -14,31 +14,31 @@ export interface ProjectionsInput {
 export interface ProjectionLine {
   readonly name: string
   readonly status: ProjectionStatus
-  /** Up to which position of the journal it has come. */
+  /** Last journal position processed. */
   readonly position: number
-  /** Positions that it has not come to yet. */
+  /** Positions behind the end of the journal. */
   readonly lag: number
-  /** Events since its beginning. */
+  /** Total events applied. */
   readonly applied: number
   readonly skipped: number
-  /** Why it has ended, cannot be written down, or has left out the last event; null if nothing is wrong. */
+  /** Why it stopped, failed to checkpoint or skipped an event; otherwise null. */
   readonly fault: string | null
 }
 
 export interface ProjectionList {
   readonly projections: readonly ProjectionLine[]
-  /** Of the one that was named; left out without a name. */
+  /** Present only if a name was given. */
   readonly state?: Plain
 }
 
 export const projections: MainVerb<ProjectionsInput, ProjectionList> = {
   name: 'projections',
-  summary: 'Lists the projections of the node: how far they have come, and what one of them has made.',
-  details: 'One that failed is listed until it is started again.',
+  summary: 'List projections and their progress, or show the state of one.',
+  details: 'A failed projection stays listed until it is restarted.',
   risk: 'low',
   role: 'view',
   answers: 'once',
-  parameters: { name: optional(text('only this one, with its state')) },
+  parameters: { name: optional(text('show only this projection, with its state')) },
   examples: ['projections', 'projections totals'],
   where: () => inMain,
   run(node, { name }) {
@@ -67,7 +67,7 @@ function lineOf(projection: Projection): ProjectionLine {
 function unknown(name: string): Fault {
   return new Fault(
     'projection-unknown',
-    `Cannot show the projection "${escapeText(name, 60)}": none of that name runs on this node`,
-    { hint: 'See which there are with "projections".' },
+    `Cannot show the projection "${escapeText(name, 60)}": not found on this node`,
+    { hint: 'List projections with "projections".' },
   )
 }

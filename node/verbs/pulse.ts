@@ -1,11 +1,11 @@
-// The pulse of a node: what only it knows of itself and the others ask for; asked of other nodes by this name.
+// Node statistics that other members can query.
 import type { Node } from '../node.ts'
 
-/** No verb has it. */
+/** Must differ from every command name. */
 export const pulseName = 'pulse'
 
 export interface Pulse {
-  /** It may not do what must be unique any more. */
+  /** The node's lease has expired. */
   readonly isFrozen: boolean
   readonly actors: number
   /** Roots that it has taken over and that do not run yet. */
@@ -20,7 +20,7 @@ export function pulse({ cluster, runtime }: Node): Pulse {
   }
 }
 
-/** Reads what another node has said; undefined for what is none. */
+/** Validates a remote response; undefined if it is malformed. */
 export function pulseFrom(value: unknown): Pulse | undefined {
   const { isFrozen, actors, takingOver } = Object(value) as Partial<Record<keyof Pulse, unknown>>
   if (typeof isFrozen !== 'boolean' || typeof actors !== 'number' || typeof takingOver !== 'number')

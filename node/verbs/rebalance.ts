@@ -1,4 +1,4 @@
-// rebalance: brings actors together with those that talk to them.
+// rebalance: moves actors closer to their senders.
 import { balance } from './balancing.ts'
 import { balanceParameters } from './balance-parameters.ts'
 import { inMain } from './where.ts'
@@ -7,9 +7,9 @@ import type { MainVerb } from './verb.ts'
 
 export const rebalance: MainVerb<BalanceInput, Balanced> = {
   name: 'rebalance',
-  summary: 'Moves actors to where most of their messages come from, as far as the threads stay balanced.',
+  summary: 'Move actors to the thread that sends them the most messages, keeping the load balanced.',
   details:
-    'Like "spread", by the messages between threads. Counted is which thread sends to an actor, not which of those that live there.',
+    'Like "spread", but based on traffic between threads. Traffic is counted per sending thread, not per sending actor.',
   risk: 'high',
   role: 'operate',
   answers: 'once',

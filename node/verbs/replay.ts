@@ -1,4 +1,4 @@
-// replay: goes through the events of an actor, one after the other, with the state after each.
+// replay: streams an actor's events with the state after each.
 import { escapeText } from '../../runtime/escape.ts'
 import { archiveOf } from './archive-of.ts'
 import { dateText } from './date-text.ts'
@@ -18,11 +18,11 @@ export interface ReplayInput {
   readonly definition: string | undefined
 }
 
-/** One step: an event, or a record that says the state itself. */
+/** An event or a state record. */
 export interface ReplayStep {
   readonly seq: number
   readonly at: string
-  /** Null where the record says the state itself. */
+  /** Null for a state record. */
   readonly event: string | null
   readonly payload?: Plain
   /** After it; left out if there is none. */
@@ -31,17 +31,17 @@ export interface ReplayStep {
 
 export const replay: StreamingVerb<ReplayInput, ReplayStep> = {
   name: 'replay',
-  summary: 'Goes through the events of an actor in the journal, with the state after each.',
+  summary: "Replay an actor's journal events and show the state after each.",
   details:
-    'The state is made again beside the actor, with the code that is loaded now; the actor is not touched and need not live.',
+    'Rebuilds a copy of the state with the currently loaded code. The actor is not affected and need not be running.',
   risk: 'medium',
   role: 'view',
   answers: 'stream',
   parameters: {
-    actor: path('whose events'),
-    from: option(count('begins with the record of this number', seqBounds)),
-    to: option(count('ends with the record of this number', seqBounds)),
-    definition: option(definition('what the actor is, where it does not live')),
+    actor: path('actor path'),
+    from: option(count('first sequence number', seqBounds)),
+    to: option(count('last sequence number', seqBounds)),
+    definition: option(definition("the actor's definition, if it is not running")),
   },
   examples: ['replay bank/ada', 'replay bank/ada --from 100 --to 120'],
   where: () => inMain,
@@ -97,6 +97,6 @@ function shown<K extends string>(
   value: unknown,
 ): { readonly [P in K]?: Plain } {
   const copy = operator.plain(value)
-  // The one key that there is.
+  // TypeScript widens a computed key to string.
   return (copy === undefined ? {} : { [key]: copy }) as { readonly [P in K]?: Plain }
 }

@@ -1,4 +1,4 @@
-// restart: gives an actor a new life.
+// restart: restarts an actor.
 import { Fault } from '../../runtime/fault.ts'
 import { actorAt } from './actor-at.ts'
 import { followedBy } from './following.ts'
@@ -20,16 +20,16 @@ export interface Restarted {
 
 export const restart: Verb<RestartInput, Restarted> = {
   name: 'restart',
-  summary: 'Gives an actor a new life with fresh state; its mail is kept.',
+  summary: 'Restart an actor with fresh state, keeping its mailbox.',
   details:
-    'It ends its message first, then its children and its hook. One that waits for a restart gets it now.',
+    'The actor finishes its current message, stops its children and runs its stop hook first. An actor in backoff restarts immediately.',
   risk: 'high',
   role: 'operate',
   answers: 'once',
   parameters: {
-    actor: path('whom'),
+    actor: path('actor path'),
     timeout: optionOr(
-      duration('how long to wait for the new life; default 10s', { min: 1, max: 86_400_000 }),
+      duration('how long to wait for the restart; default 10s', { min: 1, max: 86_400_000 }),
       10_000,
     ),
   },
@@ -51,7 +51,7 @@ export const restart: Verb<RestartInput, Restarted> = {
       'restart-expired',
       `Cannot restart "${of}" within ${durationText(input.timeout)}: it is ${status}`,
       {
-        hint: 'See what it does with "why"; a kill does not wait for a handler.',
+        hint: 'Inspect it with "why", or use "kill", which does not wait for the handler.',
         outcome: 'unknown',
       },
     )

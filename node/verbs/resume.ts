@@ -1,4 +1,4 @@
-// resume: lets a suspended actor handle its mail again.
+// resume: resumes a suspended actor.
 import { actorAt } from './actor-at.ts'
 import { path } from './parameter.ts'
 import type { ActorStatus } from '../../runtime/inspect.ts'
@@ -12,17 +12,17 @@ export interface Resumed {
   readonly path: string
   readonly status: ActorStatus
   readonly waiting: number
-  /** False if it was so before. */
+  /** False if the actor was not suspended. */
   readonly isNew: boolean
 }
 
 export const resume: Verb<ResumeInput, Resumed> = {
   name: 'resume',
-  summary: `Lets a suspended actor handle its mail again.`,
+  summary: 'Resume message processing for a suspended actor.',
   risk: 'high',
   role: 'operate',
   answers: 'once',
-  parameters: { actor: path('whom') },
+  parameters: { actor: path('actor path') },
   examples: ['resume clicks'],
   where: ({ actor }) => ({ in: 'home', path: actor }),
   run(ground, { actor }) {

@@ -1,4 +1,4 @@
-// Rounds: one record of each thread at a time, made into one; the main thread's own stream sets the pace.
+// Zips one record per source into a single record, paced by the main thread's stream.
 import { expired, within } from './within.ts'
 import type { Source, SourceBatch, Sources } from './source.ts'
 import type { Part, Spot } from './spot.ts'
@@ -8,14 +8,11 @@ const lateMsMax = 500
 
 interface Stream<R> extends Spot {
   readonly iterator: AsyncIterator<SourceBatch<R>>
-  /** Asked for and not come yet; taken in a later round. */
+  /** A pending read, carried over to the next round. */
   next: Promise<IteratorResult<SourceBatch<R>>> | undefined
 }
 
-/**
- * Begins at once and goes on until the main thread's stream ends; whoever calls it must iterate. A thread that is late is left out of a
- * round.
- */
+/** Starts immediately and runs until the main stream ends. Late sources miss the round. The caller must iterate it. */
 export function inRounds<R>(
   sources: Sources<R>,
   merge: (parts: readonly Part<R>[]) => R,
@@ -66,7 +63,7 @@ function isEnd(result: IteratorResult<unknown> | typeof expired | undefined): bo
   return result !== expired && result?.done === true
 }
 
-/** The newest record of a batch: those before it are past. */
+/** Keeps only the newest record of a batch. */
 function partOf<R>(result: IteratorResult<SourceBatch<R>>): Part<R>[] {
   if (result.done === true) return []
   const { records, dropped: _past, ...spot } = result.value

@@ -1,4 +1,4 @@
-// What a record says: the parts of a commit, each as plain data, in the order in which they are applied.
+// Serializable view of a commit's entries, in the order they are applied.
 import { plain } from '../plain.ts'
 import { dateText } from './date-text.ts'
 import type { Commit, JournalEvent, Letter, TimerChange } from '../../runtime/commit.ts'
@@ -32,7 +32,6 @@ export type Said =
   /** Its bytes cannot be read. */
   | { readonly what: 'unreadable'; readonly reason: string }
 
-/** All that a commit says. */
 export function saidBy(commit: Commit): Said[] {
   const {
     events = [],
@@ -79,6 +78,6 @@ function timerSaid(timer: TimerChange): Said {
 
 function shown<K extends string>(key: K, value: unknown): { readonly [P in K]?: Plain } {
   const copy = plain(value)
-  // The one key that there is.
+  // TypeScript widens a computed key to string.
   return (copy === undefined ? {} : { [key]: copy }) as { readonly [P in K]?: Plain }
 }

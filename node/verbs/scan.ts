@@ -1,14 +1,14 @@
-// A scan: a bounded walk over many actors, for verbs that list or sort them.
+// Limits for commands that scan many actors.
 import { Fault } from '../../runtime/fault.ts'
 
-/** Actors that one command looks at: about 50 ms in which nothing else runs. */
+/** Maximum actors per scan; blocks the thread for about 50 ms. */
 export const scannedActorsMax = 200_000
-/** Lines of a list unless asked otherwise. */
+/** Default row limit. */
 export const listedDefault = 100
-/** Lines that can be asked for. */
+/** Maximum row limit. */
 export const listedMax = 10_000
 
-/** Counts what a walk has looked at, and ends it where that is too much. */
+/** Counts visited actors and throws at the limit. */
 export class Scan {
   readonly #verb: string
   #count = 0
@@ -27,9 +27,9 @@ export class Scan {
     if (this.#count <= scannedActorsMax) return
     throw new Fault(
       'scan-too-wide',
-      `Cannot run "${this.#verb}": more than ${scannedActorsMax} actors would have to be looked at`,
+      `Cannot run "${this.#verb}": it would scan more than ${scannedActorsMax} actors`,
       {
-        hint: 'Narrow it with a path, or leave filter and order out.',
+        hint: 'Narrow it with a path, or omit filtering and sorting.',
       },
     )
   }

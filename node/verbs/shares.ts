@@ -1,4 +1,4 @@
-// Shares: the probe for what the roots of one thread have taken.
+// Probe for the load of each root in one thread.
 import { sharesOf } from '../threads/shares.ts'
 import type { Shares } from '../threads/shares.ts'
 import type { Probe } from './probe.ts'

@@ -1,4 +1,4 @@
-// cluster simulate-partition: thinks through who would act, freeze or be removed if links between nodes were cut.
+// cluster simulate-partition: predicts which nodes would continue, freeze or be removed in a partition.
 import { argumentInvalid } from './input.ts'
 import { clusterOf } from './cluster-of.ts'
 import { cutBetween, simulatePartition } from '../../actors/cluster/failure/partition.ts'
@@ -24,35 +24,35 @@ export interface SimulatedNode {
   /** Which side it is on, from 1. */
   readonly side: number
   readonly fate: PartitionFate
-  /** Roots of others that would come to it. */
+  /** Roots it would take over. */
   readonly gains: number
 }
 
 export interface Simulated {
   readonly sides: readonly (readonly string[])[]
-  /** Who would lead; null if nobody can. */
+  /** The resulting leader; null without a quorum. */
   readonly leader: string | null
   readonly quorum: number
   readonly nodes: readonly SimulatedNode[]
   readonly waiting: number
   readonly stopped: number
   readonly homeless: number
-  /** The same for people. */
+  /** Human-readable explanation. */
   readonly lines: readonly string[]
 }
 
-/** Roots that are counted: what comes after is like what came before. */
+/** Maximum roots counted per member. */
 const homesCountedMax = 100_000
 
 export const simulate: MainVerb<SimulateInput, Simulated> = {
   name: 'cluster simulate-partition',
-  summary: 'Tells what would happen if the links between groups of nodes were cut. Nothing is cut.',
+  summary: 'Predict the outcome of a network partition without causing one.',
   details:
-    'Sides are names joined by commas, divided by "|"; who is not named stands together on one more side. It says how it ends, not how it gets there.',
+    'Separate node names with commas and sides with "|". Unlisted nodes form one more side. Only the final state is shown.',
   risk: 'low',
   role: 'view',
   answers: 'once',
-  parameters: { sides: { ...text('who stays together: a,b|c'), place: 'option' } },
+  parameters: { sides: { ...text('groups of connected nodes, such as a,b|c'), place: 'option' } },
   examples: [`cluster simulate-partition --sides 'a,b|c'`, 'cluster simulate-partition --sides c'],
   where: () => inMain,
   run(node, { sides: text_ }) {
@@ -79,7 +79,7 @@ export const simulate: MainVerb<SimulateInput, Simulated> = {
   },
 }
 
-/** @throws {Fault} `node-unknown` · `argument-invalid` a node stands on two sides, or there is one side alone */
+/** @throws {Fault} `node-unknown` · `argument-invalid` if sides overlap or there is only one */
 function sidesFrom({ facts }: Cluster, written: string): number[][] {
   const place = { verb: 'cluster simulate-partition', name: 'sides' }
   const named = written.split('|').map((side) =>
@@ -94,7 +94,12 @@ function sidesFrom({ facts }: Cluster, written: string): number[][] {
   const rest = [...facts.members()].map(({ number }) => number).filter((number) => !all.includes(number))
   const sides = [...named, rest].filter((side) => side.length > 0)
   if (sides.length > 1) return sides
-  throw argumentInvalid(place, written, 'two sides or more', 'Divide the names with "|", or leave some out.')
+  throw argumentInvalid(
+    place,
+    written,
+    'two sides or more',
+    'Separate the sides with "|", or leave some nodes out.',
+  )
 }
 
 function factsOf(cluster: Cluster, sides: readonly (readonly number[])[]): PartitionFacts {

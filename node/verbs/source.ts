@@ -1,21 +1,20 @@
-// A source: the stream of one verb in one thread.
+// Types for the per-thread and per-node streams of a command.
 import type { Clock } from '../../runtime/clock.ts'
 import type { Spot } from './spot.ts'
 
-/** Records of one thread that came together, and how many were lost before them. */
+/** A batch from one thread and the number of records dropped before it. */
 export interface SourceBatch<R> extends Spot {
   readonly records: readonly R[]
   readonly dropped: number
 }
 
-/** It ends quietly when its thread is lost. */
+/** Ends without an error if its thread is lost. */
 export interface Source<R> extends Spot {
   readonly batches: AsyncIterable<SourceBatch<R>>
 }
 
-/** Those of all threads. */
 export interface Sources<R> {
   readonly clock: Clock
-  /** Opens those that are not open yet: all at first, later those of new threads. @throws {Fault} what the main thread's throws */
+  /** Opens and returns the sources that are not open yet. @throws {Fault} the main-thread stream's faults */
   fresh(): Source<R>[]
 }

@@ -1,4 +1,4 @@
-// A place as an operator writes it.
+// Parses the placement options of `spawn`.
 import { argumentInvalid } from './input.ts'
 import { homeOf } from './actor-home.ts'
 import { isNode } from '../../transports/link/border.ts'
@@ -22,11 +22,10 @@ export function placeFrom(text: string): Place {
     { verb: 'spawn', name: 'place' },
     text,
     'a place',
-    'Use auto, main, dedicated or the number of a thread, as "threads" has it; for another node add --node and its name.',
+    'Use auto, main, dedicated or a thread number from "threads". For another node, use --node NAME.',
   )
 }
 
-/** Where a root is to live, as the options of a spawn say it. */
 export interface PlaceInput {
   readonly place: string | undefined
   readonly node: string | undefined
@@ -37,7 +36,10 @@ export interface PlaceInput {
   readonly onNodeLoss: LossWish | undefined
 }
 
-/** Reads them. @throws {Fault} `argument-invalid` two places · `cluster-missing` one in a cluster, without one */
+/**
+ * @throws {Fault} `argument-invalid` for conflicting options · `cluster-missing` for cluster options on a
+ * standalone node
+ */
 export function placeOf(
   owner: Pick<Node, 'name' | 'cluster'>,
   input: PlaceInput,
@@ -59,7 +61,7 @@ export function placeOf(
       { verb: 'spawn', name: other },
       first[0],
       'one place',
-      `Give --${first[0]} or --${other}.`,
+      `Pass either --${first[0]} or --${other}.`,
     )
   return {
     ...(place === undefined ? {} : { place: placeFrom(place) }),
@@ -68,7 +70,7 @@ export function placeOf(
   }
 }
 
-/** In which node of the cluster a root is that was just started. */
+/** The node that hosts a newly spawned root. */
 export async function nodeOf(node: Node, path: string, signal: AbortSignal): Promise<Located> {
   const { cluster, fleet, name } = node
   if (cluster === undefined || fleet === undefined) return {}

@@ -42,7 +42,7 @@ export interface Spawned extends Placed {
   readonly definition: string
 }
 
-/** Stands for "give it a name" where arguments follow. */
+/** Requests a generated name when arguments follow. */
 const noPath = '-'
 const memberKinds: readonly NodeKind[] = ['initial', 'trusted', 'local', 'proxy']
 const losses: readonly LossWish[] = ['rehome', 'wait', 'stop']
@@ -50,31 +50,27 @@ const restartTypes: readonly RestartType[] = ['permanent', 'transient', 'tempora
 
 export const spawn: MainVerb<SpawnInput, Spawned> = {
   name: 'spawn',
-  summary: 'Starts an actor and waits until its start has ended.',
+  summary: 'Spawn an actor and wait until it has started.',
   details:
-    'Without a path, or with "-", it is given a name. The arguments go to the state factory of its definition.',
+    'Omit PATH or pass "-" to generate a name. The arguments are passed to the state factory of the definition.',
   risk: 'high',
   role: 'operate',
   answers: 'once',
   parameters: {
-    definition: definition('what to start; see "definitions"'),
-    path: optional(path('its name: segments joined by "/"')),
-    arg: payloads('arguments for its state, each a literal'),
-    restart: option(choice('when it is started again after its end; default transient', restartTypes)),
+    definition: definition('definition name; see "definitions"'),
+    path: optional(path('actor path: segments joined by "/"')),
+    arg: payloads('state factory arguments, as JSON5 literals'),
+    restart: option(choice('restart policy; default transient', restartTypes)),
     shutdown: option(
-      duration('how long a kind stop may take before it becomes a kill', { min: 0, max: 2_147_483_647 }),
+      duration('graceful stop timeout, after which it is killed', { min: 0, max: 2_147_483_647 }),
     ),
-    place: option(
-      text(
-        'where it lives: auto, main, dedicated, or the number of a thread; default auto, where most room is',
-      ),
-    ),
-    node: option(nodeName('in which node of the cluster; default this one')),
-    anywhere: flag('in the node with most room'),
-    label: option(text('in a node that has this label')),
-    kind: option(choice('in a node of this kind', memberKinds)),
-    near: option(path('in the node in which this actor lives')),
-    onNodeLoss: option(choice('what becomes of it when its node is lost; default by what it is', losses)),
+    place: option(text('auto, main, dedicated or a thread number; default auto (least loaded)')),
+    node: option(nodeName('spawn on this node; default the local node')),
+    anywhere: flag('spawn on the least loaded node'),
+    label: option(text('spawn on a node with this label')),
+    kind: option(choice('spawn on a node of this kind', memberKinds)),
+    near: option(path('spawn on the same node as this actor')),
+    onNodeLoss: option(choice('node-loss policy; the default depends on the definition', losses)),
   },
   examples: [
     'spawn counter clicks',

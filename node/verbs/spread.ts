@@ -7,9 +7,9 @@ import type { MainVerb } from './verb.ts'
 
 export const spread: MainVerb<BalanceInput, Balanced> = {
   name: 'spread',
-  summary: 'Moves actors so that all threads are about equally busy.',
+  summary: 'Move actors between threads to even out the load.',
   details:
-    "Measures for a while, plans at most --limit moves and makes them, each with its reason. With --dry-run it only plans. What has moved within the last minute stays, and so does the main thread's.",
+    'Measures the load, then makes up to --limit moves and shows the reason for each. Skips actors in the main thread and those moved in the last minute.',
   risk: 'high',
   role: 'operate',
   answers: 'once',

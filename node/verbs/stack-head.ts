@@ -1,9 +1,9 @@
-// A stack head: the first lines of where something was thrown, read without trusting what was thrown.
+// Safely extracts the top stack frames of a thrown value.
 
 /** Lines that are kept: enough to find the place. */
 const linesMax = 6
 
-/** The lines that begin with "at", up to where this package called the code; empty for what has no stack. */
+/** The frames above the first runtime frame; empty if there is no stack. */
 export function stackHead(thrown: unknown): string[] {
   if (!Error.isError(thrown)) return []
   const lines = stackOf(thrown)

@@ -1,4 +1,4 @@
-// state: shows an actor's own data.
+// state: shows an actor's current or historical state.
 import { Fault } from '../../runtime/fault.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { actorAt } from './actor-at.ts'
@@ -21,9 +21,9 @@ export interface StateInput {
 export interface Shown {
   readonly path: string
   readonly version: number
-  /** Left out of a state of the past. */
+  /** Omitted for historical state. */
   readonly behaviour?: string
-  /** The record after which it was so; left out of the state as it is now. */
+  /** The sequence number of a historical state. */
   readonly seq?: number
   /** Left out if there is none. */
   readonly state?: Plain
@@ -31,18 +31,18 @@ export interface Shown {
 
 export const state: Verb<StateInput, Shown> = {
   name: 'state',
-  summary: `Shows an actor's own data as it is now.`,
+  summary: "Show an actor's state.",
   details:
-    'Large data is cut where it is marked $cut; narrow it with --path. With --at it is the state as it was after that record of the journal, ' +
-    'made again beside the actor, which is not touched; the actor need not live.',
+    'Large values are truncated and marked $cut; select a part with --path. --at rebuilds a copy of the state from the journal; ' +
+    'the actor is not affected and need not be running.',
   risk: 'low',
   role: 'view',
   answers: 'once',
   parameters: {
-    actor: path('whose'),
-    path: option(text('a part of it, such as met.0 or byName.ada')),
-    at: option(count('as it was after the record with this number', seqBounds)),
-    definition: option(definition('what the actor is, with --at and where it does not live')),
+    actor: path('actor path'),
+    path: option(text('property path, such as met.0 or byName.ada')),
+    at: option(count('show the state after this sequence number', seqBounds)),
+    definition: option(definition("the actor's definition, for --at if it is not running")),
   },
   examples: ['state clicks', 'state hi --path met.0', 'state bank/ada --at 120'],
   where: ({ actor, at }) => (at === undefined ? { in: 'home', path: actor } : inMain),
@@ -83,7 +83,7 @@ function shownState(ground: Ground, input: StateInput, value: unknown): Pick<Sho
   return shown === undefined ? {} : { state: shown }
 }
 
-/** Own data alone: no getter is run, and nothing that a class or the language adds can be reached. */
+/** Follows own data properties only: never runs getters or reads the prototype. */
 function partOf(whole: unknown, steps: string, actor: string): unknown {
   let part = whole
   for (const step of steps.split('.')) {
@@ -93,7 +93,7 @@ function partOf(whole: unknown, steps: string, actor: string): unknown {
         'state-missing',
         `Cannot show "${escapeText(steps, 120)}" of "${escapeText(actor, 120)}": there is no "${escapeText(step, 60)}"`,
         {
-          hint: 'See the whole with "state", and name its parts from the top, joined by dots.',
+          hint: 'Run "state" without --path to see the properties, and join nested names with dots.',
         },
       )
     }

@@ -1,4 +1,4 @@
-// stop: ends an actor kindly and for good.
+// stop: stops an actor gracefully and permanently.
 import { Fault } from '../../runtime/fault.ts'
 import { actorAt } from './actor-at.ts'
 import { duration, optionOr, path } from './parameter.ts'
@@ -19,16 +19,16 @@ export interface Stopped {
 
 export const stop: Verb<StopInput, Stopped> = {
   name: 'stop',
-  summary: 'Ends an actor for good, after its mail and its children, and tells how it ended.',
+  summary: 'Stop an actor permanently, after draining its mailbox and stopping its children.',
   details:
-    'What takes longer than its shutdown time is killed; that time is its own, --timeout only ends the waiting.',
+    'An actor that exceeds its own shutdown timeout is killed. --timeout only limits how long this command waits.',
   risk: 'high',
   role: 'operate',
   answers: 'once',
   parameters: {
-    actor: path('whom'),
+    actor: path('actor path'),
     timeout: optionOr(
-      duration('how long to wait for the end; default 10s', { min: 1, max: 86_400_000 }),
+      duration('how long to wait for it to stop; default 10s', { min: 1, max: 86_400_000 }),
       10_000,
     ),
   },
@@ -45,9 +45,9 @@ export const stop: Verb<StopInput, Stopped> = {
     if (exit !== expired) return { path: of, exit }
     throw new Fault(
       'stop-expired',
-      `Cannot see the end of "${of}": it still stops after ${durationText(input.timeout)}`,
+      `Cannot confirm that "${of}" stopped: still stopping after ${durationText(input.timeout)}`,
       {
-        hint: 'See what it does with "why"; end it at once with "kill".',
+        hint: 'Inspect it with "why", or terminate it with "kill".',
         outcome: 'unknown',
       },
     )

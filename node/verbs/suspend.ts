@@ -1,4 +1,4 @@
-// suspend: lets an actor's mail wait until it is resumed.
+// suspend: pauses an actor's message processing.
 import { actorAt } from './actor-at.ts'
 import { path } from './parameter.ts'
 import type { ActorStatus } from '../../runtime/inspect.ts'
@@ -12,18 +12,18 @@ export interface Suspended {
   readonly path: string
   readonly status: ActorStatus
   readonly waiting: number
-  /** False if it was so before. */
+  /** False if the actor was already suspended. */
   readonly isNew: boolean
 }
 
 export const suspend: Verb<SuspendInput, Suspended> = {
   name: 'suspend',
-  summary: `Lets an actor's mail wait until it is resumed.`,
-  details: 'A handler that runs goes on to its end.',
+  summary: "Pause an actor's message processing until it is resumed.",
+  details: 'A running handler is allowed to finish.',
   risk: 'high',
   role: 'operate',
   answers: 'once',
-  parameters: { actor: path('whom') },
+  parameters: { actor: path('actor path') },
   examples: ['suspend clicks'],
   where: ({ actor }) => ({ in: 'home', path: actor }),
   run(ground, { actor }) {

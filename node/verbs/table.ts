@@ -1,4 +1,4 @@
-// The table of verbs: all that an operator can ask of a node, in the order in which help shows them.
+// The registry of admin commands, in help order.
 import { ask } from './ask.ts'
 import { audit } from './audit.ts'
 import { cluster } from './cluster.ts'

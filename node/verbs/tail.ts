@@ -1,4 +1,4 @@
-// tail: follows what happens to actors.
+// tail: streams lifecycle events.
 import { isUnder } from './actor-at.ts'
 import { Feed } from './feed.ts'
 import { following } from './following.ts'
@@ -26,18 +26,18 @@ const dayMs = 86_400_000
 
 export const tail: StreamingVerb<TailInput, Happening> = {
   name: 'tail',
-  summary: 'Follows what happens to actors, until it is cancelled or its bounds are reached.',
+  summary: 'Stream actor lifecycle events until cancelled or a limit is reached.',
   details:
-    'Lines that actors write with self.log are events of the kind "log". With an actor it follows all nodes of a cluster.',
+    'Lines written with self.log are events of kind "log". With PATH, events from all cluster nodes are included.',
   risk: 'medium',
   role: 'view',
   answers: 'stream',
   parameters: {
-    path: optional(path('only this actor and all below it')),
+    path: optional(path('only this actor and its descendants')),
     kind: option(choice('only events of this kind', eventKinds)),
-    since: option(duration('begins with those of this last while that are kept', { min: 1, max: dayMs })),
-    for: option(duration('ends after this time', { min: 1, max: dayMs })),
-    count: option(count('ends after so many', { min: 1, max: 1_000_000 })),
+    since: option(duration('start with retained events up to this age', { min: 1, max: dayMs })),
+    for: option(duration('stop after this duration', { min: 1, max: dayMs })),
+    count: option(count('stop after this many events', { min: 1, max: 1_000_000 })),
     node: acrossNodes('this one'),
   },
   examples: ['tail', 'tail clicks --for 10s', 'tail --since 5m --kind failed --count 20'],
@@ -53,7 +53,7 @@ export const tail: StreamingVerb<TailInput, Happening> = {
   run: (ground, input, { signal }) => happenings(ground, input, follow(ground, input, signal)),
 }
 
-/** Those of a batch, with a line for those that came faster than they were fetched. */
+/** A thread's batch, with a warning if events were dropped. */
 export function recordsOf(batch: SourceBatch<Happening>): Happening[] {
   const { records } = batch
   return withLost(
@@ -63,7 +63,7 @@ export function recordsOf(batch: SourceBatch<Happening>): Happening[] {
   )
 }
 
-/** The same of another node, whose records say themselves where they come from. */
+/** Like `recordsOf` for a node's batch, whose records already carry their origin. */
 export function recordsOfNode(batch: SourceBatch<Happening>): Happening[] {
   return withLost([...batch.records], batch, 'node')
 }
@@ -75,7 +75,7 @@ function withLost(
 ): Happening[] {
   const [first] = records
   if (dropped === 0 || first === undefined) return records
-  const text = `warn: ${dropped} events of this ${of} came too fast and are left out`
+  const text = `warn: dropped ${dropped} events from this ${of}: the reader is too slow`
   const whose = of === 'thread' ? `thread ${slot}` : (first.node ?? '')
   return [{ ...first, kind: 'log', path: whose, text, detail: { dropped } }, ...records]
 }
@@ -100,7 +100,7 @@ async function* happenings(
   }
 }
 
-/** The kept events of the last while, then the live ones. */
+/** Retained events within `since`, followed by live events. */
 function follow(ground: Ground, input: TailInput, signal: AbortSignal): Feed<LifecycleEvent> {
   const { events, clock } = ground.runtime.host
   const end = (): void => feed.end()

@@ -1,4 +1,4 @@
-// Tallies: the probe for how the messages of roots and of all below them went, so that one look can be compared with another.
+// Probe for the succeeded and failed message counts of root subtrees.
 import { actorsUnder } from './actor-at.ts'
 import { away } from '../../runtime/cell-flags.ts'
 import { gather } from './gather.ts'
@@ -9,12 +9,12 @@ import type { Node } from '../node.ts'
 import type { Probe } from './probe.ts'
 import type { Tally } from '../../runtime/accounting.ts'
 
-/** Roots that are asked about at once. */
+/** Maximum roots per request. */
 export const talliedRootsMax = 100
-/** Actors of one root that are looked at, in the order of their start: all roots at once take a thread less than 50 ms. */
+/** Maximum actors scanned per root, in start order; keeps a request under 50 ms. */
 const talliedActorsMax = 1_000
 
-/** Counted since the root was born: what it had counted moves along. */
+/** Cumulative since spawn; counters survive moves. */
 export interface RootTally extends Tally {
   readonly path: string
   readonly definition: string
@@ -22,7 +22,7 @@ export interface RootTally extends Tally {
   readonly restarts: number
 }
 
-/** Says nothing of those that do not live there. */
+/** Omits roots that are not in this thread. */
 export const tallies: Probe<readonly string[], RootTally[]> = {
   name: 'tallies',
   run: (ground, tops) =>
@@ -32,7 +32,7 @@ export const tallies: Probe<readonly string[], RootTally[]> = {
     }),
 }
 
-/** The same of a whole node. */
+/** Collects the counts from all threads. */
 export async function talliesOf(
   node: Node,
   tops: readonly string[],

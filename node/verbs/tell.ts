@@ -1,4 +1,4 @@
-// tell: sends a message and does not wait for what comes of it.
+// tell: sends a message without waiting for a reply.
 import { accepted } from './accepts.ts'
 import { receiverAt } from './actor-at.ts'
 import { message, path, payload } from './parameter.ts'
@@ -19,15 +19,15 @@ export interface Told {
 
 export const tell: Verb<TellInput, Told> = {
   name: 'tell',
-  summary: 'Sends a message and does not wait for what comes of it.',
-  details: 'What its handler throws is seen with "why" and "dead".',
+  summary: 'Send a message without waiting for a reply.',
+  details: 'Use "why" and "dead" to see handler failures.',
   risk: 'high',
   role: 'operate',
   answers: 'once',
   parameters: {
-    actor: path('whom'),
-    message: message('which of its messages'),
-    payload: payload('what goes with it: a JSON5 literal up to the end of the line'),
+    actor: path('actor path'),
+    message: message('message name'),
+    payload: payload('a JSON5 literal; takes the rest of the line'),
   },
   examples: [
     'tell clicks increment 3',
@@ -38,7 +38,7 @@ export const tell: Verb<TellInput, Told> = {
   async run(ground, input, { signal }) {
     const { definition } = receiverAt(ground, input.actor)
     const value = await accepted({ ...input, definition }, signal)
-    // A schema may take its time: the actor may have gone, or another one have come.
+    // Validation is asynchronous, so the actor may have stopped or been replaced.
     const cell = receiverAt(ground, input.actor)
     ground.operator.tell(cell, input.message, value)
     return { path: cell.path, message: input.message, waiting: cell.waiting }

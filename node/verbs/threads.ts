@@ -16,16 +16,16 @@ export interface ThreadsInput {
   readonly node: string | undefined
 }
 
-/** One thread; what it does not say or does not have is null. */
+/** Unavailable values are null. */
 export interface ThreadLine extends Located {
-  /** What people call it; stays with its replacement. 0 is the main thread, null the spare one. */
+  /** User-facing number, inherited by a replacement. 0 is the main thread, null the spare. */
   readonly slot: number | null
-  /** No other thread ever has it. */
+  /** Never reused. */
   readonly id: number
   readonly status: ThreadStatus | 'spare' | 'main' | 'silent'
   readonly roots: number
   readonly actors: number | null
-  /** The part of the last while that it was busy, from 0 to 1. */
+  /** Recent utilization, from 0 to 1. */
   readonly loadShare: number | null
   /** Milliseconds that it has been busy since its start. */
   readonly cpuMs: number | null
@@ -42,15 +42,15 @@ export interface ThreadList {
   readonly replaced: number
 }
 
-/** How long a thread may take to say how it fares, in milliseconds. */
+/** Timeout for a thread's statistics. */
 const vitalsMsMax = 500
 
 export const threads: MainVerb<ThreadsInput, ThreadList> = {
   name: 'threads',
-  summary: 'Lists the threads of the node: who lives in them, and how busy they are.',
+  summary: 'List the threads of the node with their actor counts and load.',
   details:
-    'Thread 0 is the main one. A thread that is silent takes no turn: it is blocked, or about to be replaced. ' +
-    'The spare one takes the place of the next that is lost.',
+    'Thread 0 is the main thread. A "silent" thread did not respond: it is blocked or about to be replaced. ' +
+    'The spare thread replaces the next one that is lost.',
   risk: 'low',
   role: 'view',
   answers: 'once',
@@ -97,12 +97,11 @@ function mainLine({ fleet, runtime }: Node, vital: Vitals | undefined): ThreadLi
   }
 }
 
-/** What is known of a thread besides. */
 interface Known {
   readonly node: Node
   readonly fleet: Fleet
   readonly vital: Vitals | undefined
-  /** It was asked and gave no answer. */
+  /** The query timed out. */
   readonly isSilent: boolean
 }
 

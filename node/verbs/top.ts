@@ -1,4 +1,4 @@
-// top: shows the actors that stand out, again and again.
+// top: periodically samples the busiest actors.
 import { actorsUnder } from './actor-at.ts'
 import { acrossNodes, choice, count, duration, flag, optional, option, optionOr, path } from './parameter.ts'
 import { Scan } from './scan.ts'
@@ -22,15 +22,15 @@ export interface TopInput {
   readonly node: string | undefined
 }
 
-/** One look at the node. */
+/** One sample. */
 export interface Frame {
   readonly at: string
-  /** Of several, this one. */
+  /** The first node, if there are several. */
   readonly node: string
-  /** The nodes that are in it; left out where one node alone was asked. */
+  /** The nodes included; omitted for a local query. */
   readonly nodes?: readonly string[]
   readonly sort: SampleOrder
-  /** Actors that were looked at. */
+  /** Actors sampled. */
   readonly actors: number
   /** Messages that they handled each second. */
   readonly rate: number
@@ -43,19 +43,19 @@ export const sampleOrders: readonly SampleOrder[] = ['mailbox', 'rate', 'restart
 
 export const top: StreamingVerb<TopInput, Frame> = {
   name: 'top',
-  summary: 'Shows the actors that stand out, once a second.',
+  summary: 'Show the busiest actors, refreshed every second.',
   details:
-    'Rates and CPU are those of the last while; CPU is the part of the thread that an actor took, without what its async handlers do after an await. Without a terminal it looks once.',
+    "Rates and CPU cover the last interval. CPU is an actor's share of its thread, excluding work after an await. Without a terminal, prints one sample.",
   risk: 'medium',
   role: 'view',
   answers: 'stream',
   parameters: {
-    path: optional(path('only this actor and all below it')),
-    sort: optionOr(choice('by what; default mailbox', sampleOrders), 'mailbox'),
-    every: optionOr(duration('time between two looks; default 1s', { min: 100, max: 60_000 }), 1_000),
-    count: option(count('ends after so many looks', { min: 1, max: 1_000_000 })),
-    limit: optionOr(count('lines at most; default 20', { min: 1, max: 1_000 }), 20),
-    once: flag('looks once'),
+    path: optional(path('only this actor and its descendants')),
+    sort: optionOr(choice('sort key; default mailbox', sampleOrders), 'mailbox'),
+    every: optionOr(duration('refresh interval; default 1s', { min: 100, max: 60_000 }), 1_000),
+    count: option(count('stop after this many samples', { min: 1, max: 1_000_000 })),
+    limit: optionOr(count('maximum number of rows; default 20', { min: 1, max: 1_000 }), 20),
+    once: flag('print one sample'),
     node: acrossNodes('all'),
   },
   examples: ['top', 'top bank --sort wait', 'top --sort cpu', 'top --once --json'],
@@ -75,13 +75,13 @@ export const top: StreamingVerb<TopInput, Frame> = {
         order: input.sort,
         limit: input.limit,
       })
-    // Rates need two looks; the first one is not shown.
+    // Take a baseline sample for the rates.
     look()
     return frames(ground, input, { look, signal })
   },
 }
 
-/** One frame of those that all threads made at about the same time. */
+/** Merges the threads' frames from one round. */
 export function mergeFrames(
   parts: readonly Part<Frame>[],
   { sort, limit }: Pick<TopInput, 'sort' | 'limit'>,
@@ -92,7 +92,7 @@ export function mergeFrames(
   )
 }
 
-/** The same of the nodes that were asked, whose frames say where they come from. */
+/** Merges the nodes' frames from one round. */
 function framesOfNodes(parts: readonly Part<Frame>[], order: Pick<TopInput, 'sort' | 'limit'>): Frame {
   const all = parts.map(({ data }) => ({
     ...data,

@@ -13,7 +13,7 @@ export interface TraceInput {
   readonly for: number
 }
 
-/** One thing that happened to a message on its way. */
+/** One trace event. */
 export interface Step {
   readonly at: string
   readonly kind: 'sent' | 'handled'
@@ -28,15 +28,15 @@ export interface Step {
 
 export const trace: StreamingVerb<TraceInput, Step> = {
   name: 'trace',
-  summary: 'Shows the messages that pass through one actor, for a while.',
-  details: 'Always bounded: it ends after --count steps or after --for, whichever comes first.',
+  summary: 'Trace the messages that pass through an actor.',
+  details: 'Stops after --count steps or after --for, whichever comes first.',
   risk: 'medium',
   role: 'trace',
   answers: 'stream',
   parameters: {
-    actor: path('through whom'),
-    count: optionOr(count('steps at most; default 50', { min: 1, max: 10_000 }), 50),
-    for: optionOr(duration('how long at most; default 10s', { min: 1, max: 600_000 }), 10_000),
+    actor: path('actor path'),
+    count: optionOr(count('maximum number of steps; default 50', { min: 1, max: 10_000 }), 50),
+    for: optionOr(duration('maximum duration; default 10s', { min: 1, max: 600_000 }), 10_000),
   },
   examples: ['trace clicks', 'trace clicks --count 4 --for 1m'],
   where: ({ actor }) => ({ in: 'home', path: actor }),

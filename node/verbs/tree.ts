@@ -1,4 +1,4 @@
-// tree: shows who looks after whom.
+// tree: shows the supervision tree.
 import { actorAt } from './actor-at.ts'
 import { acrossNodes, count, optional, optionOr, path } from './parameter.ts'
 import { listedDefault, listedMax } from './scan.ts'
@@ -16,7 +16,7 @@ export interface TreeInput {
   readonly node: string | undefined
 }
 
-/** An actor with those below it that are shown. */
+/** An actor and its visible descendants. */
 export interface Branch extends ActorView, Placed {
   readonly name: string
   readonly below: readonly Branch[]
@@ -32,9 +32,9 @@ export interface NodeCount {
 }
 
 export interface Grown {
-  /** Of several, this one. */
+  /** The first node, if there are several. */
   readonly node: string
-  /** Each node with its own actors, this one first; left out where one node alone was asked. */
+  /** Per-node counts, local node first; omitted for a local query. */
   readonly nodes?: readonly NodeCount[]
   /** The actor that was asked for; null for the whole node. */
   readonly path: string | null
@@ -45,20 +45,19 @@ export interface Grown {
   readonly total: number
 }
 
-/** As deep as a tree can be. */
 const depthMax = 256
 
 export const tree: Verb<TreeInput, Grown> = {
   name: 'tree',
-  summary: 'Shows who looks after whom.',
+  summary: 'Show the supervision tree.',
   risk: 'low',
   role: 'view',
   answers: 'once',
   parameters: {
-    path: optional(path('from this actor down')),
-    depth: optionOr(count('levels at most; default all', { min: 1, max: depthMax }), depthMax),
+    path: optional(path('only this actor and its descendants')),
+    depth: optionOr(count('maximum depth; default unlimited', { min: 1, max: depthMax }), depthMax),
     limit: optionOr(
-      count(`actors at most; default ${listedDefault}`, { min: 1, max: listedMax }),
+      count(`maximum number of actors; default ${listedDefault}`, { min: 1, max: listedMax }),
       listedDefault,
     ),
     node: acrossNodes('all'),
@@ -100,7 +99,7 @@ export const tree: Verb<TreeInput, Grown> = {
   },
 }
 
-/** The roots of the main thread first; only so many actors are kept as were asked for. */
+/** Merges the threads' trees, main thread first, up to `limit` actors. */
 export function mergeGrown(parts: readonly Part<Grown>[], limit: number): Grown {
   const room = { left: limit }
   const branches: Branch[] = []
@@ -140,7 +139,7 @@ function grownInNodes(parts: readonly NodePart<Grown>[], limit: number): Grown {
   }
 }
 
-/** A branch with as many actors as there is room for. */
+/** Prunes a branch to the remaining budget. */
 function pruned(branch: Branch, room: { left: number }): Branch {
   room.left--
   const below: Branch[] = []

@@ -1,8 +1,8 @@
-// Usage: how a verb is written, in one line.
+// Builds usage lines from command signatures.
 import type { AnyParameter } from './parameter.ts'
 import type { AnySignature } from './verb.ts'
 
-/** The parameters of a verb as a list, in the order of their declaration. */
+/** Parameters in declaration order. */
 export function parametersOf(
   signature: Pick<AnySignature, 'parameters'>,
 ): [name: string, parameter: AnyParameter][] {
@@ -33,7 +33,7 @@ export function optionOf(name: string, parameter: AnyParameter): string {
 /** Characters of choices that a usage shows. */
 const choicesMax = 30
 
-/** `a|b|c`, undefined where there are too many to stand in a line. */
+/** `a|b|c`, or undefined if that is too long. */
 export function choicesText({ choices }: AnyParameter): string | undefined {
   const all = choices?.join('|')
   return all === undefined || all.length > choicesMax ? undefined : all
@@ -73,7 +73,7 @@ const units = [
   ['s', 1_000],
 ] as const
 
-/** Milliseconds as one writes them to a command: `200ms`, `5s`, `2m`, `1h`. */
+/** Formats milliseconds as a command argument: `200ms`, `5s`, `2m`, `1h`. */
 export function durationText(ms: number): string {
   const unit = ms === 0 ? undefined : units.find(([, size]) => ms % size === 0)
   return unit === undefined ? `${Math.round(ms * 1_000) / 1_000}ms` : `${ms / unit[1]}${unit[0]}`

@@ -1,4 +1,4 @@
-// A verb desk: runs verbs in this thread for an operator in the main one, and keeps the streams that such a one has begun.
+// Runs admin commands for a remote caller and holds that caller's open streams.
 import { Fault } from '../../runtime/fault.ts'
 import { Feed } from './feed.ts'
 import { probes, streamProbes } from './probes.ts'
@@ -6,14 +6,14 @@ import { verbs } from './table.ts'
 import type { Ground } from './ground.ts'
 import type { RecordBatch, VerbOrder } from './verb-order.ts'
 
-/** Records in one answer: the next ones follow when it was read, so that no operator can fill a wire. */
+/** Maximum records per batch. Batches are pulled, so a stream cannot flood the wire. */
 export const batchRecordsMax = 256
-/** Streams that one thread keeps: as many as may follow its events. */
+/** Maximum open streams; equal to the event subscriber limit. */
 export const streamsOpenMax = 64
-/** Verbs with one answer that one desk runs at once. */
+/** Maximum concurrent single-result commands. */
 export const verbsRunningMax = 256
 
-/** One verb that goes on answering; its feed holds what was not fetched yet, up to a bound, and counts the rest. */
+/** An open stream. Its feed buffers unfetched records and counts overflow. */
 interface Stream {
   readonly feed: Feed<unknown>
   readonly controller: AbortController
@@ -21,11 +21,11 @@ interface Stream {
   dropped: number
 }
 
-/** What carries out verbs, by their names. */
+/** Runs commands by name. */
 export interface VerbRunner {
-  /** @returns what is written as JSON @throws {Fault} `command-unknown` and what stands in its way */
+  /** @returns a JSON-serializable result @throws {Fault} `command-unknown` and the command's faults */
   run(name: string, input: unknown, signal: AbortSignal): unknown
-  /** Begins at once. @throws {Fault} the same */
+  /** Starts a stream immediately. Throws like `run`. */
   open(name: string, input: unknown, signal: AbortSignal): AsyncIterable<unknown>
 }
 
@@ -34,18 +34,18 @@ export class VerbDesk {
   readonly #streams = new Map<number, Stream>()
   readonly #running = new Map<number, AbortController>()
 
-  /** @param runner default: what is in this thread alone */
+  /** @param runner defaults to running commands in this thread */
   constructor(ground: Ground, runner: VerbRunner = inThread(ground)) {
     this.#runner = runner
   }
 
-  /** Whoever has ordered is gone: nobody fetches any more. */
+  /** Cancels all commands and streams. */
   close(): void {
     for (const controller of this.#running.values()) controller.abort()
     for (const id of this.#streams.keys()) this.#end(id)
   }
 
-  /** Carries out an order. @throws {Fault} `command-unknown` `streams-full`, and what stands in the verb's way */
+  /** Handles a request. @throws {Fault} `command-unknown` `streams-full`, and the command's faults */
   async take(order: VerbOrder): Promise<string> {
     switch (order.act) {
       case 'run':
@@ -63,7 +63,7 @@ export class VerbDesk {
   }
 
   async #run({ id, name, input }: VerbOrder & { readonly act: 'run' }): Promise<string> {
-    if (this.#running.size >= verbsRunningMax) throw deskFull(name, `${verbsRunningMax} verbs run`)
+    if (this.#running.size >= verbsRunningMax) throw deskFull(name, `${verbsRunningMax} running commands`)
     const controller = new AbortController()
     this.#running.set(id, controller)
     try {
@@ -74,7 +74,7 @@ export class VerbDesk {
   }
 
   #open({ id, name, input }: VerbOrder & { readonly act: 'open' }): void {
-    if (this.#streams.size >= streamsOpenMax) throw deskFull(name, `${streamsOpenMax} streams go on`)
+    if (this.#streams.size >= streamsOpenMax) throw deskFull(name, `${streamsOpenMax} open streams`)
     const controller = new AbortController()
     const stream: Stream = { feed: new Feed(), controller, fault: undefined, dropped: 0 }
     const records = this.#runner.open(name, input, controller.signal)
@@ -103,7 +103,7 @@ export class VerbDesk {
   }
 }
 
-/** What the main thread sends has gone through its own verb; a verb of the whole node it runs itself. */
+/** The main thread has already validated the input, and runs node-wide commands itself. */
 function inThread(ground: Ground): VerbRunner {
   return {
     run(name, input, signal) {
@@ -120,12 +120,10 @@ function inThread(ground: Ground): VerbRunner {
   }
 }
 
-/** What a verb or a probe is that runs in any thread. */
 interface RunnableHere {
   run(ground: Ground, input: unknown, context: { readonly signal: AbortSignal }): unknown
 }
 
-/** What goes on answering in any thread. */
 interface StreamHere {
   run(ground: Ground, input: unknown, context: { readonly signal: AbortSignal }): AsyncIterable<unknown>
 }
@@ -134,20 +132,20 @@ async function follow(records: AsyncIterable<unknown>, stream: Stream): Promise<
   try {
     for await (const record of records) stream.feed.push(record)
   } catch (error) {
-    stream.fault = Fault.wrap(error, 'command-failed', 'Cannot go on')
+    stream.fault = Fault.wrap(error, 'command-failed', 'Cannot continue the stream')
   } finally {
     stream.feed.end()
   }
 }
 
 function verbUnknown(name: string): Fault {
-  return new Fault('command-unknown', `Cannot do "${name}" in a thread: it knows no such verb`, {
-    hint: 'Report this as a bug of the runtime.',
+  return new Fault('command-unknown', `Cannot run "${name}" in a thread: unknown command`, {
+    hint: 'Report this as a bug in Troupe.',
   })
 }
 
 function deskFull(name: string, how: string): Fault {
-  return new Fault('streams-full', `Cannot begin "${name}" there: ${how} for this operator already`, {
-    hint: 'End another "tail", "top" or "trace" first.',
+  return new Fault('streams-full', `Cannot start "${name}": this caller already has ${how}`, {
+    hint: 'Stop another "tail", "top" or "trace" first.',
   })
 }

@@ -1,17 +1,16 @@
-// A verb's order: what the main thread asks of another one so that a verb runs there.
+// The protocol for running admin commands in another thread or node.
 
-/** `id` is of the main thread's choice and used once; the answer of each is JSON text, of the type that stands beside it. */
+/** The caller chooses a unique `id`. Responses are JSON text. */
 export type VerbOrder =
-  /** Runs a verb that answers once, or a probe. @answer what it returns; empty for nothing */
+  /** Runs a single-result command or probe. The response is its result, or empty for undefined. */
   | { readonly act: 'run'; readonly id: number; readonly name: string; readonly input: unknown }
-  /** Begins a verb that goes on answering. @answer empty */
+  /** Opens a stream. The response is empty. */
   | { readonly act: 'open'; readonly id: number; readonly name: string; readonly input: unknown }
-  /** Waits for its next records. @answer a `RecordBatch` */
+  /** Waits for the next `RecordBatch`. */
   | { readonly act: 'next'; readonly id: number }
-  /** Nobody wants the answer any more. @answer empty */
+  /** Cancels a command or stream. The response is empty. */
   | { readonly act: 'cancel'; readonly id: number }
 
-/** Records of a verb that goes on answering. */
 export interface RecordBatch {
   readonly records: readonly unknown[]
   /** Records that were lost since the last batch, because they came faster than they were fetched. */

@@ -1,4 +1,4 @@
-// views: tells who has come and gone: the ends that the cluster keeps, and what this node has seen.
+// views: shows the membership history.
 import { clusterOf } from './cluster-of.ts'
 import { count, optionOr } from './parameter.ts'
 import { decisionsMax } from '../../actors/cluster/state/decision.ts'
@@ -17,9 +17,9 @@ export interface ViewsInput {
 export interface Views {
   readonly cluster: string
   readonly view: number
-  /** The last ends, the oldest first: the same on all nodes. */
+  /** Recent departures, oldest first; identical on all nodes. */
   readonly ended: readonly EndedLine[]
-  /** What this node has seen lately of nodes, the oldest first. */
+  /** Recent membership events seen by this node, oldest first. */
   readonly events: readonly Happening[]
 }
 
@@ -37,15 +37,14 @@ const viewsDefault = 20
 
 export const views: MainVerb<ViewsInput, Views> = {
   name: 'views',
-  summary:
-    'Tells who has come and gone: the last ends of members with their reasons, and what this node saw.',
-  details: `The cluster keeps the last ${decisionsMax} ends with all that was known; "why NODE" tells everything of one node.`,
+  summary: 'Show the membership history: recent departures with their reasons, and events seen by this node.',
+  details: `The cluster retains the last ${decisionsMax} departures with their evidence. Use "why NODE" for details.`,
   risk: 'low',
   role: 'view',
   answers: 'once',
   parameters: {
     limit: optionOr(
-      count(`ends and events at most; default ${viewsDefault}`, { min: 1, max: 1_000 }),
+      count(`maximum number of departures and events; default ${viewsDefault}`, { min: 1, max: 1_000 }),
       viewsDefault,
     ),
   },

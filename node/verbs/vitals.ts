@@ -1,10 +1,10 @@
-// Vitals: the probe for how one thread fares.
+// Probe for one thread's actor count and heap usage.
 import { memoryUsage } from 'node:process'
 import type { Probe } from './probe.ts'
 
 export interface Vitals {
   readonly actors: number
-  /** What its heap holds, garbage included. */
+  /** Heap in use, including garbage. */
   readonly heapMiB: number
 }
 
@@ -12,7 +12,7 @@ export const vitals: Probe<null, Vitals> = {
   name: 'vitals',
   run: ({ runtime }) => ({
     actors: runtime.host.totals.actors,
-    // Of this thread's heap alone.
+    // `heapUsed` is per thread.
     heapMiB: Math.round((memoryUsage().heapUsed / 2 ** 20) * 10) / 10,
   }),
 }

@@ -1,4 +1,4 @@
-// watch: waits for an actor's end.
+// watch: waits for an actor to terminate.
 import { Fault } from '../../runtime/fault.ts'
 import { info } from './info.ts'
 import { perform } from './perform.ts'
@@ -22,13 +22,13 @@ export interface Watched {
 
 export const watch: MainVerb<WatchInput, Watched> = {
   name: 'watch',
-  summary: 'Waits until an actor has ended for good and tells how.',
-  details: 'A restart is not an end.',
+  summary: 'Wait for an actor to terminate and show its exit reason.',
+  details: 'A restart does not count as termination.',
   risk: 'low',
   role: 'view',
   answers: 'once',
   parameters: {
-    actor: path('whom'),
+    actor: path('actor path'),
     for: optionOr(duration('how long to wait; default 1m', { min: 1, max: 86_400_000 }), 60_000),
   },
   examples: ['watch clicks', 'watch clicks --for 10s'],
@@ -36,7 +36,7 @@ export const watch: MainVerb<WatchInput, Watched> = {
   async run(node, input, { signal }) {
     const { path: of } = await perform(node, info, { actor: input.actor }, { signal })
     const { promise, resolve } = Promise.withResolvers<Exit>()
-    // A root without a name that lives in another node is in no list of this one, and has answered all the same.
+    // `find` does not know unnamed roots on other nodes, but `info` has confirmed that the actor exists.
     const unwatch = (node.find(of) ?? refAt(node.runtime.host, of)).watch(resolve)
     try {
       const exit = await within(node.runtime.host.clock, { ms: input.for, signal }, promise)
@@ -46,9 +46,9 @@ export const watch: MainVerb<WatchInput, Watched> = {
     }
     throw new Fault(
       'watch-expired',
-      `Cannot tell how "${of}" ends: it has lived on for ${durationText(input.for)}`,
+      `Cannot report the exit of "${of}": still running after ${durationText(input.for)}`,
       {
-        hint: 'Watch it longer with --for.',
+        hint: 'Wait longer with --for.',
       },
     )
   },

@@ -1,4 +1,4 @@
-// Where a verb runs on a node with threads: a decision for each input; who carries it out is elsewhere.
+// Routing decisions: which threads run a command for a given input.
 import type { Fault } from '../../runtime/fault.ts'
 import type { Node } from '../node.ts'
 import type { Sources } from './source.ts'
@@ -9,17 +9,17 @@ export interface InMain {
   readonly in: 'main'
 }
 
-/** Where the actor lives that it is about. */
+/** In the thread that hosts the actor. */
 export interface AtHome<D> {
   readonly in: 'home'
   readonly path: string
-  /** It is a message: an entity that sleeps there is woken for it. */
+  /** Activate a passivated entity. */
   readonly wakes?: true
-  /** Adds to an answer where it came from. */
+  /** Tags the result with its origin. */
   placed?(part: Part<D>): D
-  /** Makes one answer of those of all threads, for an actor that lives no more and that some may remember. */
+  /** Merges the threads' records of an actor that has stopped. */
   former?(parts: readonly Part<D>[]): D
-  /** Answers where nobody lives there, if the name means something else. */
+  /** Fallback if no actor has the path. */
   otherwise?(node: Node): D | undefined
 }
 
@@ -30,14 +30,14 @@ export interface InThread<D> {
   /** For that thread. */
   readonly input: unknown
   placed(part: Part<D>): D
-  /** What stands in the way where that thread is no more. */
+  /** The fault to throw if the thread no longer exists. */
   gone(): Fault
 }
 
 /** In all threads. */
 export interface InAll<D> {
   readonly in: 'all'
-  /** Makes one answer of theirs, which come in the order of their slots. */
+  /** Merges the results, which are in slot order. */
   merge(parts: readonly Part<D>[]): D
 }
 
@@ -49,15 +49,15 @@ export interface StreamsOfAll<R> {
   merge(sources: Sources<R>): AsyncIterable<R>
 }
 
-/** Where a verb runs that goes on answering. */
+/** Routing for a streaming command. */
 export type StreamWhere<R> = InMain | Pick<AtHome<R>, 'in' | 'path' | 'placed'> | StreamsOfAll<R>
 
-/** What is known of either without the types of one verb. */
+/** A type-erased routing decision. */
 export type AnyWhere = { readonly in: 'main' | 'home' | 'thread' | 'all' }
 
 export const inMain: InMain = Object.freeze({ in: 'main' })
 
-/** Where an actor lives, if one is named, and else in all threads. */
+/** Routes to the actor's thread if a path is given, otherwise to all threads. */
 export function homeOrAll<D>(path: string | undefined, merge: (parts: readonly Part<D>[]) => D): Where<D> {
   return path === undefined ? { in: 'all', merge } : { in: 'home', path, placed: (part) => merge([part]) }
 }

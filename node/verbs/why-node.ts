@@ -1,4 +1,4 @@
-// The account of a node for why: what it is to the cluster now, who suspects it, and why its former lives have ended.
+// `why` for a node: membership status, suspicion and past departures.
 import { endedLine } from './ended-line.ts'
 import { explain } from '../../actors/cluster/failure/explain.ts'
 import type { EndedLine } from './ended-line.ts'
@@ -7,17 +7,17 @@ import type { Node } from '../node.ts'
 import type { Opinion } from '../../actors/cluster/failure/opinion.ts'
 
 export interface WhyNode {
-  /** Tells it from the account of an actor. */
+  /** Distinguishes this from an actor's diagnosis. */
   readonly about: 'node'
   readonly node: string
   /** Its number and status as a member; null while it is none. */
   readonly number: number | null
   readonly status: MemberStatus | null
-  /** What the node that was asked thinks of it; null while it trusts it. */
+  /** The local node's suspicion, if any. */
   readonly opinion: Opinion | null
-  /** What the leader is about to decide, if this node leads; no lines elsewhere. */
+  /** The pending decision; empty unless this node is the leader. */
   readonly pending: readonly string[]
-  /** Its former lives, the oldest first. */
+  /** Past incarnations, oldest first. */
   readonly ended: readonly EndedLine[]
 }
 

@@ -1,4 +1,4 @@
-// why: explains why an actor is as it is.
+// why: diagnoses an actor or a node.
 import { away } from '../../runtime/cell-flags.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { invariant } from '../../runtime/invariant.ts'
@@ -25,13 +25,12 @@ export interface WhyInput {
   readonly actor: string
 }
 
-/** What it failed of last. */
 export interface LastFault extends FaultRecord {
   /** The first lines of the stack, the innermost first. */
   readonly stack: readonly string[]
 }
 
-/** How it is looked after, and how much of that is used up. */
+/** Supervision settings and restart budget usage. */
 export interface Care {
   /** The supervising actor's path; the node's name for a root. */
   readonly supervisor: string
@@ -49,7 +48,7 @@ export interface Care {
 }
 
 export interface Why extends ActorView, Placed {
-  /** How it ended; null while it lives. */
+  /** Null until it terminates. */
   readonly exit: Exit | null
   readonly fault: LastFault | null
   /** Null once it has ended. */
@@ -68,15 +67,14 @@ export type Account = Why | WhyNode
 
 export const why: Verb<WhyInput, Account> = {
   name: 'why',
-  summary:
-    'Explains why an actor is as it is: what it does now, its last failure, its restarts, events and dead letters.',
+  summary: 'Diagnose an actor: show its current activity, last failure, restarts, events and dead letters.',
   details:
-    'Also for one that has ended, as long as the events remember it. The name of a node, where no actor has it, tells why the council ' +
-    'has decided about it as it did.',
+    'Also works for a stopped actor that is still in the event log. Given a node name that is not an actor path, ' +
+    "explains the council's decisions about that node.",
   risk: 'low',
   role: 'view',
   answers: 'once',
-  parameters: { actor: path('whom') },
+  parameters: { actor: path('actor path') },
   examples: ['why clicks', 'why b'],
   where: ({ actor }) => ({
     in: 'home',
@@ -113,20 +111,19 @@ export const why: Verb<WhyInput, Account> = {
   },
 }
 
-/** Whether an account is that of a node. */
 export function isOfNode(account: Account): account is WhyNode {
   return 'about' in account
 }
 
-/** The account of one thread. */
+/** Tags a diagnosis with its thread. */
 export function whyFrom({ data, ...spot }: Part<Why>): Why {
   return { ...placedAt(data, spot), letters: data.letters.map((letter) => letterFrom(letter, spot)) }
 }
 
-/** Of one that has ended, and that several threads may remember, the account with the newest event. */
+/** Picks the diagnosis with the newest event when several threads have a record of a stopped actor. */
 export function latest(parts: readonly Part<Why>[]): Why {
   const [last] = parts.toSorted((a, b) => (lastAt(a.data) < lastAt(b.data) ? 1 : -1))
-  invariant(last !== undefined, 'Nobody remembers an actor that somebody does')
+  invariant(last !== undefined, 'Expected a diagnosis from at least one thread')
   return whyFrom(last)
 }
 

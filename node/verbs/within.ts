@@ -1,9 +1,9 @@
-// Waiting within bounds: for a promise, but no longer than a time, and not after whoever waits has gone.
+// Timeout and cancellation helpers for promises.
 import { Fault } from '../../runtime/fault.ts'
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
 import type { Clock } from '../../runtime/clock.ts'
 
-/** What a wait brings that was too long. */
+/** Returned on timeout. */
 export const expired: unique symbol = Symbol('expired')
 
 /**
@@ -25,7 +25,10 @@ export async function within<T>(
   }
 }
 
-/** Waits for a promise as long as somebody wants it. @throws {Fault} `command-cancelled` */
+/**
+ * Waits for a promise unless the signal aborts first.
+ * @throws {Fault} `command-cancelled`
+ */
 export async function unlessAborted<T>(signal: CancelSignal, promise: Promise<T>): Promise<T> {
   const { promise: cancelled, reject } = Promise.withResolvers<never>()
   const cancel = (): void => reject(cancelledFault())
@@ -38,10 +41,9 @@ export async function unlessAborted<T>(signal: CancelSignal, promise: Promise<T>
   }
 }
 
-/** The fault of a command that nobody waits for any more. */
 export function cancelledFault(): Fault {
   return new Fault('command-cancelled', 'Cannot finish the command: it was cancelled', {
-    hint: 'What it had begun goes on; look with "info" or "why".',
+    hint: 'Work that had already started continues; check with "info" or "why".',
     outcome: 'unknown',
   })
 }
