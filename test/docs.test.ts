@@ -1,9 +1,9 @@
-// Tests of the pages: what README and docs show runs, prints what it says and compiles.
+// Compiles and runs the examples in the README and the manual, and checks their output.
 import { afterAll, describe, expect, test } from 'vitest'
-import { blocksOf, flawOf, isShownOnly } from './docs/page.ts'
+import { blocksOf, fenceErrors, isShownOnly } from './docs/page.ts'
 import { programMsMax, runProgram } from './docs/program.ts'
 import { Snippets } from './docs/snippets.ts'
-import { isTranscript, linesOf, missingLine, promisedLines } from './docs/transcript.ts'
+import { isTranscript, linesOf, missingLine, expectedLines } from './docs/transcript.ts'
 import { pathsUnder, readText } from './tidy/tree.ts'
 import type { Block } from './docs/page.ts'
 
@@ -16,11 +16,11 @@ const timeout = 2 * programMsMax
 
 afterAll(() => snippets[Symbol.dispose]())
 
-test('every block of code is marked as what it is, and one that does not run says why', () => {
-  expect(all.flatMap(flawOf)).toEqual([])
+test('code fences are valid, and no-run blocks give a reason', () => {
+  expect(all.flatMap(fenceErrors)).toEqual([])
 })
 
-test('at least as many blocks run as are only shown', () => {
+test('at least half of the examples are runnable', () => {
   const shown = code.filter(isShownOnly).length
   expect(code.length - shown).toBeGreaterThanOrEqual(shown)
 })
@@ -33,17 +33,17 @@ test('the snippets compile', { timeout }, async () => {
 describe.each(blocks.filter((page) => runnable('ts', page.all).length > 0))('$path', ({ all: own }) => {
   const run = { outcomes: undefined as ReturnType<Snippets['run']> | undefined }
 
-  test.each(runnable('ts', own))('$place prints what it says', { timeout }, async (block) => {
+  test.each(runnable('ts', own))('$place prints the expected output', { timeout }, async (block) => {
     run.outcomes ??= snippets.run(runnable('ts', own))
     const { printed, failure } = (await run.outcomes).get(block)!
     expect(failure).toBeUndefined()
-    const missing = missingLine(promisedLines(block.lines), printed)
+    const missing = missingLine(expectedLines(block.lines), printed)
     expect(missing, `printed:\n${printed.join('\n')}`).toBeUndefined()
   })
 })
 
 describe.each(blocks.filter((page) => runnable('sh', page.all).length > 0))('$path', ({ all: own }) => {
-  test.each(runnable('sh', own))('$place prints what it shows', { timeout }, async (block) => {
+  test.each(runnable('sh', own))('$place prints the expected output', { timeout }, async (block) => {
     const ended = await runProgram('sh', ['-e', '-c', block.lines.join('\n')])
     expect(ended.code, ended.output + ended.errors).toBe(Number(/^exit (\d+)$/.exec(block.note)?.[1] ?? 0))
     const printed = linesOf(ended.output)
@@ -51,10 +51,10 @@ describe.each(blocks.filter((page) => runnable('sh', page.all).length > 0))('$pa
   })
 })
 
-describe('these tests can fail:', () => {
+describe('example checker', () => {
   const fence = '```'
 
-  test('a block is read with its place, its note and the text that it shows', () => {
+  test('parses the location, annotation and expected output of a block', () => {
     const text = `a\n${fence}sh exit 2\nnpm start\n${fence}\n\n${fence}text\nno\n${fence}\n\n  ${fence}ts\n  if (a)\n    b()\n  ${fence}\n`
     expect(blocksOf('README.md', text)).toEqual([
       { place: 'README.md:2', language: 'sh', note: 'exit 2', lines: ['npm start'], shows: ['no'] },
@@ -79,19 +79,19 @@ describe('these tests can fail:', () => {
     ['sh no-run asks for a password', 0],
     ['sh exit 2', 0],
     ['json', 0],
-  ])('a block marked "%s" has %i flaws', (mark, flaws) => {
-    expect(blocksOf('README.md', `${fence}${mark}\n${fence}`).flatMap(flawOf)).toHaveLength(flaws)
+  ])('a block marked "%s" has %i errors', (mark, errors) => {
+    expect(blocksOf('README.md', `${fence}${mark}\n${fence}`).flatMap(fenceErrors)).toHaveLength(errors)
   })
 
   test('a line that is not printed, or not in that order, is missing', () => {
-    const promised = promisedLines(['console.log(a) // → 1 … 3', 'b()', '  // → b'])
-    expect(promised).toEqual(['1 … 3', 'b'])
-    expect(missingLine(promised, ['0', '1 2 3', 'x', 'b'])).toBeUndefined()
-    expect(missingLine(promised, ['b', '1 2 3'])).toBe('b')
-    expect(missingLine(promised, ['1 2', 'b'])).toBe('1 … 3')
+    const expected = expectedLines(['console.log(a) // → 1 … 3', 'b()', '  // → b'])
+    expect(expected).toEqual(['1 … 3', 'b'])
+    expect(missingLine(expected, ['0', '1 2 3', 'x', 'b'])).toBeUndefined()
+    expect(missingLine(expected, ['b', '1 2 3'])).toBe('b')
+    expect(missingLine(expected, ['1 2', 'b'])).toBe('1 … 3')
   })
 
-  test('a transcript is one line for one line', () => {
+  test('matches transcripts line by line, with wildcards', () => {
     expect(isTranscript(['a', 'b … c'], ['a', 'b 5 c'])).toBe(true)
     expect(isTranscript(['a', '…', 'c'], ['a', 'b', 'b', 'c'])).toBe(true)
     expect(isTranscript(['a', '…'], ['a'])).toBe(true)
@@ -123,11 +123,11 @@ describe('these tests can fail:', () => {
   })
 })
 
-test('the tests of types compile, and every wrong use in them is one', { timeout }, async () => {
+test('type tests compile with exactly the expected errors', { timeout }, async () => {
   expect(await snippets.compile(['../../test/types'])).toEqual([])
 })
 
-/** The blocks of a language that are to run. */
+/** Selects the runnable blocks of a language. */
 function runnable(language: string, from: readonly Block[] = all): Block[] {
   return from.filter((block) => block.language === language && !isShownOnly(block))
 }

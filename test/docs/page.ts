@@ -1,8 +1,8 @@
-// A page of the documentation: a Markdown file and the fenced blocks that it holds.
+// Parses the fenced code blocks of a Markdown page.
 
 /** A fenced block. */
 export interface Block {
-  /** Where its fence opens, as `docs/faults.md:12`. */
+  /** Where its fence opens, as `README.md:12`. */
   readonly place: string
   /** The first word after the fence. */
   readonly language: string
@@ -15,7 +15,7 @@ export interface Block {
 
 const opening = /^( *)```(\S*) *(.*)$/
 
-/** Languages under which code would escape the run. */
+/** Language tags that are rejected because the runner would skip them. */
 const aliases = ['typescript', 'tsx', 'js', 'javascript', 'mjs', 'bash', 'shell', 'zsh', 'console']
 
 /** @throws if a fence is not closed */
@@ -59,11 +59,11 @@ export function isShownOnly({ note }: Block): boolean {
   return /^no-run\b/.test(note)
 }
 
-/** What is wrong with how a block is marked. */
-export function flawOf({ place, language, note }: Block): string[] {
+/** Validates a block's language tag and annotation. */
+export function fenceErrors({ place, language, note }: Block): string[] {
   if (aliases.includes(language)) return [`${place}: call it \`ts\` or \`sh\`, or it does not run`]
   if (language !== 'ts' && language !== 'sh') return []
   if (note === 'no-run') return [`${place}: \`no-run\` gives no reason`]
   const isKnown = note === '' || note.startsWith('no-run ') || (language === 'sh' && /^exit \d+$/.test(note))
-  return isKnown ? [] : [`${place}: "${note}" means nothing`]
+  return isKnown ? [] : [`${place}: "${note}" is not a known annotation`]
 }

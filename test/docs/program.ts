@@ -1,4 +1,4 @@
-// A program run as a user runs it: from the root, with this project's Node.js, and its output kept.
+// Runs a command from the repository root with the project's Node.js and captures its output.
 import { spawn } from 'node:child_process'
 import { delimiter, join } from 'node:path'
 import { root } from '../tidy/tree.ts'
@@ -37,7 +37,7 @@ async function textFrom(stream: NodeJS.ReadableStream): Promise<string> {
   return text
 }
 
-/** Without what the test runner adds, which programs could tell, and with the characters that the pages show. */
+/** Removes the test runner's variables and selects uncoloured UTF-8 output. */
 function userEnvironment(): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(
     ([name]) => !/^(VITEST|NODE_ENV|NODE_OPTIONS|FORCE_COLOR|TEST)/.test(name),

@@ -1,4 +1,4 @@
-// Snippets: the blocks of TypeScript of a page, as files in a folder of the repository that git does not see.
+// Writes TypeScript examples to a git-ignored directory, then compiles and runs them.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../tidy/tree.ts'
@@ -13,7 +13,7 @@ export interface Outcome {
   readonly failure: string | undefined
 }
 
-/** Imports one file after the other and says whose output begins; what they leave running ends with them. */
+/** Imports each file after printing a separator, then exits even if handles are still open. */
 const runner = `
 for (const file of process.argv.slice(2)) {
   console.log('\\u0001' + file)
@@ -43,7 +43,7 @@ export class Snippets implements Disposable {
     return file
   }
 
-  /** A block is written as if it stood in the root: what it imports from `./` lies there. */
+  /** Writes a block, resolving its `./` imports from the repository root. */
   writeBlock({ place, lines }: Block): string {
     const text = lines.join('\n').replaceAll(" from './", " from '../../")
     return this.write(`${place.replace(/[^\w]+/g, '-')}.ts`, `${text}\n`)

@@ -1,11 +1,11 @@
-// A transcript: the lines that a page promises, held against the lines that were printed.
+// Compares an example's expected output with its actual output.
 
-/** What a line of code promises to print: `console.log(1) // → 1`. */
-const promise = /\/\/ →(?: (.*))?$/
+/** An expected-output comment: `console.log(1) // → 1`. */
+const outputComment = /\/\/ →(?: (.*))?$/
 
-export function promisedLines(code: readonly string[]): string[] {
+export function expectedLines(code: readonly string[]): string[] {
   return code.flatMap((line) => {
-    const found = promise.exec(line)
+    const found = outputComment.exec(line)
     return found === null ? [] : [found[1] ?? '']
   })
 }
@@ -16,10 +16,10 @@ export function linesOf(output: string): string[] {
   return lines
 }
 
-/** The first promised line that does not come, in order, among the printed ones; undefined if all do. */
-export function missingLine(promised: readonly string[], printed: readonly string[]): string | undefined {
+/** The first expected line that does not come, in order, among the printed ones; undefined if all do. */
+export function missingLine(expected: readonly string[], printed: readonly string[]): string | undefined {
   let from = 0
-  for (const line of promised) {
+  for (const line of expected) {
     if (line.trim() === '…') continue
     const at = printed.findIndex((one, index) => index >= from && isLike(line, one))
     if (at < 0) return line
@@ -28,18 +28,18 @@ export function missingLine(promised: readonly string[], printed: readonly strin
   return undefined
 }
 
-/** Whether the printed lines are the promised ones; a line that is only `…` stands for any number of them. */
-export function isTranscript(promised: readonly string[], printed: readonly string[]): boolean {
-  const [line, ...rest] = promised
+/** Whether the printed lines are the expected ones; a line that is only `…` stands for any number of them. */
+export function isTranscript(expected: readonly string[], printed: readonly string[]): boolean {
+  const [line, ...rest] = expected
   if (line === undefined) return printed.length === 0
   if (line.trim() === '…')
     return printed.some((_, at) => isTranscript(rest, printed.slice(at))) || rest.length === 0
   return printed[0] !== undefined && isLike(line, printed[0]) && isTranscript(rest, printed.slice(1))
 }
 
-/** Whether a line is as promised; `…` in it stands for any text. */
-function isLike(promised: string, printed: string): boolean {
-  const parts = promised
+/** Whether a line is as expected; `…` in it stands for any text. */
+function isLike(expected: string, printed: string): boolean {
+  const parts = expected
     .trimEnd()
     .split('…')
     .map((part) => RegExp.escape(part))

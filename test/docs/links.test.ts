@@ -1,0 +1,26 @@
+// Verifies that relative links in the manual resolve.
+import { readFileSync, statSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { brokenLinks } from './links.ts'
+import { pathsUnder } from '../tidy/tree.ts'
+
+const manual = pathsUnder().filter((path) => /^docs\/.*\.md$/.test(path))
+
+test.each(['README.md', 'CHANGELOG.md', 'SECURITY.md', ...manual])('links in %s resolve', (page) => {
+  expect(brokenLinks(page, readPath)).toEqual([])
+})
+
+test('reports missing files and headings, and ignores URLs and code', () => {
+  const files = new Map([
+    ['docs/a.md', '[a](../b.md#the-api) [b](b.md) [c](#none) [d](https://example.com) `[e](code)`'],
+    ['b.md', '# The `API`'],
+  ])
+  expect(brokenLinks('docs/a.md', (path) => files.get(path))).toEqual(['b.md', '#none'])
+})
+
+function readPath(path: string): string | undefined {
+  const url = new URL(`../../${path}`, import.meta.url)
+  const stats = statSync(url, { throwIfNoEntry: false })
+  if (stats === undefined) return undefined
+  return stats.isFile() ? readFileSync(url, 'utf8') : ''
+}
