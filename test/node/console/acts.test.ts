@@ -1,15 +1,15 @@
-// Tests of the commands that act: what they do, and what they say of it.
+// Commands that spawn, message and control actors.
 import { expect, test } from 'vitest'
 import { openDesk } from './desk.ts'
 
-test('the lines of the first page print a path, nothing, the value and the tree', async () => {
+test('runs the quick-start commands', async () => {
   await using desk = await openDesk()
   await desk.run('spawn counter clicks', 'tell clicks increment 3', 'ask clicks value', 'tree')
   expect(desk.out).toEqual(['clicks', '3', 'local  1 actor\n└─ clicks  counter  ● running'])
   expect(desk.notices).toEqual([])
 })
 
-test('a spawn without a path, or with "-" before its arguments, is given a name', async () => {
+test('spawn generates a name when the path is omitted or "-"', async () => {
   await using desk = await openDesk()
   expect(await desk.run('spawn counter')).toMatch(/^local\/counter\$\w+$/)
   const path = await desk.run(`spawn account - 'Ada'`)
@@ -24,7 +24,7 @@ test('the options of a spawn reach its supervisor', async () => {
   expect(answer?.data).toMatchObject({ restart: 'permanent', shutdownMs: 200 })
 })
 
-test('a payload is the rest of the line, whatever it holds, and options may stand on either side', async () => {
+test('parses the rest of the line as the payload, with options on either side', async () => {
   await using desk = await openDesk()
   await desk.run('spawn keeper box', `tell box keep {x: 1, y: [2, 'a "b" --c'], z: .5,}`)
   expect(await desk.run('ask box kept')).toBe(`{ x: 1, y: [2, 'a "b" --c'], z: 0.5 }`)
@@ -34,7 +34,7 @@ test('a payload is the rest of the line, whatever it holds, and options may stan
   expect(await desk.run('ask box kept --timeout=1s')).toBe('undefined')
 })
 
-test('a reply that JSON does not know is shown all the same', async () => {
+test('prints non-JSON replies', async () => {
   await using desk = await openDesk()
   await desk.run('spawn keeper box')
   expect(await desk.run('ask box own')).toBe('<ref box>')
@@ -43,7 +43,7 @@ test('a reply that JSON does not know is shown all the same', async () => {
   expect((await desk.answers('ask box own'))[0]?.data).toMatchObject({ reply: { $ref: 'box' } })
 })
 
-test('a crash is healed, and the console can tell why', async () => {
+test('why explains a crash after the restart', async () => {
   await using desk = await openDesk()
   await desk.run('spawn counter clicks', 'tell clicks increment 3', 'tell clicks crash')
   expect(await desk.run('ask clicks value')).toBe('0')
@@ -55,7 +55,7 @@ test('a crash is healed, and the console can tell why', async () => {
   expect(why).toMatch(/restarted\s+clicks/)
 })
 
-test('a dead letter is replayed by its number, and by "all" only to whoever lives', async () => {
+test('replays a dead letter by id, and with "all" only to running actors', async () => {
   await using desk = await openDesk()
   await desk.run(
     'spawn keeper box',
@@ -68,11 +68,11 @@ test('a dead letter is replayed by its number, and by "all" only to whoever live
   expect(await desk.run('dead --replay all')).toContain('2 dead letters')
   await desk.run('spawn keeper box', 'dead --replay 2')
   expect(await desk.run('ask box kept')).toBe('2')
-  expect(await desk.run('dead box --replay all')).toBe('1 sent again')
+  expect(await desk.run('dead box --replay all')).toBe('1 replayed')
   expect(await desk.run('ask box kept')).toBe('1')
 })
 
-test('a stop waits for the end, tells how it ended, and nobody starts the actor again', async () => {
+test('stop waits, prints the exit and prevents a restart', async () => {
   await using desk = await openDesk()
   await desk.run('spawn family root --restart permanent')
   expect(await desk.run('stop root')).toBe('✔ stopped')
@@ -88,7 +88,7 @@ test('a kill leaves the restart to the supervisor, --for-good does not', async (
   expect(await desk.run('why clicks')).toContain('✖ killed')
 })
 
-test('a restart gives fresh state and keeps the mail', async () => {
+test('restart resets the state and keeps the mailbox', async () => {
   await using desk = await openDesk()
   await desk.run(
     'spawn counter clicks',
@@ -101,7 +101,7 @@ test('a restart gives fresh state and keeps the mail', async () => {
   expect(await desk.run('ask clicks value')).toBe('4')
 })
 
-test('a restart by hand does not wait for a backoff, and the old deadline starts nothing', async () => {
+test('a manual restart skips the backoff and cancels its timer', async () => {
   await using desk = await openDesk()
   await desk.run('spawn shaky s', 'tell s crash')
   expect(await desk.run('tree')).toContain('✖ failed, starts in 10s')
@@ -114,18 +114,18 @@ test('a restart by hand does not wait for a backoff, and the old deadline starts
   expect(await desk.run('tree')).toContain('● running, 2 restarts')
 })
 
-test('suspended mail waits and is handled after the resume', async () => {
+test('a suspended actor handles queued messages after resume', async () => {
   await using desk = await openDesk()
   await desk.run('spawn counter clicks')
   expect(await desk.run('suspend clicks')).toBe('‖ suspended')
   expect(await desk.run('suspend clicks')).toBe('‖ suspended, as before')
   await desk.run('tell clicks increment')
-  expect(await desk.run('mailbox clicks')).toContain('1 of 100000 messages wait')
+  expect(await desk.run('mailbox clicks')).toContain('1 of 100000 messages queued')
   expect(await desk.run('resume clicks')).toBe('● running, 1 waiting')
   expect(await desk.run('ask clicks value')).toBe('1')
 })
 
-test('a watch ends with the actor and says how, however often it was restarted before', async () => {
+test('watch ignores restarts and prints the final exit', async () => {
   await using desk = await openDesk()
   await desk.run('spawn counter clicks')
   const watching = desk.console.execute('watch clicks')

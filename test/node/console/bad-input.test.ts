@@ -1,4 +1,4 @@
-// Tests of bad input at the console: each ends in its fault, says what to do, and leaves the node well.
+// Invalid input produces a fault with a hint and leaves the node healthy.
 import { expect, test } from 'vitest'
 import { openDesk } from './desk.ts'
 import { hostileText } from './cast.ts'
@@ -13,37 +13,37 @@ const misunderstood: readonly (readonly [line: string, code: string, hint: strin
   ['tel clicks increment', 'command-unknown', 'Did you mean "tell"?'],
   ['\u001B[2Jhelp', 'line-invalid', 'Close it'],
   ['\u001Bhelp', 'command-unknown', 'Did you mean "help"?'],
-  ['frobnicate', 'command-unknown', 'See all with "help"'],
-  ['ls --limt 3', 'option-unknown', 'Write --limit'],
-  ['exit --now', 'option-unknown', 'It has none.'],
-  ['tell', 'argument-missing', 'Write: tell ACTOR MESSAGE [PAYLOAD]'],
-  ['tell clicks', 'argument-missing', 'Write: tell ACTOR MESSAGE [PAYLOAD]'],
-  ['ls --limit', 'argument-missing', 'Write: ls'],
-  ['ask clicks value --timeout=', 'argument-missing', 'Write: ask'],
-  ['info clicks now', 'argument-unexpected', 'Write: info ACTOR'],
+  ['frobnicate', 'command-unknown', 'List commands with "help"'],
+  ['ls --limt 3', 'option-unknown', 'Did you mean --limit?'],
+  ['exit --now', 'option-unknown', 'It takes no options.'],
+  ['tell', 'argument-missing', 'Usage: tell ACTOR MESSAGE [PAYLOAD]'],
+  ['tell clicks', 'argument-missing', 'Usage: tell ACTOR MESSAGE [PAYLOAD]'],
+  ['ls --limit', 'argument-missing', 'Usage: ls'],
+  ['ask clicks value --timeout=', 'argument-missing', 'Usage: ask'],
+  ['info clicks now', 'argument-unexpected', 'Usage: info ACTOR'],
   ['ls --limit many', 'argument-invalid', 'whole number'],
   ['ls --limit 0', 'argument-invalid', 'a whole number from 1 to 10000'],
   ['ls --limit 99999', 'argument-invalid', 'a whole number from 1 to 10000'],
   ['ls --limit 1.5', 'argument-invalid', 'whole number'],
-  ['ls --limit 2 --limit 3', 'argument-invalid', 'Give it once.'],
-  ['ls --status runing', 'argument-invalid', 'Write running'],
+  ['ls --limit 2 --limit 3', 'argument-invalid', 'Pass the option only once.'],
+  ['ls --status runing', 'argument-invalid', 'Did you mean running?'],
   ['ask clicks value --timeout 5', 'argument-invalid', 'Write 5s for seconds or 5ms for milliseconds.'],
   ['ask clicks value --timeout soon', 'argument-invalid', '200ms, 5s, 2m'],
-  ['ask clicks value --timeout 0s', 'argument-invalid', 'a time from 1ms to'],
-  ['ask clicks value --timeout 900h', 'argument-invalid', 'a time from 1ms to'],
+  ['ask clicks value --timeout 0s', 'argument-invalid', 'a duration from 1ms to'],
+  ['ask clicks value --timeout 900h', 'argument-invalid', 'a duration from 1ms to'],
   ['kill clicks --for-good=maybe', 'argument-invalid', 'true or false'],
-  ['state clicks --path=', 'argument-missing', 'Write: state'],
-  ['tell clicks increment three', 'payload-invalid', `Quote a text: 'three'.`],
-  ['tell clicks increment Good day', 'payload-invalid', `Quote a text: 'Good day'.`],
+  ['state clicks --path=', 'argument-missing', 'Usage: state'],
+  ['tell clicks increment three', 'payload-invalid', `Quote strings: 'three'.`],
+  ['tell clicks increment Good day', 'payload-invalid', `Quote strings: 'Good day'.`],
   ['tell clicks increment {a: }', 'payload-invalid', 'JSON5 literal'],
-  ['spawn account bank/eve Eve', 'payload-invalid', `Quote a text: 'Eve'.`],
-  ['tell clicks increment {a: [1}', 'line-invalid', 'in the order'],
+  ['spawn account bank/eve Eve', 'payload-invalid', `Quote strings: 'Eve'.`],
+  ['tell clicks increment {a: [1}', 'line-invalid', 'innermost bracket first'],
   ['tell clicks increment {a: [1]', 'line-invalid', 'Close it'],
   [`tell clicks increment 'abc`, 'line-invalid', 'Close it'],
   [`tell clicks increment "${'x'.repeat(lineCharactersMax)}"`, 'line-too-long', 'Send less'],
 ]
 
-test.each(misunderstood)('a line that cannot be understood runs nothing: %.60s', async (line, code, hint) => {
+test.each(misunderstood)('rejects an invalid line without running it: %.60s', async (line, code, hint) => {
   await using desk = await openDesk()
   await desk.run('spawn counter clicks')
   const outcome = await desk.fail(line)
@@ -56,21 +56,21 @@ test.each(misunderstood)('a line that cannot be understood runs nothing: %.60s',
 })
 
 const refused: readonly (readonly [line: string, code: string, hint: string])[] = [
-  ['help frobnicate', 'command-unknown', 'See all with "help"'],
+  ['help frobnicate', 'command-unknown', 'List commands with "help"'],
   ['spawn countr x', 'definition-unknown', 'Did you mean "counter"?'],
   ['definitions nothing', 'definition-unknown', 'Loaded are account'],
   ['ls --definition acount', 'definition-unknown', 'Did you mean "account"?'],
   ['tell clikcs increment', 'actor-unknown', 'Did you mean "clicks"?'],
   ['ask bank/ado balance', 'actor-unknown', 'Did you mean "bank/ada"?'],
-  ['why nobody/here', 'actor-unknown', 'See who lives with "tree"'],
+  ['why nobody/here', 'actor-unknown', 'List actors with "tree"'],
   ['tree bank', 'actor-unknown', 'tree'],
   ['info ../clicks', 'actor-unknown', 'clicks'],
   ['info clicks/*', 'actor-unknown', 'clicks'],
-  [`info ''`, 'argument-invalid', 'Give a path'],
+  [`info ''`, 'argument-invalid', 'Pass a path'],
   [`info ${'x/'.repeat(2_000)}`, 'actor-unknown', 'tree'],
   ['tell clicks incremant', 'message-unknown', 'Did you mean "increment"?'],
-  ['ask clicks toString', 'message-unknown', 'It has crash, increment, value.'],
-  ['ask clicks __proto__', 'message-unknown', 'It has'],
+  ['ask clicks toString', 'message-unknown', 'Valid messages: crash, increment, value.'],
+  ['ask clicks __proto__', 'message-unknown', 'Valid messages'],
   ['spawn counter clicks', 'name-taken', 'another name'],
   ['spawn counter ../x', 'name-invalid', 'Use letters'],
   ['spawn counter <script>', 'name-invalid', 'Use letters'],
@@ -88,26 +88,26 @@ const refused: readonly (readonly [line: string, code: string, hint: string])[] 
     'payload-unencodable',
     'plain data',
   ],
-  ['dead --replay 99', 'letter-unknown', 'See which are kept'],
-  ['dead --replay some', 'argument-invalid', 'a number from the list, or "all"'],
-  ['state box --path kept.deep', 'state-missing', 'joined by dots'],
+  ['dead --replay 99', 'letter-unknown', 'List the retained dead letters'],
+  ['dead --replay some', 'argument-invalid', 'an id from the list, or "all"'],
+  ['state box --path kept.deep', 'state-missing', 'join nested names with dots'],
   ['run nowhere.txt', 'file-unreadable', 'Check its path'],
   ['load nowhere.ts', 'file-unloadable', ''],
 ]
 
-test.each(refused)('a line that cannot be done says why and what to do: %.60s', async (line, code, hint) => {
+test.each(refused)('reports a fault and a hint: %.60s', async (line, code, hint) => {
   await using desk = await openDesk()
   await desk.run('spawn counter clicks', 'spawn account bank/ada', 'spawn keeper box')
   const outcome = await desk.fail(line)
   expect(outcome.fault?.code).toBe(code)
   expect(outcome.code).toBe(code === 'argument-invalid' && !line.startsWith('dead') ? 2 : 1)
   expect(outcome.fault?.hint).toContain(hint)
-  // What is shown is fit for a terminal, whatever was typed.
+  // Output must be terminal-safe for any input.
   expect(desk.notices.join('\n').replaceAll('\n', '')).not.toMatch(/[\p{C}]/u)
   expect(desk.node.runtime.host.totals.actors).toBe(3)
 })
 
-test('the issues of a schema are listed with their paths, and what it completes is what arrives', async () => {
+test('lists schema issues with their paths and delivers schema defaults', async () => {
   await using desk = await openDesk()
   await desk.run('spawn account bank/ada')
   const { fault } = await desk.fail('tell bank/ada deposit {amount: -5}')
@@ -133,7 +133,7 @@ test('a schema that never answers is cancelled with the command', async () => {
   expect(desk.console.cancel()).toBe(false)
 })
 
-test('a tell that the mailbox refuses is told, and one to a stopping actor too', async () => {
+test('reports a tell rejected by a full mailbox or a stopping actor', async () => {
   await using desk = await openDesk()
   await desk.run('spawn narrow n', 'tell n forever', 'tell n take', 'tell n take')
   expect((await desk.fail('tell n take')).fault?.code).toBe('mailbox-full')
@@ -142,7 +142,7 @@ test('a tell that the mailbox refuses is told, and one to a stopping actor too',
   await desk.run('kill n')
 })
 
-test('handlers that misbehave end in their faults, fit to be shown', async () => {
+test('reports misbehaving handlers as printable faults', async () => {
   await using desk = await openDesk()
   await desk.run('spawn villain v --restart temporary')
   expect(await desk.run('ask v reply')).toBe(String.raw`'\u001b[31m\u202eevil\u0007\n<b>'`)
@@ -158,7 +158,7 @@ test('handlers that misbehave end in their faults, fit to be shown', async () =>
   expect(hostileText).toMatch(/[\p{C}]/u)
 })
 
-test('a handler that never ends costs the asker its deadline and nobody else anything', async () => {
+test('an ask to a hung handler times out without affecting other actors', async () => {
   await using desk = await openDesk()
   await desk.run('spawn sleeper bed', 'spawn counter clicks')
   expect((await desk.runFor(200, 'ask bed forever --timeout 200ms')).fault?.code).toBe('ask-expired')
@@ -173,7 +173,7 @@ test('a handler that never ends costs the asker its deadline and nobody else any
   expect((await desk.fail('info bed')).fault?.code).toBe('actor-unknown')
 })
 
-test('a stream too many beside the prompt is refused, and so is a follower too many', async () => {
+test('enforces the limits on background jobs and event subscribers', async () => {
   await using desk = await openDesk()
   for (let n = 0; n < jobsMax; n++) expect((await desk.fail('tail &')).code).toBe(0)
   expect((await desk.fail('tail &')).fault?.code).toBe('jobs-full')
@@ -182,7 +182,7 @@ test('a stream too many beside the prompt is refused, and so is a follower too m
   const { events } = desk.node.runtime.host
   for (let n = 0; n < followersMax; n++) events.follow(() => n)
   expect((await desk.fail('tail')).fault?.code).toBe('followers-full')
-  // Who must act can act all the same.
+  // Control commands must still work at the limit.
   expect(await desk.run('spawn counter clicks', 'kill clicks')).toContain('1 restart')
 })
 
@@ -195,7 +195,7 @@ test('a filter over too many actors is refused with advice, a plain list is not'
   expect(await desk.run('ls --limit 1')).toContain(`${scannedActorsMax} more`)
 })
 
-test('a bug in a command is told as one, and the console lives on', async () => {
+test('reports a bug in a command and keeps running', async () => {
   await using desk = await openDesk()
   const { events } = desk.node.runtime.host
   const recent = events.recent.bind(events)

@@ -1,4 +1,4 @@
-// A cast: actors for tests of the console, among them some that behave badly.
+// Actors for console tests, including misbehaving ones.
 import { defineActor, Fault } from 'troupe'
 import type { Ref } from 'troupe'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
@@ -115,7 +115,7 @@ export const family = defineActor('family', {
   },
 })
 
-/** Marks that turn the line round, ring the bell and look like a command to a terminal. */
+/** Bidirectional overrides, a bell and terminal escape sequences. */
 export const hostileText = '\u001B[31m\u202Eevil\u0007\n<b>'
 
 export const villain = defineActor('villain', {
@@ -128,7 +128,7 @@ export const villain = defineActor('villain', {
     },
     reject: () => Promise.reject(null),
     bomb: () => ({
-      // A thenable that ends twice and then throws.
+      // A thenable that settles twice and then throws.
       then(resolve: (value: unknown) => void) {
         resolve('first')
         resolve('second')

@@ -1,4 +1,4 @@
-// A cluster desk: a console on each node of a test cluster, with everything they say kept.
+// A console on each node of a test cluster, with captured output.
 import { Console } from '../../../node/console/console.ts'
 import { Style } from '../../../node/console/style.ts'
 import { commands } from '../../../node/console/table.ts'
@@ -18,7 +18,7 @@ export class NodeDesk {
   readonly console: Console
   readonly out: string[] = []
   readonly notices: string[] = []
-  /** What was asked, and what is said to it; as long as that is undefined nobody can be asked. */
+  /** Confirmation prompts and the scripted reply; without a reply the console is not interactive. */
   readonly questions: string[] = []
   reply: boolean | undefined = undefined
   readonly style: Style = new Style({
@@ -74,7 +74,7 @@ export class NodeDesk {
     return (await this.answers(line))[0]?.data
   }
 
-  /** Begins a line that goes on. */
+  /** Starts a command without waiting for it. */
   begin(line: string): Promise<Outcome> {
     return this.console.execute(line)
   }
@@ -107,7 +107,7 @@ export class ClusterDesks implements AsyncDisposable {
   }
 }
 
-/** Starts nodes that know the cast, and waits until all of them may act. */
+/** Starts nodes with the fixture actors and waits until all hold a lease. */
 export async function openDesks(
   names: readonly string[],
   options: ClusterNodeOptions = {},

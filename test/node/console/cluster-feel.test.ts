@@ -1,4 +1,4 @@
-// Tests of how a console feels in a cluster: what Tab offers, what the banner says, and what is told unasked.
+// Completion, banner and notifications in a cluster.
 import { expect, test } from 'vitest'
 import { banner } from '../../../node/console/banner.ts'
 import { Bulletin } from '../../../node/console/bulletin.ts'
@@ -34,7 +34,7 @@ test.each(places)('"%s" is completed from all nodes', async (line, offers) => {
   expect(made.toSorted()).toEqual(offers)
 })
 
-test('Tab does not wait long for a node that is silent', async () => {
+test('completion times out on an unresponsive node', async () => {
   await using desks = await openSet()
   const { cluster } = desks
   cluster.freeze('c')
@@ -48,13 +48,13 @@ test('Tab does not wait long for a node that is silent', async () => {
   )
 })
 
-test('the banner says which cluster the node is in, and of how many', async () => {
+test('the banner shows the cluster id and size', async () => {
   await using desks = await openDesks(['a', 'b'])
   const { node, style } = desks.desk('b')
   expect(banner(node, '1.0', style)).toMatch(/^Troupe 1\.0, node b, one of 2 nodes of cluster test; /)
 })
 
-test('who joins and who is lost is told at the prompt once, and what fails in other nodes as well', async () => {
+test('notifies once about joins, node losses and remote failures', async () => {
   await using desks = await openSet()
   const { cluster } = desks
   const told: string[] = []

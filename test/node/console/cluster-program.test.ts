@@ -1,4 +1,4 @@
-// Tests of `troupe cluster`: what it does with the keys in a folder, and what it says where it cannot.
+// Key management with `troupe cluster`.
 import { PassThrough } from 'node:stream'
 import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
@@ -58,7 +58,7 @@ class Shelter {
   }
 }
 
-test('a cluster is founded once in a folder, and shown', async () => {
+test('init creates a cluster only once per folder, and show describes it', async () => {
   const shelter = new Shelter()
   const made = await shelter.run('init a --life 1h')
   expect(made).toMatchObject({ code: 0, err: '', out: expect.stringMatching(/^✔ cluster [a-z2-7]{16} is/) })
@@ -69,7 +69,7 @@ test('a cluster is founded once in a folder, and shown', async () => {
   const shown = await shelter.run('show a')
   expect(shown).toMatchObject({ code: 0, err: '' })
   expect(shown.out).toMatch(
-    /^cluster {6}\S+\nnode {9}12D3\S+\ncertificate {2}\S+, good until .*\nauthority {4}steady: /,
+    /^cluster {6}\S+\nnode {9}12D3\S+\ncertificate {2}\S+, valid until .*\nauthority {4}steady: /,
   )
   expect(await shelter.run('show a', '/other')).toMatchObject({
     code: 1,
@@ -77,7 +77,7 @@ test('a cluster is founded once in a folder, and shown', async () => {
   })
 })
 
-test('a passphrase is made into a file that is not there, and gone again where nothing came of it', async () => {
+test('writes a generated passphrase to a new file and removes it on failure', async () => {
   const shelter = new Shelter()
   await shelter.durableDisk.makeFolder(resolve('.'))
   const made = await shelter.run('init a --make-passphrase secret')
@@ -95,7 +95,7 @@ test('a passphrase is made into a file that is not there, and gone again where n
   })
 })
 
-test('a token names where the node was last, or what is given, and nothing else is printed', async () => {
+test('prints only the token, which holds the given or last known address', async () => {
   const shelter = new Shelter()
   await shelter.run('init a')
   expect(await shelter.run('token a')).toMatchObject({
@@ -115,7 +115,7 @@ test('a token names where the node was last, or what is given, and nothing else 
   })
 })
 
-test('a token is taken from a file, from the pipe or as it is, one of them', async () => {
+test('reads the token from exactly one of a file, stdin or an argument', async () => {
   const shelter = new Shelter()
   await shelter.run('init a')
   const { out: token } = await shelter.run('token a --address /ip4/127.0.0.1/tcp/7')
@@ -144,7 +144,7 @@ test('a node is revoked by its name or its peer id, a certificate by its number,
   shelter.disk.files.set(`${dir}/peers.json`, JSON.stringify(book))
   expect(await shelter.run('revoke a nobody')).toMatchObject({
     code: 1,
-    err: expect.stringMatching(/^node-unknown: .*knows berlin by name/),
+    err: expect.stringMatching(/^node-unknown: .*known names: berlin\)/),
   })
   expect(await shelter.run('revoke a berlin --reason stolen')).toEqual({
     code: 0,
@@ -156,7 +156,7 @@ test('a node is revoked by its name or its peer id, a certificate by its number,
   expect(out).toMatch(new RegExp(`known +berlin ${other}\nrevoked +peer ${other} .*stolen\n +serial 0a0b`))
 })
 
-test('the authority goes through its three steps, the last one not before its time', async () => {
+test('rotates the authority in three steps and rejects an early last step', async () => {
   const shelter = new Shelter()
   await shelter.run('init a')
   expect((await shelter.run('rotate a')).out).toMatch(/^✔ published {2}/)
@@ -167,7 +167,7 @@ test('the authority goes through its three steps, the last one not before its ti
   })
 })
 
-test('help is told of all tasks and of each, and a wrong word ends with 2', async () => {
+test('prints help, and exits with 2 for an unknown subcommand', async () => {
   const shelter = new Shelter()
   expect((await shelter.run('--help')).out).toMatch(
     /^troupe cluster init\|token\|join\|revoke\|rotate\|show DIR/,

@@ -1,4 +1,4 @@
-// Tests of what an upgrade sees of those it has moved, and of what it says when it is interrupted.
+// Canary monitoring and interruption of `cluster upgrade`.
 import { expect, test } from 'vitest'
 import { castFiles } from './desk.ts'
 import { openDesks } from './cluster-desk.ts'
@@ -16,7 +16,7 @@ async function openGreen(): Promise<ClusterDesks> {
 }
 
 test.each(['transient', 'temporary'])(
-  'a %s root that fails while others still move has failed',
+  'detects a %s root that fails while others are still moving',
   async (restart) => {
     await using desks = await openGreen()
     const { cluster } = desks
@@ -44,13 +44,13 @@ test('a root that is stopped while it is watched has not failed', async () => {
   await cluster.advance(1_000)
   a.node.find('p')?.stop()
   expect(await cluster.through(upgrading)).toEqual({ code: 0 })
-  expect(a.out.at(-1)).toMatch(/✔ watched for 2s: none has failed$/)
+  expect(a.out.at(-1)).toMatch(/✔ watched for 2s: no failures$/)
 })
 
 test.each([
   ['add', 'that refuses what it did before'],
   ['put', 'whose children fail'],
-])('newer code %s, %s, sends all back', async (message) => {
+])('rolls back newer code %s, %s', async (message) => {
   await using desks = await twoVersions('unwilling')
   const { cluster } = desks
   const a = desks.desk('a')
@@ -64,12 +64,12 @@ test.each([
       .catch(() => undefined)
   expect(await cluster.through(upgrading)).toEqual({ code: 1 })
   expect(a.out.at(-1)).toMatch(
-    /✖ watched for 2s: of the messages to basket \d+ % failed, before 0 %\n.*\none +b +a +moved .*\ntwo +b +a +moved /,
+    /✖ watched for 2s: failure rate of basket rose to \d+ % from 0 %\n.*\none +b +a +moved .*\ntwo +b +a +moved /,
   )
   expect(await a.run('ask one add')).toMatch(/^\d+$/)
 })
 
-test('an interrupt leaves all where they are, and says how to go on or back', async () => {
+test('an interrupt leaves roots in place and explains how to continue or undo', async () => {
   await using desks = await twoVersions('new')
   const { cluster } = desks
   const a = desks.desk('a')
@@ -79,12 +79,12 @@ test('an interrupt leaves all where they are, and says how to go on or back', as
   a.console.cancel()
   expect(await cluster.through(upgrading)).toEqual({ code: 1 })
   expect(a.out.at(-1)).toMatch(
-    /\none +a +b +moved .*\ntwo +a +b +moved .*\n. interrupted after \S+: 2 have moved and stay; go on with the same command, or back with "cluster rollback"/,
+    /\none +a +b +moved .*\ntwo +a +b +moved .*\n. interrupted after \S+: 2 have moved and stay; rerun the command to continue, or undo with "cluster rollback"/,
   )
   expect(await a.run('cluster rollback')).toMatch(/\none +b +a +moved .*\ntwo +b +a +moved /)
 })
 
-test('roots without a name are upgraded too, and come back', async () => {
+test('upgrades and rolls back unnamed roots', async () => {
   await using desks = await twoVersions('new')
   const [a, b] = [desks.desk('a'), desks.desk('b')]
   await a.run('spawn basket', 'spawn basket named')

@@ -1,4 +1,4 @@
-// Tests of the commands that are about the cluster: what they tell, and what becomes of what they order.
+// Commands that inspect and operate a cluster.
 import { expect, test } from 'vitest'
 import { commands } from '../../../node/console/table.ts'
 import { NodeDesk, openDesks } from './cluster-desk.ts'
@@ -7,7 +7,7 @@ import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 const three = ['a', 'b', 'c'] as const
 
-test('nodes lists each member with its number, its part in the council and how it is reached', async () => {
+test('nodes lists each member\'s number, council role and connectivity', async () => {
   await using desks = await openDesks(three)
   const { nodes, node, cluster } = (await desks.desk('b').data('nodes')) as {
     nodes: Record<string, unknown>[]
@@ -24,7 +24,7 @@ test('nodes lists each member with its number, its part in the council and how i
   expect(await desks.desk('a').run('nodes')).toMatch(/^test {2}3 nodes, view \d+\nNODE +MEMBER +KIND/)
 })
 
-test('cluster tells of the council, the lease, the homes and the shards', async () => {
+test('cluster shows the council, lease, homes and shards', async () => {
   await using desks = await openDesks(three)
   const { cluster } = desks
   await cluster.until(() => cluster.node('b').cluster.agreement.council.voters.length === 3)
@@ -49,12 +49,12 @@ test('cluster tells of the council, the lease, the homes and the shards', async 
   expect(text).toMatch(/^homes +1$/m)
 })
 
-test('a node without its quorum says that it is frozen and that nobody leads', async () => {
+test('a node without a quorum reports that it is frozen and has no leader', async () => {
   await using desks = await openDesks(three)
   const { cluster } = desks
   const heal = cluster.cutOff(['c'])
   await cluster.until(() => !cluster.node('c').cluster.mayAct)
-  expect(await desks.desk('c').run('cluster')).toMatch(/^lease +✖ over: the node is frozen$/m)
+  expect(await desks.desk('c').run('cluster')).toMatch(/^lease +✖ expired: the node is frozen$/m)
   heal()
   await cluster.until(() => cluster.node('c').cluster.mayAct)
 })
@@ -64,12 +64,12 @@ test('a node that has just joined waits for its lease, and is not called frozen'
   await cluster.start('a')
   const desk = new NodeDesk(await cluster.start('b'), cluster)
   expect(desk.node.cluster?.mayAct).toBe(false)
-  expect(await desk.run('cluster')).toMatch(/^lease +awaited: the node does not act yet$/m)
+  expect(await desk.run('cluster')).toMatch(/^lease +pending: the node is not active yet$/m)
   expect(await desk.data('nodes')).toMatchObject({ nodes: [{}, { status: 'up', isFrozen: false }] })
   expect(desk.node.cluster?.mayAct).toBe(false)
 })
 
-test('homes tells who has each root, and only those that fit', async () => {
+test('homes shows each root\'s node and applies filters', async () => {
   await using desks = await openDesks(three)
   const a = desks.desk('a')
   await a.run(
@@ -89,10 +89,10 @@ test('homes tells who has each root, and only those that fit', async () => {
     expect.stringMatching(/^PATH +NODE +EPOCH +ON LOSS +DEFINITION$/),
     expect.stringMatching(/^bank\/bob +c +\d+ +stop +counter@1$/),
   ])
-  expect(await a.run('homes --node d')).toMatch(/^node-unknown: .*no node is called "d"/)
+  expect(await a.run('homes --node d')).toMatch(/^node-unknown: .*unknown node "d"/)
 })
 
-test('why and views tell all that was known when a node was removed', async () => {
+test('why and views show the evidence for a removal', async () => {
   await using desks = await openDesks(three)
   const { cluster } = desks
   await desks.desk('a').run('spawn counter clicks --node c')
@@ -101,9 +101,9 @@ test('why and views tell all that was known when a node was removed', async () =
   await cluster.until(() => b.node.cluster?.facts.memberCount === 2)
   const text = await b.run('why c')
   expect(text).toMatch(
-    /^node +c\nstatus +no member now\n\n.* {2}member 3 removed in view \d+, proposed by a\n {2}c is removed: /,
+    /^node +c\nstatus +not a member\n\n.* {2}member 3 removed in view \d+, proposed by a\n {2}c is removed: /,
   )
-  expect(text).toMatch(/^ {2}roots: 1 went elsewhere$/m)
+  expect(text).toMatch(/^ {2}roots: 1 rehomed$/m)
   expect(text).toMatch(/^ {4}against it +2 of 2$/m)
   expect(text).toMatch(/^ {4}term +\d+$/m)
   expect(await b.data('why c')).toMatchObject({
@@ -113,13 +113,13 @@ test('why and views tell all that was known when a node was removed', async () =
   })
   const seen = await b.run('views')
   expect(seen).toMatch(/^view \d+\nAT +VIEW +NODE/)
-  expect(seen).toMatch(/ c +3 +removed +a +1 went elsewhere +c is removed/)
+  expect(seen).toMatch(/ c +3 +removed +a +1 rehomed +c is removed/)
   expect(seen).toMatch(/node-lost +c/)
-  expect(await b.run('why a')).toMatch(/^node +a\nstatus +up, member 1\nNone of its lives/)
+  expect(await b.run('why a')).toMatch(/^node +a\nstatus +up, member 1\nNo departures are recorded/)
   expect(await b.run('why nobody')).toMatch(/^actor-unknown/)
 })
 
-test('an actor goes to another node and back, with what it knows', async () => {
+test('moves an actor to another node and back with its state', async () => {
   await using desks = await openDesks(three)
   const [a, c] = [desks.desk('a'), desks.desk('c')]
   await a.run('spawn counter clicks --node b', 'tell clicks increment 3')
@@ -127,41 +127,41 @@ test('an actor goes to another node and back, with what it knows', async () => {
     /^would move clicks from node b to node a: 1 actor, about \d+ bytes, with a pause of about 2ms$/,
   )
   expect(await c.run('move clicks a')).toMatch(/^✔ moved clicks from node b to node a: .*, paused for \S+$/)
-  expect(await c.run('move clicks a')).toBe('clicks lives on node a already')
+  expect(await c.run('move clicks a')).toBe('clicks is already on node a')
   expect(await c.run('ask clicks value')).toBe('3')
   expect(await c.run('move clicks berlin')).toMatch(/^node-unknown: /)
   await c.run('spawn family f 1')
   expect(await a.run('move f b --dry-run')).toMatch(/^✖ state-unmovable: /)
 })
 
-test('a drained node has its roots brought away, and takes no new ones until that is taken back', async () => {
+test('drain moves roots away and blocks placement until undone', async () => {
   await using desks = await openDesks(three)
   const a = desks.desk('a')
   const b = desks.desk('b')
   await a.run('spawn counter clicks --node b', 'tell clicks increment 3')
-  expect(await a.run('drain b --dry-run')).toMatch(/^✔ up {2}b takes roots; 1 root.*\n {2}clicks {2}→ [ac]$/)
+  expect(await a.run('drain b --dry-run')).toMatch(/^✔ up {2}b accepts roots; 1 root.*\n {2}clicks {2}→ [ac]$/)
   expect(await a.run('drain b --no-move')).toMatch(
-    /^▽ draining {2}b takes no new roots; 1 root and \d+ shards? there\n {2}clicks {2}→ [ac]$/,
+    /^▽ draining {2}b accepts no new roots; 1 root and \d+ shards? there\n {2}clicks {2}→ [ac]$/,
   )
-  // From one that does not lead: the leader has to take its word for another node.
+  // Run on a follower: the leader must accept its proposal about another node.
   const c = desks.desk('c')
   expect(c.node.cluster!.agreement.council.role).not.toBe('leader')
-  expect(await c.run('drain b --undo')).toMatch(/^✔ up {2}b takes roots/)
+  expect(await c.run('drain b --undo')).toMatch(/^✔ up {2}b accepts roots/)
   const nameless = (await b.run('spawn counter')).split(' ', 1)[0]
   await b.run(`tell ${nameless} increment 5`)
   expect(await a.run('drain b --dry-run')).toMatch(`\n  ${nameless}  → `)
   expect(await a.run('drain b')).toMatch(
-    /^▽ draining {2}b takes no new roots; 2 moved away, paused for \S+ at most; 0 roots and 0 shards there$/,
+    /^▽ draining {2}b accepts no new roots; 2 moved away, paused for \S+ at most; 0 roots and 0 shards there$/,
   )
   expect(await a.run('ask clicks value')).toBe('3')
   expect(await a.run(`ask ${nameless} value`)).toBe('5')
   expect(await a.run('spawn counter more --node b')).toMatch(/^(node|member)-draining: /)
   expect(await a.run('nodes')).toMatch(/^b .*▽ draining/m)
-  expect(await a.run('drain b --undo')).toMatch(/^✔ up {2}b takes roots; 0 roots/)
+  expect(await a.run('drain b --undo')).toMatch(/^✔ up {2}b accepts roots; 0 roots/)
   expect(await a.run('spawn counter more --node b')).toBe('more  node b')
 })
 
-test('a partition is thought through and nothing is cut', async () => {
+test('simulates a partition without cutting links', async () => {
   await using desks = await openDesks(three)
   const { cluster } = desks
   await cluster.until(() => cluster.node('a').cluster.agreement.council.voters.length === 3)
@@ -179,14 +179,14 @@ test('a partition is thought through and nothing is cut', async () => {
     ],
   })
   expect(await a.data('cluster simulate-partition --sides c')).toMatchObject({ sides: [['c'], ['a', 'b']] })
-  expect(await a.run(`cluster simulate-partition --sides 'a,b|c'`)).toMatch(/Nothing was cut\.$/)
+  expect(await a.run(`cluster simulate-partition --sides 'a,b|c'`)).toMatch(/no links were cut\.$/)
   expect(await a.run(`cluster simulate-partition --sides 'a|a'`)).toMatch(/^argument-invalid/)
   expect(await a.run(`cluster simulate-partition --sides 'a,b,c'`)).toMatch(/^argument-invalid/)
   expect(await a.run(`cluster simulate-partition --sides 'a|d'`)).toMatch(/^node-unknown/)
   expect(cluster.node('a').cluster.facts.memberCount).toBe(3)
 })
 
-test('a node without a cluster answers each of these with one fault', async () => {
+test('cluster commands fail with the same fault on a standalone node', async () => {
   await using desk = await openDesk()
   const lines = [
     'nodes',
@@ -209,7 +209,7 @@ test('a node without a cluster answers each of these with one fault', async () =
   expect(await desk.run('spawn counter clicks', 'ls --node local')).toMatch(/^PATH +DEFINITION/)
 })
 
-test('each of these answers in one envelope that holds what its table shows', async () => {
+test('each cluster command returns one envelope with its table\'s fields', async () => {
   await using desks = await openDesks(three)
   const { cluster } = desks
   const a = desks.desk('a')

@@ -1,4 +1,4 @@
-// Tests of columns: a table fits where it goes, and hostile cells break nothing.
+// Table layout and cell escaping.
 import { expect, test } from 'vitest'
 import { tableLines } from '../../../node/console/columns.ts'
 import { Style } from '../../../node/console/style.ts'
@@ -16,7 +16,7 @@ const columns: readonly Column<Row>[] = [
 const style = (isTerminal: boolean, columnCount = 80): Style =>
   new Style({ env: { LANG: 'C.UTF-8' }, isTerminal, columns: columnCount, color: false })
 
-test('columns are as wide as their widest cell, numbers stand right', () => {
+test('sizes columns to the widest cell and right-aligns numbers', () => {
   const rows: Row[] = [
     { name: 'a', count: 5 },
     { name: 'longer', count: 12_345 },
@@ -31,7 +31,7 @@ test('columns are as wide as their widest cell, numbers stand right', () => {
   expect(tableLines([], columns, style(false))).toEqual([])
 })
 
-test('on a terminal no line is wider than it, elsewhere lines are whole', () => {
+test('truncates lines only on a terminal', () => {
   const rows: Row[] = [{ name: 'x'.repeat(50), count: 1 }]
   for (const line of tableLines(rows, columns, style(true, 20))) expect(line.length).toBeLessThanOrEqual(20)
   expect(tableLines(rows, columns, style(true, 20))[1]).toBe(`${'x'.repeat(19)}…`)
@@ -40,7 +40,7 @@ test('on a terminal no line is wider than it, elsewhere lines are whole', () => 
     expect(line.length).toBeLessThanOrEqual(26)
 })
 
-test('a cell with controls, marks and ends of line stays one harmless line', () => {
+test('escapes control characters and newlines in cells', () => {
   const [, line] = tableLines([{ name: '\u001B[31m\u202Ea\nb', count: 1 }], columns, style(false))
   expect(line).toBe(String.raw`\u{001b}[31m\u{202e}a\nb      1`)
 })

@@ -1,4 +1,4 @@
-// Tests of completion: what Tab offers in each place, from what lives now.
+// Tab completion.
 import { expect, test } from 'vitest'
 import { completion, offeredMax } from '../../../node/console/completion.ts'
 import { openDesk } from './desk.ts'
@@ -73,7 +73,7 @@ test('actors without a name are offered below what is typed', async () => {
   ])
 })
 
-test('among 100,000 paths as many are offered as one can read', async () => {
+test('limits suggestions among 100,000 paths', async () => {
   await using desk = await openSet()
   const { registry } = desk.node.runtime.host
   const clicks = desk.node.runtime.cellAt('clicks')

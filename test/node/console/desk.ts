@@ -1,4 +1,4 @@
-// A desk: a console on a node whose time is moved by hand, with everything it says kept.
+// A console on a node with a manual clock and captured output.
 import { TestNode } from 'troupe/testing'
 import { Console } from '../../../node/console/console.ts'
 import { Style } from '../../../node/console/style.ts'
@@ -19,12 +19,12 @@ export interface DeskOptions {
   readonly threads?: number
 }
 
-/** What the nodes of these tests know. */
+/** The modules that test nodes load. */
 export const castFiles: readonly string[] = ['../../../scenarios/hello/counter.ts', 'cast.ts'].map(
   (file) => new URL(file, import.meta.url).href,
 )
 
-/** Made by `openDesk`; closing it adds up the books of the node. */
+/** Created by `openConsole`. Closing it audits the node's message counters. */
 export class Desk implements AsyncDisposable {
   readonly node: TestNode
   readonly console: Console
@@ -34,10 +34,10 @@ export class Desk implements AsyncDisposable {
   /** Answers, and faults and notices, each as it was written. */
   readonly out: string[] = []
   readonly notices: string[] = []
-  /** What a screen showed; undefined while nobody has it. */
+  /** Full-screen output; undefined when the screen is not in use. */
   screens: string[] | undefined = undefined
   press: (key: string) => void = () => {}
-  /** What a line showed that was redrawn, and empty texts where it was cleared. */
+  /** Status line updates; an empty string marks a clear. */
   readonly redrawn: string[] = []
 
   constructor(options: DeskOptions) {
@@ -79,7 +79,7 @@ export class Desk implements AsyncDisposable {
     return written.join('\n')
   }
 
-  /** Begins a line that goes on; `ended` is its outcome. */
+  /** Starts a command without waiting; `ended` is its outcome. */
   async begin(line: string): Promise<{ readonly ended: Promise<Outcome> }> {
     const ended = this.console.execute(line)
     await this.node.settle()
@@ -132,7 +132,7 @@ export class Desk implements AsyncDisposable {
   }
 }
 
-/** Opens a desk whose node knows the cast. */
+/** Opens a console with the fixture actors loaded. */
 export async function openDesk(options: DeskOptions = {}): Promise<Desk> {
   const desk = new Desk(options)
   for (const file of castFiles) await desk.node.definitions.load(file)

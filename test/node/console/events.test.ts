@@ -1,9 +1,9 @@
-// Tests of the commands about the journal's events: what they print of the events and of the projections.
+// The `events` and `projections` commands.
 import { expect, test } from 'vitest'
 import { depositOn, sums } from '../projections/stand.ts'
 import { openDesk } from './desk.ts'
 
-test('events prints a line for each, and only those that were asked for', async () => {
+test('events prints one line per matching event', async () => {
   await using desk = await openDesk()
   await depositOn(desk.node, 'bank/ada', 5)
   await depositOn(desk.node, 'bank/bob', 7)
@@ -15,7 +15,7 @@ test('events prints a line for each, and only those that were asked for', async 
   expect(await desk.run('events --tag none')).toBe('')
 })
 
-test('events --follow begins with what comes next and ends when it is cancelled', async () => {
+test('events --follow streams new events until cancelled', async () => {
   await using desk = await openDesk()
   await depositOn(desk.node, 'bank/ada', 5)
   const { ended } = await desk.begin('events --follow')
@@ -26,7 +26,7 @@ test('events --follow begins with what comes next and ends when it is cancelled'
   expect(await ended).toEqual({ code: 130 })
 })
 
-test('events from where the journal has not come to, and for a pattern that is none, fail', async () => {
+test('events rejects a future position and an invalid pattern', async () => {
   await using desk = await openDesk()
   expect(await desk.fail('events --from 9')).toMatchObject({ code: 1 })
   expect(desk.notices.join('\n')).toMatch(/position-invalid/)
@@ -34,7 +34,7 @@ test('events from where the journal has not come to, and for a pattern that is n
   expect(desk.notices.join('\n')).toMatch(/filter-invalid/)
 })
 
-test('projections are listed with how far they have come, and one with its state', async () => {
+test('projections shows progress, and the state of a named projection', async () => {
   await using desk = await openDesk()
   expect(await desk.run('projections')).toMatch(/^No projections/)
   await desk.node.project({ name: 'totals', ...sums })

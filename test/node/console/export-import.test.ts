@@ -1,4 +1,4 @@
-// Tests of journal export and import: what was written comes back as it was, and what is not whole is refused.
+// Journal export and import: round trips and rejection of damaged files.
 import { Buffer } from 'node:buffer'
 import { crc32 } from 'node:zlib'
 import { expect, test } from 'vitest'
@@ -22,7 +22,7 @@ const oddities: readonly unknown[] = [
   { $map: 1, plain: 'text \u2028 \n "' },
 ]
 
-/** Settles a promise that needs turns of the desk's clock. */
+/** Advances the manual clock until the promise settles. */
 async function settled<T>(desk: Desk, promise: Promise<T>): Promise<T> {
   promise.catch(() => {})
   await desk.node.settle()
@@ -82,7 +82,7 @@ async function put(disk: DurableDisk, path: string, text: string | Uint8Array): 
   await file.close()
 }
 
-/** A desk with an empty journal and a file of that text. */
+/** A console with an empty journal and a file containing the text. */
 async function openEmpty(text: string | Uint8Array): Promise<Desk> {
   const desk = await openDesk()
   await put(desk.durableDisk, 'in', text)
@@ -95,7 +95,7 @@ async function exported(): Promise<string> {
   return await textOf(desk.durableDisk, 'out')
 }
 
-test('an export is a line for each record between a first and a last line, and people can read it', async () => {
+test('exports a header, one readable line per record and a trailer', async () => {
   const lines = (await exported()).trimEnd().split('\n')
   expect(JSON.parse(lines[0] ?? '')).toMatchObject({
     troupe: 'journal',
@@ -119,12 +119,12 @@ test('an export is a line for each record between a first and a last line, and p
   })
 })
 
-test('an import into an empty journal brings back every record, number for number and byte for byte', async () => {
+test('import restores sequence numbers and bytes exactly', async () => {
   await using source = await openFull()
   expect(await source.run('journal export out')).toMatch(/^✔ 9 records, .* in out$/)
   await using desk = await openEmpty(await textOf(source.durableDisk, 'out'))
   expect(await desk.run('journal import in')).toBe(
-    '✔ 9 records of 4 actors, 1 actor with other numbers than in the file',
+    '✔ 9 records of 4 actors, 1 actor renumbered',
   )
   for (const id of ['bank/ada', 'bank/bob', 'odd']) {
     const [before, after] = [await recordsOf(source, id), await recordsOf(desk, id)]
@@ -147,7 +147,7 @@ test('an import into an empty journal brings back every record, number for numbe
   expect(await lines(desk, 'again')).toEqual(await lines(source, 'out'))
 })
 
-test('the refs of an import are refs of the node that has it now', async () => {
+test('binds imported refs to the importing node', async () => {
   await using desk = await openEmpty(await exported())
   await desk.run('journal import in')
   const { codec } = desk.node.runtime.host.durability!
@@ -156,7 +156,7 @@ test('the refs of an import are refs of the node that has it now', async () => {
   expect(data.own.path).toBe('self')
 })
 
-test('an export of some actors has these alone', async () => {
+test('exports only matching actors', async () => {
   await using desk = await openFull()
   await desk.run(`journal export some --actor 'bank/b*'`)
   const lines = (await textOf(desk.durableDisk, 'some')).trimEnd().split('\n')
@@ -167,7 +167,7 @@ test('an export of some actors has these alone', async () => {
   ])
 })
 
-test('an actor that goes on while it is exported is to be awake at once where it is imported', async () => {
+test('an actor that writes during the export is activated immediately after import', async () => {
   await using desk = await openFull()
   const { journal } = desk.node.runtime.host.durability!
   const heads = journal.heads.bind(journal)
@@ -185,7 +185,7 @@ test('an actor that goes on while it is exported is to be awake at once where it
   expect(lines.some((line) => line.includes('late'))).toBe(false)
 })
 
-test('an export does not write over a file, and leaves none behind that it could not finish', async () => {
+test('export never overwrites a file and removes partial output', async () => {
   await using desk = await openFull()
   await desk.run('journal export out')
   expect(await desk.fail('journal export out')).toMatchObject({
@@ -199,7 +199,7 @@ test('an export does not write over a file, and leaves none behind that it could
   expect(await desk.durableDisk.names('')).toEqual(['out'])
 })
 
-test('an import that is run again adds nothing, and one that broke off goes on where it was', async () => {
+test('import is idempotent and resumes after an interruption', async () => {
   const text = await exported()
   await using desk = await openEmpty(text)
   const { journal } = desk.node.runtime.host.durability!
@@ -211,8 +211,8 @@ test('an import that is run again adds nothing, and one that broke off goes on w
   }
   expect(await desk.fail('journal import in')).toMatchObject({ fault: { code: 'journal-full' } })
   journal.append = append
-  expect(await desk.run('journal import in')).toMatch(/^✔ 5 records of 3 actors, 4 there already, /)
-  expect(await desk.run('journal import in')).toBe('✔ 0 records of 0 actors, 9 there already')
+  expect(await desk.run('journal import in')).toMatch(/^✔ 5 records of 3 actors, 4 already present, /)
+  expect(await desk.run('journal import in')).toBe('✔ 0 records of 0 actors, 9 already present')
   await using source = await openFull()
   for (const id of ['bank/ada', 'bank/bob', 'shop'])
     expect((await recordsOf(desk, id)).map(({ body, kind }) => [kind, body])).toEqual(
@@ -220,7 +220,7 @@ test('an import that is run again adds nothing, and one that broke off goes on w
     )
 })
 
-test('a journal that is busy is asked again, and nothing is kept twice or in another order', async () => {
+test('retries on a busy journal without duplicates or reordering', async () => {
   const text = await exported()
   await using desk = await openEmpty(text)
   const refusals = refusing(desk, (count) => count % 4 === 0)
@@ -242,7 +242,7 @@ test('a journal that stays busy for ten seconds ends the import', async () => {
   expect(await importing).toMatchObject({ code: 1, fault: { code: 'journal-busy' } })
 })
 
-/** Lets a journal refuse some appends as too many; returns how many it has refused. */
+/** Makes the journal reject some appends as busy, and counts them. */
 function refusing(desk: Desk, isRefused: (count: number) => boolean): () => number {
   const { journal } = desk.node.runtime.host.durability!
   const append = journal.append.bind(journal)
@@ -261,7 +261,7 @@ function refusing(desk: Desk, isRefused: (count: number) => boolean): () => numb
   return () => refused
 }
 
-test('an actor with other records is refused, and one that lives', async () => {
+test('rejects an actor that is running or has conflicting records', async () => {
   const text = await exported()
   await using desk = await openEmpty(text)
   await write(desk.node, 'bank/ada', [{ events: [['paid', 6, 1]] }])
@@ -278,7 +278,7 @@ test('an actor with other records is refused, and one that lives', async () => {
   })
 })
 
-test('an actor whose first records were dropped begins with record 1, and its snapshot is all there is', async () => {
+test('renumbers a truncated history from 1, starting with its snapshot', async () => {
   await using source = await openDesk()
   await write(source.node, 'old', [
     { events: [['a', 1, 1]] },
@@ -289,18 +289,18 @@ test('an actor whose first records were dropped begins with record 1, and its sn
   await source.run('journal export out')
   await using desk = await openEmpty(await textOf(source.durableDisk, 'out'))
   expect(await desk.run('journal import in')).toBe(
-    '✔ 2 records of 1 actor, 1 actor with other numbers than in the file',
+    '✔ 2 records of 1 actor, 1 actor renumbered',
   )
   expect((await recordsOf(desk, 'old')).map(({ seq, kind }) => [seq, kind])).toEqual([
     [1, 'whole'],
     [2, 'commit'],
   ])
-  expect(await desk.run('journal import in')).toBe('✔ 0 records of 0 actors, 2 there already')
+  expect(await desk.run('journal import in')).toBe('✔ 0 records of 0 actors, 2 already present')
   await source.durableDisk.rename('out', 'in')
-  expect(await source.run('journal import in')).toBe('✔ 0 records of 0 actors, 2 there already')
+  expect(await source.run('journal import in')).toBe('✔ 0 records of 0 actors, 2 already present')
 })
 
-test('a commit that stands before its snapshot in the file waits for it, and one without is left out', async () => {
+test('defers a commit that precedes its snapshot and skips one without a snapshot', async () => {
   const lines = (await exported()).split('\n')
   const record = (seq: number, kind: string, id: string): string =>
     JSON.stringify({ id, seq, epoch: 1, kind, at: 5, position: seq, commit: { events: [['e', seq, 1]] } })
@@ -320,7 +320,7 @@ test('a commit that stands before its snapshot in the file waits for it, and one
   ])
 })
 
-test('of a file that was cut anywhere nothing is imported', async () => {
+test('imports nothing from a truncated file', async () => {
   const bytes = Buffer.from(await exported())
   for (let length = 0; length < bytes.byteLength; length += 97) {
     await using desk = await openEmpty(bytes.subarray(0, length))
@@ -394,7 +394,7 @@ test('a file that is not there, or not UTF-8, is refused', async () => {
   expect(await desk.fail('journal import in')).toMatchObject({ fault: { code: 'export-malformed' } })
 })
 
-/** Lines with the last one that belongs to them. */
+/** Appends the matching trailer. */
 function sealed(lines: readonly string[]): string {
   const text = lines.map((line) => `${line}\n`).join('')
   const records = lines.filter((line) => line.startsWith('{"id"') || line.startsWith('{"seq"')).length

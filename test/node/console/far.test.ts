@@ -1,4 +1,4 @@
-// Tests of commands about actors of other nodes: they are found, reached and shown from any console.
+// Commands that target actors on other nodes.
 import { expect, test } from 'vitest'
 import { openDesks } from './cluster-desk.ts'
 import type { Answer } from '../../../node/console/envelope.ts'
@@ -7,14 +7,14 @@ import type { ClusterDesks } from './cluster-desk.ts'
 
 const three = ['a', 'b', 'c'] as const
 
-/** A counter on b, and a family on c. */
+/** A counter on b, and a parent with children on c. */
 async function openSet(): Promise<ClusterDesks> {
   const desks = await openDesks(three)
   await desks.desk('a').run('spawn counter clicks --node b', 'spawn family f 2 --node c', 'spawn counter own')
   return desks
 }
 
-/** How many more may follow the events of a node. */
+/** Free event subscriber slots on a node. */
 function roomFor(events: EventLog): number {
   const followers: (() => void)[] = []
   const follow = (): boolean => {
@@ -27,7 +27,7 @@ function roomFor(events: EventLog): number {
   return followers.length - 1
 }
 
-test('an actor of another node is told, asked, shown and acted on by its path', async () => {
+test('messages, inspects and controls a remote actor by path', async () => {
   await using desks = await openSet()
   const c = desks.desk('c')
   await c.run('tell clicks increment 3')
@@ -37,7 +37,7 @@ test('an actor of another node is told, asked, shown and acted on by its path', 
   expect(await c.run('info clicks')).toMatch(/^node +b$/m)
   expect(await c.run('suspend clicks')).toMatch(/suspended/)
   await c.run('tell clicks increment 4')
-  expect(await c.run('mailbox clicks')).toMatch(/^1 of 100000 messages wait/)
+  expect(await c.run('mailbox clicks')).toMatch(/^1 of 100000 messages queued/)
   expect(await c.run('resume clicks')).toMatch(/running/)
   expect(await c.run('ask clicks value')).toBe('7')
   expect(await c.run('restart clicks')).toMatch(/running/)
@@ -58,7 +58,7 @@ test('an actor below a root, and one without a name, are reached as well', async
   expect(await a.run(`ask ${path} value`)).toMatch(/^actor-unknown: /)
 })
 
-test('why tells of a far actor what failed there, and a dead letter is sent again where it lies', async () => {
+test('diagnoses a remote failure and replays its dead letter', async () => {
   await using desks = await openSet()
   const a = desks.desk('a')
   await a.run('tell clicks crash')
@@ -72,10 +72,10 @@ test('why tells of a far actor what failed there, and a dead letter is sent agai
   expect(table).toMatch(/^ID +NODE +AT/m)
   expect(table).toMatch(/^ *1 +b .*handler-failed/m)
   expect(await a.run('dead --replay 1')).toMatch(/^letter-unknown/)
-  expect(await a.run('dead --replay 1 --node b')).toBe('1 sent again')
+  expect(await a.run('dead --replay 1 --node b')).toBe('1 replayed')
 })
 
-test('the end of a far actor is waited for', async () => {
+test('watches a remote actor', async () => {
   await using desks = await openSet()
   const a = desks.desk('a')
   const watching = a.begin('watch clicks --for 10s')
@@ -122,19 +122,19 @@ test('definitions, entities and audit answer for this node, one other, or all', 
   expect(await a.run('definitions --node d')).toMatch(/^node-unknown/)
 })
 
-test('a node that is silent is named, and what the others say is shown', async () => {
+test('returns partial results and names the unresponsive node', async () => {
   await using desks = await openSet()
   const { cluster } = desks
   cluster.freeze('c')
   const a = desks.desk('a')
-  expect(await a.run('ls')).toMatch(/^clicks +b [\s\S]*… without node c: no answer in time; see "nodes"$/m)
+  expect(await a.run('ls')).toMatch(/^clicks +b [\s\S]*… without node c: timed out; see "nodes"$/m)
   cluster.thaw('c')
   await cluster.until(() =>
     cluster.running.every(({ cluster: own }) => own.facts.memberCount === 3 && own.mayAct),
   )
 })
 
-test('a large answer of another node comes whole', async () => {
+test('returns a large remote result in full', async () => {
   await using desks = await openSet()
   await desks.desk('a').run('spawn keeper box --node b')
   await desks.desk('b').run(`tell box keep '${'x'.repeat(900_000)}'`)
@@ -142,7 +142,7 @@ test('a large answer of another node comes whole', async () => {
   expect(reply).toHaveLength(900_000)
 })
 
-test('what an actor has in the journal of its node is shown and replayed from any console', async () => {
+test('shows and replays a remote actor\'s journal', async () => {
   const file = new URL('../../../scenarios/hello/account.ts', import.meta.url).pathname
   await using desks = await openDesks(['a', 'b'], { load: [file] })
   const a = desks.desk('a')
@@ -156,15 +156,15 @@ test('what an actor has in the journal of its node is shown and replayed from an
 test('a move is made by the node in which the actor lives', async () => {
   await using desks = await openSet()
   expect(await desks.desk('a').run('move clicks 1')).toMatch(/^thread-unknown: /)
-  expect(await desks.desk('a').run('move clicks 0')).toBe('clicks lives in the main thread already')
+  expect(await desks.desk('a').run('move clicks 0')).toBe('clicks is already in the main thread')
 })
 
-test('a node that was asked by its name and is cut off is a fault', async () => {
+test('fails when a node selected by name is unreachable', async () => {
   await using desks = await openSet()
   const { cluster } = desks
   const heal = cluster.cutOff(['a'])
   expect(await desks.desk('a').run('definitions --node b')).toMatch(
-    /^node-silent: .*no answer within 3000 ms$/,
+    /^node-silent: .*timed out after 3000 ms$/,
   )
   heal()
   await cluster.until(() =>
@@ -185,7 +185,7 @@ test('tail follows another node, and all of them in the order of their times', a
   expect(desks.desk('c').out.join('\n')).toMatch(/ b {2}failed +clicks[\s\S]* a {2}failed +own/)
 })
 
-test('a far actor is traced', async () => {
+test('traces a remote actor', async () => {
   await using desks = await openSet()
   const a = desks.desk('a')
   const from = a.out.length
@@ -201,7 +201,7 @@ test('a far actor is traced', async () => {
   ])
 })
 
-test('a stream ends with the node that asked for it, and a stream of a lost node ends quietly among others', async () => {
+test('cancels a stream when its caller is lost, and continues when one source is lost', async () => {
   await using desks = await openSet()
   const { cluster } = desks
   void desks.desk('c').begin('tail --node b')
@@ -218,7 +218,7 @@ test('a stream ends with the node that asked for it, and a stream of a lost node
   expect(desks.desk('a').out.join('\n')).toMatch(/node-lost +c/)
 })
 
-test('a local node operates nobody else, and is told so', async () => {
+test('a node of kind local cannot operate other nodes', async () => {
   await using desks = await openDesks(['a', 'b'])
   const { cluster } = desks
   await cluster.start('laptop', { kind: 'local' })
@@ -237,13 +237,13 @@ test('a local node operates nobody else, and is told so', async () => {
   })
 })
 
-test('a root whose node is lost and that waits for it is not waited for without end', async () => {
+test('times out on a root that is waiting for its lost node', async () => {
   await using desks = await openDesks(three)
   const { cluster } = desks
   const a = desks.desk('a')
   await a.run('spawn counter clicks --node c --on-node-loss wait')
   cluster.kill('c')
   await cluster.until(() => cluster.node('a').cluster.facts.home('clicks')?.member === 0)
-  expect(await a.run('ask clicks value')).toMatch(/^home-unsettled: .*the last was "c", and it is to wait/)
-  expect(await a.run('homes')).toMatch(/^clicks +nobody, waits for c/m)
+  expect(await a.run('ask clicks value')).toMatch(/^home-unsettled: .*last node "c", on node loss: wait/)
+  expect(await a.run('homes')).toMatch(/^clicks +none, waiting for c/m)
 })

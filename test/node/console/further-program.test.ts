@@ -1,4 +1,4 @@
-// Tests of programs that stand above the node: how the door's list becomes tasks that are called, answer and fail as all others do.
+// Subcommand groups injected by the entry point.
 import { expect, test } from 'vitest'
 import { count } from '../../../node/verbs/parameter.ts'
 import { Fault } from '../../../runtime/fault.ts'
@@ -40,7 +40,7 @@ async function run(words: string): Promise<readonly [code: number, out: string, 
   return [code, stdout.text, stderr.text]
 }
 
-test('a task answers people in words and scripts in the envelope, and its exit code says whether the answer is no', async () => {
+test('a task prints text or JSON and sets the exit code from its result', async () => {
   expect(await run('maths halve 4')).toEqual([0, 'half is 2\n', ''])
   expect(await run('maths halve 0')).toEqual([1, 'half is 0\n', ''])
   const [code, out] = await run('maths halve 4 --json')

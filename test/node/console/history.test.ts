@@ -1,4 +1,4 @@
-// Tests of the history: lines stay for the next console, and a broken disk costs nothing but them.
+// Persistent command history.
 import { expect, test } from 'vitest'
 import { History, historyLinesMax, historyPath } from '../../../node/console/history.ts'
 import { MemoryDisk } from '../memory-disk.ts'
@@ -31,7 +31,7 @@ test('a file that has grown long is cut when it is loaded', async () => {
   expect(disk.files.get('/h')?.split('\n')).toHaveLength(historyLinesMax + 1)
 })
 
-test('a full disk, a missing file and no home at all are no faults', async () => {
+test('tolerates a full disk, a missing file and no home directory', async () => {
   const disk = new MemoryDisk()
   disk.isFull = true
   const history = new History(disk, '/h')
@@ -43,7 +43,7 @@ test('a full disk, a missing file and no home at all are no faults', async () =>
   expect(await homeless.load()).toEqual([])
 })
 
-test('the file lies where XDG puts state', () => {
+test('uses the XDG state directory', () => {
   expect(historyPath({ XDG_STATE_HOME: '/state', HOME: '/home/ada' })).toBe('/state/troupe/history')
   expect(historyPath({ XDG_STATE_HOME: 'relative', HOME: '/home/ada' })).toBe(
     '/home/ada/.local/state/troupe/history',

@@ -18,7 +18,7 @@ test('the last record of a durable actor is shown, and none of another', async (
   const print = info.answers === 'once' ? info.print : () => ''
   expect(print(found, style)).toMatch(/journal +record 1, epoch 1$/m)
   expect(print({ ...found, journal: { seq: 3, epoch: 2, letters: 1, durableTimers: 2 } }, style)).toContain(
-    'record 3, epoch 2; 1 letter on the way; 2 durable timers',
+    'record 3, epoch 2; 1 reliable message unacknowledged; 2 durable timers',
   )
   expect(print({ ...found, journal: null }, style)).not.toContain('record')
 })

@@ -1,8 +1,8 @@
-// Tests of the streams beside the prompt: they show what the next lines cause, and end with the console.
+// Background jobs.
 import { expect, test } from 'vitest'
 import { openDesk } from './desk.ts'
 
-test('a stream that ends in & goes on while other lines run', async () => {
+test('a trailing & runs a stream in the background', async () => {
   await using desk = await openDesk()
   await desk.run(
     'spawn counter clicks',
@@ -22,7 +22,7 @@ test('a stream that cannot begin fails like any line', async () => {
   expect(await desk.fail('trace nobody &')).toMatchObject({ code: 1, fault: { code: 'actor-unknown' } })
 })
 
-test('& means nothing to a command with one answer', async () => {
+test('& has no special meaning for a single-result command', async () => {
   await using desk = await openDesk()
   await desk.run('spawn counter clicks')
   expect(await desk.fail('tell clicks increment 3 &')).toMatchObject({
@@ -32,7 +32,7 @@ test('& means nothing to a command with one answer', async () => {
   expect(await desk.fail('tree &')).toMatchObject({ code: 1, fault: { code: 'actor-unknown' } })
 })
 
-test('cancelling ends the command that runs, and only with none the streams beside it', async () => {
+test('cancels background jobs only when no foreground command is running', async () => {
   await using desk = await openDesk()
   await desk.run('spawn sleeper bed', 'tail &')
   const { ended } = await desk.begin('ask bed forever')
@@ -49,7 +49,7 @@ test('cancelling ends the command that runs, and only with none the streams besi
   await desk.run('kill bed')
 })
 
-test('closing the console ends the streams, and no follower stays', async () => {
+test('closing the console stops jobs and unsubscribes them', async () => {
   await using desk = await openDesk()
   await desk.run('tail &', 'tail --json &')
   await desk.console.close()

@@ -1,4 +1,4 @@
-// Tests of `troupe journal`: what it does with the journal in a folder, and what it says where it cannot.
+// Offline maintenance with `troupe journal`.
 import { Buffer } from 'node:buffer'
 import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
@@ -13,7 +13,6 @@ import { plainInput, Sheet } from './tty.ts'
 import type { Commit } from '../../../runtime/commit.ts'
 import type { OfflineParts } from '../../../node/journal/offline-archive.ts'
 
-/** What one run of the program came to. */
 interface Ran {
   readonly code: number
   readonly out: string
@@ -94,7 +93,7 @@ async function filled(): Promise<Shelter> {
   return shelter
 }
 
-test('a journal is listed, shown and verified where it lies', async () => {
+test('lists, shows and verifies a journal offline', async () => {
   const shelter = await filled()
   const listed = await shelter.run('ls data')
   expect(listed).toMatchObject({ code: 0, err: '' })
@@ -107,11 +106,11 @@ test('a journal is listed, shown and verified where it lies', async () => {
     ),
   })
   expect((await shelter.run('verify data')).out).toMatch(
-    /^✔ the journal is whole\nactors +2\nrecords +3\nbytes /,
+    /^✔ the journal is intact\nactors +2\nrecords +3\nbytes /,
   )
 })
 
-test('an export goes into a new journal of the same node, and another compacts and accepts nothing', async () => {
+test('imports an export into a new journal, and runs compact and accept', async () => {
   const shelter = await filled()
   expect(await shelter.run('export data out')).toMatchObject({ code: 0, err: '' })
   expect(await shelter.run('import copy out')).toEqual({ code: 0, out: '✔ 3 records of 2 actors\n', err: '' })
@@ -119,13 +118,13 @@ test('an export goes into a new journal of the same node, and another compacts a
     (await shelter.run(`show ${folder} bank/ada`)).out.replaceAll(/epoch \d+/g, '')
   expect(await show('copy')).toBe(await show('data'))
   expect((await shelter.run('compact copy')).out).toMatch(/^✔ .* 0 records dropped\n$/)
-  expect((await shelter.run('accept copy')).out).toContain('no damage')
+  expect((await shelter.run('accept copy')).out).toContain('No damage')
   await shelter.run('export copy again')
   const head = await shelter.run('import third again --node new --json')
   expect(JSON.parse(head.out)).toMatchObject({ command: 'journal import', data: { records: 3 } })
 })
 
-test('damage is a no with its file and place, and is told again where it is accepted as a loss', async () => {
+test('verify and accept report the file and offset of damage', async () => {
   const shelter = await filled()
   await shelter.damage('data', 'a-marked-text')
   const { code, out } = await shelter.run('verify data')
@@ -135,7 +134,7 @@ test('damage is a no with its file and place, and is told again where it is acce
   expect(await shelter.run('ls data')).toMatchObject({ code: 0 })
 })
 
-test('a folder without a journal, and one that a live process has, are refused and left as they are', async () => {
+test('rejects a missing or locked journal without changing it', async () => {
   const shelter = await filled()
   expect(await shelter.run('ls nowhere')).toEqual({
     code: 1,
@@ -152,7 +151,7 @@ test('a folder without a journal, and one that a live process has, are refused a
   expect(await shelter.run('verify data')).toMatchObject({ code: 0 })
 })
 
-test('what cannot be understood ends with 2, in JSON with an envelope', async () => {
+test('usage errors exit with 2 and honour --json', async () => {
   const shelter = new Shelter()
   for (const words of ['nothing data', 'ls', 'ls data --limt 3', 'show data', 'compact data more']) {
     const { code, out, err } = await shelter.run(words)
@@ -164,7 +163,7 @@ test('what cannot be understood ends with 2, in JSON with an envelope', async ()
   expect(JSON.parse(out)).toMatchObject({ status: 'error', error: { code: 'argument-missing' } })
 })
 
-test('each task is explained, and all of them together', async () => {
+test('prints help for the group and each subcommand', async () => {
   const shelter = new Shelter()
   expect((await shelter.run('--help')).out).toMatch(
     /^troupe journal ls\|show\|verify\|export\|import\|compact\|accept FOLDER/,
@@ -174,7 +173,7 @@ test('each task is explained, and all of them together', async () => {
   expect(out).toContain('troupe journal show FOLDER ACTOR')
 })
 
-test('every answer is an envelope where JSON is asked for, and a stream has its end', async () => {
+test('--json prints envelopes and an end-of-stream marker', async () => {
   const shelter = await filled()
   const lines = async (words: string): Promise<unknown[]> =>
     (await shelter.run(`${words} --json`)).out
@@ -189,7 +188,7 @@ test('every answer is an envelope where JSON is asked for, and a stream has its 
   ])
 })
 
-test('one that is interrupted ends with 130, and the journal is free again', async () => {
+test('an interrupt exits with 130 and releases the lock', async () => {
   const shelter = await filled()
   const enough = new AbortController()
   enough.abort()

@@ -1,4 +1,4 @@
-// Tests of the journal commands: what they list, show, check, and make again of the past.
+// Journal commands on a running node.
 import { expect, test } from 'vitest'
 import { openDesk } from './desk.ts'
 import { giveUpkeep, ledgerFile, write } from './ledger.ts'
@@ -48,7 +48,7 @@ test('journal ls has a line for each actor with its numbers, its snapshot, its w
   ])
 })
 
-test('journal ls is narrowed by a pattern, cut at a limit, and says where to go on', async () => {
+test('journal ls filters by pattern and paginates', async () => {
   await using desk = await openLedger()
   const paths = async (line: string): Promise<unknown> => {
     const [answer] = await desk.answers(line)
@@ -63,10 +63,10 @@ test('journal ls is narrowed by a pattern, cut at a limit, and says where to go 
   expect(await paths('journal ls --limit 1')).toEqual([['bank/ada'], 'bank/ada'])
   expect(await paths('journal ls --limit 1 --after bank/ada')).toEqual([['bank/bob'], 'bank/bob'])
   expect(await paths(`journal ls 'bank/*' --after bank/ada --limit 5`)).toEqual([['bank/bob'], null])
-  expect(await desk.run('journal ls --limit 1')).toContain('go on with --after bank/ada')
+  expect(await desk.run('journal ls --limit 1')).toContain('continue with --after bank/ada')
 })
 
-test('journal show tells what each record says', async () => {
+test('journal show decodes each record', async () => {
   await using desk = await openLedger()
   await desk.run('journal show bank/ada')
   expect(desk.out.splice(0).join('\n').split('\n')).toEqual([
@@ -94,7 +94,7 @@ test('journal show tells what each record says', async () => {
   expect(await desk.run('journal show shop')).toBe('2  2026-01-01T00:00:00.000Z  end  epoch 1')
 })
 
-test('journal show begins and ends where it is told, and says so where there is nothing', async () => {
+test('journal show honours its range and reports an empty one', async () => {
   await using desk = await openLedger()
   const numbers = async (line: string): Promise<unknown> =>
     (await desk.answers(line)).map(
@@ -107,10 +107,10 @@ test('journal show begins and ends where it is told, and says so where there is 
     expect(await desk.fail(line)).toMatchObject({ code: 1, fault: { code: 'record-unknown' } })
 })
 
-test('journal verify says that a sound journal is whole, and no where a record cannot be read', async () => {
+test('journal verify passes an intact journal and fails on an unreadable record', async () => {
   await using desk = await openLedger()
   expect((await desk.run('journal verify')).split('\n')).toEqual([
-    '✔ the journal is whole',
+    '✔ the journal is intact',
     'actors   3',
     'records  6',
   ])
@@ -123,7 +123,7 @@ test('journal verify says that a sound journal is whole, and no where a record c
   expect(await desk.run('journal show bank/eve')).toMatch(/\n {2}unreadable {2}Cannot decode/)
 })
 
-test('what is done to files is refused of a journal in memory, and everything of a node without one', async () => {
+test('rejects maintenance of an in-memory journal, and all commands without a journal', async () => {
   await using desk = await openLedger()
   expect(await desk.fail('journal compact')).toMatchObject({ code: 1, fault: { code: 'upkeep-missing' } })
   Object.assign(desk.node.runtime.host, { durability: undefined })
@@ -138,7 +138,7 @@ test('what is done to files is refused of a journal in memory, and everything of
     expect(await desk.fail(line)).toMatchObject({ code: 1, fault: { code: 'journal-missing' } })
 })
 
-test('state --at is the state as it was after that record, of the living and of others, and touches nobody', async () => {
+test('state --at rebuilds historical state without affecting the actor', async () => {
   await using desk = await openLedger()
   const at = (seq: number): Promise<string> => desk.run(`state bank/ada --at ${seq} --definition purse`)
   expect(await at(1)).toBe(`{ owner: 'nobody', balance: 5 }`)
@@ -163,7 +163,7 @@ test('state --at is the state as it was after that record, of the living and of 
   })
 })
 
-test('the state of an entity that sleeps is known by its path, and made with its key', async () => {
+test('rebuilds a passivated entity\'s state from its path and key', async () => {
   await using desk = await openLedger()
   await write(desk.node, 'purse/zoe', [{ events: [['paid', 1, 1]] }])
   expect(await desk.run('state purse/zoe --at 1')).toBe(`{ owner: 'zoe', balance: 1 }`)
@@ -191,7 +191,7 @@ test('replay goes through the events one by one, with the state after each', asy
   })
 })
 
-test('where the first records were dropped the past begins with the snapshot', async () => {
+test('starts from the snapshot when earlier records were dropped', async () => {
   await using desk = await openLedger()
   await write(desk.node, 'bank/old', [
     { events: [['paid', 1, 1]] },
@@ -210,7 +210,7 @@ test('where the first records were dropped the past begins with the snapshot', a
   ])
 })
 
-test('an event that the code of today does not know ends the replay with a fault', async () => {
+test('replay fails on an event unknown to the current code', async () => {
   await using desk = await openLedger()
   await write(desk.node, 'bank/eve', [{ events: [['paid', 1, 1]] }, { events: [['burnt', 1, 1]] }])
   const outcome = await desk.fail('replay bank/eve --definition purse')
@@ -218,7 +218,7 @@ test('an event that the code of today does not know ends the replay with a fault
   expect(desk.out.at(-1)).toContain('balance: 1')
 })
 
-test('journal verify shows what the files are found to be, and where', async () => {
+test('journal verify prints findings with their locations', async () => {
   await using desk = await openLedger()
   const upkeep = giveUpkeep(desk.node)
   upkeep.findings.push(
@@ -244,13 +244,13 @@ test('journal verify shows what the files are found to be, and where', async () 
   ])
 })
 
-test('journal compact tells what it has given back', async () => {
+test('journal compact reports the reclaimed space', async () => {
   await using desk = await openLedger()
   giveUpkeep(desk.node)
   expect(await desk.run('journal compact')).toBe('✔ 9 bytes → 5 bytes, 2 → 1 segment, 3 records dropped')
 })
 
-test('long work is followed by a bar on a terminal, by a line now and then elsewhere, and by nothing in JSON', async () => {
+test('shows progress as a bar on a terminal, as lines on a pipe, and not in JSON', async () => {
   const told = async (options: Parameters<typeof openDesk>[0], line: string): Promise<Desk> => {
     await using desk = await openLedger(options)
     const upkeep = giveUpkeep(desk.node)
@@ -272,10 +272,10 @@ test('long work is followed by a bar on a terminal, by a line now and then elsew
   expect([...json.redrawn, ...json.notices]).toEqual([])
 })
 
-test('a family of commands is explained as one, and its first word alone is none', async () => {
+test('a command group has help and requires a subcommand', async () => {
   await using desk = await openDesk()
   for (const line of ['help journal', 'journal --help'])
-    expect(await desk.run(line)).toMatch(/^ {2}journal ls {7}Lists the actors[\s\S]*journal compact/)
+    expect(await desk.run(line)).toMatch(/^ {2}journal ls {7}List the actors[\s\S]*journal compact/)
   expect(await desk.run('help journal ls')).toBe(await desk.run('journal ls --help'))
   expect(await desk.fail('journal')).toMatchObject({
     code: 2,

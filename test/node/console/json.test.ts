@@ -1,4 +1,4 @@
-// Tests of the envelope: every command can answer programs, with all that people see.
+// Every command's JSON output includes the data in its text output.
 import { expect, test } from 'vitest'
 import { commands } from '../../../node/console/table.ts'
 import { openDesk } from './desk.ts'
@@ -53,7 +53,7 @@ const lines: Readonly<Record<string, readonly [line: string, data: object]>> = {
   exit: ['exit', {}],
 }
 
-/** What needs a cluster: its envelopes are tested beside what it tells, in cluster.test.ts. */
+/** Commands that need a cluster; covered by cluster.test.ts. */
 const clustered: readonly string[] = [
   'nodes',
   'cluster',
@@ -69,7 +69,7 @@ const clustered: readonly string[] = [
 ]
 const alone = commands.filter(({ name }) => !clustered.includes(name))
 
-/** What needs threads to be of any use. */
+/** Commands that need worker threads. */
 const threaded: readonly string[] = ['threads', 'move', 'spread', 'rebalance']
 /** Tables that have a row only where threads are really busy. */
 const mayBeEmpty: readonly string[] = ['spread', 'rebalance']
@@ -142,7 +142,7 @@ test.each(alone.map((command) => [command.name, command] as const))(
   },
 )
 
-test('a console that speaks JSON says everything in envelopes, faults too', async () => {
+test('JSON mode wraps results and faults in envelopes', async () => {
   await using desk = await openDesk({ isJson: true })
   await desk.run('spawn counter clicks', 'tell clicks incremant', 'frobnicate', 'ask clicks value')
   expect(desk.notices).toEqual([])
@@ -159,7 +159,7 @@ test('a console that speaks JSON says everything in envelopes, faults too', asyn
   })
 })
 
-test('a line that asks for JSON gets its fault as JSON, also when it is not understood', async () => {
+test('--json applies to parse errors', async () => {
   await using desk = await openDesk()
   expect((await desk.answers('ls --limt 3'))[0]).toMatchObject({
     status: 'error',
@@ -179,7 +179,7 @@ test('a stream that is cancelled ends with a record that says so', async () => {
   expect(JSON.parse(desk.out.at(-1) ?? '')).toMatchObject({ command: 'tail', end: { reason: 'cancelled' } })
 })
 
-test('every envelope stands on one line, whatever it carries', async () => {
+test('every envelope is a single line', async () => {
   await using desk = await openDesk()
   await desk.run('spawn keeper box', String.raw`tell box keep 'a\nb\u2028c'`, 'ask box kept --json')
   expect(desk.out.at(-1)?.split('\n')).toHaveLength(1)

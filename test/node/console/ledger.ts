@@ -1,4 +1,4 @@
-// A ledger: durable actors for tests of the console's journal commands, and a journal that their records were put into by hand.
+// Durable actors and prepared records for journal command tests.
 import { defineActor } from 'troupe'
 import type { Commit } from '../../../runtime/commit.ts'
 import type { Append, Journal } from '../../../runtime/journal.ts'
@@ -31,7 +31,7 @@ export const purse = defineActor('purse', {
   },
 })
 
-/** What a record is, as far as it is not the usual. */
+/** Overrides for a record's defaults. */
 export type Entry = Commit & { readonly of?: Partial<Append> }
 
 /** Puts records into the journal of a node, as its actors would. */
@@ -61,10 +61,10 @@ function appended(journal: Journal, append: Append): Promise<void> {
   })
 }
 
-/** Says of the journal of a node what it is told to, as if there were files. */
+/** Fake journal maintenance with scripted results. */
 export class ToldUpkeep implements JournalUpkeep {
   readonly findings: JournalFinding[] = []
-  /** How far a check and a compaction have come, until they are let go. */
+  /** Progress reported by verify and compact until they are released. */
   progress: ((done: number, all: number) => void) | undefined = undefined
   readonly #held: (() => void)[] = []
   isHeld = false

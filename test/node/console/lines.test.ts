@@ -1,4 +1,4 @@
-// Tests of lines: however the bytes are cut, the lines are the same.
+// Line splitting.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { linesOf } from '../../../node/console/lines.ts'
@@ -38,18 +38,18 @@ test('lines do not depend on where the chunks end', async () => {
   )
 })
 
-test('a last line without an end is a line, and an end at the end makes none', async () => {
+test('the final newline is optional', async () => {
   expect(await linesFrom([bytes('a\nb')])).toEqual(['a', 'b'])
   expect(await linesFrom([bytes('a\nb\n')])).toEqual(['a', 'b'])
   expect(await linesFrom([bytes('')])).toEqual([])
   expect(await linesFrom([bytes('\n\n')])).toEqual(['', ''])
 })
 
-test('a byte order mark at the start belongs to no line', async () => {
+test('strips a leading byte order mark', async () => {
   expect(await linesFrom([new Uint8Array([0xef, 0xbb]), new Uint8Array([0xbf, 0x61])])).toEqual(['a'])
 })
 
-test('of a line that is too long so much is kept that it is seen to be, and the next one is whole', async () => {
+test('truncates an overlong line detectably and preserves the next one', async () => {
   const chunk = bytes('x'.repeat(1_000_000))
   const [long = '', next] = await linesFrom([chunk, chunk, chunk, bytes('\nnext\n')])
   expect(long.length).toBeGreaterThan(lineCharactersMax)

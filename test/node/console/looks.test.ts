@@ -1,4 +1,4 @@
-// Tests of the commands that look: what they show of what is there.
+// Read-only inspection commands.
 import { expect, test } from 'vitest'
 import { openDesk } from './desk.ts'
 
@@ -81,7 +81,7 @@ test('each status has a sign and a word, also where there is only ASCII', async 
   await desk.run('kill bed')
 })
 
-test('info tells how long this life has lasted and what the actor knows', async () => {
+test('info shows uptime and supported messages', async () => {
   await using desk = await openDesk()
   await desk.run('spawn counter clicks')
   await desk.node.advance(90_000)
@@ -90,7 +90,7 @@ test('info tells how long this life has lasted and what the actor knows', async 
   const info = await desk.run('info clicks')
   expect(info).toMatch(/^up +3\.5s$/m)
   expect(info).toMatch(/^messages +crash, increment, value$/m)
-  expect(info).toMatch(/^accepted +1 = 0 handled \+ 0 waiting \+ 0 stashed \+ 0 in hand \+ 1 dead$/m)
+  expect(info).toMatch(/^accepted +1 = 0 handled \+ 0 waiting \+ 0 stashed \+ 0 in progress \+ 1 dead$/m)
 })
 
 test('state shows own data and parts of it without running a getter', async () => {
@@ -119,7 +119,7 @@ test('mailbox shows the next messages in their order and counts the others', asy
   const asking = await desk.begin('ask bed wake --timeout 1s')
   const lines = (await desk.run('mailbox bed --peek 2')).split('\n')
   expect(lines).toEqual([
-    '3 of 100000 messages wait',
+    '3 of 100000 messages queued',
     '#  KIND   MESSAGE  PAYLOAD   FROM',
     '1  tell   wake     { n: 1 }',
     '2  timer  wake               bed',
@@ -130,7 +130,7 @@ test('mailbox shows the next messages in their order and counts the others', asy
   await desk.run('resume bed', 'stop bed')
 })
 
-test('why says with what an actor is busy and since when', async () => {
+test('why shows the current message and its duration', async () => {
   await using desk = await openDesk()
   await desk.run('spawn sleeper bed', 'tell bed forever')
   await desk.node.advance(83_000)
@@ -138,7 +138,7 @@ test('why says with what an actor is busy and since when', async () => {
   await desk.run('kill bed')
 })
 
-test('why tells of a backoff: the attempt and the next start', async () => {
+test('why shows the backoff attempt and next start', async () => {
   await using desk = await openDesk()
   await desk.run('spawn shaky s', 'tell s crash')
   await desk.node.advance(4_000)
@@ -148,7 +148,7 @@ test('why tells of a backoff: the attempt and the next start', async () => {
   expect(why).toMatch(/handler-failed +s +crash/)
 })
 
-test('why remembers who has ended, with its exit, events and dead letters', async () => {
+test('why shows a stopped actor\'s exit, events and dead letters', async () => {
   await using desk = await openDesk()
   await desk.run('spawn counter clicks', ...Array.from({ length: 4 }, () => 'tell clicks crash'))
   const why = await desk.run('why clicks')
@@ -157,7 +157,7 @@ test('why remembers who has ended, with its exit, events and dead letters', asyn
   expect(why).toContain('Dead letters')
 })
 
-test('audit adds up, and the answer is no if a sum does not reconcile', async () => {
+test('audit fails when the counters do not reconcile', async () => {
   await using desk = await openDesk()
   await desk.run('spawn counter clicks', 'tell clicks increment', 'tell clicks crash')
   expect(await desk.run('audit')).toMatch(
@@ -190,7 +190,7 @@ test('definitions lists what is loaded with its messages', async () => {
   expect(await desk.run('definitions counter')).toMatch(/counter +1 +crash increment value +\/.*counter\.ts$/)
 })
 
-test('tail follows one actor and all below it, from what is kept on, until its bounds', async () => {
+test('tail streams a subtree\'s retained and live events up to its limit', async () => {
   await using desk = await openDesk()
   await desk.run('spawn family f 1', 'spawn counter clicks')
   const tailing = await desk.begin('tail f --since 1m --count 4')
@@ -274,7 +274,7 @@ test('a trace on a terminal is a diagram, and ends after its time', async () => 
   ])
 })
 
-test('top looks once without a terminal, after a second, and sorts by what was asked for', async () => {
+test('top prints one sorted sample without a terminal', async () => {
   await using desk = await openDesk()
   await desk.run(
     'spawn counter quick',

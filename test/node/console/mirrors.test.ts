@@ -1,4 +1,4 @@
-// Tests of the command mirrors: who has copies of whose records, and what each node has of one actor.
+// The `mirrors` command.
 import { expect, test } from 'vitest'
 import { ClusterDesks } from './cluster-desk.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
@@ -16,7 +16,7 @@ async function openBank(names: readonly string[]): Promise<ClusterDesks> {
   return new ClusterDesks(cluster)
 }
 
-test('each node is told with its mirror, and how much that has', async () => {
+test('lists each node\'s mirror and its progress', async () => {
   await using desks = await openBank(['a', 'b', 'c'])
   const a = desks.desk('a')
   await a.run(`spawn account bank/ada 'Ada'`, 'ask bank/ada deposit 5')
@@ -27,7 +27,7 @@ test('each node is told with its mirror, and how much that has', async () => {
   expect(await a.data('mirrors --node b')).toMatchObject({ mirrors: [{ node: 'b', held: 0 }] })
 })
 
-test('of one actor each node tells what it has, also where it lived before', async () => {
+test('shows an actor\'s replicas, including former homes', async () => {
   await using desks = await openBank(['a', 'b', 'c'])
   const a = desks.desk('a')
   await a.run(`spawn account bank/ada 'Ada'`, 'ask bank/ada deposit 5', 'ask bank/ada deposit 5')

@@ -1,4 +1,4 @@
-// Tests of the command move between nodes: when it asks first, and what an interrupt comes to.
+// Confirmation and cancellation of `move`.
 import { expect, test } from 'vitest'
 import { flag } from '../../../node/verbs/parameter.ts'
 import { own } from '../../../node/console/command.ts'
@@ -7,7 +7,7 @@ import { openTty } from './tty.ts'
 
 const three = ['a', 'b', 'c'] as const
 
-test('a move that takes children along is made after a yes alone, and without a question for who says --yes', async () => {
+test('confirms a move with children unless --yes is given', async () => {
   const load = ['../../../scenarios/hello/counter.ts', '../threads/traveller.ts']
   await using desks = await openDesks(three, {
     load: load.map((file) => new URL(file, import.meta.url).pathname),
@@ -23,7 +23,7 @@ test('a move that takes children along is made after a yes alone, and without a 
   ])
   expect(await a.run('move clicks b')).toMatch(/^✔ moved clicks/)
   expect(await a.run('move home b --yes')).toMatch(/^✔ moved home/)
-  expect(await a.run('move home b')).toBe('home lives on node b already')
+  expect(await a.run('move home b')).toBe('home is already on node b')
   expect(a.questions).toHaveLength(1)
   a.reply = true
   expect(await a.run('move home c')).toMatch(/^✔ moved home from node b to node c/)
@@ -33,7 +33,7 @@ test('a move that takes children along is made after a yes alone, and without a 
   expect(a.questions).toHaveLength(2)
 })
 
-test('an interrupt takes a move back, and says so', async () => {
+test('an interrupt aborts a move and reports it', async () => {
   await using desks = await openDesks(three)
   const a = desks.desk('a')
   await a.run('spawn sleeper bed')

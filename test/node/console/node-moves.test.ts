@@ -11,7 +11,7 @@ test('roots of a full node are spread over the others, each with its reason', as
   expect(await a.run('cluster spread --dry-run')).toMatch(/^PATH .*\np +b +a +planned +"b" has 4 roots/)
   expect(await a.run('cluster spread')).toMatch(/\np +b +a +moved +\S+ +"b" has 4 roots.*\nq +b +a +moved/)
   expect(await a.run('ask p value')).toBe('3')
-  expect(await a.run('cluster spread')).toBe('nothing to move: the nodes are about level')
+  expect(await a.run('cluster spread')).toBe('nothing to move: the nodes are balanced')
 })
 
 test.each([0, 1])(
@@ -31,11 +31,11 @@ test.each([0, 1])(
       /\nclicks +c +b +planned +"b" sends it (?:99|100|101) messages\/s, "c" \d$/,
     )
     expect(await a.run('cluster rebalance')).toMatch(/\nclicks +c +b +moved /)
-    expect(await a.run('cluster rebalance')).toBe('nothing to move: nobody is sent more from another node')
+    expect(await a.run('cluster rebalance')).toBe('nothing to move: no root receives more messages from another node')
   },
 )
 
-test('a share of the roots is upgraded and watched; when one fails there all go back, and the answer is no', async () => {
+test('upgrades a percentage of roots and rolls all back when one fails', async () => {
   await using desks = await twoVersions('new')
   const { cluster } = desks
   const a = desks.desk('a')
@@ -44,10 +44,10 @@ test('a share of the roots is upgraded and watched; when one fails there all go 
     /\none +a +b +planned +basket@1 runs on "a", basket@2 runs on "b"$/,
   )
   expect(await a.run('cluster upgrade --percent 50 --watch 1s')).toMatch(
-    /\none +a +b +moved .*\n✔ watched for 1s: none has failed$/,
+    /\none +a +b +moved .*\n✔ watched for 1s: no failures$/,
   )
   expect(await a.run('ask one add')).toBe('3')
-  expect(await a.run('cluster upgrade --percent 50')).toMatch(/^nothing to move: 50 % run the newest/)
+  expect(await a.run('cluster upgrade --percent 50')).toMatch(/^nothing to move: 50 % already run the newest/)
   const upgrading = a.begin('cluster upgrade --watch 2s')
   await cluster.advance(1_000)
   a.node.find('two')?.tell('fail')
@@ -56,16 +56,16 @@ test('a share of the roots is upgraded and watched; when one fails there all go 
   expect(await a.run('cluster rollback --dry-run')).toMatch(/\none +b +a +planned /)
   expect(await a.run('cluster rollback')).toMatch(/\none +b +a +moved /)
   expect(await a.run('ask one add')).toBe('4')
-  expect(await a.run('cluster rollback')).toMatch(/^nothing to move: all run the oldest/)
+  expect(await a.run('cluster rollback')).toMatch(/^nothing to move: all roots already run the oldest/)
 })
 
-test('who cannot come back is told before, and asked about; a rollback tells why it stays', async () => {
+test('confirms irreversible upgrades, and rollback explains why they stay', async () => {
   await using desks = await twoVersions('one-way')
   const a = desks.desk('a')
   const reason = 'version 1 of "basket" is there, and version 2 has no downgrade'
   await a.run('spawn basket one')
   expect(await a.run('cluster upgrade --dry-run')).toMatch(
-    `1 cannot come back:\n  one  Cannot bring it back: ${reason}`,
+    `1 cannot be rolled back:\n  one  Cannot bring it back: ${reason}`,
   )
   a.reply = false
   expect(await a.run('cluster upgrade')).toMatch(/^command-cancelled/)
@@ -77,7 +77,7 @@ test('who cannot come back is told before, and asked about; a rollback tells why
   }
 })
 
-test('what has moved to nodes with a label goes back when one of them fails there', async () => {
+test('rolls back an upgrade by label when a root fails', async () => {
   await using desks = await openDesks(['a'])
   const { cluster } = desks
   const load = castFiles.map((file) => new URL(file).pathname)

@@ -22,7 +22,7 @@ test('answers go to one stream, faults to the other, and neither has a prompt, a
   expect(code).toBe(1)
 })
 
-test('the exit code is that of the first line that failed, and the others run all the same', async () => {
+test('continues after a failure and exits with the first failure\'s code', async () => {
   expect(await piped('ls --limt\ninfo nobody\nspawn counter c')).toMatchObject({ code: 2, out: 'c\n' })
   expect(await piped('info nobody\nls --limt\nspawn counter c')).toMatchObject({ code: 1, out: 'c\n' })
   expect(await piped('# nothing\n\n')).toEqual({ code: 0, out: '', err: '' })
@@ -46,7 +46,7 @@ test('a file that cannot be loaded keeps the session from beginning', async () =
   await expect(tty.ended).rejects.toMatchObject({ code: 'file-unloadable' })
 })
 
-test('a node whose name is no name is not started', () => {
+test('rejects an invalid node name', () => {
   expect(() => new Tty({ isTerminal: false, input: { name: 'a/b' } })).toThrow(
     expect.objectContaining({ code: 'name-invalid' }),
   )

@@ -1,4 +1,4 @@
-// Tests of progress: what a look at long work says, when it is said, and that nothing stays of it.
+// Progress reporting.
 import { expect, test } from 'vitest'
 import { ManualClock } from 'troupe/testing'
 import { Progress, progressLine, progressText } from '../../../node/console/progress.ts'
@@ -35,7 +35,7 @@ function begin(isRedrawn: boolean, parts: Partial<ProgressParts> = {}): Seen {
   return { clock, shown, told, progress }
 }
 
-test('work that is over soon is never spoken of', async () => {
+test('prints nothing for a short operation', async () => {
   const { clock, shown, progress } = begin(true)
   progress.report(1, 2)
   await clock.advance(299)
@@ -56,7 +56,7 @@ test('a line is redrawn ten times a second with rate and time left, and taken aw
   expect(shown.at(-1)).toBe('')
 })
 
-test('where nothing can be redrawn a line is told each five seconds', async () => {
+test('prints a line every five seconds without a terminal', async () => {
   const { clock, told, progress } = begin(false)
   progress.report(10, 100)
   await clock.advance(14_999)
@@ -66,7 +66,7 @@ test('where nothing can be redrawn a line is told each five seconds', async () =
   expect(told).toHaveLength(2)
 })
 
-test('work of which nothing is known yet says nothing', async () => {
+test('prints nothing until the total is known', async () => {
   const { clock, shown, progress } = begin(true)
   await clock.advance(5_000)
   progress.end()
@@ -75,7 +75,7 @@ test('work of which nothing is known yet says nothing', async () => {
 
 const stand = { done: 1_610_612_736, all: 3_221_225_472, rate: 104_857_600, elapsedMs: 16_000 }
 
-test('the bar has the width that the terminal leaves it, and goes where there is none', () => {
+test('fits the bar to the terminal and hides it when too narrow', () => {
   const line = (columns: number): string =>
     progressLine(stand, { style: styleOf(columns), name: 'x', counts: 'bytes' })
   expect(line(100)).toBe(`${'█'.repeat(15)}${'░'.repeat(15)}   50 %, 1.5 GiB of 3.0 GiB, 100 MiB/s, 16s left`)
@@ -83,7 +83,7 @@ test('the bar has the width that the terminal leaves it, and goes where there is
   expect(line(40)).toMatch(/^ 50 %, 1\.5 GiB/)
 })
 
-test('where there is only ASCII the bar is of ASCII, and colour is there only where it is wanted', () => {
+test('honours ASCII and colour settings', () => {
   const ascii = progressLine(stand, { style: styleOf(100, { LANG: 'C', NO_COLOR: '1' }), name: 'x' })
   expect(ascii).toMatch(/^\[#{15}-{15}\] {3}50 %/)
   expect(progressLine(stand, { style: styleOf(100, { LANG: 'C', FORCE_COLOR: '1' }), name: 'x' })).toContain(
@@ -91,7 +91,7 @@ test('where there is only ASCII the bar is of ASCII, and colour is there only wh
   )
 })
 
-test('more than all is all, and no rate gives no guess', () => {
+test('clamps to 100 percent and omits the estimate without a rate', () => {
   const over = { done: 12, all: 10, rate: 0, elapsedMs: 5 }
   expect(progressText(over, { style: styleOf(80), name: 'work' })).toBe('work  100 %, 10 of 10')
 })

@@ -42,7 +42,7 @@ test('the exit code of a script is that of the line that failed', async () => {
   expect(fault?.message).toMatch(/^outer:2: inner:1: Cannot run "ls"/)
 })
 
-test('an answer that is no stops a script', async () => {
+test('a negative result stops a script', async () => {
   await using desk = await openDesk()
   await desk.run('spawn counter clicks')
   const cell = desk.node.runtime.cellAt('clicks')
@@ -57,14 +57,14 @@ test('an answer that is no stops a script', async () => {
   cell.accepted--
 })
 
-test('scripts that run each other in a circle are stopped', async () => {
+test('stops recursive scripts', async () => {
   await using desk = await openDesk()
   desk.disk.files.set('a', 'run b')
   desk.disk.files.set('b', 'run a')
   const { fault } = await desk.console.execute('run a')
   expect(fault).toMatchObject({
     code: 'script-too-deep',
-    message: expect.stringContaining(`${scriptDepthMax} scripts`),
+    message: expect.stringContaining(`more than ${scriptDepthMax} deep`),
   })
   expect(await desk.console.execute('ls')).toEqual({ code: 0 })
 })
@@ -94,7 +94,7 @@ test('exit in a script ends the script and the console', async () => {
   expect(desk.out).toEqual([])
 })
 
-test('the lines of a script answer as the line that runs it, or as they say themselves', async () => {
+test('script lines inherit --json or set it themselves', async () => {
   await using desk = await openDesk()
   desk.disk.files.set('demo', 'spawn counter clicks --json\nask clicks value')
   await desk.run('run demo')

@@ -1,4 +1,4 @@
-// Tests of style: what the surroundings say decides, and meaning is never in colour alone.
+// Detection of colour, character set and width.
 import { expect, test } from 'vitest'
 import { Style } from '../../../node/console/style.ts'
 import { timeText } from '../../../node/console/time-text.ts'
@@ -42,13 +42,13 @@ test('without UTF-8 text from outside is shown in ASCII', () => {
   expect(style({}).safe('café \u202E')).toBe(String.raw`caf? \u{202e}`)
 })
 
-test('a terminal that is very narrow, or says nothing of its width, has a width all the same', () => {
+test('applies a minimum and a default width', () => {
   expect(style({ columns: 3 }).columns).toBe(20)
   expect(style({}).columns).toBe(80)
   expect(style({ isTerminal: false, columns: 300 }).columns).toBe(80)
 })
 
-test('a time is told as long as a glance takes', () => {
+test('formats durations compactly', () => {
   const told: readonly (readonly [number, string])[] = [
     [0, '0ms'],
     [0.44, '0.4ms'],

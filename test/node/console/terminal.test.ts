@@ -3,11 +3,11 @@ import { expect, test } from 'vitest'
 import { MemoryDisk } from '../memory-disk.ts'
 import { historyFile, openTty, readable } from './tty.ts'
 
-test('a banner shows three lines to try, which do what they promise, and the prompt names the node', async () => {
+test('the banner\'s examples work and the prompt names the node', async () => {
   const tty = await openTty({ input: { name: 'amsterdam' } })
   const first = readable(tty.stdout.text)
   expect(first).toMatch(
-    /^Troupe \S+, node amsterdam; it knows account, counter, .*\. Try:\n {2}spawn counter clicks\n/,
+    /^Troupe \S+, node amsterdam; loaded account, counter, .*\. Try:\n {2}spawn counter clicks\n/,
   )
   const tries = first
     .split('\n')
@@ -39,7 +39,7 @@ test('the history goes back with the arrow, also to lines of an earlier console,
   expect(disk.files.get(historyFile)).toBe('spawn counter old\nspawn counter old\n')
 })
 
-test('a disk that cannot keep the history is no reason to fail', async () => {
+test('ignores history write errors', async () => {
   const disk = new MemoryDisk()
   disk.isFull = true
   const tty = await openTty({ disk })
@@ -60,7 +60,7 @@ test('Ctrl-C cancels the command that runs, and the prompt comes back', async ()
 
 test('Ctrl-C at the prompt drops the line; twice within two seconds it leaves with 130', async () => {
   const tty = await openTty()
-  expect(await tty.say('half a li{Ctrl-C}')).toContain('Ctrl-C again leaves.')
+  expect(await tty.say('half a li{Ctrl-C}')).toContain('Press Ctrl-C again to exit.')
   expect(await tty.say('tree{Enter}')).toContain('0 actors')
   await tty.clock.advance(2_001)
   await tty.type('{Ctrl-C}')
@@ -71,7 +71,7 @@ test('Ctrl-C at the prompt drops the line; twice within two seconds it leaves wi
   expect(tty.stdin.isRaw).toBe(false)
 })
 
-test('Ctrl-C at the prompt ends the streams beside it and drops the line, too', async () => {
+test('Ctrl-C at the prompt stops background jobs and clears the line', async () => {
   const tty = await openTty()
   await tty.type('tail &{Enter}half a li')
   expect(await tty.say('{Ctrl-C}')).toContain('tail has ended')
@@ -80,7 +80,7 @@ test('Ctrl-C at the prompt ends the streams beside it and drops the line, too', 
   expect(await tty.ended).toBe(0)
 })
 
-test('exit leaves with 0, and actors end with their last word', async () => {
+test('exit runs stop hooks and returns 0', async () => {
   const tty = await openTty()
   await tty.type('spawn family f{Enter}exit{Enter}')
   expect(await tty.ended).toBe(0)
@@ -96,7 +96,7 @@ test('several lines that are pasted run in their order', async () => {
   expect(await tty.ended).toBe(0)
 })
 
-test('what fails and heals while nobody asks is told above the line that is typed', async () => {
+test('prints failures and restarts above the input line', async () => {
   const tty = await openTty()
   await tty.type('spawn shaky s{Enter}tell s crash{Enter}')
   expect(readable(tty.stdout.text)).toMatch(/✖ s failed: handler-failed: .*shaken\n/)
@@ -109,7 +109,7 @@ test('what fails and heals while nobody asks is told above the line that is type
   expect(await tty.ended).toBe(0)
 })
 
-test('a storm of failures is told in a few lines', async () => {
+test('rate-limits failure notifications', async () => {
   const tty = await openTty()
   await tty.type('spawn villain v{Enter}')
   const from = tty.stdout.text.length
@@ -124,7 +124,7 @@ test('a storm of failures is told in a few lines', async () => {
   expect(await tty.ended).toBe(0)
 })
 
-test('top takes the screen, hides what is typed, and gives all back', async () => {
+test('top uses the full screen, hides input and restores the terminal', async () => {
   const tty = await openTty()
   await tty.type('spawn counter clicks{Enter}top{Enter}')
   await tty.clock.advance(1_000)
@@ -169,7 +169,7 @@ test('on a dumb terminal nothing moves the cursor or has a colour', async () => 
   expect(await tty.ended).toBe(0)
 })
 
-test('code that fails where nobody waits is told, counted, and told ever more rarely', async () => {
+test('counts uncaught errors and reports them at a decreasing rate', async () => {
   const tty = await openTty()
   for (let n = 1; n <= 20; n++) tty.session.uncaught(new Error(`stray ${n}`))
   const told = [...readable(tty.stdout.text).matchAll(/uncaught: Error: stray (\d+)/g)].map(([, n]) =>
@@ -182,7 +182,7 @@ test('code that fails where nobody waits is told, counted, and told ever more ra
   expect(await tty.ended).toBe(0)
 })
 
-test('a signal ends the session kindly with 130', async () => {
+test('a signal shuts down gracefully with 130', async () => {
   const tty = await openTty()
   await tty.type('spawn family f{Enter}')
   tty.session.interrupt()

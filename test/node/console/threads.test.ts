@@ -1,4 +1,4 @@
-// Tests of the console on a node with threads: what it completes, tells and prints.
+// The console on a node with worker threads.
 import { expect, test } from 'vitest'
 import { banner } from '../../../node/console/banner.ts'
 import { Bulletin } from '../../../node/console/bulletin.ts'
@@ -43,7 +43,7 @@ test('Tab does not wait long for a thread that is blocked', async () => {
   desk.node.threads.thaw(1)
 })
 
-test('what fails in any thread is told at the prompt, and so is the loss of one', async () => {
+test('notifies about failures in any thread and about thread loss', async () => {
   await using desk = await openSet()
   const told: string[] = []
   const bulletin = new Bulletin(desk.node, desk.style, (text) => void told.push(text))
@@ -79,16 +79,16 @@ test('threads are listed with what is in them', async () => {
   ])
 })
 
-test('without threads there is one line, and a word on how to have more', async () => {
+test('without workers, threads prints one row and a hint', async () => {
   await using desk = await openDesk()
-  expect(await desk.run('threads')).toMatch(/main[\s\S]*"troupe --threads 2" starts two more/)
+  expect(await desk.run('threads')).toMatch(/main[\s\S]*"troupe --threads 2" starts two workers/)
   for (const line of ['move clicks 1', 'spread', 'rebalance --dry-run'])
     expect((await desk.fail(line)).fault?.code).toBe('thread-unknown')
   expect(await desk.run('spawn counter a --place main', 'spawn counter b --place auto')).toBe('b')
   expect((await desk.fail('spawn counter c --place 1')).fault?.code).toBe('thread-unknown')
 })
 
-test('a move is told with what went and how long it took, and a plan with what would', async () => {
+test('move prints its size and pause, and a dry run prints the plan', async () => {
   await using desk = await openSet()
   expect(await desk.run('move f 1 --dry-run')).toMatch(/^✖ state-unmovable: /)
   expect(await desk.console.execute('move f 1 --dry-run')).toEqual({ code: 1 })
@@ -98,28 +98,28 @@ test('a move is told with what went and how long it took, and a plan with what w
   expect(await desk.run('move clicks 2')).toMatch(
     /^✔ moved clicks from thread 1 to thread 2: .*, paused for 0ms$/,
   )
-  expect(await desk.run('move clicks 2')).toBe('clicks lives in thread 2 already')
+  expect(await desk.run('move clicks 2')).toBe('clicks is already in thread 2')
 })
 
-test('the books of all threads are told as one', async () => {
+test('audit sums the counters of all threads', async () => {
   await using desk = await openSet()
   await desk.run('tell clicks increment', 'tell clocks crash')
   expect(await desk.run('audit')).toMatch(
-    /^✔ every message is accounted for\naccepted +2 = 1 handled .* 1 dead[\s\S]*on the way +0 between 3 threads/,
+    /^✔ every message is accounted for\naccepted +2 = 1 handled .* 1 dead[\s\S]*in transit +0 between 3 threads/,
   )
   desk.node.killThread(1)
   await desk.node.settle()
-  expect(await desk.run('audit')).toMatch(/^lost +1 threads with what they had counted$/m)
+  expect(await desk.run('audit')).toMatch(/^lost +1 threads and their counters$/m)
 })
 
-test('a node has at least no threads, and at most 63', async () => {
+test('accepts 0 to 63 threads', async () => {
   for (const threads of [-1, 64, 1.5]) {
     await using node = new TestNode({ threads })
     await expect(node.openThreads()).rejects.toMatchObject({ code: 'threads-invalid' })
   }
 })
 
-test('sizes are told as a glance takes them', () => {
+test('formats sizes compactly', () => {
   expect([1, 120, 1_536, 40 * 1_024, 3 * 2 ** 20, 5 * 2 ** 40].map((size) => sizeText(size))).toEqual([
     '1 byte',
     '120 bytes',

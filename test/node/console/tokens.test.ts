@@ -1,4 +1,4 @@
-// Tests of tokens: a line is cut at spaces, and never within quotes or brackets.
+// Line tokenization.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Fault } from 'troupe'
@@ -6,7 +6,7 @@ import { tokensFrom, tokensOf } from '../../../node/console/tokens.ts'
 
 const cut = (line: string): string[] => tokensOf(line).map(({ text }) => text)
 
-test('words are cut at spaces, literals hold together', () => {
+test('splits at spaces and keeps literals together', () => {
   expect(cut('tell  a\tb   {x: 1, y: [2, "} \\" ("]} ')).toEqual([
     'tell',
     'a',
@@ -23,7 +23,7 @@ test('an empty line and a comment have no words', () => {
   expect(cut('tell a #1')).toEqual(['tell', 'a', '#1'])
 })
 
-test('whatever the line, it is cut into pieces of itself or refused with a place in it', () => {
+test('any line yields substrings or an error with a position', () => {
   fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom(...`ab "'\\{[()]}=#\t`), maxLength: 40 }), (line) => {
       try {
@@ -57,6 +57,6 @@ test('a quoted string of any text is one word', () => {
   )
 })
 
-test('words that a shell has cut are taken as they are', () => {
+test('keeps shell arguments unchanged', () => {
   expect(tokensFrom(['run', 'my file', '{a: 1']).map(({ text }) => text)).toEqual(['run', 'my file', '{a: 1'])
 })

@@ -11,7 +11,7 @@ import { MemoryDisk } from '../memory-disk.ts'
 import type { AnyCommand } from '../../../node/console/command.ts'
 import type { ProgramInput } from '../../../node/console/program.ts'
 
-/** What a program takes when nothing is given but the cast. */
+/** Default options with the fixture actors loaded. */
 export const plainInput: ProgramInput = {
   load: castFiles,
   name: undefined,
@@ -50,7 +50,7 @@ export class Sheet extends Writable {
     done()
   }
 
-  /** Waits until the text ends so. */
+  /** Waits until the output ends with the given text. */
   async until(end: string): Promise<void> {
     while (!readable(this.text).endsWith(end)) await once(this, 'written')
   }
@@ -90,7 +90,7 @@ export class Tty {
   readonly stderr: Sheet
   readonly disk: MemoryDisk
   readonly session: Session
-  /** The exit code, or the fault that the session could not begin for. */
+  /** Resolves to the exit code, or rejects if startup fails. */
   readonly ended: Promise<number>
 
   constructor({
@@ -120,7 +120,7 @@ export class Tty {
       },
     )
     this.ended = this.session.run()
-    // A test that expects a fault awaits it; until then nobody may call it unhandled.
+    // Avoid an unhandled rejection before the test awaits it.
     this.ended.catch(() => {})
   }
 

@@ -1,4 +1,4 @@
-// Tests of values as people see them: literals that can be sent again, and nothing that could harm a terminal.
+// Values print as terminal-safe JSON5.
 import fc from 'fast-check'
 import json5 from 'json5'
 import { expect, test } from 'vitest'
@@ -9,7 +9,7 @@ import type { Plain } from '../../../node/plain.ts'
 const style = new Style({ env: { LANG: 'C.UTF-8' }, isTerminal: false })
 const ascii = new Style({ env: {}, isTerminal: false })
 
-/** Keys that are no marks. */
+/** Keys that are not type tags. */
 const key = fc
   .string({ unit: 'binary' })
   .filter((text) => !text.startsWith('$') && text !== '__proto__')
@@ -26,7 +26,7 @@ const { plain } = fc.letrec<{ plain: Plain }>((tie) => ({
   ),
 }))
 
-test('what is shown can be typed again: as JSON5 it is the same value', () => {
+test('printed values round-trip through JSON5', () => {
   fc.assert(
     fc.property(plain, (value) => {
       expect(json5.parse(valueText(value, style))).toEqual(value)
@@ -44,7 +44,7 @@ test('nothing unprintable is shown, and without UTF-8 only ASCII', () => {
   )
 })
 
-test('a short value stands on one line, a long one is broken up', () => {
+test('prints short values inline and wraps long ones', () => {
   expect(valueText({ a: 1, 'b c': [true, null] }, style)).toBe(`{ a: 1, 'b c': [true, null] }`)
   expect(valueText({ list: ['x'.repeat(40), 'y'.repeat(40)], n: 1 }, style)).toBe(
     ['{', '  list: [', `    '${'x'.repeat(40)}',`, `    '${'y'.repeat(40)}',`, '  ],', '  n: 1,', '}'].join(
@@ -60,7 +60,7 @@ test('a line is cut where it gets too long', () => {
   expect(valueLine(undefined, style)).toBe('')
 })
 
-test('what JSON does not know has a form of its own', () => {
+test('formats non-JSON values', () => {
   const shown: readonly (readonly [Plain, string])[] = [
     [{ $ref: 'bank/ada' }, '<ref bank/ada>'],
     [{ $map: [['a', 1], { $cut: '3 more' }] }, `Map('a' => 1, <3 more>)`],

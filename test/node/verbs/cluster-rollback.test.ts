@@ -1,4 +1,4 @@
-// Tests of verbs that ask all nodes who lives there: whoever gives them up does not wait for one that is silent.
+// Cancellation of commands that query every node.
 import { expect, test } from 'vitest'
 import { clusterRollback } from '../../../node/verbs/cluster-rollback.ts'
 import { clusterUpgrade } from '../../../node/verbs/cluster-upgrade.ts'
@@ -16,7 +16,7 @@ test.each([
       perform(node, clusterUpgrade, { ...wish, percent: 100, watch: 0 }, context),
   ],
   ['rollback', (node: Node, context: VerbContext) => perform(node, clusterRollback, wish, context)],
-])('a cluster %s that is given up ends at once, though a node is silent', async (_, begin) => {
+])('cancels cluster %s immediately despite an unresponsive node', async (_, begin) => {
   await using cluster = new TestCluster()
   const [a] = await cluster.startAll(['a', 'b'])
   await cluster.until(() => cluster.running.every(({ cluster: own }) => own.mayAct))

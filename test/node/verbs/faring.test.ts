@@ -1,4 +1,4 @@
-// Faring: what counts as worse than before, and what is chance.
+// The canary policy separates regressions from noise.
 import { expect, test } from 'vitest'
 import { faring } from '../../../node/verbs/faring.ts'
 import { failedExit, KILLED, NODE_LOST, STOPPED } from '../../../runtime/exit.ts'
@@ -56,6 +56,6 @@ test.each<[string, Trial, boolean]>([
   ['was lost with its node', trial('a', [5, 0], [0, 0], { exit: NODE_LOST }), true],
   ['cannot be found', trial('a', [5, 0], [5, 0], { after: undefined }), true],
   ['was not known before', trial('a', [5, 0], [5, 50, 3], { before: undefined }), false],
-])('of a root that %s failing is told: %#', (_, one, hasFailed) => {
+])('classifies a root that %s: %#', (_, one, hasFailed) => {
   expect(faring([one])).toEqual({ failing: hasFailed ? ['a'] : [], worse: [] })
 })

@@ -1,4 +1,4 @@
-// Tests of the feed: every record once, in order, to a reader that comes and goes.
+// Ordering, closing and overflow of a feed.
 import { expect, test } from 'vitest'
 import { Feed, feedRecordsMax } from '../../../node/verbs/feed.ts'
 
@@ -8,7 +8,7 @@ async function all<T>(feed: Feed<T>): Promise<T[]> {
   return records
 }
 
-test('what was pushed before and while somebody reads comes in order, and the end after it', async () => {
+test('delivers records in order before ending', async () => {
   const feed = new Feed<number>()
   feed.push(1)
   const reading = all(feed)
@@ -20,7 +20,7 @@ test('what was pushed before and while somebody reads comes in order, and the en
   expect(await reading).toEqual([1, 2, 3])
 })
 
-test('a reader that leaves ends the feed, and whoever feeds it hears that once', async () => {
+test('closes and calls back once when the reader stops', async () => {
   let left = 0
   const feed = new Feed<number>(() => left++)
   feed.push(1)
@@ -31,7 +31,7 @@ test('a reader that leaves ends the feed, and whoever feeds it hears that once',
   expect(await all(feed)).toEqual([])
 })
 
-test('what a reader cannot keep up with is dropped and counted', async () => {
+test('drops and counts overflow', async () => {
   const feed = new Feed<number>()
   for (let n = 0; n < feedRecordsMax + 5; n++) feed.push(n)
   feed.end()

@@ -1,4 +1,4 @@
-// Tests of the input of verbs: values from any door are checked against the same parameters.
+// Command input validation.
 import { expect, test } from 'vitest'
 import { inputOf } from '../../../node/verbs/input.ts'
 import { verbs } from '../../../node/verbs/table.ts'
@@ -11,7 +11,7 @@ const verb = (name: string): AnyVerb => {
   return found
 }
 
-test('what is left out has its fallback, or is undefined', () => {
+test('applies defaults to omitted parameters', () => {
   expect(inputOf(verb('ask'), { actor: 'a', message: 'm' })).toEqual({
     actor: 'a',
     message: 'm',
@@ -50,12 +50,12 @@ test('a value of the wrong type or out of range is refused by name', () => {
     expect(() => inputOf(verb(name), given)).toThrow(expect.objectContaining({ code }))
 })
 
-test('every verb can be described: a name, a sentence, examples that begin with it, a risk and a role', () => {
+test('every command has a name, summary, examples, risk and role', () => {
   for (const { name, summary, examples, risk, role } of verbs) {
     expect(summary).toMatch(/^[A-Z].*\.$/)
     expect(examples.length).toBeGreaterThan(0)
     for (const example of examples) expect(`${example} `.startsWith(`${name} `)).toBe(true)
-    // What changes something is never for those who may only look.
+    // The view role must never change state.
     expect([
       'low medium high'.split(' ').indexOf(risk) < 2 || role === 'operate' || role === 'admin',
     ]).toEqual([true])

@@ -1,4 +1,4 @@
-// Tests of a node's verb desk: what another node may ask for, and that nothing it has begun outlives it.
+// Validation, limits and cleanup of commands from other nodes.
 import { expect, test } from 'vitest'
 import { NodeVerbDesk } from '../../../node/verbs/node-verb-desk.ts'
 import { streamsOpenMax, verbsRunningMax } from '../../../node/verbs/verb-desk.ts'
@@ -16,7 +16,7 @@ async function openDesk(): Promise<{ readonly node: TestNode; readonly desk: Nod
 const run = (name: string, input: unknown, id = 1): VerbOrder => ({ act: 'run', id, name, input })
 const open = (name: string, input: unknown, id = 1): VerbOrder => ({ act: 'open', id, name, input })
 
-test('another node may ask for verbs about actors, and for those that go over nodes', async () => {
+test('serves actor commands and fan-out commands', async () => {
   const { node, desk } = await openDesk()
   await using _ = node
   await node.spawnRoot({ definition: node.definitions.get('counter'), options: 'clicks', args: [] })
@@ -57,7 +57,7 @@ test.each(refused)('%s with %j is refused', async (name, input, code) => {
   await expect(desk.take(run(name, input), 2)).rejects.toMatchObject({ code })
 })
 
-test('what is opened is checked as well', async () => {
+test('validates stream requests', async () => {
   const { node, desk } = await openDesk()
   await using _ = node
   await expect(desk.take(open('news', { kinds: 'all' }), 2)).rejects.toMatchObject({
@@ -69,7 +69,7 @@ test('what is opened is checked as well', async () => {
   await expect(desk.take(open('ls', {}), 2)).rejects.toMatchObject({ code: 'command-unknown' })
 })
 
-test('each asker has its own bounds, and what it has begun ends with it', async () => {
+test('keeps limits per caller and cancels a departed caller\'s work', async () => {
   const { node, desk } = await openDesk()
   await using _ = node
   for (let id = 1; id <= streamsOpenMax; id++) await desk.take(open('tail', {}, id), 2)
@@ -81,7 +81,7 @@ test('each asker has its own bounds, and what it has begun ends with it', async 
   desk.keep((member) => member !== 3)
 })
 
-test('no asker has more verbs run at once than it may', async () => {
+test('limits concurrent commands per caller', async () => {
   const { node, desk } = await openDesk()
   await using _ = node
   await node.spawnRoot({ definition: node.definitions.get('keeper'), options: 'box', args: [] })

@@ -1,9 +1,9 @@
-// Tests of waiting: it ends with the promise, the time or the signal, and leaves nothing behind.
+// Timeout and cancellation helpers.
 import { expect, test } from 'vitest'
 import { ManualClock } from 'troupe/testing'
 import { expired, unlessAborted, within } from '../../../node/verbs/within.ts'
 
-test('a promise in time is waited for, one too late is expired', async () => {
+test('returns the result in time, or expired', async () => {
   const clock = new ManualClock()
   const { signal } = new AbortController()
   expect(await within(clock, { ms: 10, signal }, Promise.resolve('done'))).toBe('done')
@@ -13,7 +13,7 @@ test('a promise in time is waited for, one too late is expired', async () => {
   expect(clock.pendingAlarms).toBe(0)
 })
 
-test('a signal ends the waiting, also one that was aborted before', async () => {
+test('rejects on abort, including an already aborted signal', async () => {
   const clock = new ManualClock()
   const controller = new AbortController()
   const waiting = within(clock, { ms: 10, signal: controller.signal }, new Promise(() => {}))
@@ -25,7 +25,7 @@ test('a signal ends the waiting, also one that was aborted before', async () => 
   expect(clock.pendingAlarms).toBe(0)
 })
 
-test('a promise that fails fails the waiting', async () => {
+test('propagates a rejection', async () => {
   const { signal } = new AbortController()
   await expect(
     within(new ManualClock(), { ms: 10, signal }, Promise.reject(new Error('no'))),

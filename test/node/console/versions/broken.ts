@@ -1,4 +1,4 @@
-// A second version whose way back fails, after it has changed what it was given.
+// Version 2, whose downgrade mutates its input and then throws.
 import { defineActor } from 'troupe'
 
 export const basket = defineActor('basket', {

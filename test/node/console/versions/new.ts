@@ -1,4 +1,4 @@
-// The second version of definitions that are upgraded: their states have another shape, and each has a way back.
+// Version 2 of the upgrade fixtures, with a new state shape and downgrades.
 import { defineActor } from 'troupe'
 
 export const basket = defineActor('basket', {

@@ -1,4 +1,4 @@
-// The first version of definitions that are upgraded: one that forgets, and two that are durable.
+// Version 1 of the upgrade fixtures: one volatile and two durable actors.
 import { defineActor } from 'troupe'
 
 export const basket = defineActor('basket', {

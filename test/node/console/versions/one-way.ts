@@ -1,4 +1,4 @@
-// A second version without a way back.
+// Version 2 without a downgrade.
 import { defineActor } from 'troupe'
 
 export const basket = defineActor('basket', {

@@ -1,4 +1,4 @@
-// A second version that takes nothing in, each time with a fault or in a child that fails.
+// Version 2 that fails every request, directly or in a child.
 import { defineActor, Fault } from 'troupe'
 
 const hand = defineActor('hand', {

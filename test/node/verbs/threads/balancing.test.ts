@@ -26,7 +26,7 @@ test('an actor is brought to the thread that sends it most', async () => {
   desk.node.find('t1')?.tell('begin', desk.node.find('t2'))
   const { moves } = (await desk.data('rebalance --over 400ms')) as Balanced
   expect(moves).toMatchObject([{ path: 't2', from: 2, to: 1, outcome: 'moved' }])
-  expect(moves[0]?.why).toMatch(/^it and those in thread 1 send each other \d+ messages\/s/)
+  expect(moves[0]?.why).toMatch(/^it and senders in thread 1 send each other \d+ messages\/s/)
   expect(await desk.data('info t2')).toMatchObject({ thread: 1 })
   // What has just moved stays.
   expect(await desk.data('rebalance --over 100ms')).toMatchObject({ moves: [] })

@@ -1,4 +1,4 @@
-// Hogs and talkers: actors that keep a thread busy, and actors that send to each other without end.
+// Actors that generate CPU load or continuous traffic.
 import { defineActor } from 'troupe'
 import type { Ref } from 'troupe'
 
@@ -15,7 +15,7 @@ export const hog = defineActor('hog', {
   },
 })
 
-/** Sends to somebody, often. */
+/** Sends to its target repeatedly. */
 export const talker = defineActor('talker', {
   state: (to?: Ref) => ({ to, heard: 0 }),
   on: {

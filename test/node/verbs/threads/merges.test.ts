@@ -40,7 +40,7 @@ function grown(...branches: readonly Branch[]): Grown {
   return { node: 'n', path: null, branches, left: 0, total: branches.length }
 }
 
-test('a list goes on from thread to thread up to its limit and counts all', () => {
+test('concatenates lists up to the limit and sums the totals', () => {
   const listed = parts(
     { actors: [sample('a')], total: 1 },
     { actors: [sample('b'), sample('c')], total: 7 },
@@ -99,7 +99,7 @@ const frame: Frame = {
   rows: [],
 }
 
-test('a frame adds up all threads and keeps the rows that stand out most', () => {
+test('sums frames and keeps the top rows', () => {
   const frames = parts(
     { ...frame, rows: [sample('a', { waiting: 3 }), sample('b')] },
     { ...frame, at: '2026-01-01T00:00:01.000Z', rows: [sample('c', { waiting: 9 })] },
@@ -139,12 +139,12 @@ test('dead letters are in the order of their times, with numbers that name their
   expect(mergeDead(parts(dead('2', 4), dead('1', 4)), 1).letters.map(({ id }) => id)).toEqual([4])
 })
 
-test('of one that has ended the newest account counts', () => {
+test('picks the newest diagnosis of a stopped actor', () => {
   const account = (at: string): Why => ({ path: at, events: [{ at }], letters: [] }) as unknown as Why
   expect(latest(parts(account('1'), account('3'), account('2')))).toMatchObject({ path: '3', thread: 1 })
 })
 
-test('events that were left out are told in their place', () => {
+test('inserts a notice for dropped events', () => {
   const event = { seq: 4, at: 't', kind: 'log', path: 'a', text: '', detail: null } as Happening
   const records = recordsOf({ slot: 2, id: 2, records: [event], dropped: 3 })
   expect(records).toMatchObject([
@@ -173,7 +173,7 @@ function books(thread: number, links: Books['links'], held = 0): Books {
 
 const facts = { lostThreads: 1, silent: [], slotOf: (thread: number) => thread }
 
-test('what one thread has sent and the other not yet read is on its way, and so is what is held', () => {
+test('counts unread and held messages as in transit', () => {
   const first = [books(0, [{ thread: 1, sent: 4, read: 2 }]), books(1, [{ thread: 0, sent: 2, read: 1 }])]
   const later = new Map([
     [0, { links: [{ thread: 1, sent: 5, read: 2 }], held: 2 }],
@@ -190,7 +190,7 @@ test('what one thread has sent and the other not yet read is on its way, and so 
   })
 })
 
-test('more read than was ever sent is a difference', () => {
+test('reports a mismatch when more was read than sent', () => {
   const first = [books(0, [{ thread: 1, sent: 4, read: 3 }]), books(1, [{ thread: 0, sent: 2, read: 1 }])]
   const later = new Map(first.map(({ thread, links, held }) => [thread, { links, held }]))
   const { isBalanced, differences } = mergeBooks(first, later, facts)
@@ -218,13 +218,13 @@ function shares(nowMs: number, handled: number, sent: readonly (readonly [string
   return { nowMs, roots: [{ path: 'a', cpuMs: handled / 10, handled, moves: true }], sent }
 }
 
-test('rates are those between two looks in the same thread', () => {
+test('computes rates from two samples in the same thread', () => {
   const [before, after] = [parts(shares(0, 100, [])), parts(shares(500, 200, []))]
   expect(ratesOf(before, after)).toEqual([{ path: 'a', slot: 0, cpuShare: 0.02, rate: 200, moves: true }])
   expect(ratesOf([], after)).toEqual([])
 })
 
-test('what a root handles beyond what other threads sent came from its own', () => {
+test('attributes remaining traffic to the root\'s own thread', () => {
   const before = parts(shares(0, 0, []), { nowMs: 0, roots: [], sent: [] })
   const after = parts(shares(1_000, 100, []), { nowMs: 1_000, roots: [], sent: [['a', 30] as const] })
   const talk = talkOf({ before, after, roots: ratesOf(before, after) })

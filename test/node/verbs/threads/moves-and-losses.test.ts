@@ -1,4 +1,4 @@
-// Tests of verbs on actors that move, and on those whose thread is lost or blocked, while the verb is under way.
+// Commands during actor moves, thread loss and blocked threads.
 import { expect, test } from 'vitest'
 import { streamsOpenMax } from '../../../../node/verbs/verb-desk.ts'
 import { openDesk } from '../../console/desk.ts'
@@ -13,7 +13,7 @@ async function openSet(): Promise<Desk> {
   return desk
 }
 
-/** Runs a line with something that happens while it is under way, at its beginning or once nothing more can be done without that. */
+/** Runs a command and injects an event at its start or once it is blocked. */
 async function during(
   desk: Desk,
   line: string,
@@ -79,7 +79,7 @@ test('a trace that was begun before a move ends with its time, and one after it 
   ])
 })
 
-test('a watch hears of the end of an actor that has moved, and of one whose thread was lost meanwhile', async () => {
+test('watch reports an exit after a move or thread loss', async () => {
   await using desk = await openSet()
   const watching = desk.console.execute('watch clicks --json')
   await desk.node.settle()
@@ -101,7 +101,7 @@ const lost: readonly (readonly [line: string, data: object])[] = [
   ['tree clicks', { path: 'clicks' }],
 ]
 
-test.each(lost)('"%s" is asked again where an actor comes back whose thread was lost', async (line, data) => {
+test.each(lost)('"%s" is retried after a thread loss', async (line, data) => {
   await using desk = await openSet()
   const thread = desk.node.fleet?.crew.inSlot(1)?.id ?? 0
   desk.node.threads.freeze(thread)
@@ -116,7 +116,7 @@ test.each([
   'stop clicks',
   'restart clicks',
   'suspend clicks',
-])('"%s" is not done twice: where the thread is lost the outcome is unknown', async (line) => {
+])('"%s" is not retried after a thread loss and has an unknown outcome', async (line) => {
   await using desk = await openSet()
   const thread = desk.node.fleet?.crew.inSlot(1)?.id ?? 0
   desk.node.threads.freeze(thread)
@@ -125,7 +125,7 @@ test.each([
   expect(outcome.code).toBe(1)
 })
 
-test('what was asked of a thread that is lost while it answers fails at once', async () => {
+test('a pending request fails immediately when its thread is lost', async () => {
   await using desk = await openSet()
   const asking = desk.console.execute('ask s forever --timeout 1m')
   await desk.node.settle()
@@ -145,12 +145,12 @@ test.each(['ls', 'tree', 'dead', 'audit', 'threads'])(
     await running
     // A thread that is blocked for longer than that is replaced.
     expect(desk.out.at(-1)).toMatch(
-      /without thread 1: no answer|no answer +threads 1|✔|silent|starting|lost|b /,
+      /without thread 1: timed out|no response +threads 1|✔|silent|starting|lost|b /,
     )
   },
 )
 
-test('an answer names the threads that it lacks', async () => {
+test('a partial result names the missing threads', async () => {
   await using desk = await openDesk({ threads: 2 })
   await desk.run('spawn counter a --place 1', 'spawn counter b --place 2')
   const thread = desk.node.fleet?.crew.inSlot(1)?.id ?? 0
@@ -211,7 +211,7 @@ test('the nearest path is looked for in all threads', async () => {
   expect((await desk.fail('tell ff hello')).fault?.hint).toMatch(/"f"/)
 })
 
-test('streams that have had enough leave nothing behind in calm threads', async () => {
+test('finished streams release their subscriptions in idle threads', async () => {
   await using desk = await openSet()
   for (let n = 0; n <= streamsOpenMax; n++) {
     const tailing = desk.console.execute('tail --kind suspended --count 1 --json')

@@ -1,4 +1,4 @@
-// A real desk: a console on a node with real worker threads, every answer of which is an envelope.
+// A JSON-mode console on a node with real worker threads.
 import { startNode } from 'troupe'
 import { Console } from '../../../../node/console/console.ts'
 import { Style } from '../../../../node/console/style.ts'
@@ -54,7 +54,7 @@ export class RealDesk implements AsyncDisposable {
   }
 }
 
-/** Opens a desk whose node has two worker threads and knows the cast. */
+/** Opens a console with two workers and the fixture actors. */
 export async function openRealDesk(...load: readonly string[]): Promise<RealDesk> {
   return new RealDesk(
     await startNode({ name: 'real', threads: 2, strict: true, load: [...castFiles, ...load] }),

@@ -1,4 +1,4 @@
-// Tests of verbs and commands with real worker threads.
+// Commands with real worker threads.
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { openRealDesk } from './real-desk.ts'
@@ -7,7 +7,7 @@ function fileBeside(name: string): string {
   return fileURLToPath(new URL(name, import.meta.url))
 }
 
-test('every verb about one actor reaches it in another thread, and again where it has moved', async () => {
+test('single-actor commands work before and after a move', async () => {
   await using desk = await openRealDesk()
   expect(await desk.data('spawn counter clicks --place 1')).toEqual({
     path: 'clicks',
@@ -45,7 +45,7 @@ test('every verb about one actor reaches it in another thread, and again where i
   expect(await desk.data('info clicks')).toMatchObject({ code: 'actor-unknown' })
 })
 
-test('the verbs about many gather from all threads, and the books of all reconcile', async () => {
+test('list commands cover all threads and the counters reconcile', async () => {
   await using desk = await openRealDesk()
   for (const [name, place] of [
     ['a', 'main'],
@@ -90,7 +90,7 @@ test('the verbs about many gather from all threads, and the books of all reconci
   })
 })
 
-test('a thread that is killed under a verb fails it, and the next one finds the actor where it came back', async () => {
+test('killing a thread fails its command, and the next one finds the respawned actor', async () => {
   await using desk = await openRealDesk()
   await desk.run('spawn sleeper s --place 1')
   const asking = desk.run('ask s forever --timeout 1m')
@@ -117,7 +117,7 @@ test('a module is loaded in every thread, and not at all where one of them canno
   expect(await desk.data('ask l hello')).toMatchObject({ reply: 'here' })
 })
 
-test('a move is planned first: what would go, and what keeps it', async () => {
+test('a dry run shows what would move and what prevents it', async () => {
   await using desk = await openRealDesk()
   await desk.run('spawn counter c --place 1', 'suspend c', 'tell c increment 1', 'tell c increment 2')
   const plan = { path: 'c', from: 1, to: 2, actors: 1, messages: 2, whyNot: null }
@@ -137,7 +137,7 @@ test('a move is planned first: what would go, and what keeps it', async () => {
   expect(await desk.data('info f')).toMatchObject({ thread: 1 })
 })
 
-test('wrong places and wrong moves are refused with what there is instead', async () => {
+test('rejects invalid placements and moves with alternatives', async () => {
   await using desk = await openRealDesk()
   await desk.run('spawn family f 1 --place 1')
   for (const [line, code] of [

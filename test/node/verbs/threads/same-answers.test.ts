@@ -1,4 +1,4 @@
-// Tests of verbs on an actor in another thread: they answer what they answer on a node without threads.
+// Commands return the same results with and without worker threads.
 import { expect, test } from 'vitest'
 import { openDesk } from '../../console/desk.ts'
 import type { Desk } from '../../console/desk.ts'
@@ -19,7 +19,7 @@ async function openPair(): Promise<{ readonly alone: Desk; readonly apart: Desk 
   return { alone, apart }
 }
 
-/** What the two say must be the same, but for where it comes from. */
+/** Results must match apart from their location. */
 function bare(answers: readonly Answer[]): unknown {
   const timeless = answers.map((answer) => ({ ...answer, at: '' }))
   const text = JSON.stringify(timeless, (key, value: unknown) => (key === 'thread' ? undefined : value))
@@ -118,7 +118,7 @@ test.each(lines.map(([line, waitMs = 0]) => [line, waitMs] as const))(
   },
 )
 
-test('what an actor looks like after it has ended is told by the thread that remembers it', async () => {
+test('diagnoses a stopped actor from its former thread', async () => {
   const pair = await openPair()
   await using alone = pair.alone
   await using apart = pair.apart
@@ -129,7 +129,7 @@ test('what an actor looks like after it has ended is told by the thread that rem
   expect(JSON.stringify(why)).toContain('"cause":"stopped"')
 })
 
-test('a dead letter has a number that names its thread, and is sent again by it', async () => {
+test('replays a dead letter by its thread-qualified id', async () => {
   await using desk = await openDesk({ threads: 2 })
   await desk.run('spawn counter clicks --place 2', 'tell clicks crash')
   const [dead] = await answersOf(desk, 'dead')
@@ -140,7 +140,7 @@ test('a dead letter has a number that names its thread, and is sent again by it'
   expect((await answersOf(desk, 'dead --replay 7.1'))[0]?.error).toMatchObject({ code: 'letter-unknown' })
 })
 
-test('lists, trees and pictures of one actor say in which thread it lives', async () => {
+test('list, tree and detail output include the thread', async () => {
   await using desk = await openDesk({ threads: 2 })
   await desk.run('spawn counter a --place 1', 'spawn counter b --place 2', 'spawn counter c --place main')
   expect((await desk.run('ls')).split('\n').map((line) => line.replaceAll(/ +/g, ' '))).toMatchObject([

@@ -1,4 +1,4 @@
-// Tests of the verb desk: what a thread does with the orders of the main thread.
+// The per-thread command server.
 import { startTestNode } from 'troupe/testing'
 import { expect, test } from 'vitest'
 import { feedRecordsMax } from '../../../../node/verbs/feed.ts'
@@ -19,14 +19,14 @@ async function nextBatch(desk: VerbDesk, id: number): Promise<RecordBatch> {
   return JSON.parse(await desk.take({ act: 'next', id })) as RecordBatch
 }
 
-test('a verb is run and answers as JSON text', async () => {
+test('runs a command and returns JSON text', async () => {
   const { node, desk } = await openNode()
   await using _ = node
   const answer = await desk.take({ act: 'run', id: 1, name: 'info', input: { actor: 'clicks' } })
   expect(JSON.parse(answer)).toMatchObject({ path: 'clicks' })
 })
 
-test('a verb that is not there, or answers otherwise, is refused', async () => {
+test('rejects an unknown command or the wrong request type', async () => {
   const { node, desk } = await openNode()
   await using _ = node
   for (const name of ['nonsense', 'tail'])
@@ -39,7 +39,7 @@ test('a verb that is not there, or answers otherwise, is refused', async () => {
     })
 })
 
-test('records come in batches of a bounded size; what comes faster than it is fetched is counted', async () => {
+test('bounds batch size and counts dropped records', async () => {
   const { node, desk } = await openNode()
   await using _ = node
   await desk.take({ act: 'open', id: 7, name: 'tail', input: allEvents })
@@ -48,7 +48,7 @@ test('records come in batches of a bounded size; what comes faster than it is fe
   const lost = 5
   for (let n = 0; n < batchRecordsMax; n++) node.runtime.host.events.emit('log', cell, n)
   await node.settle()
-  // Nobody fetches: the rest fills the room that there is.
+  // With no reader, the remaining records fill the buffer.
   for (let n = 0; n < feedRecordsMax - batchRecordsMax + lost; n++) {
     node.runtime.host.events.emit('log', cell, n)
     if (n % 1_000 === 0) await node.settle()
@@ -62,7 +62,7 @@ test('records come in batches of a bounded size; what comes faster than it is fe
   expect(await nextBatch(desk, 7)).toEqual({ records: [], dropped: 0, isEnd: true })
 })
 
-test('only so many streams go on in one thread', async () => {
+test('limits open streams per thread', async () => {
   const { node, desk } = await openNode()
   await using _ = node
   const input = { path: undefined, sort: 'mailbox', every: 1_000, count: undefined, limit: 1, once: false }
@@ -74,7 +74,7 @@ test('only so many streams go on in one thread', async () => {
   for (let id = 0; id <= streamsOpenMax; id++) await desk.take({ act: 'cancel', id })
 })
 
-test('a stream ends with the fault that ended it', async () => {
+test('propagates a stream\'s fault', async () => {
   const { node, desk } = await openNode()
   await using _ = node
   const input = { path: 'clicks', sort: 'mailbox', every: 100, count: undefined, limit: 1, once: false }
@@ -84,7 +84,7 @@ test('a stream ends with the fault that ended it', async () => {
   expect(next).toMatchObject({ status: 'rejected', reason: { code: 'actor-unknown' } })
 })
 
-test('an order that no thread knows is refused', async () => {
+test('rejects an unknown request', async () => {
   await using node = await startTestNode({ threads: 1 })
   const refused = await node.fleet
     ?.call(1, 'nonsense' as never, null as never)
@@ -92,7 +92,7 @@ test('an order that no thread knows is refused', async () => {
   expect(refused).toMatchObject({ code: 'call-unknown' })
 })
 
-test('a verb that nobody waits for any more is told', async () => {
+test('propagates cancellation', async () => {
   const { node, desk } = await openNode()
   await using _ = node
   const stopping = desk.take({

@@ -1,4 +1,4 @@
-// Tests of where verbs run: a decision for each verb and input, made by the verb alone.
+// The routing decision of each command.
 import { expect, test } from 'vitest'
 import { verbs } from '../../../../node/verbs/table.ts'
 
@@ -23,7 +23,7 @@ const decisions: Readonly<Record<string, readonly (readonly [input: object, wher
   info: [[actor, home]],
   state: [
     [actor, home],
-    // Of another time: in the journal.
+    // Historical state comes from the journal.
     [{ ...actor, at: 3 }, main],
   ],
   mailbox: [[actor, home]],
@@ -80,10 +80,10 @@ const decisions: Readonly<Record<string, readonly (readonly [input: object, wher
   load: [[{}, main]],
 }
 
-test('there is a decision for each verb', () => {
+test('covers every command', () => {
   expect(Object.keys(decisions).toSorted()).toEqual(verbs.map(({ name }) => name).toSorted())
 })
 
-test.each(verbs.map((verb) => [verb.name, verb] as const))('%s runs where it has to', (name, verb) => {
+test.each(verbs.map((verb) => [verb.name, verb] as const))('routes %s', (name, verb) => {
   for (const [input, where] of decisions[name] ?? []) expect(verb.where(input as never)).toMatchObject(where)
 })
