@@ -1,4 +1,4 @@
-// The bank scenario: money goes from purse to purse on three nodes; each node is killed once in the middle of it, and the sum never changes.
+// Bank scenario: transfers run across three nodes, each node is killed once, and the total balance is preserved.
 import { defineScenario } from 'troupe/testing'
 import { purse, startBalance } from './purse.ts'
 
@@ -7,8 +7,7 @@ const transfersEach = 120
 const whole = count * startBalance
 
 export const bank = defineScenario({
-  summary:
-    'Nodes are killed in the middle of money transfers: their purses go on elsewhere, and no money is lost.',
+  summary: 'Nodes are killed during money transfers; their purses fail over and no money is lost.',
   nodes: 3,
   isDurable: true,
   acts: ['kill'],

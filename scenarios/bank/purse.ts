@@ -1,8 +1,7 @@
-// A purse: a durable actor that gives money to others by reliable messages, so that none is lost on the way and none comes twice.
+// A durable actor that transfers money with reliable messages, so each transfer takes effect exactly once.
 import { defineActor } from 'troupe'
 import type { Ref } from 'troupe'
 
-/** What each purse begins with. */
 export const startBalance = 1_000
 
 export interface Transfer {
@@ -21,14 +20,14 @@ export const purse = defineActor('purse', {
     },
   },
   on: {
-    /** Pays, and sends what was paid: both are in one record, so neither is without the other. */
+    /** The debit and the outgoing message are committed atomically in one record. */
     async give(self, { to, amount }: Transfer) {
       if (amount > self.state.balance) return false
       to.tell('receive', amount, { reliable: true })
       await self.persist('paid', amount)
       return true
     },
-    /** The record of it says also that the message was handled. */
+    /** The same record stores the delivery receipt. */
     receive: (self, amount: number) => self.persist('received', amount),
     balance: (self) => self.state.balance,
   },

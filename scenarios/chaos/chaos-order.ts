@@ -1,4 +1,4 @@
-// A chaos order: a plan with what was changed by hand, the faults that this machine can do, and the schedule drawn from a seed.
+// Resolves a plan, command-line overrides and a seed into a schedule of the faults available on this machine.
 import { catalogue } from './faults/catalogue.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { lacksOf } from './ground/needs.ts'
@@ -10,12 +10,12 @@ import type { ChaosPlan, ChaosStep } from './plan/chaos-plan.ts'
 import type { Disk } from '../../runtime/disk.ts'
 import type { Unavailable } from './report/chaos-report.ts'
 
-/** Bytes of a plan's file. */
+/** Maximum size of a plan file. */
 export const planBytesMax = 4_194_304
 
-/** What the command line says of a run. */
+/** Command-line options of a run. */
 export interface ChaosInput {
-  /** The name of a plan, or the path of one. */
+  /** A built-in plan name or a file path. */
   readonly plan: string
   readonly seed: string | undefined
   readonly lasts: number | undefined
@@ -33,7 +33,7 @@ export interface ChaosOrder {
   readonly replay: string
 }
 
-/** @param drawn the seed if none is given @throws {Fault} `plan-invalid` `fault-unavailable` and those of the disk */
+/** @param drawn the default seed @throws {Fault} `plan-invalid` `fault-unavailable`, or a disk fault */
 export async function orderFrom(input: ChaosInput, drawn: string, disk: Disk): Promise<ChaosOrder> {
   const plan = changed(
     planNamed(input.plan) ?? readPlan(await disk.read(input.plan, planBytesMax), input.plan),
@@ -51,7 +51,7 @@ export async function orderFrom(input: ChaosInput, drawn: string, disk: Disk): P
   return { plan, seed, steps, unavailable, replay: replayOf(input, seed) }
 }
 
-/** Of each fault that cannot be had why, as far as it was asked for. */
+/** Lists the requested faults that are unavailable, with reasons. */
 export async function unavailableOf(
   wanted: readonly ChaosFault[],
   { nodes, threads }: Pick<ChaosPlan, 'nodes' | 'threads'>,
@@ -61,9 +61,9 @@ export async function unavailableOf(
   return wanted.flatMap(({ name, needs, nodesMin = 1, threadsMin = 0 }) => {
     const missing = needs.find((need) => lacks.has(need))
     const why =
-      (nodes < nodesMin ? `it takes ${nodesMin} nodes, and there are ${nodes}` : undefined) ??
-      (threads < threadsMin ? 'it takes a worker thread, and the plan has none' : undefined) ??
-      (isLoopback && needs.includes('namespaces') ? 'the nodes stand on the loopback' : undefined) ??
+      (nodes < nodesMin ? `needs ${nodesMin} nodes, but the plan has ${nodes}` : undefined) ??
+      (threads < threadsMin ? 'needs a worker thread, but the plan has none' : undefined) ??
+      (isLoopback && needs.includes('namespaces') ? 'the nodes use the loopback interface' : undefined) ??
       (missing === undefined ? undefined : lacks.get(missing))
     return why === undefined ? [] : [{ fault: name, why }]
   })
@@ -72,8 +72,8 @@ export async function unavailableOf(
 function changed(plan: ChaosPlan, { lasts, nodes, fault }: ChaosInput): ChaosPlan {
   const unknown = fault.find((name) => !catalogue.some((one) => one.name === name))
   if (unknown !== undefined) {
-    throw new Fault('plan-invalid', `Cannot begin the chaos run: there is no fault "${unknown}"`, {
-      hint: 'Look at "troupe chaos faults" for what there is.',
+    throw new Fault('plan-invalid', `Cannot start the chaos run: there is no fault "${unknown}"`, {
+      hint: 'Run "troupe chaos faults" to list the faults.',
     })
   }
   return {
@@ -97,8 +97,12 @@ function replayOf({ plan, lasts, nodes, fault, loopback }: ChaosInput, seed: str
 
 function lacking(unavailable: readonly Unavailable[]): Fault {
   const told = unavailable.map(({ fault, why }) => `${fault} (${why})`)
-  return new Fault('fault-unavailable', `Cannot begin the chaos run: unavailable are ${told.join(', ')}`, {
-    hint: 'Install or allow what is missing, or leave out --require.',
-    details: { unavailable: told },
-  })
+  return new Fault(
+    'fault-unavailable',
+    `Cannot start the chaos run: unavailable faults: ${told.join(', ')}`,
+    {
+      hint: 'Install the missing tools, grant the missing permissions, or omit --require.',
+      details: { unavailable: told },
+    },
+  )
 }

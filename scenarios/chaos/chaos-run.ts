@@ -1,4 +1,4 @@
-// A chaos run: a cluster under load, one fault after the other, and at the end what the checkers say of all that was seen.
+// Runs a cluster under load, injects the scheduled faults, and checks the resulting log.
 import { ChaosCluster } from './members/chaos-cluster.ts'
 import { checkBlast } from '../testing/checkers/check-blast.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -15,11 +15,11 @@ import type { Ground } from './ground/ground.ts'
 import type { Judgement } from '../testing/judge-run.ts'
 import type { RunLog } from '../testing/run-log.ts'
 
-/** How late an ask may end on a machine that has more to do than it can, in milliseconds. */
+/** Tolerance for late ask completion on an overloaded machine. */
 const askTickMs = 2_000
-/** A reliable message is tried again after up to half a minute, in milliseconds. */
+/** Covers the retry interval of reliable messages, which is up to 30 seconds. */
 const lettersMs = 45_000
-/** How long all nodes may take to be one cluster before the first fault, in milliseconds. */
+/** Timeout for the cluster to form before the first fault. */
 const startMs = 60_000
 
 export interface ChaosRunOptions {
@@ -27,9 +27,7 @@ export interface ChaosRunOptions {
   readonly steps: readonly ChaosStep[]
   readonly seed: string
   readonly ground: Ground
-  /** Aborted when nobody wants it any more. */
   readonly signal: AbortSignal
-  /** Hears what is being done. */
   progress?(stand: ChaosStand): void
 }
 
@@ -39,13 +37,13 @@ export interface ChaosStand {
   readonly doing: string
 }
 
-/** A fault as it was done. */
+/** The result of one scheduled fault. */
 export interface DoneStep extends ChaosStep {
   readonly number: number
   readonly victims: readonly string[]
-  /** Whether anything happened. */
+  /** Whether the fault was injected. */
   readonly hasBegun: boolean
-  /** Why it could not be done, or not be undone. */
+  /** Why injecting or reverting it failed. */
   readonly trouble?: string
 }
 
@@ -60,7 +58,7 @@ export interface ChaosOutcome {
 export async function runChaos(options: ChaosRunOptions): Promise<ChaosOutcome> {
   const { plan, ground, signal } = options
   await using cluster = new ChaosCluster(ground, plan)
-  // Whatever it waits for fails then.
+  // Disposing the cluster rejects all pending requests.
   signal.addEventListener('abort', () => void cluster[Symbol.asyncDispose]())
   try {
     const outcome = await new ChaosRun(options, cluster).run()
@@ -69,7 +67,7 @@ export async function runChaos(options: ChaosRunOptions): Promise<ChaosOutcome> 
     if (!signal.aborted) throw error
   }
   throw new Fault('command-cancelled', 'Cannot finish the chaos run: it was cancelled', {
-    hint: 'Nothing of it is left; begin it again.',
+    hint: 'Its resources were cleaned up; run it again.',
   })
 }
 
@@ -78,7 +76,7 @@ class ChaosRun {
   readonly #cluster: ChaosCluster
   readonly #lanes = new Map<Lane, Promise<void>>()
   readonly #done: DoneStep[] = []
-  #doing = 'starts the nodes'
+  #doing = 'starting the nodes'
 
   constructor(options: ChaosRunOptions, cluster: ChaosCluster) {
     this.#options = options
@@ -93,9 +91,9 @@ class ChaosRun {
     await cluster.populate(plan.rootsEach)
     await cluster.endow()
     const before = await cluster.converge(machineMs(), startMs)
-    if (!before.isReached) throw new Error(`the nodes are no cluster: ${before.lacks.join('; ')}`)
+    if (!before.isReached) throw new Error(`the cluster did not form: ${before.lacks.join('; ')}`)
     await this.#disturb()
-    this.#doing = 'waits until all is well again'
+    this.#doing = 'waiting for recovery'
     const convergence = await this.#heal()
     await cluster.rest()
     const silent = await cluster.audit(lettersMs)
@@ -110,7 +108,7 @@ class ChaosRun {
     return { log, done: this.#done, judgements, convergence }
   }
 
-  /** Begins each fault at its time, or as soon as its lane is free. */
+  /** Starts each fault at its scheduled time, or as soon as its lane is free. */
   async #disturb(): Promise<void> {
     const { steps, signal } = this.#options
     const startedMs = machineMs()
@@ -141,7 +139,7 @@ class ChaosRun {
     let hasBegun = false
     let trouble: { readonly trouble?: string } = {}
     try {
-      // One before it in this lane may have left a node down.
+      // An earlier fault in this lane may have left a node down.
       if (fault.lane === 'nodes') await this.#startAll(victims)
       const beginning = fault.begin(target)
       began()
@@ -157,7 +155,7 @@ class ChaosRun {
     this.#done.push({ ...step, number, victims, hasBegun, ...trouble })
   }
 
-  /** Takes back whatever a fault may have left, and waits until all is well. */
+  /** Reverts any remaining faults and waits for convergence. */
   async #heal(): Promise<Convergence> {
     const cluster = this.#cluster
     const { ground, plan } = this.#options
@@ -195,14 +193,16 @@ function victimsOf({ on }: ChaosStep, cluster: ChaosCluster): string[] {
   return [on === 'follower' ? (names.findLast((name) => name !== leader) ?? leader) : on]
 }
 
-/** Only a node that is in trouble with nothing but its threads says something of them. */
+/** Reported only if a thread fault occurred without any overlapping fault. */
 function blast(log: RunLog): Judgement[] {
   const verdict = checkBlast(log)
   if (verdict.holds === 'unknown') return []
-  return [{ guarantee: 'S3', checker: 'C-BLAST', title: "a thread's trouble stays in that thread", verdict }]
+  return [
+    { guarantee: 'S3', checker: 'C-BLAST', title: 'a thread failure is isolated to that thread', verdict },
+  ]
 }
 
-/** Whatever is done to a node, its process ends only where that is what was done. */
+/** Checks that processes exit only when the run kills or stops them. */
 function stood(log: RunLog): Judgement {
   const notes = log.filter((line) => line.type === 'note')
   const fallen = notes.find(({ kind }) => kind === 'node-fell')
@@ -211,11 +211,11 @@ function stood(log: RunLog): Judgement {
   const verdict =
     fallen === undefined
       ? kept(lives, 'processes')
-      : broken(`${fallen.node} ended by itself: ${last?.why ?? fallen.why}`)
-  return { guarantee: 'S3', checker: 'C-STOOD', title: 'no node ends but who was ended', verdict }
+      : broken(`${fallen.node} exited unexpectedly: ${last?.why ?? fallen.why}`)
+  return { guarantee: 'S3', checker: 'C-STOOD', title: 'no node exits unexpectedly', verdict }
 }
 
-/** @param silent durable roots that do not answer, also after what they owe each other had its time */
+/** @param silent durable roots still unresponsive after the redelivery timeout */
 function healed(
   { isReached, afterMs, lacks }: Convergence,
   silent: readonly string[],
@@ -224,12 +224,12 @@ function healed(
   const missing = [...(isReached ? [] : lacks), ...silent.map((ledger) => `${ledger} does not answer`)]
   const verdict =
     missing.length === 0
-      ? kept(1, `end after which all was well again within ${(afterMs / 1_000).toFixed(1)} s`)
+      ? kept(1, `recovery, which took ${(afterMs / 1_000).toFixed(1)} s`)
       : broken(`${(healMs / 1_000).toFixed(0)} s after the last fault: ${missing.join('; ')}`)
   return {
     guarantee: 'N1',
     checker: 'C-HEALED',
-    title: 'after the last fault all nodes are one cluster again',
+    title: 'the cluster converges after the last fault',
     verdict,
   }
 }

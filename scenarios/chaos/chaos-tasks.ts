@@ -1,4 +1,4 @@
-// The tasks of `troupe chaos`: runs a plan, tells which faults there are, and takes away what runs that died have left.
+// The `troupe chaos` commands: run, attach, faults and clean.
 import { catalogue } from './faults/catalogue.ts'
 import { chaosAttach } from './attach/attach-task.ts'
 import { chaosNodesMax } from './plan/chaos-plan.ts'
@@ -14,21 +14,21 @@ interface FaultLine {
   readonly fault: string
   readonly of: string
   readonly tells: string
-  /** Why it cannot be had here; empty if it can. */
+  /** Why the fault is unavailable; empty if it is available. */
   readonly unavailable: string
 }
 
 const columns: readonly Column<FaultLine>[] = [
   { title: 'FAULT', field: 'fault' },
   { title: 'OF', field: 'of' },
-  { title: 'WHAT HAPPENS', field: 'tells' },
+  { title: 'DESCRIPTION', field: 'tells' },
   { title: 'UNAVAILABLE', field: 'unavailable', tint: 'warning' },
 ]
 
 const chaosFaults = furtherTask<object, readonly FaultLine[]>(
   {
     name: 'chaos faults',
-    summary: 'Lists the faults that a plan can name, and says which of them cannot be had on this machine.',
+    summary: 'List the chaos faults and their availability on this machine.',
     risk: 'low',
     role: 'view',
     parameters: {},
@@ -49,7 +49,7 @@ const chaosFaults = furtherTask<object, readonly FaultLine[]>(
 const chaosClean = furtherTask<object, { readonly runs: number }>(
   {
     name: 'chaos clean',
-    summary: 'Takes away what chaos runs have left whose process has died; each new run does so too.',
+    summary: 'Remove resources left by crashed chaos runs; each new run also does this.',
     risk: 'high',
     role: 'admin',
     parameters: {},
@@ -58,7 +58,7 @@ const chaosClean = furtherTask<object, { readonly runs: number }>(
   },
   {
     print: ({ runs }) =>
-      runs === 0 ? 'there was nothing' : `cleaned up after ${runs} ${runs === 1 ? 'run' : 'runs'}`,
+      runs === 0 ? 'nothing to clean up' : `cleaned up after ${runs} ${runs === 1 ? 'run' : 'runs'}`,
   },
 )
 

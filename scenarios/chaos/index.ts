@@ -1,2 +1,2 @@
-// The front door of chaos: a node that loads it says that it may be disturbed.
+// Entry point of `troupe/chaos`. Loading it opts a node in to fault injection.
 export { guest } from './attach/guest.ts'

@@ -1,4 +1,4 @@
-// The task `troupe chaos run`: performs a plan, writes the report, and answers whether every guarantee was kept.
+// `troupe chaos run`: executes a plan, writes the report, and returns whether all guarantees held.
 import { chaosMsMax, chaosNodesMax } from './plan/chaos-plan.ts'
 import { count, duration, file, flag, option, optionOr, repeated, text } from '../../node/verbs/parameter.ts'
 import { furtherTask } from '../../node/console/further-program.ts'
@@ -23,24 +23,21 @@ interface RunInput extends ChaosInput {
 
 const verb: FurtherVerb<RunInput, RunAnswer> = {
   name: 'chaos run',
-  summary: 'Starts a cluster of its own under load, does to it what a plan says, and judges what was seen.',
+  summary: 'Start a temporary cluster under load, inject faults, and check the guarantees.',
   details:
-    'The nodes are processes of this machine, in network namespaces where that is allowed, else on the loopback. Nothing else is touched, and ' +
-    'all is taken away at the end. What cannot be done here is told. The exit code is 0 only if every guarantee was kept.',
+    'Nodes run as local processes, in network namespaces if permitted, otherwise on loopback. Nothing else is affected, and ' +
+    'all resources are removed afterwards. Unavailable faults are reported. The exit code is 0 only if every guarantee held.',
   risk: 'high',
   role: 'admin',
   parameters: {
-    plan: { ...text('smoke, default, long, or the file of a plan'), isRequired: false, fallback: 'default' },
-    seed: option(text('draws the faults; the same seed gives the same ones')),
-    lasts: option(duration('for how long faults begin', { min: 0, max: chaosMsMax })),
-    nodes: option(count('how many nodes', { min: 1, max: chaosNodesMax })),
-    fault: repeated(option(text('this fault instead of those of the plan; may be given again'))),
-    out: optionOr(
-      file('the folder of the report; files of an earlier run there are replaced'),
-      'chaos-report',
-    ),
-    loopback: flag('no network namespaces: needs no rights, and no link can be cut'),
-    require: flag('ends with a fault if one of the faults is unavailable here'),
+    plan: { ...text('smoke, default, long, or a plan file'), isRequired: false, fallback: 'default' },
+    seed: option(text('seed for the fault schedule')),
+    lasts: option(duration('how long to keep injecting faults', { min: 0, max: chaosMsMax })),
+    nodes: option(count('number of nodes', { min: 1, max: chaosNodesMax })),
+    fault: repeated(option(text('fault to inject instead of those in the plan; repeatable'))),
+    out: optionOr(file('report folder; existing report files are replaced'), 'chaos-report'),
+    loopback: flag('skip network namespaces: no privileges needed, no network faults'),
+    require: flag('fail if a planned fault is unavailable'),
   },
   examples: [
     'chaos run smoke',
@@ -52,7 +49,7 @@ const verb: FurtherVerb<RunInput, RunAnswer> = {
 
 const view: View<RunAnswer> = { print: runText, isNo: ({ holds }) => holds !== true }
 
-/** Whoever interrupts it waits until all is taken away: the showing itself hears of no interruption. */
+/** The renderer ignores the abort signal, so an interrupted command waits for cleanup. */
 export const chaosRun: FurtherTask = {
   ...furtherTask(verb, view),
   show: (input, surface) => {

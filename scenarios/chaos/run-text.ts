@@ -1,4 +1,4 @@
-// A run's text: what the console says of a chaos run that has ended.
+// Formats the console summary of a chaos run.
 import { countsOf } from './report/chaos-report.ts'
 import { tableLines } from '../../node/console/columns.ts'
 import type { Column } from '../../node/console/columns.ts'
@@ -21,7 +21,7 @@ const columns: readonly Column<Line>[] = [
 
 const flaws = {
   false: 'a guarantee was broken',
-  unknown: 'of a guarantee it could not be told whether it was kept',
+  unknown: 'a check was inconclusive',
 } as const
 
 export function runText(answer: RunAnswer, style: Style): string {
@@ -43,7 +43,7 @@ export function runText(answer: RunAnswer, style: Style): string {
           ),
         ],
   )
-  const told = `${faults} faults of ${kinds} kinds in ${seconds(lastedMs)}; the longest silence of a root was ${seconds(silentMsMax)}`
+  const told = `${faults} faults of ${kinds} kinds in ${seconds(lastedMs)}; the longest root outage was ${seconds(silentMsMax)}`
   return [
     ...tableLines(lines, columns, style),
     '',

@@ -1,9 +1,9 @@
-// The counter scenario: an actor lives on one node, and is spoken to from another as if it were here.
+// Counter scenario: location-transparent messaging to an actor on another node.
 import { counter } from '../hello/counter.ts'
 import { defineScenario } from 'troupe/testing'
 
 export const elsewhere = defineScenario({
-  summary: 'A counter on another node counts what it is told from here, and the console finds it too.',
+  summary: 'A counter on a remote node is incremented and read.',
   nodes: 1,
   load: ['../hello/counter.ts'],
   promise: 'clicks counts 100 on …',

@@ -1,10 +1,10 @@
-// The heal scenario: two actors fail as a bug would make them; one begins anew, one knows all that it had written down.
+// Heal scenario: two actors crash; one restarts with fresh state, the other recovers its persisted state.
 import { account } from '../hello/account.ts'
 import { counter } from '../hello/counter.ts'
 import { defineScenario } from 'troupe/testing'
 
 export const heal = defineScenario({
-  summary: 'Actors crash and are started again: with a new state, or with all that they had persisted.',
+  summary: 'Actors crash and restart, with fresh state or with their persisted state.',
   isDurable: true,
   load: ['../hello/account.ts', '../hello/counter.ts'],
   promise: 'the counter begins at 0, the account at 5',

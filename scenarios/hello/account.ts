@@ -1,4 +1,4 @@
-// An account: a durable actor; on a node with a journal it keeps what it was told, also when the process is killed.
+// A durable account. On a node with a journal, its balance survives a process kill.
 import { defineActor, Fault } from 'troupe'
 
 export const account = defineActor('account', {
@@ -12,7 +12,7 @@ export const account = defineActor('account', {
     },
   },
   on: {
-    /** Adds to the balance; the reply comes when that is on the disk. */
+    /** Adds to the balance and replies once the event is durable. */
     async deposit(self, amount: number) {
       await self.persist('deposited', checked(amount))
       return self.state.balance
@@ -28,7 +28,7 @@ export const account = defineActor('account', {
       return self.state.balance
     },
     balance: (self) => self.state.balance,
-    /** Fails as a bug would: the next life has the same balance. */
+    /** Simulates a bug. The balance survives the restart. */
     crash() {
       throw new Error('the account was told to crash')
     },
@@ -37,7 +37,7 @@ export const account = defineActor('account', {
 
 function checked(amount: number): number {
   if (typeof amount === 'number' && amount > 0 && Number.isFinite(amount)) return amount
-  throw new Fault('number-expected', `Cannot take ${JSON.stringify(amount)}: that is no number above 0`, {
+  throw new Fault('number-expected', `Invalid amount ${JSON.stringify(amount)}: expected a number above 0`, {
     hint: 'Send a number above 0.',
   })
 }

@@ -1,4 +1,4 @@
-// A counter: the smallest actor worth having; it counts, and it can be made to fail.
+// A minimal counter actor that can be made to crash.
 import { defineActor, Fault } from 'troupe'
 
 export const counter = defineActor('counter', {
@@ -20,7 +20,7 @@ export const counter = defineActor('counter', {
     value(self) {
       return self.state.count
     },
-    /** Fails as a bug would: the supervisor starts the counter again, from zero. */
+    /** Simulates a bug. The supervisor restarts the counter from zero. */
     crash() {
       throw new Error('the counter was told to crash')
     },

@@ -1,4 +1,4 @@
-// A greeter: remembers whom it met, and keeps a counter of its own as a child.
+// An actor that records the names it greets and counts visits in a child.
 import { defineActor } from 'troupe'
 import { counter } from './counter.ts'
 

@@ -1,9 +1,9 @@
-// The hello scenario: the first actor, what it answers, and what it has kept in mind.
+// Hello scenario: spawn an actor, ask it, and read its state.
 import { defineScenario } from 'troupe/testing'
 import { greeter } from './greeter.ts'
 
 export const hello = defineScenario({
-  summary: 'Somebody at the door greets whoever comes, and knows how many there were.',
+  summary: 'A greeter replies to visitors and records their names.',
   load: ['greeter.ts', 'counter.ts'],
   promise: 'the door has met Ada and Grace',
 

@@ -1,9 +1,9 @@
-// The hundred: as many nodes in one cluster, each with an actor that every other one can speak to.
+// Hundred scenario: a 100-node cluster with an actor on each remote node.
 import { counter } from '../hello/counter.ts'
 import { defineScenario } from 'troupe/testing'
 
 export const hundred = defineScenario({
-  summary: 'A hundred nodes find each other, agree on who is there, and one speaks to an actor on each.',
+  summary: 'A hundred nodes form a cluster, and one of them asks an actor on each of the others.',
   nodes: 99,
   load: ['../hello/counter.ts'],
   promise: '100 nodes, 99 counters, 99 answers',

@@ -1,4 +1,4 @@
-// An avatar: a durable pupil that may live anywhere, also on a laptop, and takes with it whatever it has learnt.
+// A durable actor that can move to any kind of node, including a laptop.
 import { defineActor } from 'troupe'
 
 export const avatar = defineActor('avatar', {
@@ -10,7 +10,7 @@ export const avatar = defineActor('avatar', {
     },
   },
   on: {
-    /** Each lesson builds on the one before; one that was taught already is not taught again. */
+    /** Accepts lessons only in sequence and ignores duplicates. */
     async learn(self, lesson: number) {
       if (lesson === self.state.lessons + 1) await self.persist('learnt', lesson)
       return self.state.lessons

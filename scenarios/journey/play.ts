@@ -1,9 +1,9 @@
-// The journey: an avatar goes from a laptop over a relay to a trusted node while it is taught, and both that it has left or lives on crash.
+// Journey scenario: a durable actor moves under load from a laptop to a relay to a trusted node; the first two crash.
 import { avatar } from './avatar.ts'
 import { defineScenario } from 'troupe/testing'
 
 export const journey = defineScenario({
-  summary: 'An avatar travels from a laptop to a relay and on; both crash, and it forgets nothing.',
+  summary: 'A durable actor moves from a laptop to a relay and on; both crash, and no state is lost.',
   nodes: 3,
   kinds: { n2: 'proxy', n3: 'local' },
   isDurable: true,

@@ -1,9 +1,9 @@
-// The loss scenario: the node that an actor lives on is killed; the others notice, and start it again where there is room.
+// Loss scenario: a node is killed and its actor restarts on another node.
 import { counter } from '../hello/counter.ts'
 import { defineScenario } from 'troupe/testing'
 
 export const loss = defineScenario({
-  summary: 'One of three nodes is killed, and the counter that lived there answers from another one.',
+  summary: 'One of three nodes is killed, and its counter restarts on another.',
   nodes: 3,
   acts: ['kill'],
   load: ['../hello/counter.ts'],

@@ -1,4 +1,4 @@
-// The reference workload of moves: three nodes send ten thousand messages a second to one actor, which goes from node to node a hundred times.
+// Migration reference workload: three nodes send 10,000 messages per second to an actor that moves 100 times.
 import { defineActor } from 'troupe'
 import { defineScenario } from 'troupe/testing'
 import { tally } from '../moving/tally.ts'
@@ -6,12 +6,12 @@ import type { RefOf } from 'troupe'
 
 const moves = 100
 const everyMs = 10
-/** Of each sender every time: 10,000 a second from three of them. */
+/** Messages per sender and tick: about 10,000 per second in total. */
 const burst = 33
-/** Messages a second: with fewer the machine was too slow for this to be the reference. */
+/** Minimum messages per second for a valid reference run. */
 const fullPace = 9_000
 
-/** Sends numbered messages at a steady pace, whether they are handled or not. */
+/** Sends numbered messages at a fixed rate, without backpressure. */
 export const pacer = defineActor('pacer', {
   state: (to: RefOf<typeof tally>) => ({ to, sent: 0 }),
   started: (self) => self.every(everyMs, 'send'),

@@ -1,12 +1,11 @@
-// The moving scenario: a tally moves from thread to thread while actors in all of them send to it, and every message counts once.
+// Moving scenario: an actor moves between threads under load and handles each message exactly once.
 import { defineScenario } from 'troupe/testing'
 import { sender, tally } from './tally.ts'
 
 const messagesEach = 5_000
 
 export const moving = defineScenario({
-  summary:
-    'An actor moves again and again while others send to it: nothing is lost, repeated or out of order.',
+  summary: 'An actor moves repeatedly under load; no message is lost, duplicated or reordered.',
   threads: 2,
   load: ['tally.ts'],
   promise: '15000 sent, 15000 counted, 0 twice, missing or out of order',

@@ -1,11 +1,11 @@
-// A tally and those who send to it: it notices what comes twice, out of order or not at all.
+// A receiver that detects duplicate, reordered and missing messages, and its sender.
 import { defineActor } from 'troupe'
 import type { RefOf } from 'troupe'
 
 /** Messages that a sender sends before it waits for an answer. */
 const burst = 100
 
-/** The message of one sender; its messages are numbered from 1. */
+/** Each sender numbers its messages from 1. */
 export interface Numbered {
   readonly from: string
   readonly number: number
@@ -26,12 +26,12 @@ export const tally = defineActor('tally', {
 export const sender = defineActor('sender', {
   state: (to: RefOf<typeof tally>) => ({ to, sent: 0 }),
   on: {
-    /** Sends so many more, and answers how many it has sent in all. */
+    /** Sends `messages` more messages and returns the total sent. */
     async send({ state, path }, messages: number) {
       const { to } = state
       for (const last = state.sent + messages; state.sent < last;) {
         to.tell('count', { from: path, number: ++state.sent })
-        // Whoever never waits would fill the other's mailbox.
+        // Backpressure: avoid filling the receiver's mailbox.
         if (state.sent % burst === 0) await to.ask('sum')
       }
       return state.sent

@@ -1,9 +1,9 @@
-// The partition scenario: a node is cut off with an actor that there must be one of; it stops there before it starts elsewhere.
+// Partition scenario: an actor on an isolated node stops before it restarts on the majority side.
 import { counter } from '../hello/counter.ts'
 import { defineScenario } from 'troupe/testing'
 
 export const partition = defineScenario({
-  summary: 'A node is cut off from the others: what lived there goes on with them, and never in two places.',
+  summary: 'A node is partitioned; its actor fails over to the majority and never runs twice.',
   nodes: 3,
   acts: ['cut'],
   load: ['../hello/counter.ts'],

@@ -1,4 +1,4 @@
-// The pressure scenario: a sender is quicker than its receiver; what it tells blindly is refused, what it offers waits for room.
+// Backpressure scenario: on a full mailbox, `tell` drops the message and `offer` waits.
 import { defineActor } from 'troupe'
 import { defineScenario } from 'troupe/testing'
 
@@ -14,7 +14,7 @@ export const slow = defineActor('slow', {
 })
 
 export const pressure = defineScenario({
-  summary: 'A mailbox has an end: what is told beyond it is a dead letter, what is offered waits for room.',
+  summary: 'On a full mailbox, tell produces a dead letter and offer waits for space.',
   promise: 'told 10 of 50, offered 50 of 50',
 
   async play(stage) {

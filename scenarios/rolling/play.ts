@@ -1,18 +1,18 @@
-// The rolling restart: each node of a cluster ends and comes back, one after the other, while all that lives there is told and asked.
+// Rolling restart scenario: each node restarts in turn while its actors are under load.
 import { account } from '../hello/account.ts'
 import { counter } from '../hello/counter.ts'
 import { defineScenario } from 'troupe/testing'
 
 const count = 6
 
-/** Each message that was told adds one to the answer. */
+/** Each `tell` adds one to the result of `ask`. */
 interface Talk {
   tell(): void
   ask(): Promise<number>
 }
 
 export const rolling = defineScenario({
-  summary: 'Every node is restarted while its actors are asked: none is lost, none forgets, no ask fails.',
+  summary: 'Every node restarts under load; no actor or state is lost and no ask fails.',
   nodes: 3,
   isDurable: true,
   acts: ['stop'],

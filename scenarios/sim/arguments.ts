@@ -1,15 +1,15 @@
-// The arguments of `npm run sim`, read from the command line.
+// Parses the arguments of `npm run sim`.
 import { parseArgs } from 'node:util'
 
 export const usage = `npm run sim -- [--seeds N] [--from N]     runs N seeds (default 100), from the first one (default 1)
-npm run sim -- --replay SEED [--only N,…] runs one seed, of its mishaps these alone, and writes its history
+npm run sim -- --replay SEED [--only N,…] runs one seed, with only these faults, and writes its history
 
-  --busy           all clients use the same few actors, three times as often: finds what goes wrong where ways cross
-  --no-shrink      does not look for the fewest mishaps of a seed that fails
+  --busy           all clients use the same few actors, three times as often: provokes routing races
+  --no-shrink      does not minimize the faults of a failing seed
   --cores N        how many seeds run at once; default: as many as there are cores
-  --first          ends with the first seed that fails: they run one after the other
+  --first          runs seeds sequentially and stops at the first failure
   --twice          runs each seed twice, and compares what happened
-  --folder FOLDER  where histories are written; default: the system's folder for what is temporary
+  --folder FOLDER  where histories are written; default: the system's temporary folder
   --json           one JSON object a line
 
 Exit codes: 0 nothing was wrong, 1 a seed failed, 2 the arguments are wrong.`
@@ -18,16 +18,16 @@ export interface SimRequest {
   readonly from: number
   readonly seeds: number
   readonly isReplay: boolean
-  /** Numbers of the mishaps that happen, from 1; undefined for all. */
+  /** 1-based numbers of the faults to inject; undefined for all. */
   readonly only: readonly number[] | undefined
-  /** How many seeds run at once; undefined for as many as there are cores. */
+  /** Seeds to run in parallel; undefined for one per core. */
   readonly cores: number | undefined
   /** Whether all clients use the same few actors. */
   readonly isBusy: boolean
   readonly isTwice: boolean
-  /** Whether the first seed that fails is the last one. */
+  /** Stop at the first failing seed. */
   readonly isFirst: boolean
-  /** Whether the fewest mishaps are looked for of a seed that fails. */
+  /** Minimize the faults of a failing seed. */
   readonly shrinks: boolean
   readonly isJson: boolean
   readonly folder: string | undefined
@@ -41,7 +41,6 @@ export type Arguments =
 const text = { type: 'string' } as const
 const flag = { type: 'boolean', default: false } as const
 
-/** @param args what stands after the program's name */
 export function readArguments(args: readonly string[]): Arguments {
   const numbers = { seeds: text, from: text, replay: text, only: text, cores: text }
   const options = {
@@ -77,7 +76,6 @@ export function readArguments(args: readonly string[]): Arguments {
   }
 }
 
-/** @throws {Error} it is none */
 function wholeNumber(value: string): number {
   if (/^\d{1,15}$/.test(value)) return Number(value)
   throw new Error(`"${value}" is not a whole number from 0 up`)

@@ -1,16 +1,16 @@
-// The copies of what a cluster has agreed on: two nodes that have applied as much of the council's log must know the same.
+// Checks that nodes at the same council log index have identical cluster state.
 import type { Shard } from '../../actors/cluster/state/cluster-facts.ts'
 import type { TestCluster } from '../testing/test-cluster.ts'
 
 export class Copies {
-  /** By how much of the log was applied. */
+  /** By log index. */
   readonly #known = new Map<number, { readonly node: string; readonly text: string }>()
-  /** What each process has applied when it was last looked at. */
+  /** The last checked index per process. */
   readonly #seen = new Map<string, number>()
-  /** There are many shards, and they seldom change. */
+  /** Cached, because the shard table is large and rarely changes. */
   readonly #shards = new WeakMap<readonly Shard[], string>()
 
-  /** @returns what is wrong */
+  /** @returns the divergences */
   compare({ running }: TestCluster): string[] {
     return running.flatMap(({ label, cluster: { facts, agreement } }) => {
       const { index } = agreement.directory
@@ -25,7 +25,9 @@ export class Copies {
       const known = this.#known.get(index)
       if (known === undefined) this.#known.set(index, { node: label, text })
       if (known === undefined || known.text === text) return []
-      return [`at ${index} of the council's log ${label} knows ${text}, and ${known.node} ${known.text}`]
+      return [
+        `state diverges at council log index ${index}: ${label} has ${text}, but ${known.node} has ${known.text}`,
+      ]
     })
   }
 

@@ -1,4 +1,4 @@
-// The crowd: the simulator's own story, of clients that do by chance whatever can be done with actors of a cluster.
+// The simulator's default workload: clients perform random operations on actors across the cluster.
 import { gossipMs } from '../../actors/cluster/groups/groups.ts'
 import { soulAt, SoulClients } from './soul-clients.ts'
 import { KeeperClients } from './keeper-clients.ts'
@@ -8,11 +8,11 @@ import type { ClusterNode } from '../testing/test-cluster.ts'
 import type { Arena, Story } from './story.ts'
 import type { Souls } from './soul-clients.ts'
 
-/** How much a crowd does, and with whom. */
+/** Operation rate and target actors. */
 export interface Bustle extends Souls {
-  /** Between two deeds of the clients, on average, in milliseconds. */
+  /** Mean interval between operations. */
   readonly pauseMs: number
-  /** One of so many deeds concerns what has to be kept. */
+  /** One in this many operations targets a durable actor. */
   readonly keepersOneIn: number
   /** See `Story`. */
   readonly patienceMs: number
@@ -25,7 +25,7 @@ export const usual: Bustle = {
   roots: ['red', 'green', 'blue', 'house/one', 'house/two', 'sea', 'sole'],
   entities: ['sprite/p', 'sprite/q', 'sprite/r', 'sprite/s'],
 }
-/** All want something of the same few at once, who move and end all the time: what is on its way to them crosses. */
+/** High contention on a few actors that constantly move and stop, to provoke routing races. */
 export const busy: Bustle = {
   pauseMs: 12,
   keepersOneIn: 20,
@@ -34,7 +34,7 @@ export const busy: Bustle = {
   entities: ['sprite/p', 'sprite/q'],
 }
 
-/** How long ends may take, with all that wait for them. */
+/** Time allowed for stops and their notifications. */
 const endMs = 8_000
 
 export class Crowd implements Story {
@@ -67,12 +67,12 @@ export class Crowd implements Story {
       const by = able[random.integer(Math.max(1, able.length))]
       const clients = random.integer(keepersOneIn) === 0 ? this.#keepers : this.#souls
       if (by !== undefined) clients.act(arena, by)
-      // One client at a time; their deeds overlap.
+      // Operations start one at a time but overlap.
       await arena.sleep(random.integer(2 * pauseMs))
     }
   }
 
-  /** Whoever is there answers everybody, all know the same, and all that was stopped has ended. */
+  /** Checks that live actors answer every node, groups have converged, and stopped actors are gone. */
   async check(arena: Arena): Promise<void> {
     const { running } = arena.cluster
     const { roots } = this.#bustle
@@ -88,10 +88,9 @@ export class Crowd implements Story {
           .toSorted()
           .join(),
       )
-    // Who has joined a moment ago may not have heard yet.
+    // A recent join may not have propagated yet.
     if (new Set(choirs()).size > 1) await arena.sleep(2 * gossipMs)
-    if (new Set(choirs()).size > 1)
-      arena.flaw(`nodes know other members of one group: ${choirs().join(' · ')}`)
+    if (new Set(choirs()).size > 1) arena.flaw(`nodes disagree on group membership: ${choirs().join(' · ')}`)
     for (const name of roots) refAt(first.node.runtime.host, name).stop()
     await arena.sleep(endMs)
     for (const name of roots) {
@@ -108,7 +107,7 @@ export class Crowd implements Story {
     const asked = [...homes.filter((top) => roots.includes(top)), ...entities]
     for (const path of asked) {
       if (await this.#souls.ask(arena, by, refAt(host, path))) continue
-      // Who has ended a moment ago has its name until the council has heard of that.
+      // A stopped actor keeps its name until the council releases it.
       if (homes.includes(path)) await arena.sleep(endMs)
       if (!homes.includes(path) || by.cluster.facts.home(path) !== undefined)
         arena.flaw(`"${path}" does not answer ${by.label}`)

@@ -1,4 +1,4 @@
-// What can befall the disk of a simulated node: each operation is late, or writes or syncs fail until somebody mends it.
+// Simulated disk faults: slow operations, failing writes and failing syncs.
 import type { Clock } from '../../runtime/clock.ts'
 import type { DiskHook } from '../testing/disk-gate.ts'
 
@@ -14,7 +14,7 @@ export function diskHook(kind: DiskMishapKind, clock: Clock, lateMs: number): Di
     case 'disk-full':
       return ({ op }) => (op === 'write' ? { fail: 'full' } : undefined)
     case 'disk-failing':
-      // What such a sync should have made safe is gone: a later one that succeeds says nothing of it.
+      // The pending writes are lost, even if a later sync succeeds.
       return ({ op }) => (op === 'sync' ? { fail: 'other', pending: 'dropped' } : undefined)
   }
 }

@@ -1,4 +1,4 @@
-// A failed seed: what was wrong in its run, the fewest mishaps that it takes, and how to see it again.
+// A failing seed with its violations, minimized faults and replay call.
 import { inspect } from 'node:util'
 import { mishapText } from './mishap.ts'
 import { numbersOf } from './shrink.ts'
@@ -6,22 +6,22 @@ import { runLogText } from '../testing/run-log.ts'
 import type { Outcome } from './simulation.ts'
 import type { Plan } from './plan.ts'
 
-/** Flaws that the text of it has; the others are mostly their consequences. */
+/** Violations to print; later ones are usually consequences of the first. */
 const shownMax = 5
 
 export class FailedSeed {
   readonly seed: number | string
-  /** Of the run with the fewest mishaps. */
+  /** The violations of the minimized run. */
   readonly flaws: readonly string[]
-  /** The call that plays it again, with no more mishaps than it takes. */
+  /** The call that replays the minimized run. */
   readonly replay: string
-  /** Where its history was written; undefined where nobody asked for that. */
+  /** The history file, if one was requested. */
   readonly file: string | undefined
-  /** The one with the fewest mishaps that was found to fail. */
+  /** The failing run with the fewest faults found. */
   readonly least: Outcome
   readonly #numbers: readonly number[]
 
-  /** @param of the run that failed, as it was drawn, and the least one @param wishes what else `simulate` was given */
+  /** @param of the original plan and the minimized run @param overrides the other options passed to `simulate` */
   constructor(of: { drawn: Plan; least: Outcome }, wishes: object, file: string | undefined) {
     const { drawn, least } = of
     this.seed = drawn.seed
@@ -37,12 +37,12 @@ export class FailedSeed {
     this.file = file
   }
 
-  /** Of the least run, by its virtual time: one JSON object a line. */
+  /** The minimized run's log as NDJSON, in virtual time order. */
   get history(): string {
     return runLogText(this.least.log)
   }
 
-  /** All of it for people, in some lines. */
+  /** A multi-line summary. */
   toString(): string {
     const { mishaps } = this.least.plan
     const more = this.flaws.length - shownMax
@@ -50,10 +50,10 @@ export class FailedSeed {
       `seed ${this.seed} failed:`,
       ...this.flaws.slice(0, shownMax).map((flaw) => `  ${flaw}`),
       ...(more > 0 ? [`  and ${more} more`] : []),
-      mishaps.length === 0 ? '  nothing has to go wrong for it' : '  it takes:',
+      mishaps.length === 0 ? '  fails without injected faults' : '  required faults:',
       ...mishaps.map((mishap, index) => `    ${this.#numbers[index]}. ${mishapText(mishap)}`),
-      `  to see it again: ${this.replay}`,
-      ...(this.file === undefined ? [] : [`  its history: ${this.file}`]),
+      `  replay: ${this.replay}`,
+      ...(this.file === undefined ? [] : [`  history: ${this.file}`]),
     ].join('\n')
   }
 }

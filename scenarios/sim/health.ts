@@ -1,4 +1,4 @@
-// The health of a simulated cluster: whether all nodes are up, agree, have taken over what had to be, and know their ways.
+// Checks that a simulated cluster has converged: members up, views equal, failovers complete, routes settled.
 import { seatOf } from '../../node/cluster/seat.ts'
 import type { ClusterNode, TestCluster } from '../testing/test-cluster.ts'
 
@@ -6,7 +6,7 @@ export function isWell(cluster: TestCluster, nodeCount: number): boolean {
   return isWhole(cluster, nodeCount) && cluster.running.every((one) => waysInDoubt(one).length === 0)
 }
 
-/** The same while roots are on their way from node to node. */
+/** Like `isHealthy`, but allows unsettled routes. */
 export function isWhole({ running }: TestCluster, nodeCount: number): boolean {
   const [first] = running
   return (
@@ -23,19 +23,19 @@ function isUp(node: ClusterNode, nodeCount: number, view: number | undefined): b
     facts.view === view &&
     facts.memberCount === nodeCount &&
     members.every(({ status }) => status === 'up') &&
-    // A vote that nobody can use is one loss less that the others survive.
+    // A voter that is not a member reduces fault tolerance.
     agreement.council.voters.every((seat) => members.some(({ peer }) => seatOf(peer) === seat)) &&
     [...facts.homes()].every(({ member, isSettled }) => member !== 0 && isSettled)
   )
 }
 
-/** Roots to which nothing goes from a node, because what it has sent there may still be on an older way. */
+/** Roots whose route from this node is blocked on a flush. */
 function waysInDoubt({ node }: ClusterNode): string[] {
   const roads = [...(node.fleet?.resident.station.roads.all() ?? [])]
   return roads.flatMap(({ top, flushId }) => (flushId === undefined ? [] : [top]))
 }
 
-/** What there is to see of a cluster that is not well. */
+/** Diagnostics for an unhealthy cluster. */
 export function pictureOf({ running }: TestCluster): string {
   return running
     .map((node) => {
@@ -47,7 +47,7 @@ export function pictureOf({ running }: TestCluster): string {
       const lease = mayAct ? 'has a lease' : 'has no lease'
       return (
         `${label} is member ${member}, ${lease}, takes over ${takingOver}, is ${role} in term ${term} under ` +
-        `${leader}, knows ${applied}: ${members}; ${unsettled} homes unsettled, in doubt are the ways to [${waysInDoubt(node).join(', ')}]`
+        `${leader}, applied ${applied}: ${members}; ${unsettled} homes unsettled, flushing routes to [${waysInDoubt(node).join(', ')}]`
       )
     })
     .join('; ')

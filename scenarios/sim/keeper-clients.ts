@@ -1,4 +1,4 @@
-// The clients of the keepers: write and read them from all nodes while things go wrong, move them, and have letters sent between them.
+// Clients that read, write and move durable actors, and trigger reliable messages between them.
 import { lossKinds } from './mishap.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { keeper } from './keepers.ts'
@@ -11,12 +11,12 @@ import type { Random } from '../../runtime/random.ts'
 import type { RegisterCall, RegisterReply } from '../testing/checkers/linearizability-models.ts'
 import type { Arena } from './story.ts'
 
-/** Keepers of each node: the one waits for it when it falls, the other goes on where a mirror has its records. */
+/** Each node hosts two actors: on node loss one waits and the other fails over to a mirror. */
 const losses = ['wait', 'rehome'] as const
-/** After a long outage letters are sent again each half minute, and two that follow each other may both be given up only after the third time. */
+/** After a long outage retries are 30 seconds apart, and consecutive poison messages need three attempts each. */
 const settledMs = 300_000
 const timeoutMs = 2_000
-/** Letters that are sent together, so that some follow one that fails. */
+/** Batch size, so that some messages queue behind a failing one. */
 const volleyLetters = 3
 
 type KeptLetters = Letters & { readonly by: string }
@@ -27,7 +27,7 @@ export class KeeperClients {
   #areMirrored = false
 
   async begin({ cluster, plan }: Arena): Promise<void> {
-    // What one disk loses has to be on another one.
+    // Surviving data loss requires a replica.
     this.#areMirrored = plan.mishaps.some(({ kind }) => lossKinds.some((loss) => loss === kind))
     for (const by of cluster.running) for (const path of keepersOf(by.name)) await this.#spawn(by, path)
   }
@@ -42,7 +42,7 @@ export class KeeperClients {
     else void this.#call(arena, by, path)
   }
 
-  /** Until all letters have come; then the log gets what the keepers have, and what was seen of them. */
+  /** Waits for all deliveries, then logs the actors' contents and the register operations. */
   async check(arena: Arena): Promise<void> {
     const { cluster, recorder } = arena
     const [by] = cluster.running
@@ -55,7 +55,6 @@ export class KeeperClients {
     const lastMs = cluster.clock.now() + settledMs
     let found = await lettersAt(by, paths)
     while (owedOf(lettersOf(found, poisonOf(recorder.log))).length > 0 && cluster.clock.now() < lastMs) {
-      // One look after the other, until nothing is owed.
       await arena.sleep(1_000)
       found = await lettersAt(by, paths)
     }
@@ -86,7 +85,7 @@ export class KeeperClients {
       await refAt(host, path).ask('send', [ids, refAt(host, other)], { timeoutMs })
       for (const id of ids) arena.recorder.add(by.label, { type: 'acknowledged', id, by: path })
     } catch (fault) {
-      if (!Fault.is(fault)) arena.flaw(`a letter threw ${String(fault)}`)
+      if (!Fault.is(fault)) arena.flaw(`a reliable send threw ${String(fault)}`)
     }
   }
 
@@ -119,13 +118,13 @@ function keepersOf(node: string): string[] {
 function lettersAt(by: ClusterNode, paths: readonly string[]): Promise<KeptLetters[]> {
   const asks = paths.map(async (path) => {
     const letters = await refAt(by.node.runtime.host, path).ask('letters', undefined, { timeoutMs: 10_000 })
-    // One that lives in this very runtime answers with what it goes on changing.
+    // A local actor replies with its live state, so copy it.
     return { by: path, ...structuredClone(letters as Letters) }
   })
   return Promise.all(asks)
 }
 
-/** Most can be taken, some by luck, and some never. */
+/** `letter` always succeeds, `sour` fails randomly, `poison` always fails. */
 function kindOf(random: Random): string {
   const roll = random.integer(16)
   if (roll === 0) return 'poison'

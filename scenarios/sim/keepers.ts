@@ -1,4 +1,4 @@
-// The keepers: durable actors, each a register and a letter box, so that clients see what is lost, doubled or out of order after a fall.
+// A durable actor with a register and a message log, used to detect loss, duplication and reordering after crashes.
 import { defineActor } from 'troupe'
 import { seen } from './run-recorder.ts'
 import type { Ref } from 'troupe'
@@ -8,13 +8,13 @@ interface Sent {
   readonly to: string
 }
 
-/** What a keeper has sent, and what has come for it, each in its order. */
+/** Sent and received reliable messages, in order. */
 export interface Letters {
   readonly sent: readonly Sent[]
   readonly taken: readonly string[]
 }
 
-/** How probable it is that a keeper fails with a letter, by the first word of its id. */
+/** Failure probability by message id prefix. */
 const failures: Readonly<Record<string, number>> = { sour: 0.5, poison: 1 }
 
 export const keeper = defineActor('keeper', {
@@ -42,7 +42,7 @@ export const keeper = defineActor('keeper', {
       await self.persist('set', to)
       return true
     },
-    /** One record holds the letters and that they were sent. */
+    /** The messages and the `sent` events are committed in one record. */
     async send(self, [ids, to]: readonly [readonly string[], Ref]) {
       for (const id of ids) to.tell('take', id, { reliable: true })
       await self.persistAll(ids.map((id) => ['sent', { id, to: to.path }]))
@@ -50,7 +50,7 @@ export const keeper = defineActor('keeper', {
     take(self, id: string) {
       if (self.random() >= (failures[id.split(' ')[0] ?? ''] ?? 0)) return self.persist('took', id)
       self.log.debug(seen, { type: 'stumbled', id })
-      throw new TypeError('it cannot take that')
+      throw new TypeError('injected handler failure')
     },
     letters: (self): Letters => ({ sent: self.state.sent, taken: self.state.taken }),
   },

@@ -1,6 +1,6 @@
-// A mishap: one thing that goes wrong in a simulated cluster, as data, so that a schedule of them can be drawn, cut short and kept in a file.
+// An injected fault as plain data, so that schedules can be generated, shrunk and saved.
 
-/** What can go wrong. Those of threads need nodes that have some, and `upgrade` a story that has newer modules. */
+/** Thread faults require worker threads; `upgrade` requires a story with `newer` modules. */
 export const mishapKinds = [
   'kill',
   'move-kill',
@@ -22,8 +22,8 @@ export const mishapKinds = [
 ] as const
 
 /**
- * What a node loses from its disk. Once in a run at most: only one of two copies may go. `journal-lost`: it comes back with an empty journal, or one
- * in which a bit has turned over · `disk-lost`: with nothing, not even its keys, so that to the others it is somebody else of the same name.
+ * Data loss, at most once per run because there are only two copies. `journal-lost` empties the journal or flips a
+ * bit in it. `disk-lost` also loses the keys, so the node returns with a new identity under the same name.
  */
 export const lossKinds = ['journal-lost', 'disk-lost'] as const
 
@@ -31,15 +31,15 @@ export type MishapKind = (typeof mishapKinds)[number] | (typeof lossKinds)[numbe
 
 export interface Mishap {
   readonly kind: MishapKind
-  /** Since the nodes were up. */
+  /** Relative to cluster startup. */
   readonly atMs: number
-  /** Until it is healed. */
+  /** Duration. */
   readonly forMs: number
-  /** Which node, as an index of their names; of those that share the names where there are more. */
+  /** Index of the target node, modulo the node count. */
   readonly whom: number
-  /** A second one, or how many. */
+  /** A second node or a magnitude, depending on the kind. */
   readonly other: number
-  /** How a way is cut: bytes stay on their way until it heals, or streams break. */
+  /** Whether a partition holds bytes until it heals or resets the streams. */
   readonly flavour: 'drop' | 'reset'
 }
 

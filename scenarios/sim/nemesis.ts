@@ -1,4 +1,4 @@
-// A nemesis: does to a simulated cluster what its plan says, when it says so, and heals it.
+// Injects and heals the scheduled faults in a simulated cluster.
 import { seededRandom } from '../../runtime/random.ts'
 import { diskHook } from './disk-mishap.ts'
 import { isWhole } from './health.ts'
@@ -14,21 +14,19 @@ export interface NemesisParts {
   readonly cluster: TestCluster
   readonly names: readonly string[]
   readonly recorder: RunRecorder
-  /** Starts a node again that was killed; it may take as long as it takes. */
+  /** Restarts a killed node in the background. */
   restart(name: string): void
 }
 
-/** Ends a mishap. */
 type Heal = () => void
 
 export class Nemesis {
-  /** Nodes that stand still. */
   readonly frozen = new Set<string>()
-  /** Nodes that have newer code since they were last started. */
+  /** Nodes that load the newer modules on restart. */
   readonly upgraded = new Set<string>()
   readonly #parts: NemesisParts
   readonly #open = new Set<Heal>()
-  /** Nodes that die at a step of their next move. */
+  /** Pending kills, by node and move step. */
   readonly #doomed = new Map<string, () => void>()
   #count = 0
 
@@ -36,14 +34,14 @@ export class Nemesis {
     this.#parts = parts
   }
 
-  /** Has everything happen at its time, from now on. */
+  /** Schedules the faults relative to now. */
   begin(mishaps: readonly Mishap[]): void {
     const { clock } = this.#parts.cluster
     const nowMs = clock.now()
     for (const mishap of mishaps) clock.alarm(nowMs + mishap.atMs, () => this.#do(mishap))
   }
 
-  /** The failpoint of all nodes: called at each step of each move that one of them takes. */
+  /** Failpoint, called at each move step on every node. */
   reached(name: string, step: MoveStep): void {
     this.#doomed.get(`${name} ${step}`)?.()
   }
@@ -68,7 +66,7 @@ export class Nemesis {
     cluster.clock.alarm(cluster.clock.now() + mishap.forMs, heal)
   }
 
-  /** @returns what undoes it; undefined where it cannot happen now */
+  /** @returns a function that reverts the fault, or undefined if it cannot be injected now */
   #strike(mishap: Mishap, victim: string): Heal | undefined {
     const { cluster } = this.#parts
     const { flavour } = mishap
@@ -118,7 +116,7 @@ export class Nemesis {
     }
   }
 
-  /** `ring`: each hears its two neighbours alone · `bridge`: two halves, and one node that hears both. */
+  /** `ring`: each node reaches only its neighbours. `bridge`: two halves, and one node that reaches both. */
   #cutPairs({ kind, whom, flavour }: Mishap): Heal {
     const { cluster, names } = this.#parts
     const bridge = names[whom % names.length]
@@ -148,7 +146,7 @@ export class Nemesis {
     }
   }
 
-  /** Only while all is well, and a mirror holds what is there: a root that has just moved in is whole nowhere else. */
+  /** Requires a healthy, fully mirrored cluster: a root that has just moved has no complete replica. */
   #lose({ kind, flavour, atMs }: Mishap, name: string): Heal | undefined {
     const { cluster, names, recorder } = this.#parts
     if (this.#open.size > 0 || !isWhole(cluster, names.length) || !isMirrored(cluster, name)) return undefined
@@ -161,7 +159,7 @@ export class Nemesis {
     return heal
   }
 
-  /** It dies in the middle of a move, at one of its steps; if it takes none, nothing happens. */
+  /** Kills the node if it reaches a chosen move step. */
   #killInMove({ atMs }: Mishap, name: string): Heal {
     const doom = `${name} ${nodeMoveSteps[atMs % nodeMoveSteps.length]}`
     let heal: Heal | undefined
@@ -187,7 +185,7 @@ export class Nemesis {
     if (this.frozen.delete(name)) this.#parts.cluster.thaw(name)
   }
 
-  /** Whoever mends a disk that has failed starts its node again: what is open there trusts it no more. */
+  /** Healing a failed disk restarts the node, because its open stores stay failed. */
   #disk({ kind, other }: Mishap, name: string): Heal | undefined {
     const { cluster } = this.#parts
     const disk = cluster.diskOf(name)
@@ -202,7 +200,7 @@ export class Nemesis {
     }
   }
 
-  /** It jumps, and back; nothing that must hold is measured by it. */
+  /** Shifts the wall clock temporarily. No guarantee may depend on it. */
   #wallClock({ other, flavour }: Mishap, name: string): Heal | undefined {
     const clock = this.#parts.cluster.running.find((one) => one.name === name)?.clock
     if (clock === undefined) return undefined
@@ -243,7 +241,7 @@ export class Nemesis {
   }
 }
 
-/** Whether others have every record of the durable roots that a node would not wait for. */
+/** Whether all of the node's durable roots that can fail over are fully replicated. */
 function isMirrored({ running }: TestCluster, name: string): boolean {
   const own = running.find((one) => one.name === name)?.cluster
   if (own === undefined) return false

@@ -1,4 +1,4 @@
-// The soul as nodes have it that were upgraded.
+// Version 2 of the volatile actor, loaded by upgraded nodes.
 import { soulOf } from './souls.ts'
 
 export const soul = soulOf(2)

@@ -1,4 +1,4 @@
-// A plan: all that a seed decides about a simulated run before it begins. Its clients draw from the same seed, and not from the plan.
+// Generates a simulation's topology and fault schedule from a seed. The workload uses a separate random stream.
 import { driftMax } from '../../actors/cluster/failure/timing.ts'
 import { mishapKinds } from './mishap.ts'
 import { seededRandom } from '../../runtime/random.ts'
@@ -6,9 +6,9 @@ import type { Mishap, MishapKind } from './mishap.ts'
 import type { PipeShape } from '../../transports/memory/memory-stream-pipe.ts'
 import type { Random } from '../../runtime/random.ts'
 
-/** Mishaps that are under way at once. */
+/** Maximum concurrent faults. */
 const atOnceMax = 2
-/** Around what a disk loses, in milliseconds. */
+/** Fault-free time before and after data loss. */
 const calmBeforeMs = 10_000
 const calmAfterMs = 3_000
 const nodesDefault = ['a', 'b', 'c', 'd', 'e']
@@ -20,27 +20,27 @@ export interface Plan {
   readonly threads: number
   /** Whether clients move roots from node to node. */
   readonly moves: boolean
-  /** What durable actors are kept in: one that loses nothing, or a disk that falls. */
+  /** A lossless memory journal, or the real journal on a crashing disk. */
   readonly journal: 'memory' | 'disk'
-  /** Of all ways between nodes that have none of their own. */
+  /** Default link characteristics. */
   readonly shape: PipeShape
-  /** By `from to`: the way back may be quite another one. */
+  /** Directional overrides, keyed by `from to`. */
   readonly ways: ReadonlyMap<string, PipeShape>
-  /** How fast the clocks of the nodes run, in the order of their names; empty if all share one. */
+  /** Clock rates in node order; empty if the nodes share a clock. */
   readonly speeds: readonly number[]
-  /** How long things go wrong, in milliseconds of the cluster's clock. */
+  /** Duration of fault injection, in virtual milliseconds. */
   readonly troubleMs: number
   readonly mishaps: readonly Mishap[]
 }
 
 export interface PlanWishes {
-  /** Default 3 to 5, by chance. */
+  /** Default: 3 to 5, at random. */
   readonly nodes?: readonly string[] | undefined
-  /** Default 0 or 1, by chance. */
+  /** Default: 0 or 1, at random. */
   readonly threads?: number | undefined
   /** Default 30,000. */
   readonly troubleMs?: number | undefined
-  /** What may go wrong. Default: of all kinds some, by chance; in one of ten runs nothing. */
+  /** Fault kinds to inject. Default: a random subset; none in one run of ten. */
   readonly kinds?: readonly MishapKind[] | undefined
   /** Whether a node loses its journal, or its disk. Default: in one run of six. */
   readonly losesJournal?: boolean | undefined
@@ -52,7 +52,7 @@ interface Bounds {
   readonly nodeCount: number
 }
 
-/** The same seed and wishes give the same plan. */
+/** Deterministic for a given seed and options. */
 export function drawPlan(seed: number | string, wishes: PlanWishes = {}): Plan {
   const random = seededRandom(`plan ${seed}`)
   const { troubleMs = 30_000 } = wishes
@@ -78,7 +78,7 @@ export function drawPlan(seed: number | string, wishes: PlanWishes = {}): Plan {
   }
 }
 
-/** Runs that leave whole kinds out find more than runs that are all alike. */
+/** Swarm testing: omitting whole fault kinds finds more bugs than uniform runs. */
 function drawKinds(random: Random): readonly MishapKind[] {
   const roll = random.integer(10)
   if (roll === 0) return []
@@ -93,20 +93,20 @@ function drawShape(random: Random): PipeShape {
   return { latencyMs, jitterMs, ...(pieceBytesMax === undefined ? {} : { pieceBytesMax }) }
 }
 
-/** In one of three runs each way is what it is. */
+/** One run in three has per-link characteristics. */
 function drawWays(random: Random, nodes: readonly string[]): ReadonlyMap<string, PipeShape> {
   if (random.integer(3) !== 0) return new Map()
   const pairs = nodes.flatMap((from) => nodes.filter((to) => to !== from).map((to) => `${from} ${to}`))
   return new Map(pairs.map((pair) => [pair, drawShape(random)]))
 }
 
-/** In half of the runs each process has a clock of its own, and they run apart as far as N2 allows. */
+/** In half of the runs, clocks drift within the bound of guarantee N2. */
 function drawSpeeds(random: Random, count: number): number[] {
   if (random.next() < 0.5) return []
   return Array.from({ length: count }, () => 1 + (random.next() - 0.5) * driftMax)
 }
 
-/** Nothing else is wrong before and after: what one disk loses has to be on another one, whose node takes over. */
+/** Removes faults near the data loss, so that a replica exists and can take over. */
 function withLoss(mishaps: readonly Mishap[], loss: Mishap): Mishap[] {
   const others = mishaps.filter(
     ({ atMs, forMs }) =>

@@ -1,4 +1,4 @@
-// The report of a search over seeds: progress on a terminal, what failed and how to see it again, and figures at the end.
+// Prints the progress, failures, replay commands and statistics of a seed search.
 import { mishapText } from './mishap.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { SeedFound } from './seed-run.ts'
@@ -6,10 +6,10 @@ import type { SimRequest } from './arguments.ts'
 
 type Wishes = Pick<SimRequest, 'seeds' | 'isJson' | 'isReplay' | 'isBusy'>
 
-/** Flaws of one seed that are shown. */
+/** Violations printed per seed. */
 const shownMax = 5
 
-/** Runs after which a checker could not tell. */
+/** Runs in which a checker was inconclusive. */
 interface Doubt {
   seeds: number
   readonly first: string
@@ -51,18 +51,16 @@ export class Report {
     }
     if (flaws.length > 0) this.#say(`seed ${seed} failed:`)
     for (const flaw of flaws.slice(0, shownMax)) this.#say(`  ${flaw}`)
-    if (flaws.length > 0) this.#say(`  to see it again: npm run sim -- ${this.#kind}--replay ${seed}`)
-    if (file !== undefined) this.#say(`  its history: ${file}`)
+    if (flaws.length > 0) this.#say(`  replay: npm run sim -- ${this.#kind}--replay ${seed}`)
+    if (file !== undefined) this.#say(`  history: ${file}`)
     this.#progress()
   }
 
-  /** @param mishaps the numbers of those that it takes */
+  /** @param mishaps the numbers of the required faults */
   shrank(seed: number, mishaps: readonly number[]): void {
     if (this.#of.isJson) return this.#json({ type: 'shrunk', seed, mishaps })
     const only = mishaps.length === 0 ? '0' : mishaps.join()
-    this.#say(
-      `seed ${seed} with the fewest mishaps: npm run sim -- ${this.#kind}--replay ${seed} --only ${only}`,
-    )
+    this.#say(`seed ${seed} minimized: npm run sim -- ${this.#kind}--replay ${seed} --only ${only}`)
   }
 
   /** @returns the exit code */
@@ -79,7 +77,7 @@ export class Report {
     if (this.#of.isJson) this.#json({ type: 'end', ...figures, unknown })
     else {
       for (const [checker, { seeds, first }] of this.#doubts)
-        this.#say(`${checker} could not tell in ${seeds} of them, first in ${first}`)
+        this.#say(`${checker} was inconclusive for ${seeds} seeds, first in ${first}`)
       this.#say(
         `${figures.seeds} seeds, ${figures.failed} failed; ${figures.seedsPerMinute} a minute, ${figures.timesRealTime} times as fast as real time`,
       )

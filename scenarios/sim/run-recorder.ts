@@ -1,4 +1,4 @@
-// A run recorder: writes the log of a simulated run, from what its clients say, what its actors log, and what happens to its nodes.
+// Builds a simulation's run log from client, actor and node events.
 import { Cell } from '../../runtime/cell.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { JournalRecorder } from '../testing/checkers/journal-recorder.ts'
@@ -12,14 +12,14 @@ import type { LifecycleEvent } from '../../runtime/event-log.ts'
 import type { RunLine, RunLog } from '../testing/run-log.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 
-/** What a line says without its time and its node. */
+/** A log line without its time and node. */
 export type RunEvent = RunLine extends infer Line
   ? Line extends unknown
     ? Omit<Line, 'atMs' | 'node'>
     : never
   : never
 
-/** What an actor writes with `self.log.debug(seen, …)` comes into the log as it is. */
+/** Details passed to `self.log.debug(seen, …)` are copied into the run log. */
 export const seen = 'seen'
 
 const told: ReadonlySet<string> = new Set([
@@ -32,9 +32,8 @@ const told: ReadonlySet<string> = new Set([
   'thread-lost',
 ])
 
-/** Where an actor logs something. */
 interface Whereabouts {
-  /** The number of its runtime. */
+  /** The runtime index. */
   readonly place: number
   epochOf(path: string): number
 }
@@ -44,16 +43,16 @@ export class RunRecorder {
   readonly #journals = new Map<string, JournalRecorder>()
   readonly #lostJournals = new Map<string, number>()
   readonly #nowMs: () => number
-  /** By the actor as one runtime has it: after a move it is another one. */
+  /** Activation ids by cell; a move creates a new one. */
   readonly #stays = new WeakMap<object, number>()
   #lastStay = 0
-  /** Who has which name, as it was written down. */
+  /** The last logged home of each name. */
   readonly #homes = new Map<string, Home>()
-  /** The last decision about names that was written down, by its place in the council's log, and by whom. */
+  /** Council log index and reporting node of the last logged home change. */
   #lastHome: readonly [index: number, by: string] = [0, '']
-  /** Of all threads of all processes that there were, in the order of their start. */
+  /** Every runtime ever started, in start order. */
   readonly runtimes: (readonly [node: string, runtime: Runtime])[] = []
-  /** Roots that were blamed for the threads that were killed under them, and are not started again by themselves; and where. */
+  /** Roots blamed for thread kills and no longer restarted, with their nodes. */
   readonly givenUp: Map<string, string> = new Map()
 
   constructor(nowMs: () => number) {
@@ -68,7 +67,7 @@ export class RunRecorder {
     this.#lines.push({ atMs: this.#nowMs(), node, ...event })
   }
 
-  /** Writes down what happens in a runtime. @param epochOf under which epoch its node has the root of a path */
+  /** Records a runtime's events. @param epochOf the node's epoch for the root of a path */
   follow(node: string, runtime: Runtime, epochOf: (path: string) => number): void {
     const place = this.runtimes.push([node, runtime]) - 1
     runtime.host.events.follow((event) => {
@@ -83,13 +82,13 @@ export class RunRecorder {
     })
   }
 
-  /** Writes down how actors of a runtime fail, end and begin again. */
+  /** Records a runtime's actor lifecycle events. */
   followLives(node: string, runtime: Runtime): LifeRecorder {
     const place = this.runtimes.findIndex(([, one]) => one === runtime)
     return new LifeRecorder(runtime, (event) => this.add(node, { type: 'life', place, event }))
   }
 
-  /** @returns a journal that writes down what is asked of the one of a node, and what it answers */
+  /** @returns a wrapper that records the journal's requests and responses */
   inFrontOf(node: string, journal: Journal): Journal {
     const before = this.#journals.get(node)?.story ?? []
     const name = `${node}${'*'.repeat(this.#lostJournals.get(node) ?? 0)}`
@@ -100,13 +99,13 @@ export class RunRecorder {
     return recorder
   }
 
-  /** What a journal is asked from now on is another story: nothing of what it had is there. */
+  /** Starts a new journal history after data loss. */
   forgetJournal(node: string): void {
     this.#journals.delete(node)
     this.#lostJournals.set(node, (this.#lostJournals.get(node) ?? 0) + 1)
   }
 
-  /** Writes down which members a node knows, from now on. */
+  /** Records a node's membership views. */
   followViews(node: string, { agreement: { directory }, facts }: Cluster): void {
     const write = (): void => {
       const members = [...facts.members()].map(({ number, name, status }) => [number, name, status] as const)
@@ -118,7 +117,7 @@ export class RunRecorder {
     write()
   }
 
-  /** Writes down who has which name, as the cluster decides it: of the nodes that hear of a decision only the first one writes. */
+  /** Records home changes. Only the first node to apply a change logs it. */
   followHomes(node: string, cluster: Cluster): void {
     const { directory } = cluster.agreement
     this.#catchUp(node, cluster)
@@ -136,7 +135,7 @@ export class RunRecorder {
     )
   }
 
-  /** What was decided while nobody listened: all that had followed the council were down. */
+  /** Logs changes committed while all observed nodes were down. */
   #catchUp(node: string, { agreement: { directory }, facts }: Cluster): void {
     const { index } = directory
     if (index <= this.#lastHome[0]) return
@@ -160,7 +159,7 @@ export class RunRecorder {
   }
 
   #ended(node: string, { subject, detail }: LifecycleEvent): void {
-    // The guardian's children are the roots, and those without a name nobody else knows.
+    // Log only roots, which are the guardian's children.
     if (!(subject instanceof Cell) || subject.parent === undefined || subject.parent.parent !== undefined)
       return
     const { cause } = detail as Exit
@@ -173,7 +172,7 @@ export class RunRecorder {
     const { path } = subject
     const stay = this.#stays.get(subject) ?? ++this.#lastStay
     this.#stays.set(subject, stay)
-    // Written by an actor of the simulator, that knows what a line is.
+    // Workload actors log only valid run events.
     this.add(node, {
       by: path,
       epoch: epochOf(path),

@@ -1,4 +1,4 @@
-// The simulator's program: runs a cluster by many seeds, and says which of them fail, with what, and how to see it again.
+// Entry point of `npm run sim`: runs many seeds and reports the failures.
 import { availableParallelism } from 'node:os'
 import { readArguments, usage } from './arguments.ts'
 import { Report } from './report.ts'

@@ -1,4 +1,4 @@
-// A seed's run: plays one seed of a search, writes down what somebody will want to read, and finds the fewest mishaps of one that fails.
+// Runs one seed, saves its history if needed, and shrinks failures.
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { busy, Crowd, usual } from './crowd.ts'
@@ -13,17 +13,16 @@ import type { SimRequest } from './arguments.ts'
 
 const usualFolder = join(tmpdir(), 'troupe-sim')
 
-/** How each seed of a search is played. */
 export interface SeedWishes extends Partial<
   Pick<SimRequest, 'only' | 'isBusy' | 'isTwice' | 'isFirst' | 'isReplay' | 'folder'>
 > {
-  /** Of its plan. */
+  /** Plan overrides. */
   readonly wishes?: PlanWishes
 }
 
-/** What came of a seed; crosses threads. */
+/** Sent between threads. */
 export interface SeedFound extends Omit<Outcome, 'log'> {
-  /** Where its history is, if it was written. */
+  /** The history file, if written. */
   readonly file: string | undefined
 }
 
@@ -38,7 +37,7 @@ export async function runSeed(seed: number, of: SeedWishes): Promise<SeedFound> 
   return { ...found, flaws, file }
 }
 
-/** The numbers of the fewest mishaps with which a seed still fails; undefined if it fails only by differing from run to run. */
+/** The minimal fault numbers that still fail; undefined if the only failure was nondeterminism. */
 export async function leastMishaps(seed: number, of: SeedWishes): Promise<readonly number[] | undefined> {
   const plan = planOf(seed, of)
   const outcome = await run(plan, of)
@@ -54,7 +53,7 @@ function run(plan: Plan, { isBusy }: SeedWishes): Promise<Outcome> {
   return runSimulation(plan, new Crowd(isBusy === true ? busy : usual))
 }
 
-/** The first line that is not the same. */
+/** Reports the first differing line. */
 function differences(one: Outcome, other: Outcome): string[] {
   if (one.digest === other.digest) return []
   const texts = other.log.map(runLineText)

@@ -1,11 +1,11 @@
-// Shrinking: the fewest mishaps of a plan with which it still fails, by leaving out half of them, then quarters, down to single ones.
+// Minimizes a failing fault schedule by removing halves, then quarters, down to single faults.
 import type { Outcome } from './simulation.ts'
 import type { Plan } from './plan.ts'
 
-/** Runs that a search may take. */
+/** Maximum runs per search. */
 export const shrinkRunsMax = 80
 
-/** @param isOver says when to be content with what was found @returns the run with the fewest mishaps that was found to fail */
+/** @param isOver stops the search early @returns the failing run with the fewest faults found */
 export async function shrinkRun(
   failed: Outcome,
   play: (plan: Plan) => Promise<Outcome>,
@@ -22,7 +22,7 @@ export async function shrinkRun(
   return least
 }
 
-/** After Zeller's delta debugging. @param fails runs a plan and says whether it still does @returns the smallest plan found that does */
+/** Zeller's delta debugging. @param fails whether a plan still fails @returns the smallest failing plan found */
 export async function shrinkPlan(plan: Plan, fails: (plan: Plan) => Promise<boolean>): Promise<Plan> {
   let { mishaps } = plan
   let runs = 0
@@ -31,7 +31,6 @@ export async function shrinkPlan(plan: Plan, fails: (plan: Plan) => Promise<bool
     for (let from = 0; from < mishaps.length && runs < shrinkRunsMax;) {
       const fewer = mishaps.toSpliced(from, size)
       runs++
-      // Each try builds on the last one that failed.
       if (await fails({ ...plan, mishaps: fewer })) {
         mishaps = fewer
         hasShrunk = true
@@ -43,13 +42,13 @@ export async function shrinkPlan(plan: Plan, fails: (plan: Plan) => Promise<bool
   return { ...plan, mishaps }
 }
 
-/** @param numbers of the mishaps that happen, from 1; undefined for all */
+/** @param numbers 1-based numbers of the faults to keep; undefined for all */
 export function onlyThese(plan: Plan, numbers: readonly number[] | undefined): Plan {
   if (numbers === undefined) return plan
   return { ...plan, mishaps: plan.mishaps.filter((_, index) => numbers.includes(index + 1)) }
 }
 
-/** What `onlyThese` takes to make the smaller plan of the one that was drawn. */
+/** The fault numbers that `selectFaults` needs to reproduce the smaller plan. */
 export function numbersOf(drawn: Plan, smaller: Plan): readonly number[] {
   return smaller.mishaps.map((mishap) => drawn.mishaps.indexOf(mishap) + 1)
 }

@@ -1,4 +1,4 @@
-// Simulate: what a test calls to play its own story on simulated clusters, by one seed after the other.
+// The public API for running a workload on simulated clusters over a range of seeds.
 import { drawPlan } from './plan.ts'
 import { FailedSeed } from './failed-seed.ts'
 import { onlyThese, shrinkRun } from './shrink.ts'
@@ -9,39 +9,40 @@ import type { Outcome } from './simulation.ts'
 import type { Plan, PlanWishes } from './plan.ts'
 import type { Story } from './story.ts'
 
-/** Real time in which fewer mishaps are looked for. */
+/** Real-time budget for shrinking. */
 const shrinkMsDefault = 10_000
 
 export interface SimulateOptions extends PlanWishes {
-  /** How many runs. Default 10. */
+  /** Number of runs. Default 10. */
   readonly seeds?: number
-  /** Of the first run; the others follow. Default 1. */
+  /** The first seed. Default 1. */
   readonly from?: number
-  /** Of the mishaps of each run these alone, by their numbers from 1. Default: all. */
+  /** 1-based numbers of the faults to inject. Default: all. */
   readonly only?: readonly number[]
   /**
-   * Real time, in milliseconds, in which the fewest mishaps are looked for with which the first seed that fails still does; a run that is under
-   * way then is ended. Default 10,000; 0 looks for none.
+   * Real-time budget in milliseconds for shrinking the first failing seed; a run in progress is completed. Default
+   * 10,000; 0 disables shrinking.
    */
   readonly shrinkMs?: number
-  /** Where the history of each seed that fails is written, as `seed-6.ndjson`. Default: nowhere. */
+  /** Folder for the histories of failing seeds, such as `seed-6.ndjson`. Default: not written. */
   readonly folder?: string
 }
 
 export interface Simulated {
-  /** What was wrong, each with its seed; empty if nothing was. */
+  /** All violations, each prefixed with its seed. */
   readonly flaws: readonly string[]
-  /** Of each seed that failed: what it takes, its history, and the call that plays it again. */
+  /** The required faults, history and replay call of each failing seed. */
   readonly failures: readonly FailedSeed[]
-  /** The same for people; empty if nothing was wrong, so that a test can expect that and show the rest. */
+  /** The failures as text; empty on success, for use in an assertion. */
   readonly report: string
-  /** Of each run, with its log and what the checkers say of it. */
+  /** The log and checker results of each run. */
   readonly outcomes: readonly Outcome[]
 }
 
 /**
- * Plays a story on whole clusters of production code in this one thread, on virtual time, while nodes die, freeze and are cut off as each seed
- * says. Then all heals, and the cluster and the story's `check` have to be well again. The same seed gives the same run.
+ * Runs a story on clusters of production code, in one thread on virtual time, while nodes are killed, frozen and
+ * partitioned. After the faults heal, the cluster must recover and the story's `check` must pass. Runs are
+ * deterministic per seed.
  * @param story makes a new one for each run
  * @example
  * const { report } = await simulate(() => new Deposits(), { seeds: 20 })
@@ -53,7 +54,7 @@ export async function simulate(story: () => Story, options: SimulateOptions = {}
   const play = (plan: Plan): Promise<Outcome> => runSimulation(plan, story())
   const outcomes: Outcome[] = []
   const failures: FailedSeed[] = []
-  // One after the other: each run has the thread, and its turns, for itself.
+  // Runs must be sequential to stay deterministic.
   for (let seed = from; seed < from + seeds; seed++) {
     const drawn = drawPlan(seed, { losesJournal: false, ...wishes })
     const outcome = await play(onlyThese(drawn, only))

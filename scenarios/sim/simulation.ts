@@ -1,4 +1,4 @@
-// A simulation: one run of a whole cluster on virtual time: things go wrong, then all heals, then it has to be well again.
+// One simulated cluster run on virtual time: inject faults, heal them, and check recovery.
 import { crc32 } from 'node:zlib'
 import { closeBooks } from './final-books.ts'
 import { Copies } from './copies.ts'
@@ -21,34 +21,34 @@ import type { Random } from '../../runtime/random.ts'
 import type { RunLog } from '../testing/run-log.ts'
 import type { Arena, Story } from './story.ts'
 
-/** How long nodes may take until they are one cluster, at the start and after the healing. */
+/** Convergence timeout, at startup and after healing. */
 const wellMsMax = 90_000
-/** Who was cut off may lose its lease after that, and be removed: nobody knows at once that all is healed. */
+/** A partitioned node may still lose its lease and be removed this long after healing. */
 const aftermathMs = 12_000
-/** How often the copies of what was agreed on are compared. */
+/** Interval between comparisons of the state replicas. */
 const lookMs = 100
-/** Before a node that could not start is started again. */
+/** Retry delay after a failed node start. */
 const restartMs = 200
-/** Ways from one node to another, each as long as one can be, that an ask to a root may take while it moves. */
+/** Maximum latency of an ask to a moving root, in worst-case one-way network delays. */
 export const blackoutWaysMax = 32
 /** How late an ask may end by its node's clock. */
 const askTickMs = 1
 
-/** What came of a run. */
+/** The result of a run. */
 export interface Outcome {
   readonly plan: Plan
-  /** What was wrong; empty if nothing was. */
+  /** Violations; empty on success. */
   readonly flaws: readonly string[]
   readonly judgements: readonly Judgement[]
   readonly log: RunLog
-  /** Equal for two runs only if the same happened in both, in the same order. */
+  /** A hash of all events in order, for determinism checks. */
   readonly digest: string
   readonly simulatedMs: number
-  /** Calls of the clock: alarms, and turns of the loop. */
+  /** Alarms and event loop turns executed. */
   readonly turns: number
 }
 
-/** Runs a story by a plan; the same two give the same outcome. */
+/** Deterministic for a given plan and story. */
 export async function runSimulation(plan: Plan, story: Story): Promise<Outcome> {
   const simulation = new Simulation(plan, story)
   let takeDown: (() => void) | undefined
@@ -117,7 +117,7 @@ class Simulation implements Arena {
     const by = able[this.random.integer(Math.max(1, able.length))] ?? this.cluster.running[0]
     if (by !== undefined) return refAt(by.node.runtime.host, path)
     throw new Fault('node-lost', `Cannot reach "${path}": no node runs`, {
-      hint: 'Try again: those that have fallen are started again.',
+      hint: 'Retry; killed nodes are restarted.',
     })
   }
 
@@ -125,7 +125,7 @@ class Simulation implements Arena {
     this.#flaws.push(what)
   }
 
-  /** What a module asks of the real world while it is imported comes into no run. */
+  /** Imports happen before the determinism guard is installed. */
   async load(): Promise<void> {
     const { load, newer = load } = this.#story
     await this.cluster.load(load)
@@ -136,12 +136,12 @@ class Simulation implements Arena {
     const { cluster } = this
     const { nodes, troubleMs, mishaps } = this.plan
     const { load } = this.#story
-    // One after the other: the first founds the cluster.
+    // Sequential, because the first node creates the cluster.
     for (const name of nodes) this.#prepare(await cluster.start(name, this.#optionsOf(name, load)))
     await this.#becomeWell('at the start')
     await cluster.through(this.#story.begin?.(this) ?? Promise.resolve())
     const playing = this.#story.play(this)
-    // Awaited below, when things no longer go wrong.
+    // Awaited below, after healing.
     playing.catch(() => undefined)
     this.#nemesis.begin(mishaps)
     for (let ms = 0; ms < troubleMs; ms += lookMs) await this.#look(lookMs)
@@ -149,7 +149,7 @@ class Simulation implements Arena {
     this.#nemesis.healAll()
     await this.#look(aftermathMs)
     await cluster.through(playing)
-    await this.#becomeWell('after the healing')
+    await this.#becomeWell('after healing')
     await cluster.through(this.#story.check?.(this) ?? Promise.resolve())
     await this.#look(0)
     this.#flaws.push(...(await cluster.through(closeBooks(cluster, this.recorder))))
@@ -159,7 +159,7 @@ class Simulation implements Arena {
   async close(): Promise<Outcome> {
     const { cluster, recorder } = this
     await cluster[Symbol.asyncDispose]().catch((error: unknown) =>
-      this.flaw(`does not end: ${String(error)}`),
+      this.flaw(`shutdown failed: ${String(error)}`),
     )
     for (const thrown of cluster.thrown)
       this.flaw(`thrown: ${String((thrown as Error | undefined)?.stack ?? thrown)}`)
@@ -195,7 +195,7 @@ class Simulation implements Arena {
     try {
       await cluster.until(() => isWell(cluster, this.plan.nodes.length), wellMsMax)
     } catch {
-      throw new Error(`the cluster is not well within ${wellMsMax} ms ${when}: ${pictureOf(cluster)}`)
+      throw new Error(`the cluster did not converge within ${wellMsMax} ms ${when}: ${pictureOf(cluster)}`)
     }
   }
 
@@ -223,14 +223,14 @@ class Simulation implements Arena {
   }
 }
 
-/** Under which epoch a node has what lives there, as far as it knows. */
+/** The epoch under which a node believes it hosts a path. */
 function epochOf(process: ClusterProcess, path: string): number {
   const cluster = process.cluster()
-  // It has roots before it is up.
+  // A node can host roots before it is up.
   if (cluster === undefined) return process.epochOf(path)
   const home = cluster.facts.home(path)
   if (home !== undefined) return home.epoch
   const { epoch, from } = cluster.facts.shards()[shardOf(path)] ?? { epoch: 0, from: 0 }
-  // Who has to shed it still has it as what it was before.
+  // During a shard handoff the old owner still uses the previous epoch.
   return from === cluster.member ? epoch - 1 : epoch
 }

@@ -1,4 +1,4 @@
-// The clients of the souls: spawn, tell, ask, watch, move, stop and trouble them from all nodes while things go wrong.
+// Clients that spawn, tell, ask, watch, move, stop and crash volatile actors from all nodes.
 import { Fault } from '../../runtime/fault.ts'
 import { refAt } from '../../runtime/ref.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
@@ -8,23 +8,21 @@ import type { Arena } from './story.ts'
 import type { LossWish } from '../../actors/cluster/state/home.ts'
 
 const losses: readonly LossWish[] = ['rehome', 'rehome', 'wait', 'stop']
-/** Messages that a client sends within some milliseconds. */
+/** Maximum messages per burst. */
 const volleyMax = 6
-/** What says that a message was not handled. */
+/** Fault codes that guarantee the message was not handled. */
 const refusals: ReadonlySet<string> = new Set(['actor-unknown', 'mailbox-full', 'wire-full'])
 
-/** The names of those whom the clients know. */
 export interface Souls {
   readonly roots: readonly string[]
   readonly entities: readonly string[]
 }
 
-/** What a client does, and how often. */
 type Deed = readonly [weight: number, run: (arena: Arena, by: ClusterNode, root: LocalRef) => unknown]
 
 export class SoulClients {
   readonly #souls: Souls
-  /** Of each sender to each receiver. */
+  /** The last sequence number per sender and receiver. */
   readonly #sent = new Map<string, number>()
   #last = 0
   readonly #deeds: readonly Deed[] = [
@@ -67,17 +65,17 @@ export class SoulClients {
     return refAt(node.runtime.host, one(arena, this.#souls.entities) ?? '')
   }
 
-  /** One after the other, so that some may overtake others on their way. */
+  /** Spaces the messages out, so that reordering is possible. */
   async #tellSome(arena: Arena, by: ClusterNode, root: LocalRef): Promise<void> {
     for (let count = 1 + arena.random.integer(volleyMax); count > 0; count--) {
-      // Whoever has died meanwhile says nothing more.
+      // The sending node may have died meanwhile.
       if (!arena.able.includes(by)) return
       root.tell('note', this.#send(arena, by, root.path))
       await arena.sleep(1)
     }
   }
 
-  /** Children that stumble again and again use up what they may: then their parent has failed. */
+  /** Repeated child crashes exhaust the restart budget and fail the parent. */
   async #trouble(arena: Arena, root: LocalRef): Promise<void> {
     for (let count = 1 + arena.random.integer(volleyMax); count > 0; count--) {
       root.tell('trouble', undefined)
@@ -105,12 +103,12 @@ export class SoulClients {
     const isNear = threads > 0 && random.next() < 0.3
     const moving = by.node.move(root, isNear ? { thread: random.integer(threads + 1) } : { node })
     recorder.add(by.label, { type: 'moving', root: root.path })
-    // Whoever asks now sees the pause.
+    // This ask measures the pause caused by the move.
     void this.ask(arena, by, root)
     await moving
   }
 
-  /** @param then whom the asked one asks in its own name */
+  /** @param then an actor that the receiver asks in turn */
   async #ask(arena: Arena, by: ClusterNode, ref: LocalRef, then?: LocalRef): Promise<boolean> {
     const { recorder, random, cluster } = arena
     const id = this.#send(arena, by, ref.path)
@@ -131,7 +129,7 @@ export class SoulClients {
       return true
     } catch (fault) {
       if (!Fault.is(fault)) throw fault
-      // What another one was told who asked on is no word about this ask.
+      // The fault may come from the nested ask, so its code does not describe this one.
       if (then !== undefined) end('fault')
       else if (fault.code === 'ask-expired') end('expired')
       else end(fault.outcome === 'known' && refusals.has(fault.code) ? 'refused' : 'fault')
@@ -158,7 +156,7 @@ export class SoulClients {
   }
 }
 
-/** A soul of the version that a node has. */
+/** The version of the definition loaded on a node. */
 export function soulAt({ node }: ClusterNode): ActorDefinition {
   return node.definitions.get('soul')
 }
@@ -167,12 +165,11 @@ function one<T>({ random }: Arena, of: readonly T[]): T | undefined {
   return of[random.integer(of.length)]
 }
 
-/** A fault is an answer; anything else that is thrown is none. */
+/** Faults are expected; any other exception is a violation. */
 async function quietly(arena: Arena, run: () => Promise<unknown>): Promise<void> {
   try {
     await run()
   } catch (fault) {
-    if (!Fault.is(fault))
-      arena.flaw(`a client met with ${fault instanceof Error ? fault.stack : String(fault)}`)
+    if (!Fault.is(fault)) arena.flaw(`a client threw ${fault instanceof Error ? fault.stack : String(fault)}`)
   }
 }

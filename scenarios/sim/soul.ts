@@ -1,4 +1,4 @@
-// The soul as nodes have it at first.
+// Version 1 of the volatile actor.
 import { soulOf } from './souls.ts'
 
 export const soul = soulOf(1)

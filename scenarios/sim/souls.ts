@@ -1,14 +1,14 @@
-// The souls: actors that write into the run log what they live through, so that a checker sees a life too many and a message too few.
+// Volatile actors that log their messages, so checkers can detect duplicate incarnations and lost messages.
 import { defineActor } from 'troupe'
 import { seen } from './run-recorder.ts'
 import type { Ref, Self } from 'troupe'
 
 export interface SoulState {
-  /** Tells this life from all others, also when it has moved. */
+  /** Incarnation id, preserved across moves. */
   life: number
-  /** Messages that this life has sent to each other actor. */
+  /** Messages sent by this incarnation, per receiver. */
   readonly sent: Record<string, number>
-  /** Of the code that it is for. */
+  /** The definition version of this state. */
   readonly version: number
 }
 
@@ -27,7 +27,7 @@ function handle(self: Self<SoulState>, id: string): string {
   return id
 }
 
-/** A message in its own name. */
+/** Logs a message sent by this actor. */
 function send(self: Self<SoulState>, id: string, to: string, timer?: string): void {
   const { life, sent } = self.state
   const seq = (sent[to] = (sent[to] ?? 0) + 1)
@@ -35,11 +35,11 @@ function send(self: Self<SoulState>, id: string, to: string, timer?: string): vo
   self.log.debug(seen, { type: 'sent', id, from: `${self.path}#${life}${by}`, to, seq, ...more })
 }
 
-/** A child, that its parent starts again by the rules of its definition. */
+/** A supervised child that crashes on request. */
 const imp = defineActor('imp', {
   on: {
     crash() {
-      throw new TypeError('it stumbled')
+      throw new TypeError('injected crash')
     },
   },
 })
@@ -47,7 +47,7 @@ const imp = defineActor('imp', {
 const handlers = {
   note: (self: Self<SoulState>, id: string) => void handle(self, id),
   echo: handle,
-  /** Asks another in its own name. */
+  /** Asks another actor before replying. */
   async pass(
     self: Self<SoulState>,
     [id, ref, inner]: readonly [id: string, ref: Ref, inner: string],
@@ -57,13 +57,13 @@ const handlers = {
     await ref.ask('echo', inner, { timeoutMs: 1_000 })
     return id
   },
-  /** Tells itself something later; what rings at its time has no order with other messages. */
+  /** Sets a timer. Timer messages are unordered relative to other messages. */
   remind(self: Self<SoulState>, [id, afterMs]: readonly [id: string, afterMs: number]) {
     handle(self, id)
     send(self, `${id} rang`, self.path, id)
     self.after(afterMs, 'note', `${id} rang`, { key: id })
   },
-  /** Has one child more, or lets one of them stumble. */
+  /** Spawns a child or crashes an existing one. */
   trouble(self: Self<SoulState>) {
     const { children } = self
     const child = children[Math.floor(self.random() * childrenMax)]
@@ -71,13 +71,13 @@ const handlers = {
     else if (children.length < childrenMax) self.spawn(imp)
   },
   crash() {
-    throw new TypeError('it stumbled')
+    throw new TypeError('injected crash')
   },
 }
 
 const supervision = { strategy: 'rest-for-one', intensity: 3, periodMs: 5_000 } as const
 
-/** A root, as code of some version has it. Whoever was not upgraded gives no echo. */
+/** Defines one version of the root. Its echo is wrong if the state was not upgraded. */
 export const soulOf = (version: number) =>
   defineActor('soul', {
     version,
@@ -92,5 +92,5 @@ export const soulOf = (version: number) =>
     },
   })
 
-/** The same as an entity. */
+/** The entity variant. */
 export const sprite = defineActor('sprite', { state: (_key: string) => born(), started: begin, on: handlers })

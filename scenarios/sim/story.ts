@@ -1,41 +1,41 @@
-// A story: what goes on in a simulated cluster while things go wrong, and what must be so when they no longer do.
+// A story is a simulation workload together with its final checks.
 import type { ClusterNode, TestCluster } from '../testing/test-cluster.ts'
 import type { LocalRef } from '../../runtime/ref.ts'
 import type { Plan } from './plan.ts'
 import type { Random } from '../../runtime/random.ts'
 import type { RunRecorder } from './run-recorder.ts'
 
-/** What a story has to do with. */
+/** The context passed to a story. */
 export interface Arena {
   readonly plan: Plan
   readonly cluster: TestCluster
   readonly recorder: RunRecorder
-  /** The story's own chance. */
+  /** The story's own seeded random source. */
   readonly random: Random
-  /** Nodes that run and do not stand still: programs in them can do something. */
+  /** Nodes that are running and not frozen. */
   readonly able: readonly ClusterNode[]
-  /** Things go wrong until then; `play` ends soon after. */
+  /** True once fault injection has ended; `play` should then return. */
   readonly isCalm: boolean
   sleep(ms: number): Promise<void>
-  /** A ref from one of the nodes that can do something now, by chance. @throws {Fault} `node-lost` no node runs */
+  /** A ref obtained from a random active node. @throws {Fault} `node-lost` if no node is running */
   ref(path: string): LocalRef
-  /** Something was not as it must be. */
+  /** Reports a violation. */
   flaw(what: string): void
 }
 
 export interface Story {
-  /** Modules of the actors. */
+  /** Actor modules. */
   readonly load: readonly string[]
-  /** Newer versions of them, for nodes that are upgraded while things go wrong. Default: the same. */
+  /** Modules for nodes upgraded during the run. Default: `load`. */
   readonly newer?: readonly string[]
-  /** Its actors have much to do: an ask may take so many milliseconds longer than published while its receiver moves. Default 0. */
+  /** Extra milliseconds allowed for an ask to a moving actor, for busy workloads. Default 0. */
   readonly patienceMs?: number
-  /** For each node that has come up, also again. */
+  /** Called on each node start and restart. */
   prepare?(node: ClusterNode): void
-  /** Before anything goes wrong. */
+  /** Runs before fault injection. */
   begin?(arena: Arena): Promise<void>
-  /** While things go wrong. */
+  /** Runs during fault injection. */
   play(arena: Arena): Promise<void>
-  /** When all is healed. What it throws is a flaw. */
+  /** Runs after recovery. An exception counts as a violation. */
   check?(arena: Arena): Promise<void>
 }

@@ -1,24 +1,24 @@
-// The tripwires of a simulation: whoever asks the real world for time, chance or anything else is stopped, and named: the next run would go another way.
+// Blocks and reports calls to real time, randomness and I/O during a simulation.
 import { syncBuiltinESMExports } from 'node:module'
 import { Fault } from '../../runtime/fault.ts'
 import { waysOut } from './way-out.ts'
 import type { WayOut } from './way-out.ts'
 
-/** Who runs the simulation, and measures it: nothing of what they ask comes into it. */
+/** Node.js internals and the test runner are exempt; they do not affect the simulation. */
 const bystanders = /node:|node_modules\/(vitest|vite|@vitest|tinypool|birpc)\//
 
 type Callable = (...args: unknown[]) => unknown
 
-/** One pair of hands for all: simulations that overlap in one process share them. */
+/** Concurrent simulations in one process share one set of patches. */
 const holders = new Set<(what: string) => void>()
 let takeDown: (() => void) | undefined
-/** To find out who has called may take a look at a file. */
+/** Prevents recursion: building a stack trace may read files. */
 let isLooking = false
 
 /**
- * They see calls, not what was under way before, what native code does, or a function that somebody has put aside: whoever loads modules loads
- * them before.
- * @param tripped hears of each, once it was stopped @returns what ends it
+ * Intercepts new calls only, not pending work, native code or saved function references. Load modules first.
+ * @param tripped called for each blocked call
+ * @returns a function that removes the guard
  */
 export function putUpTripwires(tripped: (what: string) => void): () => void {
   takeDown ??= guard()
@@ -31,10 +31,10 @@ export function putUpTripwires(tripped: (what: string) => void): () => void {
   }
 }
 
-/** All is as before once it is undone, also if it came only half-way. */
+/** Rolls back the patches if installation fails partway. */
 function guard(): () => void {
   using undo = new DisposableStack()
-  // Whoever has imported a function of Node.js by its name has it from there.
+  // Named imports of Node.js built-ins need an explicit sync.
   undo.defer(syncBuiltinESMExports)
   for (const way of waysOut()) undo.defer(block(way))
   syncBuiltinESMExports()
@@ -42,18 +42,18 @@ function guard(): () => void {
   return () => whole.dispose()
 }
 
-/** @returns what opens it again */
+/** @returns a function that restores the original */
 function block({ name, holder, member }: WayOut): () => void {
   const before = Object.getOwnPropertyDescriptor(holder, member)
   const original = Reflect.get(holder, member) as Callable
-  // Whatever else one can do with the function, or has found at it, stays.
+  // A proxy preserves the function's properties.
   const value = new Proxy(original, {
     apply(target, self, args) {
       stopUnlessBystander(name)
       return Reflect.apply(target, self, args)
     },
     construct(target, args, type) {
-      // A date of a known time asks nobody.
+      // `new Date(value)` is deterministic.
       if (name !== 'Date' || args.length === 0) stopUnlessBystander(`new ${name}`)
       return Reflect.construct(target, args, type) as object
     },
@@ -72,7 +72,7 @@ function block({ name, holder, member }: WayOut): () => void {
 
 /** @throws {Fault} `simulation-left` */
 function stopUnlessBystander(name: string): void {
-  // Whoever has put the function aside meanwhile has it for good.
+  // A saved reference to the proxy must work after the guard is removed.
   if (isLooking || holders.size === 0) return
   const caller = callerNow()
   if (bystanders.test(caller)) return
@@ -80,11 +80,11 @@ function stopUnlessBystander(name: string): void {
   throw leftFault(name, caller)
 }
 
-/** The line of whoever has called, without this file's. */
+/** The first stack frame outside this file. */
 function callerNow(): string {
   isLooking = true
   try {
-    return new Error('here').stack?.split('\n')[4]?.trim() ?? 'by somebody'
+    return new Error('here').stack?.split('\n')[4]?.trim() ?? 'by an unknown caller'
   } finally {
     isLooking = false
   }
@@ -93,9 +93,9 @@ function callerNow(): string {
 function leftFault(name: string, caller: string): Fault {
   return new Fault(
     'simulation-left',
-    `Cannot call ${name} in a simulation: the next run would get another answer, ${caller}`,
+    `Cannot call ${name} in a simulation: it is nondeterministic, ${caller}`,
     {
-      hint: 'Take time and chance from `self`: `self.now()`, `self.random()`, `self.after()`. Give what lies outside an actor that stands for it.',
+      hint: 'Use `self.now()`, `self.random()` and `self.after()`, and replace external systems with stub actors.',
     },
   )
 }

@@ -1,13 +1,13 @@
-// A way out: a function by which code of a simulation gets at the real world: its time, its chance, its timers, its disks and networks.
+// The nondeterministic APIs blocked during a simulation: time, randomness, timers, disk and network.
 
 export interface WayOut {
-  /** As people write it: `Date.now`, `node:fs.readFileSync`. */
+  /** Display name, such as `Date.now` or `node:fs.readFileSync`. */
   readonly name: string
   readonly holder: object
   readonly member: string
 }
 
-/** By where they are found. Turns of the loop and microtasks are none of them: they take no time, and come in their order. */
+/** By owning object. Immediates and microtasks are allowed because their order is deterministic. */
 const ofGlobals: Readonly<Record<string, string>> = {
   globalThis: 'Date setTimeout setInterval fetch WebSocket EventSource',
   Date: 'now',
@@ -23,7 +23,7 @@ const ofGlobals: Readonly<Record<string, string>> = {
     'generateKey importKey exportKey deriveKey deriveBits wrapKey unwrapKey digest sign verify encrypt decrypt',
 }
 
-/** By the module of Node.js that has them. What merely computes stays: `createHash`, `isIP`. */
+/** By Node.js module. Pure functions such as `createHash` and `isIP` are allowed. */
 const ofModules: Readonly<Record<string, RegExp>> = {
   timers: /^set(Timeout|Interval)$/,
   'timers/promises': /^set(Timeout|Interval)$/,
@@ -42,7 +42,7 @@ const ofModules: Readonly<Record<string, RegExp>> = {
   worker_threads: /^Worker$/,
 }
 
-/** Those that this version of Node.js has. */
+/** The listed APIs that exist in this Node.js version. */
 export function waysOut(): WayOut[] {
   const globals = Object.entries(ofGlobals).flatMap(([place, members]) => {
     const holder = found(place)
@@ -57,7 +57,7 @@ export function waysOut(): WayOut[] {
   const { Server, Socket } = process.getBuiltinModule('node:net')
   const { scheduler } = process.getBuiltinModule('node:timers/promises')
   const methods = [
-    // Also those of HTTP and TLS.
+    // These also cover HTTP and TLS.
     ...wayOut(Server.prototype, 'listen', 'Server.'),
     ...wayOut(Socket.prototype, 'connect', 'Socket.'),
     ...wayOut(scheduler, 'wait', 'scheduler.'),
@@ -71,7 +71,7 @@ function found(place: string): unknown {
     .reduce<unknown>((holder, key) => (holder as Record<string, unknown> | undefined)?.[key], globalThis)
 }
 
-/** None where there is no such function, or where nobody can put anything in its place. */
+/** Empty if the function is missing or cannot be replaced. */
 function wayOut(holder: unknown, member: string, prefix: string): WayOut[] {
   const isHolder = (typeof holder === 'object' && holder !== null) || typeof holder === 'function'
   if (!isHolder || typeof Reflect.get(holder, member) !== 'function') return []

@@ -1,4 +1,4 @@
-// The attached world: a cluster that is there and stays; the script is on a node of this process that takes part while it is played.
+// Runs a scenario on an existing cluster, from a temporary node in this process.
 import { Fault } from '../../runtime/fault.ts'
 import { ScratchFolder } from './scratch-folder.ts'
 import { startNode } from '../../node/start-node.ts'
@@ -10,7 +10,7 @@ import type { Node } from '../../node/node.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
 import type { World, WorldOrder } from './world.ts'
 
-/** How long the actors of a scenario may take to end when it is over, in milliseconds. */
+/** Timeout for stopping the scenario's actors. */
 const clearMsMax = 5_000
 
 export class AttachedWorld implements World {
@@ -20,7 +20,7 @@ export class AttachedWorld implements World {
   readonly #signal: CancelSignal
   /** Holds the journal of the script's node. */
   readonly #folder: ScratchFolder
-  /** Named roots that were there before. */
+  /** Named roots that existed before the scenario. */
   readonly #others: ReadonlySet<string>
 
   private constructor(node: Node, folder: ScratchFolder, signal: CancelSignal) {
@@ -59,7 +59,7 @@ export class AttachedWorld implements World {
     return unlessAborted(this.#signal, work)
   }
 
-  // Nothing is done to nodes that belong to somebody: the stage refuses before it comes here.
+  // Unreachable: the stage rejects node operations in attach mode.
   kill = nothing
   stop = nothing
   start = nothing
@@ -74,7 +74,7 @@ export class AttachedWorld implements World {
     await this.#folder[Symbol.asyncDispose]()
   }
 
-  /** What the script has spawned by name ends with it, wherever it lives: the cluster is left as it was. */
+  /** Stops the named roots that the script spawned, on all nodes. */
   async #clear(): Promise<void> {
     const lastMs = this.clock.now() + clearMsMax
     const own = (): string[] => topsOf(this.node).filter((top) => !this.#others.has(top))
@@ -94,7 +94,7 @@ function ownOptions(order: WorldOrder, cluster: string, scratch: string): NodeOp
     cluster: {
       folder: cluster,
       seeds: address,
-      // What others kept of its actors would outlive the play, and the next one would begin with it.
+      // Replicas would outlive the run and leak state into the next one.
       mirrors: 0,
       ...(passphraseFile === undefined ? {} : { passphraseFile }),
     },
@@ -113,13 +113,13 @@ function topsOf({ cluster, definitions }: Node): string[] {
 const nothing = (): Promise<void> => Promise.resolve()
 
 function missing(what: string): Fault {
-  return new Fault('nodes-missing', `Cannot play here: ${what}`, {
-    hint: 'Start more nodes, or play it with --mode local.',
+  return new Fault('nodes-missing', `Cannot run the scenario: ${what}`, {
+    hint: 'Start more nodes, or use --mode local.',
   })
 }
 
 function unnamed(): Fault {
   return new Fault('cluster-missing', 'Cannot attach: no cluster is named', {
-    hint: 'Give --cluster FOLDER, which "troupe cluster join" has made.',
+    hint: 'Pass --cluster with a folder created by "troupe cluster join".',
   })
 }

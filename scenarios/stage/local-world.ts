@@ -1,4 +1,4 @@
-// The local world: each node a process of this machine, with keys of its own; the script is on a node of their cluster in this process.
+// Runs a scenario on a cluster of local processes. The script's node runs in this process.
 import { ScratchFolder } from './scratch-folder.ts'
 import { startLocalNodes } from '../../node/cluster/local-nodes.ts'
 import { startNode } from '../../node/start-node.ts'
@@ -111,7 +111,7 @@ async function openNodes(order: WorldOrder, folder: string, clock: Clock): Promi
   })
 }
 
-/** What lets the script's own node into their cluster. */
+/** The options that the script's node needs to join the cluster. */
 async function entry(nodes: LocalNodes | undefined): Promise<Pick<NodeOptions, 'cluster'>> {
   if (nodes === undefined) return {}
   const { folder, passphraseFile, seeds } = await nodes.admit('stage')

@@ -1,4 +1,4 @@
-// A play: one scenario from the first line to the last, in a mode, and whether its promise was kept.
+// Runs a scenario in one mode and compares its result with the expected line.
 import { checkActs } from './world.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { findPiece } from './repertoire.ts'
@@ -12,16 +12,16 @@ export interface PlayOrder extends Pick<
   'seed' | 'cluster' | 'passphraseFile' | 'address' | 'signal'
 > {
   readonly mode: Mode
-  /** Instead of as many as the scenario says; not fewer. */
+  /** Overrides the node count; must be at least the scenario's own. */
   readonly nodes?: number | undefined
-  /** Hears each line when it is said. */
+  /** Called for each output line. */
   said?(line: SaidLine): void
 }
 
 export interface Played {
   readonly scenario: string
   readonly mode: Mode
-  /** What repeats the run in the simulator; elsewhere chance is the world's. */
+  /** The simulator seed; null in other modes. */
   readonly seed: number | null
   readonly nodes: number
   /** By the clock of the nodes. */
@@ -33,8 +33,9 @@ export interface Played {
 }
 
 /**
- * Plays a scenario by its name or the path of its file, in the simulator unless told otherwise; for tests.
- * @throws {Fault} those of `findPiece` and `play`
+ * Runs a scenario by name or file path, in the simulator by default.
+ * @throws {Fault} `scenario-unknown` `file-unloadable` `scenario-invalid` `act-impossible` `argument-invalid`, or a
+ * fault from the script
  * @example
  * const { isKept, last } = await playScenario('./scenarios/checkout.ts', { seed: 7 })
  */
@@ -43,7 +44,7 @@ export async function playScenario(name: string, options: Partial<PlayOrder> = {
   return await play(await findPiece(name), { mode: 'sim', seed: 1, signal, ...options })
 }
 
-/** @throws {Fault} `act-impossible` `argument-invalid` before anything is started, and what the script meets */
+/** @throws {Fault} `act-impossible` `argument-invalid` before any node starts, or a fault from the script */
 export async function play(piece: Piece, order: PlayOrder): Promise<Played> {
   const { mode, seed } = order
   checkActs(mode, piece.acts ?? [])
@@ -67,12 +68,12 @@ export async function play(piece: Piece, order: PlayOrder): Promise<Played> {
 
 function countOf({ name, nodes = 0 }: Piece, asked: number = nodes): number {
   if (asked >= nodes) return asked
-  throw new Fault('argument-invalid', `Cannot play "${name}" with ${asked} nodes: it needs ${nodes}`, {
+  throw new Fault('argument-invalid', `Cannot run "${name}" with ${asked} nodes: it needs ${nodes}`, {
     hint: `Give ${nodes} or more, or leave it out.`,
   })
 }
 
-/** Each mode is loaded when it is played. */
+/** Modes are loaded lazily. */
 async function openWorld(mode: Mode, order: WorldOrder): Promise<World> {
   switch (mode) {
     case 'sim':

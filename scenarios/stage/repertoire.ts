@@ -1,4 +1,4 @@
-// The repertoire: the scenarios that come with the package, by their names, and those of a file, by its path.
+// Loads built-in scenarios by name and user scenarios by path.
 import { ActorDefinition } from '../../runtime/definition.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -9,7 +9,7 @@ import { resolveOwnName } from '../../node/module-hooks.ts'
 import { Scenario } from './scenario.ts'
 import type { ScenarioSpec } from './scenario.ts'
 
-/** Folders of `scenarios/`, each with a script `play.ts`, from the first to read to the last. */
+/** Folders of `scenarios/` that contain a `play.ts`, in suggested reading order. */
 export const names = [
   'hello',
   'counter',
@@ -27,7 +27,6 @@ export const names = [
   'hundred',
 ] as const
 
-/** A scenario that can be played. */
 export interface Piece extends ScenarioSpec {
   readonly name: string
   readonly scenario: Scenario
@@ -42,7 +41,7 @@ export async function allPieces(): Promise<Piece[]> {
 }
 
 /**
- * Finds a scenario by its name, or in the file of that path.
+ * Finds a scenario by name or file path.
  * @throws {Fault} `scenario-unknown` `file-unloadable` `scenario-invalid`
  */
 export async function findPiece(name: string): Promise<Piece> {
@@ -65,7 +64,7 @@ async function pieceIn(name: string, url: URL): Promise<Piece> {
   const exported = Object.values(await imported(name, url))
   const scenario = exported.find((one) => one instanceof Scenario)
   if (scenario === undefined) {
-    throw new Fault('scenario-invalid', `Cannot play "${escapeText(name, 300)}": it exports no scenario`, {
+    throw new Fault('scenario-invalid', `Cannot run "${escapeText(name, 300)}": it exports no scenario`, {
       hint: 'Export what defineScenario returns.',
     })
   }
@@ -74,7 +73,7 @@ async function pieceIn(name: string, url: URL): Promise<Piece> {
   return { ...scenario.spec, name, scenario, load: [...own, ...beside] }
 }
 
-/** A script that was compiled has compiled actors beside it. */
+/** A compiled script loads compiled actor modules. */
 function built(file: string, { pathname }: URL): string {
   return pathname.endsWith('.js') ? file.replace(/\.ts$/, '.js') : file
 }
@@ -88,7 +87,7 @@ async function imported(name: string, url: URL): Promise<Record<string, unknown>
     throw new Fault(
       'file-unloadable',
       `Cannot load "${escapeText(name, 300)}": ${escapeText(error instanceof Error ? error.message : String(error), 300)}`,
-      { hint: 'Check the path, and mend the file.', cause: error },
+      { hint: 'Check the path and fix any errors in the file.', cause: error },
     )
   }
 }

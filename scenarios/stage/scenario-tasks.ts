@@ -1,4 +1,4 @@
-// The tasks of `troupe scenario`: lists what can be played, and plays one.
+// The `troupe scenario` commands: ls and run.
 import { allPieces, findPiece } from './repertoire.ts'
 import { choice, count, file, flag, option, optionOr, repeated, text } from '../../node/verbs/parameter.ts'
 import { furtherTask } from '../../node/console/further-program.ts'
@@ -27,7 +27,7 @@ const columns: readonly Column<Listed>[] = [
   { title: 'SCENARIO', field: 'name', tint: 'strong' },
   { title: 'NODES', field: 'nodes', align: 'right' },
   { title: 'MODES', field: 'modes', text: (row) => row.modes.join(' ') },
-  { title: 'WHAT IS TO BE SEEN', field: 'summary' },
+  { title: 'DESCRIPTION', field: 'summary' },
 ]
 
 const ls: FurtherTask = furtherTask<
@@ -36,7 +36,7 @@ const ls: FurtherTask = furtherTask<
 >(
   {
     name: 'scenario ls',
-    summary: 'Lists the scenarios that come with the package.',
+    summary: 'List the built-in scenarios.',
     risk: 'low',
     role: 'view',
     parameters: {},
@@ -76,23 +76,23 @@ interface RunInput {
 const run: FurtherTask = furtherTask<RunInput, Played>(
   {
     name: 'scenario run',
-    summary: 'Plays a scenario, and says whether it ended as it had promised.',
+    summary: 'Run a scenario and check its result.',
     details:
-      'The same script runs in a simulated cluster, whose time passes as fast as it works; on processes of this machine; or on your own ' +
-      'cluster, whose nodes are left as they are. Each line has the time of the nodes before it.',
+      'The same script runs in a simulated cluster on virtual time, on local processes, or on an existing ' +
+      'cluster, whose nodes are left running. Each output line starts with the elapsed node time.',
     risk: 'high',
     role: 'admin',
     parameters: {
       scenario: text('a name from "scenario ls", or the path of a file that exports one'),
       mode: optionOr(choice('sim, local or attach', modes), 'sim'),
-      seed: optionOr(count('decides all chance in the simulator', { min: 0, max: 4_294_967_295 }), 1),
+      seed: optionOr(count('random seed for the simulator', { min: 0, max: 4_294_967_295 }), 1),
       nodes: option(
-        count('besides the one that the script is on; default what it needs', { min: 0, max: nodesMax }),
+        count('nodes in addition to the script node; default set by the scenario', { min: 0, max: nodesMax }),
       ),
-      cluster: option(file('to attach: the folder that "troupe cluster join" has made')),
-      passphraseFile: option(file('holds the passphrase of its keys')),
-      address: repeated(option(text('of a node of that cluster, besides those that the folder knows'))),
-      quiet: flag('shows the last line alone'),
+      cluster: option(file('for attach mode: a folder created by "troupe cluster join"')),
+      passphraseFile: option(file('file containing the key passphrase')),
+      address: repeated(option(text('an additional seed node address'))),
+      quiet: flag('print only the last line'),
     },
     examples: ['scenario run hello', 'scenario run bank --mode local', 'scenario run ./mine.ts --seed 7'],
     async run({ scenario, quiet, ...order }, { signal }, surface) {
@@ -112,14 +112,14 @@ function show({ atMs, text: said }: SaidLine, { output, style }: Surface): void 
   output.write(`${style.paint('faint', momentText(atMs))}  ${style.safe(said, 1_000)}`)
 }
 
-/** The last line stands alone, so that a script can read it. */
+/** The result has no timestamp, so that scripts can parse it. */
 function verdictText({ last, promise, isKept }: Played, style: Style): string {
   if (isKept) return style.paint('good', style.safe(last, 1_000))
   const { failed } = style.characters
   return `${style.paint('bad', `${failed} ${style.safe(last, 1_000)}`)}\n  promised was: ${style.safe(promise, 1_000)}`
 }
 
-/** Seconds, right under each other. */
+/** Right-aligned seconds. */
 function momentText(ms: number): string {
   return `${(ms / 1_000).toFixed(3).padStart(8)}s`
 }

@@ -1,30 +1,33 @@
-// A scenario: a script that is played on a cluster, in the simulator as on real processes, and promises how it ends.
+// A scenario is a script with an expected result that runs on a simulated or real cluster.
 import { Fault } from '../../runtime/fault.ts'
 import type { Act, Kinds } from './world.ts'
 import type { Stage } from './stage.ts'
 
 export interface ScenarioSpec {
-  /** One sentence: what is to be seen. */
+  /** A one-sentence description. */
   readonly summary: string
-  /** Nodes besides the one that the script is on: `n1`, `n2` and so on; default none. */
+  /** Nodes in addition to the script's own, named `n1`, `n2` and so on. Default 0. */
   readonly nodes?: number
-  /** What some of them are, by their names; default `trusted`. A `local` node is reached through the relays, which are of the kind `proxy`; in the simulator all reach each other. */
+  /**
+   * Node kinds by name; default `trusted`. `local` nodes are reached through `proxy` relays, except in the
+   * simulator, where all links are direct.
+   */
   readonly kinds?: Kinds
   /** Worker threads of each node; default none. */
   readonly threads?: number
-  /** Whether actors may be durable: each node has a journal then. Default false. */
+  /** Gives each node a journal for durable actors. Default false. */
   readonly isDurable?: boolean
-  /** Modules of actors beside the script, which every node loads, such as `tally.ts`; what the script's own file exports is loaded as well. */
+  /** Actor modules that every node loads, relative to the script. Actors exported by the script are loaded too. */
   readonly load?: readonly string[]
-  /** What it does to nodes; where that is impossible it is not played. */
+  /** The node operations that the script uses. Modes without them reject the scenario. */
   readonly acts?: readonly Act[]
-  /** The last line; `…` stands for any text. */
+  /** The expected last line; `…` matches any text. */
   readonly promise: string
   /** The script. @returns the last line */
   play(stage: Stage): Promise<string>
 }
 
-/** Known by its class, so that it is found among what a file exports. */
+/** A class, so that the loader can find it among a module's exports. */
 export class Scenario {
   readonly spec: ScenarioSpec
 
@@ -32,7 +35,7 @@ export class Scenario {
     this.spec = spec
   }
 
-  /** Whether a last line is what was promised. */
+  /** Whether a last line matches `promise`. */
   isKeptBy(last: string): boolean {
     const parts = this.spec.promise.split('…').map((part) => RegExp.escape(part))
     return new RegExp(`^${parts.join('.*')}$`, 's').test(last)
@@ -40,7 +43,7 @@ export class Scenario {
 }
 
 /**
- * Makes a scenario of a script; `troupe scenario run FILE` plays what a file exports.
+ * Defines a scenario. Export it to run it with `troupe scenario run FILE`.
  * @throws {Fault} `scenario-invalid`
  * @example
  * export const hello = defineScenario({ summary: 'Says hello.', promise: 'hello', play: async () => 'hello' })
@@ -49,17 +52,17 @@ export function defineScenario(spec: ScenarioSpec): Scenario {
   const { summary, promise, play, nodes = 0 } = spec
   const wrong =
     typeof play !== 'function'
-      ? 'it has no script'
+      ? 'play must be a function'
       : typeof summary !== 'string' || typeof promise !== 'string'
-        ? 'it says not what is to be seen, or how it ends'
+        ? 'summary and promise must be strings'
         : !Number.isInteger(nodes) || nodes < 0 || nodes > nodesMax
-          ? `it wants ${nodes} nodes, 0 to ${nodesMax} are possible`
+          ? `${nodes} nodes requested, expected 0 to ${nodesMax}`
           : undefined
   if (wrong === undefined) return new Scenario(spec)
-  throw new Fault('scenario-invalid', `Cannot make a scenario: ${wrong}`, {
+  throw new Fault('scenario-invalid', `Cannot define a scenario: ${wrong}`, {
     hint: 'Give summary, promise and play, as docs/scenarios.md shows.',
   })
 }
 
-/** Nodes of one scenario besides the one that its script is on. */
+/** Maximum nodes in a scenario, excluding the script's own. */
 export const nodesMax = 200

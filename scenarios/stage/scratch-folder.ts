@@ -1,4 +1,4 @@
-// A scratch folder: where the nodes of a play keep what nobody needs after it.
+// A temporary folder for the data of a scenario's nodes.
 import { secretBytes } from '../../transports/libp2p/identity/keys.ts'
 import { SystemDurableDisk } from '../../node/system-durable-disk.ts'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-// The simulated world: all nodes in this process, on one clock that moves as fast as they work, one memory network and one seed.
+// Runs a scenario in one process, with a virtual clock, an in-memory network and a seed.
 import { cancelledFault } from '../../node/verbs/within.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
@@ -46,7 +46,7 @@ export class SimWorld implements World {
     return this.#cluster.clock
   }
 
-  /** From alarm to alarm: between two of them nothing happens. */
+  /** Advances the clock from alarm to alarm until the work completes. */
   async through<T>(work: Promise<T>): Promise<T> {
     const { clock } = this.#cluster
     let isOver = false
@@ -57,7 +57,7 @@ export class SimWorld implements World {
     if (!isOver) throw cancelledFault()
     const [thrown] = this.#cluster.thrown
     if (thrown !== undefined)
-      throw Fault.wrap(thrown, 'command-failed', 'Cannot play on: a node threw where nobody waited')
+      throw Fault.wrap(thrown, 'command-failed', 'Cannot continue the scenario: uncaught exception on a node')
     return await over
   }
 

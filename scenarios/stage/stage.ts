@@ -1,17 +1,17 @@
-// A stage: what a scenario's script sees: its node, the others, what can be done to them, and time, the same in every mode.
+// The API of a scenario script: nodes, node operations and time, identical in every mode.
 import { Fault } from '../../runtime/fault.ts'
 import { checkActs, checkKnown } from './world.ts'
 import type { Act, Mode, World } from './world.ts'
 import type { Node } from '../../node/node.ts'
 
-/** How often something is looked at that a script waits for, in milliseconds. */
+/** Polling interval of `until`. */
 const lookEveryMs = 25
-/** How long a script waits for something unless it says otherwise, in milliseconds. */
+/** Default timeout of `until`, in milliseconds. */
 export const patienceMsDefault = 30_000
 /** Lines of one scenario. */
 export const linesMax = 10_000
 
-/** What was said, and when, from the rise of the curtain on. */
+/** An output line with its time since the scenario started. */
 export interface SaidLine {
   readonly atMs: number
   readonly text: string
@@ -36,7 +36,7 @@ export class Stage {
     this.#startMs = world.clock.now()
   }
 
-  /** The node that the script is on: it spawns, finds, asks and moves. */
+  /** The node that runs the script. */
   get node(): Node {
     return this.#world.node
   }
@@ -46,7 +46,7 @@ export class Stage {
     return this.#world.names
   }
 
-  /** Milliseconds since the curtain rose. */
+  /** Milliseconds since the scenario started. */
   get nowMs(): number {
     return this.#world.clock.now() - this.#startMs
   }
@@ -65,8 +65,8 @@ export class Stage {
   }
 
   /**
-   * Waits until something is so; an attempt that throws a Fault is one that was too early.
-   * @param what completes "Cannot go on: … did not happen"
+   * Polls until a condition holds. An attempt that throws a Fault is retried.
+   * @param what describes the condition in the timeout message
    * @throws {Fault} `scenario-stuck`
    */
   async until(
@@ -89,19 +89,19 @@ export class Stage {
     }
   }
 
-  /** Ends a node at once, as kill -9 does. @throws {Fault} `act-impossible` `node-unknown`, as all that follow */
+  /** Kills a node, like kill -9. @throws {Fault} `act-impossible` `node-unknown`, like all node operations */
   async kill(name: string): Promise<void> {
     await this.#do('kill', [name], () => this.#world.kill(name))
     this.say(`${name} is killed`)
   }
 
-  /** Lets a node end kindly: what lives there goes elsewhere first. */
+  /** Stops a node gracefully, draining its actors first. */
   async stop(name: string): Promise<void> {
     await this.#do('stop', [name], () => this.#world.stop(name))
     this.say(`${name} has stopped`)
   }
 
-  /** Starts a node again, and waits until it is up. */
+  /** Restarts a node and waits until it is up. */
   async start(name: string): Promise<void> {
     checkActs(this.mode, ['stop'])
     checkKnown(name, this.nodes)
@@ -109,18 +109,18 @@ export class Stage {
     this.say(`${name} is up again`)
   }
 
-  /** Stops a node in the middle of whatever it does, as SIGSTOP does. */
+  /** Pauses a node, like SIGSTOP. */
   async freeze(name: string): Promise<void> {
     await this.#do('freeze', [name], () => this.#world.freeze(name))
-    this.say(`${name} stands still`)
+    this.say(`${name} is paused`)
   }
 
   async thaw(name: string): Promise<void> {
     await this.#do('freeze', [name], () => this.#world.thaw(name))
-    this.say(`${name} goes on`)
+    this.say(`${name} has resumed`)
   }
 
-  /** Cuts nodes off from all others, the stage among them. */
+  /** Partitions nodes from all others, including the script's node. */
   async cut(...names: readonly string[]): Promise<void> {
     await this.#do('cut', names, () => this.#world.cut(names))
     this.say(`${names.join(' and ')} ${names.length === 1 ? 'is' : 'are'} cut off`)
@@ -128,7 +128,7 @@ export class Stage {
 
   async heal(): Promise<void> {
     await this.#do('cut', [], () => this.#world.heal())
-    this.say('the network is whole again')
+    this.say('the partition is healed')
   }
 
   async #do(act: Act, names: readonly string[], run: () => Promise<void>): Promise<void> {
@@ -140,20 +140,20 @@ export class Stage {
 }
 
 function stuck(what: string, withinMs: number, why: unknown): Fault {
-  const last = Fault.is(why) ? `; the last attempt met ${why.code}: ${why.message}` : ''
-  return new Fault('scenario-stuck', `Cannot go on: ${what} did not happen within ${withinMs} ms${last}`, {
-    hint: 'Read the timeline up to here, and ask the nodes with the console.',
+  const last = Fault.is(why) ? `; the last attempt failed with ${why.code}: ${why.message}` : ''
+  return new Fault('scenario-stuck', `Cannot continue: ${what} did not happen within ${withinMs} ms${last}`, {
+    hint: 'Check the timeline and inspect the nodes with the console.',
   })
 }
 
 function undeclared(act: Act): Fault {
-  return new Fault('scenario-invalid', `Cannot ${act} a node: the scenario does not say that it will`, {
-    hint: `Add acts: ['${act}'], so that it is not begun where that is impossible.`,
+  return new Fault('scenario-invalid', `Cannot ${act} a node: the scenario does not declare this operation`, {
+    hint: `Add acts: ['${act}'] to the scenario.`,
   })
 }
 
 function tooMuch(): Fault {
-  return new Fault('scenario-invalid', `Cannot say more: there are ${linesMax} lines`, {
-    hint: 'Say what matters, not each step.',
+  return new Fault('scenario-invalid', `Cannot add a line: the limit of ${linesMax} lines is reached`, {
+    hint: 'Call say less often.',
   })
 }

@@ -1,19 +1,19 @@
-// A world: the nodes that a scenario is played on, what moves their time, and what can be done to them. A contract; each mode has one.
+// The environment that a scenario runs in: nodes, time and node operations. Each mode implements it.
 import { Fault } from '../../runtime/fault.ts'
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
 import type { NodeKind } from '../../runtime/transport.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Node } from '../../node/node.ts'
 
-/** `sim` one process, simulated time and network · `local` processes of this machine · `attach` a cluster that is there. */
+/** `sim`: simulated time and network. `local`: local processes. `attach`: an existing cluster. */
 export type Mode = 'sim' | 'local' | 'attach'
 
 export const modes = ['sim', 'local', 'attach'] as const satisfies readonly Mode[]
 
-/** What can be done to nodes: `kill` as kill -9 does · `stop` kindly · `freeze` as SIGSTOP does · `cut` off from all others. */
+/** Node operations: `kill` (kill -9), `stop` (graceful), `freeze` (SIGSTOP), `cut` (partition). */
 export type Act = 'kill' | 'stop' | 'freeze' | 'cut'
 
-/** What nodes are, by their names. */
+/** Node kinds by name. */
 export type Kinds = Readonly<Record<string, Exclude<NodeKind, 'initial'>>>
 
 export interface WorldOrder {
@@ -24,19 +24,18 @@ export interface WorldOrder {
   readonly isDurable: boolean
   /** File URLs of the modules that every node loads. */
   readonly load: readonly string[]
-  /** Decides all chance in the simulator. */
+  /** The simulator's random seed. */
   readonly seed: number
-  /** The folder of a node's keys in the cluster to attach to, and the file with their passphrase. */
+  /** The key folder and passphrase file for attach mode. */
   readonly cluster?: string | undefined
   readonly passphraseFile?: string | undefined
-  /** Addresses of its nodes, besides those that the folder knows. */
+  /** Additional seed addresses. */
   readonly address?: readonly string[]
-  /** Aborted when nobody wants to see the end. */
   readonly signal: CancelSignal
 }
 
 export interface World extends AsyncDisposable {
-  /** The node that the script is on, named `stage`. Nothing is done to it. */
+  /** The script's node, named `stage`. It is never a fault target. */
   readonly node: Node
   /** The names of the others. */
   readonly names: readonly string[]
@@ -53,15 +52,15 @@ export interface World extends AsyncDisposable {
   heal(): Promise<void>
 }
 
-/** Why a mode cannot do something to nodes. */
+/** The unsupported operations of each mode, with reasons. */
 export const lacking: Readonly<Record<Mode, Partial<Readonly<Record<Act, string>>>>> = {
   sim: {},
-  local: { cut: 'processes of one machine share its loopback' },
+  local: { cut: 'local processes share the loopback interface' },
   attach: {
-    kill: 'the nodes belong to somebody',
-    stop: 'the nodes belong to somebody',
-    freeze: 'the nodes belong to somebody',
-    cut: 'the nodes belong to somebody',
+    kill: 'the nodes are managed externally',
+    stop: 'the nodes are managed externally',
+    freeze: 'the nodes are managed externally',
+    cut: 'the nodes are managed externally',
   },
 }
 
@@ -70,7 +69,7 @@ export function checkActs(mode: Mode, acts: readonly Act[]): void {
   const act = acts.find((one) => lacking[mode][one] !== undefined)
   if (act === undefined) return
   throw new Fault('act-impossible', `Cannot ${act} a node in the mode ${mode}: ${lacking[mode][act]}`, {
-    hint: 'Play it with --mode sim.',
+    hint: 'Run it with --mode sim.',
     details: { mode, act },
   })
 }

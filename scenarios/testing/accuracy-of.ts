@@ -1,18 +1,18 @@
-// The accuracy of a run log as a story: what was done to each member, as far as it may cost it its place, and who was removed.
+// Extracts each member's faults and removal from a run log, for C-ACCURACY.
 import type { AccuracyEvent, MemberFault } from './checkers/check-accuracy.ts'
 import type { FaultSeen, RunLine, RunLog } from './run-log.ts'
 
-/** A pause of a process that is published as borne, in milliseconds; see docs/limits.md. */
+/** The longest process pause that is documented as tolerated, in milliseconds. */
 export const pauseBorneMsMax = 500
 /**
- * So long after a fault has healed somebody may still be removed for it, in milliseconds: two that could not hear each other for ten seconds, or
- * one whose disk was mended, and whose process is another one now.
+ * How long after healing a fault may still cause a removal, in milliseconds: for example after a ten-second link
+ * failure, or a restart following a disk fault.
  */
 export const aftermathMsMax = 15_000
-/** Who joins this soon after a process of its name has ended may be that process still: others hear of it later. */
+/** A join logged this soon after a process exits may belong to that process. */
 const lateMs = 1_000
 
-/** Whatever is done there, everybody still hears everybody. */
+/** Faults that do not affect connectivity. */
 const borne: ReadonlySet<string> = new Set([
   'wall-clock',
   'clock-jump',
@@ -27,7 +27,7 @@ const borne: ReadonlySet<string> = new Set([
   'thread-throw',
 ])
 
-/** Those that concern their victim alone; all others may part any two. */
+/** Faults that affect only their target. Any other fault may disconnect any pair. */
 const own: ReadonlySet<string> = new Set([
   'kill',
   'kill-all',
@@ -50,10 +50,10 @@ const own: ReadonlySet<string> = new Set([
   'disk-broken',
 ])
 
-/** Empty where no node has told which members it knows. */
+/** Empty if the log contains no views. */
 export function accuracyOf(log: RunLog): readonly AccuracyEvent[] {
   const quietAt = log.findIndex(({ type }) => type === 'quiet')
-  // Whoever ends when all is over is no loss.
+  // Ignore the final shutdown.
   const seen = quietAt < 0 ? log : log.slice(0, quietAt)
   const members = membersOf(seen)
   const marks = seen.filter(isMark)
@@ -63,7 +63,7 @@ export function accuracyOf(log: RunLog): readonly AccuracyEvent[] {
   return [...members.flatMap((member) => faultsOf(member, marks)), ...removed]
 }
 
-/** A long run has millions of other lines, and hundreds of members. */
+/** Prefilter: a long run has millions of lines and hundreds of members. */
 function isMark(line: RunLine): boolean {
   return line.type === 'fault' || line.type === 'gone' || (line.type === 'note' && line.kind === 'node-still')
 }
@@ -72,11 +72,11 @@ interface Place {
   readonly number: number
   readonly name: string
   readonly fromMs: number
-  /** When the first node knew that it is no member any more. */
+  /** When its removal was first observed. */
   goneMs?: number
 }
 
-/** All that were up at some time, each process by a number of its own. */
+/** All members that were ever up; each process has its own number. */
 function membersOf(log: RunLog): Place[] {
   const views = log.filter((line) => line.type === 'view')
   const places = new Map<number, Place>()
@@ -101,12 +101,12 @@ function faultsOf(place: Place, marks: RunLog): MemberFault[] {
     const isOfIt = line.node.startsWith(`${place.name}.`)
     const fault = { type: 'fault', member: place.number, isBorne: false } as const
     if (line.type === 'gone' && isOfIt && line.atMs >= place.fromMs - lateMs)
-      return [{ ...fault, what: 'its end', fromMs: line.atMs }]
+      return [{ ...fault, what: 'process exit', fromMs: line.atMs }]
     if (line.type === 'note' && line.kind === 'node-still' && isOfIt)
       return [
         {
           ...fault,
-          what: 'a machine that was busy',
+          what: 'an overloaded machine',
           fromMs: line.atMs - Number(line.why),
           untilMs: line.atMs,
         },

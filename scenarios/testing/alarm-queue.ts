@@ -1,18 +1,18 @@
-// An alarm queue: the alarms of a manual clock, the next one first; those of one time in the order in which they were set.
+// The manual clock's alarms, ordered by time and then by insertion.
 import type { Alarm } from '../../runtime/clock.ts'
 
 interface Entry {
   readonly atMs: number
   readonly seq: number
-  /** Undefined once it was cancelled; its place is free when its time has come. */
+  /** Undefined once cancelled. */
   run: (() => void) | undefined
 }
 
-/** A binary heap. What is cancelled stays until it comes to the front: most alarms are short, and many are cancelled. */
+/** A binary heap with lazy deletion, because most alarms are short and many are cancelled. */
 export class AlarmQueue {
   readonly #heap: Entry[] = []
   #seq = 0
-  /** Alarms that have neither come out nor been cancelled. */
+  /** Pending alarms. */
   count = 0
 
   add(atMs: number, run: () => void): Alarm {
@@ -22,7 +22,7 @@ export class AlarmQueue {
     return { cancel: () => this.#take(entry) }
   }
 
-  /** When the next one rings; Infinity without one. */
+  /** The next alarm's time, or Infinity. */
   get nextMs(): number {
     for (let first = this.#heap[0]; first !== undefined; first = this.#heap[0]) {
       if (first.run !== undefined) return first.atMs
@@ -31,7 +31,7 @@ export class AlarmQueue {
     return Infinity
   }
 
-  /** Takes the next one out. @returns what it runs, if there is one */
+  /** Removes the next alarm and returns its callback. */
   shift(): (() => void) | undefined {
     if (this.nextMs === Infinity) return undefined
     const [first] = this.#heap

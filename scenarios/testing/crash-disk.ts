@@ -1,4 +1,4 @@
-// A crash disk: a durable disk in memory that can fall, fail and rot at any point, for tests and for the simulator.
+// An in-memory disk with injectable crashes, errors and corruption.
 import { diskFault, folderLocked } from '../../runtime/disk-fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { seededRandom } from '../../runtime/random.ts'
@@ -13,19 +13,19 @@ import type { Random } from '../../runtime/random.ts'
 import type { DiskHook, DiskVerb } from './disk-gate.ts'
 import type { DiskEntry } from './disk-tree.ts'
 
-/** States that are drawn where there are too many to go through, unless told otherwise. */
+/** Crash states to sample when there are too many to enumerate. */
 export const crashSamplesDefault = 1_000
-/** The process that uses the disk, in faults about locks. */
+/** The pid reported in lock faults. */
 const ownPid = 1
 
 export interface CrashDiskOptions {
-  /** Operations end in a turn of it; without one in a microtask. */
+  /** Operations complete in a turn of this clock, or in a microtask without one. */
   readonly clock?: Clock | undefined
   readonly hook?: DiskHook | undefined
 }
 
 export interface CrashStatesOptions {
-  /** For how writes are torn, and for what is drawn. Default: always the same. */
+  /** Drives torn writes and sampling. Default: a fixed seed. */
   readonly random?: Random
   /** Default `crashSamplesDefault`. */
   readonly samples?: number
@@ -37,9 +37,9 @@ interface Holder {
 }
 
 /**
- * A disk that begins empty. What is written is seen at once; it is safe after `sync`, a name after `syncFolder`. Until then a fall keeps it,
- * loses it or, in whole sectors, tears it, each change by itself; only the names of one file change in order. After a fall this disk does
- * nothing any more, so that a program that lives on in it harms nobody; the disks that may be found afterwards are new ones.
+ * Writes are visible at once and durable after `sync`; names are durable after `syncFolder`. A crash keeps, loses
+ * or tears (by sector) each unsynced change independently, except that one file's name changes stay ordered. A
+ * crashed disk rejects all operations; post-crash states are new disks.
  */
 export class CrashDisk implements DurableDisk {
   readonly #gate: DiskGate
@@ -111,83 +111,81 @@ export class CrashDisk implements DurableDisk {
     })
   }
 
-  /** Another process locks a folder, and holds it until it dies. @throws {Fault} `folder-locked` */
+  /** Simulates a lock held by another process. @throws {Fault} `folder-locked` */
   lockElsewhere(folder: string, pid: number): { die(): void } {
     const holder = this.#hold(folder, pid)
     return { die: () => void (holder.isAlive = false) }
   }
 
-  /** Asked before every operation. */
+  /** Called before every operation. */
   set hook(hook: DiskHook | undefined) {
     this.#gate.hook = hook
   }
 
-  /** Operations end in a turn of it from now on. */
   set clock(clock: Clock | undefined) {
     this.#gate.clock = clock
   }
 
-  /** How many operations there were, of one kind or all together, those that failed too. */
+  /** Counts operations of one kind or all kinds, including failed ones. */
   count(op?: DiskVerb): number {
     return this.#gate.count(op)
   }
 
-  /** Whether the machine has fallen. */
   get isHalted(): boolean {
     return this.#gate.isHalted
   }
 
-  /** The process dies, and this disk does nothing any more. Its last state can still be looked at, cloned and let fall. */
+  /** Simulates process death. The disk rejects operations, but can still be inspected, cloned and crashed. */
   halt(): void {
     this.#gate.halt()
   }
 
-  /** Another disk as this one is now, with what is not safe, but no lock, nothing open and no hook: what the next process finds. */
+  /** The disk after a process restart: keeps unsynced changes, but no locks, open files or hook. */
   clone(): CrashDisk {
     return this.#next(cloneTree(this.#tree))
   }
 
-  /** The machine falls. @returns one of the disks that may be found afterwards, drawn at random */
+  /** Simulates power loss. @returns a random post-crash state */
   crash(random: Random): CrashDisk {
     this.halt()
     const doubts = new Doubts(this.#tree)
     return this.#next(doubts.fall(drawnFates(doubts.counts, random), random))
   }
 
-  /** How many changes are not safe: of files and of names. */
+  /** The number of unsynced content and name changes. */
   get pendingCount(): number {
     return new Doubts(this.#tree).counts.length
   }
 
-  /** How many combinations there are of what may become of them. */
+  /** The number of combinations of their outcomes. */
   get crashStateCount(): number {
     return new Doubts(this.#tree).combinations
   }
 
   /**
-   * The disks that may be found if the machine fell now; this one goes on. Up to `enumeratedChangesMax` changes they are all combinations of
-   * kept, lost and torn, torn in one way each; above, `samples` of them. Each is made when it is asked for.
+   * Lazily yields the possible post-crash disks, leaving this one running. Up to `enumeratedChangesMax` changes,
+   * yields every combination of kept, lost and torn (one tear each); above that, `samples` of them.
    */
   *crashStates(options: CrashStatesOptions = {}): Generator<CrashDisk> {
     const { random = seededRandom('crash states'), samples = crashSamplesDefault } = options
-    // As it is now: whoever goes through the states may let this disk go on.
+    // Snapshot, because this disk may change during iteration.
     const doubts = new Doubts(cloneTree(this.#tree))
     for (const numbers of fateNumbers(doubts.counts, random, samples)) {
       yield this.#next(doubts.fall(numbers, random))
     }
   }
 
-  /** All files that are seen, sorted. */
+  /** All visible files, sorted. */
   files(): string[] {
     return [...filesIn(this.#tree.root, '')].toSorted()
   }
 
-  /** What is seen in a file, copied. */
+  /** A copy of a file's visible contents. */
   contents(path: string): Uint8Array {
     return this.#file(path, 'read').seen.copy()
   }
 
-  /** Puts bytes in the place of all that is in a file, and makes it and its folders where they are missing. All is safe at once. */
+  /** Durably replaces a file, creating it and its folders if needed. */
   put(path: string, bytes: Uint8Array): void {
     const file = this.#tree.find(path, 'put') ?? new LayeredFile()
     if (file instanceof DiskFolder) throw diskFault('put', path, 'not-a-file')
@@ -196,7 +194,7 @@ export class CrashDisk implements DurableDisk {
     putSafe(this.#tree.place(path, 'put'), file)
   }
 
-  /** Turns one bit of a file over. What was not safe in it is. @param bit from 0, the lowest one of the first byte */
+  /** Flips one bit and makes the file durable. @param bit 0 is the lowest bit of the first byte */
   flip(path: string, bit: number): void {
     const bytes = this.contents(path)
     const index = Math.floor(bit / 8)
@@ -205,7 +203,7 @@ export class CrashDisk implements DurableDisk {
     this.#file(path, 'flip').put(bytes)
   }
 
-  /** Takes a folder away with all that is in it, as if it had never been; what is not there is passed over. */
+  /** Durably removes a folder tree, if it exists. */
   wipe(path: string): void {
     if (this.#tree.find(path, 'wipe') === undefined) return
     const { folder, name } = this.#tree.place(path, 'wipe')
@@ -213,7 +211,7 @@ export class CrashDisk implements DurableDisk {
     folder.safe.delete(name)
   }
 
-  /** Cuts a file off. What was not safe in it is. */
+  /** Truncates a file and makes it durable. */
   cut(path: string, length: number): void {
     this.#file(path, 'cut').put(this.contents(path).subarray(0, length))
   }
@@ -235,7 +233,7 @@ export class CrashDisk implements DurableDisk {
     return file
   }
 
-  /** Its file is safe at once: no fall makes a difference to it, and so it is no doubt to go through. */
+  /** The lock file is durable at once, so it adds no crash states. */
   #hold(path: string, pid: number): Holder {
     const folder = this.#tree.folder(path, 'lock')
     const other = this.#holders.get(folder)

@@ -1,4 +1,4 @@
-// An open file of a disk in memory.
+// An open file of a CrashDisk.
 import { diskFault } from '../../runtime/disk-fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import type { DiskFile, OpenMode } from '../../runtime/disk.ts'
@@ -98,6 +98,6 @@ interface Parts<T> {
 function checkOffset(offset: number): void {
   invariant(
     Number.isSafeInteger(offset) && offset >= 0,
-    'An offset or length of a file was no whole number from 0 up',
+    'A file offset or length must be a non-negative integer',
   )
 }

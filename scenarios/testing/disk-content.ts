@@ -1,12 +1,12 @@
-// The content of a file in memory: bytes that many disks may share until one of them writes.
+// Copy-on-write file contents.
 
-/** The least memory that is taken when it grows. */
+/** Minimum allocation. */
 const grownBytesMin = 512
 
 export class DiskContent {
   #bytes: Uint8Array
   #length: number
-  /** Whether somebody else reads the same memory; then a change copies it first. */
+  /** A shared buffer is copied before it is changed. */
   #isShared = false
 
   constructor(bytes: Uint8Array = new Uint8Array()) {
@@ -18,7 +18,7 @@ export class DiskContent {
     return this.#length
   }
 
-  /** Another content with the same bytes. Costs nothing until one of the two is changed. */
+  /** Returns a copy-on-write clone. */
   share(): DiskContent {
     const other = new DiskContent()
     other.#bytes = this.#bytes
@@ -40,11 +40,11 @@ export class DiskContent {
     this.#length = Math.max(this.#length, offset + bytes.byteLength)
   }
 
-  /** What is new is zeros. */
+  /** Extends with zeros. */
   resize(length: number): void {
     if (length === this.#length) return
     this.#own(length)
-    // What comes behind the end is zero always, so that nobody who writes there later has to look.
+    // Bytes past the end are always zero, so later writes need not fill gaps.
     this.#bytes.fill(0, length)
     this.#length = length
   }

@@ -1,4 +1,4 @@
-// The gate of a disk in memory: every operation goes through it, is counted, and may meet with a mishap that the test has ordered.
+// Counts and schedules in-memory disk operations, and injects faults into them.
 import { diskFault } from '../../runtime/disk-fault.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { DiskTrouble } from '../../runtime/disk.ts'
@@ -21,51 +21,48 @@ export type DiskVerb =
 
 export interface DiskOperation {
   readonly op: DiskVerb
-  /** The first one of `rename`. */
+  /** For `rename`, the source path. */
   readonly path: string
-  /** Which operation of this disk it is, from 0. */
+  /** The operation's 0-based sequence number. */
   readonly index: number
   /** How many bytes are to be written or read; the new length of `truncate`; else 0. */
   readonly bytes: number
 }
 
-/** What befalls an operation. Of `fail`, `short` and `crash` the first one that is set counts. */
+/** The first of `fail`, `short` and `crash` that is set applies. */
 export interface DiskMishap {
-  /** It fails. */
   readonly fail?: DiskTrouble
-  /** Bytes that a failing write has written all the same. Default 0. */
+  /** Bytes written before a write fails. Default 0. */
   readonly written?: number
   /**
-   * What becomes of that which a failing sync of a file should have made safe: it is seen on but no later sync makes it safe, or it is gone.
-   * Default `kept`. After a failing sync of a folder a later one helps.
+   * After a failed file sync, pending writes either stay visible without ever being synced (`kept`, the default) or
+   * are `dropped`. A failed folder sync can be retried.
    */
   readonly pending?: 'kept' | 'dropped'
-  /** Most bytes that a write writes. */
+  /** Maximum bytes written. */
   readonly short?: number
-  /** The machine falls while it is under way: it may have had its effect or a part of it. */
+  /** Crashes during the operation, which may take full, partial or no effect. */
   readonly crash?: true
-  /** It goes on after that. What it writes is seen meanwhile; what it makes safe is not yet. */
+  /** Delays completion. Meanwhile writes are visible and syncs are not yet effective. */
   readonly delay?: Promise<unknown>
 }
 
-/** Asked before every operation; undefined lets it go. */
+/** Called before every operation; returns undefined to inject nothing. */
 export type DiskHook = (operation: DiskOperation) => DiskMishap | undefined
 
-/** One operation: `begin` has what effect it has at once and returns the rest, which happens when it is done. */
+/** `begin` applies the immediate effect and returns a function to run on completion. */
 export interface Attempt<T> {
   readonly op: DiskVerb
   readonly path: string
   readonly bytes?: number
   readonly begin: (mishap: DiskMishap) => () => T
-  /** What happens although it fails. */
+  /** The side effect of a failure. */
   readonly fail?: (mishap: DiskMishap) => void
 }
 
 const noMishap: DiskMishap = {}
 
-/**
- * Operations are done one turn of the clock after they were asked for, in order, without a clock in a microtask; so a run can be repeated.
- */
+/** Operations complete deterministically, in order, after one clock turn (or a microtask without a clock). */
 export class DiskGate {
   clock: Clock | undefined
   readonly #counts = new Map<DiskVerb, number>()
@@ -82,12 +79,12 @@ export class DiskGate {
     return this.#isHalted
   }
 
-  /** How many operations there were, of one kind or all together, those that failed too. */
+  /** Counts operations of one kind or all kinds, including failed ones. */
   count(op?: DiskVerb): number {
     return op === undefined ? this.#next : (this.#counts.get(op) ?? 0)
   }
 
-  /** Nothing is done any more, also not what is under way. */
+  /** Fails all pending and future operations. */
   halt(): void {
     this.#isHalted = true
   }
@@ -126,5 +123,5 @@ export class DiskGate {
 }
 
 function halted({ op, path }: Attempt<unknown>): Error {
-  return diskFault(op, path, 'other', { reason: 'the machine has fallen', outcome: 'unknown' })
+  return diskFault(op, path, 'other', { reason: 'the machine has crashed', outcome: 'unknown' })
 }

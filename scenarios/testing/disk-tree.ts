@@ -1,8 +1,7 @@
-// A tree of folders and files in memory: the names that are safe, those that are seen, and the changes between the two.
+// An in-memory folder tree with durable names, visible names and unsynced changes.
 import { diskFault } from '../../runtime/disk-fault.ts'
 import { LayeredFile } from './layered-file.ts'
 
-/** Its own changes are those of its names. */
 export class DiskFolder {
   readonly seen = new Map<string, DiskEntry>()
   readonly safe = new Map<string, DiskEntry>()
@@ -15,7 +14,7 @@ export interface Place {
   readonly name: string
 }
 
-/** A name that comes, goes, or both at once. It is safe when all folders it touches are. */
+/** A create, remove or rename. It is durable once all affected folders are synced. */
 export interface NameChange {
   readonly entry: DiskEntry
   readonly from?: Place
@@ -58,7 +57,7 @@ export class DiskTree {
     return entry
   }
 
-  /** Where a name stands or would. @throws {Fault} `disk-failed` its folder is not there, or a file */
+  /** The parent folder and name of a path. @throws {Fault} `disk-failed` if the parent is missing or a file */
   place(path: string, attempted: string): Place {
     const names = namesOf(path)
     const name = names.pop()
@@ -66,7 +65,7 @@ export class DiskTree {
     return { folder: this.folder(`/${names.join('/')}`, attempted), name }
   }
 
-  /** Makes a folder and those above it, safe at once. */
+  /** Durably creates a folder and its ancestors. */
   makeFolder(path: string): void {
     let folder = this.root
     const names = namesOf(path)
@@ -92,7 +91,7 @@ export class DiskTree {
     this.changes.push({ entry, from, to, unsafe: new Set([from.folder, to.folder]) })
   }
 
-  /** With all that is in it, one name after the other. */
+  /** Removes recursively, with one change per name. */
   take(from: Place, entry: DiskEntry): void {
     if (entry instanceof DiskFolder) {
       for (const [name, inner] of entry.seen) this.take({ folder: entry, name }, inner)
@@ -101,7 +100,7 @@ export class DiskTree {
     this.changes.push({ entry, from, unsafe: new Set([from.folder]) })
   }
 
-  /** Those changes of a folder's names that a sync which begins now makes safe. */
+  /** The changes that a folder sync starting now would cover. */
   changesOf(folder: DiskFolder): NameChange[] {
     return this.changes.filter(({ unsafe }) => unsafe.has(folder))
   }
@@ -117,20 +116,19 @@ export class DiskTree {
   }
 }
 
-/** Gives a name that is safe at once. */
 export function putSafe({ folder, name }: Place, entry: DiskEntry): void {
   folder.seen.set(name, entry)
   folder.safe.set(name, entry)
 }
 
-/** Makes a change of names safe. @param of gives what stands for an entry there, if that is another tree */
+/** Makes a name change durable. @param of maps entries into another tree */
 export function keepChange(
   { entry, from, to }: NameChange,
   of: <E extends DiskEntry>(entry: E) => E = same,
 ): void {
   const kept = of(entry)
   const left = from === undefined ? undefined : of(from.folder).safe
-  // The name may stand for something else again.
+  // The name may have been reused.
   if (from !== undefined && left?.get(from.name) === kept) left.delete(from.name)
   if (to !== undefined) of(to.folder).safe.set(to.name, kept)
 }

@@ -1,4 +1,4 @@
-// The fall of a machine: all the trees of files that may be found on the disk afterwards.
+// Generates the file trees that are possible after a machine crash.
 import { invariant } from '../../runtime/invariant.ts'
 import { DiskFolder, DiskTree, keepChange } from './disk-tree.ts'
 import { LayeredFile } from './layered-file.ts'
@@ -6,16 +6,16 @@ import type { Random } from '../../runtime/random.ts'
 import type { DiskEntry, NameChange } from './disk-tree.ts'
 import type { Fate } from './layered-file.ts'
 
-/** Changes up to which all combinations of their fates are gone through; 3^12 are half a million. */
+/** Maximum changes for exhaustive enumeration; 3^12 is about half a million. */
 export const enumeratedChangesMax = 12
 
 const fates: readonly Fate[] = ['kept', 'lost', 'torn']
 
-/** Everything that is not safe in a tree, in an order that stays, with the number of fates of each. */
+/** A tree's unsynced changes, in a stable order. */
 export class Doubts {
   readonly #tree: DiskTree
   readonly #files: readonly LayeredFile[]
-  /** Of each change how many fates it has: those of names first, then those of the files. */
+  /** The number of outcomes per change: name changes first, then content changes. */
   readonly counts: readonly number[]
 
   constructor(tree: DiskTree) {
@@ -24,14 +24,14 @@ export class Doubts {
     this.counts = [...tree.changes.map(() => 2), ...this.#files.flatMap((file) => file.fateCounts())]
   }
 
-  /** How many combinations of fates there are. One torn write stands for all the ways to tear it. */
+  /** All ways to tear a write count as one outcome. */
   get combinations(): number {
     return this.counts.reduce((product, count) => product * count, 1)
   }
 
-  /** One combination. @param numbers of the fates of the changes, each below its count */
+  /** Builds one crash state. @param numbers an outcome index per change */
   fall(numbers: readonly number[], random: Random): DiskTree {
-    invariant(numbers.length === this.counts.length, 'A fall needs a fate for every change')
+    invariant(numbers.length === this.counts.length, 'A crash needs an outcome for every change')
     const given = numbers.map((number) => fates[number] ?? 'lost')
     const names = given.splice(0, this.#tree.changes.length)
     const files = new Map(
@@ -45,7 +45,7 @@ export class Doubts {
   }
 }
 
-/** Names of one file or folder change in order: who has got the later one does not have the one before as well. */
+/** An entry's name changes are ordered: keeping one keeps all earlier ones. */
 function keptChanges(changes: readonly NameChange[], given: readonly Fate[]): NameChange[] {
   const settled = new Set<DiskEntry>()
   const kept = changes.toReversed().filter(({ entry }, index) => {
@@ -55,7 +55,10 @@ function keptChanges(changes: readonly NameChange[], given: readonly Fate[]): Na
   return kept.toReversed()
 }
 
-/** Every combination once, if there are few changes; else `samples` of them drawn at random, after the one that keeps all and the one that loses all. */
+/**
+ * Yields every combination if there are few changes; otherwise all-kept, all-lost and random ones, `samples` in
+ * total.
+ */
 export function* fateNumbers(
   counts: readonly number[],
   random: Random,
@@ -75,7 +78,7 @@ export function drawnFates(counts: readonly number[], random: Random): number[] 
   return counts.map((count) => random.integer(count))
 }
 
-/** The same tree again, with all that is not safe. */
+/** Includes unsynced changes. */
 export function cloneTree(tree: DiskTree): DiskTree {
   const copy = copier((file) => file.clone())
   const all = [...entriesOf(tree)].filter((entry) => entry instanceof DiskFolder)
@@ -91,7 +94,7 @@ export function cloneTree(tree: DiskTree): DiskTree {
   return new DiskTree(copy(tree.root), changes)
 }
 
-/** Adds one to a number of many digits, each with a base of its own; false if it was the last one. */
+/** Increments a mixed-radix number; returns false on overflow. */
 function countUp(digits: number[], bases: readonly number[]): boolean {
   for (const [place, base] of bases.entries()) {
     const digit = (digits[place] ?? 0) + 1
@@ -101,7 +104,7 @@ function countUp(digits: number[], bases: readonly number[]): boolean {
   return false
 }
 
-/** Copies entries, each once; folders with what is safe in them, and nothing seen. */
+/** A memoized copy function. Folders keep only their durable entries. */
 function copier(copyFile: (file: LayeredFile) => LayeredFile): <E extends DiskEntry>(entry: E) => E {
   const copies = new Map<DiskEntry, DiskEntry>()
   const copy = (entry: DiskEntry): DiskEntry => {
@@ -118,7 +121,6 @@ function copier(copyFile: (file: LayeredFile) => LayeredFile): <E extends DiskEn
   return copy as <E extends DiskEntry>(entry: E) => E
 }
 
-/** After a fall what is safe is all there is. */
 function showSafe(folder: DiskFolder): void {
   folder.seen.clear()
   for (const [name, entry] of folder.safe) {
@@ -127,7 +129,7 @@ function showSafe(folder: DiskFolder): void {
   }
 }
 
-/** All that can be reached by a name that is seen, safe or may come to be. */
+/** Entries reachable through visible, durable or pending names. */
 function entriesOf(tree: DiskTree): Set<DiskEntry> {
   const found = new Set<DiskEntry>()
   const open: DiskEntry[] = [tree.root, ...tree.changes.map(({ entry }) => entry)]

@@ -1,4 +1,4 @@
-// The front door of the test kit: what a test of a program that uses Troupe, and a scenario, import.
+// Entry point of `troupe/testing`.
 export { defineScenario, Scenario } from '../stage/scenario.ts'
 export { playScenario } from '../stage/play.ts'
 export { checkLinearizable } from './checkers/linearizability.ts'

@@ -1,4 +1,4 @@
-// The judgement of a run: what each checker says of its log, by guarantee.
+// Runs all applicable checkers over a run log.
 import { accuracyOf, aftermathMsMax } from './accuracy-of.ts'
 import { checkAccount } from './checkers/check-account.ts'
 import { checkAccuracy } from './checkers/check-accuracy.ts'
@@ -28,17 +28,17 @@ export interface Judgement {
 }
 
 export interface JudgeOptions {
-  /** How late an ask may end. */
+  /** Tolerance for late ask completion. */
   readonly askTickMs: number
-  /** How long an ask to a root that moves may wait; left out where that is not judged. */
+  /** Maximum wait of an ask to a moving root; omit to skip the check. */
   readonly blackoutMsMax?: number
 }
 
-/** One judgement for each guarantee that a log can speak of, always in the same order. */
+/** Returns one result per guarantee that the log covers, in a fixed order. */
 export function judgeRun(log: RunLog, { askTickMs, blackoutMsMax }: JudgeOptions): Judgement[] {
   const history = historyOf(log)
   return [
-    judged('M1 C-SINGLE', 'no root lives twice at the same time', checkSingle(livesOf(log))),
+    judged('M1 C-SINGLE', 'no root runs twice at the same time', checkSingle(livesOf(log))),
     ...viewing(log),
     ...removing(log),
     judged('D1 C-ONCE', 'a message is handled at most once', checkOnce(history)),
@@ -51,30 +51,30 @@ export function judgeRun(log: RunLog, { askTickMs, blackoutMsMax }: JudgeOptions
   ]
 }
 
-/** Who looks at a cluster from one of its nodes has no views of the others. */
+/** Attached runs log no views. */
 function viewing(log: RunLog): Judgement[] {
   if (!log.some(({ type }) => type === 'view')) return []
-  return [judged('N1 C-VIEW', 'nodes that hold one view hold the same', checkView(viewsOf(log)))]
+  return [judged('N1 C-VIEW', 'nodes agree on each membership view', checkView(viewsOf(log)))]
 }
 
-/** How soon who is lost is removed is not judged: without a quorum, or while more is wrong, nobody is. */
+/** Removal latency is not checked, because quorum loss or further faults can delay it indefinitely. */
 function removing(log: RunLog): Judgement[] {
   const story = accuracyOf(log)
   if (story.length === 0) return []
   const bounds = { removedMsMax: Infinity, afterMsMax: aftermathMsMax, endMs: log.at(-1)?.atMs ?? 0 }
-  return [judged('N5 C-ACCURACY', 'nobody is removed for what is borne', checkAccuracy(story, bounds))]
+  return [judged('N5 C-ACCURACY', 'tolerated faults cause no removal', checkAccuracy(story, bounds))]
 }
 
-/** Only whoever has closed the books knows what has become a dead letter. */
+/** Dead letters are known only after a final audit. */
 function accounting(history: History): Judgement[] {
   if (!history.some(({ type }) => type === 'books')) return []
-  return [judged('D1 C-ACCOUNT', 'a message that nobody handled is accounted for', checkAccount(history))]
+  return [judged('D1 C-ACCOUNT', 'unhandled messages are accounted for', checkAccount(history))]
 }
 
 function moving(log: RunLog, msMax: number | undefined): Judgement[] {
   if (msMax === undefined || !log.some(({ type }) => type === 'moving')) return []
   return [
-    judged('M5 C-BLACKOUT', 'a move makes nobody wait for long', checkBlackout(moveWaitsOf(log), msMax)),
+    judged('M5 C-BLACKOUT', 'the pause during a move is bounded', checkBlackout(moveWaitsOf(log), msMax)),
   ]
 }
 
@@ -83,7 +83,9 @@ function watching(log: RunLog, history: History): Judgement[] {
   const gone = goneNodes(log)
   const heard = checkHeard(history, (watcher) => gone.has(watcher))
   const ends = log.some(({ type }) => type === 'home') ? checkEnds(endsOf(log)) : heard
-  return [judged('S2 C-WATCH', 'a watcher hears once, and why', heard.holds === false ? heard : ends)]
+  return [
+    judged('S2 C-WATCH', 'a watcher is notified once, with the cause', heard.holds === false ? heard : ends),
+  ]
 }
 
 function endsOf(log: RunLog): EndEvent[] {
@@ -114,10 +116,7 @@ function judged(ids: string, title: string, verdict: Verdict): Judgement {
   return { guarantee, checker, title, verdict }
 }
 
-/**
- * From the first message that a life has handled to the last: whoever lives meanwhile is one too many. Who knows no epoch is judged by the
- * time alone: the later life counts as the higher one.
- */
+/** An incarnation spans its first to its last message. Without an epoch, its start time is used instead. */
 function livesOf(log: RunLog): Lived[] {
   const lives = new Map<string, Lived & { untilMs: number }>()
   const told: Lived[] = []
@@ -125,7 +124,7 @@ function livesOf(log: RunLog): Lived[] {
     if (line.type === 'lived') told.push(line)
     if ((line.type !== 'received' && line.type !== 'handled') || line.life === undefined) continue
     const { by, life, epoch, node, atMs } = line
-    // Who has moved away and come back lives on under another epoch.
+    // An actor that moves away and back has a new epoch.
     const key = `${by} ${node} ${life} ${epoch ?? ''}`
     const known = lives.get(key)
     if (known !== undefined) known.untilMs = Math.max(known.untilMs, atMs)
@@ -135,7 +134,7 @@ function livesOf(log: RunLog): Lived[] {
   return [...told, ...lives.values()]
 }
 
-/** One entry of the council's log may change several members: what stands after it counts. */
+/** One council log entry may change several members; keep the last view per index. */
 function viewsOf(log: RunLog): ViewInstalled[] {
   const views = new Map<string, ViewInstalled>()
   for (const line of log) {
@@ -152,7 +151,7 @@ function historyOf(log: RunLog): History {
   const answered = new Set(log.flatMap((line) => (line.type === 'answered' ? [line.id] : [])))
   const isOpenForEver = (line: RunLine): boolean =>
     line.type === 'asked' && gone.has(line.node) && !answered.has(line.id)
-  // Whoever ends when all is over takes nothing along.
+  // The final shutdown excuses no message loss.
   const quietAt = log.findLastIndex(({ type }) => type === 'quiet')
   return log.flatMap((line, index): HistoryEvent[] => {
     if (isLoss(line)) return quietAt >= 0 && index > quietAt ? [] : [{ type: 'lost' }]

@@ -1,4 +1,4 @@
-// The judgement of the stories in a run log: of journals, letters, registers, and of who looked after whom; each only where the log has one.
+// Checks the journal, delivery, register and supervision histories present in a run log.
 import { checkAcked } from './checkers/check-acked.ts'
 import { checkFence } from './checkers/check-fence.ts'
 import { checkLinearizable } from './checkers/linearizability.ts'
@@ -18,7 +18,6 @@ import { broken, kept, missing } from './checkers/verdict.ts'
 import type { AcknowledgedSeen, LettersSeen, RunLog } from './run-log.ts'
 import type { Verdict } from './checkers/verdict.ts'
 
-/** What a checker says of the stories that it knows. */
 export type StoryVerdict = readonly [ids: string, title: string, verdict: Verdict]
 
 export function judgeStories(log: RunLog): StoryVerdict[] {
@@ -26,7 +25,7 @@ export function judgeStories(log: RunLog): StoryVerdict[] {
   const lives = livesOf(log)
   const poison = poisonOf(log)
   const boxes = log.filter((line) => line.type === 'letters')
-  // What is tried after the last look into the boxes says nothing of what was in them.
+  // Ignore attempts made after the actors' message logs were read.
   const lookedAt = log.findIndex(({ type }) => type === 'letters')
   const letters = lettersOf(boxes, poisonOf(log.slice(0, Math.max(0, lookedAt))))
   const calls = log.flatMap((line) => (line.type === 'call' ? [line] : []))
@@ -35,20 +34,20 @@ export function judgeStories(log: RunLog): StoryVerdict[] {
   const say = (ids: string, title: string, all: readonly Verdict[]): void => {
     if (all.length > 0) verdicts.push([ids, title, together(all)])
   }
-  say('P1 C-ACKED', 'what was said to be safe is recovered', journals.map(checkAcked))
-  say('P2 C-PREFIX', 'what is recovered has no hole', journals.map(checkPrefix))
-  say('P5 C-FENCE', 'nobody writes who is no longer the owner', journals.map(checkFence))
+  say('P1 C-ACKED', 'acknowledged records are recovered', journals.map(checkAcked))
+  say('P2 C-PREFIX', 'recovered records have no gaps', journals.map(checkPrefix))
+  say('P5 C-FENCE', 'former owners cannot write', journals.map(checkFence))
   const acknowledged = log.filter((line) => line.type === 'acknowledged')
   if (acknowledged.length > 0)
-    say('P1 C-KEPT', 'what was acknowledged is there in the end', [checkKept(acknowledged, boxes, isWhole)])
+    say('P1 C-KEPT', 'acknowledged writes survive the run', [checkKept(acknowledged, boxes, isWhole)])
   if (letters.accepted.length > 0) {
     say('D3 C-ONCE-EFFECT', 'a reliable message takes effect once', [checkOnceEffect(letters)])
     say('D3 C-QUEUE', 'reliable messages keep their order', [checkQueue(letters)])
   }
   if (poison.some(({ type }) => type === 'stumbled'))
-    say('D3 C-POISON', 'what fails each time is kept aside', [checkPoison(poison, dutyTriesDefault)])
+    say('D3 C-POISON', 'poison messages are quarantined', [checkPoison(poison, dutyTriesDefault)])
   if (calls.length > 0)
-    say('M1 C-LIN', 'a durable register is as one copy', [checkLinearizable(registerModel, calls)])
+    say('M1 C-LIN', 'a durable register is linearizable', [checkLinearizable(registerModel, calls)])
   say(
     'S1 C-SUP',
     'each failure has one decision',
@@ -58,21 +57,21 @@ export function judgeStories(log: RunLog): StoryVerdict[] {
   return verdicts
 }
 
-/** @param isWhole whether the log has an end: until then nobody was asked what is there */
+/** @param isWhole whether the log is complete; actors are read back only at the end */
 function checkKept(
   acknowledged: readonly AcknowledgedSeen[],
   boxes: readonly LettersSeen[],
   isWhole: boolean,
 ): Verdict {
   if (boxes.length === 0)
-    return missing(isWhole, `${acknowledged.length} acknowledgements, and none who gave them answers`)
+    return missing(isWhole, `${acknowledged.length} acknowledgements, but none of their actors responds`)
   const safe = new Set(boxes.flatMap(({ by, sent }) => sent.map(({ id }) => `${id} ${by}`)))
   const lost = acknowledged.find(({ id, by }) => !safe.has(`${id} ${by}`))
-  if (lost !== undefined) return broken(`"${lost.by}" had acknowledged ${lost.id}, and has it no more`)
+  if (lost !== undefined) return broken(`"${lost.by}" had acknowledged ${lost.id}, but lost it`)
   return kept(acknowledged.length, 'acknowledgements')
 }
 
-/** The first breach; or what they say together. */
+/** The first violation, or a summary. */
 function together(verdicts: readonly Verdict[]): Verdict {
   const breach = verdicts.find(({ holds }) => holds === false)
   const whole = verdicts.filter(({ holds }) => holds === true)
@@ -80,10 +79,10 @@ function together(verdicts: readonly Verdict[]): Verdict {
   if (breach !== undefined || first === undefined) return breach ?? verdicts[0] ?? noVerdict
   return whole.length === 1
     ? first
-    : { holds: true, reason: `${first.reason}, and in ${whole.length - 1} more stories` }
+    : { holds: true, reason: `${first.reason}, and in ${whole.length - 1} more histories` }
 }
 
-const noVerdict: Verdict = { holds: 'unknown', reason: 'there was no story' }
+const noVerdict: Verdict = { holds: 'unknown', reason: 'there was no history' }
 
 function journalsOf(log: RunLog): JournalStory[] {
   const lines = log.flatMap((line) => (line.type === 'journal' ? [line] : []))

@@ -1,21 +1,20 @@
-// A layered file: what of a file is safe, what is seen of it, and the changes between the two.
+// An in-memory file with durable contents, visible contents and unsynced changes.
 import { invariant } from '../../runtime/invariant.ts'
 import { DiskContent } from './disk-content.ts'
 import { sectorCount, tear } from './tear.ts'
 import type { Random } from '../../runtime/random.ts'
 import type { FileChange } from './tear.ts'
 
-/** What becomes of a change when the machine falls. */
 export type Fate = 'kept' | 'lost' | 'torn'
 
 interface Change {
   readonly number: number
   readonly what: FileChange
-  /** `doomed`: a sync has failed on it, so that no later one makes it safe. `safe`: it is, and stands behind a doomed one. */
+  /** `doomed`: its sync failed, and later syncs skip it. `safe`: durable, but queued behind a doomed change. */
   state: 'pending' | 'doomed' | 'safe'
 }
 
-/** Changes that are not safe are kept in the order they were made; each may have another fate, so that they reach the disk in any order. */
+/** Each unsynced change has an independent crash outcome, which models write reordering. */
 export class LayeredFile {
   #safe: DiskContent
   #seen: DiskContent
@@ -27,12 +26,11 @@ export class LayeredFile {
     this.#seen = safe.share()
   }
 
-  /** As programs see it. */
   get seen(): DiskContent {
     return this.#seen
   }
 
-  /** Number of the last change: what a sync that begins now makes safe. */
+  /** The last change that a sync starting now would cover. */
   get lastChange(): number {
     return this.#numbers
   }
@@ -43,7 +41,7 @@ export class LayeredFile {
     apply(this.#seen, what)
   }
 
-  /** @param last number of the last change that it makes safe */
+  /** @param last the last change to make durable */
   sync(last: number): void {
     for (const change of this.#changes) {
       if (change.state === 'pending' && change.number <= last) change.state = 'safe'
@@ -53,7 +51,7 @@ export class LayeredFile {
     for (const { what } of done) apply(this.#safe, what)
   }
 
-  /** @param pending `kept`: it is seen on, and may or may not be on the disk; `dropped`: it is gone at once */
+  /** @param pending `kept`: changes stay visible but may not be durable; `dropped`: they are discarded */
   failSync(last: number, pending: 'kept' | 'dropped'): void {
     const isMeant = ({ state, number }: Change): boolean => state === 'pending' && number <= last
     if (pending === 'kept') {
@@ -65,18 +63,18 @@ export class LayeredFile {
     for (const { what } of this.#changes) apply(this.#seen, what)
   }
 
-  /** How many fates each change has that is not safe: two, or three if it can be torn. */
+  /** Outcomes per unsynced change: two, or three if it can be torn. */
   fateCounts(): number[] {
     return this.#unsafe().map(({ what }) => (this.#canTear(what) ? 3 : 2))
   }
 
-  /** As it is after a fall. @param fates of the changes that are not safe, in order */
+  /** Takes one outcome per unsynced change, in order. */
   fallen(fates: readonly Fate[], random: Random): LayeredFile {
     const content = this.#safe.share()
     let next = 0
     for (const { state, what } of this.#changes) {
       const fate = state === 'safe' ? 'kept' : fates[next++]
-      invariant(fate !== undefined, 'A change of a file has no fate')
+      invariant(fate !== undefined, 'A file change has no crash outcome')
       if (fate === 'kept') apply(content, what)
       if (fate === 'torn' && what.kind === 'write') tear(content, what, random)
     }
@@ -91,7 +89,7 @@ export class LayeredFile {
     return other
   }
 
-  /** Puts other bytes there, all of them safe. */
+  /** Durably replaces the contents. */
   put(bytes: Uint8Array): void {
     this.#safe = new DiskContent(bytes)
     this.#seen = this.#safe.share()
@@ -102,7 +100,7 @@ export class LayeredFile {
     return this.#changes.filter(({ state }) => state !== 'safe')
   }
 
-  /** One sector is written whole or not at all; but a file can get longer before it gets what is to stand there. */
+  /** Sector writes are atomic, but a file can grow before its data is written. */
   #canTear(what: FileChange): boolean {
     if (what.kind === 'resize') return false
     return sectorCount(what.offset, what.bytes) > 1 || what.offset + what.bytes.byteLength > this.#safe.length

@@ -1,11 +1,11 @@
-// The letters of a run log as one story: what was accepted, what took effect, and what was given up because nobody could handle it.
+// Extracts accepted, applied and abandoned reliable messages from a run log.
 import { dutyTriesDefault } from '../../runtime/durable/duty.ts'
 import { triedOut } from './checkers/check-poison.ts'
 import type { AcceptedLetter, LetterId, LettersStory } from './checkers/letters-story.ts'
 import type { LettersSeen, RunLog } from './run-log.ts'
 import type { PoisonStory } from './checkers/check-poison.ts'
 
-/** @param seen what each durable actor has, in the end */
+/** @param seen the final contents of each durable actor */
 export function lettersOf(seen: readonly Omit<LettersSeen, 'type'>[], poison: PoisonStory): LettersStory {
   const effects = seen.flatMap(({ by, taken }) => taken.map((id) => ({ id, by })))
   const done = new Set(effects.map(({ id }) => id))
@@ -30,7 +30,7 @@ export function owedOf({ accepted, effects, givenUp }: LettersStory): AcceptedLe
   return accepted.filter(({ id }) => !over.has(id))
 }
 
-/** Who fails with a letter is sent it again after up to half a minute, and all that follows waits: of these there is nothing to say yet. */
+/** Excludes a message awaiting a retry (up to 30 seconds) and those queued behind it. */
 function withoutTried(
   queue: readonly AcceptedLetter[],
   of: { isOver(id: LetterId): boolean; isTried(id: LetterId): boolean },
@@ -40,7 +40,7 @@ function withoutTried(
   return isUnderWay ? queue.slice(0, last + 1) : queue
 }
 
-/** What a log says of letters that their receivers have failed with. */
+/** Extracts the events that C-POISON needs. */
 export function poisonOf(log: RunLog): PoisonStory {
   return log.flatMap((line): PoisonStory => {
     if (line.type === 'stumbled') return [{ ...line, node: line.node.split('.')[0] ?? '' }]

@@ -1,32 +1,29 @@
-// A manual clock: time that stands still until a test moves it.
+// A virtual clock that advances only when a test moves it.
 import { SystemClock } from '../../node/system-clock.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { AlarmQueue } from './alarm-queue.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 
-/** Looks at the clock, calls through it and alarms while the time stands still; more means that something never ends. */
+/** Maximum clock reads, callbacks and alarms at one instant; more indicates a livelock. */
 export const clockStepsMax = 1_000_000
-/** What `wall` says at the start unless told otherwise: 2026-01-01T00:00:00Z. */
+/** The default initial wall time: 2026-01-01T00:00:00Z. */
 export const wallStartMs = 1_767_225_600_000
 
 export interface ManualClockOptions {
-  /** What `wall` says at the start, in milliseconds since 1970. */
+  /** The initial wall time, in milliseconds since 1970. */
   readonly wallMs?: number
   /** Default `clockStepsMax`. */
   readonly stepsMax?: number
 }
 
 /**
- * A Clock for tests; it starts at 0.
- *
- * `soon` is the real microtask queue. `later` is a queue whose calls come one by one, each in a microtask of its own: so a test that only
- * awaits an ask goes on without anybody moving the clock, and what was given to `soon` before comes before. Alarms run in `advance` alone.
- *
- * `advance` and `settle` let the real event loop turn once, at their start. They do not wait for real I/O or real timers.
- *
- * Whoever keeps the clock busy without end, such as two actors that tell each other for ever, gets the fault `clock-busy` from the clock;
- * `advance` and `settle` throw it too, then and from then on.
+ * A Clock for tests, starting at 0.
+ * `soon` uses the real microtask queue. `later` callbacks run one per microtask, after earlier `soon` callbacks, so
+ * awaiting an ask needs no clock movement. Alarms run only in `advance`.
+ * `advance` and `settle` yield to the real event loop once, at the start. They do not wait for real I/O or timers.
+ * A livelock, such as two actors messaging each other forever, throws `clock-busy`, as does every `advance` or
+ * `settle` from then on.
  */
 export class ManualClock implements Clock {
   readonly #loop = new SystemClock()
@@ -34,15 +31,15 @@ export class ManualClock implements Clock {
   readonly #stepsMax: number
   readonly #alarms = new AlarmQueue()
   #laters: (() => void)[] = []
-  /** The first of them that has not run. */
+  /** Index of the next callback. */
   #nextLater = 0
   #nowMs = 0
   #steps = 0
   #isMoving = false
   #busy: Fault | undefined = undefined
-  /** Alarms that have rung, and turns of the loop that were taken. */
+  /** Alarms and event loop turns executed. */
   turns = 0
-  /** Of their times, in their order: two runs that differ in it were not the same. */
+  /** A hash of the turn times, for determinism checks. */
   digest = 0
   readonly #pump: () => void = () => this.#runLater()
 
@@ -51,12 +48,12 @@ export class ManualClock implements Clock {
     this.#stepsMax = options.stepsMax ?? clockStepsMax
   }
 
-  /** Alarms that have neither run nor been cancelled: one that is left when everything is closed has leaked. */
+  /** Alarms not yet run or cancelled. Any left after shutdown have leaked. */
   get pendingAlarms(): number {
     return this.#alarms.count
   }
 
-  /** When the next alarm rings; Infinity without one. */
+  /** The next alarm's time, or Infinity. */
   get nextAlarmMs(): number {
     return this.#alarms.nextMs
   }
@@ -90,16 +87,16 @@ export class ManualClock implements Clock {
   }
 
   /**
-   * Moves the time on by `ms`, stopping at each alarm on the way. Alarms run in the order of their times, then of their setting; before,
-   * between and after them all work runs that they or the test have caused.
+   * Advances by `ms`, running alarms in time order, then insertion order. Drains pending work before and after each
+   * alarm.
    * @throws {Fault} `clock-busy` the work does not end, or another `advance` or `settle` is under way
    */
   async advance(ms: number): Promise<void> {
-    invariant(ms >= 0 && ms < Infinity, 'A clock was advanced by what is not a time from 0 up')
+    invariant(ms >= 0 && ms < Infinity, 'A clock must advance by a finite, non-negative time')
     await this.#move(this.#nowMs + ms)
   }
 
-  /** Lets all work run that waits, without moving the time. @throws {Fault} `clock-busy` */
+  /** Runs all pending work without advancing time. @throws {Fault} `clock-busy` */
   async settle(): Promise<void> {
     await this.#move(undefined)
   }
@@ -124,7 +121,6 @@ export class ManualClock implements Clock {
       this.#step()
       this.#count()
       run?.()
-      // One alarm after the other, each with all that it causes: that is what this method is for.
       await this.#drain()
     }
     this.#moveTo(targetMs)
@@ -136,7 +132,10 @@ export class ManualClock implements Clock {
     this.#steps = 0
   }
 
-  /** Called back from `nextTick` only when no microtask is left, and the calls of `later` are microtasks. A turn of the loop costs thrice as much. */
+  /**
+   * `nextTick` fires once the microtasks, including `later` callbacks, have drained. A loop turn costs three times
+   * as much.
+   */
   async #drain(): Promise<void> {
     await new Promise<void>((resolve) => process.nextTick(resolve))
     if (this.#busy !== undefined) throw this.#busy
@@ -145,7 +144,7 @@ export class ManualClock implements Clock {
   #runLater(): void {
     const run = this.#laters[this.#nextLater++]
     if (run === undefined) return
-    // What has run is given back all at once, when nothing waits.
+    // Release the array once it is drained.
     if (this.#nextLater < this.#laters.length) this.#loop.soon(this.#pump)
     else {
       this.#laters = []
@@ -155,7 +154,7 @@ export class ManualClock implements Clock {
     this.#call(run)
   }
 
-  /** What the clock itself has thrown is told by `advance` and `settle`; thrown from here it would end the process. */
+  /** `advance` and `settle` report `clock-busy`; rethrowing it here would crash the process. */
   #call(run: () => void): void {
     try {
       run()
@@ -172,16 +171,13 @@ export class ManualClock implements Clock {
   #step(): void {
     this.#steps++
     if (this.#steps <= this.#stepsMax) return
-    this.#busy ??= busyFault(
-      this.#nowMs,
-      `${this.#stepsMax} steps, the most allowed, have not ended the work`,
-    )
+    this.#busy ??= busyFault(this.#nowMs, `work is still pending after the limit of ${this.#stepsMax} steps`)
     throw this.#busy
   }
 }
 
 function busyFault(nowMs: number, state: string): Fault {
-  return new Fault('clock-busy', `Cannot go on at ${nowMs} ms of the manual clock: ${state}`, {
-    hint: 'Look for actors that tell each other without end, and await each advance and settle before the next.',
+  return new Fault('clock-busy', `Cannot continue at ${nowMs} ms of the manual clock: ${state}`, {
+    hint: 'Look for an endless message loop, and await each advance and settle before the next.',
   })
 }

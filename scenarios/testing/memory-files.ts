@@ -1,4 +1,4 @@
-// Memory files: a disk of whole files that is nothing but a table.
+// An in-memory implementation of the whole-file Disk interface.
 import { Fault } from '../../runtime/fault.ts'
 import type { Disk } from '../../runtime/disk.ts'
 

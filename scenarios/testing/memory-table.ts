@@ -1,17 +1,17 @@
-// A memory table: a Table that crashes when it is told to, and then has lost some of its newest batches, whole ones only.
+// An in-memory Table whose simulated crashes lose its most recent batches, each atomically.
 import { invariant } from '../../runtime/invariant.ts'
 import type { Table, TableChange, TableEntry, TableRange } from '../../node/journal/table.ts'
 
-/** Batches that a crash can take back; older ones are safe. */
+/** Batches that a crash can lose; older ones are durable. */
 const unsafeBatchesMax = 64
 /** Entries of a range that are read at once. */
 const chunkEntriesMax = 100
 
-/** What outlives the tables that are opened on it: one for each folder. */
+/** One backing store per folder, which survives closing its table. */
 export class MemoryTables {
   readonly #stores = new Map<string, Store>()
 
-  /** Opens a table, for as long as nobody else has it. */
+  /** Opens a table exclusively. */
   open(folder: string): Promise<Table> {
     const store = this.#stores.get(folder) ?? new Store()
     this.#stores.set(folder, store)
@@ -20,7 +20,7 @@ export class MemoryTables {
     return Promise.resolve(new MemoryTable(store))
   }
 
-  /** The process has died, or the machine: the newest batches of all tables are lost, as many as `lose` says of those that may be. */
+  /** Crashes all tables. `lose` chooses how many unsynced batches each one loses. */
   crash(lose: (unsafe: number) => number = () => 0): void {
     for (const store of this.#stores.values()) {
       store.isOpen = false
@@ -29,20 +29,19 @@ export class MemoryTables {
     }
   }
 
-  /** Somebody has taken a folder away. */
   remove(folder: string): void {
     this.#stores.delete(folder)
   }
 }
 
-/** Keys are strings of one character for each byte: they sort alike. */
+/** Keys are latin1 strings, which sort like their bytes. */
 class Store {
   isOpen = false
   /** Rises with each crash. */
   life = 0
   readonly #values = new Map<string, Uint8Array>()
   #keys: readonly string[] | undefined = []
-  /** How to take each of the newest batches back. */
+  /** Undo log of the most recent batches. */
   readonly #undo: (readonly (readonly [string, Uint8Array | undefined])[])[] = []
 
   get unsafe(): number {
@@ -85,7 +84,7 @@ class Store {
     return this.#keys.slice(first, first + Math.min(count, limit))
   }
 
-  /** How many keys stand before a key, itself among them if asked for. */
+  /** Counts the keys before `key`, optionally including it. */
   #place(key: string, isIncluded: boolean): number {
     const keys = this.#keys ?? []
     let [low, high] = [0, keys.length]
@@ -151,9 +150,9 @@ class MemoryTable implements Table {
     this.#isClosed = true
   }
 
-  /** Undefined for who lives on after a crash: for him nothing is done any more, and nothing is answered. */
+  /** Undefined after a crash: operations on a stale handle never complete. */
   #open(): Store | undefined {
-    invariant(!this.#isClosed, 'A table was used after its end')
+    invariant(!this.#isClosed, 'A table was used after it was closed')
     return this.#store.life === this.#life ? this.#store : undefined
   }
 }

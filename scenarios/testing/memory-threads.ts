@@ -1,4 +1,4 @@
-// Memory threads: threads for tests and for the simulator that all run in one thread, on one clock, by one seed.
+// Simulated worker threads for tests and the simulator.
 import { crashedFault, terminatedFault } from '../../node/threads/lost-thread.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { memoryWires } from '../../transports/memory/memory-wire.ts'
@@ -17,7 +17,7 @@ import type {
 import type { Wire } from '../../runtime/wire.ts'
 import type { MemoryWireOptions } from '../../transports/memory/memory-direction.ts'
 
-/** What a thread runs, given its own clock and its own chance. */
+/** A thread's entry point. */
 export type RunThread = (
   inside: ThreadInside,
   contracts: { readonly clock: Clock; readonly random: Random },
@@ -27,19 +27,17 @@ export interface MemoryThreadsOptions {
   readonly clock: Clock
   readonly random: Random
   readonly run: RunThread
-  /** What `cores` says. Default 4. */
+  /** The reported core count. Default 4. */
   readonly cores?: number
-  /** How long a thread needs until it is ready, in milliseconds of the clock. Default 0: it is ready in the next turn. */
+  /** Startup delay in virtual milliseconds. Default 0: ready in the next turn. */
   readonly startMs?: number
   /** How its wires carry frames; see memory-wire.ts. */
   readonly wires?: MemoryWireOptions
 }
 
 /**
- * Threads that share one thread, one clock and one seed, so that a run with all its losses can be repeated.
- *
- * A thread that is dead or frozen does nothing: its clock and its wires call nobody. Not held is what goes on without them: a handler that
- * awaits a promise of its own; nothing that it does then leaves a dead thread.
+ * Deterministic threads that share one real thread, clock and seed. A dead or frozen thread gets no clock or wire
+ * callbacks. Its own promises still continue, but a dead thread cannot send anything.
  */
 export class MemoryThreads implements Threads {
   readonly cores: number
@@ -57,30 +55,30 @@ export class MemoryThreads implements Threads {
   }
 
   start(request: ThreadRequest, listener: ThreadListener): Thread {
-    invariant(!this.#threads.has(request.id), 'The number of a thread was used twice')
+    invariant(!this.#threads.has(request.id), 'A thread id was used twice')
     const thread = new MemoryThread(request, listener, this.#options)
     this.#threads.set(request.id, thread)
     return thread
   }
 
-  /** Ends a thread as something thrown would, at once and between two of its steps. @param thrown what the fault names */
+  /** Crashes a thread between two steps, like an uncaught exception. @param thrown the error to report */
   kill(id: number, thrown: unknown = new Error('killed by the test')): void {
     this.#thread(id).end(crashedFault(id, thrown))
   }
 
-  /** Stalls a thread: nothing of it runs, what comes for it waits. */
+  /** Pauses a thread and queues its input. */
   freeze(id: number): void {
     this.#thread(id).clock.freeze()
   }
 
-  /** Lets a frozen thread go on with what has come due, in order. */
+  /** Resumes a thread and runs its queued work in order. */
   thaw(id: number): void {
     this.#thread(id).clock.thaw()
   }
 
   #thread(id: number): MemoryThread {
     const thread = this.#threads.get(id)
-    invariant(thread !== undefined, 'A thread was named that was never started')
+    invariant(thread !== undefined, 'Unknown thread id')
     return thread
   }
 }
@@ -94,7 +92,7 @@ class MemoryThread implements Thread {
   readonly #inside: MemoryInside
   readonly #startedMs: number
   readonly #wires: MemoryWireOptions | undefined
-  /** The ends of its wires, all that it can be reached by. */
+  /** This thread's ends of all its wires. */
   readonly #ends: Wire[] = []
   #endedMs = Infinity
 
@@ -129,7 +127,7 @@ class MemoryThread implements Thread {
     other.#give(this.id, theirs)
   }
 
-  /** It is active while it is frozen: what takes time here is that alone. */
+  /** Only frozen time counts as active, since work takes no virtual time. */
   usage(): ThreadUsage {
     const activeMs = this.clock.frozenMs
     const livedMs = Math.min(this.#shared.now(), this.#endedMs) - this.#startedMs
@@ -141,7 +139,7 @@ class MemoryThread implements Thread {
     await new Promise<void>((resolve) => this.#shared.later(resolve))
   }
 
-  /** The first end is the only one. */
+  /** Idempotent. */
   end(why: Fault): void {
     if (!this.isAlive) return
     this.clock.silence()

@@ -1,13 +1,13 @@
-// The waits for roots that move, as a run log tells of them: those of times in which nothing else was wrong.
+// Extracts the latency of asks to moving roots during the fault-free periods of a run.
 import type { RunLine, RunLog } from './run-log.ts'
 import type { Wait } from './checkers/check-blackout.ts'
 
-/** After a fault others may still be finding out, in milliseconds. */
+/** How long the effects of a fault may last. */
 const aftermathMs = 12_000
 
 export function moveWaitsOf(log: RunLog): Wait[] {
   const calm = new Calm()
-  /** By node: its next ask is for the root that it has just had moved. */
+  /** By node: the moving root that its next ask targets. */
   const moving = new Map<string, string>()
   const open = new Map<string | number, { readonly root: string; readonly atMs: number }>()
   const waits: Wait[] = []

@@ -1,8 +1,8 @@
-// Payload equality: whether two payloads say the same; refs do when their paths are equal.
+// Structural equality for payloads. Refs are compared by path.
 import { isDeepStrictEqual } from 'node:util'
 import { isRef } from '../../runtime/ref.ts'
 
-/** Compares plain data, lists, maps, sets and refs all the way down. Does not take cycles: payloads have none. */
+/** Deeply compares plain data, arrays, maps, sets and refs. Payloads must be acyclic. */
 export function isSamePayload(a: unknown, b: unknown): boolean {
   if (isRef(a) || isRef(b)) return isRef(a) && isRef(b) && a.equals(b)
   if (Array.isArray(a) && Array.isArray(b)) {
@@ -20,7 +20,7 @@ export function isSamePayload(a: unknown, b: unknown): boolean {
   return isDeepStrictEqual(a, b)
 }
 
-/** In any order, each member once. */
+/** Multiset equality. */
 function isSameCollection(a: readonly unknown[], b: readonly unknown[]): boolean {
   if (a.length !== b.length) return false
   const left = [...b]

@@ -1,4 +1,4 @@
-// A probe: an actor whose mail a test takes by hand, and what it expects to find there.
+// A test probe: an actor whose messages a test consumes and asserts on.
 import { suspended } from '../../runtime/cell-flags.ts'
 import { defineActor } from '../../runtime/definition.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -15,19 +15,19 @@ import type { Exit, ExitCause } from '../../runtime/exit.ts'
 import type { ManualClock } from './manual-clock.ts'
 import type { ProbeMessage } from './taken-message.ts'
 
-/** Messages that may wait at a probe; more are refused as by any full mailbox. */
+/** The mailbox capacity of a probe. */
 export const probeMessagesMax = 10_000
-/** Messages and ends shown of what was there instead. */
+/** Messages and exits listed in a failed expectation. */
 const seenMax = 10
 
 export interface ExpectOptions {
-  /** How far the node's clock may be moved, in milliseconds from 0 up. */
+  /** Timeout in virtual milliseconds, at least 0. */
   readonly withinMs?: number
 }
 
 /**
- * Expectations move the node's clock alarm by alarm until what they wait for is there, so none of them sleeps. They look at messages in
- * the order of their arrival and take each of them out.
+ * Expectations advance the node's clock until they are met, and never sleep. They consume messages in arrival
+ * order.
  */
 export class Probe<P extends Protocol = AnyProtocol> {
   /** To be given to other actors. */
@@ -36,7 +36,7 @@ export class Probe<P extends Protocol = AnyProtocol> {
   readonly #cell: Cell
   readonly #downs: { readonly path: string; readonly exit: Exit }[] = []
   readonly #watched = new Set<string>()
-  /** Asks that the test has in hand. */
+  /** Asks consumed but not yet answered. */
   readonly #taken = new Set<TakenMessage>()
 
   /** Made by `node.probe()`. */
@@ -52,7 +52,7 @@ export class Probe<P extends Protocol = AnyProtocol> {
     // Spawned just now, with no hook that could have ended it.
     this.#cell = ref.cell as Cell
     this.#cell.flags |= suspended
-    // A probe takes any message: which ones are right is for the test to say.
+    // A probe accepts any message.
     this.ref = ref as unknown as Ref<P>
   }
 
@@ -100,23 +100,23 @@ export class Probe<P extends Protocol = AnyProtocol> {
     if (message === undefined) return
     throw this.#fault(
       'message-unexpected',
-      `Cannot find "${this.ref.path}" without mail: there is ${describeMessage(message.name, message.payload, message.from)}`,
+      `Expected no message at "${this.ref.path}": there is ${describeMessage(message.name, message.payload, message.from)}`,
     )
   }
 
-  /** Begins to watch an actor; `expectDown` hears its end, also if that was long ago. @throws {Fault} `ref-invalid` */
+  /** Watches an actor, so that a later `expectDown` sees its exit. @throws {Fault} `ref-invalid` */
   watch(ref: Ref): void {
     this.#watched.add(ref.path)
     this.#cell.self?.watch(ref)
   }
 
   /**
-   * Waits until an actor has ended; watches it from now on unless it is watched already.
-   * @param cause how it is to have ended; anyhow if left out
+   * Waits for an actor to terminate, watching it first if necessary.
+   * @param cause the expected cause; any if omitted
    * @param options `withinMs`, default 5,000
-   * @returns its exit, with the fault if it failed
-   * @throws {Fault} `down-missing` it did not end in time
-   * @throws {Fault} `down-unexpected` it ended in another way; says how
+   * @returns the exit, with the fault if the actor failed
+   * @throws {Fault} `down-missing` on timeout
+   * @throws {Fault} `down-unexpected` if the cause differs
    */
   async expectDown(ref: Ref, cause?: ExitCause, options?: ExpectOptions): Promise<Exit> {
     const { path } = ref
@@ -124,7 +124,8 @@ export class Probe<P extends Protocol = AnyProtocol> {
     if (!this.#watched.has(path)) this.watch(ref)
     const exit = await this.#waitFor(withinMs, () => this.#takeDown(path))
     const attempt = `Cannot find "${path}" ${cause === undefined ? 'ended' : `ended by "${cause}"`}`
-    if (exit === undefined) throw this.#fault('down-missing', `${attempt}: it lived on for ${withinMs} ms`)
+    if (exit === undefined)
+      throw this.#fault('down-missing', `${attempt}: still running after ${withinMs} ms`)
     if (cause === undefined || exit.cause === cause) return exit
     const fault = exit.fault === undefined ? '' : `, ${exit.fault.code}: ${exit.fault.message}`
     throw this.#fault('down-unexpected', `${attempt}: it ended by "${exit.cause}"${fault}`)
@@ -136,7 +137,7 @@ export class Probe<P extends Protocol = AnyProtocol> {
     this.#taken.clear()
   }
 
-  /** Moves the clock no further than to the alarm that brings it. */
+  /** Advances the clock only until `take` returns a value. */
   async #waitFor<T>(withinMs: number, take: () => T | undefined): Promise<T | undefined> {
     const clock = this.#clock
     const lastMs = clock.now() + withinMs
@@ -146,14 +147,13 @@ export class Probe<P extends Protocol = AnyProtocol> {
       if (found !== undefined) return found
       const nextMs = clock.nextAlarmMs
       if (nextMs > lastMs) break
-      // Each alarm may bring it: the next is not to be waited for before it was looked.
       await clock.advance(Math.max(0, nextMs - clock.now()))
     }
     await clock.advance(Math.max(0, lastMs - clock.now()))
     return undefined
   }
 
-  /** A message taken is a message handled, for the books; an ask that nobody waits for any more is a dead letter as everywhere. */
+  /** A consumed message counts as handled; an abandoned ask becomes a dead letter. */
   #take(): TakenMessage | undefined {
     const cell = this.#cell
     for (let envelope = cell.mailbox.shift(); envelope !== undefined; envelope = cell.mailbox.shift()) {
@@ -181,7 +181,7 @@ export class Probe<P extends Protocol = AnyProtocol> {
     const waiting = this.#cell.mailbox.peek(seenMax)
     const dead = this.#cell.host.deadLetters.list().slice(-seenMax)
     return new Fault(code, message, {
-      hint: 'Compare it with what was there instead, in the details of this fault.',
+      hint: 'See the details of this fault for the queued messages, exits and dead letters.',
       details: {
         waiting: waiting.map((envelope) => describeMessage(envelope.name, envelope.payload)),
         downs: this.#downs.slice(0, seenMax).map(({ path, exit }) => `${path}: ${exit.cause}`),

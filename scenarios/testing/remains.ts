@@ -1,4 +1,4 @@
-// The remains of a node: what outlives its processes: a disk that falls with them, and what lies on it.
+// The persistent storage of a simulated node, which survives its restarts.
 import { CrashDisk } from './crash-disk.ts'
 import { MemoryFiles } from './memory-files.ts'
 import { MemoryJournal } from '../../node/journal/memory-journal.ts'
@@ -8,13 +8,13 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { Journal } from '../../runtime/journal.ts'
 import type { Random } from '../../runtime/random.ts'
 
-/** Small, so that a short run sees segments closed and the index brought up to date. */
+/** Small, so that short runs roll segments and checkpoint the index. */
 const segmentBytes = 16_384
 const checkpointBytes = 2_048
 const journalFolder = 'journal'
 
 export class Remains {
-  /** Who the node is to others: its keys lie here, too. */
+  /** The peer id, which is tied to the disk because the keys are stored there. */
   readonly peer: string
   readonly files: MemoryFiles = new MemoryFiles()
   readonly #name: string
@@ -25,8 +25,8 @@ export class Remains {
   #memory: MemoryJournal | undefined = undefined
 
   /**
-   * @param kind `memory` keeps whatever was said to be safe; `disk` is the real journal on the disk here
-   * @param number which disk of the node it is
+   * @param kind `memory` keeps all acknowledged records; `disk` runs the real journal on a CrashDisk
+   * @param number increases with each disk replacement
    */
   constructor(name: string, kind: 'memory' | 'disk', number: number = 1) {
     this.peer = number === 1 ? name : `${name}~${number}`
@@ -40,7 +40,7 @@ export class Remains {
     return this.#disk
   }
 
-  /** What the next process finds. @param clock that of the process: nothing is read or written while it stands still */
+  /** Opens the journal for a new process. @param clock the process clock; I/O pauses while it is frozen */
   async begin(clock: Clock): Promise<Journal> {
     this.#disk.clock = clock
     if (this.#kind === 'disk')
@@ -58,19 +58,19 @@ export class Remains {
     return this.#memory
   }
 
-  /** A new disk in the place of this one. */
+  /** An empty replacement disk. */
   replaced(): Remains {
     return new Remains(this.#name, this.#kind, this.#number + 1)
   }
 
-  /** Nothing of the journal is left, while the node is down; its part in the council is. */
+  /** Wipes the journal of a stopped node, keeping its council data. */
   loseJournal(): void {
     this.#disk.wipe(journalFolder)
     this.#tables = new MemoryTables()
     this.#memory = undefined
   }
 
-  /** One bit of what the journal has kept turns over, while the node is down. @returns where; undefined if there is nothing */
+  /** Flips one bit in the journal of a stopped node. @returns the file, or undefined if there is no data */
   rotJournal(random: Random): string | undefined {
     const files = this.#disk.files().filter((path) => /^\/journal\/.*\d{16}\.log$/.test(path))
     const path = files[random.integer(Math.max(1, files.length))]
@@ -80,7 +80,7 @@ export class Remains {
     return path
   }
 
-  /** The machine falls. */
+  /** Simulates power loss. */
   fall(random: Random): void {
     this.#disk = this.#disk.crash(random)
     this.#tables.crash((unsafe) => random.integer(unsafe + 1))

@@ -1,4 +1,4 @@
-// A run log: what the nodes of a run have seen, simulated or real, each with its time; as a file one JSON object a line.
+// The timestamped events of a simulated or real run, stored as NDJSON.
 import type { ExitSeen, HomeSeen, Knowing } from './checkers/check-ends.ts'
 import type { HistoryEvent } from './checkers/history.ts'
 import type { JournalEvent } from './checkers/journal-story.ts'
@@ -8,48 +8,47 @@ import type { Lived } from './checkers/check-single.ts'
 import type { Operation } from './checkers/linearizability-model.ts'
 import type { RegisterCall, RegisterReply } from './checkers/linearizability-models.ts'
 
-/** What every line says. */
 export interface Seen {
-  /** By one clock that all nodes of the run share: the simulator's, or the monotonic one of the machine. */
+  /** On a clock shared by all nodes: the simulator's, or the machine's monotonic clock. */
   readonly atMs: number
-  /** Which life of a node saw it: `n2.3` is the third process of n2. What the run itself does is of `run`. */
+  /** The node incarnation, such as `n2.3`, or `run` for the controller. */
   readonly node: string
 }
 
-/** Who handles a message may say as which life of the actor, and under which epoch it has the root: then nobody else may meanwhile. */
+/** The incarnation and epoch of the handling actor, for C-SINGLE. */
 export interface Acting {
   readonly life?: number
   readonly epoch?: number
 }
 
-/** An ask that ended late may say how much of that its node stood still. */
+/** How much of an ask's lateness was due to its node being paused. */
 export interface Waiting {
   readonly stillMs?: number
 }
 
-/** A node knows these members from now on. */
+/** A node installed a membership view. */
 export interface ViewSeen {
   readonly type: 'view'
   readonly view: number
   readonly members: readonly (readonly [number: number, name: string, status: string])[]
 }
 
-/** The life of a node ended without a word, as by `kill -9`: what it waited for has no end, and that is no breach. */
+/** A node process died. Its pending asks and watches need not complete. */
 export interface NodeGone {
   readonly type: 'gone'
 }
 
-/** Something was done to the cluster, or undone; both lines have one number. */
+/** A fault was injected or healed; both lines have the same number. */
 export interface FaultSeen {
   readonly type: 'fault'
   readonly number: number
   readonly fault: string
   readonly phase: 'begin' | 'end'
-  /** Nodes that it was done to. */
+  /** The target nodes. */
   readonly on: readonly string[]
 }
 
-/** What a durable actor has sent with `reliable`, and what of others has taken effect in it, each in its order; when nothing is under way. */
+/** The reliable messages that a durable actor has sent and applied, in order, read when nothing is in flight. */
 export interface LettersSeen {
   readonly type: 'letters'
   readonly by: string
@@ -57,61 +56,61 @@ export interface LettersSeen {
   readonly taken: readonly LetterId[]
 }
 
-/** A durable actor has said that this is safe; it is among what it has sent then, for ever. */
+/** A durable actor acknowledged a send, which must stay in its `sent` list. */
 export interface AcknowledgedSeen {
   readonly type: 'acknowledged'
   readonly id: LetterId
   readonly by: string
 }
 
-/** A durable actor has failed with a letter, in the runtime of that number. */
+/** A handler failed on a reliable message in runtime `place`. */
 export interface StumbledSeen {
   readonly type: 'stumbled'
   readonly id: LetterId
   readonly place: number
-  /** Another one each time it comes to a runtime. */
+  /** Activation id. */
   readonly stay: number
 }
 
-/** In the end a letter lies among the quarantined ones of a runtime. */
+/** A message was in a runtime's quarantine at the end of the run. */
 export interface QuarantinedSeen {
   readonly type: 'quarantined'
   readonly id: LetterId
   readonly place: number
 }
 
-/** Somebody has a root brought elsewhere; the next ask of the same node is for it, and sees the pause. */
+/** A move started. The node's next ask targets that root and measures the pause. */
 export interface MoveSeen {
   readonly type: 'moving'
   readonly root: string
 }
 
-/** A client's call of a register, once the run is over; `invoked` and `returned` are places in one order of all calls. */
+/** A register operation, logged at the end. `invoked` and `returned` are positions in a total order. */
 export type CallSeen = { readonly type: 'call' } & Operation<RegisterCall, RegisterReply>
 
-/** Something was asked of a node's journal, or answered: one story for all processes of the node. */
+/** A journal request or response. All processes of a node share one history. */
 export interface JournalSeen {
   readonly type: 'journal'
   readonly journal: string
   readonly event: JournalEvent
 }
 
-/** Something happened to an actor of a runtime, as its supervisor sees it. */
+/** An actor lifecycle event. */
 export interface LifeSeen {
   readonly type: 'life'
-  /** The number of the runtime: each has a story of its own. */
+  /** The runtime index; each runtime has its own history. */
   readonly place: number
   readonly event: LifeEvent
 }
 
-/** What people may want to know of, as `node-frozen`; `node-still` says for how many milliseconds a process had no turn, whatever was done to it. */
+/** An informational event such as `node-frozen`. `node-still` gives the length of a process pause in milliseconds. */
 export interface Note {
   readonly type: 'note'
   readonly kind: string
   readonly why?: string
 }
 
-/** What the checkers of messages do not look at. */
+/** Lines that the message checkers ignore. */
 export type OtherLine =
   | Lived
   | ViewSeen
@@ -132,20 +131,19 @@ export type OtherLine =
 export type RunEvent = (HistoryEvent & Acting & Waiting & Knowing) | OtherLine
 export type RunLine = Seen & RunEvent
 
-/** In the order of time; lines of one node at the same time in the order in which it wrote them. */
+/** Sorted by time; ties within a node keep their write order. */
 export type RunLog = readonly RunLine[]
 
-/** As a line of a file. */
 export function runLineText(line: RunLine): string {
   return `${JSON.stringify(line)}\n`
 }
 
-/** As a file. */
+/** Serializes a log as NDJSON. */
 export function runLogText(log: RunLog): string {
   return log.map(runLineText).join('')
 }
 
-/** Reads what `runLogText` has written; a last line that a dead process has not ended is left out. */
+/** Parses the output of `runLogText`, ignoring an incomplete last line. */
 export function readRunLog(text: string): RunLog {
   const whole = text.slice(0, text.lastIndexOf('\n') + 1)
   const lines = whole.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line) as RunLine]))

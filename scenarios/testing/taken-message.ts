@@ -1,10 +1,10 @@
-// A taken message: one that a test took from a probe's mailbox, and the answer that its sender may wait for.
+// A message consumed from a probe, with methods to answer it.
 import { Fault } from '../../runtime/fault.ts'
 import { deathFault } from '../../runtime/router.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { Envelope } from '../../runtime/envelope.ts'
 
-/** One message as the test got it; an ask among them waits until `reply`, `fail` or its deadline. */
+/** A message received by a probe. An ask stays pending until `reply`, `fail` or its deadline. */
 export interface ProbeMessage<K extends string = string, V = unknown, R = unknown> {
   readonly name: K
   readonly payload: V
@@ -75,9 +75,9 @@ export class TakenMessage implements ProbeMessage {
     if (origin !== undefined) return origin
     throw new Fault(
       'message-unasked',
-      `Cannot answer "${this.name}": it was told, nobody waits for a reply`,
+      `Cannot answer "${this.name}": it was sent with tell, so no reply is expected`,
       {
-        hint: 'Tell the answer to a ref that the payload carries, or let the sender ask.',
+        hint: 'Send the answer to a ref in the payload, or have the sender use ask.',
       },
     )
   }

@@ -1,8 +1,8 @@
-// Tearing: which sectors of a write reach the disk when the machine falls in the middle of it.
+// Simulates a write that is torn by a crash.
 import type { Random } from '../../runtime/random.ts'
 import type { DiskContent } from './disk-content.ts'
 
-/** What a disk writes whole or not at all. */
+/** The unit of atomic writes. */
 export const sectorBytes = 512
 
 export interface FileWrite {
@@ -20,8 +20,8 @@ export function sectorCount(offset: number, bytes: Uint8Array): number {
 }
 
 /**
- * Writes a part: the first sectors, the last ones or any of them, but neither none nor all; and sometimes the file gets its length, with
- * zeros where the rest should be. Of a single sector there is only the length.
+ * Writes a non-empty proper subset of the sectors: a prefix, a suffix or a random set. Sometimes also extends the
+ * file with zeros. A single-sector write only extends the file.
  */
 export function tear(content: DiskContent, { offset, bytes }: FileWrite, random: Random): void {
   const end = offset + bytes.byteLength

@@ -1,4 +1,4 @@
-// A test cluster: several nodes in one process, on one clock that is moved by hand, one memory network and one seed.
+// A deterministic in-process cluster with a manual clock and an in-memory network.
 import { AddressBook } from '../../node/cluster/address-book.ts'
 import { Cluster } from '../../node/cluster/cluster.ts'
 import { Definitions } from '../../node/definitions.ts'
@@ -22,33 +22,32 @@ import type { Random } from '../../runtime/random.ts'
 import type { NodeKind } from '../../runtime/transport.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 
-/** How long the start of a node may take by the cluster's clock, in milliseconds. */
+/** Node startup timeout, in virtual time. */
 const startMsMax = 120_000
 
 export interface TestClusterOptions {
-  /** Decides all chance; the same seed gives the same run. Default 1. */
+  /** The same seed gives the same run. Default 1. */
   readonly seed?: string | number
-  /** Of all ways between nodes. Default 1 ms each way. */
+  /** Link characteristics. Default 1 ms each way. */
   readonly shape?: PipeShape
-  /** Of the way from one node to another, where it is not like the others. */
+  /** Overrides `shape` for one direction of a link. */
   readonly shapeOf?: (from: string, to: string) => PipeShape | undefined
-  /** How fast the clocks of a node's processes run. Default as the cluster's own, and with it. */
+  /** A node's clock rate. Default: synchronized with the cluster clock. */
   readonly speedOf?: (name: string) => number | undefined
-  /** Hears of the runtime of each thread of each process, before anything happens in it. */
+  /** Called for each thread's runtime before it runs anything. */
   readonly opened?: (process: ClusterProcess, runtime: Runtime) => void
-  /** What durable actors are kept in: `memory` (default) loses nothing, `disk` is the real journal on a disk that falls with its node. */
+  /** `memory` (default) is lossless; `disk` is the real journal on a disk that crashes with its node. */
   readonly journal?: 'memory' | 'disk'
-  /** Puts something before the journal of each process, to see what is asked of it. */
+  /** Wraps the journal of each process. */
   readonly recorded?: (node: string, journal: Journal) => Journal
 }
 
-/** A process, as whoever watches its runtimes wants to know it. */
 export interface ClusterProcess {
-  /** `n2.3` is the third process that the cluster has started, and a life of n2. */
+  /** `n2.3` is an incarnation of n2 and the third process started in the cluster. */
   readonly label: string
-  /** Its part in the cluster; undefined until it is up. */
+  /** Undefined until the node is up. */
   cluster(): Cluster | undefined
-  /** The epoch of the cluster under which it has what lives there; 0 of what it has not. */
+  /** The cluster epoch of a hosted path; 0 if it is not hosted here. */
   epochOf(path: string): number
 }
 
@@ -57,26 +56,26 @@ export interface ClusterNodeOptions {
   readonly load?: readonly string[]
   /** Default `trusted`; the first node is `initial`. */
   readonly kind?: NodeKind
-  /** The nodes whose addresses it is given; default all others that were ever started. */
+  /** Seed node names. Default: all other nodes started so far. */
   readonly seeds?: readonly string[]
   readonly labels?: readonly string[]
-  /** Other nodes that keep copies of what its durable roots persist; default 1. */
+  /** Journal replicas on other nodes. Default 1. */
   readonly mirrors?: number
-  /** Whether it has a journal; default yes. Without one it can have no durable actors, nor copies of others'. */
+  /** Default true. A node without a journal hosts no durable actors or replicas. */
   readonly hasJournal?: boolean
-  /** How busy its process is; default nobody says. */
+  /** Reports process load. Default: none. */
   readonly usage?: () => NodeUsage
   readonly strict?: boolean
   /** Worker threads, which share the cluster's clock; default none. */
   readonly threads?: number
-  /** Called at each step of each move between nodes, in the node that takes it. */
+  /** Called at each step of a node move that this node executes. */
   readonly failpoint?: ClusterParts['failpoint']
 }
 
 /** One process of one node. */
 export interface ClusterNode {
   readonly name: string
-  /** Tells it from all other processes of its cluster. */
+  /** Unique within the cluster. */
   readonly label: string
   readonly node: Node
   readonly clock: ThreadClock
@@ -85,7 +84,7 @@ export interface ClusterNode {
   readonly threads: MemoryThreads
 }
 
-/** A process whose definitions are loaded, and that has not looked for others yet. */
+/** A process that has loaded its definitions but not yet joined. */
 interface Booted {
   readonly name: string
   readonly label: string
@@ -104,10 +103,10 @@ export class TestCluster implements AsyncDisposable {
   readonly #random: Random
   readonly #remains = new Map<string, Remains>()
   readonly #running = new Map<string, ClusterNode>()
-  /** By the modules that were loaded together. */
+  /** Cached by module list. */
   readonly #definitions = new Map<string, Definitions>()
   #starts = 0
-  /** What code of a node has thrown where nobody waited. */
+  /** Uncaught exceptions from all nodes. */
   readonly thrown: unknown[] = []
 
   readonly #options: TestClusterOptions
@@ -120,7 +119,7 @@ export class TestCluster implements AsyncDisposable {
     this.network = new MemoryNetwork({ clock: this.clock, random, shape, shapeOf })
   }
 
-  /** Of all nodes that were ever started. */
+  /** Includes stopped nodes. */
   get names(): string[] {
     return [...this.#remains.keys()]
   }
@@ -131,13 +130,13 @@ export class TestCluster implements AsyncDisposable {
 
   node(name: string): ClusterNode {
     const found = this.#running.get(name)
-    invariant(found !== undefined, 'A test asked for a node that does not run')
+    invariant(found !== undefined, 'The requested node is not running')
     return found
   }
 
   /**
-   * Imports modules for nodes that load just these later on. An import takes real time, in which the clock stands still or does not: whoever
-   * starts nodes while somebody else moves the clock loads before, so that a run can be repeated.
+   * Preloads a module list. Imports take real time, so preloading keeps a run deterministic if nodes start while
+   * the clock is advancing.
    */
   async load(files: readonly string[]): Promise<Definitions> {
     const known = this.#definitions.get(files.join('\n'))
@@ -148,17 +147,17 @@ export class TestCluster implements AsyncDisposable {
     return definitions
   }
 
-  /** Of a node that has been started; another one after each fall. */
+  /** A node's current disk; each crash replaces the object. */
   diskOf(name: string): CrashDisk | undefined {
     return this.#remains.get(name)?.disk
   }
 
-  /** What outlives the processes of a node that has been started. */
+  /** A node's persistent storage. */
   remainsOf(name: string): Remains | undefined {
     return this.#remains.get(name)
   }
 
-  /** Starts nodes of these names, one after the other; the first of the cluster founds it. */
+  /** Starts nodes sequentially. The first node creates the cluster. */
   async startAll(names: readonly string[], options: ClusterNodeOptions = {}): Promise<ClusterNode[]> {
     const nodes: ClusterNode[] = []
     for (const name of names) nodes.push(await this.start(name, options))
@@ -167,32 +166,32 @@ export class TestCluster implements AsyncDisposable {
 
   /** Starts a process of a node; it is up when this resolves. */
   async start(name: string, options: ClusterNodeOptions = {}): Promise<ClusterNode> {
-    // Modules come from the real disk, in real time: the clock stands still meanwhile.
+    // Imports take real time, so finish them before advancing the clock.
     await this.load(options.load ?? [])
     return await this.through(this.begin(name, options))
   }
 
-  /** The same without moving the time: the test does, and may have to heal something first. @throws {Fault} those of `Cluster.open` */
+  /** Like `start`, but the caller advances the clock. @throws {Fault} those of `Cluster.open` */
   async begin(name: string, options: ClusterNodeOptions = {}): Promise<ClusterNode> {
     const speed = this.#options.speedOf?.(name)
     const clock = new ThreadClock(this.clock, (thrown) => this.thrown.push(thrown), speed)
     try {
       return await this.#enter(await this.#boot(name, clock, options))
     } catch (fault) {
-      // A process that cannot start ends, and holds nothing any more.
+      // Release the resources of the failed process.
       this.#fall(name, clock)
       throw fault
     }
   }
 
-  /** Ends a process at once, as a power cut would: what was not safe on its disk may be lost. */
+  /** Simulates power loss; unsynced data may be lost. */
   kill(name: string): void {
     const { clock } = this.node(name)
     this.#running.delete(name)
     this.#fall(name, clock)
   }
 
-  /** Stops a process in the middle of whatever it does, as SIGSTOP would. */
+  /** Pauses a process, like SIGSTOP. */
   freeze(name: string): void {
     this.node(name).clock.freeze()
     this.network.stop(this.peerOf(name))
@@ -203,7 +202,7 @@ export class TestCluster implements AsyncDisposable {
     this.network.resume(this.peerOf(name))
   }
 
-  /** Cuts some nodes off from others, or from all. @returns what heals it */
+  /** Partitions nodes from `others`. @returns a function that heals the partition */
   cutOff(
     names: readonly string[],
     flavour: 'drop' | 'reset' = 'drop',
@@ -213,12 +212,11 @@ export class TestCluster implements AsyncDisposable {
     return this.network.partition({ from: peersOf(names), to: peersOf(others), flavour })
   }
 
-  /** The machine of a node that is down gets a new disk: whoever starts there next is somebody else, of the same name. */
+  /** Replaces a stopped node's disk, so it restarts with a new identity under the same name. */
   reformat(name: string): void {
     this.#remains.set(name, this.#remainsOf(name).replaced())
   }
 
-  /** Who a node is to others. */
   peerOf(name: string): string {
     return this.#remains.get(name)?.peer ?? name
   }
@@ -227,7 +225,7 @@ export class TestCluster implements AsyncDisposable {
     return this.clock.advance(ms)
   }
 
-  /** Waits for what may need time; one alarm after the other, so that its end is not overshot. */
+  /** Advances alarm by alarm until the work completes. */
   async through<T>(work: Promise<T>): Promise<T> {
     let isOver = false
     const over = work.finally(() => {
@@ -238,17 +236,17 @@ export class TestCluster implements AsyncDisposable {
     const lastMs = this.clock.now() + startMsMax
     while (!isOver && this.clock.nextAlarmMs <= lastMs)
       await this.clock.advance(Math.max(0, this.clock.nextAlarmMs - this.clock.now()))
-    invariant(isOver, 'What a test waited for did not end within two minutes of its clock')
+    invariant(isOver, 'The awaited work did not complete within two minutes of virtual time')
     return await over
   }
 
-  /** Moves the time on until something is so. */
+  /** Advances until the condition holds. */
   async until(isSo: () => boolean, msMax: number = startMsMax): Promise<void> {
     await this.clock.settle()
     const lastMs = this.clock.now() + msMax
     while (!isSo() && this.clock.nextAlarmMs <= lastMs)
       await this.clock.advance(Math.max(0, this.clock.nextAlarmMs - this.clock.now()))
-    invariant(isSo(), 'What a test waited for did not become so in time')
+    invariant(isSo(), 'Timed out waiting for a condition')
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -309,7 +307,7 @@ export class TestCluster implements AsyncDisposable {
   }: Booted): Promise<ClusterNode> {
     await node.openThreads()
     const { fleet } = node
-    invariant(fleet !== undefined, 'A node of a cluster has no fleet')
+    invariant(fleet !== undefined, 'A cluster node has no thread coordinator')
     const seeds = options.seeds ?? [...this.#remains.keys()].filter((other) => other !== name)
     const kind = options.kind ?? (founds ? 'initial' : 'trusted')
     const cluster = await Cluster.open({

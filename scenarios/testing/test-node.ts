@@ -1,4 +1,4 @@
-// A test node: a node whose time is moved by hand and whose chance and order of turns follow from a seed.
+// A node with a manual clock, and with seeded randomness and scheduling.
 import { Node } from '../../node/node.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
@@ -15,35 +15,32 @@ import type { NodeContracts, NodeOptions } from '../../node/node-options.ts'
 import type { Resident } from '../../node/threads/resident.ts'
 import type { Lane } from '../../runtime/wire.ts'
 
-/** Steps of the clock in one moment: an ask or a timer takes one, 32 messages do. Endless work is found within seconds. */
+/** Clock steps per instant; an ask, a timer or 32 messages take one. Detects livelocks within seconds. */
 const stepsMax = 300_000
-/** How long the end of a test node may take by its own clock: an hour. Whoever needs longer never ends. */
+/** Shutdown timeout: one hour of virtual time. */
 const endMsMax = 3_600_000
-/** Differences that the fault about them shows. */
+/** Counter discrepancies listed in a fault. */
 const differencesShownMax = 10
 
 export interface TestNodeOptions extends Omit<NodeOptions, 'journal'> {
-  /** Decides all chance and whose turn it is; the same seed gives the same run. Default 1. */
+  /** Seeds randomness and scheduling; the same seed gives the same run. Default 1. */
   readonly seed?: string | number
-  /** How long a frame is on its way between threads, in milliseconds of the node's time; without it messages between them need none. */
+  /** Frame latency between threads, in virtual milliseconds. Default: none. */
   readonly delayMs?: (lane: Lane) => number
-  /** Called at each step of each move, in whatever thread it is taken. */
+  /** Called at each move step, on any thread. */
   readonly failpoint?: NodeContracts['failpoint']
-  /** Hears of what is inside of each worker thread before anything comes for it. */
+  /** Called with each worker thread's root host before it receives anything. */
   readonly opened?: (resident: Resident) => void
-  /** Where durable actors are kept; default a memory journal of the node's own. One that another node has used is as if that one had died. */
+  /** Default: a new memory journal. Reusing another node's journal simulates a restart after a crash. */
   readonly journal?: Journal
 }
 
-/**
- * A Node, to be given to whatever takes one. Time stands still until `advance` or a waiting expectation moves it; messages need no time.
- * It extends Node, so that code under test cannot tell the difference.
- */
+/** A drop-in Node for tests. Time moves only through `advance` or a waiting expectation; messages take no time. */
 export class TestNode extends Node {
   readonly clock: ManualClock
-  /** The worker threads, by their ids, which no thread has twice; `freeze`, `thaw` and `kill` tell what happens to one. */
+  /** The simulated worker threads, with `freeze`, `thaw` and `kill`. Ids are never reused. */
   readonly threads: MemoryThreads
-  /** What is inside of each thread but the main one, also of those that are lost. */
+  /** The root host of each worker thread, including lost ones. */
   readonly residents: ReadonlyMap<number, Resident>
   readonly #probes: Probe[] = []
 
@@ -64,7 +61,7 @@ export class TestNode extends Node {
           ...contracts,
           ...failing,
           shuffle: contracts.random.fork('order'),
-          // Modules are shared by all that runs in one thread: what the node has loaded is loaded.
+          // Simulated threads share the node's loaded modules.
           definitions: this.definitions,
           opened: (resident) => {
             residents.set(inside.request.id, resident)
@@ -82,15 +79,15 @@ export class TestNode extends Node {
     this.residents = residents
   }
 
-  /** Ends a worker thread at once, as something thrown where nobody waits would; its roots come back in another. */
+  /** Crashes a worker thread like an uncaught exception. Its roots restart on another thread. */
   killThread(slot: number): void {
     const member = this.fleet?.crew.inSlot(slot)
-    invariant(member !== undefined, 'A thread was to be killed that the node does not have')
+    invariant(member !== undefined, 'Cannot kill a thread that the node does not have')
     this.threads.kill(member.id)
   }
 
   /**
-   * Moves the time on, alarm by alarm, each with all the work that it causes.
+   * Advances time, running each alarm and the work it causes.
    * @param ms from 0 up
    * @throws {Fault} `clock-busy` the work does not end
    */
@@ -98,16 +95,16 @@ export class TestNode extends Node {
     return this.clock.advance(ms)
   }
 
-  /** Lets all work be done that needs no time to pass. @throws {Fault} `clock-busy` */
+  /** Runs all pending work without advancing time. @throws {Fault} `clock-busy` */
   settle(): Promise<void> {
     return this.clock.settle()
   }
 
   /**
-   * Makes a root actor whose messages the test takes one by one. Others can be given its ref.
-   * @param of the definition whose part it plays: the ref and the expectations then have its types; nothing of its code runs
-   * @param name its path; one such as `local/probe$1` is given if left out
-   * @returns a probe that ends with the node
+   * Spawns a probe: a root actor whose messages the test consumes.
+   * @param of a definition that supplies the probe's types; its code does not run
+   * @param name the path; generated if omitted, such as `local/probe$1`
+   * @returns a probe that stops with the node
    * @throws {Fault} `name-invalid` `name-taken` `actor-stopped`
    * @example
    * const probe = node.probe()
@@ -125,14 +122,14 @@ export class TestNode extends Node {
     return probe
   }
 
-  /** As on any node; asks that the test took and did not answer are refused. Deadlines on the way need `advance`. */
+  /** Also rejects asks that probes consumed but did not answer. Shutdown timeouts need `advance`. */
   override stop(): Promise<void> {
     for (const probe of this.#probes) probe.release()
     return super.stop()
   }
 
   /**
-   * Ends the node as `stop` does, moves the time as far as that needs, and adds up the books.
+   * Stops the node, advancing time as needed, and audits the message counters.
    * @throws {Fault} `books-unbalanced` a message is unaccounted for, or an ask has had no ending
    * @throws {Fault} `node-unstoppable` an actor did not end within an hour of the node's time
    */
@@ -146,7 +143,7 @@ export class TestNode extends Node {
     this.#checkBooks([...runtimes.flatMap((runtime) => runtime.audit().differences), ...open])
   }
 
-  /** Of the main thread and of all that live. */
+  /** The runtimes of the main thread and the live workers. */
   #runtimes(): Runtime[] {
     const alive = this.threads.alive.flatMap((id) => this.residents.get(id)?.station.runtime ?? [])
     return [this.runtime, ...alive]
@@ -161,7 +158,7 @@ export class TestNode extends Node {
     return this.#through(this.stop())
   }
 
-  /** Waits for what may need time; one alarm after the other, so that its end is not overshot. */
+  /** Advances alarm by alarm until the work completes. */
   async #through(work: Promise<void>): Promise<void> {
     let isOver = false
     const over = work.finally(() => {
@@ -201,7 +198,7 @@ function unstoppable(node: TestNode): Fault {
 }
 
 /**
- * Starts a node for a test. Close it with `await using`: that adds up the books of all messages.
+ * Starts a test node. Dispose it with `await using` to audit the message counters.
  * @param options those of `startNode`, and a seed; `strict` is on unless it is switched off
  * @throws {Fault} `name-invalid` `file-unloadable` `file-empty` `definition-taken`
  * @example
@@ -209,7 +206,7 @@ function unstoppable(node: TestNode): Fault {
  */
 export async function startTestNode(options: TestNodeOptions = {}): Promise<TestNode> {
   const node = new TestNode(options)
-  // One file after the other, as in startNode: which of two of the same name is refused must not be chance.
+  // Load sequentially, as startNode does, so that name conflicts are deterministic.
   for (const file of options.load ?? []) await node.definitions.load(file)
   if (options.threads !== undefined) await node.openThreads()
   return node

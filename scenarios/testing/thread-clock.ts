@@ -1,14 +1,11 @@
-// A thread's clock: the shared clock as one simulated thread sees it, which stands still with the thread and falls silent with its end.
+// A simulated thread's view of the shared clock. Callbacks pause while the thread is frozen and stop when it dies.
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 
-/** What the thread has come to: a stalled one goes on where it was, a dead one never. */
 type Life = 'running' | 'frozen' | 'dead'
 
 /**
- * A Clock over another. Time goes on for all alike, but for a speed of its own; what is due while the thread is frozen runs at its thaw, in the order it came due.
- * What its calls throw is no failure of the clock but of the thread, and is told to whoever made it.
- *
- * It does not hold what is not called through it: a promise that goes on by itself.
+ * Wraps a Clock, optionally at a different rate. Callbacks due while frozen run in order on thaw; their exceptions
+ * go to `onThrown`. Promises that do not use this clock are not paused.
  */
 export class ThreadClock implements Clock {
   readonly #clock: Clock
@@ -20,14 +17,14 @@ export class ThreadClock implements Clock {
   #frozenMs = 0
   readonly #speed: number
   readonly #startMs: number
-  /** The latest alarm that has rung: what is computed from the other clock may be less by a hair. */
+  /** The latest fired alarm time; keeps rounding errors from making `now` earlier. */
   #rangMs = -Infinity
-  /** How far its wall clock is ahead of the others'; below zero if it is behind. */
+  /** Wall clock offset; negative if behind. */
   wallAheadMs = 0
 
   /**
-   * @param onThrown hears what a call has thrown
-   * @param speed its own milliseconds in one of the other clock's; if given it begins at 0 now, as that of a process does
+   * @param onThrown receives exceptions from callbacks
+   * @param speed rate relative to the wrapped clock; if given, this clock starts at 0 like a new process
    */
   constructor(clock: Clock, onThrown: (thrown: unknown) => void, speed?: number) {
     this.#clock = clock
@@ -40,7 +37,7 @@ export class ThreadClock implements Clock {
     return this.#life
   }
 
-  /** Milliseconds that it has been frozen in all. */
+  /** Total time spent frozen. */
   get frozenMs(): number {
     return this.#life === 'frozen' ? this.#frozenMs + this.#clock.now() - this.#frozenAtMs : this.#frozenMs
   }
@@ -49,7 +46,7 @@ export class ThreadClock implements Clock {
     return Math.max(this.#rangMs, this.#startMs + this.#clock.now() * this.#speed)
   }
 
-  /** How long the other clock takes for some milliseconds of this one. */
+  /** Converts a duration on this clock to the wrapped clock. */
   outsideMs(ms: number): number {
     return ms / this.#speed
   }
@@ -100,7 +97,7 @@ export class ThreadClock implements Clock {
     for (const run of held) this.later(run)
   }
 
-  /** For ever. */
+  /** Permanently discards all callbacks. */
   silence(): void {
     this.#frozenMs = this.frozenMs
     this.#life = 'dead'
@@ -109,7 +106,7 @@ export class ThreadClock implements Clock {
     this.#alarms.clear()
   }
 
-  /** Does what comes from outside of the thread: now, or at the thaw, or never. */
+  /** Runs a callback now, defers it while frozen, or drops it if dead. */
   enter(run: () => void): void {
     if (this.#life === 'frozen') this.#held.push(run)
     if (this.#life !== 'running') return

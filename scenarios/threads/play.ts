@@ -1,9 +1,9 @@
-// The threads scenario: one name, three threads; an actor goes from one to the next, and whoever has its ref notices nothing.
+// Threads scenario: an actor moves across three threads and its ref stays valid.
 import { counter } from '../hello/counter.ts'
 import { defineScenario } from 'troupe/testing'
 
 export const threads = defineScenario({
-  summary: 'A counter goes from thread to thread of one node, with its state, and keeps its name.',
+  summary: 'A counter moves between the threads of a node, keeping its state and name.',
   threads: 2,
   load: ['../hello/counter.ts'],
   promise: 'three threads, one count: 3',

@@ -1,4 +1,4 @@
-// The supervision tour: a source feeds a filter, which feeds a sink; whoever fails takes down with it those who depend on it, and no others.
+// Supervision tour: a rest-for-one supervisor over a source, a filter and a sink.
 import { defineActor, defineSupervisor } from 'troupe'
 import { defineScenario } from 'troupe/testing'
 import type { Node } from 'troupe'
@@ -14,7 +14,7 @@ const pipe = defineActor('tour-pipe', {
   },
 })
 
-/** A child that is started again takes those that were started after it along. */
+/** Restarting a child also restarts the children started after it. */
 export const line = defineSupervisor('tour-line', {
   strategy: 'rest-for-one',
   intensity: 3,
@@ -23,7 +23,7 @@ export const line = defineSupervisor('tour-line', {
 })
 
 export const tour = defineScenario({
-  summary: 'A supervisor starts again what fell and what depends on it, until it has done so too often.',
+  summary: 'A supervisor restarts a failed child and its dependents until it reaches its restart limit.',
   promise: 'the fourth failure within ten seconds is too many: the line ends as failed',
 
   async play(stage) {

@@ -1,4 +1,4 @@
-// The mutants of durability: bugs in what keeps, reads and sends what must survive; each names the few tests that have to see it.
+// Mutants of persistence, recovery and reliable delivery.
 import type { Mutant } from './mutant.ts'
 
 const tests = {
@@ -46,35 +46,35 @@ const log: readonly Mutant[] = [
     tests: tests.failure,
   },
   {
-    name: 'a sync that failed is tried again and trusted',
+    name: 'a sync that failed is retried and trusted',
     file: 'node/journal/log/log-tail.ts',
     find: 'throw await this.#leave(file, segment, error)',
     plant: 'await file.sync().catch(() => this.#leave(file, segment, error))',
     tests: tests.failure,
   },
   {
-    name: 'what a full disk has taken of a group stays in the file',
+    name: 'a partial group stays in the file after ENOSPC',
     file: 'node/journal/log/log-tail.ts',
     find: 'await file.truncate(segment.bytes)\n',
     plant: '',
     tests: tests.failure,
   },
   {
-    name: 'a new segment is used before its name is safe',
+    name: 'a new segment is used before its name is durable',
     file: 'node/journal/log/log-tail.ts',
     find: 'await disk.syncFolder(folder)',
     plant: '',
     tests: tests.crash,
   },
   {
-    name: 'what waits is refused and its positions are not given again',
+    name: 'positions of rejected appends are not reused',
     file: 'node/journal/log/group-commit.ts',
     find: 'this.#nextPosition = this.#tail.tip',
     plant: '',
     tests: tests.failure,
   },
   {
-    name: 'an unknown outcome is told as a refusal',
+    name: 'an unknown outcome is reported as a rejection',
     file: 'node/journal/log/log-faults.ts',
     find: "outcome: 'unknown',",
     plant: '',
@@ -95,7 +95,7 @@ const log: readonly Mutant[] = [
     tests: tests.damage,
   },
   {
-    name: 'what an opening reads is built on before it is safe',
+    name: 'recovered data is used before it is synced',
     file: 'node/journal/log/opening.ts',
     find: 'await file.sync()',
     plant: '',
@@ -116,7 +116,7 @@ const log: readonly Mutant[] = [
     tests: tests.damage,
   },
   {
-    name: 'a compacted segment takes its place before it is safe',
+    name: 'a compacted segment takes its place before it is durable',
     file: 'node/journal/log/compacted-segment.ts',
     find: 'await this.#file.sync()\n    this.#header',
     plant: 'this.#header',
@@ -154,7 +154,7 @@ const journals: readonly Mutant[] = [
     tests: tests.disk,
   },
   {
-    name: 'who does not know what was kept may append',
+    name: 'a writer may append after an unknown outcome',
     file: 'node/journal/owners.ts',
     find: "if (outcome === 'unknown') this.claimed = undefined",
     plant: "if (outcome === 'unknown') this.seq = record.seq",
@@ -168,7 +168,7 @@ const journals: readonly Mutant[] = [
     tests: tests.contract,
   },
   {
-    name: 'recovery does not wait for what is under way',
+    name: 'recovery does not wait for pending appends',
     file: 'node/journal/recovery.ts',
     find: 'if (owner.pending > 0) await owner.settled()',
     plant: 'void 0',
@@ -204,14 +204,14 @@ const journals: readonly Mutant[] = [
     tests: tests.journal,
   },
   {
-    name: 'an accepted loss is told before it is safe',
+    name: 'an accepted loss is reported before it is durable',
     file: 'node/journal/damage.ts',
     find: 'await file.sync()',
     plant: '',
     tests: tests.disk,
   },
   {
-    name: 'who may have lost the last record goes on',
+    name: 'an actor continues after possibly losing its last record',
     file: 'node/journal/damage.ts',
     find: 'if (this.suspectUntil === 0 ||',
     plant: 'if (this.suspectUntil >= 0 ||',
@@ -221,7 +221,7 @@ const journals: readonly Mutant[] = [
 
 const actors: readonly Mutant[] = [
   {
-    name: 'events are applied before they are safe',
+    name: 'events are applied before they are durable',
     file: 'runtime/durable/durable.ts',
     find: 'changedWakeMs }, (failure) => {\n        const fault = this.#ended({ seq, kind, commit,',
     plant:
@@ -229,28 +229,28 @@ const actors: readonly Mutant[] = [
     tests: tests.persist,
   },
   {
-    name: 'a handler is over before its commits are safe',
+    name: 'a handler is over before its commits are durable',
     file: 'runtime/durable/durable.ts',
     find: 'if (this.#underWay > 0) await new Promise',
     plant: 'if (this.#underWay < 0) await new Promise',
     tests: tests.persist,
   },
   {
-    name: 'a life goes on although nobody knows what was kept',
+    name: 'an incarnation continues after an unknown commit outcome',
     file: 'runtime/durable/durable.ts',
     find: "fault.outcome === 'unknown' ||",
     plant: '',
     tests: tests.persist,
   },
   {
-    name: 'a snapshot has the number of what is under way',
+    name: 'a snapshot uses an uncommitted sequence number',
     file: 'runtime/durable/durable.ts',
     find: 'const { seq } = this\n',
     plant: 'const seq = this.#nextSeq\n',
     tests: tests.snapshot,
   },
   {
-    name: 'a snapshot leaves out what the actor owes',
+    name: 'a snapshot omits pending deliveries',
     file: 'runtime/durable/durable.ts',
     find: 'const commit = { state: this.#state, ...this.duties.capture() }',
     plant: 'const commit = { state: this.#state }',
@@ -264,7 +264,7 @@ const actors: readonly Mutant[] = [
     tests: tests.timer,
   },
   {
-    name: 'the removal of a timer that has rung is not recorded',
+    name: 'the removal of a timer that has fired is not recorded',
     file: 'runtime/durable/beats.ts',
     find: ';(staged.timers ??= []).push(this.#next.timer ?? { key: this.#timer.key })',
     plant: 'if (this.#next.timer !== undefined) (staged.timers ??= []).push(this.#next.timer)',
@@ -281,14 +281,14 @@ const actors: readonly Mutant[] = [
 
 const letters: readonly Mutant[] = [
   {
-    name: 'the mark of a letter is not in the record of the state change',
+    name: 'a delivery receipt is not committed with the state change',
     file: 'runtime/durable/durable.ts',
     find: "const staged = this.#takeStaged()\n    return this.#append('commit', staged === undefined ? { events } : { events, ...staged }, staged)",
     plant: "return this.#append('commit', { events }, undefined)",
     tests: tests.reliable,
   },
   {
-    name: 'a letter is acknowledged before its commit',
+    name: 'a reliable message is acknowledged before its commit',
     file: 'runtime/durable/inbox.ts',
     find: 'const duty = new Duty(cell, new LetterMark(inbox, letter), inbox.tries)',
     plant:
@@ -296,7 +296,7 @@ const letters: readonly Mutant[] = [
     tests: tests.reliable,
   },
   {
-    name: 'letters leave before their commit is safe',
+    name: 'reliable messages leave before their commit is durable',
     file: 'runtime/durable/outbox.ts',
     find: 'letters: () => this.#durable.duties.letters.get(to) ?? none,',
     plant:
@@ -311,21 +311,21 @@ const letters: readonly Mutant[] = [
     tests: tests.once,
   },
   {
-    name: 'letters that have not arrived are written down as arrived',
+    name: 'reliable messages that have not arrived are written down as arrived',
     file: 'runtime/durable/duties.ts',
     find: 'first === undefined ? last : first.number - 1',
     plant: 'first === undefined ? last : last',
     tests: tests.snapshot,
   },
   {
-    name: 'a letter is handled before the one before it',
+    name: 'a reliable message is handled before the one before it',
     file: 'runtime/durable/inbox.ts',
     find: 'if (number <= upTo || number > upTo + 1) {',
     plant: 'if (number <= upTo) {',
     tests: tests.reliable,
   },
   {
-    name: 'the letters of a new sender of the same path are taken for handled',
+    name: 'the reliable messages of a new sender of the same path are taken for handled',
     file: 'runtime/durable/inbox.ts',
     find: 'known?.sender === sender ? known.upTo : 0',
     plant: 'known === undefined ? 0 : known.upTo',
@@ -335,7 +335,7 @@ const letters: readonly Mutant[] = [
 
 const threads: readonly Mutant[] = [
   {
-    name: 'a far journal acknowledges when it sends',
+    name: 'a journal proxy acknowledges on send',
     file: 'node/threads/far-journal.ts',
     find: 'const answered = (): void => {',
     plant: 'parcel.answer(null)\n    this.#schedule()\n    const answered = (): void => {',
@@ -349,7 +349,7 @@ const threads: readonly Mutant[] = [
     tests: tests.far,
   },
   {
-    name: 'a thread that is gone owns what it has claimed',
+    name: 'a lost thread keeps its claims',
     file: 'node/threads/journal-desk.ts',
     find: 'if (this.#isAlive(thread)) this.#own(',
     plant: 'if (thread >= 0) this.#own(',
@@ -363,21 +363,21 @@ const threads: readonly Mutant[] = [
     tests: tests.threads,
   },
   {
-    name: 'who has moved away from a thread that is lost owns nothing any more',
+    name: 'a moved actor loses its claim when its old thread dies',
     file: 'node/threads/journal-desk.ts',
     find: 'owner.thread = homeOf(id) ?? thread',
     plant: 'void homeOf',
     tests: tests.threads,
   },
   {
-    name: 'an entity sleeps while mail waits',
+    name: 'an entity passivates with queued messages',
     file: 'node/entities/idle.ts',
     find: 'hasMail: !mailbox.isEmpty ||',
     plant: 'hasMail:',
     tests: tests.bound,
   },
   {
-    name: 'an entity sleeps although something came while it was made safe',
+    name: 'an entity passivates despite a message arriving during its final write',
     file: 'node/entities/slumber.ts',
     find: "if (activation.isChanged || mark !== activation.mark) return 'mail'",
     plant: '',

@@ -1,4 +1,4 @@
-// The mutants of mirrors: bugs in what keeps the records of one node on another; a few steps of a few nodes have to see them.
+// Mutants of journal replication.
 import type { Mutant } from './mutant.ts'
 
 const tests = ['test/node/mirrors/mirrors.test.ts']
@@ -11,31 +11,31 @@ export const mirrorMutants: readonly Mutant[] = [
     plant: '})\n        if (--left === 0) resolve(refused)',
   },
   {
-    name: 'what an owner has lost lives on with its mirror',
+    name: 'records lost by the owner remain on its mirror',
     file: 'node/mirrors/mirrored-journal.ts',
     find: 'if (isAnnounced) mirroring.recall(kept.id)',
     plant: '',
   },
   {
-    name: 'who was a mirror before takes over from a lost node',
+    name: 'a former mirror takes over from a lost node',
     file: 'node/mirrors/estate.ts',
     find: 'if (!isMirror) this.#wards.delete(number)\n    else if',
     plant: 'if',
   },
   {
-    name: 'a mirror takes over what it was not told that it has',
+    name: 'a mirror promotes an unconfirmed replica',
     file: 'node/mirrors/estate.ts',
     find: 'this.#late.tops.has(top) ? this.#parts.member() : this.#late.came.get(top)',
     plant: 'this.#parts.member()',
   },
   {
-    name: 'what an earlier time as a mirror has left counts again',
+    name: 'stale replica data is reused',
     file: 'node/mirrors/estate.ts',
     find: 'ward.since !== since || ',
     plant: '',
   },
   {
-    name: 'a mirror that has skipped changes believes what was said before them',
+    name: 'a mirror trusts stale state after skipping changes',
     file: 'node/mirrors/estate.ts',
     find: '!isMember || facts.member(number)?.mirrorsSince !== since',
     plant: '!isMember',
@@ -53,7 +53,7 @@ export const mirrorMutants: readonly Mutant[] = [
     plant: 'if (fault !== undefined || root.top !== undefined) settle(fault)',
   },
   {
-    name: 'what waits for a lost mirror is acknowledged without another one',
+    name: 'pending writes are acknowledged without replacing a lost mirror',
     file: 'node/mirrors/mirrors.ts',
     find: 'else to.keep(top, { id, seq }, { settle })',
     plant: 'else settle(undefined)',
@@ -65,7 +65,7 @@ export const mirrorMutants: readonly Mutant[] = [
     plant: 'let owner = Math.max(inCluster, head.epoch) + 1',
   },
   {
-    name: 'a life in a new home has an epoch of the last one',
+    name: 'an incarnation in a new home uses the previous epoch',
     file: 'node/mirrors/mirrors.ts',
     find: 'if (first <= 0) return',
     plant: 'if (first <= Infinity) return',

@@ -1,4 +1,4 @@
-// The mutants of moves between nodes: bugs in what takes a root from one to another; each names the few tests that have to see it.
+// Mutants of migration between nodes.
 import type { Mutant } from './mutant.ts'
 
 const tests = {
@@ -13,7 +13,7 @@ const tests = {
 
 export const moveMutants: readonly Mutant[] = [
   {
-    name: 'a root that lies in the target is found before it is decided',
+    name: 'a root is visible on the target before the move commits',
     file: 'node/cluster/moves/inbound.ts',
     find: '    arrival.hide()\n',
     plant: '',
@@ -56,42 +56,42 @@ export const moveMutants: readonly Mutant[] = [
     tests: tests.rehoming,
   },
   {
-    name: 'who watches a root from elsewhere is forgotten when it leaves',
+    name: 'remote watchers are dropped on a move',
     file: 'node/threads/head-office.ts',
     find: 'if (cell?.isWatched === true) this.watches.observeAnew(path)',
     plant: 'void cell',
     tests: tests.whole,
   },
   {
-    name: 'a question that waits in the mail is answered to nobody',
+    name: 'the reply to a queued ask is lost on a move',
     file: 'node/cluster/moves/carried-asks.ts',
     find: 'const id = replies.open(new Proxied(origin), this.#node)',
     plant: 'const id = ask.id',
     tests: tests.whole,
   },
   {
-    name: 'a root without a name is another one elsewhere',
+    name: 'an unnamed root changes identity on a move',
     file: 'node/cluster/moves/outbound.ts',
     find: '{ ...first, key: captured.path }',
     plant: 'first',
     tests: tests.moves,
   },
   {
-    name: 'what was born without a name cannot leave a node that drains',
+    name: 'an unnamed root cannot leave a draining node',
     file: 'actors/cluster/state/home-verbs.ts',
     find: "!top.includes('$') || !top.startsWith(`${member.name}/`)",
     plant: "top !== ''",
     tests: tests.moves,
   },
   {
-    name: 'a damaged crate is unpacked',
+    name: 'a corrupt serialized subtree is restored',
     file: 'node/cluster/moves/crate.ts',
     find: 'if (checksumOf(body, attachments) !== checksum) {',
     plant: 'if (checksum < 0) {',
     tests: tests.crate,
   },
   {
-    name: 'half of what cannot be taken in stays',
+    name: 'a failed restore leaves a partial subtree',
     file: 'runtime/restore.ts',
     find: 'for (const cell of furnished) takeAway(cell)',
     plant: '',

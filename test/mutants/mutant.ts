@@ -1,12 +1,12 @@
-// A mutant: one bug as one change to one place of the product's code.
+// A mutant is a deliberate bug, expressed as one text replacement in the source.
 
 export interface Mutant {
-  /** What is wrong, as a sentence in few words; also the name to run it alone. */
+  /** A short description, also used to select the mutant. */
   readonly name: string
   readonly file: string
-  /** Stands exactly once in the file. */
+  /** Must occur exactly once in the file. */
   readonly find: string
   readonly plant: string
-  /** The tests that have to see it; without it those of the kernel. */
+  /** The tests that must detect it. Default: the kernel tests. */
   readonly tests?: readonly string[]
 }

@@ -1,4 +1,4 @@
-// Tests of the list of mutants: each can be planted into the code as it is now.
+// Checks that every mutant applies to the current source.
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -8,7 +8,7 @@ import { simMutants } from './sim-mutants.ts'
 const all = [...new Set([...mutants, ...simMutants])]
 const top = join(import.meta.dirname, '../..')
 
-test('what each mutant changes stands exactly once in its file', () => {
+test('each search string occurs exactly once in its file', () => {
   const wrong = all.flatMap(({ name, file, find }) => {
     const places = readFileSync(join(top, file), 'utf8').split(find).length - 1
     return places === 1 ? [] : [`${name}: ${places} times in ${file}`]
@@ -16,7 +16,7 @@ test('what each mutant changes stands exactly once in its file', () => {
   expect(wrong).toEqual([])
 })
 
-test('each mutant has a name of its own, changes something and names tests that are there', () => {
+test('each mutant has a unique name, changes the code and lists existing tests', () => {
   expect(new Set(all.map(({ name }) => name)).size).toBe(all.length)
   expect(all.filter(({ find, plant }) => find === plant)).toEqual([])
   const named = mutants.flatMap(({ tests = [] }) => tests)

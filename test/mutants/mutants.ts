@@ -1,11 +1,11 @@
-// The mutants: bugs that people write, each as one change to one place of the product's code.
+// Kernel and thread mutants, and the combined list.
 import { durableMutants } from './durable-mutants.ts'
 import { mirrorMutants } from './mirror-mutants.ts'
 import { moveMutants } from './move-mutants.ts'
 import { wireMutants } from './wire-mutants.ts'
 import type { Mutant } from './mutant.ts'
 
-/** What runs in several threads, and takes longer. */
+/** The slower, multi-threaded tests. */
 export const threadTests: readonly string[] = [
   'test/node/threads/lost-in-a-move.test.ts',
 
@@ -91,7 +91,7 @@ const asks: readonly Mutant[] = [
     plant: '',
   },
   {
-    name: 'mail that dies leaves its asker waiting',
+    name: 'a dead letter leaves its ask pending',
     file: 'runtime/router.ts',
     find: 'envelope.origin?.refuse(fault ?? deathFault(envelope, reason))',
     plant: '',
@@ -112,19 +112,19 @@ const timers: readonly Mutant[] = [
     plant: '',
   },
   {
-    name: 'a beat is sent while the last one is unhandled',
+    name: 'a periodic timer fires while its last message is unhandled',
     file: 'runtime/tick.ts',
     find: 'if (this.#isUnhandled) {',
     plant: 'if (this.#isUnhandled && this.#periodMs === undefined) {',
   },
   {
-    name: 'a replaced timer still rings',
+    name: 'a replaced timer still fires',
     file: 'runtime/tick.ts',
     find: 'timers.get(message.key)?.cancel()',
     plant: '',
   },
   {
-    name: 'timers of the last life ring in the next',
+    name: 'timers survive a restart',
     file: 'runtime/halt.ts',
     find: 'cancelAllTicks(cell)',
     plant: '',
@@ -144,9 +144,14 @@ const lives: readonly Mutant[] = [
     find: 'cell.state = undefined',
     plant: '',
   },
-  { name: 'self lives on after its life', file: 'runtime/halt.ts', find: 'cell.self?.expire()', plant: '' },
   {
-    name: 'a late handler is taken into the next life',
+    name: 'self stays valid after its incarnation ends',
+    file: 'runtime/halt.ts',
+    find: 'cell.self?.expire()',
+    plant: '',
+  },
+  {
+    name: 'a late handler is taken into the next incarnation',
     file: 'runtime/turn.ts',
     find: 'if (cell.life !== life) return\n      if ((cell.flags & committing)',
     plant: 'if ((cell.flags & committing)',
@@ -164,13 +169,13 @@ const lives: readonly Mutant[] = [
     plant: 'return !isRunning',
   },
   {
-    name: 'a kind stop has no deadline',
+    name: 'a graceful stop has no deadline',
     file: 'runtime/ending.ts',
     find: 'const deadline = new Deadline(() => killForGood(cell))',
     plant: 'const deadline = new Deadline(() => undefined)',
   },
   {
-    name: 'a watcher hears twice',
+    name: 'a watcher is notified twice',
     file: 'runtime/watches.ts',
     find: 'for (const hear of watchers.values()) hear(exit)',
     plant: 'for (const hear of watchers.values()) { hear(exit); hear(exit) }',
@@ -188,7 +193,7 @@ const lives: readonly Mutant[] = [
     plant: '',
   },
   {
-    name: 'mail dies with the actor that is started again',
+    name: 'a restart drops the mailbox',
     file: 'runtime/halt.ts',
     find: 'unstashAll(cell)',
     plant: 'unstashAll(cell); while (cell.mailbox.shift() !== undefined) cell.handled++',
@@ -215,13 +220,13 @@ const supervision: readonly Mutant[] = [
     plant: 'nowMs > Infinity',
   },
   {
-    name: 'rest-for-one takes those before along',
+    name: 'rest-for-one restarts earlier siblings',
     file: 'supervisors/strategy.ts',
     find: 'return affectedFrom(failed, siblings, failed)',
     plant: 'return affectedFrom(0, siblings, failed)',
   },
   {
-    name: 'a transient actor that stopped is started again',
+    name: 'a transient actor that stopped is restarted',
     file: 'supervisors/restart-type.ts',
     find: "return exit.cause === 'failed' || exit.cause === 'killed'",
     plant: 'return true',
@@ -278,7 +283,7 @@ const others: readonly Mutant[] = [
     plant: '',
   },
   {
-    name: 'the books forget the dead of ended actors',
+    name: 'counters omit dead letters of terminated actors',
     file: 'runtime/ending.ts',
     find: 'totals.deadInCells += count',
     plant: 'void count',
@@ -287,7 +292,7 @@ const others: readonly Mutant[] = [
 
 const threads: readonly Mutant[] = [
   {
-    name: 'a new home is used before the old way is empty',
+    name: 'a new home is used before the old route is flushed',
     file: 'transports/link/roads.ts',
     find: 'if (road.isIdle) this.open(road)',
     plant: 'if (road.isOpen) this.open(road)',
@@ -323,25 +328,25 @@ const threads: readonly Mutant[] = [
     plant: 'this.#links.get(0)?.reply(id, reply)',
   },
   {
-    name: 'who is watched is not observed where it went',
+    name: 'a watch does not follow a moved actor',
     file: 'runtime/furnish.ts',
     find: 'if (data.isWatched) context.watched(cell)',
     plant: '',
   },
   {
-    name: 'who comes back is sent to before all has come back',
+    name: 'a returning actor gets messages before its route is flushed',
     file: 'node/threads/resident.ts',
     find: 'if (roads.local.came(home)) for (const cell of subtree(root)) cell.flags |= settling',
     plant: 'roads.local.came(home)',
   },
   {
-    name: 'what arrives overtakes what is on its way back',
+    name: 'new messages overtake returning ones',
     file: 'transports/link/arrivals.ts',
     find: ': this.#roads.isHeld(to)',
     plant: ': false',
   },
   {
-    name: 'what was sent on forgets where it has been',
+    name: 'a forwarded message loses its hop list',
     file: 'transports/link/arrivals.ts',
     find: 'const via = this.#trailOf(link.thread, traveller.via)',
     plant: 'const via = [link.thread]',
@@ -389,26 +394,26 @@ const threads: readonly Mutant[] = [
     plant: 'this.#lookIfAtRest()',
   },
   {
-    name: 'the timers of a move that was given up stand still',
+    name: 'timers stay paused after an aborted move',
     file: 'runtime/departure.ts',
     find: 'for (const { entry, dueMs } of this.#held) timers.add(entry, dueMs)',
     plant: '',
   },
   {
-    name: 'who waits for the way is overtaken by who finds it',
+    name: 'new messages overtake those awaiting a route',
     file: 'transports/link/roads.ts',
     find: 'markers.push(one)\n        else this.route(one)',
     plant: 'markers.push(one)\n        else this.#ask(path, one)',
   },
   {
-    name: 'a spawn that was lost with its thread is started again',
+    name: 'a spawn that was lost with its thread is restarted',
     file: 'node/threads/losses.ts',
     find: 'return hasStarted || isInherited || move !== undefined',
     plant: 'return hasStarted || isInherited || move !== null',
   },
 ].map((mutant) => ({ ...mutant, tests: threadTests }))
 
-/** All of them. A mutant whose place is gone fails the run: it has to be moved with the code. */
+/** A mutant that no longer applies fails the run; update it with the code. */
 export const mutants: readonly Mutant[] = [
   wireMutants,
   mailbox,

@@ -1,4 +1,4 @@
-// Planting: a copy of the tree, and one mutant after the other put into it and taken out again.
+// Copies the source tree, and applies and reverts mutants in the copy.
 import { cpSync, existsSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -28,7 +28,7 @@ export function copyTree(): string {
   return folder
 }
 
-/** Plants a bug and returns the way to take it out; throws if its place is not found exactly once. */
+/** Applies a mutant and returns a function that reverts it. Throws unless it matches exactly once. */
 export function plant(folder: string, mutant: Mutant): () => void {
   const file = join(folder, mutant.file)
   const source = readFileSync(file, 'utf8')

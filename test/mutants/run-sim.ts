@@ -1,4 +1,4 @@
-// The mutant run of the simulator: plants one bug after the other and says how many seeds it takes until a run fails.
+// Reports how many seeds the simulator needs to detect each mutant.
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { parseArgs } from 'node:util'
@@ -8,7 +8,7 @@ import { simMutants } from './sim-mutants.ts'
 import type { FailedRun, Search } from './sim-search.ts'
 import type { Mutant } from './mutant.ts'
 
-/** One mutant may take this long, in milliseconds; a hang is a catch as well. */
+/** Timeout per mutant; a hang counts as detection. */
 const mutantMsMax = 600_000
 
 const usage = `npm run mutants:sim -- [--seeds N] [NAME …]  plants each bug, or those named, and runs up to N seeds (default 200) until one fails
@@ -32,11 +32,11 @@ function runSeeds(folder: string, from: number, count: number): FailedRun | unde
   const last = runs.at(-1) as { readonly flaws: readonly string[] } | undefined
   if (status === 1 && last?.flaws[0] !== undefined)
     return { seed: from + runs.length - 1, flaw: last.flaws[0] }
-  // It hangs, or the process has ended: the seed that it was at counts.
+  // On a hang or crash, the current seed counts as the failing one.
   return { seed: from + runs.length, flaw: stderr.trim().split('\n').at(-1) ?? 'it never ended' }
 }
 
-/** Tells of each as soon as it is known. */
+/** Reports each result as it arrives. */
 function search(folder: string, mutant: Mutant, seeds: number): Search {
   const takeOut = plant(folder, mutant)
   const caught = runSeeds(folder, 1, seeds)

@@ -1,10 +1,10 @@
-// The mutant run: plants one bug after the other into a copy of the tree and says which tests see it.
+// Applies each mutant to a copy of the tree and reports which test detects it.
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { copyTree, plant } from './planting.ts'
 import { mutants } from './mutants.ts'
 
-/** One mutant may take this long, in milliseconds; a hang is a catch as well. */
+/** Timeout per mutant; a hang counts as detection. */
 const mutantMsMax = 180_000
 /** The tests of the kernel; those of the threads take longer. */
 const kernelTests: readonly string[] = [

@@ -1,4 +1,4 @@
-// The mutants of the simulator: bugs of a cluster, its journals and its supervision, that a run of some seeds has to see.
+// Cluster, journal and supervision mutants that the simulator must detect.
 import { mutants } from './mutants.ts'
 import type { Mutant } from './mutant.ts'
 
@@ -61,7 +61,7 @@ const standing: readonly Mutant[] = [
     plant: '    fleet.resident',
   },
   {
-    name: 'who watches a root of a lost node hears that nobody was ever there',
+    name: 'watchers of a root on a lost node get never-existed',
     file: 'node/cluster/cluster-guide.ts',
     find: '#tookOver(question)))\n      this.#wait(this.#homeless, question)',
     plant: '#tookOver(question)))\n      answer(undefined)',
@@ -73,13 +73,13 @@ const standing: readonly Mutant[] = [
     plant: '',
   },
   {
-    name: 'what a lost node had is started nowhere',
+    name: 'roots of a lost node do not fail over',
     file: 'node/cluster/reactions.ts',
     find: "if (cause === 'lost' || cause === 'found' || cause === 'taken')",
     plant: "if (cause === 'found' || cause === 'taken')",
   },
   {
-    name: 'asks of a lost node wait for their deadline and say nothing',
+    name: 'asks to a lost node wait for their deadline',
     file: 'node/cluster/reactions.ts',
     find: "        bindings.end(member.number, change.end === 'left')\n",
     plant: '',
@@ -106,13 +106,13 @@ const standing: readonly Mutant[] = [
 
 const wires: readonly Mutant[] = [
   {
-    name: 'what was received is taken again on the next stream',
+    name: 'received data is redelivered after a reconnect',
     file: 'transports/session/incoming-lane.ts',
     find: 'this.#isKnown = step < 0',
     plant: 'this.#isKnown = false',
   },
   {
-    name: 'what a broken stream had is not sent again',
+    name: 'unacknowledged data is not resent after a reconnect',
     file: 'transports/session/outgoing-lane.ts',
     find: '      slab.sent = 0\n',
     plant: '',
@@ -121,7 +121,7 @@ const wires: readonly Mutant[] = [
 
 const books: readonly Mutant[] = [
   {
-    name: 'mail for nobody is forgotten',
+    name: 'messages to unknown actors are dropped silently',
     file: 'runtime/router.ts',
     find: 'host.totals.refused++\n  bury(host, envelope, reason, fault)',
     plant: '',
@@ -151,52 +151,52 @@ const moves: readonly Mutant[] = [
 
 const journals: readonly Mutant[] = [
   {
-    name: 'a letter is forgotten once it was handled',
+    name: 'a reliable message is forgotten once it was handled',
     file: 'runtime/durable/duties.ts',
     find: 'for (const mark of commit.handled ?? []) this.#mark(mark)',
     plant: '',
   },
   {
-    name: 'a letter that is under way is forgotten',
+    name: 'a reliable message that is under way is forgotten',
     file: 'runtime/durable/duties.ts',
     find: 'for (const letter of commit.sent ?? []) this.#send(letter)',
     plant: '',
   },
   {
-    name: 'letters are taken in any order',
+    name: 'reliable messages are taken in any order',
     file: 'runtime/durable/inbox.ts',
     find: 'if (number <= upTo || number > upTo + 1) {',
     plant: 'if (number <= upTo) {',
   },
   {
-    name: 'a letter that fails each time is tried for ever',
+    name: 'a reliable message that fails each time is tried for ever',
     file: 'runtime/durable/duty.ts',
     find: 'this.#isGivenUp = tries >= (',
     plant: 'this.#isGivenUp = tries >= 50 * (',
   },
   {
-    name: 'a letter is taken twice',
+    name: 'a reliable message is taken twice',
     file: 'runtime/durable/inbox.ts',
     find: 'if (number <= upTo || number > upTo + 1) {',
     plant: 'if (number > upTo + 1) {',
   },
 ]
 
-/** Those of the other runs that a whole cluster has to see as well. */
+/** Mutants from the other lists that the simulator must also detect. */
 const shared: ReadonlySet<string> = new Set([
   'a group is acknowledged without a sync',
   'a group is acknowledged before it is written',
   'the deadline of an ask is twice as long',
-  'mail that dies leaves its asker waiting',
+  'a dead letter leaves its ask pending',
   'the budget allows one restart too many',
   'the restart window never slides',
-  'a watcher hears twice',
-  'a transient actor that stopped is started again',
+  'a watcher is notified twice',
+  'a transient actor that stopped is restarted',
   'a reply goes to the main thread',
   'a busy actor handles the next message',
   'an ask ends twice',
   'the tail of a move is dropped',
-  'the timers of a move that was given up stand still',
+  'timers stay paused after an aborted move',
 ])
 
 export const simMutants: readonly Mutant[] = [

@@ -1,4 +1,4 @@
-// Tests of the search for planted bugs: what it tries, and that a seed which fails by itself is no catch.
+// Tests mutant selection and the baseline check.
 import { expect, test } from 'vitest'
 import { checkInnocent, medianSeeds, sampleOf, tableOf } from './sim-search.ts'
 import { simMutants } from './sim-mutants.ts'
@@ -9,7 +9,7 @@ const search = (name: string, seed?: number): Search => ({
   caught: seed === undefined ? undefined : { seed, flaw: 'C-FIFO: a | b\nmore' },
 })
 
-test('samples of consecutive offsets have each planted bug once', () => {
+test('consecutive offsets cover each mutant once', () => {
   const samples = Array.from({ length: 8 }, (_, index) =>
     sampleOf(simMutants, { names: [], every: 8, offset: 1_234 + index }),
   )
@@ -17,14 +17,14 @@ test('samples of consecutive offsets have each planted bug once', () => {
   expect(new Set(samples.flat())).toEqual(new Set(simMutants))
 })
 
-test('a name that no planted bug has is refused, and so is a sample without any', () => {
+test('rejects an unknown name and an empty sample', () => {
   const [first] = simMutants
   expect(sampleOf(simMutants, { names: [first!.name], every: 1, offset: 0 })).toEqual([first])
   expect(() => sampleOf(simMutants, { names: ['a typo'], every: 1, offset: 0 })).toThrow('"a typo" is no')
   expect(() => sampleOf(simMutants, { names: [first!.name], every: 2, offset: 1 })).toThrow('was chosen')
 })
 
-test('a seed that fails without the bug as well says nothing of it', () => {
+test('rejects a seed that also fails without the mutant', () => {
   const asked: number[][] = []
   const passes = (...run: number[]): undefined => void asked.push(run)
   expect(() => checkInnocent({ seed: 7, flaw: 'lost' }, passes)).not.toThrow()
@@ -33,7 +33,7 @@ test('a seed that fails without the bug as well says nothing of it', () => {
   expect(() => checkInnocent({ seed: 7, flaw: 'lost' }, fails)).toThrow('seed 7 fails: no such module')
 })
 
-test('the table has a row for each, and the median leaves out who was not caught', () => {
+test('lists every mutant and excludes survivors from the median', () => {
   const searches = [search('slow', 90), search('quick', 1), search('unseen'), search('usual', 4)]
   expect(medianSeeds(searches)).toBe(4)
   expect(medianSeeds([])).toBeUndefined()

@@ -1,9 +1,9 @@
-// The mutants of what travels between runtimes: packing, reading what may be hostile, and who hears whom.
+// Mutants of serialization, input validation and routing between runtimes.
 import type { Mutant } from './mutant.ts'
 
 const codec: readonly Mutant[] = [
   {
-    name: 'a record that is taken back leaves the shapes told that were in it',
+    name: 'a rolled-back record leaves its shapes marked as sent',
     file: 'transports/codec/body-writer.ts',
     find: 'if (this.#book.count > known) this.#book.untell(known)',
     plant: '',
@@ -15,25 +15,25 @@ const codec: readonly Mutant[] = [
     plant: 'if (!isOther) return true',
   },
   {
-    name: 'a frame that could not be packed leaves its shapes told',
+    name: 'a failed frame leaves its shapes marked as sent',
     file: 'transports/codec/body-writer.ts',
     find: 'this.#beginAnew()\n      this.#depth = 0',
     plant: 'this.#depth = 0',
   },
   {
-    name: 'a key of a stranger may be any text',
+    name: 'keys from a peer are not validated',
     file: 'transports/codec/body-reader.ts',
     find: "typeof key !== 'string' || isRefusedKey(key)",
     plant: "typeof key !== 'string'",
   },
   {
-    name: 'a body may be as deep as it likes',
+    name: 'body depth is unbounded',
     file: 'transports/codec/body-reader.ts',
     find: 'if (this.#depth > bodyDepthMax) throw',
     plant: 'if (this.#depth > 1e9) throw',
   },
   {
-    name: 'half a character is let in',
+    name: 'an incomplete character is accepted',
     file: 'transports/codec/body-reader.ts',
     find: 'this.#isWide ? text.toWellFormed() : text',
     plant: 'text',
@@ -76,14 +76,14 @@ export const wireMutants: readonly Mutant[] = [
     tests: ['test/node/cluster/peer-wire.test.ts'],
   },
   {
-    name: 'what arrives overtakes what is held',
+    name: 'new messages overtake held ones',
     file: 'node/cluster/peer-wire.ts',
     find: 'if (listener !== undefined && isFree)',
     plant: 'if (listener !== undefined)',
     tests: ['test/node/cluster/peer-wire.test.ts'],
   },
   {
-    name: 'what goes round in a ring goes round until it is given up',
+    name: 'a routing loop continues until the hop limit',
     file: 'transports/link/doubt.ts',
     find: 'if (home !== undefined) moved(home)',
     plant: '',

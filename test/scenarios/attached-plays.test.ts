@@ -1,4 +1,4 @@
-// The scenarios of the package on a cluster that belongs to somebody: they end as promised, and nothing of them stays.
+// Runs the built-in scenarios on an existing cluster and checks that they clean up.
 import { expect, test } from 'vitest'
 import { allPieces } from '../../scenarios/stage/repertoire.ts'
 import { playScenario } from 'troupe/testing'
@@ -6,12 +6,12 @@ import { startLocalNodes } from '../../node/cluster/local-nodes.ts'
 import { SystemClock } from '../../node/system-clock.ts'
 
 const count = 3
-/** Its pace takes a machine that has nothing else to do; it is played by hand. */
+/** Needs an idle machine; run it manually. */
 const quick = 'moves'
 const kind = (await allPieces()).filter(({ name, acts = [] }) => acts.length === 0 && name !== quick)
 const fit = kind.filter(({ nodes = 0 }) => nodes <= count)
 
-test('what does nothing to nodes ends as promised on a cluster that is there, again and again', async () => {
+test('scenarios without node operations pass repeatedly in attach mode', async () => {
   const files = new Set(fit.flatMap(({ load }) => load))
   const words = [...files].flatMap((file) => ['--load', file])
   await using nodes = await startLocalNodes(count, { clock: new SystemClock(), words: () => words })
@@ -19,10 +19,10 @@ test('what does nothing to nodes ends as promised on a cluster that is there, ag
   const order = { mode: 'attach', cluster: folder, passphraseFile, address: seeds } as const
   const names = fit.map(({ name }) => name)
   expect(names).toContain('heal')
-  // What is durable would know by the second time what it was told in the first.
+  // Leaked durable state would show in the second run.
   for (const name of [...names, 'heal'])
     expect(await playScenario(name, order)).toMatchObject({ scenario: name, mode: 'attach', isKept: true })
   expect(JSON.parse(await nodes.run('n1', 'homes'))).toMatchObject({ data: { homes: [] } })
-  // One that wants more nodes than there are leaves them alone.
+  // A scenario that needs more nodes is rejected.
   await expect(playScenario('hundred', order)).rejects.toMatchObject({ code: 'nodes-missing' })
 }, 240_000)

@@ -1,9 +1,9 @@
-// The purse of the bank scenario: what it pays, and what it does not.
+// Tests the purse actor of the bank scenario.
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { purse } from '../../scenarios/bank/purse.ts'
 
-test('a purse pays no more than it has, and what it pays arrives', async () => {
+test('a purse rejects overdrafts and delivers transfers', async () => {
   await using node = await startTestNode()
   const [from, to] = [node.entity(purse, 'a'), node.entity(purse, 'b')]
   expect(await from.ask('give', { to, amount: 700 })).toBe(true)

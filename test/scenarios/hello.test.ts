@@ -1,4 +1,4 @@
-// The hello scenario: what a newcomer's first actors do, also when they are spoken to badly.
+// Tests the introductory actors, including invalid input.
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { account } from '../../scenarios/hello/account.ts'
@@ -13,7 +13,7 @@ test('a counter counts by one unless told otherwise', async () => {
   expect(await clicks.ask('value')).toBe(5)
 })
 
-test('a counter that is sent a text keeps its count and says what it wants', async () => {
+test('a counter rejects a string and keeps its count', async () => {
   await using node = await startTestNode()
   const clicks = node.find((await node.spawn(counter, 'clicks')).path)
   clicks?.tell('increment', 2)
@@ -37,7 +37,7 @@ test('a greeter counts its visits in a child', async () => {
   expect(await node.find('door/visits')?.ask('value')).toBe(1)
 })
 
-test('an account that crashes has the balance that it had', async () => {
+test('an account keeps its balance after a crash', async () => {
   await using node = await startTestNode()
   const ada = await node.spawn(account, 'ada', 'Ada')
   expect(await ada.ask('deposit', 5)).toBe(5)
@@ -45,7 +45,7 @@ test('an account that crashes has the balance that it had', async () => {
   expect(await ada.ask('withdraw', 2)).toBe(3)
 })
 
-test('an account gives no more than it has, and takes nothing that is no amount', async () => {
+test('an account rejects overdrafts and invalid amounts', async () => {
   await using node = await startTestNode()
   const ada = await node.spawn(account, 'ada')
   await expect(ada.ask('withdraw', 1)).rejects.toMatchObject({ code: 'account-overdrawn' })

@@ -1,4 +1,4 @@
-// The tally of the moving scenario: it moves between bursts, and notices whatever goes wrong.
+// Tests the tally actor of the moving scenario.
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { sender, tally } from '../../scenarios/moving/tally.ts'
@@ -17,7 +17,7 @@ test('a tally that moves between bursts has the same sum in each thread', async 
   expect(await to.ask('sum')).toEqual({ counted: 750, flaws: 0 })
 })
 
-test('a tally notices what comes twice, out of order or not at all', async () => {
+test('a tally detects duplicate, reordered and missing messages', async () => {
   await using node = await startTestNode()
   const to = await node.spawn(tally)
   for (const number of [1, 1, 2, 4, 3]) to.tell('count', { from: 'somebody', number })

@@ -1,12 +1,12 @@
-// Every scenario of the package, played: in the simulator all of them, on real processes those that differ there.
+// Runs the built-in scenarios in the simulator, and some on real processes.
 import { expect, test } from 'vitest'
 import { names } from '../../scenarios/stage/repertoire.ts'
 import { playScenario } from 'troupe/testing'
 
-/** Half a minute of a core; `.ci/simulate` plays it. */
+/** Takes 30 CPU seconds; `.ci/simulate` runs it. */
 const large = 'hundred'
 
-test.each(names.filter((name) => name !== large))('%s ends as promised in the simulator', async (name) => {
+test.each(names.filter((name) => name !== large))('%s passes in the simulator', async (name) => {
   expect(await playScenario(name)).toMatchObject({ isKept: true, mode: 'sim', seed: 1 })
 })
 
@@ -16,7 +16,7 @@ test('a seed gives the same run again, to the millisecond', async () => {
 })
 
 test.each(['heal', 'threads', 'bank', 'journey'])(
-  '%s ends as promised on real processes',
+  '%s passes on real processes',
   { timeout: 180_000 },
   async (name) => {
     expect(await playScenario(name, { mode: 'local' })).toMatchObject({

@@ -1,4 +1,4 @@
-// The task `troupe chaos attach`: disturbs a cluster that is there, as far as its nodes allow it.
+// `troupe chaos attach`: injects faults into the opted-in nodes of an existing cluster.
 import { attachedFaults, runAttached } from './attached-run.ts'
 import { chaosMsMax, defaultPlan } from '../plan/chaos-plan.ts'
 import { choice, duration, file, option, optionOr, repeated, text } from '../../../node/verbs/parameter.ts'
@@ -27,29 +27,21 @@ interface AttachInput {
 export const chaosAttach: FurtherTask = furtherTask<AttachInput, RunAnswer>(
   {
     name: 'chaos attach',
-    summary: 'Disturbs a cluster of your own, and watches how it heals.',
+    summary: 'Inject faults into an existing cluster and check that it recovers.',
     details:
-      'Only nodes that have loaded "troupe/chaos" are disturbed, one at a time, from inside: their process dies, their thread stands still, or memory ' +
-      'is taken. The next fault waits until all is well again; if that does not come in time the run ends.',
+      'Only nodes that have loaded "troupe/chaos" are affected, one at a time, by a process kill, a blocked thread or memory ' +
+      'pressure. Each fault waits for recovery from the previous one; the run ends if recovery times out.',
     risk: 'high',
     role: 'admin',
     parameters: {
-      cluster: file('a folder that "troupe cluster join" has made: this run is a node of that cluster'),
-      passphraseFile: option(file('holds the passphrase of its keys')),
-      address: repeated(
-        option(text('the address of a node of the cluster, besides those that the folder knows')),
-      ),
-      seed: option(text('draws the faults')),
-      lasts: optionOr(duration('for how long faults begin', { min: 0, max: chaosMsMax }), 60_000),
-      heals: optionOr(
-        duration('how long all may take to be well again after each', { min: 1_000, max: 600_000 }),
-        60_000,
-      ),
-      fault: repeated(option(choice('this one; may be given again; default all', attachedFaults))),
-      out: optionOr(
-        file('the folder of the report; files of an earlier run there are replaced'),
-        'chaos-report',
-      ),
+      cluster: file('a folder created by "troupe cluster join"; the run joins that cluster as a node'),
+      passphraseFile: option(file('file containing the key passphrase')),
+      address: repeated(option(text('an additional seed node address'))),
+      seed: option(text('seed for the fault schedule')),
+      lasts: optionOr(duration('how long to keep injecting faults', { min: 0, max: chaosMsMax }), 60_000),
+      heals: optionOr(duration('recovery timeout after each fault', { min: 1_000, max: 600_000 }), 60_000),
+      fault: repeated(option(choice('fault to inject; repeatable; default all', attachedFaults))),
+      out: optionOr(file('report folder; existing report files are replaced'), 'chaos-report'),
     },
     examples: ['chaos attach ./chaos --passphrase-file ./passphrase --lasts 5m --fault stall'],
     run: (input, { signal, progress }) => attach(input, signal, progress),
@@ -64,7 +56,7 @@ async function attach(
 ): Promise<RunAnswer> {
   const seed = input.seed ?? String(new SystemRandom().integer(2 ** 32))
   const startedMs = machineMs()
-  // It has no guests itself: nobody else's run may take it for a node that allows them.
+  // This node does not load the guest module, so other runs cannot target it.
   await using node = await startNode({
     name: 'chaos',
     cluster: { folder: cluster, seeds: address, ...(passphraseFile === undefined ? {} : { passphraseFile }) },

@@ -1,4 +1,4 @@
-// An attached run: disturbs a cluster that belongs to somebody, through guests on those of its nodes that allow it, and watches how it heals.
+// Injects faults into an existing cluster through guest actors on opted-in nodes, and checks recovery.
 import { broken, kept } from '../../testing/checkers/verdict.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { guest } from './guest.ts'
@@ -13,21 +13,21 @@ import type { Random } from '../../../runtime/random.ts'
 import type { RefOf } from '../../../runtime/actor.ts'
 import type { RunEvent, RunLine, RunLog } from '../../testing/run-log.ts'
 
-/** What can be done from inside. */
+/** Faults that an actor can inject from inside its process. */
 export const attachedFaults = ['die', 'stall', 'hog'] as const
-/** Between two greetings of one guest, in milliseconds. */
+/** Ping interval per guest. */
 const greetEveryMs = 100
 const askMs = 2_000
 const faultMs = [500, 4_000] as const
 
 export interface AttachedOptions {
-  /** A node of the cluster: the run's own. */
+  /** The run's own cluster node. */
   readonly node: Node
   readonly clock: Clock
   readonly random: Random
   readonly faults: readonly (typeof attachedFaults)[number][]
   readonly lastsMs: number
-  /** Within this time after each fault all has to be well again: a process that has died has to be back. */
+  /** Recovery timeout after each fault, including the restart of a killed process. */
   readonly healMs: number
   readonly signal: AbortSignal
   progress?(doneMs: number, allMs: number): void
@@ -66,7 +66,7 @@ class AttachedRun {
       const options = {
         name: `chaos-guest-${run}-${name}`,
         place: { node: name },
-        // Elsewhere it would disturb another node under this one's name: one that was not drawn, or the run's own.
+        // After a failover the guest would inject faults into the wrong node, possibly the run's own.
         onNodeLoss: 'wait',
       } as const
       this.#guests.set(name, await this.#options.node.spawn(guest, options))
@@ -90,7 +90,7 @@ class AttachedRun {
     }
   }
 
-  /** Members that have loaded the guest's module, and so allow it. */
+  /** Members that opted in by loading the guest module. */
   #willing(): string[] {
     const { cluster } = this.#options.node
     const members = [...(cluster?.facts.members() ?? [])]
@@ -99,7 +99,7 @@ class AttachedRun {
       .map(({ name }) => name)
   }
 
-  /** @returns what was not well in time */
+  /** @returns the remaining problems if recovery timed out */
   async #disturb(names: readonly string[]): Promise<string | undefined> {
     const { faults, random, healMs } = this.#options
     const fault = faults[random.integer(faults.length)] ?? 'stall'
@@ -148,7 +148,7 @@ class AttachedRun {
     ]
   }
 
-  /** One question after the other: answers of two lives in turn are two lives at once. */
+  /** Pings are sequential, so alternating replies from two incarnations prove that they overlapped. */
   async #greet(name: string, ref: RefOf<typeof guest>): Promise<void> {
     for (let seq = 1; !this.#isOver; seq++) {
       const id = `${name} ${seq}`
@@ -178,21 +178,18 @@ class AttachedRun {
   }
 
   #healed(trouble: string | undefined): Judgement {
-    const verdict =
-      trouble === undefined
-        ? kept(this.#done.length, 'faults after which all was well again')
-        : broken(trouble)
+    const verdict = trouble === undefined ? kept(this.#done.length, 'recoveries') : broken(trouble)
     return {
       guarantee: 'N1',
       checker: 'C-HEALED',
-      title: 'after each fault all nodes are up and serve',
+      title: 'all nodes recover after each fault',
       verdict,
     }
   }
 }
 
 function refused(): Fault {
-  return new Fault('chaos-refused', 'Cannot disturb the cluster: none of its nodes allows it', {
-    hint: 'Load "troupe/chaos" on the nodes that may be disturbed: troupe --load FILE, or startNode({ load }).',
+  return new Fault('chaos-refused', 'Cannot inject faults: no node of the cluster has opted in', {
+    hint: 'Load "troupe/chaos" on the target nodes: troupe --load FILE, or startNode({ load }).',
   })
 }

@@ -1,4 +1,4 @@
-// The catalogue: all faults that a plan can name.
+// All faults that a chaos plan can name.
 import { loadFaults } from './load-faults.ts'
 import { machineFaults } from './machine-faults.ts'
 import { networkFaults } from './network-faults.ts'

@@ -1,4 +1,4 @@
-// Faults of load: what callers, code and strangers do to nodes that run.
+// Load faults: message floods, misbehaving code and unauthenticated connections.
 import { nothingToUndo } from './chaos-fault.ts'
 import { programWords } from '../members/program-words.ts'
 import type { ChaosFault, Target, Undo } from './chaos-fault.ts'
@@ -10,7 +10,7 @@ export const loadFaults: readonly ChaosFault[] = [
   {
     ...load,
     name: 'tour',
-    tells: 'all roots move from node to node, again and again',
+    tells: 'moves all roots between nodes repeatedly',
     aims: ['all'],
     nodesMin: 2,
     lastsMs: [1_000, 5_000],
@@ -24,7 +24,7 @@ export const loadFaults: readonly ChaosFault[] = [
   {
     ...load,
     name: 'poison',
-    tells: 'each root gets two messages that make it fail',
+    tells: 'sends two poison messages to each root',
     lastsMs: [500, 2_000],
     begin: misdeeds(({ cluster }) =>
       [...cluster.roots, ...cluster.roots].map((root) => ({ do: 'poison', root })),
@@ -33,28 +33,28 @@ export const loadFaults: readonly ChaosFault[] = [
   {
     ...load,
     name: 'flood',
-    tells: 'each root gets 20,000 messages at once',
+    tells: 'sends a burst of 20,000 messages to each root',
     lastsMs: [500, 2_000],
     begin: misdeeds(({ cluster }) => cluster.roots.map((root) => ({ do: 'flood', root, count: 20_000 }))),
   },
   {
     ...load,
     name: 'stall',
-    tells: 'its main thread does not return to its event loop',
+    tells: 'blocks the main event loop',
     lastsMs: [300, 4_000],
     begin: misdeeds(({ lastsMs: ms }) => [{ do: 'stall', ms }]),
   },
   {
     ...load,
     name: 'hog',
-    tells: 'it takes memory and throws it away, as fast as it can',
+    tells: 'allocates and discards memory in a tight loop',
     lastsMs: [1_000, 4_000],
     begin: misdeeds(({ lastsMs: ms }) => [{ do: 'hog', ms }]),
   },
   {
     ...load,
     name: 'clock-jump',
-    tells: 'its time of day jumps by up to an hour, forth or back, and later back again',
+    tells: 'shifts the wall clock by up to an hour either way, then restores it',
     lastsMs: [500, 5_000],
     async begin({ cluster, victim, random }) {
       const member = cluster.member(victim)
@@ -65,7 +65,7 @@ export const loadFaults: readonly ChaosFault[] = [
   {
     ...load,
     name: 'intruder',
-    tells: 'a stranger opens forty connections at a time, and sends garbage, half a greeting, or nothing',
+    tells: 'opens 40 concurrent connections that send garbage, a partial handshake, or nothing',
     lastsMs: [1_000, 6_000],
     begin({ cluster, victim, random }) {
       const { ground } = cluster
@@ -82,9 +82,9 @@ export const loadFaults: readonly ChaosFault[] = [
     [
       ['spin', 'an endless loop in a worker thread'],
       ['exit', 'process.exit in a worker thread'],
-      ['throw', 'an error in a worker thread that nobody catches'],
+      ['throw', 'an uncaught error in a worker thread'],
       ['heap', 'a worker thread fills its heap'],
-      ['buffers', 'a worker thread takes memory outside of its heap without end'],
+      ['buffers', 'unbounded off-heap allocation in a worker thread'],
     ] as const
   ).map(([how, tells]): ChaosFault => sabotage(how, tells)),
 ]
@@ -100,7 +100,7 @@ function sabotage(how: Sabotage, tells: string): ChaosFault {
   }
 }
 
-/** All done by the victim. */
+/** Sends the requests to the target node. */
 function misdeeds(of: (target: Target) => readonly Misdeed[]): (target: Target) => Promise<Undo> {
   return async (target) => {
     const member = target.cluster.member(target.victim)

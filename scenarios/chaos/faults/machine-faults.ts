@@ -1,4 +1,4 @@
-// Faults of the machine under a node: its share of the cores, one of its threads, its files and its disk.
+// Machine faults: CPU limits, frozen threads, file descriptor exhaustion and disk errors.
 import { Grip } from '../ground/grip.ts'
 import type { ChaosFault, Target, Undo } from './chaos-fault.ts'
 
@@ -8,7 +8,7 @@ export const machineFaults: readonly ChaosFault[] = [
   {
     ...machine,
     name: 'starve',
-    tells: 'it gets a tenth of a core',
+    tells: 'limits the node to 10% of a core',
     needs: ['cpu-groups'],
     lastsMs: [1_000, 6_000],
     begin: held((grip) => grip.starve(0.1)),
@@ -16,7 +16,7 @@ export const machineFaults: readonly ChaosFault[] = [
   {
     ...machine,
     name: 'thread-freeze',
-    tells: 'its worker threads stand still, its main thread goes on',
+    tells: 'freezes the worker threads, but not the main thread',
     needs: ['freezer'],
     threadsMin: 1,
     lastsMs: [500, 4_000],
@@ -25,7 +25,7 @@ export const machineFaults: readonly ChaosFault[] = [
   {
     ...machine,
     name: 'no-handles',
-    tells: 'it can open no more files and connections',
+    tells: 'exhausts the file descriptors',
     needs: ['prlimit'],
     lastsMs: [1_000, 5_000],
     begin: held((grip) => grip.holdFiles()),
@@ -33,7 +33,7 @@ export const machineFaults: readonly ChaosFault[] = [
   {
     ...machine,
     name: 'disk-slow',
-    tells: 'each sync of its disk takes 0.2 s longer',
+    tells: 'delays each disk sync by 0.2 s',
     needs: ['strace'],
     lastsMs: [1_000, 5_000],
     begin: held((grip) => grip.inject('fdatasync,fsync:delay_enter=200000')),
@@ -41,7 +41,7 @@ export const machineFaults: readonly ChaosFault[] = [
   {
     ...machine,
     name: 'disk-full',
-    tells: 'its disk is full; later it is mended, and the node starts again',
+    tells: 'fails writes with ENOSPC, then restarts the node',
     needs: ['strace'],
     lastsMs: [500, 4_000],
     begin: mended('pwrite64:error=ENOSPC'),
@@ -49,7 +49,7 @@ export const machineFaults: readonly ChaosFault[] = [
   {
     ...machine,
     name: 'disk-broken',
-    tells: 'syncs of its disk fail; later it is mended, and the node starts again',
+    tells: 'fails syncs with EIO, then restarts the node',
     needs: ['strace'],
     lastsMs: [500, 4_000],
     begin: mended('fdatasync,fsync:error=EIO'),
@@ -64,7 +64,7 @@ function held(take: (grip: Grip) => Promise<Undo>): (target: Target) => Promise<
   return (target) => take(gripOn(target))
 }
 
-/** Whose disk has failed does not act any more until it starts again. */
+/** After a disk failure a node stays inactive until it is restarted. */
 function mended(injection: string): (target: Target) => Promise<Undo> {
   return async (target) => {
     const { cluster, victim } = target

@@ -1,4 +1,4 @@
-// Faults of the network: links that are cut in all shapes, lose, flap, or whose connections are reset.
+// Network faults: partitions, packet loss, flapping links and connection resets.
 import { netOf, nothingToUndo } from './chaos-fault.ts'
 import type { ChaosFault, Target, Undo } from './chaos-fault.ts'
 import type { Namespaces } from '../ground/namespaces.ts'
@@ -10,14 +10,14 @@ export const networkFaults: readonly ChaosFault[] = [
   {
     ...network,
     name: 'isolate',
-    tells: 'cut off from all others, both ways',
+    tells: 'partitions one node from all others',
     lastsMs: [500, 8_000],
     begin: cutting(async (net, host) => await net.isolate(host)),
   },
   {
     ...network,
     name: 'mute',
-    tells: 'nothing that it sends arrives',
+    tells: 'drops all outbound packets',
     lastsMs: [1_000, 8_000],
     begin: cutting(async (net, host) => {
       for (const other of others(net, host)) await net.cutWay(host, other)
@@ -26,7 +26,7 @@ export const networkFaults: readonly ChaosFault[] = [
   {
     ...network,
     name: 'deafen',
-    tells: 'nothing that is sent to it arrives',
+    tells: 'drops all inbound packets',
     lastsMs: [1_000, 8_000],
     begin: cutting(async (net, host) => {
       for (const other of others(net, host)) await net.cutWay(other, host)
@@ -35,14 +35,14 @@ export const networkFaults: readonly ChaosFault[] = [
   {
     ...network,
     name: 'bridge',
-    tells: 'one of its links cut: the third node sees both',
+    tells: 'cuts one link; other nodes still reach both ends',
     lastsMs: [1_000, 12_000],
     begin: cutting(async (net, host) => await net.cut(host, others(net, host)[0] ?? host)),
   },
   {
     ...network,
     name: 'split',
-    tells: 'two sides: half of the nodes, or one less, against the others',
+    tells: 'partitions the cluster into two halves',
     nodesMin: 4,
     lastsMs: [1_000, 8_000],
     begin: cutting(async (net, host) => {
@@ -54,7 +54,7 @@ export const networkFaults: readonly ChaosFault[] = [
   {
     ...network,
     name: 'ring',
-    tells: 'each node sees its two neighbours alone',
+    tells: 'each node reaches only its two neighbours',
     aims: ['all'],
     nodesMin: 4,
     lastsMs: [1_000, 12_000],
@@ -67,7 +67,7 @@ export const networkFaults: readonly ChaosFault[] = [
   {
     ...network,
     name: 'shatter',
-    tells: 'every node cut off from every other',
+    tells: 'partitions every node from every other',
     aims: ['all'],
     lastsMs: [500, 5_000],
     begin: cutting(async (net) => {
@@ -77,7 +77,7 @@ export const networkFaults: readonly ChaosFault[] = [
   {
     ...network,
     name: 'unplug',
-    tells: 'its cable pulled, which it sees itself',
+    tells: 'takes the network interface down',
     lastsMs: [500, 8_000],
     async begin({ cluster, victim }) {
       const net = netOf(cluster)
@@ -89,7 +89,7 @@ export const networkFaults: readonly ChaosFault[] = [
   {
     ...network,
     name: 'loss',
-    tells: 'a part of all packets lost, up to 30 %',
+    tells: 'drops up to 30% of all packets',
     aims: ['all'],
     lastsMs: [2_000, 10_000],
     async begin({ cluster, random }) {
@@ -102,7 +102,7 @@ export const networkFaults: readonly ChaosFault[] = [
   {
     ...network,
     name: 'flap',
-    tells: 'cut off and back again, ten times',
+    tells: 'isolates and reconnects one node ten times',
     lastsMs: [0, 500],
     async begin({ cluster, victim, random }) {
       const net = netOf(cluster)
@@ -118,7 +118,7 @@ export const networkFaults: readonly ChaosFault[] = [
   {
     ...network,
     name: 'reset',
-    tells: 'all its connections reset, five times',
+    tells: 'resets all connections of one node five times',
     lastsMs: [0, 500],
     async begin({ cluster, victim }) {
       for (let time = 0; time < 5; time++) {
@@ -131,7 +131,7 @@ export const networkFaults: readonly ChaosFault[] = [
   {
     ...network,
     name: 'half-open',
-    tells: 'its connections end on its side alone: the others do not hear of it',
+    tells: 'closes connections on one side without notifying the peers',
     lastsMs: [100, 1_000],
     begin: cutting(async (net, host) => {
       await net.isolate(host)
@@ -140,7 +140,7 @@ export const networkFaults: readonly ChaosFault[] = [
   },
 ]
 
-/** What is undone by healing the network. */
+/** Builds a fault that is reverted by healing the network. */
 function cutting(cut: (net: Namespaces, host: number) => Promise<void>): (target: Target) => Promise<Undo> {
   return async ({ cluster, victim }) => {
     const net = netOf(cluster)

@@ -1,4 +1,4 @@
-// Faults of whole nodes: processes that end, stand still, or come back too soon.
+// Process faults: kills, stops, pauses and rapid restarts.
 import { nothingToUndo } from './chaos-fault.ts'
 import type { ChaosFault, Target } from './chaos-fault.ts'
 
@@ -7,7 +7,7 @@ const one = ['leader', 'follower'] as const
 export const nodeFaults: readonly ChaosFault[] = [
   {
     name: 'kill',
-    tells: 'kill -9, and a new process later',
+    tells: 'kill -9, then restart',
     lane: 'nodes',
     aims: one,
     lastsMs: [1_000, 6_000],
@@ -19,7 +19,7 @@ export const nodeFaults: readonly ChaosFault[] = [
   },
   {
     name: 'kill-all',
-    tells: 'kill -9 of all nodes at once, as when the power fails',
+    tells: 'kill -9 of all nodes at once, then restart',
     lane: 'nodes',
     aims: ['all'],
     lastsMs: [0, 1_000],
@@ -31,7 +31,7 @@ export const nodeFaults: readonly ChaosFault[] = [
   },
   {
     name: 'stop',
-    tells: 'an orderly stop, and a new process later',
+    tells: 'graceful stop, then restart',
     lane: 'nodes',
     aims: one,
     lastsMs: [1_000, 4_000],
@@ -43,14 +43,14 @@ export const nodeFaults: readonly ChaosFault[] = [
   },
   {
     name: 'stop-hang',
-    tells: 'an orderly stop that an actor holds up, and a kill in the middle of it',
+    tells: 'kill during a graceful stop that an actor blocks',
     lane: 'nodes',
     aims: one,
     lastsMs: [1_000, 4_000],
     needs: [],
     async begin({ cluster, victim }) {
       const stop = stopped({ cluster, victim }, true)
-      // Heard below; until then it would be nobody's.
+      // Awaited below; this prevents an unhandled rejection until then.
       stop.catch(() => undefined)
       return async () => {
         await cluster.running.get(victim)?.kill()
@@ -74,7 +74,7 @@ export const nodeFaults: readonly ChaosFault[] = [
   },
   {
     name: 'restart-storm',
-    tells: 'killed again as soon as it is up, three times',
+    tells: 'kill and restart three times in a row',
     lane: 'nodes',
     aims: one,
     lastsMs: [0, 500],
@@ -95,7 +95,7 @@ async function stopped(
   hangs: boolean,
 ): Promise<void> {
   const member = cluster.member(victim)
-  // It ends instead of answering.
+  // The process exits without responding.
   await Promise.allSettled([member.ask({ do: 'stop', hangs })])
   await member.ended
 }

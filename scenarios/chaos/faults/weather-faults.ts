@@ -1,19 +1,19 @@
-// Faults of the weather: links that are long, uneven, thin or jammed, for all nodes at once.
+// Network emulation faults, applied to all links: latency, jitter, duplication and bandwidth limits.
 import { netOf } from './chaos-fault.ts'
 import { raiseWeather } from '../ground/weather.ts'
 import type { ChaosFault } from './chaos-fault.ts'
 import type { Weather } from '../ground/weather-link.ts'
 
 export const weatherFaults: readonly ChaosFault[] = [
-  weather('latency', 'each packet takes 50 ms longer', { delayMs: 50 }),
-  weather('jitter', 'each packet takes up to 100 ms longer, so that some overtake others', {
+  weather('latency', 'delays each packet by 50 ms', { delayMs: 50 }),
+  weather('jitter', 'delays each packet by up to 100 ms, reordering some', {
     delayMs: 5,
     jitterMs: 100,
   }),
-  weather('duplicates', 'a fifth of all packets comes twice, some late', { duplicates: 0.2, jitterMs: 10 }),
-  weather('thin', 'each link carries 50 kB a second', { bytesPerSecond: 50_000 }),
-  weather('jam', 'nothing arrives for 0.4 s, then all at once, again and again', { jamMs: 400 }),
-  weather('storm', 'long, uneven, lossy and doubled, all at once', {
+  weather('duplicates', 'duplicates 20% of all packets, with jitter', { duplicates: 0.2, jitterMs: 10 }),
+  weather('thin', 'limits each link to 50 kB/s', { bytesPerSecond: 50_000 }),
+  weather('jam', 'delivers packets in bursts every 0.4 s', { jamMs: 400 }),
+  weather('storm', 'combines latency, jitter, loss and duplication', {
     delayMs: 30,
     jitterMs: 60,
     loss: 0.05,

@@ -1,4 +1,4 @@
-// A grip: what can be done to a process of this run from outside, through the kernel: its share of a core, one of its threads, its files.
+// Injects faults into a process of this run using cgroups, prlimit and strace.
 import { spawn } from 'node:child_process'
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -6,11 +6,10 @@ import { leaveGroup } from './run-record.ts'
 import { processOf } from '../../../node/process-life.ts'
 import type { RunRecord } from './run-record.ts'
 
-/** Where control groups of version 1 are mounted. */
+/** The cgroup v1 mount point. */
 const groups = '/sys/fs/cgroup'
 const periodUs = 100_000
 
-/** Takes back what was done. */
 export type Loosen = () => Promise<void>
 
 export class Grip {
@@ -23,7 +22,7 @@ export class Grip {
     this.#pid = pid
   }
 
-  /** It gets this part of one core. */
+  /** Limits the process to a fraction of one core. */
   async starve(share: number): Promise<Loosen> {
     const path = await this.#group('cpu')
     await writeFile(join(path, 'cpu.cfs_period_us'), String(periodUs))
@@ -32,7 +31,7 @@ export class Grip {
     return () => leaveGroup(path)
   }
 
-  /** Its threads of that name stand still, and no others. */
+  /** Freezes the threads whose names match. */
   async freeze(isMeant: (name: string) => boolean): Promise<Loosen> {
     const path = await this.#group('freezer')
     const tasks = `/proc/${this.#pid}/task`
@@ -44,7 +43,7 @@ export class Grip {
     return () => leaveGroup(path)
   }
 
-  /** It can open no more files and connections than it has open now. */
+  /** Lowers the file descriptor limit to the number currently open. */
   async holdFiles(): Promise<Loosen> {
     const limits = await readFile(`/proc/${this.#pid}/limits`, 'utf8')
     const [, soft = '', hard = ''] = /^Max open files\s+(\d+)\s+(\d+)/m.exec(limits) ?? []
@@ -56,8 +55,8 @@ export class Grip {
   }
 
   /**
-   * Its calls of the system fail or take longer.
-   * @param injection as strace takes it: `fdatasync:error=EIO`
+   * Fails or delays system calls.
+   * @param injection in strace syntax, such as `fdatasync:error=EIO`
    */
   async inject(injection: string): Promise<Loosen> {
     const [calls = ''] = injection.split(':')
@@ -83,10 +82,10 @@ export class Grip {
         if (said.includes('attached')) resolve()
       })
       child.on('error', reject)
-      void ended.then(() => reject(new Error(`strace cannot hold process ${this.#pid}: ${said.trim()}`)))
+      void ended.then(() => reject(new Error(`strace cannot attach to process ${this.#pid}: ${said.trim()}`)))
     })
     return async () => {
-      // Kindly: whoever is killed while it holds a process leaves it stopped.
+      // SIGKILL would leave the traced process stopped.
       child.kill('SIGINT')
       await ended
     }
@@ -103,5 +102,5 @@ export class Grip {
 async function ran(program: string, words: readonly string[]): Promise<void> {
   const child = spawn(program, words, { stdio: 'ignore' })
   const code = await new Promise((resolve, reject) => child.on('error', reject).on('close', resolve))
-  if (code !== 0) throw new Error(`${program} ${words.join(' ')} ended with ${String(code)}`)
+  if (code !== 0) throw new Error(`${program} ${words.join(' ')} exited with ${String(code)}`)
 }

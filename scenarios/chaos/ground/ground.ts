@@ -1,14 +1,14 @@
-// The ground of a run: where its nodes stand, hosts that only this run knows, and what it needs there.
+// The private hosts on which a chaos run starts its nodes.
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import type { RunRecord } from './run-record.ts'
 
 export interface Ground extends AsyncDisposable {
   readonly count: number
-  /** What the run makes is written down here first. */
+  /** Resources are recorded here before they are created. */
   readonly record: RunRecord
-  /** The IP address and the port that the node of a host has, from 1 on. */
+  /** Hosts are numbered from 1. */
   address(host: number): string
   port(host: number): number
-  /** Runs a program of Node.js on a host; `pid` is the program's own. */
+  /** Runs a Node.js program on a host; `pid` is the program's, not a wrapper's. */
   run(host: number, words: readonly string[]): ChildProcessWithoutNullStreams
 }

@@ -1,4 +1,4 @@
-// Loopback: the ground that needs no rights; all nodes stand on this machine's loopback, where no link of theirs can be cut.
+// Runs all nodes on the loopback interface. Needs no privileges, but supports no network faults.
 import { spawn } from 'node:child_process'
 import { createServer } from 'node:net'
 import { processOf } from '../../../node/process-life.ts'
@@ -35,7 +35,7 @@ export class Loopback implements Ground {
 
   run(_host: number, words: readonly string[]): ChildProcessWithoutNullStreams {
     const child = spawn(process.execPath, words)
-    // It ends by itself when this process does, unless it stands still then.
+    // The child exits with this process unless it is paused at that time.
     if (child.pid !== undefined) void this.#note(child.pid)
     return child
   }
@@ -49,7 +49,7 @@ export class Loopback implements Ground {
   }
 }
 
-/** All at once, so that no two are the same. */
+/** Binds all ports at once so that they are distinct. */
 async function freePorts(count: number): Promise<number[]> {
   const servers = await Promise.all(
     Array.from({ length: count }, async () => {

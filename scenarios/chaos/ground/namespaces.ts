@@ -1,4 +1,4 @@
-// Namespaces: several hosts on one machine, each in a network namespace of its own on one bridge, whose links are cut, thinned and mended.
+// Hosts as Linux network namespaces on one bridge, with partitions and packet loss.
 import { execFile, spawn } from 'node:child_process'
 import { promisify } from 'node:util'
 import { RunRecord } from './run-record.ts'
@@ -6,13 +6,13 @@ import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import type { Ground } from './ground.ts'
 
 const command = promisify(execFile)
-/** Nothing outside the namespaces has a way there, so that runs beside each other may have the same. */
+/** Not routable from outside the namespaces, so concurrent runs can use the same subnet. */
 const subnet = '10.91.0'
 const port = 4_001
 
 /**
- * Needs root and iproute2 alone: what is dropped is led astray on the bridge's side of a link (`tc`, clsact) to a device that nobody reads, so
- * the host that sends notices nothing of it, as with a cut wire.
+ * Requires only root and iproute2. Packets are dropped by redirecting them (`tc`, clsact) to an unread device on
+ * the bridge side, so the sender sees no error.
  */
 export class Namespaces implements Ground {
   readonly count: number
@@ -24,7 +24,7 @@ export class Namespaces implements Ground {
     this.record = record
   }
 
-  /** Why there can be none here; undefined if there can. What came of an attempt is taken away again. */
+  /** Creates and removes a trial network. Returns why that failed, or undefined. */
   static async lack(): Promise<string | undefined> {
     if (process.getuid?.() !== 0) return 'network namespaces need root'
     try {
@@ -33,11 +33,11 @@ export class Namespaces implements Ground {
       await net.heal()
       return undefined
     } catch (error) {
-      return `ip and tc cannot make what is needed: ${error instanceof Error ? error.message.trim() : String(error)}`
+      return `ip and tc cannot set up the network: ${error instanceof Error ? error.message.trim() : String(error)}`
     }
   }
 
-  /** Makes hosts 1 to `count`; what a run that has died left behind is taken away first. */
+  /** Creates hosts 1 to `count`, after cleaning up crashed runs. */
   static async open(count: number): Promise<Namespaces> {
     await RunRecord.reap()
     const net = new Namespaces(count, await RunRecord.begin())
@@ -54,24 +54,23 @@ export class Namespaces implements Ground {
     return `${subnet}.${host}`
   }
 
-  /** Each has its host to itself. */
+  /** All hosts use the same port. */
   port(): number {
     return port
   }
 
-  /** Runs a program of Node.js on a host; `pid` is the program's own. */
   run(host: number, words: readonly string[]): ChildProcessWithoutNullStreams {
     const { PATH = '', HOME = '' } = process.env
     const program = ['netns', 'exec', this.hostName(host), process.execPath, ...words]
     return spawn('ip', program, { env: { PATH, HOME, LANG: 'C.UTF-8' } })
   }
 
-  /** From now on nothing that `from` sends reaches `to`. */
+  /** Drops packets in one direction. */
   async cutWay(from: number, to: number): Promise<void> {
     await this.#stray(from, 'ingress', `u32 match ip dst ${this.address(to)}/32`)
   }
 
-  /** Both ways. */
+  /** Drops packets in both directions. */
   async cut(one: number, other: number): Promise<void> {
     await this.cutWay(one, other)
     await this.cutWay(other, one)
@@ -81,15 +80,15 @@ export class Namespaces implements Ground {
     for (let other = 1; other <= this.count; other++) if (other !== host) await this.cut(host, other)
   }
 
-  /** Loses a part of what a host sends. */
+  /** Drops a fraction of a host's outbound packets. */
   async lose(host: number, part: number): Promise<void> {
     const most = Math.round(2 ** 32 * part)
-    // Loads a random number, compares, takes or leaves: the kernel's oldest filter language has no more, and needs no compiler.
+    // Classic BPF, which needs no compiler: load a random number and match if it is below the threshold.
     const code = `4,32 0 0 4294963256,53 1 0 ${most},6 0 0 4294967295,6 0 0 0`
     await this.#stray(host, 'ingress', `bpf bytecode ${code}`)
   }
 
-  /** Nobody can begin a TCP connection to a host any more, as behind a NAT; what it begins itself is answered. */
+  /** Blocks inbound TCP connections like a NAT; outbound connections still work. */
   async closeInbound(host: number): Promise<void> {
     await this.#stray(host, 'egress', 'u32 match ip protocol 6 0xff match u8 0x02 0x12 at 33')
   }
@@ -108,7 +107,7 @@ export class Namespaces implements Ground {
     ])
   }
 
-  /** Takes all back that was cut, lost or closed; links that are down stay so. */
+  /** Removes all filters. Links that are down stay down. */
   async heal(): Promise<void> {
     for (let host = 1; host <= this.count; host++) {
       for (const way of ['ingress', 'egress'])
@@ -116,7 +115,7 @@ export class Namespaces implements Ground {
     }
   }
 
-  /** The host's cable is pulled: it sees that itself. */
+  /** Takes the link down, which the host can detect. */
   async pull(host: number): Promise<void> {
     await command('ip', ['link', 'set', this.#linkName(host), 'down'])
   }
@@ -125,7 +124,7 @@ export class Namespaces implements Ground {
     await command('ip', ['link', 'set', this.#linkName(host), 'up'])
   }
 
-  /** Takes all away; programs that still run there are killed. */
+  /** Removes the network and kills the processes in it. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.record.clear()
   }
@@ -135,7 +134,7 @@ export class Namespaces implements Ground {
     return `${this.record.prefix}h${host}`
   }
 
-  /** The bridge's end of a host's cable. */
+  /** The bridge side of a host's veth pair. */
   #linkName(host: number): string {
     return `${this.record.prefix}v${host}`
   }
@@ -144,7 +143,7 @@ export class Namespaces implements Ground {
     return `${this.record.prefix}b`
   }
 
-  /** Where goes what is dropped. */
+  /** The device that receives dropped packets. */
   get #sink(): string {
     return `${this.record.prefix}x`
   }
@@ -165,7 +164,7 @@ export class Namespaces implements Ground {
       { made: 'device', name: sink },
       ...hosts.map((name) => ({ made: 'namespace', name }) as const),
     )
-    // Nobody groups what is sent to all: the hosts' multicast reaches all of them.
+    // Disable snooping so that multicast reaches all hosts.
     await ip(`link add ${bridge} type bridge mcast_snooping 0`)
     await ip(`link set ${bridge} up`)
     await ip(`link add ${sink} type veth peer name ${sink}y`)

@@ -1,4 +1,4 @@
-// Needs: what faults take of the machine beyond processes, and whether it is there; found out by trying.
+// Probes for the host capabilities that faults require.
 import { Grip } from './grip.ts'
 import { Namespaces } from './namespaces.ts'
 import { raiseWeather } from './weather.ts'
@@ -6,20 +6,19 @@ import { RunRecord } from './run-record.ts'
 import { spawn } from 'node:child_process'
 import type { Loosen } from './grip.ts'
 
-/** What a fault may need. */
 export type Need = keyof typeof probes
 
-/** Each says why it cannot be had; undefined if it can. */
+/** Each probe returns why the capability is unavailable, or undefined. */
 const probes = {
   namespaces: () => Namespaces.lack(),
-  'cpu-groups': () => lackOf('no control group of version 1 limits cores', (grip) => grip.starve(0.5)),
-  freezer: () => lackOf('no control group of version 1 freezes threads', (grip) => grip.freeze(() => true)),
+  'cpu-groups': () => lackOf('the cgroup v1 cpu controller is unavailable', (grip) => grip.starve(0.5)),
+  freezer: () => lackOf('the cgroup v1 freezer is unavailable', (grip) => grip.freeze(() => true)),
   prlimit: () => lackOf('prlimit cannot change a limit', (grip) => grip.holdFiles()),
   weather: lackOfWeather,
-  strace: () => lackOf('strace cannot hold a process', (grip) => grip.inject('fdatasync:error=EIO')),
+  strace: () => lackOf('strace cannot attach to a process', (grip) => grip.inject('fdatasync:error=EIO')),
 } as const satisfies Readonly<Record<string, () => Promise<string | undefined>>>
 
-/** Of those that are not there, why. */
+/** Maps each missing capability to the reason. */
 export async function lacksOf(needs: Iterable<Need>): Promise<ReadonlyMap<Need, string>> {
   const lacks = new Map<Need, string>()
   for (const need of new Set(needs)) {
@@ -38,11 +37,11 @@ async function lackOfWeather(): Promise<string | undefined> {
     await calm()
     return undefined
   } catch (error) {
-    return `no packets can be carried by hand: ${error instanceof Error ? error.message : String(error)}`
+    return `network emulation is unavailable: ${error instanceof Error ? error.message : String(error)}`
   }
 }
 
-/** Tries it on a process that does nothing. */
+/** Tries the operation on an idle process. */
 async function lackOf(what: string, take: (grip: Grip) => Promise<Loosen>): Promise<string | undefined> {
   const record = await RunRecord.begin()
   const child = spawn('sleep', ['60'], { stdio: 'ignore' })

@@ -1,4 +1,4 @@
-// A run record: what a run has made on this machine, written down before it is made, so that it is taken away also when the run has died.
+// A write-ahead record of the OS resources that a run creates, so they can be cleaned up after a crash.
 import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { lstat, mkdir, readdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises'
@@ -9,32 +9,31 @@ import { Fault } from '../../../runtime/fault.ts'
 import { isRunning, thisProcess } from '../../../node/process-life.ts'
 import type { ProcessName } from '../../../node/process-life.ts'
 
-/** One thing that a run has made; whoever undoes it twice does no harm. */
+/** A resource created by a run. Removal is idempotent. */
 export type Trace =
-  /** A network namespace: what runs in it is killed. */
+  /** Removal kills the processes in the namespace. */
   | { readonly made: 'namespace'; readonly name: string }
   | { readonly made: 'device'; readonly name: string }
-  /** A control group of version 1: what is in it is thawed and goes back to its parent. */
+  /** A v1 cgroup. Removal thaws its tasks and moves them to the parent. */
   | { readonly made: 'group'; readonly path: string }
   | { readonly made: 'mount'; readonly path: string }
-  /** A process that nothing else finds. */
+  /** A process outside any namespace. */
   | { readonly made: 'process'; readonly process: ProcessName }
 
 interface Kept {
-  /** Whose run it is. */
   readonly owner: ProcessName
   readonly traces: readonly Trace[]
 }
 
 const user = process.getuid?.() ?? 0
-/** Where the records are. What is written there is undone, so it has to be this user's own. */
+/** Cleanup acts on these records, so only the current user may be able to write them. */
 const place = join(tmpdir(), `troupe-chaos-${user}`)
 const command = promisify(execFile)
 
 export class RunRecord {
-  /** Begins the names of all that the run makes; Linux takes 15 characters for a device. */
+  /** Prefix of all resource names. Linux limits device names to 15 characters. */
   readonly prefix: string
-  /** Where the run keeps its files; it goes with the rest. */
+  /** Working folder, removed on cleanup. */
   readonly folder: string
   readonly #owner: ProcessName
   readonly #traces: Trace[]
@@ -55,7 +54,7 @@ export class RunRecord {
     return record
   }
 
-  /** Takes away what runs have left whose process is gone. @returns how many runs that were */
+  /** Cleans up runs whose process has exited. @returns the number of runs */
   static async reap(): Promise<number> {
     let count = 0
     for (const name of (await isOurs()) ? await readdir(place) : []) {
@@ -67,14 +66,14 @@ export class RunRecord {
     return count
   }
 
-  /** Resolves once it is written: what is to be made may be made then. */
+  /** Await this before creating the resources. */
   async note(...traces: readonly Trace[]): Promise<void> {
     this.#traces.push(...traces)
     this.#written = this.#written.then(() => this.#write())
     await this.#written
   }
 
-  /** Undoes all, the last first, and forgets the run. What is not there any more is no trouble. */
+  /** Removes the resources in reverse order, then the record. Ignores missing resources. */
   async clear(): Promise<void> {
     for (const trace of this.#traces.toReversed()) await undo(trace)
     await rm(this.folder, { recursive: true, force: true })
@@ -92,7 +91,7 @@ async function undo(trace: Trace): Promise<void> {
     case 'namespace': {
       const pids = await output('ip', ['netns', 'pids', trace.name])
       for (const pid of pids.split('\n').filter(Boolean)) end(Number(pid))
-      // The end of each cable that is in the namespace goes with it, and the other one too.
+      // Deleting the namespace also deletes both ends of its veth pairs.
       await output('ip', ['netns', 'del', trace.name])
       return
     }
@@ -110,7 +109,7 @@ async function undo(trace: Trace): Promise<void> {
   }
 }
 
-/** Thaws what is in a control group, gives it back to the group above, and removes the group. */
+/** Thaws a cgroup's tasks, moves them to the parent, and removes the cgroup. */
 export async function leaveGroup(path: string): Promise<void> {
   await put(join(path, 'freezer.state'), 'THAWED')
   const tasks = await text(join(path, 'tasks'))
@@ -118,7 +117,7 @@ export async function leaveGroup(path: string): Promise<void> {
   await rmdir(path).catch(() => undefined)
 }
 
-/** Only where the file is there: not every kind of group has each. */
+/** Skips missing files, which differ by controller. */
 async function put(file: string, value: string): Promise<void> {
   await writeFile(file, value, { flag: 'r+' }).catch(() => undefined)
 }
@@ -131,7 +130,7 @@ async function output(program: string, words: readonly string[]): Promise<string
   }
 }
 
-/** Whether nobody else has made the folder or can write there. */
+/** Whether the folder is owned by, and writable only by, the current user. */
 async function isOurs(): Promise<boolean> {
   const found = await lstat(place).catch(() => undefined)
   return found?.isDirectory() === true && found.uid === user && (found.mode & 0o022) === 0
@@ -140,7 +139,7 @@ async function isOurs(): Promise<boolean> {
 function foreign(): Fault {
   return new Fault(
     'disk-failed',
-    `Cannot keep the record of a run in ${place}: it is not a folder of this user alone`,
+    `Cannot store the run record in ${place}: the folder is not private to this user`,
     {
       hint: 'Remove it, or set TMPDIR to a folder of your own.',
       details: { trouble: 'forbidden' },
@@ -164,6 +163,6 @@ function end(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL')
   } catch {
-    // It has ended by itself.
+    // Already exited.
   }
 }

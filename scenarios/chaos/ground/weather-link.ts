@@ -1,26 +1,26 @@
-// A weather link: one way between two hosts in bad weather; decides of each packet when it arrives, how often, or never.
+// Computes delay, loss and duplication for each packet on a one-way link.
 import type { Random } from '../../../runtime/random.ts'
 
-/** What leaves out a part has none of it. */
+/** Omitted impairments are disabled. */
 export interface Weather {
   readonly delayMs?: number
-  /** Each packet takes up to so much longer, by itself: so some overtake others. */
+  /** Maximum random extra delay per packet; causes reordering. */
   readonly jitterMs?: number
-  /** Parts of all packets, 0 to 1. */
+  /** Probabilities, 0 to 1. */
   readonly loss?: number
   readonly duplicates?: number
   readonly bytesPerSecond?: number
-  /** For so long nothing arrives, then all at once, again and again. */
+  /** Holds packets and releases them in bursts at this interval. */
   readonly jamMs?: number
 }
 
-/** What waits longer for its turn on a thin link is dropped, as a router with a full buffer would. */
+/** A rate-limited link drops packets that would queue longer than this. */
 const queueMsMax = 500
 
 export class WeatherLink {
   readonly #weather: Weather
   readonly #random: Random
-  /** When the link has sent all that it was given. */
+  /** When the send queue becomes empty. */
   #freeAtMs = 0
 
   constructor(weather: Weather, random: Random) {
@@ -28,7 +28,7 @@ export class WeatherLink {
     this.#random = random
   }
 
-  /** @returns the times at which it arrives; none if it is lost */
+  /** @returns the arrival times; empty if the packet is lost */
   arrivals(nowMs: number, bytes: number): number[] {
     const { loss = 0, duplicates = 0 } = this.#weather
     if (this.#random.next() < loss) return []

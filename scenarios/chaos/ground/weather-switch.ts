@@ -1,4 +1,4 @@
-// A weather switch: a program that carries the packets between hosts by way of devices of its own, each as late, often or seldom as the weather wants.
+// A program that forwards packets between TUN devices under emulated network conditions.
 import { closeSync, openSync, read, writeSync } from 'node:fs'
 import { dlopen } from 'node:ffi'
 import { seededRandom } from '../../../runtime/random.ts'
@@ -6,13 +6,13 @@ import { SystemClock } from '../../../node/system-clock.ts'
 import { WeatherLink } from './weather-link.ts'
 import type { Weather } from './weather-link.ts'
 
-/** TUNSETIFF, and a device of IP packets without a head of its own; from the kernel's if_tun.h. */
+/** TUNSETIFF and IFF_TUN | IFF_NO_PI, from if_tun.h. */
 const setInterface = 0x400454ca
 const plainPackets = 0x1001
-/** Bytes of a device's name in that request. */
+/** IFNAMSIZ. */
 const nameBytes = 16
 const packetBytesMax = 65_536
-/** Where an IPv4 head has the last number of the receiver's address, which is the number of its host. */
+/** Offset of the last octet of the IPv4 destination, which is the host number. */
 const receiverAt = 19
 
 const [names = '', weather = '', seed = ''] = process.argv.slice(2)
@@ -20,7 +20,7 @@ const clock = new SystemClock()
 const random = seededRandom(seed)
 const devices = names.split(',').map(openDevice)
 for (const [index, device] of devices.entries()) carry(index + 1, device)
-// The devices are there: they can be given to their hosts.
+// The devices can now be moved into their namespaces.
 process.stdout.write('ready\n')
 process.stdin.on('close', () => process.exit(0)).resume()
 
@@ -34,10 +34,10 @@ function openDevice(name: string): number {
   })
   if (functions.ioctl(device, BigInt(setInterface), request) === 0) return device
   closeSync(device)
-  throw new Error(`the kernel makes no device ${name}`)
+  throw new Error(`cannot create TUN device ${name}`)
 }
 
-/** Reads what a host sends, packet by packet. */
+/** Forwards the packets that one host sends. */
 function carry(from: number, device: number): void {
   const links = new Map<number, WeatherLink>()
   const packet = Buffer.alloc(packetBytesMax)

@@ -1,4 +1,4 @@
-// Weather: for a while all packets between the hosts of a network go through a switch that delays, loses and doubles them.
+// Temporarily routes traffic between hosts through a switch that delays, drops and duplicates packets.
 import { execFile, spawn } from 'node:child_process'
 import { promisify } from 'node:util'
 import { processOf } from '../../../node/process-life.ts'
@@ -10,8 +10,8 @@ import type { Weather } from './weather-link.ts'
 const command = promisify(execFile)
 
 /**
- * Each host gets a device of the switch, and a route over it to each other host. Connections go on: only their packets take another way.
- * Without the switch the devices are gone, and the routes with them.
+ * Gives each host a TUN device and routes to the other hosts. Open connections survive. The devices and routes
+ * disappear when the switch exits.
  */
 export async function raiseWeather(net: Namespaces, weather: Weather, seed: string): Promise<Loosen> {
   const hosts = Array.from({ length: net.count }, (_, index) => index + 1)
@@ -41,7 +41,7 @@ async function startSwitch({ record }: Namespaces, words: readonly string[]): Pr
   })
   await new Promise<void>((resolve, reject) => {
     child.stdout.once('data', () => resolve())
-    void ended.then(() => reject(new Error(`the weather switch ended: ${said.trim().slice(0, 500)}`)))
+    void ended.then(() => reject(new Error(`the packet switch exited: ${said.trim().slice(0, 500)}`)))
   })
   return async () => {
     child.kill('SIGKILL')

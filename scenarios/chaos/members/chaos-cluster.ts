@@ -1,4 +1,4 @@
-// A cluster under test: one node on each host, each a process, and roots that all of them speak to.
+// The cluster under test: one node process per host, each sending to all roots.
 import { join } from 'node:path'
 import { Ear } from './ear.ts'
 import { inOrder } from '../../testing/run-log.ts'
@@ -11,18 +11,18 @@ import type { Letters } from './ledger.ts'
 import type { MemberOrder, MemberPlan } from './member.ts'
 import type { RunEvent, RunLine, RunLog } from '../../testing/run-log.ts'
 
-/** A machine with too much to do may need it. */
+/** Allows for an overloaded machine. */
 const startMs = 90_000
 
 export interface Convergence {
   readonly isReached: boolean
   readonly afterMs: number
-  /** What was missing at the end. */
+  /** Problems that remained. */
   readonly lacks: readonly string[]
 }
 
 export interface ChaosClusterOptions {
-  /** Between two messages of a node to a root. */
+  /** Message interval per node and root. */
   readonly driveEveryMs?: number
   readonly threads?: number
 }
@@ -36,7 +36,6 @@ export class ChaosCluster implements AsyncDisposable {
   readonly roots: string[] = []
   /** Durable roots that pay each other. */
   readonly ledgers: string[] = []
-  /** Those that run, by name. */
   readonly running: Map<string, MemberProcess> = new Map()
   readonly #options: ChaosClusterOptions
   readonly #sketches = new Map<string, { readonly host: number; readonly sketch: Sketch }>()
@@ -48,19 +47,19 @@ export class ChaosCluster implements AsyncDisposable {
     this.#options = options
   }
 
-  /** All that are to be members, whether they run or not. */
+  /** All expected members, running or not. */
   get names(): string[] {
     return [...this.#sketches.keys()].toSorted()
   }
 
-  /** What all have seen so far. */
+  /** The merged log of all processes. */
   get log(): RunLog {
     return inOrder([...this.#own, ...this.#lives.flatMap(({ lines }) => lines)])
   }
 
   member(name: string): MemberProcess {
     const found = this.running.get(name)
-    if (found === undefined) throw new Error(`${name} does not run`)
+    if (found === undefined) throw new Error(`${name} is not running`)
     return found
   }
 
@@ -68,12 +67,12 @@ export class ChaosCluster implements AsyncDisposable {
     return this.#sketches.get(name)?.host ?? 0
   }
 
-  /** Writes a line of the run itself. */
+  /** Logs an event of the controller. */
   note(event: RunEvent, node = 'run'): void {
     this.#own.push({ atMs: machineMs(), node, ...event })
   }
 
-  /** Starts a node that has no keys yet: the first founds the cluster, the others get a token from it. */
+  /** Starts a new node. The first one creates the cluster; the others join with a token. */
   async start(
     name: string,
     host: number,
@@ -98,7 +97,7 @@ export class ChaosCluster implements AsyncDisposable {
     return `${this.#place(host)}${peer === '' ? '' : `/p2p/${peer}`}`
   }
 
-  /** Starts the process of a node again that has its keys. */
+  /** Restarts a node with its existing keys. */
   async restart(name: string): Promise<MemberProcess> {
     const known = this.#sketches.get(name)
     if (known === undefined) throw new Error(`${name} never ran`)
@@ -111,19 +110,19 @@ export class ChaosCluster implements AsyncDisposable {
     await this.member(name).kill()
   }
 
-  /** Kills a node that is not to come back. */
+  /** Kills a node permanently. */
   async remove(name: string): Promise<void> {
     this.#sketches.delete(name)
     await this.kill(name)
   }
 
-  /** Nobody speaks any more; resolves once all that was asked has ended. */
+  /** Stops the workload and waits for pending asks. */
   async rest(): Promise<void> {
-    // What one has handled for another may be written after the other had its answer: what comes before a second answer is all.
+    // A receiver's log line may arrive after the sender's response; the second round flushes those lines.
     for (let time = 0; time < 2; time++) await this.#each({ do: 'rest' })
   }
 
-  /** Spawns roots, as many on each of these nodes, and lets all nodes speak to all of them from now on. */
+  /** Spawns `each` roots per node and starts sending to them from all nodes. */
   async populate(each: number, names: readonly string[] = [...this.running.keys()]): Promise<void> {
     for (const name of names) {
       const { host } = this.member(name)
@@ -132,7 +131,7 @@ export class ChaosCluster implements AsyncDisposable {
     await this.#each(this.#drive())
   }
 
-  /** Gives each node a ledger: from now on they pay each other, all nodes race for names, and all speak to entities as well. */
+  /** Spawns one ledger per node and starts the payment, name race and entity workloads. */
   async endow(): Promise<void> {
     this.roots.push('sprite/one', 'sprite/two')
     for (const [name, member] of this.running) {
@@ -144,8 +143,8 @@ export class ChaosCluster implements AsyncDisposable {
   }
 
   /**
-   * Waits until each ledger answers and what they have sent each other has come, and writes down what they have.
-   * @returns those that do not answer
+   * Waits until all ledgers respond and all payments are delivered, then logs their contents.
+   * @returns the unresponsive ledgers
    */
   async audit(ms: number): Promise<readonly string[]> {
     const untilMs = machineMs() + ms
@@ -158,15 +157,16 @@ export class ChaosCluster implements AsyncDisposable {
     return this.ledgers.filter((ledger) => !found.some(({ by }) => by === ledger))
   }
 
-  /** Whether each node sees all as up, may act and has had an answer from each root since then. */
+  /** Empty if every node sees all members up, holds a lease, and has a reply from every root since `sinceMs`. */
   lacks(sinceMs: number): string[] {
     const { names } = this
     return names.flatMap((name) => {
       const member = this.running.get(name)
       const { status } = member ?? {}
-      if (member === undefined || status === undefined || status.atMs < sinceMs) return `${name} says nothing`
+      if (member === undefined || status === undefined || status.atMs < sinceMs)
+        return `${name} has not reported its status`
       if (status.up.join() !== names.join()) return `${name} sees ${status.up.join() || 'nobody'}`
-      if (!status.mayAct) return `${name} may not act`
+      if (!status.mayAct) return `${name} has no lease`
       const answered = rootsAnswered(member.lines, sinceMs)
       const silent = this.roots.filter((root) => !answered.has(root))
       return silent.length > 0 ? `${name} has no answer from ${silent.join(' ')}` : []
@@ -178,7 +178,7 @@ export class ChaosCluster implements AsyncDisposable {
     return { isReached, afterMs: machineMs() - sinceMs, lacks: this.lacks(sinceMs) }
   }
 
-  /** Who leads, as most say; undefined if nobody knows. */
+  /** The leader reported by most nodes, if any. */
   get leader(): string | undefined {
     const said = [...this.running.values()].flatMap(({ status }) => status?.leader ?? [])
     const counts = Object.entries(Object.groupBy(said, (name) => name))
@@ -225,7 +225,7 @@ export class ChaosCluster implements AsyncDisposable {
     const isUp = await this.ear.until(() => member.isUp || member.isOver, startMs)
     if (isUp && !member.isOver) return member
     const broken = member.lines.flatMap((line) => (line.type === 'note' ? [line.why ?? line.kind] : []))
-    // What is not up in time must not stand in the way of the next process.
+    // Free the port and folder for the next process.
     await member.kill()
     throw new Error(`${name} is not up: ${broken.join(' ')} ${member.trouble}`)
   }
@@ -251,7 +251,7 @@ export class ChaosCluster implements AsyncDisposable {
 function rootsAnswered(lines: readonly RunLine[], sinceMs: number): Set<string> {
   const replied = new Set<unknown>()
   const answered = new Set<string>()
-  // What was said last is at the end: from there it is never far.
+  // Scan backwards: only recent lines matter.
   for (let index = lines.length - 1; index >= 0; index--) {
     const line = lines[index]
     if (line === undefined || line.atMs < sinceMs) break

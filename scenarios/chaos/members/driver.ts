@@ -1,4 +1,4 @@
-// A driver: speaks to roots all the time, from one process, and writes down what it has sent and asked and what came of it.
+// Sends a steady stream of tells and asks to roots, and logs the results.
 import { Fault } from '../../../runtime/fault.ts'
 import { pauseBorneMsMax } from '../../testing/accuracy-of.ts'
 import { say } from './witnessed.ts'
@@ -8,9 +8,9 @@ import type { Alarm, Clock } from '../../../runtime/clock.ts'
 import type { Node } from '../../../node/node.ts'
 import type { Ref } from 'troupe'
 
-/** How long each ask may take. */
+/** Ask timeout. */
 export const askMs = 2_000
-/** Of so many messages one is an ask. */
+/** Every nth message is an ask. */
 const asksEvery = 5
 
 export class Driver {
@@ -26,13 +26,13 @@ export class Driver {
     this.#node = node
     this.#clock = clock
     this.#stillness = new Stillness(clock, (ms) => {
-      // Beyond that others may take it for lost, whoever is to blame.
+      // A longer pause justifies removing the node, whatever its cause.
       if (ms > pauseBorneMsMax) say({ type: 'note', kind: 'node-still', why: String(Math.ceil(ms)) })
     })
     this.#from = `${node.name}-${process.pid}`
   }
 
-  /** Speaks to these from now on, and to no others. */
+  /** Replaces the set of target roots. */
   start(roots: readonly string[], everyMs: number): void {
     this.#alarm?.cancel()
     const turn = (): void => {
@@ -53,7 +53,6 @@ export class Driver {
     return definition === sprite.name ? this.#node.entity(sprite, key) : this.#node.find(root)
   }
 
-  /** Of so many messages one is an ask. */
   speak(root: string): void {
     const ref = this.#refOf(root)
     if (ref === undefined) return

@@ -1,16 +1,16 @@
-// An ear: whoever waits for something that is heard of from other processes.
+// Waits for conditions that depend on the output of other processes.
 import { SystemClock } from '../../../node/system-clock.ts'
 
 export class Ear {
   readonly #waits = new Set<() => void>()
   readonly #clock = new SystemClock()
 
-  /** Something was heard: all who wait look again. */
+  /** Re-evaluates all pending conditions. */
   readonly heard = (): void => {
     for (const look of this.#waits) look()
   }
 
-  /** @returns false if it has not come true in time */
+  /** @returns false on timeout */
   async until(isSo: () => boolean, ms: number): Promise<boolean> {
     if (isSo()) return true
     return await new Promise((resolve) => {
@@ -27,7 +27,6 @@ export class Ear {
     })
   }
 
-  /** Lets time pass. */
   async pass(ms: number): Promise<void> {
     await this.until(() => false, ms)
   }

@@ -1,4 +1,4 @@
-// An intruder: a program that knows a node's address and nothing else; it opens connections, and sends garbage, half a greeting, or nothing.
+// An unauthenticated client that connects to a test node and sends garbage, a partial handshake, or nothing.
 import { connect } from 'node:net'
 import { seededRandom } from '../../../runtime/random.ts'
 import type { Random } from '../../../runtime/random.ts'
@@ -8,10 +8,10 @@ const socketsAtOnce = 40
 const random = seededRandom(seed)
 
 for (let count = 0; count < socketsAtOnce; count++) intrude()
-// Whoever has started it is gone.
+// Exit with the parent process.
 process.stdin.on('close', () => process.exit(0)).resume()
 
-/** One connection after the other; a refused one is followed by the next as well. */
+/** Reconnects whenever the connection is closed or refused. */
 function intrude(): void {
   const socket = connect(Number(port), host, () => {
     const bytes = garbage(random)
@@ -24,7 +24,7 @@ function intrude(): void {
 
 function garbage(source: Random): Uint8Array | undefined {
   const bytes = Uint8Array.from({ length: 1 + source.integer(4_096) }, () => source.integer(256))
-  // The head of a TLS record that carries a greeting of up to 64 KiB, most of which never comes.
+  // A TLS record header announcing a ClientHello of up to 64 KiB, most of which is never sent.
   const greeting = Uint8Array.of(22, 3, 1, source.integer(256), source.integer(256), 1, ...bytes)
   return [undefined, bytes, greeting][source.integer(3)]
 }

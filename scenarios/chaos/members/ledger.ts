@@ -1,4 +1,4 @@
-// A ledger: a durable root that pays others by reliable messages, and knows at the end whom it has paid and who has paid it.
+// A durable root that pays others with reliable messages and records the payments it sent and received.
 import { defineActor } from 'troupe'
 import type { Ref } from 'troupe'
 
@@ -12,7 +12,7 @@ interface Paid {
   readonly to: string
 }
 
-/** Each in the order in which it was written. */
+/** Both lists are in commit order. */
 export interface Letters {
   readonly sent: readonly Paid[]
   readonly taken: readonly string[]
@@ -29,7 +29,7 @@ export const ledger = defineActor('ledger', {
     },
   },
   on: {
-    /** The reply says that it is safe: it was paid, and the other will get it. */
+    /** The reply acknowledges that the payment is durable and will be delivered. */
     async pay(self, { id, to }: Payment) {
       to.tell('take', id, { reliable: true })
       await self.persist('paid', { id, to: to.path })

@@ -1,4 +1,4 @@
-// The machine's clock: monotonic, the same in all processes, untouched by a wall clock that jumps.
+// A monotonic clock shared by all processes on the machine.
 
 export function machineMs(): number {
   return Number(process.hrtime.bigint() / 1_000n) / 1_000

@@ -1,7 +1,7 @@
-// A member's line: what the process of a node writes on its standard output, for the log of the run or for the run itself.
+// The JSON lines that a member process writes to stdout.
 import type { RunLine, Seen } from '../../testing/run-log.ts'
 
-/** How things stand; said again and again, and no part of the log. */
+/** Periodic status; not part of the run log. */
 export interface Status extends Seen {
   readonly type: 'status'
   readonly mayAct: boolean
@@ -11,13 +11,13 @@ export interface Status extends Seen {
   readonly ways: readonly (readonly [peer: string, way?: string, address?: string])[]
 }
 
-/** It is a member, with these keys. */
+/** The node has joined with this peer id. */
 export interface Up extends Seen {
   readonly type: 'up'
   readonly peer: string
 }
 
-/** To an order. */
+/** The response to a request. */
 export interface Answer extends Seen {
   readonly type: 'answer'
   readonly number: number

@@ -1,4 +1,4 @@
-// A member's process: one node in a namespace, as the run that has started it sees it.
+// The controller's handle on one node process.
 import { programWords } from './program-words.ts'
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import type { MemberOrder, MemberPlan } from './member.ts'
@@ -6,7 +6,7 @@ import type { Ground } from '../ground/ground.ts'
 import type { MemberLine, Status } from './member-line.ts'
 import type { RunLine } from '../../testing/run-log.ts'
 
-/** What a process has said at last when it failed. */
+/** Length of the retained stderr tail. */
 const troubleCharacters = 4_000
 
 export class MemberProcess {
@@ -15,11 +15,11 @@ export class MemberProcess {
   /** Its part of the run's log. */
   readonly lines: RunLine[] = []
   readonly ended: Promise<void>
-  /** How things stood when it said so last. */
+  /** The last reported status. */
   status: Status | undefined = undefined
   peer = ''
   isOver = false
-  /** Somebody has ended it, or has told it to end. */
+  /** Whether the run has killed or stopped the process. */
   isMeantToEnd = false
   readonly #child: ChildProcessWithoutNullStreams
   readonly #answers = new Map<number, PromiseWithResolvers<unknown>>()
@@ -28,7 +28,7 @@ export class MemberProcess {
   #rest = ''
   #trouble = ''
 
-  /** @param heard is called after each piece of what it says */
+  /** @param heard called after each chunk of output */
   constructor(ground: Ground, host: number, plan: MemberPlan, heard: () => void) {
     this.name = plan.name
     this.host = host
@@ -43,19 +43,19 @@ export class MemberProcess {
       this.#child.on('close', () => {
         this.isOver = true
         for (const answer of this.#answers.values())
-          answer.reject(new Error(`${this.name} has ended: ${this.trouble}`))
+          answer.reject(new Error(`${this.name} has exited: ${this.trouble}`))
         this.#heard()
         resolve()
       })
     })
   }
 
-  /** How it speaks with another: `direct` or `relayed`. */
+  /** The connection type: `direct` or `relayed`. */
   wayTo({ peer }: MemberProcess): string | undefined {
     return this.#streamTo(peer)?.[1]
   }
 
-  /** Over which of these relays. */
+  /** The relay in use for this peer. */
   relayTo({ peer }: MemberProcess, relays: readonly MemberProcess[]): MemberProcess | undefined {
     const address = this.#streamTo(peer)?.[2] ?? ''
     return relays.find((relay) => address.includes(`/p2p/${relay.peer}/p2p-circuit`))
@@ -74,7 +74,7 @@ export class MemberProcess {
   }
 
   async ask(order: MemberOrder): Promise<unknown> {
-    if (this.isOver) throw new Error(`${this.name} has ended: ${this.trouble}`)
+    if (this.isOver) throw new Error(`${this.name} has exited: ${this.trouble}`)
     if (order.do === 'stop') this.isMeantToEnd = true
     const number = ++this.#orders
     const answer = Promise.withResolvers<unknown>()

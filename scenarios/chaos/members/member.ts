@@ -1,4 +1,4 @@
-// A member: the program of one node of the runs in network namespaces; it does what it is told on its standard input, and writes what it sees.
+// Entry point of a chaos node process. Reads requests from stdin and logs events to stdout.
 import { createInterface } from 'node:readline'
 import { joinCluster, foundCluster, makeToken } from '../../../node/trust/cluster-verbs.ts'
 import { callDesk } from '../../../node/cluster/call-desk.ts'
@@ -24,39 +24,39 @@ import type { Misdeed } from './misdeeds.ts'
 import type { Node } from '../../../node/node.ts'
 import type { TrustVerbOptions } from '../../../node/trust/cluster-verbs.ts'
 
-/** What a process is told when it starts. */
+/** Startup configuration. */
 export interface MemberPlan {
   readonly name: string
-  /** Which life of the node this is, for the log. */
+  /** The incarnation label used in the log. */
   readonly life: string
   readonly cluster: ClusterOptions
   readonly threads?: number
-  /** Of the trust in the folder, if there is none yet: found the cluster, or join it by this token. */
+  /** On first start: create the cluster, or join it with a token. */
   readonly trust?: 'found' | { readonly token: string }
 }
 
-/** Whom it is to speak to from now on, and how often. */
+/** Workload targets and message interval. */
 export interface Drive {
   readonly roots: readonly string[]
   readonly ledgers: readonly string[]
   readonly everyMs: number
 }
 
-/** What a process is asked; it answers with a line of type `answer` and the same number. */
+/** Each request gets an `answer` line with the same number. */
 export type MemberOrder =
   | { readonly do: 'token'; readonly addresses: readonly string[]; readonly kind: JoinKind }
   | { readonly do: 'spawn'; readonly root: string; readonly on: string; readonly isDurable?: boolean }
   | ({ readonly do: 'drive' } & Drive)
-  /** What a ledger has sent and taken. */
+  /** Reads a ledger's sent and received payments. */
   | { readonly do: 'letters'; readonly ledger: string }
   | { readonly do: 'rest' }
-  /** In an orderly way; an actor that does not end may hold it up. */
+  /** Graceful stop; with `hangs`, an actor blocks it. */
   | { readonly do: 'stop'; readonly hangs: boolean }
   | Misdeed
 
 const passphrase = 'of a run in a namespace'
 const statusEveryMs = 100
-/** A payment for so many rounds of messages. */
+/** Message rounds per payment. */
 const paysEvery = 5
 const clock = new SystemClock()
 const plan = JSON.parse(process.argv[2] ?? '') as MemberPlan
@@ -83,7 +83,7 @@ const node = await startNode({
 })
 node.entities(sprite, { idleMs: 2_000 })
 const cluster = node.cluster
-if (cluster === undefined) throw new Error('it is in no cluster')
+if (cluster === undefined) throw new Error('the node is not in a cluster')
 const driver = new Driver(node, clock)
 const payer = new Payer(node, clock)
 const racer = new Racer(node, clock, driver)
@@ -98,10 +98,10 @@ async function enterTrust(): Promise<void> {
     await joinCluster(path, plan.trust.token, { ...trust, call: (token) => callDesk(token, clock) })
 }
 
-/** Tells what changes, and how things stand, again and again. */
+/** Logs membership changes and reports the status periodically. */
 function watch({ runtime }: Node, here: Cluster): void {
   const { agreement } = here
-  // With worker threads it would be known of some lives and not of others.
+  // With worker threads, only some incarnations would have an epoch.
   if (plan.threads === undefined) knowEpochs((root) => here.facts.home(root)?.epoch)
   const view = (): void => {
     const members = [...here.facts.members()].map(({ number, name, status }) => [number, name, status])
@@ -139,7 +139,7 @@ function listen(own: Node): void {
       (error: unknown) => say({ type: 'answer', number, failure: told(error) }),
     )
   })
-  // Whoever has started it is gone.
+  // Exit with the parent process.
   lines.on('close', () => process.exit(0))
 }
 

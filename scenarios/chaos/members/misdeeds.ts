@@ -1,22 +1,22 @@
-// Misdeeds: what a member does to itself and its roots when a fault of load tells it to.
+// Executes load faults inside a member process.
 import { Fault } from '../../../runtime/fault.ts'
 import { machineMs } from './machine-clock.ts'
 import { saboteur } from './saboteur.ts'
 import type { Node } from '../../../node/node.ts'
 
 export type Misdeed =
-  /** Moves a root from node to node, for so long. */
+  /** Moves a root between nodes for `ms`. */
   | { readonly do: 'tour'; readonly root: string; readonly nodes: readonly string[]; readonly ms: number }
-  /** Sends a root so many messages at once that mean nothing, or one that makes it fail. */
+  /** Sends a burst of no-op messages. */
   | { readonly do: 'flood'; readonly root: string; readonly count: number }
   | { readonly do: 'poison'; readonly root: string }
-  /** Does not return to the event loop of the main thread. */
+  /** Blocks the main event loop. */
   | { readonly do: 'stall'; readonly ms: number }
-  /** Takes memory and throws it away. */
+  /** Allocates and discards memory. */
   | { readonly do: 'hog'; readonly ms: number }
-  /** The time of day is so much later from now on. */
+  /** Offsets the wall clock. */
   | { readonly do: 'skew'; readonly ms: number }
-  /** Something in the first worker thread ends or blocks it. */
+  /** Crashes or blocks the first worker thread. */
   | { readonly do: 'sabotage'; readonly how: Sabotage }
 
 export type Sabotage = 'spin' | 'exit' | 'throw' | 'heap' | 'buffers'
@@ -51,7 +51,7 @@ export async function misbehave(order: Misdeed, node: Node): Promise<unknown> {
   }
 }
 
-/** @returns how often it moved, and what refused the other moves */
+/** @returns the number of moves, and the number of refusals by fault code */
 async function tour({ root, nodes, ms }: Misdeed & { readonly do: 'tour' }, node: Node): Promise<unknown> {
   const untilMs = machineMs() + ms
   const refused: Record<string, number> = {}
@@ -66,7 +66,7 @@ async function tour({ root, nodes, ms }: Misdeed & { readonly do: 'tour' }, node
     } catch (error) {
       const code = Fault.is(error) ? error.code : String(error)
       refused[code] = (refused[code] ?? 0) + 1
-      // Who refuses at once would be asked without end.
+      // Yield, so that immediate refusals do not starve the event loop.
       await new Promise((resolve) => setImmediate(resolve))
     }
   }

@@ -1,9 +1,9 @@
-// A payer: lets ledgers pay each other all the time, and writes down what they have acknowledged.
+// Drives payments between ledgers and logs the acknowledged ones.
 import { say } from './witnessed.ts'
 import type { Alarm, Clock } from '../../../runtime/clock.ts'
 import type { Node } from '../../../node/node.ts'
 
-/** A disk that is being mended, or a mirror that is being replaced, takes some seconds. */
+/** Allows time for disk recovery or mirror replacement. */
 const payMsMax = 10_000
 
 export class Payer {
@@ -27,13 +27,13 @@ export class Payer {
     if (ledgers.length > 0) turn()
   }
 
-  /** Resolves once all that was asked has ended. */
+  /** Waits for pending payments. */
   async stop(): Promise<void> {
     this.#alarm?.cancel()
     await Promise.all(this.#open)
   }
 
-  /** Each pays each in turn, also itself. */
+  /** Cycles through all pairs, including self-payments. */
   #pay(ledgers: readonly string[]): void {
     const count = this.#count++
     const by = ledgers[count % ledgers.length] ?? ''
@@ -43,7 +43,7 @@ export class Payer {
     const id = `${this.#node.name}-${process.pid} ${count}`
     const paid = payer.ask('pay', { id, to }, { timeoutMs: payMsMax }).then(
       () => say({ type: 'acknowledged', id, by }),
-      // Nobody knows whether it is kept: it may be, or not.
+      // The outcome is unknown.
       () => undefined,
     )
     this.#open.add(paid)

@@ -1,4 +1,4 @@
-// A program's words: how a program beside these files is run by Node.js, as its source or built.
+// Locates sibling programs and modules, in both the source tree and the build.
 import { fileURLToPath } from 'node:url'
 
 const isSource = import.meta.url.endsWith('.ts')
@@ -9,7 +9,7 @@ export function programWords(name: string): string[] {
   return isSource ? ['--conditions=troupe-source', program] : [program]
 }
 
-/** The address of a module beside this one. @param name without its extension */
+/** The URL of a sibling module. @param name without its extension */
 export function fileBeside(name: string): string {
   return new URL(`${name}${isSource ? '.ts' : '.js'}`, import.meta.url).href
 }

@@ -1,4 +1,4 @@
-// A racer: again and again all nodes want the same new name at once; then all speak to whoever has it, watch it, and stop it.
+// Name race workload: all nodes spawn the same name at once, then message, watch and stop the winner.
 import { machineMs } from './machine-clock.ts'
 import { lifeVariable, say } from './witnessed.ts'
 import { witness } from './witness.ts'
@@ -6,18 +6,18 @@ import type { Alarm, Clock } from '../../../runtime/clock.ts'
 import type { Driver } from './driver.ts'
 import type { Node } from '../../../node/node.ts'
 
-/** All nodes begin a race at the same time of the machine's clock. */
+/** Races are aligned to the machine clock. */
 const raceEveryMs = 3_000
-/** How long the winner lives, if nothing else ends it. */
+/** The winner's lifetime. */
 const livesMs = 1_000
-/** Whoever is lost is heard of within this time at the end. */
+/** Timeout for outstanding down notifications at shutdown. */
 const heardMsMax = 20_000
 
 export class Racer {
   readonly #node: Node
   readonly #clock: Clock
   readonly #driver: Driver
-  /** Names whose end was not heard of yet. */
+  /** Names awaiting a down notification. */
   readonly #open = new Map<string, PromiseWithResolvers<void>>()
   readonly #watched = new Set<string>()
   #alarm: Alarm | undefined = undefined
@@ -37,7 +37,7 @@ export class Racer {
     })
   }
 
-  /** Resolves once all ends were heard of, or should have been. */
+  /** Waits for all down notifications, or the timeout. */
   async stop(): Promise<void> {
     this.#alarm?.cancel()
     for (const name of this.#open.keys()) this.#node.find(name)?.stop()
@@ -50,7 +50,7 @@ export class Racer {
   }
 
   async #race(name: string): Promise<void> {
-    // One wins, the others hear that the name is taken; who hears nothing may have won.
+    // One spawn wins and the others find the name taken. A spawn that times out may still have won.
     await this.#node.spawn(witness, { name, onNodeLoss: 'stop' }).catch(() => undefined)
     const ref = this.#node.find(name)
     if (ref === undefined) return

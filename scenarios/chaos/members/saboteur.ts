@@ -1,4 +1,4 @@
-// A saboteur: an actor whose every message is the end of the thread that it lives in.
+// An actor whose handlers crash or block its thread.
 import { defineActor } from 'troupe'
 
 export const saboteur = defineActor('saboteur', {
@@ -9,7 +9,7 @@ export const saboteur = defineActor('saboteur', {
       for (;;);
     },
     exit: () => process.exit(3),
-    throw: () => void Promise.reject(new Error('nobody waits for this')),
+    throw: () => void Promise.reject(new Error('injected unhandled rejection')),
     heap() {
       const hoard: number[][] = []
       for (;;) hoard.push(Array.from({ length: 1_000 }, () => hoard.length))

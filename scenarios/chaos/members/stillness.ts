@@ -1,4 +1,4 @@
-// Stillness: for how long a process has stood still since it began, because it was stopped, starved or held up by its own work.
+// Measures the total time for which a process was stopped, starved or blocked.
 import type { Clock } from '../../../runtime/clock.ts'
 
 const lookEveryMs = 50
@@ -9,7 +9,7 @@ export class Stillness {
   #ms = 0
   #lookedMs: number
 
-  /** @param stood hears each time how long it was, if that is more than nothing */
+  /** @param stood called with the length of each pause */
   constructor(clock: Clock, stood: (ms: number) => void = () => undefined) {
     this.#clock = clock
     this.#stood = stood
@@ -17,7 +17,7 @@ export class Stillness {
     this.#look()
   }
 
-  /** Also that of this moment, of which no look has told yet. */
+  /** Includes the current pause, which has not been sampled yet. */
   get ms(): number {
     return this.#ms + Math.max(0, this.#clock.now() - this.#lookedMs - lookEveryMs)
   }

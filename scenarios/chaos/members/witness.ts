@@ -1,4 +1,4 @@
-// A witness: a root that writes down each message that it handles, with the life of it that did and when.
+// Actors that log each handled message with their incarnation and the time.
 import { defineActor } from 'troupe'
 import { machineMs } from './machine-clock.ts'
 import { say } from './witnessed.ts'
@@ -11,12 +11,12 @@ export interface Numbered {
 }
 
 interface Seen {
-  /** When it began to live where it lives now: after a restart, and after each move. */
+  /** Start time of the incarnation; reset by restarts and moves. */
   life: number
   thread: number
 }
 
-/** Tells this thread from all others of the machine. */
+/** Identifies this thread on the machine. */
 const thread = machineMs()
 
 const born = (): Seen => ({ life: machineMs(), thread })
@@ -37,10 +37,10 @@ const on = {
 
 export const witness = defineActor('witness', { state: born, moves: 'anywhere', on })
 
-/** The same as an entity. */
+/** The entity variant. */
 export const sprite = defineActor('sprite', { state: (_key: string) => born(), on })
 
-/** It does not end by itself. */
+/** Never finishes stopping. */
 export const stubborn = defineActor('stubborn', {
   state: () => null,
   on: { noop() {} },

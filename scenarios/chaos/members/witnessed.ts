@@ -1,18 +1,17 @@
-// What is witnessed: lines of one process, each with the time of a clock that all processes of the machine share.
+// Writes a member's log lines, timestamped with the machine clock.
 import { writeSync } from 'node:fs'
 import { machineMs } from './machine-clock.ts'
 
-/** Names the life of the node to all its threads. */
+/** Passes the node's incarnation label to its threads. */
 export const lifeVariable = 'TROUPE_CHAOS_LIFE'
 
-/** Under which epoch this node has a root; only its main thread knows. */
+/** A root's epoch on this node; known only on the main thread. */
 let epochOf: (root: string) => number | undefined = () => undefined
 
 export function knowEpochs(known: typeof epochOf): void {
   epochOf = known
 }
 
-/** Writes a line. */
 export function say(what: {
   readonly type: string
   readonly by?: string
@@ -23,14 +22,14 @@ export function say(what: {
   written(`${JSON.stringify({ atMs: machineMs(), node, epoch, ...what })}\n`)
 }
 
-/** At once, from whatever thread: what a handler has done must be known also if the process is killed right after. */
+/** Writes synchronously from any thread, so the line survives an immediate kill. */
 function written(line: string): void {
   const bytes = Buffer.from(line)
   for (let from = 0; from < bytes.byteLength;) {
     try {
       from += writeSync(1, bytes, from)
     } catch (error) {
-      // The reader is slower: it is asked again until it has room.
+      // Retry while the pipe is full.
       if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error
     }
   }

@@ -1,33 +1,33 @@
-// A chaos plan: which cluster, how long, and what may happen to it; as data, so that it can be kept, changed and run again.
+// A serializable description of a chaos run: cluster size, duration and faults.
 import type { Aim } from '../faults/chaos-fault.ts'
 
 export interface ChaosPlan {
   readonly name: string
   /** 1 to 9. */
   readonly nodes: number
-  /** Worker threads of each node that roots live in; 0 for the main thread alone. */
+  /** Worker threads per node; 0 uses only the main thread. */
   readonly threads: number
-  /** Roots that are spawned on each node, and spoken to by all nodes. */
+  /** Roots per node. Every node sends to every root. */
   readonly rootsEach: number
-  /** Between two messages of a node to a root, in milliseconds. */
+  /** Message interval per node and root. */
   readonly driveEveryMs: number
-  /** For how long faults begin, in milliseconds. */
+  /** How long to keep injecting faults. */
   readonly lastsMs: number
-  /** Names of faults; empty for all that can be had. */
+  /** Fault names; empty for all available faults. */
   readonly faults: readonly string[]
-  /** Quiet time between two faults, in milliseconds: drawn between these. */
+  /** Range of the random pause between faults. */
   readonly restMs: readonly [min: number, max: number]
-  /** The part of the faults that begin while the one before still lasts. */
+  /** The fraction of faults that overlap the previous one. */
   readonly overlap: number
-  /** Within this time after the last fault all has to be well again, in milliseconds. */
+  /** Recovery timeout after the last fault. */
   readonly healMs: number
-  /** Drawn from the seed if they are not given. */
+  /** Generated from the seed if omitted. */
   readonly steps?: readonly ChaosStep[]
 }
 
-/** One fault at its time. */
+/** A scheduled fault. */
 export interface ChaosStep {
-  /** Since the beginning of the faults. */
+  /** Relative to the start of fault injection. */
   readonly atMs: number
   readonly fault: string
   readonly on: Aim | (string & {})
@@ -38,10 +38,10 @@ export interface ChaosStep {
 export const stepsMax = 10_000
 /** Nodes of one run. */
 export const chaosNodesMax = 9
-/** How long faults may begin in one run, in milliseconds. */
+/** Maximum duration of fault injection, in milliseconds. */
 export const chaosMsMax = 24 * 3_600_000
 
-/** What another plan leaves out is as here. */
+/** Also supplies the defaults for plan files. */
 export const defaultPlan: ChaosPlan = {
   name: 'default',
   nodes: 3,

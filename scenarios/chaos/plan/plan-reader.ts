@@ -1,4 +1,4 @@
-// A plan's reader: makes a plan of a name or of the text of a JSON file, and says what is wrong with one that cannot be run.
+// Looks up built-in chaos plans, and parses and validates plan files.
 import { builtInPlans, chaosMsMax, chaosNodesMax, defaultPlan, stepsMax } from './chaos-plan.ts'
 import { catalogue } from '../faults/catalogue.ts'
 import { Fault } from '../../../runtime/fault.ts'
@@ -11,7 +11,7 @@ const isText: Check = (value) => typeof value === 'string' && /^[\w.-]{1,64}$/.t
 const isFault: Check = (value) => catalogue.some(({ name }) => name === value)
 const isRange: Check = (value) => isListOf(whole(0, 600_000), 2)(value) && (value as number[]).every(isRising)
 
-/** What each field may be, and how people are told. */
+/** A validator and a description for each field. */
 const fields: Readonly<Record<keyof ChaosPlan, readonly [is: Check, tells: string]>> = {
   name: [isText, 'a name of letters, digits, ".", "_" and "-"'],
   nodes: [whole(1, chaosNodesMax), `a whole number from 1 to ${chaosNodesMax}`],
@@ -26,12 +26,12 @@ const fields: Readonly<Record<keyof ChaosPlan, readonly [is: Check, tells: strin
   steps: [isListOf(isStep, stepsMax), `up to ${stepsMax} steps { atMs, fault, on, lastsMs }`],
 }
 
-/** Undefined if no plan that comes with Troupe has that name. */
+/** Finds a built-in plan. */
 export function planNamed(name: string): ChaosPlan | undefined {
   return builtInPlans.find((plan) => plan.name === name)
 }
 
-/** What a plan leaves out is as in the plan `default`. @throws {Fault} `plan-invalid` */
+/** Omitted fields come from the `default` plan. @throws {Fault} `plan-invalid` */
 export function readPlan(text: string, file: string): ChaosPlan {
   const plan = { ...defaultPlan, ...parsed(text, file) }
   for (const [name, value] of Object.entries(plan)) {
@@ -39,7 +39,7 @@ export function readPlan(text: string, file: string): ChaosPlan {
     if (field === undefined)
       throw invalid(file, `there is no field "${name}"`, `Use ${Object.keys(fields).join(', ')}.`)
     const [is, tells] = field
-    if (!is(value)) throw invalid(file, `"${name}" is not what it must be`, `Write ${tells}.`)
+    if (!is(value)) throw invalid(file, `"${name}" is invalid`, `Write ${tells}.`)
   }
   return plan
 }
@@ -51,7 +51,7 @@ function parsed(text: string, file: string): Fields {
   } catch (cause) {
     throw invalid(file, cause instanceof Error ? cause.message : String(cause), 'Write one JSON object.')
   }
-  throw invalid(file, 'it is no JSON object', 'Write one JSON object.')
+  throw invalid(file, 'expected a JSON object', 'Write one JSON object.')
 }
 
 function isStep(value: unknown): boolean {

@@ -1,10 +1,10 @@
-// A schedule: the faults of a run one after the other, drawn from a seed; the same plan, seed and faults give the same one.
+// Generates a deterministic fault schedule from a plan and a seed.
 import { stepsMax } from './chaos-plan.ts'
 import type { ChaosFault } from '../faults/chaos-fault.ts'
 import type { ChaosPlan, ChaosStep } from './chaos-plan.ts'
 import type { Random } from '../../../runtime/random.ts'
 
-/** Goes through all faults before one comes again, each time in another order. @param faults those that can be had */
+/** Uses every fault once per round, reshuffling between rounds. @param faults the available faults */
 export function schedule(plan: ChaosPlan, faults: readonly ChaosFault[], random: Random): ChaosStep[] {
   const steps: ChaosStep[] = []
   let deck: ChaosFault[] = []

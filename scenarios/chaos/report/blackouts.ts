@@ -1,4 +1,4 @@
-// Blackouts: the times in which a root that was spoken to handled nothing.
+// Finds the intervals in which a root under load handled no messages.
 import type { RunLog } from '../../testing/run-log.ts'
 
 export interface Blackout {
@@ -7,10 +7,10 @@ export interface Blackout {
   readonly untilMs: number
 }
 
-/** What is shorter is the rhythm of the messages, or a busy machine. */
+/** Shorter gaps are explained by the message interval or a busy machine. */
 const blackoutMsMin = 400
 
-/** By the clock of the log; the longest of each root first in its own list. */
+/** Times use the log's clock. */
 export function blackoutsOf(log: RunLog): Blackout[] {
   const last = new Map<string, number>()
   const blackouts: Blackout[] = []

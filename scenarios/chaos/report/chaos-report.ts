@@ -1,10 +1,10 @@
-// A chaos report: what came of a run, as data; pages, files and exit codes are made of it.
+// The result of a chaos run, from which reports and the exit code are derived.
 import type { ChaosPlan, ChaosStep } from '../plan/chaos-plan.ts'
 import type { DoneStep } from '../chaos-run.ts'
 import type { Judgement } from '../../testing/judge-run.ts'
 import type { Blackout } from './blackouts.ts'
 
-/** A fault that the plan names and that cannot be had here. */
+/** A planned fault that this machine cannot inject. */
 export interface Unavailable {
   readonly fault: string
   readonly why: string
@@ -13,7 +13,7 @@ export interface Unavailable {
 export interface ChaosReport {
   readonly plan: ChaosPlan
   readonly seed: string
-  /** The command that runs the same again. */
+  /** The command that repeats the run. */
   readonly replay: string
   readonly lastedMs: number
   readonly steps: readonly ChaosStep[]
@@ -23,7 +23,7 @@ export interface ChaosReport {
   readonly blackouts: readonly Blackout[]
 }
 
-/** What `--json` prints: the report without what only pages need, and where they are. */
+/** The `--json` output: a summary and the path of the HTML report. */
 export interface RunAnswer extends Omit<ChaosReport, 'blackouts' | 'steps'> {
   readonly holds: true | false | 'unknown'
   /** The longest time in which a root handled nothing. */
@@ -31,13 +31,13 @@ export interface RunAnswer extends Omit<ChaosReport, 'blackouts' | 'steps'> {
   readonly report: string
 }
 
-/** Of how many kinds how many faults there were; what was tried and did not happen is none. */
+/** Counts the faults that were actually injected, and their kinds. */
 export function countsOf(done: readonly DoneStep[]): { readonly faults: number; readonly kinds: number } {
   const begun = done.filter(({ hasBegun }) => hasBegun)
   return { faults: begun.length, kinds: new Set(begun.map(({ fault }) => fault)).size }
 }
 
-/** `unknown` if nothing is broken and something could not be told. */
+/** `unknown` if there is no violation but a check was inconclusive. */
 export function holdsOf({ judgements }: Pick<ChaosReport, 'judgements'>): true | false | 'unknown' {
   const all = new Set(judgements.map(({ verdict }) => verdict.holds))
   return all.has(false) ? false : all.has('unknown') ? 'unknown' : true

@@ -1,4 +1,4 @@
-// The HTML report of a run: one file without anything from elsewhere, for light and dark, for mouse, keyboard and reader.
+// Renders a self-contained, accessible HTML report with light and dark themes.
 import { countsOf, holdsOf } from './chaos-report.ts'
 import { htmlStyle } from './html-style.ts'
 import { markupText } from './markup-text.ts'
@@ -62,12 +62,12 @@ function facts({ plan, done, lastedMs, replay, blackouts }: ChaosReport): string
     ['Nodes', String(plan.nodes)],
     ['Lasted', seconds(lastedMs)],
     ['Faults', `${count} of ${kinds} kinds`],
-    ['Longest silence of a root', seconds(longest)],
+    ['Longest root outage', seconds(longest)],
   ]
   const entries = all.map(
     ([name = '', value = '']) => `<div><dt>${name}</dt><dd>${markupText(value)}</dd></div>`,
   )
-  return `${entries.join('')}<div><dt>The same again</dt><dd><code tabindex="0">${markupText(replay)}</code></dd></div>`
+  return `${entries.join('')}<div><dt>Replay</dt><dd><code tabindex="0">${markupText(replay)}</code></dd></div>`
 }
 
 function guarantees(judgements: readonly Judgement[]): string {
@@ -120,7 +120,7 @@ function faults({ done, blackouts }: ChaosReport, { startMs, rows }: Timeline): 
       ]
       return `<tr id="fault-${number}" tabindex="-1"><th scope="row">${number} ${fault}</th>${cells.map((cell) => `<td>${markupText(cell)}</td>`).join('')}</tr>`
     })
-  return table(['Fault', 'At', 'On', 'Lasted', 'Longest silence', ...(isTroubled ? ['Trouble'] : [])], lines)
+  return table(['Fault', 'At', 'On', 'Lasted', 'Longest outage', ...(isTroubled ? ['Trouble'] : [])], lines)
 }
 
 function unavailable({ unavailable: all }: ChaosReport): string {

@@ -1,4 +1,4 @@
-// The looks of the HTML report: colours for light and dark with enough contrast, and shapes that tell without colour.
+// The stylesheet of the HTML report. Patterns distinguish states without relying on colour.
 
 export const htmlStyle = `
 :root { color-scheme: light dark; --ground: light-dark(#fdfdfc, #16181d); --ink: light-dark(#1c1e24, #e6e7ea);

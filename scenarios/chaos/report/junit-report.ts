@@ -1,4 +1,4 @@
-// A JUnit report: each guarantee of a run as a test case, as CI servers read it.
+// Renders JUnit XML with one test case per guarantee.
 import { markupText } from './markup-text.ts'
 import type { ChaosReport } from './chaos-report.ts'
 

@@ -1,9 +1,9 @@
-// Text in markup: whatever it holds, it stays text, in HTML and XML, between tags and in attributes.
+// Escapes text for HTML and XML content and attributes.
 
 const names: Readonly<Record<string, string>> = { '&': 'amp', '<': 'lt', '>': 'gt', '"': 'quot', "'": '#39' }
 
 export function markupText(text: string): string {
-  // XML knows no other control characters, not even written as numbers.
+  // XML forbids other control characters, even as character references.
   const plain = text.replaceAll(/[^\t\n\r\u0020-\uD7FF\uE000-\uFFFD]/g, '\uFFFD')
   return plain.replaceAll(/[&<>"']/g, (character) => `&${names[character]};`)
 }

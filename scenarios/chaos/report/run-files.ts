@@ -1,4 +1,4 @@
-// A run's files: the report for people, the verdicts for a CI server, the history, and the plan that runs the same again.
+// Writes a run's HTML report, JUnit report, history and replayable plan.
 import { blackoutsOf } from './blackouts.ts'
 import { holdsOf } from './chaos-report.ts'
 import { htmlReport } from './html-report.ts'
@@ -11,7 +11,7 @@ import type { RunLog } from '../../testing/run-log.ts'
 
 const reportFile = 'report.html'
 
-/** Writes them, in place of those of an earlier run. @returns what the console says @throws {Fault} `disk-failed` */
+/** Replaces existing files. @returns the console summary @throws {Fault} `disk-failed` */
 export async function concludeRun(
   outcome: Omit<ChaosReport, 'blackouts'>,
   log: RunLog,

@@ -1,9 +1,9 @@
-// A timeline: the log of a run as rows of segments, for whoever draws it.
+// Converts a run log into rows of segments for rendering.
 import { blackoutsOf } from './blackouts.ts'
 import { catalogue } from '../faults/catalogue.ts'
 import type { RunLine, RunLog } from '../../testing/run-log.ts'
 
-/** `off` and `frozen` are of nodes, `silent` of roots, `view` is a moment. */
+/** `off` and `frozen` apply to nodes, `silent` to roots; `view` is an instant. */
 export type SegmentKind = 'nodes' | 'network' | 'load' | 'off' | 'frozen' | 'silent' | 'view'
 
 export interface Segment {
@@ -12,7 +12,7 @@ export interface Segment {
   readonly fromMs: number
   readonly untilMs: number
   readonly tells: string
-  /** Of a fault. */
+  /** The fault number. */
   readonly number?: number
 }
 
@@ -22,13 +22,13 @@ export interface Row {
 }
 
 export interface Timeline {
-  /** Of the log's clock. */
+  /** On the log's clock. */
   readonly startMs: number
   readonly lastedMs: number
   readonly rows: readonly Row[]
 }
 
-/** Begins with the first fault, or with the log where there is none. */
+/** Starts at the first fault, or at the first line if there are no faults. */
 export function timelineOf(log: RunLog): Timeline {
   const startMs = (log.find(({ type }) => type === 'fault') ?? log[0])?.atMs ?? 0
   const endMs = log.at(-1)?.atMs ?? 0
@@ -44,7 +44,7 @@ export function timelineOf(log: RunLog): Timeline {
   }
 }
 
-/** What was over before the beginning is left out. */
+/** Drops segments that ended before the start. */
 function shifted({ fromMs, untilMs, ...rest }: Segment, startMs: number): Segment[] {
   if (untilMs < startMs) return []
   return [{ ...rest, fromMs: Math.max(0, fromMs - startMs), untilMs: untilMs - startMs }]
@@ -63,7 +63,7 @@ function faultRows(log: RunLog, endMs: number): Row[] {
   }))
 }
 
-/** When each view was first seen by anybody. */
+/** When each view was first installed on any node. */
 function viewRow(log: RunLog): Row {
   const seen = new Set<number>()
   const segments = log.flatMap((line): Segment[] => {

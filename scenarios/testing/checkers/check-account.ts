@@ -1,4 +1,4 @@
-// C-ACCOUNT: no message is lost from the books, and none of those that were sent is missing from the history.
+// C-ACCOUNT: the message counters balance and every sent message is accounted for.
 import { isBalanced } from '../../../runtime/accounting.ts'
 import { isWhole } from './history.ts'
 import { broken, kept, missing } from './verdict.ts'
@@ -6,7 +6,7 @@ import type { Account } from '../../../runtime/accounting.ts'
 import type { History, Id, Sent } from './history.ts'
 import type { Verdict } from './verdict.ts'
 
-/** Guarantee D1, second half. A history without books is judged by its messages alone. */
+/** Guarantee D1, second half. Without counter snapshots, only the messages are checked. */
 export function checkAccount(history: History): Verdict {
   let last: Account | undefined
   const open = new Map<Id, Sent>()
@@ -15,7 +15,7 @@ export function checkAccount(history: History): Verdict {
     if (event.type === 'books') {
       const { path, account } = event
       if (!isBalanced(account))
-        return broken(`the books of "${path}" do not balance: ${JSON.stringify(account)}`)
+        return broken(`the counters of "${path}" do not balance: ${JSON.stringify(account)}`)
       if (path === '') last = account
     }
     if (event.type === 'sent' && event.isTimer !== true) {
@@ -28,7 +28,7 @@ export function checkAccount(history: History): Verdict {
   return judge(history, { last, open, count })
 }
 
-/** Messages without a fate must lie somewhere: as many as the last books of the node say. */
+/** Messages without an outcome must still be held, according to the node's last counters. */
 function judge(
   history: History,
   found: { readonly last: Account | undefined; readonly open: Map<Id, Sent>; readonly count: number },
@@ -39,6 +39,6 @@ function judge(
   if (first === undefined || open.size <= held) return kept(count, 'messages')
   return missing(
     isWhole(history),
-    `${open.size} messages have no fate and ${held} are held: the first is ${first.id} from "${first.from}" to "${first.to}"`,
+    `${open.size} messages have no outcome and ${held} are held: the first is ${first.id} from "${first.from}" to "${first.to}"`,
   )
 }

@@ -1,17 +1,16 @@
-// C-ACCURACY: nobody is removed for what is published as borne, and whoever is lost for longer is removed in time.
+// C-ACCURACY: tolerated faults cause no removal, and longer failures cause a timely one.
 import { broken, kept } from './verdict.ts'
 import type { Verdict } from './verdict.ts'
 
-/** Something that was done to a member. */
 export interface MemberFault {
   readonly type: 'fault'
   readonly member: number
-  /** `kill -9`, `stopped`, `cut off`: for people. */
+  /** A description, such as `kill -9`. */
   readonly what: string
   readonly fromMs: number
   /** Undefined if it lasted to the end. */
   readonly untilMs?: number | undefined
-  /** Whether the published tolerance covers it: then it is no reason to remove anybody. */
+  /** Whether the fault is within the documented tolerance, and so must not cause a removal. */
   readonly isBorne: boolean
 }
 
@@ -24,15 +23,15 @@ export interface MemberRemoved {
 export type AccuracyEvent = MemberFault | MemberRemoved
 
 export interface AccuracyBounds {
-  /** A fault that is not borne is followed by the removal within this time, if it lasts as long. */
+  /** A fault that is not tolerated and lasts this long must have caused a removal. */
   readonly removedMsMax: number
-  /** A removal may still come so long after the fault has ended. */
+  /** How long after a fault ends a removal is still justified. */
   readonly afterMsMax: number
-  /** When the story ends. */
+  /** The end of the history. */
   readonly endMs: number
 }
 
-/** Guarantee N5, and the times within which a loss is found. */
+/** Guarantee N5 and the failure detection bounds. */
 export function checkAccuracy(story: readonly AccuracyEvent[], bounds: AccuracyBounds): Verdict {
   const removals = story.filter((event) => event.type === 'removed')
   const faults = story.filter((event) => event.type === 'fault')
@@ -58,7 +57,7 @@ function falseRemoval(
   )
   if (isJust) return undefined
   const borne = own.findLast(({ fromMs }) => fromMs <= atMs)
-  const why = borne === undefined ? 'nothing had happened to it' : `all that had was "${borne.what}"`
+  const why = borne === undefined ? 'nothing had happened to it' : `its last fault was "${borne.what}"`
   return `member ${member} was removed at ${atMs} ms, and ${why}`
 }
 

@@ -1,13 +1,10 @@
-// C-ACKED: what was said to be safe is found again, and what was refused is not.
+// C-ACKED: acknowledged records are recovered, and rejected ones are not.
 import { isSame, told } from './journal-story.ts'
 import { broken, kept } from './verdict.ts'
 import type { Answered, Attempted, Claimed, JournalStory, StoryRecord } from './journal-story.ts'
 import type { Verdict } from './verdict.ts'
 
-/**
- * Guarantee P1: acknowledged ⊆ recovered, and nothing that was refused. Records before the one that recovery begins with need not be found,
- * and after an end nothing before it.
- */
+/** Guarantee P1: acknowledged ⊆ recovered. Records before the recovery starting point or an end record are exempt. */
 export function checkAcked(story: JournalStory): Verdict {
   const attempts = new Map<string, Attempted[]>()
   const answers = new Map<number, Answered['how']>()
@@ -20,7 +17,7 @@ export function checkAcked(story: JournalStory): Verdict {
     }
     if (event.type === 'answered') answers.set(event.attempt, event.how)
     if (event.type !== 'claimed') continue
-    // Somebody who claimed later may have been quicker.
+    // A later claimant may already have written.
     const own = (attempts.get(event.id) ?? []).filter(({ epoch }) => epoch < event.epoch)
     const safe = own.filter(({ attempt }) => answers.get(attempt) === 'safe')
     const refused = own.filter(({ attempt }) => answers.get(attempt) === 'refused')
@@ -28,7 +25,7 @@ export function checkAcked(story: JournalStory): Verdict {
     if (reason !== undefined) return broken(reason)
     count += safe.length
   }
-  return kept(count, 'safe records that were looked for')
+  return kept(count, 'acknowledged records')
 }
 
 function lost(claimed: Claimed, safe: readonly Attempted[]): string | undefined {
@@ -36,23 +33,24 @@ function lost(claimed: Claimed, safe: readonly Attempted[]): string | undefined 
   const from = firstNeeded(records, safe)
   const found = bySeq(records)
   for (const one of safe) {
-    if (one.seq > seq) return `${told(id, one)} was safe, and epoch ${epoch} has recovered up to ${seq} only`
+    if (one.seq > seq)
+      return `${told(id, one)} was durable, and epoch ${epoch} has recovered up to ${seq} only`
     if (one.seq < from || one.kind === 'snapshot') continue
     const record = found.get(one.seq)
     if (record === undefined || !isSame(record, one))
-      return `${told(id, one)} was safe, and epoch ${epoch} has not recovered it`
+      return `${told(id, one)} was durable, and epoch ${epoch} has not recovered it`
   }
   return undefined
 }
 
-/** The first number that has to be found: behind the last safe end, and behind what a snapshot holds. */
+/** The first sequence number that must be recovered: after the last durable end record and the snapshot. */
 function firstNeeded([first]: readonly StoryRecord[], safe: readonly Attempted[]): number {
   const end = safe.findLast(({ kind }) => kind === 'end')?.seq ?? 0
   if (first === undefined || first.kind === 'commit') return end + 1
   return Math.max(end + 1, first.kind === 'snapshot' ? first.seq + 1 : first.seq)
 }
 
-/** The same record may have been tried again, and kept then. */
+/** A rejected record may be present if a retry succeeded. */
 function revived(
   { id, epoch, records }: Claimed,
   refused: readonly Attempted[],

@@ -4,10 +4,10 @@ import { broken, kept, missing } from './verdict.ts'
 import type { Answered, Asked, History, Id } from './history.ts'
 import type { Verdict } from './verdict.ts'
 
-/** Times are sums of fractions. */
+/** Floating-point tolerance. */
 const earlyMsMax = 0.001
 
-/** Guarantee D2. @param tickMs how late an ending may be */
+/** Guarantee D2. @param tickMs tolerance for late completion */
 export function checkAsk(history: History, tickMs: number): Verdict {
   const open = new Map<Id, Asked>()
   const ended = new Map<Id, Answered>()
@@ -37,7 +37,7 @@ function rightly(event: Answered, asked: Asked | undefined, tickMs: number): Ver
   return undefined
 }
 
-/** A fault that says "not handled" must be true, also later; a reply comes from a handler that has ended. */
+/** A refused ask must never be handled, and a reply requires a completed handler. */
 function disowned(ended: ReadonlyMap<Id, Answered>, handled: ReadonlySet<Id>): Verdict | undefined {
   for (const { id, how } of ended.values()) {
     if (how === 'refused' && handled.has(id))
@@ -48,7 +48,7 @@ function disowned(ended: ReadonlyMap<Id, Answered>, handled: ReadonlySet<Id>): V
   return undefined
 }
 
-/** Asks without an ending: lost if the history is whole or goes on beyond their deadline. */
+/** An open ask is a violation if the history is complete or extends past its deadline. */
 function overdue(history: History, open: ReadonlyMap<Id, Asked>, tickMs: number): Verdict | undefined {
   const lastMs = history.reduce((ms, event) => ('atMs' in event ? Math.max(ms, event.atMs) : ms), 0)
   let verdict: Verdict | undefined

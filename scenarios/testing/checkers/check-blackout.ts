@@ -1,4 +1,4 @@
-// C-BLACKOUT: whoever asks a root while it moves waits no longer than is published.
+// C-BLACKOUT: an ask to a moving root completes within the documented bound.
 import { broken, kept } from './verdict.ts'
 import type { Verdict } from './verdict.ts'
 
@@ -8,14 +8,14 @@ export interface Wait {
   readonly ms: number
 }
 
-/** Guarantee M5. @param msMax how long one may be */
+/** Guarantee M5. @param msMax the maximum wait */
 export function checkBlackout(waits: readonly Wait[], msMax: number): Verdict {
   const inOrder = waits.toSorted((a, b) => a.ms - b.ms)
   const longest = inOrder.at(-1)
   if (longest === undefined) return kept(0, 'moves')
   if (longest.ms > msMax)
     return broken(
-      `who asked "${longest.root}" while it moved waited ${longest.ms} ms, and ${msMax} are the most`,
+      `an ask to "${longest.root}" during its move waited ${longest.ms} ms; the limit is ${msMax}`,
     )
   const middle = inOrder[Math.floor(inOrder.length / 2)]?.ms ?? 0
   const told = `half of them within ${middle.toFixed(1)} ms, all within ${longest.ms.toFixed(1)} of ${msMax}`

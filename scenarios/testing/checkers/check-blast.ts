@@ -1,11 +1,11 @@
-// C-BLAST: while a worker thread of a node blocks or dies its main thread goes on.
+// C-BLAST: the main thread stays responsive while a worker thread blocks or dies.
 import { broken, kept } from './verdict.ts'
 import type { RunLog } from '../run-log.ts'
 import type { Verdict } from './verdict.ts'
 
-/** How long a main thread may get no answer while one of its worker threads is in trouble, in milliseconds. */
+/** Maximum gap between replies on the main thread during a worker fault, in milliseconds. */
 export const blastMsMax = 1_000
-/** After another fault a node may still be busy with it. */
+/** Recovery time after an unrelated fault. */
 const aftermathMs = 500
 
 interface Silence {
@@ -14,17 +14,17 @@ interface Silence {
   readonly ms: number
 }
 
-/** Guarantee S3. Programs in the main thread ask all the time; whoever lives in the thread itself does not answer, and all others do. */
+/** Guarantee S3. The main thread asks continuously; actors outside the faulty thread must keep replying. */
 export function checkBlast(log: RunLog): Verdict {
   const silences = silencesOf(log)
   const [first] = silences
-  if (first === undefined) return kept(0, 'threads in trouble')
+  if (first === undefined) return kept(0, 'thread faults')
   const longest = silences.reduce((most, one) => (one.ms > most.ms ? one : most), first)
   const { node, fault, ms } = longest
   if (ms > blastMsMax) return broken(`${node} got no answer for ${ms.toFixed(0)} ms during ${fault}`)
   return {
     holds: true,
-    reason: `kept over ${silences.length} threads in trouble, the longest silence was ${ms.toFixed(0)} ms`,
+    reason: `kept over ${silences.length} thread faults, the longest gap was ${ms.toFixed(0)} ms`,
   }
 }
 
@@ -36,7 +36,7 @@ interface Span {
   readonly untilMs: number
 }
 
-/** Where nothing else is wrong: whoever is cut off or stopped gets no answers either. */
+/** Ignores thread faults that overlap other faults, which could also delay replies. */
 function silencesOf(log: RunLog): Silence[] {
   const spans = spansOf(log)
   const isAlone = ({ number, fromMs, untilMs }: Span): boolean =>

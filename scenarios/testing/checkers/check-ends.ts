@@ -1,42 +1,41 @@
-// C-WATCH for a cluster: whoever hears of an end hears of one that there was, with its cause, and nobody hears of who lives on.
+// C-WATCH in a cluster: every down notification reports a real termination with the correct cause.
 import { broken, kept } from './verdict.ts'
 import type { Down, Id, Watched } from './history.ts'
 import type { ExitCause } from '../../../runtime/exit.ts'
 import type { HomeCause } from '../../../actors/cluster/state/change.ts'
 import type { Verdict } from './verdict.ts'
 
-/** The cluster has decided who has a name from now on; written once, by whichever node knew it first. */
+/** A committed home change, logged by the first node that applied it. */
 export interface HomeSeen {
   readonly type: 'home'
   readonly top: string
   readonly cause: HomeCause
-  /** The name of the node that has it; undefined while nobody does. */
+  /** The owning node, if any. */
   readonly at?: string
-  /** The place of the decision in the council's log. */
+  /** The council log index. */
   readonly view?: number
 }
 
-/** Up to where the node of a watcher knew the council's log: it watches whoever had the name then. */
+/** The council log index on the watcher's node. The watch targets the name's owner at that index. */
 export interface Knowing {
   readonly view?: number
 }
 
-/** An actor has begun somewhere. */
 export interface BegunSeen {
   readonly type: 'begun'
   readonly path: string
 }
 
-/** An actor with a name has ended in a node. */
+/** A named actor terminated on a node. */
 export interface ExitSeen {
   readonly type: 'exit'
   readonly path: string
   readonly cause: ExitCause
-  /** The name of that node: if another one has the name by then, nobody has ended. */
+  /** The node name. The exit does not count if another node owns the name by then. */
   readonly at: string
 }
 
-/** Something was done to the cluster, or undone. */
+/** A fault was injected or healed. */
 interface Trouble {
   readonly type: 'fault'
   readonly number: number
@@ -52,26 +51,26 @@ export type EndEvent = { readonly atMs: number } & (
   | Trouble
 )
 
-/** How long what was wrong may still be felt, in milliseconds. */
+/** How long the effects of a fault may last, in milliseconds. */
 export const troubleFeltMs = 15_000
-/** A watch that began so long before, while nothing was wrong, has got to wherever its target lives. */
+/** Time for a watch to reach its target when there are no faults. */
 export const watchReachMs = 1_000
 
 interface Watch {
   readonly watcher: string
   readonly target: string
   readonly sinceMs: number
-  /** Whether nothing was wrong since it began. */
+  /** No fault has been active since the watch began. */
   isCalm: boolean
-  /** How its target has ended, if the watch had got there by then: this, and nothing else, it has to hear. */
+  /** The exit that must be reported, if the watch had reached the target by then. */
   due: { readonly cause: ExitCause; readonly atMs: number } | undefined
-  /** How its target has ended since it began. */
+  /** The target's exit causes since the watch began. */
   readonly causes: Set<ExitCause>
-  /** Whether at some moment since it began nobody had the name. */
+  /** Whether the name has been unowned since the watch began. */
   wasVacant: boolean
 }
 
-/** Guarantee S2 in a cluster, whose nodes learn of an end one after the other. That everybody hears, and once, is said by `checkHeard`. */
+/** Guarantee S2 in a cluster. `checkDownDelivery` checks that each watcher is notified exactly once. */
 export function checkEnds(story: readonly EndEvent[]): Verdict {
   const ends = new Ends()
   for (const event of story) {
@@ -84,25 +83,25 @@ export function checkEnds(story: readonly EndEvent[]): Verdict {
 
 class Ends {
   readonly #watches = new Map<Id, Watch>()
-  /** Who has each name, by the name of the node; with an empty one while nobody can have it. */
+  /** The owning node of each name; empty while it has no host. */
   readonly #homes = new Map<string, string>()
-  /** Names that were claimed for somebody who has not begun; he may never do. */
+  /** Claimed names whose actor has not started, and may never start. */
   readonly #unborn = new Set<string>()
-  /** Names whose actor has ended, before the cluster has let them go. */
+  /** Names whose actor has terminated but that are not yet released. */
   readonly #over = new Set<string>()
-  /** Since where in the council's log whoever has a name has it. */
+  /** The council log index of each name's current claim. */
   readonly #since = new Map<string, number>()
-  /** How those have ended who had a name before: somebody may remember any of them. */
+  /** Exit causes of previous owners; a node may have cached any of them. */
   readonly #past = new Map<string, Set<ExitCause>>()
-  /** Ends that were heard of before the cluster had let the name go, which it has to do before anybody has it again. */
+  /** Downs reported before the name was released. The release must precede the next owner. */
   readonly early = new Map<string, string>()
-  /** The last end of which each watcher has heard, by both names. */
+  /** The last down per watcher and target. */
   readonly #news = new Map<string, { readonly cause: ExitCause; readonly atMs: number }>()
-  /** When actors ended that a node still had, though others had gone on without them, by the names of both. */
+  /** Exit times of stale instances on former owners, by node and path. */
   readonly #strays = new Map<string, number>()
   heardCount = 0
   readonly #troubles = new Set<number>()
-  /** Nothing is wrong any more after that. */
+  /** When the effects of the last fault end. */
   #calmMs = -Infinity
 
   take(event: EndEvent): string | undefined {
@@ -154,7 +153,7 @@ class Ends {
     this.#calmMs = atMs + troubleFeltMs
     for (const watch of this.#watches.values()) {
       watch.isCalm = false
-      // The news may be lost on its way, with whoever had them.
+      // The fault may have destroyed the notification in transit.
       if (watch.due !== undefined && atMs - watch.due.atMs <= watchReachMs) watch.due = undefined
     }
   }
@@ -192,22 +191,22 @@ class Ends {
       this.#news.set(names, { cause, atMs })
       return undefined
     }
-    // Where the news of an end comes late, it is news to those as well who have begun to watch there meanwhile.
+    // A late notification also reaches watches added on that node in the meantime.
     const news = this.#news.get(names)
     if (news?.cause === cause && news.atMs === atMs) return undefined
     if (wasVacant && (cause === 'never-existed' || this.#past.get(target)?.has(cause) === true))
       return undefined
-    // Whoever watched in such a node watched that one.
+    // A watch on a former owner targets its stale instance.
     if ((this.#strays.get(`${nodeOf(watcher)} ${target}`) ?? -Infinity) >= watch.sinceMs) return undefined
     const what = `watch ${id} heard that "${target}" ended by ${cause}`
     if (cause !== 'node-lost') return `${what}, and it did not`
-    // It went with its thread, of which no runtime can tell.
+    // The actor was lost with its thread, so no runtime logged an exit.
     if (!wasVacant) this.early.set(target, `${what}, but it lives on`)
     return undefined
   }
 }
 
-/** The name of a node, of that of one of its processes. */
+/** Extracts the node name from a process label. */
 function nodeOf(process: string): string {
   return process.slice(0, process.lastIndexOf('.'))
 }

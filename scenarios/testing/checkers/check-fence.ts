@@ -1,4 +1,4 @@
-// C-FENCE: once an owner has read what there is, nobody before him adds to it, and each number is given once.
+// C-FENCE: after an owner recovers, earlier owners cannot append, and each sequence number is used once.
 import { told } from './journal-story.ts'
 import { broken, kept } from './verdict.ts'
 import type { Attempted, Claimed, JournalStory } from './journal-story.ts'
@@ -17,13 +17,13 @@ export function checkFence(story: JournalStory): Verdict {
 class Fence {
   readonly #attempts = new Map<number, Attempted>()
   readonly #safe = new Map<string, Attempted>()
-  /** Of each actor the claim that counts. */
+  /** The current claim per actor. */
   readonly #claims = new Map<string, Pick<Claimed, 'epoch' | 'seq'>>()
-  /** By epoch and actor the attempts to write that may be kept, or are. */
+  /** Pending or durable appends, by epoch and actor. */
   readonly #used = new Map<string, Set<number>>()
-  /** Of each actor the highest epoch under which nobody knows what was kept. */
+  /** Per actor, the highest epoch with an append of unknown outcome. */
   readonly #doubtful = new Map<string, number>()
-  /** Those of them that were claimed again: only a journal that keeps nothing more until it is opened anew may allow that. */
+  /** Uncertain epochs that were claimed again. The journal must accept no appends for them until it is reopened. */
   readonly #barren = new Set<string>()
   /** The highest epoch at the time when a claim was made. */
   readonly #floors = new Map<number, number>()
@@ -56,7 +56,7 @@ class Fence {
     }
   }
 
-  /** What is safe is all that the next process knows. */
+  /** Only durable records survive a reopen. */
   #reopen(): void {
     for (const known of [this.#claims, this.#used, this.#doubtful, this.#barren]) known.clear()
     for (const attempt of this.#safe.values()) {
@@ -76,7 +76,7 @@ class Fence {
     this.claimCount++
     const floor = this.#floors.get(claim) ?? 0
     const last = this.#claims.get(id)
-    // Where nothing was written an epoch may be given again, and a lower one, too.
+    // An epoch without writes may be reused, as may a lower one.
     const isAgain = epoch <= floor || epoch === last?.epoch
     if (isAgain && this.#hasWritten(id, epoch))
       return `"${id}" was claimed by epoch ${epoch} after epoch ${floor}`
@@ -85,7 +85,7 @@ class Fence {
     return undefined
   }
 
-  /** Whether something may be kept of an actor under that epoch or a higher one. */
+  /** Whether a record may exist at this epoch or higher. */
   #hasWritten(id: string, epoch: number): boolean {
     const isSo = (number: number): boolean => {
       const attempt = this.#attempts.get(number)
@@ -94,21 +94,21 @@ class Fence {
     return this.#used.values().some((attempts) => attempts.values().some(isSo))
   }
 
-  /** The answer may come after a claim that has found the record: what that claim has read tells. */
+  /** An acknowledgement may follow a newer claim, provided that the claim recovered the record. */
   #kept(attempt: Attempted): string | undefined {
     const { id, epoch, seq, kind } = attempt
     if (this.#barren.has(usedKey(attempt)))
-      return `${told(id, attempt)} is safe, and nobody knew what that epoch had kept when it was claimed again`
+      return `${told(id, attempt)} is durable, but that epoch had an unknown outcome when it was claimed again`
     const claim = this.#claims.get(id)
     if (claim === undefined || epoch > claim.epoch)
-      return `${told(id, attempt)} is safe, and that epoch has claimed nothing`
+      return `${told(id, attempt)} is durable, and that epoch has claimed nothing`
     if (epoch < claim.epoch && seq > claim.seq)
-      return `${told(id, attempt)} is safe, and epoch ${claim.epoch} had found ${claim.seq} as the last number`
+      return `${told(id, attempt)} is durable, and epoch ${claim.epoch} had found ${claim.seq} as the last number`
     if (kind === 'snapshot') return undefined
     const key = `${seq} ${id}`
     const twin = this.#safe.get(key)
     this.#safe.set(key, attempt)
-    return twin === undefined ? undefined : `${told(id, attempt)} is safe, and so is ${told(id, twin)}`
+    return twin === undefined ? undefined : `${told(id, attempt)} is durable, and so is ${told(id, twin)}`
   }
 }
 

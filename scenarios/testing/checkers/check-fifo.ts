@@ -4,8 +4,8 @@ import type { History, Id, Sent } from './history.ts'
 import type { Verdict } from './verdict.ts'
 
 /**
- * Guarantee O1, over the first time that each message reached its handler: those that were put aside or are tried again come out of turn by
- * the receiver's own will. Gaps are no breach, a dropped message leaves one.
+ * Guarantee O1. Only first deliveries count, since stashing and retries reorder deliberately. Gaps from dropped
+ * messages are allowed.
  */
 export function checkFifo(history: History): Verdict {
   const sent = new Map<Id, Sent>()

@@ -1,10 +1,14 @@
-// C-WATCH for many nodes, whose events have no one order: a watch brings one `down` at most, and one if its target has ended and its node lives.
+// C-WATCH without a global event order: at most one `down` per watch, and exactly one if the target terminated and the
+// watcher's node survived.
 import { isWhole } from './history.ts'
 import { broken, kept, missing } from './verdict.ts'
 import type { History, Id, Watched } from './history.ts'
 import type { Verdict } from './verdict.ts'
 
-/** Guarantee S2. @param isGone whether a watcher's node is no more @param history `ended` says that there is nobody at a path from then on */
+/**
+ * Guarantee S2. @param isGone whether a watcher's node has died @param history `ended` marks a path as permanently
+ * vacant
+ */
 export function checkHeard(history: History, isGone: (watcher: string) => boolean): Verdict {
   const watches = new Map<Id, Watched>()
   const heard = new Set<Id>()

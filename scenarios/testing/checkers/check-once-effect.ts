@@ -1,4 +1,4 @@
-// C-ONCE-EFFECT: each reliable message that was accepted takes effect exactly once, at the one that it was sent to, and nothing else does.
+// C-ONCE-EFFECT: each accepted reliable message takes effect exactly once at its recipient, and no other message does.
 import { broken, kept, missing } from './verdict.ts'
 import { lettersById } from './letters-story.ts'
 import type { LetterId, LettersStory } from './letters-story.ts'

@@ -1,15 +1,15 @@
-// C-ONCE: each message is handled at most once, by the one that it was sent to, and then is no dead letter.
+// C-ONCE: a message is handled at most once, by its recipient, and is never also a dead letter.
 import { broken, kept } from './verdict.ts'
 import type { Dead, Handled, History, Id, Sent } from './history.ts'
 import type { Verdict } from './verdict.ts'
 
-/** Guarantee D1, first half. Definitions that try a message more than once (`triesMax`) promise less. */
+/** Guarantee D1, first half. Does not apply to definitions with retries (`triesMax`). */
 export function checkOnce(history: History): Verdict {
   const sent = new Map<Id, Sent>()
   const fates = new Map<Id, Handled | Dead>()
   for (const event of history) {
     if (event.type === 'sent') {
-      if (sent.has(event.id)) return broken(`message ${event.id} was sent twice: its id is not one`)
+      if (sent.has(event.id)) return broken(`message ${event.id} was sent twice: its id is not unique`)
       sent.set(event.id, event)
     }
     if (event.type !== 'handled' && event.type !== 'dead') continue

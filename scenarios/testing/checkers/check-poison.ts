@@ -1,36 +1,35 @@
-// C-POISON: a letter that its receiver fails with each time is tried as often as its definition says, then kept aside, and never tried again.
+// C-POISON: a reliable message that always fails is retried up to the limit, then quarantined for good.
 import { broken, kept } from './verdict.ts'
 import type { LetterId } from './letters-story.ts'
 import type { Verdict } from './verdict.ts'
 
-/** An actor has failed with a letter. */
+/** A handler failed on a reliable message. */
 export interface Stumbled {
   readonly type: 'stumbled'
   readonly id: LetterId
   readonly node: string
   /** The runtime. */
   readonly place: number
-  /** Tells one stay of the actor in a runtime from all others: tries are counted in memory, and begin anew wherever it comes. */
+  /** Activation id. Attempts are counted in memory and reset on each activation. */
   readonly stay: number
 }
 
-/** A node could not write something down: maybe that a letter was tried for the last time. */
+/** A journal write failed, possibly the record of a final attempt. */
 export interface Unwritten {
   readonly type: 'unwritten'
   readonly node: string
 }
 
-/** A letter lies among the quarantined ones of a runtime. */
 export interface Quarantined {
   readonly type: 'quarantined'
   readonly id: LetterId
   readonly place: number
 }
 
-/** In the order in which it happened; what is quarantined in the end comes last. */
+/** Chronological, with the final quarantine contents last. */
 export type PoisonStory = readonly (Stumbled | Unwritten | Quarantined)[]
 
-/** Guarantee D3, where no handler can do it. */
+/** Guarantee D3 for poison messages. */
 export function checkPoison(story: PoisonStory, triesMax: number): Verdict {
   const tries = new Map<string, { readonly node: string; count: number }>()
   const lastPlace = new Map<LetterId, number>()
@@ -39,19 +38,19 @@ export function checkPoison(story: PoisonStory, triesMax: number): Verdict {
     if (event.type === 'unwritten') forget(tries, event.node)
     if (event.type === 'quarantined') {
       const { id, place } = event
-      if (aside.has(id)) return broken(`letter ${id} was quarantined twice`)
-      if (lastPlace.get(id) !== place) return broken(`letter ${id} was tried after it was quarantined`)
+      if (aside.has(id)) return broken(`message ${id} was quarantined twice`)
+      if (lastPlace.get(id) !== place) return broken(`message ${id} was tried after it was quarantined`)
       aside.add(id)
     }
     if (event.type === 'stumbled') {
       const { id, node, place, stay } = event
       const count = (tries.get(`${stay} ${id}`)?.count ?? 0) + 1
-      if (count > triesMax) return broken(`letter ${id} was tried ${count} times on ${node}`)
+      if (count > triesMax) return broken(`message ${id} was tried ${count} times on ${node}`)
       tries.set(`${stay} ${id}`, { node, count })
       lastPlace.set(id, place)
     }
   }
-  return kept(aside.size, 'quarantined letters')
+  return kept(aside.size, 'quarantined messages')
 }
 
 function forget(tries: Map<string, { readonly node: string }>, of: string): void {
@@ -59,8 +58,8 @@ function forget(tries: Map<string, { readonly node: string }>, of: string): void
 }
 
 /**
- * Letters that were tried as often as may be, in one place: maybe nobody tries them any more.
- * @param isCertain whether only those count of whose tries all were written down
+ * Messages that reached the attempt limit within one activation.
+ * @param isCertain ignore attempts that were followed by a failed write
  */
 export function triedOut(story: PoisonStory, triesMax: number, isCertain: boolean): Set<LetterId> {
   const tries = new Map<string, { readonly node: string; readonly id: LetterId; count: number }>()

@@ -1,4 +1,4 @@
-// C-PREFIX: what is recovered is a beginning of what was attempted, in order, without a hole, and never changes.
+// C-PREFIX: recovered records are a stable, gap-free prefix of the attempted appends.
 import { isSame, told } from './journal-story.ts'
 import { broken, kept } from './verdict.ts'
 import type { Attempted, Claimed, JournalStory, StoryRecord } from './journal-story.ts'
@@ -43,7 +43,7 @@ function invented({ id, records }: Claimed, attempts: ReadonlyMap<string, Attemp
   return record === undefined ? undefined : `${told(id, record)} was recovered, and never attempted like that`
 }
 
-/** What has been read once is read like that for ever. */
+/** A record must be identical in every recovery. */
 function changed({ id, records }: Claimed, found: Map<string, StoryRecord>): string | undefined {
   for (const record of records) {
     if (record.kind === 'snapshot') continue

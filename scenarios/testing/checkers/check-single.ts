@@ -1,20 +1,20 @@
-// C-SINGLE: no two lives of one identity at the same time, each under a higher epoch than the one before, and no write of an older one.
+// C-SINGLE: incarnations of an identity never overlap, their epochs increase, and stale writes are rejected.
 import { broken, kept } from './verdict.ts'
 import type { Verdict } from './verdict.ts'
 
-/** A time in which somebody acted as an identity. Times are of one clock that sees all nodes: the simulator's, or one machine's. */
+/** An interval in which an incarnation was active, on a clock shared by all nodes. */
 export interface Lived {
   readonly type: 'lived'
   readonly identity: string
   readonly epoch: number
-  /** The life of a node that hosted it. */
+  /** The hosting node incarnation. */
   readonly node: string
   readonly fromMs: number
-  /** The first instant at which it could act no more; undefined if it still could at the end. */
+  /** Exclusive end; undefined if still active. */
   readonly untilMs?: number | undefined
 }
 
-/** Something outside accepted a write of an identity. */
+/** An external store accepted a write. */
 export interface Wrote {
   readonly type: 'wrote'
   readonly identity: string
@@ -24,7 +24,7 @@ export interface Wrote {
 
 export type SingleEvent = Lived | Wrote
 
-/** Guarantees M1 and N2. A life may be interrupted, frozen for a while, and go on under its epoch on its node. */
+/** Guarantees M1 and N2. An incarnation may pause and resume on the same node and epoch. */
 export function checkSingle(story: readonly SingleEvent[]): Verdict {
   let lives = 0
   for (const [identity, events] of Map.groupBy(story, (event) => event.identity)) {
@@ -39,7 +39,7 @@ export function checkSingle(story: readonly SingleEvent[]): Verdict {
 }
 
 function overlap(lived: readonly Lived[]): string | undefined {
-  // By the latest end so far, not by the neighbour: a long life may reach over a short one into a third.
+  // Track the latest end so far: a long interval can overlap more than its successor.
   let longest: Lived | undefined
   let last: Lived | undefined
   for (const life of lived) {
@@ -57,7 +57,7 @@ function follows(before: Lived, after: Lived): boolean {
   return after.epoch > before.epoch || (after.epoch === before.epoch && after.node === before.node)
 }
 
-/** A write counts as old from the moment that a life of a higher epoch began. */
+/** A write is stale once an incarnation with a higher epoch has started. */
 function staleWrite(events: readonly SingleEvent[], lived: readonly Lived[]): string | undefined {
   for (const event of events) {
     if (event.type !== 'wrote') continue

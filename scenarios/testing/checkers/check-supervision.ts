@@ -7,9 +7,9 @@ import type { ExitCause } from '../../../runtime/exit.ts'
 import type { Verdict } from './verdict.ts'
 
 /**
- * Guarantee S1, first half. A restart is one that somebody caused, and counts if it was not ordered and has no backoff. Events carry whole
- * milliseconds: what is less than one away from the end of a window is given the benefit of the doubt.
- * @param isWhole whether the story goes on until the node has stopped
+ * Guarantee S1, first half. Every restart needs a cause, and counts against the budget unless it was requested or
+ * uses backoff. Timestamps are whole milliseconds, so windows have a 1 ms tolerance.
+ * @param isWhole whether the history extends to node shutdown
  */
 export function checkSupervision(story: LifeStory, isWhole: boolean): Verdict {
   const house = new House()
@@ -27,32 +27,32 @@ interface Cause {
   readonly by: 'failure' | 'itself' | 'sibling' | 'order'
   readonly cause: ExitCause
   readonly atMs: number
-  /** No new life may follow. */
+  /** No restart may follow. */
   readonly isLast?: boolean
 }
 
 interface Actor extends Spawned {
-  /** Undefined while it lives. */
+  /** Undefined while running. */
   down: Cause | undefined
   hasStarted: boolean
   attempt: number
-  /** It was passed up to this one, or this one is given up: then it fails or ends next. */
+  /** After an escalation, the next event must be a failure or termination. */
   mustFail: boolean
   hasEnded: boolean
 }
 
-/** What one budget has seen in one life of its supervisor. */
+/** Restart budget usage in one incarnation of a supervisor. */
 interface Budget {
-  /** Restarts that were spent, by the time of their causes. */
+  /** Counted restarts, by the time of their cause. */
   readonly spentAtMs: number[]
-  /** Ends that may have been spent. */
+  /** Exits that may have been counted. */
   readonly endsAtMs: number[]
 }
 
 class House {
   readonly #actors = new Map<ActorId, Actor>()
   readonly #budgets = new Map<string, Budget>()
-  /** The number of each supervisor's life: the next one has a budget of its own. */
+  /** Each supervisor incarnation has a fresh budget. */
   readonly #lives = new Map<ActorId, number>()
   decisionCount = 0
 
@@ -70,7 +70,7 @@ class House {
     }
     const actor = this.#actors.get(event.id)
     if (actor === undefined || actor.hasEnded) return `actor ${event.id} is ${event.type}, and is not there`
-    // A start that was under way when a failure came up from below goes on to its end.
+    // A start in progress completes even if a child escalates.
     if (event.type === 'started') return start(actor)
     if (actor.mustFail && event.type !== 'failed' && event.type !== 'ended') {
       return `"${actor.path}" is ${event.type}, and should have failed`
@@ -98,7 +98,7 @@ class House {
     }
   }
 
-  /** Who has failed and was neither started again nor ended. */
+  /** A failed actor that was neither restarted nor terminated. */
   undecided(): string | undefined {
     for (const { down, hasEnded, path } of this.#actors.values()) {
       if (down?.by === 'failure' && !hasEnded) return path
@@ -138,7 +138,7 @@ class House {
   }
 
   #isLast(actor: Actor, { isLast, directive }: Failed): boolean {
-    // What is passed up to a parent and would be resumed there is a restart.
+    // Resuming an escalated failure counts as a restart.
     return isLast || directive === 'stop' || (directive === 'escalate' && actor.parent !== 0)
   }
 
@@ -160,7 +160,7 @@ class House {
   #escalate(actor: Actor, event: { readonly code: string; readonly atMs: number }): string | undefined {
     actor.mustFail = true
     if (event.code !== exhausted) return undefined
-    // Of a supervisor whose children share one budget, or of one child with a budget of its own.
+    // Either a supervisor's shared budget or a child's own budget is exhausted.
     const isOwn = actor.down !== undefined
     const { intensity, periodMs } = isOwn ? this.#limitsOf(actor) : actor.supervision
     const { endsAtMs } = isOwn ? this.#budgetOf(actor) : this.#budget(actor.id)

@@ -1,4 +1,5 @@
-// C-TREE: no child outlives a life of its parent, and siblings that come back together go down in reverse and begin in order.
+// C-TREE: no child outlives its parent's incarnation; a group restart stops siblings in reverse order and starts them
+// in order.
 import { broken, kept } from './verdict.ts'
 import type { ActorId, LifeEvent, LifeStory, Spawned } from './life.ts'
 import type { Verdict } from './verdict.ts'
@@ -13,19 +14,18 @@ export function checkTree(story: LifeStory): Verdict {
   return kept(tree.endCount, 'ends')
 }
 
-/** An actor of the story. */
 interface Actor extends Spawned {
   readonly children: Set<Actor>
-  /** Its place among its siblings, in the order of their spawning. */
+  /** Spawn order. */
   readonly index: number
   isAlive: boolean
   hasEnded: boolean
-  /** Of a group at work: the sibling halted last and the one begun last, since the last failure. */
+  /** In a group restart: the siblings last halted and last started since the latest failure. */
   haltedLast: number
   begunLast: number
-  /** Who was there when the group went to work: who came later finds a halt under way, and goes when it can. */
+  /** Children spawned after the group restart began may halt in any order. */
   knownUpTo: number
-  /** Who must be halted before anybody begins, by the child whose failure calls for it. */
+  /** Siblings that must halt before any restarts, by failed child. */
   readonly mustHalt: Map<Actor, Set<Actor>>
 }
 
@@ -33,7 +33,7 @@ class Tree {
   readonly #actors = new Map<ActorId, Actor>()
   endCount = 0
 
-  /** @returns what is wrong */
+  /** @returns the violation, if any */
   take(event: LifeEvent): string | undefined {
     if (event.type === 'spawned') return this.#spawn(event)
     const actor = this.#actors.get(event.id)
@@ -82,7 +82,7 @@ class Tree {
     return undefined
   }
 
-  /** A life is over, and the strategy of its parent says who goes with it. */
+  /** The parent's strategy determines which siblings must halt too. */
   #fail(actor: Actor, comesBack: boolean): string | undefined {
     actor.isAlive = false
     const parent = this.#parentOf(actor)

@@ -1,14 +1,14 @@
-// C-VIEW: views are in one order, two nodes that hold the same one hold the same, and only a quorum of the one before makes the next.
+// C-VIEW: views are totally ordered, identical on all nodes, and decided by a quorum of the previous view.
 import { broken, kept } from './verdict.ts'
 import type { Verdict } from './verdict.ts'
 
-/** A node has installed a view; in the order in which each node did. */
+/** Listed in each node's installation order. */
 export interface ViewInstalled {
   readonly type: 'installed'
-  /** The life of a node: after a restart it is another. */
+  /** The node incarnation. */
   readonly node: string
   readonly view: number
-  /** All of it, or a digest: equal only if the views are. */
+  /** The serialized view, or its digest. */
   readonly content: string
 }
 
@@ -16,15 +16,14 @@ export interface ViewInstalled {
 export interface ViewDecided {
   readonly type: 'decided'
   readonly view: number
-  /** Who votes in this view. */
   readonly voters: readonly string[]
-  /** The voters of the view before that had it safe when it was decided. */
+  /** Voters of the previous view that had persisted this one when it was decided. */
   readonly by: readonly string[]
 }
 
 export type ViewEvent = ViewInstalled | ViewDecided
 
-/** Guarantee N1. The first decision that was seen is taken as it is: nothing is known of what was before it. */
+/** Guarantee N1. The first decision is trusted, since its predecessor is unknown. */
 export function checkView(story: readonly ViewEvent[]): Verdict {
   const contents = new Map<number, ViewInstalled>()
   const latest = new Map<string, number>()
@@ -74,7 +73,7 @@ function stepFlaw(before: ViewDecided, after: ViewDecided): string | undefined {
   const made = before.voters.filter((voter) => after.by.includes(voter))
   if (made.length < quorum)
     return `view ${after.view} was made by ${made.length} voters of view ${before.view}, ${quorum} are a quorum`
-  // Two quorums have a voter in common if both together are more than all that vote in either.
+  // Two quorums must intersect if their combined size exceeds the union of the voters.
   const all = new Set([...before.voters, ...after.voters])
   if (quorum + quorumOf(after.voters) <= all.size)
     return `quorums of view ${before.view} and ${after.view} need not have a voter in common`

@@ -1,4 +1,4 @@
-// C-WATCH: a watch brings exactly one down, with the cause, unless its watcher ended it or came to an end itself.
+// C-WATCH: a watch delivers exactly one down with the correct cause, unless it is cancelled or the watcher terminates.
 import { isWhole } from './history.ts'
 import { broken, kept, missing } from './verdict.ts'
 import type { ExitCause } from '../../../runtime/exit.ts'
@@ -30,11 +30,11 @@ export function checkWatch(history: History): Verdict {
   return kept(watches.heardCount, 'watches')
 }
 
-/** The watches of a history, as they should be after each event. */
+/** The expected watch state after each event. */
 class Watches {
   readonly #open = new Map<Id, Watch>()
   readonly #closed = new Set<Id>()
-  /** The last end at each path where nobody lives. */
+  /** The last exit cause per path. */
   readonly #ended = new Map<string, ExitCause>()
   readonly #alive = new Set<string>()
   heardCount = 0
@@ -70,7 +70,7 @@ class Watches {
     }
   }
 
-  /** A watch whose target has ended, and whose watcher has not heard. */
+  /** A watch whose target terminated without a notification. */
   lost(): Watch | undefined {
     return [...this.#open.values()].find((watch) => watch.cause !== undefined)
   }
@@ -95,7 +95,7 @@ class Watches {
     for (const watch of this.#open.values()) if (watch.target === path) watch.cause ??= cause
   }
 
-  /** What the life that is over watched brings no down any more. */
+  /** Watches end with the watcher's incarnation. */
   #forget(watcher: string): void {
     for (const watch of this.#open.values()) if (watch.watcher === watcher) this.#close(watch.id)
   }

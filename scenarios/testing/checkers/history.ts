@@ -1,29 +1,29 @@
-// A history: what was seen of a run, in the order in which it happened; what the checkers judge.
+// The chronological message, ask and watch events that checkers take as input.
 import type { ExitCause } from '../../../runtime/exit.ts'
 import type { Account } from '../../../runtime/accounting.ts'
 
-/** Tells one message, ask or watch from all others of its history. */
+/** Unique per message, ask or watch within a history. */
 export type Id = string | number
 
-/** A message was handed over by `tell`, `ask` or `offer`; `seq` rises with each from this sender to this receiver. */
+/** A `tell`, `ask` or `offer`. `seq` increases per sender and receiver. */
 export interface Sent {
   readonly type: 'sent'
   readonly id: Id
   readonly from: string
   readonly to: string
   readonly seq: number
-  /** It is sent when its time comes, if whoever set the timer still lives then. */
+  /** A timer message, sent only if its actor is still alive when it fires. */
   readonly isTimer?: boolean
 }
 
-/** A handler began with it: again after each unstash, and on each try. */
+/** A handler started; repeated after each unstash or retry. */
 export interface Received {
   readonly type: 'received'
   readonly id: Id
   readonly by: string
 }
 
-/** Its handler ran to the end, and did not put it aside. */
+/** The handler completed without stashing the message. */
 export interface Handled {
   readonly type: 'handled'
   readonly id: Id
@@ -37,7 +37,7 @@ export interface Dead {
   readonly reason: string
 }
 
-/** Somebody began to wait for the reply to the message of that id. */
+/** An ask started. */
 export interface Asked {
   readonly type: 'asked'
   readonly id: Id
@@ -61,13 +61,13 @@ export interface Spawned {
   readonly path: string
 }
 
-/** A life of the actor at a path began; what the life before it watched is watched no more. */
+/** A new incarnation started, cancelling the previous one's watches. */
 export interface Began {
   readonly type: 'began'
   readonly path: string
 }
 
-/** The actor at a path was gone for good. */
+/** The actor terminated permanently. */
 export interface Ended {
   readonly type: 'ended'
   readonly path: string
@@ -82,32 +82,32 @@ export interface Watched {
   readonly target: string
 }
 
-/** The watcher ended it. */
+/** A watch was cancelled. */
 export interface Unwatched {
   readonly type: 'unwatched'
   readonly watch: Id
 }
 
-/** The watcher heard of the end. */
+/** A watcher was notified. */
 export interface Down {
   readonly type: 'down'
   readonly watch: Id
   readonly cause: ExitCause
 }
 
-/** The books as they stood: of an actor, or with an empty path of the node. */
+/** The message counters of an actor, or of the node if the path is empty. */
 export interface Books {
   readonly type: 'books'
   readonly path: string
   readonly account: Account
 }
 
-/** A process, a thread or a member was lost: what was under way then may be lost with it, without a word. */
+/** A process, thread or member was lost, possibly with messages in flight. */
 export interface Lost {
   readonly type: 'lost'
 }
 
-/** Nothing was under way at this moment. As the last event it says that the history is whole. */
+/** Nothing was in flight. As the last event, it marks the history as complete. */
 export interface Quiet {
   readonly type: 'quiet'
   readonly atMs: number
@@ -132,7 +132,7 @@ export type HistoryEvent =
 
 export type History = readonly HistoryEvent[]
 
-/** Whether nothing can follow: then what is missing is lost, not late. */
+/** In a complete history, missing events are lost rather than late. */
 export function isWhole(history: History): boolean {
   return history.at(-1)?.type === 'quiet'
 }

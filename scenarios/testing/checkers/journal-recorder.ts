@@ -1,4 +1,4 @@
-// A journal recorder: a journal in front of another one, which writes the story of what is asked of it.
+// A journal wrapper that records requests and responses.
 import { crc32 } from 'node:zlib'
 import type {
   Append,
@@ -18,7 +18,7 @@ export class JournalRecorder implements Journal {
   readonly #wrote: (event: JournalEvent) => void
   #number = 0
 
-  /** @param before the story so far, where the journal was opened again @param wrote hears of each event */
+  /** @param before the earlier history of a reopened journal @param wrote called for each event */
   constructor(journal: Journal, before: JournalStory = [], wrote: (event: JournalEvent) => void = () => {}) {
     this.#journal = journal
     this.#wrote = wrote

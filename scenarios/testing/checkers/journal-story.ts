@@ -1,7 +1,7 @@
-// A journal's story: what was asked of a journal and what it answered, in the order in which it happened; what its checkers judge.
+// The chronological requests and responses of a journal, for the journal checkers.
 import type { RecordKind } from '../../../runtime/journal.ts'
 
-/** One record, as far as it matters. The mark stands for its body: equal bodies have equal marks, others have others. */
+/** A record summary; `mark` is a fingerprint of the body. */
 export interface StoryRecord {
   readonly seq: number
   readonly epoch: number
@@ -9,30 +9,30 @@ export interface StoryRecord {
   readonly mark: string
 }
 
-/** Somebody wanted to keep a record. */
+/** An append was requested. */
 export interface Attempted extends StoryRecord {
   readonly type: 'attempted'
-  /** Tells this attempt from all others. */
+  /** Unique id. */
   readonly attempt: number
   readonly id: string
 }
 
-/** An attempt was answered: it is safe, it was not kept, or nobody knows. */
+/** An append completed as durable, rejected or unknown. */
 export interface Answered {
   readonly type: 'answered'
   readonly attempt: number
   readonly how: 'safe' | 'refused' | 'unknown'
 }
 
-/** Somebody began to make himself the owner; from now on he may be it. */
+/** A claim started and may take effect from now on. */
 export interface Claiming {
   readonly type: 'claiming'
-  /** Tells this claim from all others. */
+  /** Unique id. */
   readonly claim: number
   readonly id: string
 }
 
-/** He is the owner, and this is what he has read, in that order. */
+/** A claim succeeded and recovered these records. */
 export interface Claimed {
   readonly type: 'claimed'
   readonly claim: number
@@ -42,12 +42,12 @@ export interface Claimed {
   readonly records: readonly StoryRecord[]
 }
 
-/** Another process begins with what is there: nobody from before writes any more, and claims that kept nothing may be forgotten. */
+/** A new process opened the journal. Earlier writers are gone, and claims without writes may be forgotten. */
 export interface Reopened {
   readonly type: 'reopened'
 }
 
-/** From now on this journal has copies of what another one keeps, under epochs that were claimed there. */
+/** The journal now replicates this actor, under epochs claimed on another journal. */
 export interface Followed {
   readonly type: 'followed'
   readonly id: string
@@ -56,7 +56,7 @@ export interface Followed {
 export type JournalEvent = Attempted | Answered | Claiming | Claimed | Reopened | Followed
 export type JournalStory = readonly JournalEvent[]
 
-/** What several journals say of actors of which none has a copy: no one journal has the whole story of the others. */
+/** Removes replicated actors, because no single journal has their full history. */
 export function withoutCopies(stories: readonly JournalStory[]): JournalStory[] {
   const copied = new Set(stories.flat().flatMap((event) => (event.type === 'followed' ? [event.id] : [])))
   return stories.map((story) => {
@@ -70,7 +70,6 @@ export function withoutCopies(stories: readonly JournalStory[]): JournalStory[] 
   })
 }
 
-/** A record in a reason. */
 export function told(id: string, { seq, epoch, kind }: StoryRecord): string {
   return `${kind} ${seq} of "${id}" by epoch ${epoch}`
 }

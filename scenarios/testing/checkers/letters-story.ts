@@ -1,16 +1,15 @@
-// A story of letters: which reliable messages were accepted and what took effect, as the journals of both sides tell; what its checkers judge.
+// Accepted reliable messages and their effects, as persisted by senders and receivers.
 
-/** Tells one reliable message from all others. */
 export type LetterId = string | number
 
-/** A reliable message was written with its sender's commit. Those of one sender in the order in which it sent them. */
+/** A message committed by its sender. Listed in send order per sender. */
 export interface AcceptedLetter {
   readonly id: LetterId
   readonly from: string
   readonly to: string
 }
 
-/** One took effect: it is in what its receiver has written. Those of one receiver in the order in which it wrote them. */
+/** A message committed by its receiver. Listed in commit order per receiver. */
 export interface LetterEffect {
   readonly id: LetterId
   readonly by: string
@@ -19,9 +18,9 @@ export interface LetterEffect {
 export interface LettersStory {
   readonly accepted: readonly AcceptedLetter[]
   readonly effects: readonly LetterEffect[]
-  /** Those that were given up, with a dead letter: they have no effect. */
+  /** Dead-lettered messages, which must have no effect. */
   readonly givenUp: readonly LetterId[]
-  /** Nobody owes anything any more: what is missing is lost. */
+  /** No deliveries are pending, so missing messages are lost. */
   readonly isWhole: boolean
 }
 

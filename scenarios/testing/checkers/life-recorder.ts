@@ -1,4 +1,4 @@
-// A life recorder: writes the life story of a running node.
+// Records the actor lifecycle history of a runtime.
 import { Cell } from '../../../runtime/cell.ts'
 import { closed } from '../../../runtime/cell-flags.ts'
 import { STOPPED } from '../../../runtime/exit.ts'
@@ -16,7 +16,7 @@ export class LifeRecorder {
   readonly #ids = new Map<Cell, ActorId>()
   readonly #wrote: (event: LifeEvent) => void
 
-  /** Writes from now on: actors that live already are not in the story, nor are those that come from elsewhere. @param wrote hears of each event */
+  /** Ignores existing actors and actors that migrate in. @param wrote called for each event */
   constructor(runtime: Runtime, wrote: (event: LifeEvent) => void = () => {}) {
     this.#wrote = wrote
     this.#ids.set(runtime.guardian, 0)
@@ -29,9 +29,9 @@ export class LifeRecorder {
 
   #write(event: LifecycleEvent): void {
     const { subject, atMs } = event
-    // The guardian is no actor: nobody spawned it.
+    // Skip the guardian, which is never spawned.
     if (!(subject instanceof Cell) || subject.parent === undefined) return
-    // An entity that wakes up is a new actor here.
+    // Each entity activation counts as a new actor.
     const isNew = event.kind === 'spawned' || event.kind === 'activated'
     if (!this.#ids.has(isNew ? subject.parent : subject)) return
     const base = { id: this.#idOf(subject), atMs }
@@ -65,7 +65,7 @@ interface Base {
   readonly atMs: number
 }
 
-/** The fault of an error that was wrapped names it as its cause: by that the rules are meant. */
+/** These faults wrap the original error; supervision rules match the cause. */
 const wrapped: ReadonlySet<string> = new Set(['handler-failed', 'start-failed', 'hook-failed'])
 
 function failed({ detail }: LifecycleEvent, cell: Cell, base: Base): LifeEvent {

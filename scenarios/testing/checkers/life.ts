@@ -1,12 +1,12 @@
-// A life story: what happened to the actors of a node, as data that checkers can replay.
+// Actor lifecycle events for the supervision checkers.
 import type { Halted } from '../../../runtime/event-log.ts'
 import type { ExitCause } from '../../../runtime/exit.ts'
 import type { ChildSpec, Directive, SupervisionSpec } from '../../../runtime/supervision.ts'
 
-/** Tells an actor from all others of its story, also from a successor of the same path. The guardian is 0. */
+/** Unique within a history, even if a path is reused. The guardian is 0. */
 export type ActorId = number
 
-/** A new actor, with how it wants to be looked after and how it looks after its own. */
+/** A new actor with its child and supervision specs. */
 export interface Spawned {
   readonly type: 'spawned'
   readonly id: ActorId
@@ -22,13 +22,12 @@ export interface Failed {
   readonly type: 'failed'
   readonly id: ActorId
   readonly atMs: number
-  /** What the rules of its parent ask for. */
+  /** The directive from the parent's rules. */
   readonly directive: Directive
-  /** It was told to stop, so that this life is its last. */
+  /** The actor was told to stop and must not restart. */
   readonly isLast: boolean
 }
 
-/** What can happen to an actor that is there. */
 export type LifeEvent =
   | Spawned
   | { readonly type: 'started'; readonly id: ActorId; readonly atMs: number }
@@ -42,7 +41,7 @@ export type LifeEvent =
     }
   | { readonly type: 'backoff'; readonly id: ActorId; readonly atMs: number; readonly attempt: number }
   | { readonly type: 'restarted'; readonly id: ActorId; readonly atMs: number }
-  /** `code` is that of the fault which is passed up, or of which a root is given up. */
+  /** `code` identifies the fault that is escalated or that terminates a root. */
   | { readonly type: 'escalated'; readonly id: ActorId; readonly atMs: number; readonly code: string }
   | { readonly type: 'ended'; readonly id: ActorId; readonly atMs: number; readonly cause: ExitCause }
 

@@ -1,14 +1,14 @@
-// A linearizability log: clients write down their calls and what came of them, each at its place in one order.
+// Records client invocations and responses in a total order.
 import type { Operation } from './linearizability-model.ts'
 
 /** A call that was invoked and has not ended. */
 export interface OpenCall<Reply> {
   ok(reply: Reply): void
-  /** It surely had no effect. */
+  /** The call definitely had no effect. */
   fail(): void
 }
 
-/** What is still open when the log is read is of unknown outcome, which is also the way to say so: do nothing. */
+/** To record an unknown outcome, leave the call open. */
 export class LinearLog<Call, Reply> {
   readonly #operations: Operation<Call, Reply>[] = []
   #place = 0
@@ -28,7 +28,10 @@ export class LinearLog<Call, Reply> {
     }
   }
 
-  /** Awaits a call. @param unknownIf whether a failure leaves it open what became of the call; others surely had no effect */
+  /**
+   * Runs and records a call. @param unknownIf whether an error leaves the outcome unknown; other errors mean no
+   * effect
+   */
   async run(
     who: { readonly client: string; readonly key: string },
     call: Call,

@@ -1,16 +1,15 @@
-// Linear models: what one copy of a register, and of a claimed name, does with each call.
+// Sequential specifications of a register and a name claim.
 import type { LinearModel } from './linearizability-model.ts'
 
-/** A register that is also compared and swapped. */
+/** A compare-and-swap register. */
 export type RegisterCall =
   | { readonly type: 'read' }
   | { readonly type: 'write'; readonly value: number }
   | { readonly type: 'swap'; readonly from: number; readonly to: number }
 
-/** What was read; of a swap whether it was done; of a write nothing that matters. */
+/** The value for a read, success for a swap; ignored for a write. */
 export type RegisterReply = number | boolean | null
 
-/** Begins with 0. */
 export const registerModel: LinearModel<number, RegisterCall, RegisterReply> = {
   start: 0,
   nameOf: String,
@@ -30,16 +29,16 @@ export const registerModel: LinearModel<number, RegisterCall, RegisterReply> = {
   },
 }
 
-/** A name that one member at a time has, under an epoch that only rises. */
+/** A name with one owner at a time and an increasing epoch. */
 export type ClaimCall =
   | { readonly type: 'claim'; readonly by: string }
   | { readonly type: 'release'; readonly by: string; readonly epoch: number }
   | { readonly type: 'move'; readonly from: string; readonly epoch: number; readonly to: string }
   | { readonly type: 'look' }
 
-/** Who has the name afterwards, and under which epoch; null if nobody has. */
+/** The owner (or null) and epoch after the call. */
 export interface ClaimReply {
-  /** Whether the call did what it was to do; of a look always true. */
+  /** Whether the call succeeded; always true for `look`. */
   readonly isDone: boolean
   readonly owner: string | null
   readonly epoch: number
@@ -49,11 +48,11 @@ export interface ClaimState {
   readonly owner: string | null
   /** The epoch of the owner, or of the last one; a lower bound of it while `isExact` is false. */
   readonly epoch: number
-  /** False after a claim whose answer nobody has seen. */
+  /** False after a claim with an unknown outcome. */
   readonly isExact: boolean
 }
 
-/** A claim is refused while another has the name, and answered as before if the same one has it; release and move ask for the epoch. */
+/** Claims are idempotent for the owner and refused for others. Release and move require the current epoch. */
 export const claimModel: LinearModel<ClaimState, ClaimCall, ClaimReply> = {
   start: { owner: null, epoch: 0, isExact: true },
   isLook: ({ type }, reply) => type === 'look' || reply?.isDone === false,
@@ -78,7 +77,7 @@ function couldBe({ epoch, isExact }: ClaimState, asked: number): boolean {
   return isExact ? asked === epoch : asked >= epoch
 }
 
-/** The name changes nothing; the reply may make the epoch known. */
+/** Ownership is unchanged, but the reply may reveal the epoch. */
 function look(state: ClaimState, reply: ClaimReply | undefined): ClaimState | undefined {
   if (reply === undefined) return state
   if (reply.owner !== state.owner) return undefined
@@ -96,7 +95,7 @@ function refusedOr(
   return look(state, reply)
 }
 
-/** A new epoch: higher than every one before. */
+/** Grants the name under a higher epoch. */
 function given(state: ClaimState, owner: string, reply: ClaimReply | undefined): ClaimState | undefined {
   if (reply === undefined) return { owner, epoch: state.epoch + 1, isExact: false }
   if (!reply.isDone || reply.owner !== owner || reply.epoch <= state.epoch) return undefined

@@ -1,4 +1,4 @@
-// A linear search: looks for an order of the calls of one key that keeps their times and explains every reply.
+// Searches for a linearization of the operations on one key.
 import type { LinearModel, Operation } from './linearizability-model.ts'
 
 export type Found = 'linear' | 'exhausted' | { readonly reason: string }
@@ -7,7 +7,7 @@ export type Found = 'linear' | 'exhausted' | { readonly reason: string }
 interface Pending<Call, Reply> {
   readonly operation: Operation<Call, Reply>
   readonly returned: number
-  /** Its place among those that returned, by the time it was invoked. */
+  /** Index among completed calls, in invocation order. */
   readonly index: number
 }
 
@@ -18,7 +18,7 @@ interface Step<State, Call, Reply> {
   readonly after: State
 }
 
-/** A place in the search: the state there, and the steps from it that have not been tried. */
+/** A search state and its untried steps. */
 interface Place<State, Call, Reply> {
   readonly state: State
   readonly steps: Step<State, Call, Reply>[]
@@ -26,7 +26,7 @@ interface Place<State, Call, Reply> {
   readonly by: Step<State, Call, Reply> | undefined
 }
 
-/** After Wing and Gong, with Lowe's memory of where it has been; depth first, what returned first is tried first. */
+/** Wing and Gong's depth-first search with Lowe's memoization. Tries calls in return order. */
 export class LinearSearch<State, Call, Reply> {
   readonly #model: LinearModel<State, Call, Reply>
   readonly #stepsMax: number
@@ -35,7 +35,7 @@ export class LinearSearch<State, Call, Reply> {
   readonly #infos: readonly Operation<Call, Reply>[]
   readonly #done: boolean[]
   #doneCount = 0
-  /** The first call that is not in the order. */
+  /** The first call not yet linearized. */
   #first = 0
   readonly #guessed = new Set<number>()
   /** For each set of calls and state the guesses that it was reached with. */
@@ -77,7 +77,7 @@ export class LinearSearch<State, Call, Reply> {
     return { reason: this.#stuck }
   }
 
-  /** The steps that are open in a state, the likeliest last. */
+  /** The candidate steps in a state, the likeliest last. */
   #place(state: State, by: Step<State, Call, Reply> | undefined): Place<State, Call, Reply> {
     const window = this.#window()
     const steps: Step<State, Call, Reply>[] = []
@@ -88,7 +88,7 @@ export class LinearSearch<State, Call, Reply> {
       const after = this.#model.step(state, call, reply)
       if (after === undefined) continue
       const step = { pending, guess: -1, after }
-      // It changes nothing, now or later, so whatever else could come next could come after it as well.
+      // A read-only call can be linearized immediately without excluding any order.
       if (this.#model.isLook(call, reply) && this.#model.nameOf(after) === name)
         return { state, steps: [step], by }
       steps.push(step)
@@ -114,7 +114,7 @@ export class LinearSearch<State, Call, Reply> {
     return window.toSorted((a, b) => a.returned - b.returned)
   }
 
-  /** Calls of unknown outcome that change something; they are tried last, since most of what is unknown need not have happened. */
+  /** State-changing calls of unknown outcome. Tried last, since most need not have happened. */
   #guesses(state: State, until: number): Step<State, Call, Reply>[] {
     const steps: Step<State, Call, Reply>[] = []
     for (const [guess, { invoked, call }] of this.#infos.entries()) {
@@ -140,7 +140,7 @@ export class LinearSearch<State, Call, Reply> {
     while (this.#done[this.#first] === true) this.#first++
   }
 
-  /** The calls in the order are all before the first that is not, and a few beyond; so the text of them is short and exact. */
+  /** The linearized calls are a prefix plus a few more, which gives a short, exact cache key. */
   #isNew(state: State): boolean {
     let key = `${this.#first}`
     for (let index = this.#first + 1, beyond = this.#doneCount - this.#first; beyond > 0; index++) {
@@ -151,13 +151,13 @@ export class LinearSearch<State, Call, Reply> {
     key += `=${this.#model.nameOf(state)}`
     const before = this.#seen.get(key)
     if (before === undefined) this.#seen.set(key, [[...this.#guessed]])
-    // Who came here with fewer guesses could go on in every way that is open now: a guess can still be made later.
+    // An earlier visit with a subset of these guesses covers this one, since guesses can be made later.
     else if (before.some((fewer) => fewer.every((guess) => this.#guessed.has(guess)))) return false
     else before.push([...this.#guessed])
     return true
   }
 
-  /** Keeps the place where the longest order ended. */
+  /** Records where the longest partial order failed. */
   #note({ operation }: Pending<Call, Reply>, state: string): void {
     if (this.#doneCount <= this.#deepest) return
     this.#deepest = this.#doneCount

@@ -1,10 +1,10 @@
-// C-LIN: what clients saw of one register, claim or lease could have come from one copy of it that took one call at a time.
+// C-LIN: operations on a register, claim or lease are linearizable.
 import { LinearSearch } from './linearizability-search.ts'
 import { broken, kept, unknown } from './verdict.ts'
 import type { LinearModel, Operation } from './linearizability-model.ts'
 import type { Verdict } from './verdict.ts'
 
-/** States of the search that are looked at for all keys together; about a second. What takes more is `unknown`. */
+/** Search budget across all keys, about one second. Exceeding it gives `unknown`. */
 export const linearStepsMax = 2_000_000
 
 /**

@@ -1,12 +1,12 @@
-// A verdict: what a checker says of a history.
+// The result of a checker.
 
-/** `holds` is `unknown` where the history ends too early to tell. The reason names the first event that decided. */
+/** `holds` is `unknown` if the history is inconclusive. `reason` names the first deciding event. */
 export interface Verdict {
   readonly holds: true | false | 'unknown'
   readonly reason: string
 }
 
-/** The guarantee was kept, as far as there was a case of it: a test that saw none has tested nothing. */
+/** Passes, unless no case was checked. */
 export function kept(count: number, what: string): Verdict {
   if (count === 0) return unknown(`there were no ${what}`)
   return { holds: true, reason: `kept over ${count} ${what}` }
@@ -20,7 +20,7 @@ export function unknown(reason: string): Verdict {
   return { holds: 'unknown', reason }
 }
 
-/** What is missing is a breach in a whole history; in one that goes on it may still come. */
+/** A missing event is a violation only in a complete history. */
 export function missing(isWhole: boolean, reason: string): Verdict {
   return isWhole ? broken(reason) : unknown(reason)
 }

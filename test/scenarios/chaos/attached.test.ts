@@ -1,4 +1,4 @@
-// An attached run: nodes that allow it are disturbed one at a time, others are left alone.
+// Tests that attached chaos runs affect only opted-in nodes.
 import { expect, test } from 'vitest'
 import { fileURLToPath } from 'node:url'
 import { runAttached } from '../../../scenarios/chaos/attach/attached-run.ts'
@@ -13,13 +13,13 @@ import type { Node } from '../../../node/node.ts'
 const guest = fileURLToPath(new URL('../../../scenarios/chaos/attach/guest.ts', import.meta.url))
 const clock = new SystemClock()
 
-/** A node of its own in a cluster of these, which could have guests as well. */
+/** Starts the controller's node, which could also host guests. */
 async function attached(nodes: LocalNodes): Promise<Node> {
   const { folder, passphraseFile, seeds } = await nodes.admit('chaos')
   return await startNode({ name: 'chaos', load: [guest], cluster: { folder, passphraseFile, seeds } })
 }
 
-/** Ends after so many faults. */
+/** Stops after a given number of faults. */
 function run(node: Node, count: number): Promise<AttachedOutcome> {
   const enough = new AbortController()
   let begun = 0
@@ -36,11 +36,11 @@ function run(node: Node, count: number): Promise<AttachedOutcome> {
   })
 }
 
-test('who has loaded the guest dies again and again, the run goes on, and waits each time until all is well', async () => {
+test('repeatedly kills opted-in nodes and waits for recovery', async () => {
   const options: LocalNodesOptions = {
     clock,
     words: (name) => (name === 'n1' ? [] : ['--load', guest]),
-    // Whoever looks after the processes starts them again.
+    // Act as the external process supervisor.
     changed: ({ name, status }) => {
       if (status !== 'off') return
       ended.push(name)
@@ -59,7 +59,7 @@ test('who has loaded the guest dies again and again, the run goes on, and waits 
   expect(judgements.filter(({ verdict }) => verdict.holds !== true)).toEqual([])
 }, 180_000)
 
-test('a cluster of which no node allows it is left alone', async () => {
+test('refuses to run if no node has opted in', async () => {
   await using nodes = await startLocalNodes(1, { clock })
   await using node = await attached(nodes)
   await expect(run(node, 1)).rejects.toMatchObject({ code: 'chaos-refused' })

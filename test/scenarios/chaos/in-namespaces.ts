@@ -1,8 +1,8 @@
-// A run in namespaces, or the loud word that there can be none here.
+// Runs a test in network namespaces, or reports why it cannot.
 import { Namespaces } from '../../../scenarios/chaos/ground/namespaces.ts'
 import { ChaosCluster } from '../../../scenarios/chaos/members/chaos-cluster.ts'
 
-/** Only who lacks root is let off: elsewhere what is missing is to be installed. */
+/** Only missing root privileges are excused; missing tools fail the test. */
 export async function inNamespaces(
   count: number,
   run: (cluster: ChaosCluster, net: Namespaces) => Promise<void>,

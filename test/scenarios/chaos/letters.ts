@@ -1,4 +1,4 @@
-// The letters between some nodes: what was sent from one to the root of another, and did not arrive or arrived twice.
+// Finds lost and duplicated messages between nodes.
 import type { ChaosCluster } from '../../../scenarios/chaos/members/chaos-cluster.ts'
 
 export function lostBetween({ log, roots }: ChaosCluster, names: readonly string[]): string[] {

@@ -1,4 +1,4 @@
-// Tests of plans and schedules: what is read is what was written, and a seed gives the same faults again.
+// Tests chaos plan parsing and schedule generation.
 import { expect, test } from 'vitest'
 import { builtInPlans } from '../../../scenarios/chaos/plan/chaos-plan.ts'
 import { catalogue } from '../../../scenarios/chaos/faults/catalogue.ts'
@@ -12,12 +12,12 @@ import type { Disk } from '../../../runtime/disk.ts'
 const long = planNamed('long')!
 const draw = (seed: string) => schedule(long, catalogue, seededRandom(seed))
 
-test('the same seed gives the same schedule, and another one another', () => {
+test('the seed determines the schedule', () => {
   expect(draw('a')).toEqual(draw('a'))
   expect(draw('a')).not.toEqual(draw('b'))
 })
 
-test('every fault comes before one comes again, at times that rise', () => {
+test('schedules every fault before repeating one, at increasing times', () => {
   const steps = draw('a')
   const first = steps.slice(0, catalogue.length).map(({ fault }) => fault)
   expect(first.toSorted()).toEqual(catalogue.map(({ name }) => name).toSorted())
@@ -30,11 +30,11 @@ test('the long plan has at least twenty kinds and two hundred faults', () => {
   expect(steps.length).toBeGreaterThanOrEqual(200)
 })
 
-test('each plan that comes with Troupe is a plan, also as the text of a file', () => {
+test('built-in plans round-trip through JSON', () => {
   for (const plan of builtInPlans) expect(readPlan(JSON.stringify(plan), 'plan.json')).toEqual(plan)
 })
 
-test('what a plan leaves out is as in the plan "default"', () => {
+test('omitted fields come from the default plan', () => {
   expect(readPlan('{"name":"mine","nodes":4}', 'plan.json')).toEqual({
     ...planNamed('default'),
     name: 'mine',
@@ -43,7 +43,7 @@ test('what a plan leaves out is as in the plan "default"', () => {
 })
 
 test.each([
-  ['[]', 'no JSON object'],
+  ['[]', 'expected a JSON object'],
   ['{"nodes":', 'JSON'],
   ['{"node":3}', 'there is no field "node"'],
   ['{"nodes":"3"}', '"nodes"'],
@@ -69,20 +69,20 @@ const input: ChaosInput = {
 }
 const noDisk = {} as Disk
 
-test('what cannot be had on the loopback is told, and left out of the schedule', async () => {
+test('reports and skips faults that are unavailable on loopback', async () => {
   const { unavailable, steps, replay } = await orderFrom(input, '', noDisk)
-  expect(unavailable).toContainEqual({ fault: 'isolate', why: 'the nodes stand on the loopback' })
+  expect(unavailable).toContainEqual({ fault: 'isolate', why: 'the nodes use the loopback interface' })
   expect(new Set(steps.map(({ fault }) => fault))).toEqual(new Set(['kill', 'pause', 'stop']))
   expect(replay).toBe('troupe chaos run smoke --seed 7 --loopback')
 })
 
-test('with --require it is a fault', async () => {
+test('--require fails if a fault is unavailable', async () => {
   await expect(orderFrom({ ...input, require: true }, '', noDisk)).rejects.toMatchObject({
     code: 'fault-unavailable',
   })
 })
 
-test('a fault that there is not is refused by its name', async () => {
+test('rejects an unknown fault name', async () => {
   await expect(orderFrom({ ...input, fault: ['earthquake'] }, '', noDisk)).rejects.toMatchObject({
     code: 'plan-invalid',
   })

@@ -1,4 +1,4 @@
-// Relays: nodes that nobody can dial take part through proxies, are reached directly as soon as that can be, and survive the loss of a relay.
+// Tests relayed connections, relay failover and upgrades to direct connections.
 import { expect, test } from 'vitest'
 import { inNamespaces } from './in-namespaces.ts'
 import { machineMs } from '../../../scenarios/chaos/members/machine-clock.ts'
@@ -7,7 +7,7 @@ import type { MemberProcess } from '../../../scenarios/chaos/members/member-proc
 
 const settleMs = 20_000
 
-test('two nodes behind NATs speak through a relay, and its death loses and doubles nothing between them', async () => {
+test('a relay crash loses and duplicates no messages between nodes behind NATs', async () => {
   await inNamespaces(5, async (cluster, net) => {
     const { ear } = cluster
     await net.closeInbound(4)
@@ -38,7 +38,7 @@ test('two nodes behind NATs speak through a relay, and its death loses and doubl
   })
 })
 
-test('a node that was reached through a relay is reached directly once there is a way', async () => {
+test('upgrades a relayed connection once a direct one is possible', async () => {
   await inNamespaces(3, async (cluster, net) => {
     const { ear } = cluster
     await net.closeInbound(3)

@@ -1,4 +1,4 @@
-// Tests of the reports of a run: they tell what was broken, need nothing from elsewhere, and text stays text.
+// Tests the HTML, JUnit and console reports of chaos runs.
 import { expect, test } from 'vitest'
 import { blackoutsOf } from '../../../scenarios/chaos/report/blackouts.ts'
 import { holdsOf } from '../../../scenarios/chaos/report/chaos-report.ts'
@@ -50,7 +50,7 @@ test('a root that handles nothing for a second is a blackout', () => {
   ])
 })
 
-test('the timeline begins with the first fault, and shows who was away until when', () => {
+test('the timeline starts at the first fault and shows node downtime', () => {
   const { startMs, rows } = timelineOf(log)
   expect(startMs).toBe(100)
   expect(rows.map(({ name }) => name)).toEqual(['faults of nodes', 'views', 'n1', 'r'])
@@ -59,7 +59,7 @@ test('the timeline begins with the first fault, and shows who was away until whe
   ])
 })
 
-test('what is broken is said first, and nothing of the text becomes markup', () => {
+test('shows violations first and escapes markup', () => {
   expect(holdsOf(report)).toBe(false)
   const page = htmlReport(report, log)
   expect(page).toContain('<title>broken')
@@ -67,7 +67,7 @@ test('what is broken is said first, and nothing of the text becomes markup', () 
   expect(page).not.toMatch(/(src|href)="(?!#)|url\(|@import/)
 })
 
-test('a fault that did not happen is told, and does not count', () => {
+test('reports a failed injection without counting it', () => {
   const { blackouts: _, steps: __, ...rest } = report
   const text = runText(
     { ...rest, holds: false, silentMsMax: 0, report: '' },

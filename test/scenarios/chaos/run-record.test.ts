@@ -1,4 +1,4 @@
-// Tests of the run record: what a run has made goes with it, also when the run has died.
+// Tests resource cleanup after completed and crashed runs.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { spawn } from 'node:child_process'
 import { expect, test } from 'vitest'
@@ -11,7 +11,7 @@ const sleeper = async () => {
   return { ended, process: await processOf(child.pid!) }
 }
 
-test('what a run has noted is undone at its end, and its folder goes', async () => {
+test('removes recorded resources and the run folder', async () => {
   const record = await RunRecord.begin()
   writeFileSync(`${record.folder}/file`, 'x')
   const { ended, process } = await sleeper()
@@ -21,7 +21,7 @@ test('what a run has noted is undone at its end, and its folder goes', async () 
   expect([existsSync(record.folder), existsSync(`${record.folder}.json`)]).toEqual([false, false])
 })
 
-test('a run that has died is cleaned up after, one that lives is left alone', async () => {
+test('cleans up crashed runs but not live ones', async () => {
   const record = await RunRecord.begin()
   const { ended, process } = await sleeper()
   await record.note({ made: 'process', process })
@@ -36,7 +36,7 @@ test('a run that has died is cleaned up after, one that lives is left alone', as
   expect(existsSync(record.folder)).toBe(false)
 })
 
-test('a process that has the number of a noted one now is not touched', async () => {
+test('does not kill a process that reuses a recorded pid', async () => {
   const record = await RunRecord.begin()
   const { ended, process: own } = await sleeper()
   await record.note({ made: 'process', process: { ...own, startTime: '1' } })

@@ -14,9 +14,9 @@ const input = {
   require: false,
 }
 
-test('whatever is done to three nodes, no guarantee is broken, and they are one cluster again', async () => {
+test('three nodes keep all guarantees and recover under the smoke plan', async () => {
   const { plan, seed, steps, unavailable } = await orderFrom({ ...input, seed: '1' }, '', new SystemDisk())
-  // Only who lacks root is let off: elsewhere what is missing is to be installed.
+  // Only missing root privileges are excused; missing tools fail the test.
   if (process.getuid?.() !== 0) {
     expect(unavailable).not.toEqual([])
     return

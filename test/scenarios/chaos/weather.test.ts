@@ -1,4 +1,4 @@
-// Tests of the weather: what it decides of each packet, and that two hosts feel it on a connection that is open already.
+// Tests network emulation, per packet and on an open connection.
 import { expect, test } from 'vitest'
 import { Namespaces } from '../../../scenarios/chaos/ground/namespaces.ts'
 import { lacksOf } from '../../../scenarios/chaos/ground/needs.ts'
@@ -7,17 +7,17 @@ import { seededRandom } from '../../../runtime/random.ts'
 import { WeatherLink } from '../../../scenarios/chaos/ground/weather-link.ts'
 import type { Weather } from '../../../scenarios/chaos/ground/weather-link.ts'
 
-/** When each of a thousand packets arrives that are sent a millisecond apart. */
+/** Arrival times of 1,000 packets sent 1 ms apart. */
 function arrivals(weather: Weather): number[][] {
   const link = new WeatherLink(weather, seededRandom('weather'))
   return Array.from({ length: 1_000 }, (_, atMs) => link.arrivals(atMs, 1_000).map((ms) => ms - atMs))
 }
 
-test('in calm weather each packet arrives at once, and once', () => {
+test('delivers each packet once and immediately by default', () => {
   expect(arrivals({}).every((times) => times.join() === '0')).toBe(true)
 })
 
-test('loss and duplicates are the parts that were asked for', () => {
+test('drops and duplicates at the configured rates', () => {
   const all = arrivals({ loss: 0.2, duplicates: 0.5 })
   const count = (copies: number): number => all.filter(({ length }) => length === copies).length / 1_000
   expect([count(0), count(2)]).toEqual([expect.closeTo(0.2, 1), expect.closeTo(0.4, 1)])
@@ -29,22 +29,22 @@ test('with jitter some packets overtake others', () => {
   expect(Math.min(...arrivals({ delayMs: 5, jitterMs: 50 }).flat())).toBeGreaterThanOrEqual(5)
 })
 
-test('a thin link takes its time, and drops what would wait too long', () => {
+test('a rate-limited link delays packets and drops them when its queue is full', () => {
   const all = arrivals({ bytesPerSecond: 100_000 })
   expect(all[0]).toEqual([10])
   expect(all.filter(({ length }) => length === 1).length).toBeLessThan(200)
   expect(Math.max(...all.flat())).toBeLessThanOrEqual(500)
 })
 
-test('a jam lets all through at once', () => {
+test('jamMs releases packets in bursts', () => {
   const times = arrivals({ jamMs: 400 }).flatMap(([ms = 0], atMs) => atMs + ms)
   expect(new Set(times)).toEqual(new Set([0, 400, 800, 1_200]))
 })
 
-test('an open connection feels the weather, and its end', async () => {
+test('starting and stopping emulation affects an open connection', async () => {
   const lack = (await lacksOf(['weather'])).get('weather')
   if (lack !== undefined) {
-    // Only who lacks root is let off: elsewhere what is missing is to be installed.
+    // Only missing root privileges are excused; missing tools fail the test.
     expect(process.getuid?.()).not.toBe(0)
     return
   }

@@ -1,4 +1,4 @@
-// An actor whose module asks the real clock while it is imported, as dependencies do, and not after that.
+// An actor module that reads the real clock only at import time, as some dependencies do.
 import { defineActor } from 'troupe'
 
 const importedMs = Date.now()

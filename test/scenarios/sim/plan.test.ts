@@ -7,20 +7,20 @@ import { shrinkPlan } from '../../../scenarios/sim/shrink.ts'
 
 const plans = Array.from({ length: 300 }, (_, seed) => drawPlan(seed))
 
-test('some plans have no mishap, some have one kind, and together they have all', () => {
+test('plans include fault-free and single-kind runs and cover all kinds', () => {
   const kinds = plans.map(({ mishaps }) => new Set(mishaps.map(({ kind }) => kind)))
   expect(kinds.filter(({ size }) => size === 0).length).toBeGreaterThan(10)
   expect(kinds.filter(({ size }) => size === 1).length).toBeGreaterThan(10)
   expect(new Set(kinds.flatMap((set) => [...set]))).toEqual(new Set([...mishapKinds, ...lossKinds]))
 })
 
-test('mishaps of threads happen only to nodes that have threads', () => {
+test('thread faults require worker threads', () => {
   const ofThreads = plans.filter(({ mishaps }) => mishaps.some(({ kind }) => kind.startsWith('thread-')))
   expect(ofThreads.length).toBeGreaterThan(0)
   expect(ofThreads.every(({ threads }) => threads > 0)).toBe(true)
 })
 
-test('a plan is shrunk to the mishaps that it takes to fail', async () => {
+test('shrinks a plan to the faults needed to fail', async () => {
   const plan = drawPlan(7, { kinds: mishapKinds, threads: 1, troubleMs: 60_000 })
   const needed = [plan.mishaps[3], plan.mishaps[11]]
   const least = await shrinkPlan(plan, async ({ mishaps }) =>
@@ -29,7 +29,7 @@ test('a plan is shrunk to the mishaps that it takes to fail', async () => {
   expect(least.mishaps).toEqual(needed)
 })
 
-test('arguments that are no numbers or not known are refused', () => {
+test('rejects non-numeric and unknown arguments', () => {
   expect(readArguments(['--busy', '--replay', '9133', '--only', '2,5'])).toMatchObject({
     isBusy: true,
     from: 9133,

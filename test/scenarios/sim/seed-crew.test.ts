@@ -1,9 +1,9 @@
-// Tests of a seed crew: a seed is the same run in whatever thread it is played.
+// Tests the seed worker pool.
 import { expect, test } from 'vitest'
 import { runSeed } from '../../../scenarios/sim/seed-run.ts'
 import { SeedCrew } from '../../../scenarios/sim/seed-crew.ts'
 
-test('threads play each seed once, as this one does', async () => {
+test('workers run each seed once, with the same result as the main thread', async () => {
   const of = { wishes: { troubleMs: 2_000 } }
   const seeds = [1, 2, 3]
   const digests = new Map<unknown, string>()
@@ -14,7 +14,7 @@ test('threads play each seed once, as this one does', async () => {
   expect([...digests].toSorted()).toEqual(here)
 })
 
-test('a thread that ends is told to who waits for its seed', async () => {
+test('rejects if a worker fails', async () => {
   await using crew = new SeedCrew({ wishes: { nodes: 7 as unknown as string[] } }, 1)
   await expect(crew.play([1], () => undefined)).rejects.toThrow('random integer')
 })

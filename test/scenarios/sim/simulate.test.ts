@@ -1,4 +1,4 @@
-// Tests of simulations with stories of one's own: what a story finds is said with its seed.
+// Tests `simulate` with custom stories.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,18 +13,18 @@ async function flawsOf(play: (arena: Arena) => Promise<void>): Promise<readonly 
   return flaws
 }
 
-test('what a story finds is told with the seed, and nothing else is', async () => {
+test('reports violations with their seeds', async () => {
   const story = { load: [], play: async () => {}, check: async (arena: Arena) => arena.flaw('too blue') }
   const { flaws, outcomes } = await simulate(() => story, quick)
   expect(flaws).toEqual(['seed 1: too blue', 'seed 2: too blue'])
   expect(outcomes.map(({ plan }) => plan.mishaps)).toEqual([[], []])
 })
 
-test('what a story throws is a flaw', async () => {
+test('reports an exception in a story as a violation', async () => {
   expect((await flawsOf(async () => Promise.reject(new TypeError('no tea'))))[0]).toContain('no tea')
 })
 
-/** Its first seed has three mishaps, and fails for the second one. */
+/** The first seed has three faults and fails because of the second. */
 async function fussy(options: SimulateOptions): Promise<Simulated> {
   const check = async (arena: Arena): Promise<void> => {
     if (arena.plan.mishaps.some(({ atMs }) => atMs === 2_313)) arena.flaw('too slow')
@@ -33,16 +33,16 @@ async function fussy(options: SimulateOptions): Promise<Simulated> {
   return await simulate(() => ({ load: [], play: async () => {}, check }), of)
 }
 
-test('a seed that fails is told with the mishaps that it takes, and the call that plays it again', async () => {
+test('reports the required faults and the replay call of a failing seed', async () => {
   const { failures, report } = await fussy({})
   expect(failures.map(({ seed, flaws }) => [seed, flaws])).toEqual([[1, ['too slow']]])
   expect(failures[0]?.replay).toMatch(/^simulate\(story, { from: 1, seeds: 1, only: \[ 2 \], .*threads: 0/)
-  expect(report).toContain('too slow\n  it takes:\n    2. disk-slow at 2313 ms')
+  expect(report).toContain('too slow\n  required faults:\n    2. disk-slow at 2313 ms')
   expect((await fussy({ only: [2] })).report).toBe(report)
   expect(await fussy({ only: [1, 3] })).toMatchObject({ failures: [], report: '' })
 })
 
-test('without time to look for fewer mishaps all are told, and the history is in the folder', async () => {
+test('lists all faults if shrinking is disabled, and writes the history', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'troupe-history-'))
   try {
     const { failures, outcomes } = await fussy({ shrinkMs: 0, folder })

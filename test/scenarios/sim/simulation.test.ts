@@ -1,14 +1,14 @@
-// Tests of the simulator: the same seed is the same run, and whatever a seed brings, every guarantee holds.
+// Tests that simulations are deterministic and keep all guarantees.
 import { expect, test } from 'vitest'
 import { Crowd } from '../../../scenarios/sim/crowd.ts'
 import { drawPlan } from '../../../scenarios/sim/plan.ts'
 import { runSimulation } from '../../../scenarios/sim/simulation.ts'
 
-/** How many seeds are looked at, and from which on. */
+/** The range of seeds to run. */
 const runs = Number(process.env['TROUPE_RUNS'] ?? 12)
 const from = Number(process.env['TROUPE_SEED'] ?? 1)
 
-test('a seed gives the same history each time, and others give others', async () => {
+test('the seed determines the history', async () => {
   const digests: string[] = []
   for (const seed of [1, 2, 3, 1, 2, 3])
     digests.push((await runSimulation(drawPlan(seed, { troubleMs: 10_000 }), new Crowd())).digest)
@@ -16,7 +16,7 @@ test('a seed gives the same history each time, and others give others', async ()
   expect(new Set(digests).size).toBe(3)
 })
 
-test('whatever dies, freezes or is cut off, the guarantees hold, and the cluster is well again', async () => {
+test('the cluster keeps its guarantees and recovers from kills, freezes and partitions', async () => {
   const flawed: string[] = []
   const held = new Map<string, boolean>()
   for (let seed = from; seed < from + runs; seed++) {

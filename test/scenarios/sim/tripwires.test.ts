@@ -1,4 +1,4 @@
-// Tests of the tripwires: no way leads from a simulation into the real world, and after it all of them are open again.
+// Tests the determinism guard.
 import { randomBytes, randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
@@ -15,7 +15,7 @@ const isOpen = (): boolean => functions().every((one, index) => one === open[ind
 const left = expect.objectContaining({ code: 'simulation-left' })
 const once = { from: 7, seeds: 1, troubleMs: 1_000, nodes: ['a', 'b', 'c'], threads: 0, kinds: [] }
 
-test('no way out is open while the wires are up, and afterwards each is as it was', () => {
+test('blocks all listed APIs and restores them afterwards', () => {
   const names: string[] = []
   const takeDown = putUpTripwires((what) => names.push(what.split(' was called')[0] ?? ''))
   try {
@@ -38,7 +38,7 @@ test.each([
   ['node:crypto.randomUUID', () => randomUUID()],
   ['node:crypto.randomBytes', () => randomBytes(4)],
   ['node:fs.readFileSync', () => readFileSync(import.meta.filename)],
-])('who calls %s in a story is stopped and named, and nobody is after the run', async (name, ask) => {
+])('blocks and reports %s only during the run', async (name, ask) => {
   const play = async (): Promise<void> => expect(ask).toThrow(left)
   const { flaws } = await simulate(() => ({ load: [], play }), once)
   expect(flaws).toHaveLength(1)
@@ -47,7 +47,7 @@ test.each([
   expect(ask()).toBeDefined()
 })
 
-test('what somebody puts aside meanwhile does what it did once the wires are down', () => {
+test('a saved function reference works after the guard is removed', () => {
   const takeDown = putUpTripwires(() => undefined)
   const { now } = Date
   expect(() => now()).toThrow(left)
@@ -55,7 +55,7 @@ test('what somebody puts aside meanwhile does what it did once the wires are dow
   expect(now()).toBeGreaterThan(0)
 })
 
-test('a date of a known time is one like any other', async () => {
+test('allows a Date with an explicit time', async () => {
   const play = async (): Promise<void> => {
     const date = new Date(5)
     expect([date.getTime(), date instanceof Date, Object.getPrototypeOf(date)]).toEqual([
@@ -67,12 +67,12 @@ test('a date of a known time is one like any other', async () => {
   expect((await simulate(() => ({ load: [], play }), once)).flaws).toEqual([])
 })
 
-test('a module may ask while it is imported', async () => {
+test('allows nondeterministic calls at import time', async () => {
   const story = { load: [new URL('hasty.ts', import.meta.url).pathname], play: async () => {} }
   expect((await simulate(() => story, once)).flaws).toEqual([])
 })
 
-test('all is open again after a story that throws, and after one whose modules are not there', async () => {
+test('removes the guard after a story throws or fails to load', async () => {
   const throws: Story = { load: [], play: async () => Promise.reject(new TypeError('no tea')) }
   expect((await simulate(() => throws, once)).flaws[0]).toContain('no tea')
   const isLost: Story = { load: ['nowhere.ts'], play: async () => {} }

@@ -1,4 +1,4 @@
-// Tests of `troupe scenario`: what it lists and prints, for people and for scripts, and what it says where it cannot play.
+// Tests the output and errors of `troupe scenario`.
 import { expect, test } from 'vitest'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -23,7 +23,7 @@ async function run(
   return { code, out: stdout.text, err: stderr.text }
 }
 
-test('all scenarios are listed with what is to be seen', async () => {
+test('lists all scenarios with descriptions', async () => {
   const { code, out } = await run('ls')
   expect(code).toBe(0)
   expect(
@@ -34,7 +34,7 @@ test('all scenarios are listed with what is to be seen', async () => {
   ).toEqual(names)
 })
 
-test('a play is a timeline and the promised line, or that line alone, or one line of JSON', async () => {
+test('prints a timeline, only the result, or JSON', async () => {
   const said = '   0.000s  Good day, Ada!\n   0.000s  Good day, Grace!\n'
   const last = 'the door has met Ada and Grace\n'
   expect(await run('run hello')).toEqual({ code: 0, out: said + last, err: '' })
@@ -48,7 +48,7 @@ test('a play is a timeline and the promised line, or that line alone, or one lin
 
 test.each([
   ['run helo', 2, 'scenario-unknown', 'Did you mean "hello"?'],
-  ['run partition --mode local', 1, 'act-impossible', 'Play it with --mode sim.'],
+  ['run partition --mode local', 1, 'act-impossible', 'Run it with --mode sim.'],
   ['run hello --mode attach', 1, 'cluster-missing', 'troupe cluster join'],
   ['run loss --nodes 1', 1, 'argument-invalid', 'Give 3 or more'],
   ['run hello --mode real', 2, 'argument-invalid', 'sim'],
@@ -65,7 +65,7 @@ import { defineScenario } from 'troupe/testing'
 export const own = defineScenario({ summary: 'Mine.', promise: '${promise}', async play(stage) { ${body} } })
 `
 
-test("a file of one's own is played; a promise that is broken, a wait in vain and an act that was not announced are told", async () => {
+test('runs a user file and reports wrong results, timeouts and undeclared operations', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'troupe-scenario-test-'))
   const played = async (name: string, text: string): ReturnType<typeof run> => {
     await writeFile(join(folder, name), text)
@@ -79,7 +79,7 @@ test("a file of one's own is played; a promise that is broken, a wait in vain an
       err: '',
     })
     const stuck = await played('stuck.ts', script('', `await stage.until('spring', () => false); return ''`))
-    expect(stuck.err).toMatch(/^scenario-stuck: Cannot go on: spring did not happen within 30000 ms/)
+    expect(stuck.err).toMatch(/^scenario-stuck: Cannot continue: spring did not happen within 30000 ms/)
     const hidden = await played('hidden.ts', script('', `await stage.kill('n1'); return ''`))
     expect(hidden.err).toMatch(/^node-unknown: /)
     const none = await played('none.ts', 'export const nothing = 1')
@@ -89,8 +89,8 @@ test("a file of one's own is played; a promise that is broken, a wait in vain an
   }
 })
 
-test('a scenario without an end, or with too many nodes, is refused where it is written', () => {
+test('defineScenario rejects a missing promise and too many nodes', () => {
   const spec = { summary: 'Mine.', promise: 'ends', play: () => Promise.resolve('ends') }
-  expect(() => defineScenario({ ...spec, nodes: 201 })).toThrow(/it wants 201 nodes/)
-  expect(() => defineScenario({ ...spec, promise: undefined as never })).toThrow(/how it ends/)
+  expect(() => defineScenario({ ...spec, nodes: 201 })).toThrow(/201 nodes requested/)
+  expect(() => defineScenario({ ...spec, promise: undefined as never })).toThrow(/promise must be strings/)
 })

@@ -1,4 +1,4 @@
-// The contract of worlds: whatever a scenario is played on, its script meets the same.
+// Contract tests for scenario environments.
 import { describe, expect, test } from 'vitest'
 import { AttachedWorld } from '../../../scenarios/stage/attached-world.ts'
 import { counter } from '../../../scenarios/hello/counter.ts'
@@ -19,7 +19,7 @@ const order: WorldOrder = {
   signal: new AbortController().signal,
 }
 
-/** A cluster of somebody else's: one node, and the keys for another. */
+/** An external cluster: one node, and keys for a second. */
 async function openAttached(): Promise<World> {
   const clock = new SystemClock()
   const nodes = await startLocalNodes(1, { clock, words: () => ['--load', load[0] ?? ''] })
@@ -34,7 +34,7 @@ async function openAttached(): Promise<World> {
     const close = world[Symbol.asyncDispose].bind(world)
     const leave = async (): Promise<void> => {
       await close()
-      // Nothing of the play is left there.
+      // The scenario has cleaned up.
       expect(JSON.parse(await nodes.run('n1', 'homes'))).toMatchObject({ data: { homes: [] } })
       await nodes.stop()
     }
@@ -49,27 +49,23 @@ describe.each([
   ['sim', () => SimWorld.open(order)],
   ['local', () => LocalWorld.open(order)],
   ['attach', () => openAttached()],
-] satisfies readonly (readonly [string, () => Promise<World>])[])('the world of %s', (_mode, open) => {
-  test(
-    'has the nodes, an actor on one of them that is spoken to from the stage, and time that passes',
-    { timeout: 180_000 },
-    async () => {
-      await using world = await open()
-      expect([world.node.name, world.names]).toEqual(['stage', ['n1']])
-      const script = async (): Promise<number> => {
-        const clicks = await world.node.spawn(counter, { name: 'clicks', place: { node: 'n1' } })
-        clicks.tell('increment', 4)
-        const startMs = world.clock.now()
-        await new Promise<void>((resolve) => void world.clock.alarm(startMs + 30, resolve))
-        expect(world.clock.now()).toBeGreaterThanOrEqual(startMs + 30)
-        return await clicks.ask('value')
-      }
-      expect(await world.through(script())).toBe(4)
-    },
-  )
+] satisfies readonly (readonly [string, () => Promise<World>])[])('the %s environment', (_mode, open) => {
+  test('provides nodes, remote messaging and a clock', { timeout: 180_000 }, async () => {
+    await using world = await open()
+    expect([world.node.name, world.names]).toEqual(['stage', ['n1']])
+    const script = async (): Promise<number> => {
+      const clicks = await world.node.spawn(counter, { name: 'clicks', place: { node: 'n1' } })
+      clicks.tell('increment', 4)
+      const startMs = world.clock.now()
+      await new Promise<void>((resolve) => void world.clock.alarm(startMs + 30, resolve))
+      expect(world.clock.now()).toBeGreaterThanOrEqual(startMs + 30)
+      return await clicks.ask('value')
+    }
+    expect(await world.through(script())).toBe(4)
+  })
 })
 
-test('whoever has seen enough ends the play, and what was begun is ended', async () => {
+test('cancellation stops the run and cleans up', async () => {
   const enough = new AbortController()
   await using world = await SimWorld.open({ ...order, signal: enough.signal })
   const endless = world.through(new Promise<void>(() => undefined))

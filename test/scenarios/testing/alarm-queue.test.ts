@@ -1,4 +1,4 @@
-// The property of an alarm queue: whatever is set and cancelled, alarms come out by their times, and then in the order of their setting.
+// Property test of alarm ordering and cancellation.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { AlarmQueue } from '../../../scenarios/testing/alarm-queue.ts'
@@ -9,7 +9,7 @@ const step = fc.oneof(
   fc.constant({ type: 'shift' as const }),
 )
 
-test('alarms come out by time and order, those that were cancelled never', () => {
+test('returns alarms in time and insertion order, skipping cancelled ones', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const queue = new AlarmQueue()

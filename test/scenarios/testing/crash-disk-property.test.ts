@@ -1,4 +1,4 @@
-// Properties of the crash disk: whatever is done to it, a fall leaves all that is safe and invents nothing.
+// Property tests: a crash preserves durable data and invents none.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../runtime/random.ts'
@@ -55,7 +55,7 @@ async function play(all: readonly Step[]): Promise<{ disk: CrashDisk; file: Disk
   return { disk, file, name }
 }
 
-/** Some states, with what was torn drawn anew. */
+/** Samples crash states with fresh torn writes. */
 function statesOf(disk: CrashDisk, seed: number): CrashDisk[] {
   const states: CrashDisk[] = []
   for (const state of disk.crashStates({ random: seededRandom(seed), samples: 50 })) {
@@ -64,7 +64,7 @@ function statesOf(disk: CrashDisk, seed: number): CrashDisk[] {
   return states
 }
 
-test('after a sync of file and folder every fall leaves what is seen, if no sync has failed before', async () => {
+test('a synced file and folder survive every crash unless an earlier sync failed', async () => {
   await fc.assert(
     fc.asyncProperty(steps, fc.nat(), async (all, seed) => {
       const { disk, file, name } = await play(all.filter(({ op }) => op !== 'failed sync'))
@@ -78,7 +78,7 @@ test('after a sync of file and folder every fall leaves what is seen, if no sync
   )
 })
 
-test('the fall that keeps everything leaves what is seen', async () => {
+test('the all-kept crash state equals the visible state', async () => {
   await fc.assert(
     fc.asyncProperty(steps, async (all) => {
       const { disk, name } = await play(all)
@@ -90,7 +90,7 @@ test('the fall that keeps everything leaves what is seen', async () => {
   )
 })
 
-test('after every fall the file has one name, and every byte in it is what some write has put there, or zero', async () => {
+test('after a crash the file has one name and only written or zero bytes', async () => {
   await fc.assert(
     fc.asyncProperty(steps, fc.nat(), async (all, seed) => {
       const { disk } = await play(all)
@@ -110,7 +110,7 @@ function expectWritten(content: Uint8Array, all: readonly Step[]): void {
   }
 }
 
-test('a byte that is safe and was not written since is there after every fall', async () => {
+test('a durable byte that was not overwritten survives every crash', async () => {
   await fc.assert(
     fc.asyncProperty(steps, steps, fc.nat(), async (before, after, seed) => {
       const writes = after.filter(({ op }) => op === 'write')

@@ -1,4 +1,4 @@
-// Tests of the crash disk: the contract, what a fall leaves, and what a test may do to it.
+// Tests the CrashDisk contract, crash states and fault injection.
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../../runtime/random.ts'
 import { CrashDisk } from '../../../scenarios/testing/crash-disk.ts'
@@ -22,12 +22,12 @@ function seen(disk: CrashDisk, path = '/a/file'): string | undefined {
   return letters.map((code) => (code === 0 ? '0' : String.fromCharCode(code!))).join('')
 }
 
-/** All that may be seen after a fall, each once. */
+/** The distinct contents possible after a crash. */
 function outcomes(disk: CrashDisk, path?: string): (string | undefined)[] {
   return [...new Set([...disk.crashStates()].map((state) => seen(state, path)))].toSorted()
 }
 
-/** A disk with a safe file of some sectors. */
+/** A disk with one durable file. */
 async function made(
   letters = '',
   options: CrashDiskOptions = {},
@@ -37,7 +37,7 @@ async function made(
   return { disk, file: await disk.open('/a/file', 'write') }
 }
 
-/** Lets something happen to the operations of one kind, each given mishap once, in order. */
+/** Injects the faults, in order, into operations of one kind. */
 function once(
   op: DiskOperation['op'],
   ...mishaps: DiskMishap[]
@@ -58,8 +58,8 @@ durableDiskContract(async () => {
   }
 })
 
-describe('a fall', () => {
-  test('leaves what is safe, and of a write one of its sectors, the other, both or none, and maybe the length', async () => {
+describe('a crash', () => {
+  test('keeps durable data, any subset of unsynced sectors, and possibly the new length', async () => {
     const { disk, file } = await made('ab')
     await file.write(sectors('XY'), sector)
     const found = new Set<string | undefined>()
@@ -76,14 +76,14 @@ describe('a fall', () => {
     expect(outcomes(disk)).toEqual(expect.arrayContaining(['a', 'ab', 'abc', 'a0c']))
   })
 
-  test('leaves the write that was last where two lie over each other, or the first, or none', async () => {
+  test('keeps either of two overlapping writes, or neither', async () => {
     const { disk, file } = await made('a')
     await file.write(sectors('b'), 0)
     await file.write(sectors('c'), 0)
     expect(outcomes(disk)).toEqual(['a', 'b', 'c'])
   })
 
-  test('leaves all that was written before a sync began, and doubts what came while it was under way', async () => {
+  test('keeps writes from before a sync and may lose concurrent ones', async () => {
     const { disk, file } = await made('a')
     await file.write(sectors('b'), 0)
     const synced = file.sync()
@@ -95,7 +95,7 @@ describe('a fall', () => {
     expect(outcomes(disk)).toEqual(['c'])
   })
 
-  test('undoes a length that was not safe', async () => {
+  test('may undo an unsynced resize', async () => {
     const { disk, file } = await made('abc')
     await file.truncate(sector)
     expect([seen(disk), outcomes(disk)]).toEqual(['a', ['a', 'abc']])
@@ -103,7 +103,7 @@ describe('a fall', () => {
     expect(outcomes(disk)).toEqual(['a'])
   })
 
-  test('takes a new file away until its folder is safe, however safe its bytes are', async () => {
+  test('may lose a new, synced file until its folder is synced', async () => {
     const disk = new CrashDisk()
     await disk.makeFolder('/a')
     const file = await disk.open('/a/file', 'create')
@@ -114,13 +114,13 @@ describe('a fall', () => {
     expect(outcomes(disk)).toEqual(['x'])
   })
 
-  test('leaves a folder that was made, with those above it', async () => {
+  test('keeps a created folder and its ancestors', async () => {
     const disk = new CrashDisk()
     await disk.makeFolder('/a/b/c')
     expect(await disk.crash(seededRandom(1)).names('/a/b')).toEqual(['c/'])
   })
 
-  test('undoes a rename whole or not at all, until the folder is safe', async () => {
+  test('may undo a rename atomically until the folder is synced', async () => {
     const disk = new CrashDisk()
     disk.put('/a/old', sectors('o'))
     disk.put('/a/new', sectors('n'))
@@ -142,7 +142,7 @@ describe('a fall', () => {
     expect([...found].toSorted()).toEqual(['/a/file', '/a/last', '/a/next'])
   })
 
-  test('doubts a rename between two folders until both are safe', async () => {
+  test('may undo a rename across folders until both are synced', async () => {
     const disk = new CrashDisk()
     disk.put('/a/file', sectors('x'))
     await disk.makeFolder('/b')
@@ -153,7 +153,7 @@ describe('a fall', () => {
     expect([...disk.crashStates()].map((state) => state.files())).toEqual([['/b/file']])
   })
 
-  test('brings a removed file back, until the folder is safe', async () => {
+  test('may restore a removed file until the folder is synced', async () => {
     const { disk } = await made('a')
     await disk.remove('/a/file')
     expect([disk.files(), outcomes(disk)]).toEqual([[], ['a', undefined]])
@@ -161,7 +161,7 @@ describe('a fall', () => {
     expect(outcomes(disk)).toEqual([undefined])
   })
 
-  test('brings each name in a removed folder back by itself', async () => {
+  test('restores the entries of a removed folder independently', async () => {
     const disk = new CrashDisk()
     disk.put('/a/b/one', sectors('1'))
     disk.put('/a/b/two', sectors('2'))
@@ -183,7 +183,7 @@ describe('a fall', () => {
     await disk.clone().lock('/a')
   })
 
-  test('ends all work on the old disk, also what is under way, and harms no other', async () => {
+  test('fails pending and new operations on the old disk only', async () => {
     const { disk, file } = await made('a')
     const late = file.write(sectors('b'), 0)
     const after = disk.crash(seededRandom(1))
@@ -205,8 +205,8 @@ describe('a fall', () => {
   })
 })
 
-describe('the states after a fall', () => {
-  test('are as many as there are combinations, each is made once and all are different', async () => {
+describe('crash states', () => {
+  test('cover each combination exactly once', async () => {
     const { disk, file } = await made('abcdef')
     for (let i = 0; i < 6; i++) await file.write(sectors('x'), i * sector)
     expect([disk.pendingCount, disk.crashStateCount]).toEqual([6, 64])
@@ -214,13 +214,13 @@ describe('the states after a fall', () => {
     expect([...disk.crashStates()]).toHaveLength(64)
   })
 
-  test('with nothing in doubt are one', async () => {
+  test('are a single state if everything is synced', async () => {
     const { disk } = await made('a')
     expect([disk.crashStateCount, outcomes(disk)]).toEqual([1, ['a']])
     expect([...disk.crashStates()]).toHaveLength(1)
   })
 
-  test('with twelve changes are all of them, with thirteen a sample with all kept and all lost', async () => {
+  test('are exhaustive for 12 changes and sampled for 13, including all-kept and all-lost', async () => {
     const { disk, file } = await made('a'.repeat(13))
     for (let i = 0; i < 12; i++) await file.write(sectors('x'), i * sector)
     expect(outcomes(disk)).toHaveLength(4_096)
@@ -231,7 +231,7 @@ describe('the states after a fall', () => {
     expect([...disk.crashStates()]).toHaveLength(1_000)
   })
 
-  test('share nothing: neither each other nor the disk they come from is changed by one', async () => {
+  test('are isolated from each other and from the source disk', async () => {
     const { disk, file } = await made('ab')
     await file.write(sectors('x'), 0)
     const [kept, lost] = [...disk.crashStates()]
@@ -244,7 +244,7 @@ describe('the states after a fall', () => {
     expect([seen(disk), seen(lost!)]).toEqual(['yz', 'ab'])
   })
 
-  test('are those of the moment when they were asked for', async () => {
+  test('are a snapshot at the time of the request', async () => {
     const { disk, file } = await made('a')
     await file.write(sectors('b'), 0)
     const states = disk.crashStates()
@@ -267,8 +267,8 @@ describe('the states after a fall', () => {
   })
 })
 
-describe('a mishap', () => {
-  test('is asked for before each operation, with what it is about', async () => {
+describe('an injected fault', () => {
+  test('is requested from the hook before each operation', async () => {
     const heard: DiskOperation[] = []
     const disk = new CrashDisk({ hook: (operation) => void heard.push(operation) })
     await disk.makeFolder('/a')
@@ -327,7 +327,7 @@ describe('a mishap', () => {
     expect(await readAll(file)).toBe('0123456789')
   })
 
-  test('lets a sync fail: what it should have saved is seen on, and no later sync saves it', async () => {
+  test('fails a sync, leaving writes visible but never synced', async () => {
     const { disk, file } = await made('ab', { hook: once('sync', { fail: 'other' }) })
     await file.write(sectors('X'), 0)
     await expect(file.sync()).rejects.toMatchObject({ code: 'disk-failed', outcome: 'unknown' })
@@ -337,7 +337,7 @@ describe('a mishap', () => {
     expect([seen(disk), outcomes(disk)]).toEqual(['XY', ['XY', 'aY']])
   })
 
-  test('what a sync has saved over that which another one could not save stays', async () => {
+  test('keeps synced data that overwrites a failed sync', async () => {
     const { disk, file } = await made('a', { hook: once('sync', { fail: 'other' }) })
     await file.write(sectors('bc'), 0)
     await trouble(file.sync())
@@ -347,7 +347,7 @@ describe('a mishap', () => {
     expect(outcomes(disk)).toEqual(['d'])
   })
 
-  test('lets a sync fail and what it should have saved be gone', async () => {
+  test('fails a sync and drops the pending writes', async () => {
     const { disk, file } = await made('a', { hook: once('sync', { fail: 'other', pending: 'dropped' }) })
     await file.write(sectors('b'), 0)
     await trouble(file.sync())
@@ -357,7 +357,7 @@ describe('a mishap', () => {
     expect(outcomes(disk)).toEqual(['c'])
   })
 
-  test('lets the machine fall in the middle of an operation: it may have been done or not', async () => {
+  test('crashes during an operation, which may or may not take effect', async () => {
     const { disk, file } = await made('a', { hook: once('write', {}, { crash: true }) })
     await file.write(sectors('b'), 0)
     expect(await trouble(file.write(sectors('c'), sector))).toBe('other')
@@ -365,14 +365,14 @@ describe('a mishap', () => {
     expect(outcomes(disk)).toEqual(['a', 'a0', 'ac', 'b', 'b0', 'bc'])
   })
 
-  test('lets the machine fall in a sync: nothing of it is safe', async () => {
+  test('crashes during a sync before anything is durable', async () => {
     const { disk, file } = await made('a', { hook: once('sync', { crash: true }) })
     await file.write(sectors('b'), 0)
     expect(await trouble(file.sync())).toBe('other')
     expect(outcomes(disk)).toEqual(['a', 'b'])
   })
 
-  test('delays an operation: what it writes is seen, what it saves is not safe yet', async () => {
+  test('delays an operation, leaving writes visible but not durable', async () => {
     const { promise, resolve } = Promise.withResolvers<void>()
     const { disk, file } = await made('a', { hook: once('sync', { delay: promise }) })
     await file.write(sectors('b'), 0)
@@ -387,7 +387,7 @@ describe('a mishap', () => {
 })
 
 describe('damage', () => {
-  test('turns one bit over, and it is turned for good', async () => {
+  test('flips a bit durably', async () => {
     const disk = new CrashDisk()
     disk.put('/a', new Uint8Array([0, 0b101, 0]))
     disk.flip('/a', 8)
@@ -396,7 +396,7 @@ describe('damage', () => {
     expect(() => disk.flip('/a', 24)).toThrow('A bit was flipped that is not in the file')
   })
 
-  test('cuts a file off, also where somebody has it open', async () => {
+  test('truncates a file even while it is open', async () => {
     const { disk, file } = await made('abc')
     await file.write(sectors('X'), 2 * sector)
     disk.cut('/a/file', sector + 1)

@@ -1,4 +1,4 @@
-// Tests of the judgement of a run: that what must not happen would be seen in its log.
+// Tests that `judgeRun` detects violations in a run log.
 import { expect, test } from 'vitest'
 import { inOrder, readRunLog, runLineText } from '../../../scenarios/testing/run-log.ts'
 import { judgeRun } from '../../../scenarios/testing/judge-run.ts'
@@ -30,7 +30,7 @@ const twoHandled = [
   ...handled(2, { atMs: 2, node: 'b.1', epoch: 2 }),
 ]
 
-test('two nodes that handle messages of one root in turn are two lives at once', () => {
+test('detects overlapping incarnations on two nodes', () => {
   expect(brokenIn(twoHandled)).toEqual([])
   expect(brokenIn([...twoHandled, ...handled(3, { atMs: 3, node: 'a.1', epoch: 1 })])).toEqual(['C-SINGLE'])
 })
@@ -43,7 +43,7 @@ test('a message that is handled after a later one of its sender is out of order'
   expect(brokenIn([sent(1, 0), sent(2, 0), ...late])).toEqual(['C-FIFO'])
 })
 
-test('two nodes that have other members in one view do not agree', () => {
+test('detects different members in the same view', () => {
   const view = (node: string, name: string): RunLine => ({
     type: 'view',
     atMs: 1,
@@ -78,11 +78,11 @@ test.each([
     false,
   ],
 ] satisfies [string, RunLine[], boolean][])(
-  'a member that is removed after %s: a false removal is a breach',
+  'checks for a false removal after %s',
   (_what, lines, isFalse) => {
     const views = [up(1, ['a', 'b', 'c'], -100_000), up(2, ['a', 'b'], 2_000)]
     expect(brokenIn([...views, ...lines])).toEqual(isFalse ? ['C-ACCURACY'] : [])
-    // Whoever ends when all is over has nobody left.
+    // Removals during the final shutdown are ignored.
     expect(brokenIn([...views, ...lines, { type: 'quiet', atMs: 1_990, node: 'run' }])).toEqual([])
   },
 )
@@ -95,14 +95,14 @@ function struck(fault: string, fromMs: number, untilMs: number, on = 'c'): RunLi
   ]
 }
 
-test('an ask without an end is a breach, unless its node is gone', () => {
+test('an uncompleted ask is a violation unless its node died', () => {
   const asked: RunLine = { type: 'asked', atMs: 1, node: 'a.1', id: 1, timeoutMs: 10 }
   const quiet: RunLine = { type: 'quiet', atMs: 500, node: 'run' }
   expect(brokenIn([sent(1, 0), asked, quiet])).toEqual(['C-ASK'])
   expect(brokenIn([sent(1, 0), asked, { type: 'gone', atMs: 5, node: 'a.1' }, quiet])).toEqual([])
 })
 
-test('a message without a fate is a breach, unless something was lost after it was sent', () => {
+test('a message without an outcome is a violation unless a loss followed it', () => {
   const account = { accepted: 0, handled: 0, waiting: 0, stashed: 0, inHand: 0, dead: 0, refused: 0 }
   const books: RunLine = { type: 'books', atMs: 400, node: 'run', path: '', account }
   const quiet: RunLine = { type: 'quiet', atMs: 500, node: 'run' }
@@ -113,7 +113,7 @@ test('a message without a fate is a breach, unless something was lost after it w
   expect(brokenIn([sent(1, 5), gone(6), books, quiet])).toEqual([])
 })
 
-test('who asks a root while it moves and waits for long has found a breach, unless something else was wrong', () => {
+test('a slow ask during a move is a violation unless a fault was active', () => {
   const moving: RunLine = { type: 'moving', atMs: 1, node: 'a.1', root: 'r' }
   const asked: RunLine = { type: 'asked', atMs: 1, node: 'a.1', id: 1, timeoutMs: 900 }
   const answered = (atMs: number): RunLine => ({ type: 'answered', atMs, node: 'a.1', id: 1, how: 'fault' })
@@ -135,7 +135,7 @@ test('who asks a root while it moves and waits for long has found a breach, unle
   expect(verdict(moving, asked, fault, answered(52))).toBe('unknown')
 })
 
-test('who watches is told once, unless its node is gone', () => {
+test('a watcher must be notified once unless its node died', () => {
   const watched: RunLine = { type: 'watched', atMs: 1, node: 'a.1', watch: 1, watcher: 'a.1', target: 'r' }
   const down: RunLine = { type: 'down', atMs: 2, node: 'a.1', watch: 1, cause: 'stopped' }
   const ended: RunLine = { type: 'ended', atMs: 2, node: 'run', path: 'r', cause: 'stopped' }
@@ -146,7 +146,7 @@ test('who watches is told once, unless its node is gone', () => {
   expect(brokenIn([watched, ended, { type: 'gone', atMs: 3, node: 'a.1' }, quiet])).toEqual([])
 })
 
-test('letters that are lost, doubled or out of order, and a register that forgets, are found in their stories', () => {
+test('detects lost, duplicated and reordered reliable messages, and lost register writes', () => {
   const letters = (taken: readonly string[]): RunLine[] => [
     {
       type: 'letters',
@@ -169,17 +169,17 @@ test('letters that are lost, doubled or out of order, and a register that forget
   expect(brokenIn([write, { ...read, reply: 5 }])).toEqual([])
 })
 
-test('what was acknowledged is lost if nobody who did answers in the end', () => {
+test('acknowledged writes count as lost if no actor responds at the end', () => {
   const acknowledged: RunLine = { type: 'acknowledged', atMs: 1, node: 'a.1', id: 'x', by: 'k1' }
   const quiet: RunLine = { type: 'quiet', atMs: 9, node: 'run' }
   const kept = (lines: readonly RunLine[]): unknown =>
     judgeRun(lines, { askTickMs: 1 }).find(({ checker }) => checker === 'C-KEPT')?.verdict.holds
   expect(kept([acknowledged, quiet])).toBe(false)
-  // Nobody was asked yet.
+  // The actors have not been read back yet.
   expect(kept([acknowledged])).toBe('unknown')
 })
 
-test('a log is read as it was written, without a last line that was not ended', () => {
+test('round-trips a log and ignores an incomplete last line', () => {
   const text = twoHandled.map(runLineText).join('')
   expect(readRunLog(text)).toEqual(twoHandled)
   expect(readRunLog(`${text}{"type":"sent","at`)).toEqual(twoHandled)

@@ -9,7 +9,7 @@ clockContract(
 )
 
 describe('time', () => {
-  test('it stands at 0, and at a fixed date, until it is moved', async () => {
+  test('stays at 0 and a fixed date until advanced', async () => {
     const clock = new ManualClock()
     expect([clock.now(), clock.wall()]).toEqual([0, wallStartMs])
     await clock.settle()
@@ -59,7 +59,7 @@ describe('time', () => {
 
   for (const ms of [-1, Number.NaN, Infinity]) {
     test(`to advance by ${ms} is a bug`, async () => {
-      await expect(new ManualClock().advance(ms)).rejects.toThrow('not a time from 0 up')
+      await expect(new ManualClock().advance(ms)).rejects.toThrow('a finite, non-negative time')
     })
   }
 })
@@ -132,7 +132,7 @@ describe('work', () => {
   })
 })
 
-describe('work without end', () => {
+describe('livelock', () => {
   const forms: [kind: string, start: (clock: ManualClock) => void][] = [
     [
       'later',
@@ -178,14 +178,14 @@ describe('work without end', () => {
     })
   }
 
-  test('the fault goes to whoever keeps the clock busy, when nobody moves it', () => {
+  test('throws to the busy caller when no advance is running', () => {
     const clock = new ManualClock({ stepsMax: 10 })
     expect(() => {
       while (clock.now() < 1);
-    }).toThrow('Cannot go on at 0 ms of the manual clock')
+    }).toThrow('Cannot continue at 0 ms of the manual clock')
   })
 
-  test('much work is not endless work: the steps are counted anew when time moves', async () => {
+  test('resets the step count when time advances', async () => {
     const clock = new ManualClock({ stepsMax: 100 })
     for (let i = 0; i < 50; i++) {
       for (let step = 0; step < 30; step++) clock.later(() => undefined)
@@ -213,7 +213,7 @@ describe('work without end', () => {
   })
 })
 
-/** Swallows the fault, which the work gets as well: these tests look at what `advance` says. */
+/** Swallows the fault; these tests check the result of `advance`. */
 function quietly(run: () => void): () => void {
   return () => {
     try {

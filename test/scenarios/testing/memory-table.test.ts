@@ -8,7 +8,7 @@ testTable(async () => {
   return { table: await tables.open('index'), reopen: () => tables.open('index'), end: async () => {} }
 })
 
-test('a crash takes back the newest batches, each as a whole, as many as it is told to', async () => {
+test('a crash atomically loses the requested number of recent batches', async () => {
   const tables = new MemoryTables()
   const table = await tables.open('index')
   for (const value of ['1', '2', '3']) {
@@ -30,7 +30,7 @@ test('a crash takes back the newest batches, each as a whole, as many as it is t
   ])
 })
 
-test('a folder that was taken away is empty when it is opened again', async () => {
+test('a removed folder reopens empty', async () => {
   const tables = new MemoryTables()
   const table = await tables.open('index')
   await table.write([[Buffer.from('a'), Buffer.from('1')]])

@@ -1,4 +1,4 @@
-// The tests of memory threads: the contract, and what a test does to them.
+// Tests the Threads contract and fault injection of MemoryThreads.
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../../runtime/random.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
@@ -39,7 +39,7 @@ describe('a killed thread', () => {
     expect(clock.pendingAlarms).toBe(0)
   })
 
-  test('takes with it what waited for it, and its wires are cut on all other sides', async () => {
+  test('loses its queued input and disconnects its peers', async () => {
     const { clock, threads } = make()
     const [one, two] = [startIn(threads, 1), startIn(threads, 2)]
     one.thread.connect(two.thread)
@@ -54,7 +54,7 @@ describe('a killed thread', () => {
     expect(threads.alive).toEqual([1])
   })
 
-  test('hears nothing of its own end, and what a promise of it does later goes nowhere', async () => {
+  test('gets no callbacks and cannot send from later promises', async () => {
     const heard: string[] = []
     const go = Promise.withResolvers<void>()
     const { clock, threads } = make(async ({ wire }) => {
@@ -93,7 +93,7 @@ describe('a frozen thread', () => {
     expect(reasons).toEqual([])
   })
 
-  test('has taken nothing of what waits for it', async () => {
+  test('does not consume its input', async () => {
     const { clock, threads } = make()
     const { thread } = startIn(threads, 1)
     await clock.settle()
@@ -128,7 +128,7 @@ describe('a frozen thread', () => {
     expect(rung).toEqual(['10', '20'])
   })
 
-  test('shows that it is stalled by its usage: it is active and does not turn', async () => {
+  test('reports active time without turns', async () => {
     const { clock, threads } = make()
     const { thread } = startIn(threads, 1)
     await clock.advance(50)

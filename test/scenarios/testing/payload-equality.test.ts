@@ -1,4 +1,4 @@
-// Tests of payload equality: what says the same, and what does not.
+// Tests structural payload equality.
 import { expect, test } from 'vitest'
 import { Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -29,7 +29,7 @@ for (const [a, b] of [
   [new Uint8Array([1, 2]), new Uint8Array([1, 2])],
   [new Fault('a-b', 'm', { hint }), new Fault('a-b', 'm', { hint })],
 ]) {
-  test(`${JSON.stringify(a)} says the same as its like`, () => {
+  test(`${JSON.stringify(a)} equals its copy`, () => {
     expect(isSamePayload(a, b)).toBe(true)
   })
 }
@@ -51,13 +51,13 @@ for (const [a, b] of [
   [new Uint8Array([1]), new Uint8Array([2])],
   [new Fault('a-b', 'm', { hint }), new Fault('a-c', 'm', { hint })],
 ]) {
-  test(`${JSON.stringify(a)} does not say the same as ${JSON.stringify(b)}`, () => {
+  test(`${JSON.stringify(a)} differs from ${JSON.stringify(b)}`, () => {
     expect(isSamePayload(a, b)).toBe(false)
     expect(isSamePayload(b, a)).toBe(false)
   })
 }
 
-test('refs say the same when their paths do, at any depth', async () => {
+test('compares refs by path at any depth', async () => {
   await using node = await startTestNode()
   const [one, other] = [node.probe('one').ref, node.probe('other').ref]
   expect(isSamePayload({ to: [one] }, { to: [node.find('one')] })).toBe(true)

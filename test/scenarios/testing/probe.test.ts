@@ -1,4 +1,4 @@
-// Tests of the probe: what it finds, what it says when it finds something else, and that it never sleeps.
+// Tests probe expectations, their errors and their use of virtual time.
 import { expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -149,7 +149,7 @@ test('an ask that the test took and never answered ends with the node', async ()
   expect((await answer).code).toBe('handler-abandoned')
 })
 
-test('a tell cannot be answered, and a reply that could not travel is refused', async () => {
+test('rejects a reply to a tell and an unserializable reply', async () => {
   await using node = await startTestNode()
   const probe = node.probe()
   probe.ref.tell('fact')
@@ -179,16 +179,16 @@ test('a watched actor is down with its cause, also when it ended long ago', asyn
   expect((await probe.expectDown(failed)).fault?.code).toBe('handler-failed')
 })
 
-test('an actor that lives on is missing among the downs', async () => {
+test('expectDown times out for a live actor', async () => {
   await using node = await startTestNode()
   const fault = await faultOf(
     node.probe().expectDown(await node.spawn(reporter, 'rep'), 'stopped', { withinMs: 10 }),
   )
   expect(fault.code).toBe('down-missing')
-  expect(fault.message).toBe('Cannot find "rep" ended by "stopped": it lived on for 10 ms')
+  expect(fault.message).toBe('Cannot find "rep" ended by "stopped": still running after 10 ms')
 })
 
-test('an actor that ended in another way is said to have', async () => {
+test('expectDown reports an unexpected cause', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(reporter, { name: 'rep', restart: 'temporary' })
   ref.tell('fail')
@@ -197,7 +197,7 @@ test('an actor that ended in another way is said to have', async () => {
   expect(fault.message).toContain('it ended by "failed", handler-failed: Cannot handle "fail" in "rep"')
 })
 
-test('what a probe does not take is bounded, and refused beyond the bound', async () => {
+test('the probe mailbox is bounded', async () => {
   await using node = await startTestNode()
   const probe = node.probe()
   for (let i = 0; i < probeMessagesMax + 3; i++) probe.ref.tell('flood')
@@ -207,7 +207,7 @@ test('what a probe does not take is bounded, and refused beyond the bound', asyn
   await offered
 })
 
-test('a probe stays on the books: what it took is handled, what it holds is waiting', async () => {
+test('counts consumed messages as handled and queued ones as waiting', async () => {
   await using node = await startTestNode()
   const probe = node.probe()
   for (let i = 0; i < 3; i++) probe.ref.tell('fact', i)

@@ -15,7 +15,7 @@ test('roots in worker threads are reached without the time being moved', async (
   expect(node.clock.now()).toBe(0)
 })
 
-test('frames on their way take the time that was asked for, also while the threads start', async () => {
+test('applies the frame delay, including during thread startup', async () => {
   await using node = await startTestNode({ threads: 1, load, delayMs: () => 5 })
   const spawned = node.spawn(traveller, { name: 'far', place: { thread: 1 } })
   await node.advance(10)
@@ -33,7 +33,7 @@ test('frames on their way take the time that was asked for, also while the threa
   expect(node.clock.now() - startMs).toBe(10)
 })
 
-test('the roots of a killed thread come back in the one that takes its slot, and its watchers hear nothing', async () => {
+test('roots of a killed thread restart on its replacement without notifying watchers', async () => {
   await using node = await startTestNode({ threads: 1, load })
   const ref = await node.spawn(traveller, { name: 'a', restart: 'permanent', place: { thread: 1 } })
   ref.tell('add', 3)
@@ -50,10 +50,10 @@ test('the roots of a killed thread come back in the one that takes its slot, and
 
 test('a thread that is not there cannot be killed', async () => {
   await using node = await startTestNode({ threads: 1, load })
-  expect(() => node.killThread(7)).toThrow('A thread was to be killed that the node does not have')
+  expect(() => node.killThread(7)).toThrow('Cannot kill a thread that the node does not have')
 })
 
-test('the end of a node adds up the books of all its threads', async () => {
+test('disposal audits the counters of all threads', async () => {
   const node = await startTestNode({ threads: 1, load })
   const ref = await node.spawn(traveller, { name: 'a', place: { thread: 1 } })
   await ref.ask('count')

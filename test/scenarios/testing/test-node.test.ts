@@ -1,4 +1,4 @@
-// Tests of the test node: time by hand, chance and order from a seed, and books that must balance.
+// Tests the manual time, seeded scheduling and final audit of TestNode.
 import { expect, test } from 'vitest'
 import { defineActor, Node } from 'troupe'
 import { ManualClock, startTestNode } from 'troupe/testing'
@@ -34,7 +34,7 @@ test('the same seed gives the same order of turns, another seed another one', as
   expect(new Set(orders).size).toBe(4)
 })
 
-test('the same seed gives the same chance', async () => {
+test('the same seed gives the same random numbers', async () => {
   const draw = async (seed?: string): Promise<number> => {
     await using node = await startTestNode(seed === undefined ? {} : { seed })
     return (await node.spawn(teller)).ask('chance')
@@ -56,7 +56,7 @@ test('a test node is a Node, strict unless that is switched off', async () => {
   expect([strict.name, lax.name]).toEqual(['local', 'lax'])
 })
 
-test('a timer rings at its time and not before', async () => {
+test('a timer fires on time and not before', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(teller)
   ref.tell('sleep', 100)
@@ -86,7 +86,7 @@ test('to close a node moves the time only as far as its slowest actor needs', as
   expect(node.clock.now()).toBe(700)
 })
 
-test('a node whose actor never ends cannot be closed, and says whose fault that is', async () => {
+test('disposal fails and names an actor that never stops', async () => {
   const node = await startTestNode()
   const ref = await node.spawn(teller, { name: 'stubborn', shutdownMs: Infinity })
   ref.tell('never')
@@ -96,7 +96,7 @@ test('a node whose actor never ends cannot be closed, and says whose fault that 
   })
 })
 
-/** Makes the books wrong by hand: each is what a bug of the kernel would leave behind. */
+/** Corrupts the counters as a kernel bug would. */
 const bugs: readonly (readonly [name: string, (node: TestNode, path: string) => void])[] = [
   ['a message lost from a mailbox', (node, path) => void node.runtime.cellAt(path)?.mailbox.shift()],
   ['a message handled and not counted', (node, path) => void node.runtime.cellAt(path)!.handled--],
@@ -107,7 +107,7 @@ const bugs: readonly (readonly [name: string, (node: TestNode, path: string) => 
   ['an actor that ended with a message', (node) => void node.runtime.host.totals.accepted++],
 ]
 for (const [name, plant] of bugs) {
-  test(`a node with ${name} cannot be closed with balanced books`, async () => {
+  test(`a node with ${name} fails the final audit`, async () => {
     const node = await startTestNode()
     const probe = node.probe()
     probe.ref.tell('handled')
@@ -118,7 +118,7 @@ for (const [name, plant] of bugs) {
   })
 }
 
-test('work without an end is found, not waited for', async () => {
+test('detects a livelock', async () => {
   const echo = defineActor('echo', { on: { ping: (self) => self.ref.tell('ping') } })
   const clock = new ManualClock({ stepsMax: 1_000 })
   const node = new Node({}, { clock, random: seededRandom(1) })

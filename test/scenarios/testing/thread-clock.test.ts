@@ -1,4 +1,4 @@
-// Tests of a thread's clock that runs at a speed of its own: alarms ring by it, and never before it says their time.
+// Tests ThreadClock at different rates.
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { ThreadClock } from '../../../scenarios/testing/thread-clock.ts'
@@ -7,7 +7,7 @@ function fail(thrown: unknown): never {
   throw thrown
 }
 
-test('a clock that is given a speed begins at 0 and runs apart from the others, and its alarms with it', async () => {
+test('a clock with its own rate starts at 0 and drifts together with its alarms', async () => {
   const shared = new ManualClock()
   await shared.advance(5_000)
   const fast = new ThreadClock(shared, fail, 1.01)
@@ -20,7 +20,7 @@ test('a clock that is given a speed begins at 0 and runs apart from the others, 
   expect(rang).toEqual([1_010])
 })
 
-test('an alarm finds its own time come, whatever the speed', async () => {
+test('an alarm never fires early at any rate', async () => {
   const shared = new ManualClock()
   await shared.advance(1 / 3)
   for (let speed = 0.995; speed < 1.005; speed += 0.000_37) {

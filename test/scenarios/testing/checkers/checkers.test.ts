@@ -1,4 +1,4 @@
-// Tests of the checkers: each accepts a sound history, and finds each breach that is planted into it.
+// Tests the message checkers with valid and invalid histories.
 import { describe, expect, test } from 'vitest'
 import { checkAccount } from '../../../../scenarios/testing/checkers/check-account.ts'
 import { checkAsk } from '../../../../scenarios/testing/checkers/check-ask.ts'
@@ -55,7 +55,7 @@ cases('C-ONCE', checkOnce, [
   ['one dead and handled', [sent(1), dead(1), handled(1)], false, 'and then handled'],
   ['one never sent', [handled(1)], false, 'never sent'],
   ['one handled by another', [sent(1), handled(1, 'c')], false, 'sent to "b" and handled by "c"'],
-  ['an id given twice', [sent(1), sent(1)], false, 'not one'],
+  ['an id given twice', [sent(1), sent(1)], false, 'not unique'],
 ])
 
 cases('C-ACCOUNT', checkAccount, [
@@ -75,7 +75,7 @@ cases('C-ACCOUNT', checkAccount, [
   ['one lost with its process', [sent(1), { type: 'lost' }, quiet()], true],
   ['one lost after that', [{ type: 'lost' }, sent(1), quiet()], false],
   ['a timer that never rang', [sent(1), handled(1), rings(2), quiet()], true],
-  ['books that lost one', [books({ accepted: 2, handled: 1 }, 'b')], false, 'the books of "b"'],
+  ['books that lost one', [books({ accepted: 2, handled: 1 }, 'b')], false, 'the counters of "b"'],
   ['books with one too many', [books({ accepted: 1, handled: 1, dead: 1 })], false],
 ])
 

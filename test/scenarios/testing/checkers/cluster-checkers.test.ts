@@ -1,4 +1,4 @@
-// Tests of the checkers of a cluster: each accepts a sound story, and finds each breach that is planted into it.
+// Tests the cluster checkers with valid and invalid histories.
 import { describe, expect, test } from 'vitest'
 import { checkAccuracy } from '../../../../scenarios/testing/checkers/check-accuracy.ts'
 import { checkEnds, watchReachMs } from '../../../../scenarios/testing/checkers/check-ends.ts'
@@ -215,7 +215,7 @@ const bounds = { removedMsMax: 3_000, afterMsMax: 500, endMs: 60_000 }
 cases<AccuracyEvent>('C-ACCURACY', (story) => checkAccuracy(story, bounds), [
   ['nothing', [], 'unknown', 'there were no faults'],
   ['a pause that is borne', [fault('pause', 100, 600, true)], true, 'over 1 faults'],
-  ['a removal for it', [fault('pause', 100, 600, true), removed(500)], false, 'all that had was "pause"'],
+  ['a removal for it', [fault('pause', 100, 600, true), removed(500)], false, 'its last fault was "pause"'],
   ['a removal for nothing', [removed(500)], false, 'nothing had happened to it'],
   ['a removal before the fault', [fault('kill', 600, undefined), removed(500)], false],
   ['a kill that is found', [fault('kill', 100, undefined), removed(1_400)], true],

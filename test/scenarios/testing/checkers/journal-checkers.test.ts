@@ -1,4 +1,4 @@
-// Tests of the checkers of a journal: each accepts a sound story, and finds each breach that is planted into it.
+// Tests the journal checkers with valid and invalid histories.
 import { describe, expect, test } from 'vitest'
 import { checkAcked } from '../../../../scenarios/testing/checkers/check-acked.ts'
 import { checkFence } from '../../../../scenarios/testing/checkers/check-fence.ts'
@@ -67,8 +67,8 @@ const [one, two, three] = [record(1), record(2), record(3)]
 const begun = [...claim(1), ...kept(1, one), ...kept(2, two)]
 
 cases('C-ACKED', checkAcked, [
-  ['nothing', [], 'unknown', 'there were no safe records'],
-  ['all found', [...begun, ...claim(2, one, two)], true, 'over 2 safe records'],
+  ['nothing', [], 'unknown', 'there were no acknowledged records'],
+  ['all found', [...begun, ...claim(2, one, two)], true, 'over 2 acknowledged records'],
   ['what was not answered found or not', [...begun, wanted(3, three), ...claim(2, one, two)], true],
   ['what was not answered found', [...begun, wanted(3, three), ...claim(2, one, two, three)], true],
   [
@@ -76,7 +76,7 @@ cases('C-ACKED', checkAcked, [
     [...begun, wanted(3, three), said(3, 'unknown'), ...claim(2, one, two, three)],
     true,
   ],
-  ['the last one lost', [...begun, ...claim(2, one)], false, 'commit 2 of "ada" by epoch 1 was safe'],
+  ['the last one lost', [...begun, ...claim(2, one)], false, 'commit 2 of "ada" by epoch 1 was durable'],
   ['the first one lost', [...begun, ...claim(2, two)], false, 'commit 1'],
   ['all lost', [...begun, ...claim(2)], false, 'up to 0 only'],
   ['one with another body', [...begun, ...claim(2, one, record(2, 1, 'x'))], false, 'has not recovered it'],
@@ -219,7 +219,7 @@ cases('C-FENCE', checkFence, [
     'an epoch given twice, and nobody knows what was kept, and something is from then on',
     [...claim(1), wanted(3, one), said(3, 'unknown'), claiming(2), claimed(2, 0, [], 1), ...kept(4, one)],
     false,
-    'nobody knew what that epoch had kept',
+    'that epoch had an unknown outcome',
   ],
   [
     'an epoch given twice, in another process that does not know of it',

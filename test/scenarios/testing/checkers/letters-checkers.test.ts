@@ -1,4 +1,4 @@
-// Tests of the checkers of reliable messages: each accepts a sound story, and finds each breach that is planted into it.
+// Tests the reliable delivery checkers with valid and invalid histories.
 import { expect, test } from 'vitest'
 import { checkOnceEffect } from '../../../../scenarios/testing/checkers/check-once-effect.ts'
 import { checkQueue } from '../../../../scenarios/testing/checkers/check-queue.ts'
@@ -13,12 +13,12 @@ const sound: LettersStory = {
   isWhole: true,
 }
 
-test('a sound story is kept', () => {
+test('accepts a valid history', () => {
   expect(checkOnceEffect(sound).holds).toBe(true)
   expect(checkQueue(sound).holds).toBe(true)
 })
 
-test('a story without messages tells nothing', () => {
+test('an empty history is inconclusive', () => {
   const empty = { accepted: [], effects: [], givenUp: [], isWhole: true }
   expect(checkOnceEffect(empty).holds).toBe('unknown')
   expect(checkQueue(empty).holds).toBe('unknown')
@@ -37,7 +37,7 @@ test.each([
   expect(verdict.reason).toContain(reason)
 })
 
-test('what is missing from a story that goes on may still come', () => {
+test('a missing effect in an incomplete history is inconclusive', () => {
   expect(checkOnceEffect({ ...sound, effects: [], isWhole: false }).holds).toBe('unknown')
 })
 

@@ -1,4 +1,4 @@
-// Tests of the checkers of life stories: each accepts a sound story, and finds each breach that is planted into it.
+// Tests the lifecycle checkers with valid and invalid histories.
 import { describe, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { checkSupervision } from '../../../../scenarios/testing/checkers/check-supervision.ts'
@@ -326,11 +326,11 @@ cases('C-SUP', judge, [
   ],
 ])
 
-test('a story that goes on may still decide', () => {
+test('a missing decision in an incomplete history is inconclusive', () => {
   expect(checkSupervision([spawned(1), failed(1)], false).holds).toBe('unknown')
 })
 
-test('the recorder writes what has happened to a running node, and that is sound', async () => {
+test('records a valid history from a running node', async () => {
   await using node = await startTestNode()
   const recorder = new LifeRecorder(node.runtime)
   const family = new Family()
@@ -363,7 +363,7 @@ test('the recorder writes what has happened to a running node, and that is sound
   expect(checkSupervision(story, true)).toMatchObject({ holds: true })
 })
 
-test('whoever has come from elsewhere is in no story, nor is anybody below it', async () => {
+test('ignores migrated actors and their descendants', async () => {
   await using node = await startTestNode({ threads: 1, load: ['test/node/threads/tenants.ts'] })
   const recorder = new LifeRecorder(node.runtime)
   const ref = await node.spawn(node.definitions.get('tenant'), { name: 'guest', place: { thread: 0 } })

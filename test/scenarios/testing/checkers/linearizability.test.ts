@@ -1,4 +1,4 @@
-// Tests of the linearizability checker: it accepts what one copy could have done, and finds what it could not.
+// Tests the linearizability checker.
 import { describe, expect, test } from 'vitest'
 import { LinearLog } from '../../../../scenarios/testing/checkers/linearizability-log.ts'
 import { claimModel, registerModel } from '../../../../scenarios/testing/checkers/linearizability-models.ts'
@@ -88,7 +88,7 @@ describe('a register', () => {
     expect(verdict.reason).toContain(reason)
   })
 
-  test('what is not decided within the steps is unknown', () => {
+  test('returns unknown when the step budget is exhausted', () => {
     const operations = Array.from({ length: 12 }, (_, i) => write(i)(0, 100, null))
     expect(checkLinearizable(registerModel, [...operations, read(101, 102, 99)], 100)).toEqual({
       holds: 'unknown',
@@ -186,14 +186,14 @@ function crowd(count: number, clients: number, seed: string): RegisterOperation[
   })
 }
 
-test('a crowd of 20 clients is found linearizable, whatever the order of their calls in the history', () => {
+test('accepts 20 concurrent clients in any input order', () => {
   for (let seed = 0; seed < 5; seed++) {
     const operations = crowd(1_000, 20, `crowd-${seed}`)
     expect(checkLinearizable(registerModel, operations)).toMatchObject({ holds: true })
   }
 })
 
-test('one wrong read in a crowd is found', () => {
+test('detects one wrong read among many clients', () => {
   for (let seed = 0; seed < 5; seed++) {
     const operations = crowd(1_000, 10, `wrong-${seed}`)
     const at = operations.findIndex(
@@ -206,7 +206,7 @@ test('one wrong read in a crowd is found', () => {
   }
 })
 
-test('a log keeps the order of calls and returns, and leaves open what nobody knows', async () => {
+test('the log orders calls and returns, and leaves unknown outcomes open', async () => {
   const log = new LinearLog<RegisterCall, RegisterReply>()
   const open = log.invoke('a', 'x', { type: 'write', value: 1 })
   await log.run(

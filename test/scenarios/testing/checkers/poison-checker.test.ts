@@ -1,4 +1,4 @@
-// Tests of C-POISON, and of what is said of letters that somebody fails with: a sound story is accepted, and each planted breach found.
+// Tests C-POISON and the extraction of failed deliveries.
 import { expect, test } from 'vitest'
 import { checkPoison } from '../../../../scenarios/testing/checkers/check-poison.ts'
 import { lettersOf, owedOf } from '../../../../scenarios/testing/letters-of.ts'
@@ -9,10 +9,10 @@ const aside = (id: string, place = 1) => ({ type: 'quarantined', id, place }) as
 const thrice = [stumbled('x'), stumbled('x'), stumbled('x')]
 
 test.each<readonly [what: string, story: PoisonStory, holds: boolean | 'unknown', reason: string]>([
-  ['nothing', [], 'unknown', 'there were no quarantined letters'],
+  ['nothing', [], 'unknown', 'there were no quarantined messages'],
   ['three tries, then aside', [...thrice, aside('x')], true, 'over 1 quarantined'],
   ['tries that begin anew elsewhere', [stumbled('x', 0), ...thrice, aside('x')], true, 'over 1'],
-  ['one try too many', [...thrice, stumbled('x')], false, 'letter x was tried 4 times on a'],
+  ['one try too many', [...thrice, stumbled('x')], false, 'message x was tried 4 times on a'],
   [
     'one more because the third could not be written down',
     [...thrice, { type: 'unwritten', node: 'a' }, stumbled('x'), aside('x')],
@@ -43,17 +43,17 @@ const box = (taken: readonly string[]) => [
   { by: 'k2', sent: [], taken },
 ]
 
-test('a letter that was tried out is given up, and what follows it is owed', () => {
+test('a message out of retries is abandoned and its successors are pending', () => {
   const letters = lettersOf(box([]), thrice)
   expect(letters.givenUp).toEqual(['x'])
   expect(owedOf(letters).map(({ id }) => id)).toEqual(['y', 'z'])
 })
 
-test('of a letter that is still tried, and of what waits behind it, there is nothing to say', () => {
+test('excludes a message being retried and those queued behind it', () => {
   expect(owedOf(lettersOf(box([]), [stumbled('x')]))).toEqual([])
   expect(owedOf(lettersOf(box([]), [])).length).toBe(3)
 })
 
-test('a letter that was overtaken while it was tried is lost', () => {
+test('a message overtaken during its retries counts as lost', () => {
   expect(owedOf(lettersOf(box(['y', 'z']), [stumbled('x')])).map(({ id }) => id)).toEqual(['x'])
 })
