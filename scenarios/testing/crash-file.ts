@@ -98,6 +98,6 @@ interface Parts<T> {
 function checkOffset(offset: number): void {
   invariant(
     Number.isSafeInteger(offset) && offset >= 0,
-    'A file offset or length must be a non-negative integer',
+    'An offset or length of a file must be a non-negative integer',
   )
 }
