@@ -1,7 +1,6 @@
-// An abort signal made of a cancel signal, for what takes no other.
+// Adapts a `CancelSignal` for APIs that require a native `AbortSignal`.
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
 
-/** Follows one that may be of any make. */
 export function abortSignalOf(signal: CancelSignal): AbortSignal {
   const controller = new AbortController()
   if (signal.aborted) controller.abort()

@@ -1,15 +1,15 @@
-// An append batch: records of many actors that are appended together and waited for together.
+// Appends records of many actors in batches during an import.
 import { pause } from '../../runtime/pause.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Append, Journal } from '../../runtime/journal.ts'
 
-/** Records of one batch: few enough to wait for, many enough that the disk is asked seldom. */
+/** Maximum records per batch. */
 export const batchRecordsMax = 1_024
 /** Bytes of the bodies in one batch; the last record may go beyond. */
 export const batchBytesMax = 8_388_608
 
-/** How long a journal that is busy is left alone, in milliseconds, and how often in a row without any record being taken: ten seconds. */
+/** Retry delay for a busy journal; with `pausesMax`, ten seconds without progress. */
 const pauseMs = 10
 const pausesMax = 1_000
 
@@ -40,7 +40,10 @@ export class AppendBatch {
     this.#bytes += append.body.byteLength
   }
 
-  /** Waits until all of them are safe; what the journal has no room for now is tried again. @throws {Fault} the first of any other kind */
+  /**
+   * Waits until all records are durable, retrying on `journal-busy`.
+   * @throws {Fault} the first other fault
+   */
   async flush(): Promise<void> {
     let left = this.#appends
     this.#appends = []
@@ -52,7 +55,7 @@ export class AppendBatch {
       const [first] = refused
       const fault = first === undefined ? undefined : faults.get(first)
       if (fault === undefined) return
-      // It means: later. What stood behind such a record of the same actor is refused as a conflict.
+      // After `journal-busy`, later records of the same actor fail as conflicts and are retried too.
       if (fault.code !== 'journal-busy' || pauses === pausesMax) throw fault
       if (refused.length < left.length) pauses = 0
       left = refused

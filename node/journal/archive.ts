@@ -1,4 +1,4 @@
-// An archive: a journal as those see it who look after it, on a live node or without one.
+// The context for journal administration, on a running node or offline.
 import type { Clock } from '../../runtime/clock.ts'
 import type { CommitCodec } from '../../runtime/commit.ts'
 import type { Journal } from '../../runtime/journal.ts'
@@ -7,13 +7,13 @@ import type { JournalUpkeep } from './upkeep.ts'
 export interface Archive {
   readonly journal: Journal
   readonly codec: CommitCodec
-  /** Undefined of a journal that needs none, as one in memory. */
+  /** Undefined for journals without maintenance, such as the in-memory one. */
   readonly upkeep: JournalUpkeep | undefined
   readonly clock: Clock
   readonly node: string | undefined
   readonly cluster: string | undefined
   /** Makes a ref of a path. */
   readonly refAt: (path: string) => unknown
-  /** Whether somebody lives at a path and may append. */
+  /** Whether an actor is running at the path and may append. */
   isAlive(path: string): boolean
 }

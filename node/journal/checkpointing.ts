@@ -1,4 +1,4 @@
-// Checkpointing: brings the index up to date with the log, in the background, so that the tail stays short.
+// Flushes the in-memory tail to the index in the background.
 import { newHead } from './index/head.ts'
 import type { Checkpoint } from './index/checkpoint.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -10,7 +10,6 @@ import type { RecordIndex } from './index/record-index.ts'
 import type { Owner, Owners } from './owners.ts'
 import type { Tail } from './tail.ts'
 
-/** After a failure the next attempt waits for so long. */
 const retryMs = 1_000
 /** Heads that are read at once. */
 const headsAtOnceMax = 10_000
@@ -23,7 +22,7 @@ export interface CheckpointingParts {
   readonly gate: Gate
   readonly damage: Damage
   readonly repair: Repair
-  /** Bytes of the tail from which on one is made. */
+  /** Tail size that triggers a checkpoint. */
   readonly checkpointBytes: number
 }
 
@@ -31,9 +30,9 @@ export class Checkpointing {
   readonly #parts: CheckpointingParts
   /** All records up to this one are in the index. */
   position: number
-  /** Bytes of the log, about, that a compaction would drop. */
+  /** Estimated log bytes that compaction would free. */
   droppableBytes: number
-  /** Called when one has been made because the tail had become long. */
+  /** Called after a checkpoint triggered by tail size. */
   onMade: () => void = () => {}
   /** Why the last attempt has failed. */
   failure: unknown = undefined
@@ -47,7 +46,10 @@ export class Checkpointing {
     this.droppableBytes = droppableBytes
   }
 
-  /** Starts one if the tail has become long. @param tip gives the position behind the last safe record */
+  /**
+   * Starts a checkpoint if the tail is large enough.
+   * @param tip returns the position after the last durable record
+   */
   start(tip: () => number): void {
     const { tail, clock, checkpointBytes } = this.#parts
     if (this.#isDue || tail.bytes < checkpointBytes || clock.now() < this.#notBeforeMs) return
@@ -76,8 +78,8 @@ export class Checkpointing {
   }
 
   /**
-   * Puts all records of the tail up to a position into the index; has the gate for itself.
-   * @returns how many numbers of actors are missing among them
+   * Indexes the tail up to a position. The caller must hold the index lock.
+   * @returns the count of missing sequence numbers
    */
   async index(upTo: number): Promise<number> {
     const { index, owners } = this.#parts
@@ -87,7 +89,7 @@ export class Checkpointing {
     const updates: ActorUpdate[] = []
     let missing = 0
     for (const owner of due) {
-      // A copy: its owner goes on meanwhile.
+      // Copy, because appends continue meanwhile.
       const records = [...owner.safeRecords(upTo)]
       const { head, missing: gaps } = owner.headWithGaps(upTo)
       missing += gaps
@@ -99,18 +101,17 @@ export class Checkpointing {
     return missing
   }
 
-  /** What the index says of itself now. */
   get checkpoint(): Checkpoint {
     return this.#checkpoint(this.position)
   }
 
-  /** Writes down that there is nothing behind it, if that is so; has the gate for itself. */
+  /** Marks a clean shutdown if all records are indexed. Requires the index lock. */
   async end(upTo: number): Promise<void> {
     this.#isLast = this.position === upTo
     await this.note()
   }
 
-  /** Writes down what has changed besides records; has the gate for itself. */
+  /** Writes the checkpoint without indexing records. Requires the index lock. */
   async note(): Promise<void> {
     await this.#parts.index.setCheckpoint(this.checkpoint)
   }

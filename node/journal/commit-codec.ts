@@ -1,4 +1,4 @@
-// A commit codec: makes bytes of what one record of an actor's journal says, and a commit of bytes that anybody may have written.
+// Encodes commits as record bodies and decodes untrusted bodies.
 import { commitOf } from './commit-shape.ts'
 import { Decoder } from '../../transports/codec/decoder.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
@@ -8,8 +8,8 @@ import { describeThrown } from '../../runtime/thrown.ts'
 import type { Commit, CommitCodec, JournalEvent, Letter, TimerChange } from '../../runtime/commit.ts'
 
 /**
- * A body is a list of the commit's fields, in the order of their declaration, as far as there are any; what is in them are lists, too: no
- * name of a field is written. A field that is missing is null. Each body stands for itself, so that it can be read without those before it.
+ * A body is a positional array of the commit's fields in declaration order, with null for absent fields and no
+ * field names. Each body can be decoded independently.
  */
 export class BodyCodec implements CommitCodec {
   readonly #encoder: Encoder = new Encoder({ isWhole: true })
@@ -34,7 +34,7 @@ export class BodyCodec implements CommitCodec {
     } catch (error) {
       const { message } = describeThrown(error)
       throw new Fault('frame-malformed', `Cannot read a commit of ${body.byteLength} bytes: ${message}`, {
-        hint: 'Verify the journal: what wrote this is broken, hostile, or of another version.',
+        hint: 'Verify the journal: the record is corrupt, forged, or from another version.',
         cause: error,
       })
     }
@@ -54,7 +54,7 @@ export class BodyCodec implements CommitCodec {
     return row
   }
 
-  /** Nearly all that is persisted is plain: then the list is taken as it is. */
+  /** Avoids copying when all events are plain data, the common case. */
   #events(events: readonly JournalEvent[], attempt: string): readonly unknown[] {
     // By index: this is done for each commit, and iterators would cost as much as all the rest.
     for (let index = 0; index < events.length; index++) {
@@ -73,7 +73,7 @@ export class BodyCodec implements CommitCodec {
     return parts.map((part) => this.#admit(part, attempt))
   }
 
-  /** Each payload by itself: it may be as deep as one that is told. */
+  /** Normalizes each payload separately, so it has the same depth limit as a message. */
   #admit(payload: unknown, attempt: string): unknown {
     return this.#encoder.admit(payload, attempt)
   }
@@ -94,7 +94,7 @@ function tooLarge(bytes: number, attempt: string): Fault {
     'payload-too-large',
     `Cannot ${attempt}: it takes ${bytes} bytes, a record has at most ${recordBytesMax}`,
     {
-      hint: 'Persist less at once, keep less in the state, or keep large data elsewhere and its place here.',
+      hint: 'Persist less at once, reduce the state, or store large data externally.',
       details: { bytes, recordBytesMax },
     },
   )

@@ -1,12 +1,11 @@
-// The shape of a commit: tells whether a list that was decoded says one, and makes it.
+// Validates a decoded array and converts it to a commit.
 import type { CatchUp, Commit, JournalEvent, Letter, TimerChange } from '../../runtime/commit.ts'
 
-/** Fields that a commit has. */
 const fieldCount = 8
 
 type Row = readonly unknown[]
 
-/** @throws {Error} that says what is wrong first */
+/** @throws {Error} describing the first violation */
 export function commitOf(row: Row): Commit {
   check(row.length <= fieldCount, `it has ${row.length} fields, there are ${fieldCount}`)
   const [events, state, timers, sender, sent, arrived, handled, replies] = row
@@ -16,8 +15,8 @@ export function commitOf(row: Row): Commit {
     ...(isGiven(timers) && { timers: rowsOf(timers, 'timers').map(timerOf) }),
     ...(isGiven(sender) && { sender: textOf(sender, 'the sender') }),
     ...(isGiven(sent) && { sent: rowsOf(sent, 'letters').map(letterOf) }),
-    ...(isGiven(arrived) && { arrived: rowsOf(arrived, 'what arrived').map(arrivedOf) }),
-    ...(isGiven(handled) && { handled: rowsOf(handled, 'what was handled').map(handledOf) }),
+    ...(isGiven(arrived) && { arrived: rowsOf(arrived, 'acknowledgements').map(arrivedOf) }),
+    ...(isGiven(handled) && { handled: rowsOf(handled, 'receipts').map(handledOf) }),
     ...(isGiven(replies) && { replies: rowsOf(replies, 'replies').map(replyOf) }),
   }
 }
@@ -48,27 +47,27 @@ function timerOf(row: Row): TimerChange {
 }
 
 function letterOf(row: Row): Letter {
-  check(row.length === 4, 'a letter has a receiver, a number, a name and a payload')
+  check(row.length === 4, 'a reliable message has a receiver, a number, a name and a payload')
   return {
-    to: textOf(row[0], 'the receiver of a letter'),
-    number: countOf(row[1], 'the number of a letter'),
-    name: textOf(row[2], 'the name of a letter'),
+    to: textOf(row[0], 'the receiver of a reliable message'),
+    number: countOf(row[1], 'the number of a reliable message'),
+    name: textOf(row[2], 'the name of a reliable message'),
     payload: row[3],
   }
 }
 
 function arrivedOf(row: Row): NonNullable<Commit['arrived']>[number] {
-  check(row.length === 2, 'what arrived has a receiver and a number')
+  check(row.length === 2, 'an acknowledgement has a receiver and a number')
   return [textOf(row[0], 'a receiver'), countOf(row[1], 'the number that arrived')]
 }
 
 function handledOf(row: Row): NonNullable<Commit['handled']>[number] {
-  check(row.length === 3, 'what was handled has a sender, its name and a number')
+  check(row.length === 3, 'a receipt has a sender, its name and a number')
   return [textOf(row[0], 'a sender'), textOf(row[1], 'the name of a sender'), countOf(row[2], 'a number')]
 }
 
 function replyOf(row: Row): NonNullable<Commit['replies']>[number] {
-  check(row.length === 1 || row.length === 2, 'a reply has a key and what it says')
+  check(row.length === 1 || row.length === 2, 'a reply has a key and an optional value')
   const key = textOf(row[0], 'the key of a reply')
   return row.length === 1 ? [key] : [key, row[1]]
 }
@@ -87,18 +86,17 @@ function rowOf(value: unknown, what: string): Row {
 }
 
 function textOf(value: unknown, what: string): string {
-  check(typeof value === 'string', `${what} is no text`)
+  check(typeof value === 'string', `${what} is not a string`)
   return value
 }
 
-/** A version or a number of something. */
 function countOf(value: unknown, what: string): number {
-  check(Number.isSafeInteger(value) && (value as number) >= 0, `${what} is no whole number from 0 up`)
+  check(Number.isSafeInteger(value) && (value as number) >= 0, `${what} is not a non-negative integer`)
   return value as number
 }
 
 function timeOf(value: unknown, what: string): number {
-  check(typeof value === 'number' && value >= 0 && value < Infinity, `${what} is no time`)
+  check(typeof value === 'number' && value >= 0 && value < Infinity, `${what} is not a valid time`)
   return value
 }
 

@@ -1,4 +1,4 @@
-// Compacting: starts a compaction in the background when enough of the log is not needed any more, and lets others wait for their turn.
+// Schedules and throttles background compaction, and serializes it with manual requests.
 import { describeThrown } from '../../runtime/thrown.ts'
 import { checkCancelled, Compactor } from './compactor.ts'
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
@@ -7,30 +7,28 @@ import type { Compacted, CompactorOptions, CompactorParts } from './compactor.ts
 import type { CompactReport, JournalCompactions, UpkeepOptions } from './upkeep.ts'
 import type { Findings } from './findings.ts'
 
-/** Droppable bytes in closed segments from which on a compaction is begun, one segment at least. */
+/** Droppable bytes in closed segments that trigger compaction; at least one segment. */
 export const compactBytesMin = 67_108_864
-/** The part of the log that has to be droppable: what is written anew is never more than what is won. */
+/** Minimum droppable fraction, so that compaction never rewrites more than it frees. */
 export const compactShareMin = 0.5
 /** Bytes that a compaction works on between two pauses. */
 const bytesInTurnMax = 262_144
-/** How long a pause in the background is. */
 const pauseMs = 4
-/** A background compaction during which the log has grown by this part of it makes no pauses any more. */
+/** Throttling stops once the log has grown by this fraction during a compaction. */
 const grownShareMax = 0.5
-/** After a failure the next attempt waits for so long. */
 const retryMs = 60_000
 
 export interface CompactingParts extends CompactorParts {
   readonly clock: Clock
   readonly findings: Findings
-  /** Instead of `compactBytesMin`. */
+  /** Overrides `compactBytesMin`. */
   readonly compactBytes?: number | undefined
 }
 
 export class Compacting {
   readonly #parts: CompactingParts
   readonly #life = new AbortController()
-  /** Ends with the one that runs, however that ends. */
+  /** Resolves when the current compaction succeeds or fails. */
   #running: Promise<void> | undefined = undefined
   #waiting = 0
   #notBeforeMs = 0
@@ -53,7 +51,6 @@ export class Compacting {
     }
   }
 
-  /** Begins one in the background if it is worth it. */
   consider(): void {
     const { clock, log, checkpointing, findings, compactBytes = compactBytesMin } = this.#parts
     if (this.#running !== undefined || this.#life.signal.aborted || clock.now() < this.#notBeforeMs) return
@@ -71,7 +68,7 @@ export class Compacting {
     })
   }
 
-  /** What is droppable when its turn comes; one in the background is not waited for longer than it needs. */
+  /** Compacts after any running compaction, which is unthrottled meanwhile. */
   async compact(options: UpkeepOptions): Promise<CompactReport> {
     this.#waiting++
     try {
@@ -84,7 +81,7 @@ export class Compacting {
     return report
   }
 
-  /** Gives up what runs in the background. */
+  /** Cancels background compaction. */
   close(): void {
     this.#life.abort()
     this.#endPause?.()
@@ -125,7 +122,7 @@ export class Compacting {
   }
 }
 
-/** Whether as much is won as is written anew, wherever in the log it is. */
+/** Whether compaction would free at least as much as it rewrites. */
 export function isWorthCompacting(
   log: { readonly droppableBytes: number; readonly openBytes: number; readonly logBytes: number },
   bytesMin: number,
@@ -134,7 +131,6 @@ export function isWorthCompacting(
   return droppableBytes - openBytes > bytesMin && droppableBytes > logBytes * compactShareMin
 }
 
-/** Waits until another one has ended, or its own caller has no time. */
 async function endOr(running: Promise<void>, signal: CancelSignal | undefined): Promise<void> {
   if (signal === undefined) return running
   const { promise: cancelled, resolve } = Promise.withResolvers<void>()

@@ -1,4 +1,4 @@
-// A compactor: drops records that nobody needs any more from the log of a journal.
+// Uses the index to decide which records compaction drops from the log.
 import { abortSignalOf } from './abort-signal.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isSuperseded } from './index/head.ts'
@@ -14,11 +14,11 @@ import type { StoredRecord } from './log/stored-record.ts'
 
 /** Heads that are read at once. */
 const headsAtOnce = 1_000
-/** What reading one head stands for, in bytes, where bytes between two pauses are counted. */
+/** Throttling cost of reading one head. */
 const headBytes = 256
-/** Actors of which one pass over the log knows what of them is kept. */
+/** Maximum actors per pass over the log. */
 export const actorsCompactedMax = 250_000
-/** Tags of dropped records that are taken out of the index; more are left there, and lead nowhere. */
+/** Maximum stale tag entries removed from the index; the rest remain as dangling entries. */
 const tagsForgottenMax = 100_000
 
 export interface CompactorParts {
@@ -30,18 +30,17 @@ export interface CompactorParts {
 }
 
 export interface CompactorOptions extends UpkeepOptions {
-  /** What is not in the index yet is left for the next time. */
+  /** Skips unindexed records instead of checkpointing first. */
   readonly isInBackground: boolean
-  /** Called with bytes that were worked on, and waited for. */
+  /** Throttling hook, awaited with the number of bytes processed. */
   readonly pace: (bytes: number) => Promise<void> | undefined
 }
 
 export interface Compacted extends CompactReport {
-  /** What the rewritten segments were longer before. */
   readonly bytesFreed: number
 }
 
-/** What of an actor is kept. */
+/** An actor's retention bounds. */
 type Bounds = Pick<Head, 'floor' | 'previousSeq' | 'position' | 'keepPosition' | 'wakePosition'>
 
 export class Compactor {
@@ -56,7 +55,7 @@ export class Compactor {
     this.#options = options
   }
 
-  /** As many passes over the log as there are actors for. */
+  /** Runs one pass per `actorsCompactedMax` actors. */
   async run(): Promise<Compacted> {
     const { log, checkpointing, gate, index, tip } = this.#parts
     if (!this.#options.isInBackground) await checkpointing.run(tip)
@@ -73,7 +72,7 @@ export class Compactor {
     } while (after !== undefined)
     await gate.run(async () => {
       await index.forgetTags(this.#tags)
-      // What is left can only be where no pass was, or has been added meanwhile.
+      // Remaining droppable bytes are in the open segment or were added meanwhile.
       checkpointing.droppableBytes -= Math.max(0, droppableBytes - openBytes)
     })
     return {
@@ -100,7 +99,10 @@ export class Compactor {
     }
   }
 
-  /** Of those actors behind a name that may have something to drop. @returns where to go on; undefined at the end */
+  /**
+   * Loads the bounds of actors after `start` that may have droppable records. Returns the next cursor, or undefined
+   * at the end.
+   */
   async #readBounds(start: string | undefined): Promise<string | undefined> {
     const { gate, index } = this.#parts
     let after = start
@@ -109,7 +111,7 @@ export class Compactor {
       const from = after
       const heads = await gate.run(() => index.headsAfter(from, headsAtOnce))
       for (const [id, head] of heads) {
-        // Of whom nothing can be read nothing is dropped.
+        // Keep all records of an actor whose head is unreadable.
         if (head === undefined) continue
         const { floor, previousSeq, position, keepPosition, wakePosition } = head
         if (floor <= 1 && previousSeq === 0) continue
@@ -123,7 +125,7 @@ export class Compactor {
   }
 
   #isKept(record: StoredRecord): boolean {
-    // What it says of its actor may not be in the bounds.
+    // The bounds do not reflect unindexed records.
     if (record.position > this.#indexedUpTo) return true
     const bounds = this.#bounds.get(record.id)
     if (bounds === undefined || !isSuperseded(bounds, record.kind, record.seq)) return true
@@ -134,15 +136,15 @@ export class Compactor {
   }
 }
 
-/** Whether an index that is made anew would not say the same of the actor without this record. */
+/** Whether rebuilding the index without this record would yield a different head. */
 function isWitness(bounds: Bounds, { position }: StoredRecord): boolean {
-  // Also one that lets an actor sleep for ever: an older one that wakes it may be kept.
+  // Includes a record that clears the wake time, since an older one that sets it may be retained.
   return position === bounds.position || position === bounds.keepPosition || position === bounds.wakePosition
 }
 
 export function checkCancelled(signal: CancelSignal | undefined, attempt: string): void {
   if (signal?.aborted !== true) return
   throw new Fault('command-cancelled', `Cannot ${attempt}: it was cancelled`, {
-    hint: 'Begin again when there is time for it.',
+    hint: 'Run the command again.',
   })
 }

@@ -1,4 +1,4 @@
-// Damage: which actors cannot be proven whole, and up to where an operator has taken the loss.
+// Tracks which actors may have lost records, and how much loss an operator has accepted.
 import { Fault } from '../../runtime/fault.ts'
 import { sealBytes, seal, unsealed } from './index/sealed.ts'
 import { troubleOf } from './log/log-faults.ts'
@@ -15,9 +15,9 @@ export class Damage {
   readonly #folder: string
   /** Loss up to this position is accepted. */
   acceptedUntil: number
-  /** Actors whose last record is at this position or before may have lost some behind it. */
+  /** Actors whose last record is at or before this position may have lost later ones. */
   suspectUntil = 0
-  /** Where those were, in words. */
+  /** Description of the damaged location. */
   where = ''
 
   static async open(disk: DurableDisk, folder: string): Promise<Damage> {
@@ -30,24 +30,24 @@ export class Damage {
     this.acceptedUntil = acceptedUntil
   }
 
-  /** Records of anybody may have been lost up to a position. */
+  /** Records that any actor may have lost records up to a position. */
   suspect(until: number, where: string): void {
     if (until <= this.acceptedUntil || until <= this.suspectUntil) return
     this.suspectUntil = until
     this.where = where
   }
 
-  /** All that is missing has been found to be somebody else's. */
+  /** Called when every missing record has been attributed to a specific actor. */
   clearSuspicion(): void {
     this.suspectUntil = 0
   }
 
-  /** Whether numbers may be missing between an actor's records. */
+  /** Whether the gap in this actor's sequence has been accepted. */
   isAccepted(head: Head): boolean {
     return head.brokenSeq > 0 && head.brokenPosition <= this.acceptedUntil
   }
 
-  /** Why an actor cannot be recovered; undefined if nothing speaks against it. */
+  /** The fault that prevents an actor's recovery, if any. */
   fault(id: string, head: Head): Fault | undefined {
     if (head.brokenSeq > 0 && !this.isAccepted(head)) {
       return damaged(
@@ -64,7 +64,7 @@ export class Damage {
     )
   }
 
-  /** Takes all loss up to a position, so that no opening asks again. */
+  /** Durably accepts all loss up to a position. */
   async accept(until: number): Promise<void> {
     const beside = `${this.#folder}/${acceptedFile}.new`
     const value = Buffer.alloc(acceptedBytes)
@@ -84,10 +84,10 @@ export class Damage {
   }
 }
 
-/** @param seq the first number that is missing or cannot be read @param how how things stand */
+/** @param seq the first missing or unreadable sequence number */
 export function damaged(id: string, seq: number, how: string, cause?: unknown): Fault {
   return new Fault('journal-damaged', `Cannot recover "${id}": ${how}`, {
-    hint: 'Put the file back from a copy, or accept the loss to let the actor go on with what is left.',
+    hint: 'Restore the file from a backup, or accept the loss to recover from the remaining records.',
     details: { id, seq },
     ...(cause === undefined ? {} : { cause }),
   })
@@ -97,7 +97,7 @@ export function ignoreMissing(error: unknown): void {
   if (troubleOf(error) !== 'missing') throw error
 }
 
-/** What is not to be read was not accepted: it is asked again. */
+/** A missing or corrupt file means that no loss was accepted. */
 async function readAccepted(disk: DurableDisk, path: string): Promise<number> {
   try {
     const file = await disk.open(path, 'read')

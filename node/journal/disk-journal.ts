@@ -1,4 +1,4 @@
-// A disk journal: a Journal whose records are in a log of files, with an index beside it that is made from the log.
+// The on-disk `Journal`: a segmented log and an index that can be rebuilt from it.
 import { Fault } from '../../runtime/fault.ts'
 import { Compacting } from './compacting.ts'
 import { Reading } from './reading.ts'
@@ -38,7 +38,6 @@ import type { Tail, TailRecord } from './tail.ts'
 
 type Done = (fault: Fault | undefined) => void
 
-/** What an opening has made ready. */
 export interface DiskJournalParts {
   readonly clock: Clock
   readonly lock: DiskLock
@@ -53,7 +52,7 @@ export interface DiskJournalParts {
   readonly checkpointing: Checkpointing
   readonly checkpointBytes: number
   readonly findings: Findings
-  /** Takes the closed index away, so that the next opening makes it anew. */
+  /** Deletes the closed index, so that the next open rebuilds it. */
   readonly discardIndex: () => Promise<void>
   readonly compactBytes?: number | undefined
 }
@@ -126,7 +125,7 @@ export class DiskJournal implements Journal, JournalUpkeep {
     owner.send(record)
     const position = this.#log.append(append, (fault) => this.#settle(owner, record, fault, done), written)
     record.position = position === 0 ? Infinity : position
-    // Refused already, though nobody is told before his turn: the next one has its number.
+    // The rejection is reported later, but the sequence number must be reusable now.
     if (position === 0) owner.undo(record, 'known')
   }
 
@@ -145,7 +144,7 @@ export class DiskJournal implements Journal, JournalUpkeep {
   }
 
   onTip(listener: () => void): () => void {
-    // Each call is one listener, whatever function it brings.
+    // Wrap, so that the same function can subscribe twice.
     const own = (): void => listener()
     this.#listeners.add(own)
     return () => void this.#listeners.delete(own)
@@ -165,7 +164,7 @@ export class DiskJournal implements Journal, JournalUpkeep {
     untilMs: number,
     countMax: number,
   ): Promise<readonly { readonly id: string; readonly wakeMs: number }[]> {
-    this.#checkOpen('read what is due')
+    this.#checkOpen('read due wake times')
     return this.#reading.wakes(untilMs, countMax)
   }
 
@@ -215,10 +214,9 @@ export class DiskJournal implements Journal, JournalUpkeep {
     }
   }
 
-  /** Leaves the folder to the next one. */
   async #leave(): Promise<void> {
     const { checkpointing, discardIndex, gate, index, lock, repair, trial } = this.#parts
-    // What the index does not have is read from the log at the next opening.
+    // Unindexed records are replayed from the log on the next open.
     await checkpointing.run(this.#tip).catch(() => {})
     await gate.run(() => checkpointing.end(this.#log.tip - 1)).catch(() => {})
     await gate
@@ -227,7 +225,7 @@ export class DiskJournal implements Journal, JournalUpkeep {
         () => closed('read the journal'),
       )
       .catch(() => {})
-    // With a hole in the log, the index may have what nobody else has.
+    // If the log has a hole, the index may hold the only copy of some records.
     const isDistrusted = repair.hasFailed || gate.hasFoundDamage
     if (isDistrusted && this.#log.findings.holes.length === 0) await discardIndex()
     await trial.end()
@@ -235,7 +233,7 @@ export class DiskJournal implements Journal, JournalUpkeep {
   }
 
   #flaw(owner: Owner | undefined, append: Append): Fault | undefined {
-    if (this.#closing !== undefined) return closed(`keep ${shown(append)}`)
+    if (this.#closing !== undefined) return closed(`append ${shown(append)}`)
     const large = tooLarge(append)
     if (large !== undefined) return large
     const flaw = owner === undefined ? fenced(append, undefined) : owner.flaw(append)
@@ -243,9 +241,9 @@ export class DiskJournal implements Journal, JournalUpkeep {
     this.#parts.checkpointing.start(this.#tip)
     return new Fault(
       'journal-busy',
-      `Cannot keep ${shown(append)}: ${this.#tail.bytes} of ${tailBytesMax} bytes wait for the index`,
+      `Cannot append ${shown(append)}: ${this.#tail.bytes} of ${tailBytesMax} bytes wait for the index`,
       {
-        hint: 'Try again when records before it are in the index, and look after the disk if they do not get there.',
+        hint: 'Retry when the index has caught up; check the disk if it does not.',
         details: { id: append.id, tailBytes: this.#tail.bytes },
         ...(this.#parts.checkpointing.failure === undefined
           ? {}

@@ -1,4 +1,4 @@
-// Exact JSON: payloads as JSON that people can read, and back as they were, with all that JSON does not know.
+// Lossless, human-readable JSON encoding of payloads, including types that JSON lacks.
 import { types } from 'node:util'
 import { Fault } from '../../runtime/fault.ts'
 import { isPath } from '../../runtime/path.ts'
@@ -7,10 +7,10 @@ import { bytesKinds } from '../../transports/codec/tagged.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 import type { BytesKind } from '../../transports/codec/tagged.ts'
 
-/** Levels of JSON: a payload has 64, a map takes three of them for one, and a record lies around it. */
+/** Maximum JSON depth: 64 payload levels, three JSON levels per map, plus the enclosing record. */
 export const exactLevelsMax = 256
 
-/** Names that can change what an object is when it is built again. */
+/** Keys that allow prototype pollution. */
 const refusedKeys: ReadonlySet<string> = new Set(['__proto__', 'constructor', 'prototype'])
 
 /**
@@ -53,7 +53,7 @@ function objectToJson(value: object): unknown {
   return isOdd ? { $record: entries } : Object.fromEntries(entries)
 }
 
-/** As ISO text where that says it all; a date may be none, or before our calendar. */
+/** ISO text for four-digit years, otherwise epoch milliseconds; null for an invalid date. */
 function dateText(date: Date): string | number | null {
   const ms = date.getTime()
   if (Number.isNaN(ms)) return null
@@ -76,7 +76,7 @@ function kindOf(value: ArrayBufferView | ArrayBufferLike): BytesKind {
 }
 
 /**
- * Makes a payload of what `toExactJson` has made.
+ * Inverse of `toExactJson`.
  * @param refAt makes a ref of a path
  * @throws {TypeError} that says what is wrong, with the path to it
  */
@@ -119,7 +119,7 @@ class Reading {
 
   #special(mark: string, content: unknown, entries: readonly [string, unknown][]): unknown {
     const isBytes = mark === '$bytes'
-    if (entries.length > (isBytes ? 2 : 1)) this.#refuse(`"${mark}" with something beside it`)
+    if (entries.length > (isBytes ? 2 : 1)) this.#refuse(`"${mark}" with extra keys`)
     switch (mark) {
       case '$undefined':
         return undefined
@@ -142,7 +142,7 @@ class Reading {
       case '$fault':
         return this.#fault(this.#under(mark, content))
       default:
-        return this.#refuse(`"${mark}", which means nothing here`)
+        return this.#refuse(`"${mark}", an unknown tag`)
     }
   }
 
@@ -150,18 +150,18 @@ class Reading {
     if (content === 'NaN' || content === 'Infinity' || content === '-Infinity' || content === '-0') {
       return Number(content)
     }
-    return this.#refuse('no number such as NaN, Infinity, -Infinity or -0')
+    return this.#refuse('not NaN, Infinity, -Infinity or -0')
   }
 
   #bigint(content: unknown): bigint {
     if (typeof content === 'string' && /^-?\d+$/.test(content)) return BigInt(content)
-    return this.#refuse('no whole number in a text')
+    return this.#refuse('not an integer string')
   }
 
   #date(content: unknown): Date {
     if (content === null) return new Date(NaN)
     const date = typeof content === 'string' || typeof content === 'number' ? new Date(content) : undefined
-    return date === undefined || Number.isNaN(date.getTime()) ? this.#refuse('no date') : date
+    return date === undefined || Number.isNaN(date.getTime()) ? this.#refuse('not a date') : date
   }
 
   #list(mark: string, content: unknown): readonly unknown[] {
@@ -170,17 +170,17 @@ class Reading {
 
   #pairs(mark: string, content: unknown): [unknown, unknown][] {
     return this.#list(mark, content).map((pair, index) => {
-      if (!Array.isArray(pair) || pair.length !== 2) return this.#refuse(`"${mark}" with what is no pair`)
+      if (!Array.isArray(pair) || pair.length !== 2) return this.#refuse(`"${mark}" with an invalid pair`)
       const [key, member] = this.#under(index, pair) as [unknown, unknown]
       return [key, member]
     })
   }
 
-  /** A record with names that would mean something here. */
+  /** A record with keys that start with `$`. */
   #dollared(pairs: readonly [unknown, unknown][]): Record<string, unknown> {
     const record: Record<string, unknown> = {}
     for (const [key, member] of pairs) {
-      if (typeof key !== 'string' || refusedKeys.has(key)) return this.#refuse('a name that is none')
+      if (typeof key !== 'string' || refusedKeys.has(key)) return this.#refuse('an invalid key')
       record[key] = member
     }
     return record
@@ -188,12 +188,12 @@ class Reading {
 
   #bytes(content: unknown, more: readonly [string, unknown] | undefined): unknown {
     const isText = typeof content === 'string' && /^[A-Za-z\d+/]*={0,2}$/.test(content)
-    if (!isText || content.length % 4 !== 0) return this.#refuse('no bytes in base64')
+    if (!isText || content.length % 4 !== 0) return this.#refuse('not base64')
     const [key, name] = more ?? ['as', 'Uint8Array']
     const kind = key === 'as' ? bytesKinds.find((known) => known === name) : undefined
     if (kind === undefined) return this.#refuse('bytes of no known kind')
     const bytes = Buffer.from(content, 'base64')
-    // Its own memory: that of a Buffer is shared with others.
+    // Copy out of the shared Buffer pool.
     const buffer = bytes.buffer.slice(bytes.byteOffset, bytes.byteOffset + bytes.byteLength)
     return this.#view(kind, buffer)
   }
@@ -204,18 +204,18 @@ class Reading {
     if (kind === 'DataView') return new DataView(buffer)
     const View = globalThis[kind]
     if (buffer.byteLength % View.BYTES_PER_ELEMENT !== 0)
-      return this.#refuse('bytes with half a number at the end')
+      return this.#refuse('not a multiple of the element size')
     return new View(buffer)
   }
 
   #ref(content: unknown): unknown {
-    return typeof content === 'string' && isPath(content) ? this.#refAt(content) : this.#refuse('no path')
+    return typeof content === 'string' && isPath(content) ? this.#refAt(content) : this.#refuse('not a path')
   }
 
   #fault(value: unknown): Fault {
     const { code, message, hint, details, outcome, cause } = Object(value) as Record<string, unknown>
     const texts = [code, message, hint]
-    if (!texts.every((text) => typeof text === 'string')) return this.#refuse('no fault')
+    if (!texts.every((text) => typeof text === 'string')) return this.#refuse('not a fault')
     const thrown = Object(cause) as Record<string, unknown>
     const isCause = typeof thrown['name'] === 'string' && typeof thrown['message'] === 'string'
     return Fault.from({

@@ -1,4 +1,4 @@
-// An export file: lines written and read piece by piece, with a sum over all of them, so that a file that was cut is noticed.
+// Streams the lines of an export file, with a running checksum to detect truncation.
 import { crc32 } from 'node:zlib'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -11,7 +11,7 @@ export const pieceBytesMax = 262_144
 
 const lineEnd = 10
 
-/** Writes a file that must not be there yet. */
+/** Writes a new file; fails if it exists. */
 export class ExportWriter {
   readonly #file: DiskFile
   readonly #path: string
@@ -34,7 +34,7 @@ export class ExportWriter {
     return new ExportWriter(disk, path, file)
   }
 
-  /** Lines so far, and the sum of all their bytes as eight digits. */
+  /** Line count and hexadecimal CRC-32 so far. */
   get sum(): { readonly lines: number; readonly crc32: string } {
     return { lines: this.#lines, crc32: hex(this.#crc) }
   }
@@ -44,7 +44,10 @@ export class ExportWriter {
     return this.#offset + this.#waitingBytes
   }
 
-  /** Adds a line; waits for the disk where enough has come together. @throws {Fault} `file-unwritable` */
+  /**
+   * Buffers a line and flushes when the buffer is full.
+   * @throws {Fault} `file-unwritable`
+   */
   async write(text: string): Promise<void> {
     const bytes = Buffer.from(`${text}\n`)
     this.#crc = crc32(bytes, this.#crc)
@@ -54,7 +57,10 @@ export class ExportWriter {
     if (this.#waitingBytes >= pieceBytesMax) await this.#flush()
   }
 
-  /** Makes it safe. @throws {Fault} `file-unwritable` */
+  /**
+   * Flushes, syncs and closes the file.
+   * @throws {Fault} `file-unwritable`
+   */
   async finish(): Promise<void> {
     await this.#flush()
     await written(this.#path, async () => {
@@ -63,7 +69,7 @@ export class ExportWriter {
     })
   }
 
-  /** Leaves nothing of it. Never throws. */
+  /** Deletes the partial file. Never throws. */
   async discard(): Promise<void> {
     await this.#file.close().catch(() => {})
     await this.#disk.remove(this.#path).catch(() => {})
@@ -86,11 +92,11 @@ export interface ReadLine {
   readonly text: string
   /** From 1. */
   readonly number: number
-  /** Of all bytes before this line. */
+  /** Checksum of all bytes before this line. */
   readonly crc: string
   /** Bytes up to its end. */
   readonly end: number
-  /** Whether its end of line is there. */
+  /** Whether the line ends with a newline. */
   readonly isEnded: boolean
 }
 
@@ -164,7 +170,7 @@ function decoded(decoder: TextDecoder, bytes: Buffer, number: number): string {
   try {
     return decoder.decode(bytes)
   } catch {
-    throw malformed(number, 1, 'it is no UTF-8')
+    throw malformed(number, 1, 'invalid UTF-8')
   }
 }
 
@@ -177,7 +183,7 @@ async function written<T>(path: string, write: () => Promise<T>): Promise<T> {
     return await write()
   } catch (error) {
     throw new Fault('file-unwritable', `Cannot write "${escapeText(path, 300)}": ${reasonOf(error)}`, {
-      hint: 'Name a file that is not there yet, in a folder that this user may write to and that has room.',
+      hint: 'Choose a new file in a writable folder with enough free space.',
       cause: error,
     })
   }
@@ -188,13 +194,13 @@ async function readable<T>(path: string, read: () => Promise<T>): Promise<T> {
     return await read()
   } catch (error) {
     throw new Fault('file-unreadable', `Cannot read "${escapeText(path, 300)}": ${reasonOf(error)}`, {
-      hint: 'Check its path and who may read it.',
+      hint: 'Check the path and its permissions.',
       cause: error,
     })
   }
 }
 
-/** In the words of other files, where the disk tells the trouble. */
+/** Describes a disk error consistently with other file faults. */
 function reasonOf(error: unknown): string {
   const trouble = Fault.is(error) ? error.details?.['trouble'] : undefined
   switch (trouble) {

@@ -1,4 +1,4 @@
-// A line of an export: a journal's records as lines of JSON, one for each, between a first line and a last.
+// The JSON Lines export format: a header, one line per record or wake time, and a trailer.
 import { Fault } from '../../runtime/fault.ts'
 import { isPath } from '../../runtime/path.ts'
 import { jsonFlaw } from './json-flaw.ts'
@@ -6,9 +6,9 @@ import { toExactJson } from './exact-json.ts'
 import type { CommitCodec } from '../../runtime/commit.ts'
 import type { JournalRecord, RecordKind } from '../../runtime/journal.ts'
 
-/** Rises when an older reader would read it wrongly. */
+/** Incremented on incompatible changes. */
 export const exportFormat = 1
-/** Characters of one line: the largest record in base64 five times over; one that is longer in words is written in base64. */
+/** Maximum line length: five times the largest record in base64. Records too long as JSON fall back to base64. */
 export const exportLineMax = 134_217_728
 
 /** The first line. */
@@ -32,17 +32,17 @@ export interface RecordLine {
   readonly atMs: number
   readonly position: number
   readonly tags: readonly string[]
-  /** What it says, as exact JSON; undefined where `body` has its bytes. */
+  /** The commit as exact JSON; undefined if `body` is set. */
   readonly commit: unknown
   readonly body: Uint8Array | undefined
 }
 
-/** Numbers that the last line has. */
+/** The trailer. */
 export interface ExportEnd {
   /** Lines before it. */
   readonly lines: number
   readonly records: number
-  /** Of all bytes before it, as eight hexadecimal digits. */
+  /** Checksum of all preceding bytes, as eight hexadecimal digits. */
   readonly crc32: string
 }
 
@@ -56,7 +56,6 @@ export function headText(head: ExportHead): string {
   return JSON.stringify({ troupe: 'journal', ...head })
 }
 
-/** When an actor has to be awake. */
 export function wakeText(id: string, wakeMs: number): string {
   return JSON.stringify({ wake: id, at: timeOut(wakeMs) })
 }
@@ -72,14 +71,14 @@ export function endText(end: ExportEnd): string {
   return JSON.stringify({ end: true, ...end })
 }
 
-/** What a record says, in words; undefined where only its bytes can be written. */
+/** The commit as JSON; undefined if it must be exported as bytes. */
 function saidText(body: Uint8Array, codec: CommitCodec): string | undefined {
   if (body.byteLength === 0) return undefined
   try {
     const text = `"commit":${JSON.stringify(toExactJson(codec.decode(body)))}`
     return text.length < exportLineMax / 2 ? text : undefined
   } catch {
-    // Bytes that say nothing are kept all the same: whoever imports them is no worse off.
+    // Undecodable bodies are preserved as bytes.
     return undefined
   }
 }
@@ -88,7 +87,7 @@ function base64(body: Uint8Array): string {
   return Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString('base64')
 }
 
-/** As a date where that says it all. */
+/** Uses an ISO date if that is lossless. */
 function timeOut(ms: number): string | number {
   const isDate = Number.isInteger(ms) && ms > 0 && ms < 253_402_300_800_000
   return isDate ? new Date(ms).toISOString() : ms
@@ -136,7 +135,7 @@ function headOf(fields: Fields): ExportHead {
 
 function recordOf(fields: Fields): RecordLine {
   const hasBody = fields.has('body')
-  if (hasBody === fields.has('commit')) fields.refuse('id', 'it has not one of "commit" and "body"')
+  if (hasBody === fields.has('commit')) fields.refuse('id', 'exactly one of "commit" and "body" is required')
   return {
     id: fields.path('id'),
     seq: fields.count('seq'),
@@ -152,7 +151,7 @@ function recordOf(fields: Fields): RecordLine {
 
 const kinds: readonly string[] = ['commit', 'whole', 'snapshot', 'end'] satisfies RecordKind[]
 
-/** The fields of one line, each taken as what it has to be. */
+/** Validating accessors for the fields of one line. */
 class Fields {
   readonly #text: string
   readonly #number: number
@@ -163,7 +162,7 @@ class Fields {
     this.#number = number
     const parsed = this.#parsed()
     if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
-      throw malformed(number, 1, 'it is no record of JSON')
+      throw malformed(number, 1, 'expected a JSON object')
     }
     this.#fields = parsed as Record<string, unknown>
   }
@@ -219,7 +218,6 @@ class Fields {
 
   kind(): RecordKind {
     const value = this.text('kind')
-    // It is one of them.
     return kinds.includes(value) ? (value as RecordKind) : this.#wrong('kind')
   }
 
@@ -230,7 +228,7 @@ class Fields {
   }
 
   #wrong(name: string): never {
-    return this.refuse(name, this.has(name) ? `"${name}" is not what it has to be` : `"${name}" is missing`)
+    return this.refuse(name, this.has(name) ? `"${name}" is invalid` : `"${name}" is missing`)
   }
 
   refuse(name: string, what: string): never {
@@ -238,7 +236,7 @@ class Fields {
   }
 }
 
-/** Where a field of a line stands; fields come before what a record says, so that the first place is the right one. */
+/** Metadata fields precede the commit, so the first match is the right one. */
 export function columnOf(text: string, name: string): number {
   return Math.max(0, text.indexOf(`"${name}":`)) + 1
 }

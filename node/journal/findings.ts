@@ -1,4 +1,4 @@
-// Findings: what was found wrong with a journal, as many as are kept, and how many there were.
+// A bounded list of problems found in a journal, with total counts.
 import { findingsMax } from './upkeep.ts'
 import type { JournalFinding } from './upkeep.ts'
 import type { LogFindings } from './log/stored-record.ts'
@@ -16,7 +16,10 @@ export class Findings {
     if (this.list.length < findingsMax) this.list.push(finding)
   }
 
-  /** What the opening of the log has found. @param indexedUpTo records up to this position are in the index, wherever else they are missing */
+  /**
+   * Adds the problems found while opening the log.
+   * @param indexedUpTo the index holds all records up to this position
+   */
   addLog({ tornBytes, tornFile, holes, isShort }: LogFindings, indexedUpTo: number): void {
     this.isCut = tornBytes > 0
     if (this.isCut) {

@@ -1,9 +1,9 @@
-// Firsts: the first few of many names in their order, found without sorting all of them.
+// Selects the k smallest names without sorting all of them.
 
 export class Firsts {
   readonly #most: number
   #names: Set<string>
-  /** Behind it nobody is among them any more. */
+  /** Names after this one cannot be in the result. */
   #last: string | undefined = undefined
 
   constructor(most: number, names: Iterable<string>) {
@@ -12,14 +12,13 @@ export class Firsts {
     if (this.#names.size >= most) this.list()
   }
 
-  /** Whether a name may be one of them, as far as is known. */
   isOne(name: string): boolean {
     return this.#last === undefined || name <= this.#last
   }
 
   add(name: string): void {
     this.#names.add(name)
-    // Sorted seldom: as many come in between as stay.
+    // Amortize sorting over k insertions.
     if (this.#names.size > 2 * this.#most) this.#names = new Set(this.list())
   }
 

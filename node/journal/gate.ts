@@ -1,13 +1,13 @@
-// A gate: lets one task after another through, in the order they came, until it is shut.
+// A FIFO lock that serializes access to the index.
 import { Fault } from '../../runtime/fault.ts'
 
 export class Gate {
-  /** A task has ended with what it could not read of the index, and nobody has made that anew. */
+  /** A task failed on index damage that was not repaired. */
   hasFoundDamage = false
   #last: Promise<unknown> = Promise.resolve()
   #refusal: (() => Error) | undefined = undefined
 
-  /** Runs a task when all before it have ended, well or not. */
+  /** Runs a task after all earlier ones have settled. */
   run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#refusal !== undefined) return Promise.reject(this.#refusal())
     const result = this.#last.then(task, task)
@@ -17,7 +17,7 @@ export class Gate {
     return result
   }
 
-  /** Runs the last task; who comes later is refused. */
+  /** Runs a final task and rejects later ones. */
   shut(task: () => Promise<void>, refusal: () => Error): Promise<void> {
     const result = this.run(task)
     this.#refusal = refusal

@@ -1,4 +1,4 @@
-// The export of a journal: all its records as lines of JSON in a file, in the order in which they were kept.
+// Exports a journal as JSON Lines, in log order.
 import { cancelledFault } from '../verbs/within.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { actorGlob } from '../projections/actor-glob.ts'
@@ -8,7 +8,7 @@ import { endText, exportFormat, headText, recordText, wakeText } from './export-
 import type { DurableDisk } from '../../runtime/disk.ts'
 import type { Archive } from './archive.ts'
 
-/** Records and heads that are asked for at once: of the largest, 128 are 2 GiB, of common ones 64 KiB. */
+/** Page length: typically 64 KiB, at most 2 GiB. */
 export const exportRecordsMax = 128
 
 export interface ExportRequest {
@@ -23,14 +23,14 @@ export interface Exported {
   readonly bytes: number
 }
 
-/** How long work is followed and ended. */
+/** Cancellation and progress reporting for long operations. */
 export interface Following {
   readonly signal: AbortSignal
   readonly progress?: ((done: number, all: number) => void) | undefined
 }
 
 /**
- * Writes an export. What is appended meanwhile is not in it; what fails leaves no file.
+ * Writes an export, excluding concurrent appends. Deletes the file on failure.
  * @throws {Fault} `file-unwritable` `command-cancelled` and those of the journal
  */
 export async function exportJournal(
@@ -61,7 +61,7 @@ async function writeAll(
   const { journal, codec, clock } = archive
   const { tip } = journal
   const fits = actors === undefined ? () => true : actorGlob(actors)
-  // Where projections are in this journal means nothing in another.
+  // Projection offsets are meaningless in another journal.
   const isWanted = (id: string): boolean => !id.startsWith(ownPrefix) && fits(id)
   const at = new Date(clock.wall()).toISOString()
   const { node = null, cluster = null } = archive
@@ -72,7 +72,7 @@ async function writeAll(
   for (let from = 1; from < tip;) {
     if (signal.aborted) throw cancelledFault()
     const page = await journal.feed(from, { countMax: exportRecordsMax })
-    invariant(page.next > from, 'A page of the journal did not go on')
+    invariant(page.next > from, 'The journal feed did not advance')
     for (const record of page.records) {
       if (record.position >= tip || !isWanted(record.id)) continue
       await writer.write(recordText(record, codec))
@@ -84,7 +84,7 @@ async function writeAll(
   return records
 }
 
-/** Before the records: whoever imports them gives each actor its own with the first. */
+/** Wake times come first, so that the importer can attach them to the records. */
 async function writeWakes(
   { journal }: Archive,
   writer: ExportWriter,
@@ -103,8 +103,8 @@ async function writeWakes(
 }
 
 /**
- * Of actors that have gone on since the export began it is not known when they had to be awake then. Each is to be awake at once: it finds
- * out for itself, and no timer of its is missed.
+ * For actors that appended during the export, the earlier wake time is unknown. Wake them immediately, so that no
+ * timer is missed.
  */
 async function writeRestless(
   { journal }: Archive,
@@ -117,7 +117,7 @@ async function writeRestless(
     const page = await journal.feed(from, { countMax: exportRecordsMax })
     const ids = new Set(page.records.map(({ id }) => id))
     for (const id of ids) if (isWanted(id)) await writer.write(wakeText(id, 0))
-    invariant(page.next > from, 'A page of the journal did not go on')
+    invariant(page.next > from, 'The journal feed did not advance')
     from = page.next
   }
 }

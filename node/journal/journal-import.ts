@@ -1,4 +1,4 @@
-// The import of a journal: the lines of an export, checked as a whole and then kept record by record.
+// Validates an export file and imports its records.
 import { cancelledFault } from '../verbs/within.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { ExportReader } from './export-file.ts'
@@ -9,16 +9,15 @@ import type { Archive } from './archive.ts'
 import type { ExportEnd, ExportHead } from './export-line.ts'
 import type { Following } from './journal-export.ts'
 
-/** Lines between two looks at whether somebody still wants it. */
 const lookLines = 256
 
 export interface Imported {
   readonly file: string
   /** Records that were added. */
   readonly records: number
-  /** Records that were there already, as an earlier import of the file has left them. */
+  /** Records already present from an earlier import. */
   readonly present: number
-  /** Records that nobody could have recovered: the one that they go on from is not in the file. */
+  /** Unrecoverable records whose predecessor is not in the file. */
   readonly loose: number
   /** Actors to which some were added, and how many of them begin with another number than in the file. */
   readonly actors: number
@@ -26,10 +25,10 @@ export interface Imported {
 }
 
 /**
- * Adds what an export holds. First the whole file is read and checked: nothing of a file that was cut is taken. It can be done again after
- * it has broken off; then it goes on behind what is there.
+ * Imports a file after validating all of it. Running it again resumes an interrupted import.
  * @throws {Fault} `file-unreadable` `export-malformed` `export-cut` `export-newer` `command-cancelled`
- * @throws {Fault} `import-refused` an actor lives, or has other records; what came before it in the file has been added
+ * @throws {Fault} `import-refused` an actor lives, or has other records; what came before it in the file has been
+ * added
  */
 export async function importJournal(
   archive: Archive,
@@ -67,13 +66,16 @@ export async function exportHead(disk: DurableDisk, file: string): Promise<Expor
   }
 }
 
-/** Reads all of it once. @throws {Fault} `export-cut` `export-malformed` `export-newer` */
+/**
+ * Validates the whole file.
+ * @throws {Fault} `export-cut` `export-malformed` `export-newer`
+ */
 async function check(reader: ExportReader, { signal, progress }: Following): Promise<void> {
   let end: ExportEnd | undefined
   let records = 0
   for await (const { text, number, crc, end: bytes, isEnded } of reader.lines()) {
     if (end !== undefined) throw cut(`line ${number} stands behind the last one`)
-    // Half a line is the end of a file that was cut; what it says does not matter.
+    // A partial line means truncation; do not parse it.
     if (!isEnded) throw cut(`line ${number} is not whole`)
     const line = lineOf(text, number)
     if ((line.is === 'head') !== (number === 1)) throw cut(`line ${number} is not where it belongs`)

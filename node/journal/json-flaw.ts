@@ -1,10 +1,10 @@
-// A JSON flaw: where a text ceases to be JSON; JSON.parse does not always say.
+// Locates JSON syntax errors, since `JSON.parse` does not always report a position.
 
-/** The first character that cannot stand where it is. */
+/** The first invalid character. */
 export interface JsonFlaw {
   /** From 1. */
   readonly column: number
-  /** To be read after the place. */
+  /** Description of the error. */
   readonly what: string
 }
 
@@ -14,7 +14,7 @@ const number = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
 const word = /true|false|null/y
 const space = /[ \t\r\n]*/y
 
-/** Finds the flaw of a text that JSON.parse has refused. */
+/** Call only with text that `JSON.parse` has rejected. */
 export function jsonFlaw(text: string): JsonFlaw {
   return new Search(text).flaw()
 }
@@ -43,12 +43,10 @@ class Search {
 
   #said(): string {
     const character = this.#text[this.#at]
-    return character === undefined
-      ? 'the line ends too early'
-      : `${JSON.stringify(character)} cannot stand here`
+    return character === undefined ? 'the line ends too early' : `unexpected ${JSON.stringify(character)}`
   }
 
-  /** Goes on behind what begins here; false if it cannot stand here, with the place of the flaw. */
+  /** Consumes one token, or returns false with the cursor at the error. */
   #step(first: string): boolean {
     switch (this.#expected) {
       case 'colon':
@@ -105,7 +103,7 @@ class Search {
     return true
   }
 
-  /** Goes behind a text, or to the character in it that cannot stand there. */
+  /** Consumes a string, stopping at an invalid character. */
   #string(): boolean {
     const text = this.#text
     for (this.#at++; this.#at < text.length; this.#at++) {

@@ -1,22 +1,22 @@
-// Known records: what a journal has of actors whose records are compared one by one, read some at a time.
+// An LRU page cache of existing records, used by the importer to detect duplicates.
 import type { Journal, JournalRecord } from '../../runtime/journal.ts'
 
 /** Records of one actor that are read at once. */
 const pageRecordsMax = 64
-/** Bytes of all that is remembered, with about as many as a record takes besides its body. */
+/** Cache capacity, including estimated per-record overhead. */
 export const knownBytesMax = 67_108_864
 const recordBytes = 256
 
 interface Page {
   readonly records: readonly JournalRecord[]
   readonly bytes: number
-  /** The actor has none behind it. */
+  /** This is the actor's last page. */
   readonly isLast: boolean
 }
 
 export class KnownRecords {
   readonly #journal: Journal
-  /** The one that was used last stands last. */
+  /** Least recently used first. */
   readonly #pages = new Map<string, Page>()
   #bytes = 0
 
@@ -24,7 +24,7 @@ export class KnownRecords {
     this.#journal = journal
   }
 
-  /** Records from a number on: all with that number, and the next ones as far as they are at hand; empty if there are none. */
+  /** All records with this sequence number and possibly some later ones. */
   async from(id: string, seq: number): Promise<readonly JournalRecord[]> {
     const known = this.#pages.get(id)
     const page = known !== undefined && covers(known, seq) ? known : await this.#read(id, seq)
@@ -34,7 +34,6 @@ export class KnownRecords {
     return start < 0 ? [] : page.records.slice(start, start + 3)
   }
 
-  /** Nobody asks for these any more. */
   forget(id: string): void {
     this.#bytes -= this.#pages.get(id)?.bytes ?? 0
     this.#pages.delete(id)
@@ -53,7 +52,7 @@ export class KnownRecords {
   }
 }
 
-/** Whether a page says all about a number: the records of its last one may go on behind it. */
+/** Whether a page has all records of `seq`; those of its last number may continue on the next page. */
 function covers({ records, isLast }: Page, seq: number): boolean {
   const [first, last] = [records[0], records.at(-1)]
   if (first === undefined || last === undefined || first.seq > seq) return false

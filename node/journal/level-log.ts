@@ -1,4 +1,4 @@
-// LevelDB's own log, looked over before LevelDB reads it: it would pass over a damaged part and go on behind that, without a word.
+// Checks LevelDB's write-ahead log before opening, because LevelDB silently skips corrupt blocks.
 import { Fault } from '../../runtime/fault.ts'
 import type { DiskFile, DurableDisk } from '../../runtime/disk.ts'
 
@@ -12,8 +12,8 @@ const blocksAtOnce = 32
 const [full, first, middle, last] = [1, 2, 3, 4]
 
 /**
- * A log that ends too early is as good as an older one. One in which something is missing before what is there is not: the index would say
- * that it holds what it has lost. That is what a power failure may leave of a file that nobody has synced, whose blocks are written in any order.
+ * A truncated log is just an older state. A gap before valid data is corruption, since the checkpoint would cover
+ * lost writes. A power failure can cause this, because unsynced blocks are written in any order.
  * @throws {Fault} `index-damaged` `disk-failed`
  */
 export async function checkLevelLogs(disk: DurableDisk, folder: string): Promise<void> {
@@ -46,19 +46,19 @@ async function isWhole(file: DiskFile, look: Look): Promise<boolean> {
   return true
 }
 
-/** What was seen so far, over all files. */
+/** Scan state across all log files. */
 class Look {
   #isBroken = false
   #isWithin = false
 
-  /** @returns false if it has something behind what is missing */
+  /** @returns false if valid data follows a gap */
   block(block: Buffer): boolean {
     for (let at = 0; at + headerBytes <= block.length;) {
       const length = block.readUInt16LE(at + 4)
       const end = at + headerBytes + length
       const type = block[at + 6] ?? 0
       if (type < full || type > last || end > block.length || !hasRightSum(block, at, end)) {
-        // The rest of the block is passed over with it.
+        // LevelDB skips the rest of the block.
         this.#isBroken = true
         return true
       }
@@ -81,12 +81,12 @@ function hasRightSum(block: Buffer, at: number, end: number): boolean {
   for (let place = at + 6; place < end; place++)
     sum = (table[(sum ^ (block[place] ?? 0)) & 255] ?? 0) ^ (sum >>> 8)
   sum = ~sum
-  // LevelDB turns sums round, so that the sum of something with a sum in it is none of a kind.
+  // LevelDB masks stored CRCs, so that data with embedded CRCs checksums well.
   const masked = (((sum >>> 15) | (sum << 17)) + 0xa282ead8) >>> 0
   return masked === block.readUInt32LE(at)
 }
 
-/** Of CRC-32C, the sum that LevelDB uses; zlib's is another. */
+/** Lookup table for CRC-32C; zlib only has CRC-32. */
 const table: Int32Array = Int32Array.from({ length: 256 }, (_, byte) => {
   let sum = byte
   for (let bit = 0; bit < 8; bit++) sum = (sum & 1) === 0 ? sum >>> 1 : (sum >>> 1) ^ 0x82f63b78
@@ -98,7 +98,7 @@ function damaged(folder: string, name: string): Fault {
     'index-damaged',
     `Cannot read the index in "${folder}": something is missing in "${name}"`,
     {
-      hint: 'Open the journal again: what is damaged is made anew from the log.',
+      hint: 'Reopen the journal to rebuild the index from the log.',
       details: { folder },
     },
   )

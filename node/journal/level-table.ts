@@ -1,4 +1,4 @@
-// A level table: a Table that LevelDB keeps in a folder.
+// Implements `Table` with LevelDB.
 import { checkLevelLogs } from './level-log.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { SystemDurableDisk } from '../system-durable-disk.ts'
@@ -95,7 +95,7 @@ class LevelTable implements Table {
   }
 }
 
-/** LevelDB takes an option that is undefined for a bound. */
+/** Omits undefined options, which LevelDB would treat as bounds. */
 function given({ gt, gte, lt, lte, reverse, limit }: TableRange): {
   gt?: Uint8Array
   gte?: Uint8Array
@@ -122,25 +122,25 @@ async function orFault<T>(folder: string, task: () => Promise<T>): Promise<T> {
   }
 }
 
-/** The error of opening has what happened as its cause. */
+/** An open error carries the real error as its cause. */
 function asFault(folder: string, error: unknown): Fault {
   const first = codeAndText(error)
   const [code, text] =
     first[0] === 'LEVEL_DATABASE_NOT_OPEN' && error instanceof Error ? codeAndText(error.cause) : first
-  // LevelDB says of a file that is gone that it could not be read, of a missing CURRENT that the table is not there, and of a file that is
-  // too short that an argument is wrong.
+  // LevelDB reports a missing file as an I/O error, a missing CURRENT as "does not exist", and a truncated file as an
+  // invalid argument.
   const isDamaged =
     code === 'LEVEL_CORRUPTION' ||
     /corrupt|no such file|does not exist|missing file|\.ldb: invalid argument/i.test(text)
   if (isDamaged) {
     return new Fault('index-damaged', `Cannot read the index in "${folder}": ${text}`, {
-      hint: 'Open the journal again: what is damaged is made anew from the log.',
+      hint: 'Reopen the journal to rebuild the index from the log.',
       details: { folder },
       cause: error,
     })
   }
   return new Fault('index-failed', `Cannot use the index in "${folder}": ${text}`, {
-    hint: 'Check the disk of the journal and who else uses its folder, then open it again.',
+    hint: 'Check the disk and whether another process uses the folder, then reopen the journal.',
     details: { folder },
     cause: error,
   })

@@ -1,4 +1,4 @@
-// A memory journal: keeps records as long as the process lives. For tests, and for nodes that may forget.
+// An in-memory journal for tests and nodes that need no persistence.
 import { Fault } from '../../runtime/fault.ts'
 import { recordsAtOnceMax } from '../../runtime/journal.ts'
 import { Shelf } from './shelf.ts'
@@ -14,9 +14,9 @@ import type {
   JournalRecord,
 } from '../../runtime/journal.ts'
 
-/** Bytes that a memory journal holds unless told otherwise; as many may wait until they are safe. */
+/** Default limit, applied separately to stored and pending bytes. */
 export const memoryJournalBytesMax = 134_217_728
-/** What a record takes besides its body and its texts. */
+/** Estimated per-record overhead. */
 const recordHeadBytes = 256
 /** Records that are handed out between two turns of the event loop. */
 const pageRecordsMax = 1_000
@@ -24,29 +24,26 @@ const pageRecordsMax = 1_000
 type Done = (fault: Fault | undefined) => void
 type Wakes = readonly { readonly id: string; readonly wakeMs: number }[]
 
-/** A failure that a test has asked for. */
+/** An injected failure. */
 interface Failure {
   readonly fault: Fault
   readonly isKept: boolean
 }
 
-/**
- * A Journal whose records are safe in the next turn of the event loop. What was asked for is done in its order, so that a claim finds all
- * that was appended before it.
- */
+/** Acknowledges appends on the next event loop turn. Operations run in order, so a claim sees all earlier appends. */
 export class MemoryJournal implements Journal {
   #clock: Clock
   readonly #bytesMax: number
   readonly #shelves = new Map<string, Shelf>()
   readonly #byPosition = new Map<number, JournalRecord>()
-  /** When actors have to be awake, those alone that ever have to. */
+  /** Finite wake times by actor. */
   readonly #wakes = new Map<string, number>()
   readonly #listeners = new Set<() => void>()
   readonly #failures: Failure[] = []
   #queue: (() => void)[] = []
-  /** Of all names with records, in their order; undefined if there is a new one. */
+  /** Cached sorted ids; undefined when stale. */
   #names: readonly string[] | undefined = undefined
-  /** No epoch of a shelf that was cleared away is given again. */
+  /** Highest epoch of any evicted actor, so that epochs are not reused. */
   #clearedEpoch = 0
   #keptBytes = 0
   #waitingBytes = 0
@@ -91,7 +88,7 @@ export class MemoryJournal implements Journal {
         take(records.slice(from, from + pageRecordsMax).map(handOut))
       }
     } catch (error) {
-      // Nobody knows of the claim.
+      // The caller never received the claim, so release it here.
       this.release(id, claim.epoch)
       throw error
     }
@@ -118,7 +115,7 @@ export class MemoryJournal implements Journal {
   append(append: Append, done: Done, written?: () => void): void {
     const bytes = recordBytes(append)
     const fault = this.#isClosed
-      ? closed(`keep ${shown(append)}`)
+      ? closed(`append ${shown(append)}`)
       : (tooLarge(append) ?? this.#excess(append, this.#waitingBytes, bytes))
     if (fault !== undefined) {
       this.#enqueue(() => done(fault))
@@ -166,7 +163,7 @@ export class MemoryJournal implements Journal {
   }
 
   onTip(listener: () => void): () => void {
-    // Each call is one listener, whatever function it brings.
+    // Wrap, so that the same function can subscribe twice.
     const own = (): void => listener()
     this.#listeners.add(own)
     return () => void this.#listeners.delete(own)
@@ -188,7 +185,7 @@ export class MemoryJournal implements Journal {
   }
 
   async wakes(untilMs: number, countMax: number): Promise<Wakes> {
-    this.#checkOpen('read what is due')
+    this.#checkOpen('read due wake times')
     return [...this.#wakes]
       .filter(([, wakeMs]) => wakeMs <= untilMs)
       .map(([id, wakeMs]) => ({ id, wakeMs }))
@@ -203,7 +200,7 @@ export class MemoryJournal implements Journal {
     return promise
   }
 
-  /** For tests: nothing becomes safe, and nobody is answered, until `letGo`. */
+  /** For tests: suspends queued operations until `letGo`. */
   hold(): void {
     this.#isHeld = true
   }
@@ -218,7 +215,7 @@ export class MemoryJournal implements Journal {
     this.#failures.push({ fault, isKept: isKept && fault.outcome === 'unknown' })
   }
 
-  /** For tests: the process has died, and the next one opens the journal. What was not safe is gone without a word, nobody owns a thing. */
+  /** For tests: simulates a process crash. Drops pending appends without callbacks and releases all claims. */
   reboot(clock: Clock = this.#clock): void {
     this.#clock = clock
     this.#life++
@@ -275,12 +272,12 @@ export class MemoryJournal implements Journal {
     else this.#wakes.set(shelf.id, shelf.wakeMs)
   }
 
-  /** An end is always taken: it makes room. */
+  /** An end record is always accepted, because it frees space. */
   #excess(append: Append, held: number, bytes: number): Fault | undefined {
     if (held + bytes <= this.#bytesMax || append.kind === 'end') return undefined
     return new Fault(
       'journal-full',
-      `Cannot keep ${shown(append)} of ${bytes} bytes: the journal in memory holds ${held} of ${this.#bytesMax} bytes`,
+      `Cannot append ${shown(append)} of ${bytes} bytes: the journal in memory holds ${held} of ${this.#bytesMax} bytes`,
       { hint: 'Make snapshots and keep fewer records before them, or give the node a journal on disk.' },
     )
   }
@@ -309,7 +306,7 @@ export class MemoryJournal implements Journal {
       while (next < due.length) due[next++]?.()
       if (this.#tip > tip) for (const listener of this.#listeners) listener()
     } finally {
-      // Whoever has thrown is the last to suffer from it.
+      // If a callback threw, requeue the remaining ones.
       if (next < due.length) this.#queue = [...due.slice(next), ...this.#queue]
       this.#schedule()
     }
@@ -328,7 +325,7 @@ function recordBytes({ id, tags, body }: Pick<JournalRecord, 'id' | 'tags' | 'bo
   return recordHeadBytes + id.length * 2 + tags.join().length * 2 + body.byteLength
 }
 
-/** Nobody who reads can change what is kept. */
+/** Copies the body, so that readers cannot mutate stored data. */
 function handOut(record: JournalRecord): JournalRecord {
   return { ...record, body: new Uint8Array(record.body) }
 }

@@ -1,4 +1,4 @@
-// An offline archive: the journal of a folder, opened by whoever looks after it while its node does not run.
+// Opens a journal folder for administration while its node is stopped.
 import { BodyCodec } from './commit-codec.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -15,7 +15,6 @@ import type { LogIdentity } from './log/segment-header.ts'
 import type { Random } from '../../runtime/random.ts'
 import type { Table } from './table.ts'
 
-/** What opening needs of the world. */
 export interface OfflineParts {
   readonly disk: DurableDisk
   readonly table: (folder: string) => Promise<Table>
@@ -26,7 +25,7 @@ export interface OfflineParts {
 export interface OfflineRequest {
   /** An absolute path. */
   readonly folder: string
-  /** Whose a journal becomes that is made where there is none; undefined if none is to be made. */
+  /** Identity for creating a missing journal; undefined to fail instead. */
   readonly makeFor: LogIdentity | undefined
   readonly progress?: ((done: number, all: number) => void) | undefined
 }
@@ -46,7 +45,7 @@ export async function openOfflineArchive(
   const identity = known ?? makeFor
   if (identity === undefined) throw nothingThere(folder)
   const journal = await openJournal({ disk, table, folder, identity, clock, progress })
-  // Nobody lives in it: it is what refs in payloads belong to.
+  // An empty runtime, needed only to construct refs in payloads.
   const { host } = new Runtime({ name: identity.node, clock, random, supervision: new Tree() })
   const toRef = (path: string): unknown => refAt(host, path)
   return {
@@ -62,7 +61,7 @@ export async function openOfflineArchive(
   }
 }
 
-/** Whose journal is there; a folder that is not empty and does not say it is left to the opening, which refuses it. */
+/** Returns a placeholder for segments without an identity file, which `openJournal` then rejects. */
 async function identityOf(disk: DurableDisk, folder: string): Promise<LogIdentity | undefined> {
   const names = await namesIn(disk, folder)
   if (names.length === 0) return undefined

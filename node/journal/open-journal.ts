@@ -1,4 +1,4 @@
-// The opening of a journal: takes its folder, reads the index, and what the log has beyond it.
+// Opens a journal: locks the folder, opens the index and replays the unindexed log.
 import { Checkpointing } from './checkpointing.ts'
 import { Damage, ignoreMissing } from './damage.ts'
 import { DiskJournal } from './disk-journal.ts'
@@ -24,14 +24,13 @@ export interface JournalPlace {
   /** Opens the table of a folder, and makes it where there is none. */
   readonly table: (folder: string, turn: () => Promise<void>) => Promise<Table>
   readonly folder: string
-  /** Whose journal it is. */
   readonly identity: LogIdentity
   readonly clock: Clock
   /** Bytes of a segment of the log before the next one is begun. Default and most: `segmentBytesMax`. */
   readonly segmentBytes?: number | undefined
-  /** Bytes that may be in memory and not in the index before that is brought up to date. Default `tailBytesMin`. */
+  /** Tail size that triggers a checkpoint. Default `tailBytesMin`. */
   readonly checkpointBytes?: number | undefined
-  /** Droppable bytes in closed segments from which on the log is compacted in the background. Default `compactBytesMin`. */
+  /** Droppable bytes in closed segments that trigger compaction. Default `compactBytesMin`. */
   readonly compactBytes?: number | undefined
   /** Called with bytes of the log that have been read and all there are. */
   readonly progress?: ((done: number, all: number) => void) | undefined
@@ -57,7 +56,7 @@ export async function openJournal(place: JournalPlace): Promise<DiskJournal> {
       return await opening.run()
     } catch (error) {
       if (!isIndexDamage(error)) throw error
-      // The index is made from the log: what cannot be read of it is thrown away, once.
+      // Discard the damaged index and retry once, rebuilding it from the log.
       await opening.discard()
       opening = new Opening(place, { lock, trial }, 'could not be read')
       return await opening.run()
@@ -70,7 +69,7 @@ export async function openJournal(place: JournalPlace): Promise<DiskJournal> {
   }
 }
 
-/** What has to be let go when the journal is closed. */
+/** Released when the journal closes. */
 interface Hold {
   readonly lock: DiskLock
   readonly trial: Trial
@@ -84,7 +83,6 @@ class Opening {
   readonly #gate = new Gate()
   readonly #findings = new Findings()
   readonly #indexFolder: string
-  /** Why the index is made anew, if it is. */
   #flaw: string | undefined
   #table: Table | undefined = undefined
   #log: Log | undefined = undefined
@@ -128,7 +126,7 @@ class Opening {
     this.#findings.addLog(log.findings, checkpoint.position)
     await this.#judge(log, checkpoint, { damage, checkpointing })
     if (this.#flaw !== undefined && log.tip > 1) {
-      const text = `the index ${this.#flaw} and has been made anew from the log`
+      const text = `the index ${this.#flaw} and has been rebuilt from the log`
       this.#findings.add({ kind: 'index', isDamage: false, text })
     }
     const { compactBytes } = this.#place
@@ -192,17 +190,17 @@ class Opening {
       this.#missing += await checkpointing.index(this.#replayedTo)
   }
 
-  /** Whose records may have been in the holes that the index does not cover. */
+  /** Determines which actors may have lost records in holes that the index does not cover. */
   async #judge(
     log: Log,
     known: Checkpoint,
     { damage, checkpointing }: { readonly damage: Damage; readonly checkpointing: Checkpointing },
   ): Promise<void> {
-    // No crash makes the log shorter than what is in the index. Unless that was closed with it, anything may have been behind its end.
+    // A crash cannot leave the log shorter than the index. Without a clean shutdown, an unknown amount is missing.
     const isCut = log.findings.isShort === true && !known.isLast
     const from = isCut ? known.position : known.position + 1
     const holes = log.findings.holes.filter(({ toPosition }) => toPosition > from)
-    // From now on something may be behind it.
+    // Clear the clean-shutdown flag.
     if (holes.length === 0 && known.isLast) await checkpointing.note()
     if (holes.length === 0) return
     const last = holes.at(-1)
@@ -210,9 +208,9 @@ class Opening {
       (last?.toPosition ?? 1) - 1,
       holes.length === 1 ? placeOf(last) : `${placeOf(holes[0])} and elsewhere`,
     )
-    // Numbers that are missing are found when records come into the index.
+    // Indexing detects gaps in sequence numbers.
     this.#missing += await checkpointing.index(log.tip - 1)
-    // What a compaction has dropped behind an index that is older than it is missing, too, and says nothing of the holes.
+    // Compaction beyond a stale checkpoint also leaves sequence gaps, which must not be attributed to the holes.
     const isWhole = log.segments.every(
       ({ isCompacted, endPosition }) => !isCompacted || endPosition - 1 <= known.position,
     )
@@ -227,7 +225,7 @@ function placeOf(hole: LogHole | undefined): string {
   return hole === undefined ? 'the log' : `${hole.file} at byte ${hole.offset}`
 }
 
-/** How many records may be missing; holes in the same positions are one. */
+/** Counts possibly lost records, merging overlapping holes. */
 function lostPositions(holes: readonly LogHole[], indexedUpTo: number): number {
   let end = indexedUpTo + 1
   let lost = 0

@@ -1,4 +1,4 @@
-// Owners: who may append the records of which actor, what number comes next, and what of it is not in the index yet.
+// Per-actor writer state: the claiming epoch, the last sequence number and unindexed records.
 import { invariant } from '../../runtime/invariant.ts'
 import { conflicting, fenced } from './refused-append.ts'
 import { advance, newHead } from './index/head.ts'
@@ -12,19 +12,19 @@ export class Owner {
   readonly id: string
   /** The highest epoch that has claimed it in this process; 0 if none has. */
   epoch = 0
-  /** The epoch that may append; undefined once its owner has ended, or does not know what was kept. */
+  /** The epoch that may append; undefined after release or an append with an unknown outcome. */
   claimed: number | undefined = undefined
-  /** Whether that epoch is one of another node, whose records are copied. */
+  /** Whether the records are replicated from another node. */
   isFollowing = false
-  /** Number of the last record, on its way to the log or there. */
+  /** Last sequence number, including pending appends. */
   seq = 0
   /** Its head in the table, null if there is none, undefined if that is not known. */
   stored: Head | null | undefined = undefined
-  /** Those that the table does not have, by their positions. */
+  /** Unindexed records in position order. */
   records: TailRecord[] = []
-  /** How many of them are not safe yet. */
+  /** Appends not yet durable. */
   pending = 0
-  /** How many are about to claim it. */
+  /** Claims in progress. */
   claimants = 0
   readonly #waiting: (() => void)[] = []
 
@@ -32,7 +32,7 @@ export class Owner {
     this.id = id
   }
 
-  /** Why a record is not the next one of its owner; undefined if it is. */
+  /** Returns a fault if the epoch or sequence number is wrong. */
   flaw(append: Append): Fault | undefined {
     const { epoch, seq, kind, owner } = append
     const isOwners = (owner ?? epoch) === this.claimed && epoch <= this.claimed
@@ -42,29 +42,28 @@ export class Owner {
     return isNext || isAnew ? undefined : conflicting(append, this.seq)
   }
 
-  /** A record is on its way to the log. */
+  /** Registers a pending append. */
   send(record: TailRecord): void {
     this.pending++
     this.records.push(record)
     if (record.kind !== 'snapshot') this.seq = record.seq
   }
 
-  /** A record has become safe, or was refused. */
+  /** Completes a pending append. */
   settle(record: TailRecord, fault: Fault | undefined): void {
     this.pending--
-    invariant(this.pending >= 0, 'A record became safe twice')
+    invariant(this.pending >= 0, 'An append completed twice')
     if (fault !== undefined) this.undo(record, fault.outcome)
     if (this.pending > 0 || this.#waiting.length === 0) return
     for (const resolve of this.#waiting.splice(0)) resolve()
   }
 
-  /** Waits until all that was appended is safe or refused. */
+  /** Waits until no append is pending. */
   settled(): Promise<void> {
     if (this.pending === 0) return Promise.resolve()
     return new Promise((resolve) => this.#waiting.push(resolve))
   }
 
-  /** Those up to a position, which have become safe. */
   safeRecords(upTo: number): readonly TailRecord[] {
     const { records } = this
     const last = records.at(-1)
@@ -88,29 +87,29 @@ export class Owner {
     return { head, missing }
   }
 
-  /** A record was refused: what comes next is what came next before it. */
+  /** Rolls back a rejected append. */
   undo(record: TailRecord, outcome: FaultOutcome): void {
     const place = this.records.lastIndexOf(record)
-    // Undone before: another one may have its number by now.
+    // Already rolled back; the sequence number may have been reused.
     if (place < 0) return
     this.records.splice(place, 1)
-    // Nothing is kept any more in this process, so that no epoch has to be remembered for what may come back.
+    // The log has failed permanently, so there is no need to remember the epoch of a record that may reappear.
     if (outcome === 'unknown') this.claimed = undefined
     else if (record.kind !== 'snapshot') this.seq = Math.min(this.seq, record.seq - 1)
   }
 }
 
-/** All owners of a journal. Those that have neither a claim nor records are forgotten; no epoch of theirs is given again. */
+/** Evicts owners with no claim and no unindexed records, without reusing their epochs. */
 export class Owners {
   readonly #byId = new Map<string, Owner>()
-  /** With records that the table does not have. */
+  /** Owners with unindexed records. */
   readonly #dirty = new Set<Owner>()
-  /** The highest epoch that anybody has claimed. */
+  /** The highest epoch claimed. */
   #highest: number
-  /** No epoch up to this one is given to an owner that this process does not know. */
+  /** New owners get epochs above this one. */
   #forgottenEpoch: number
 
-  /** @param claimed the highest epoch that anybody had claimed in a process before */
+  /** @param claimed the highest epoch claimed by earlier processes */
   constructor(claimed = 0) {
     this.#highest = this.#forgottenEpoch = claimed
   }
@@ -131,7 +130,7 @@ export class Owners {
     return owner
   }
 
-  /** Has to be said when an owner gets its first record. */
+  /** Call when an owner gets its first unindexed record. */
   markDirty(owner: Owner): void {
     this.#dirty.add(owner)
   }
@@ -160,12 +159,11 @@ export class Owners {
     this.forgetIdle(owner)
   }
 
-  /** Forgets an owner that nobody needs any more. */
   forgetIdle(owner: Owner): void {
     if (owner.records.length > 0) return
     this.#dirty.delete(owner)
     if (owner.claimed !== undefined || owner.pending > 0 || owner.claimants > 0) return
-    // Of a claim without a record no file knows.
+    // A claim without records is not stored on disk.
     if (owner.epoch > (owner.stored?.epoch ?? 0))
       this.#forgottenEpoch = Math.max(this.#forgottenEpoch, owner.epoch)
     this.#byId.delete(owner.id)

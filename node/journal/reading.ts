@@ -1,4 +1,4 @@
-// Reading: what a journal on disk knows of actors and their records for those who do not own them.
+// Read-only queries on a disk journal, combining the index and the in-memory tail.
 import { Firsts } from './firsts.ts'
 import { handOut } from './tail.ts'
 import { indexDamaged } from './index/record-index.ts'
@@ -15,7 +15,7 @@ import type { Owner, Owners } from './owners.ts'
 import type { RecordIndex } from './index/record-index.ts'
 import type { Tail } from './tail.ts'
 
-/** Positions that are read at once though nobody asked for those between. */
+/** Positions within this span are fetched in one read. */
 const spanMax = 256
 
 type Wakes = readonly { readonly id: string; readonly wakeMs: number }[]
@@ -118,7 +118,7 @@ export class Reading {
     const { index, log } = this.#parts
     const owner = await this.#ownerOf(id)
     const safe = owner?.safeRecords(log.tip - 1) ?? []
-    // A page that has some of what is dropped is not written anew for that.
+    // Pages may still contain records below the floor.
     const head = owner === undefined ? (await index.heads([id]))[0] : owner.head(log.tip - 1)
     const from = Math.max(fromSeq, head?.floor ?? 0)
     const paged = await some(index.pages(id, from), most)
@@ -174,7 +174,7 @@ export class Reading {
     return found
   }
 
-  /** With what the table has of it. Whoever claims it in this moment makes an owner of whom that is not known yet. */
+  /** Returns the owner with its head loaded. Loops because a concurrent claim may create one without it. */
   async #ownerOf(id: string): Promise<Owner | undefined> {
     for (;;) {
       await this.#readHeads([id])
@@ -183,7 +183,7 @@ export class Reading {
     }
   }
 
-  /** Those that the table has of owners that are not in it as they are. */
+  /** Loads the stored heads that owners have not cached. */
   async #readHeads(ids: readonly string[]): Promise<void> {
     const { index, owners, repair, indexedUpTo } = this.#parts
     const unknown = ids.flatMap((id) => owners.get(id) ?? []).filter(({ stored }) => stored === undefined)
@@ -206,13 +206,16 @@ async function some(pages: AsyncIterable<readonly JournalRecord[]>, most: number
   return found
 }
 
-/** LevelDB passes over what it cannot read. @throws {Fault} `index-damaged` a number is missing that the log has */
+/**
+ * LevelDB silently skips unreadable data.
+ * @throws {Fault} `index-damaged` a number is missing that the log has
+ */
 function checkWhole(
   records: readonly JournalRecord[],
   { id, from, most }: { readonly id: string; readonly from: number; readonly most: number },
   head: Head,
 ): void {
-  // Of one with a gap in the log it is known, and said elsewhere.
+  // Gaps in the log itself are reported by `DamageTracker`.
   if (head.seq === 0 || head.brokenSeq !== 0 || head.isEnded) return
   let next = Math.max(from, head.firstSeq, 1)
   for (const { kind, seq } of records) {
@@ -239,7 +242,7 @@ function hasOne({ tags }: JournalRecord, wanted: readonly string[]): boolean {
   return tags.some((tag) => wanted.includes(tag))
 }
 
-/** Whether it has a record that anybody may know of. */
+/** Whether the actor has any durable record. */
 function isKnown({ stored, records }: Owner, upTo: number): boolean {
   return (stored !== undefined && stored !== null) || (records[0]?.position ?? Infinity) <= upTo
 }

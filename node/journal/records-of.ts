@@ -1,10 +1,10 @@
-// The records of one actor: read page by page, as far as whoever reads them wants to go.
+// Iterates lazily over one actor's records.
 import type { Journal, JournalRecord } from '../../runtime/journal.ts'
 
 /** Records that are read at once. */
 const pageMax = 64
 
-/** In the order of their numbers, each snapshot behind its commit. */
+/** In sequence order, each snapshot after its commit. */
 export async function* recordsOf(
   journal: Journal,
   id: string,
@@ -14,7 +14,7 @@ export async function* recordsOf(
     const page = await journal.read(id, next, pageMax)
     const last = page.at(-1)
     if (last === undefined) return
-    // Those of the last number may go on in the next page.
+    // Records with the last sequence number may continue on the next page.
     const isCut = page.length === pageMax && page[0]?.seq !== last.seq
     yield* isCut ? page.filter(({ seq }) => seq < last.seq) : page
     next = isCut ? last.seq : last.seq + 1

@@ -1,4 +1,4 @@
-// Recovery: makes somebody the owner of an actor's records and reads them, many actors at a time.
+// Claims actors and replays their records, batching index reads across actors.
 import { Fault } from '../../runtime/fault.ts'
 import { claimFenced } from './refused-append.ts'
 import { damaged } from './damage.ts'
@@ -15,7 +15,7 @@ import type { RecordIndex } from './index/record-index.ts'
 import type { Repair } from './repair.ts'
 import type { TailRecord } from './tail.ts'
 
-/** Actors that are recovered with one look into the table. */
+/** Maximum actors per batched index read. */
 const actorsAtOnceMax = 4_096
 /** Records that are handed over between two turns of the event loop. */
 const recordsInTurnMax = 1_000
@@ -32,24 +32,22 @@ export interface RecoveryParts {
   readonly indexedUpTo: () => number
 }
 
-/** One who wants to be the owner. */
 interface Claimant {
   readonly owner: Owner
   readonly wanted: number | undefined
-  /** Whether the records come from another node from then on: nothing is read. */
+  /** A replica's claim, which replays nothing. */
   readonly isFollowing: boolean
   readonly resolve: (reading: Reading) => void
   readonly reject: (error: unknown) => void
 }
 
-/** What is to be handed over, and how far that has come. */
 interface Reading {
   readonly owner: Owner
   readonly claim: Claim
   head: Head
   readonly tail: readonly TailRecord[]
   values: readonly [whole: Uint8Array | undefined, page: Uint8Array | undefined]
-  /** Pages that have been begun to be read; undefined if the last one is all there is. */
+  /** Open page iterator; undefined if only the last page is needed. */
   pages: AsyncGenerator<readonly JournalRecord[]> | undefined
   isWholeTaken: boolean
   /** Number of the next commit. */
@@ -69,14 +67,14 @@ export class Recovery {
     const { owners } = this.#parts
     const owner = owners.orNew(id)
     if (wanted !== undefined && wanted <= owner.epoch) throw claimFenced(id, wanted, owner.epoch)
-    // From here on nobody appends: what has been is all that is read.
+    // Fence the previous owner, so that recovery sees all of its appends.
     owner.claimed = undefined
     owner.claimants++
     try {
       await owner.settled()
       const reading = await this.#join(owner, { wanted, isFollowing: false })
       await this.#deliver(reading, take).catch((error: unknown) => {
-        // Nobody knows of the claim.
+        // The caller never received the claim, so release it here.
         owners.release(id, reading.claim.epoch)
         throw error
       })
@@ -103,7 +101,7 @@ export class Recovery {
     }
   }
 
-  /** All who come within a turn are served together. */
+  /** Batches the claims made in one turn. */
   #join(owner: Owner, wish: Pick<Claimant, 'wanted' | 'isFollowing'>): Promise<Reading> {
     return new Promise((resolve, reject) => {
       this.#claimants.push({ owner, ...wish, resolve, reject })
@@ -127,7 +125,7 @@ export class Recovery {
 
   async #serve(some: readonly Claimant[]): Promise<void> {
     await this.#readHeads(some)
-    // Whoever has claimed one of them meanwhile may have appended since: what is not safe yet is not read.
+    // A concurrent claimant may have appended meanwhile: fence it and wait for durability.
     for (const { owner } of some) owner.claimed = undefined
     for (const { owner } of some) if (owner.pending > 0) await owner.settled()
     const found: (readonly [Claimant, Reading])[] = []
@@ -167,7 +165,7 @@ export class Recovery {
     if (fault !== undefined && !isFollowing) throw fault
     const epoch = wanted ?? owners.nextEpoch(owner)
     owners.claim(owner, epoch, head.seq, isFollowing)
-    // Whoever has the original can end this copy, and begin it anew.
+    // Keep the claim, so that the primary can reset this damaged replica.
     if (fault !== undefined) throw fault
     const claim = { epoch, seq: head.seq }
     const next = firstCommit(head)
@@ -183,7 +181,7 @@ export class Recovery {
     }
   }
 
-  /** Has the gate for itself: what is read here belongs together. */
+  /** Requires the index lock for a consistent read. */
   async #prefetch(readings: readonly Reading[]): Promise<void> {
     const { index } = this.#parts
     const stored = readings.flatMap((reading) =>
@@ -212,7 +210,7 @@ export class Recovery {
         const upTo = indexedUpTo()
         owner.stored = await repair.actor(owner.id, owner.stored ?? undefined, upTo)
         reading.pages = undefined
-        // Without the snapshot that it was to begin with, it begins where it can.
+        // The repair may have lost the snapshot: recompute the starting point.
         if (reading.head.snapshotSeq > 0 && !reading.isWholeTaken) {
           reading.head = owner.head(Infinity)
           reading.next = firstCommit(reading.head)
@@ -247,7 +245,7 @@ export class Recovery {
     }
   }
 
-  /** Hands over those commits that are next. */
+  /** Delivers the next commits in sequence. */
   async #take(reading: Reading, page: readonly JournalRecord[], take: Take): Promise<void> {
     let some: JournalRecord[] = []
     const { head, owner } = reading
@@ -277,7 +275,7 @@ function wholeOf({ owner, head, values }: Reading): JournalRecord {
   throw indexDamaged(`Cannot read the index of "${owner.id}": the snapshot at ${head.snapshotSeq} is missing`)
 }
 
-/** With its first page, so that it goes on in the table as it is now. */
+/** Reads the first page now, which pins the iterator to the table's current state. */
 async function begun<T>(pages: AsyncGenerator<T>): Promise<AsyncGenerator<T>> {
   const first = await readOr(() => pages.next(), undefined)
   return (async function* resumed(): AsyncGenerator<T> {
@@ -291,7 +289,7 @@ async function begun<T>(pages: AsyncGenerator<T>): Promise<AsyncGenerator<T>> {
   })()
 }
 
-/** What cannot be read is made anew where it is missed. */
+/** Returns the fallback on index damage; the caller then repairs the missing value. */
 async function readOr<T, E>(read: () => Promise<T>, otherwise: E): Promise<T | E> {
   try {
     return await read()

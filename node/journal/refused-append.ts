@@ -1,26 +1,25 @@
-// The faults of a refused append: why a journal does not take a record, or takes no calls any more.
+// Faults for rejected appends and claims.
 import { Fault } from '../../runtime/fault.ts'
 import { recordBytesMax, recordTagsMax } from '../../runtime/journal.ts'
 import type { Append } from '../../runtime/journal.ts'
 
 type Wanted = Pick<Append, 'id' | 'epoch' | 'seq' | 'kind'>
 
-/** @param owner the epoch that may append, undefined if nobody may */
+/** @param owner the current owner's epoch, if any */
 export function fenced(append: Wanted, owner: number | undefined): Fault {
-  const whose = owner === undefined ? 'nobody owns its records now' : `its records belong to epoch ${owner}`
-  return new Fault('journal-fenced', `Cannot keep ${shown(append)} with epoch ${append.epoch}: ${whose}`, {
-    hint: 'Let this actor end: it goes on where its records were recovered last.',
+  const whose = owner === undefined ? 'its records have no owner' : `its records belong to epoch ${owner}`
+  return new Fault('journal-fenced', `Cannot append ${shown(append)} with epoch ${append.epoch}: ${whose}`, {
+    hint: 'Let this incarnation stop: the actor continues where it was last recovered.',
     details: { id: append.id, epoch: append.epoch, ...(owner === undefined ? {} : { owner }) },
   })
 }
 
-/** @param lastSeq the number of the last record that was kept, in the name of that owner */
 export function conflicting(append: Wanted, lastSeq: number): Fault {
   return new Fault(
     'journal-conflict',
-    `Cannot keep ${shown(append)}: the last one that was kept is ${lastSeq}`,
+    `Cannot append ${shown(append)}: the last sequence number is ${lastSeq}`,
     {
-      hint: 'Recover the actor: a record before was refused, or somebody else has written.',
+      hint: 'Recover the actor: an earlier append failed, or another writer has appended.',
       details: { id: append.id, seq: append.seq, lastSeq },
     },
   )
@@ -32,13 +31,13 @@ export function claimFenced(id: string, epoch: number, last: number): Fault {
     'journal-fenced',
     `Cannot recover "${id}" with epoch ${epoch}: epoch ${last} has claimed it`,
     {
-      hint: 'Claim with a higher epoch, or leave the actor to who has it.',
+      hint: 'Claim with a higher epoch, or leave the actor to its current owner.',
       details: { id, epoch, last },
     },
   )
 }
 
-/** Why a record is too large whoever appends it; undefined of one that is not. */
+/** Returns a fault if the record exceeds the size or tag limit. */
 export function tooLarge(append: Append): Fault | undefined {
   const bytes = append.body.byteLength
   const tags = append.tags.length
@@ -47,8 +46,8 @@ export function tooLarge(append: Append): Fault | undefined {
     bytes > recordBytesMax
       ? `it has ${bytes} bytes, ${recordBytesMax} are allowed`
       : `it has ${tags} tags, ${recordTagsMax} are allowed`
-  return new Fault('record-too-large', `Cannot keep ${shown(append)}: ${how}`, {
-    hint: 'Persist less at once, keep less in the state, or keep large data elsewhere and its place here.',
+  return new Fault('record-too-large', `Cannot append ${shown(append)}: ${how}`, {
+    hint: 'Persist less at once, reduce the state, or store large data externally.',
     details: { id: append.id, seq: append.seq, bytes, tags },
   })
 }
@@ -56,11 +55,10 @@ export function tooLarge(append: Append): Fault | undefined {
 /** @param attempt what was attempted: `recover "bank/ada"` */
 export function closed(attempt: string): Fault {
   return new Fault('journal-closed', `Cannot ${attempt}: the journal is closed`, {
-    hint: 'Stop actors before the journal that keeps them, and start the node again to go on.',
+    hint: 'Stop actors before closing their journal, and restart the node to continue.',
   })
 }
 
-/** A record in a sentence. */
 export function shown({ id, seq, kind }: Pick<Append, 'id' | 'seq' | 'kind'>): string {
   return `${kind === 'snapshot' ? 'the snapshot at' : 'record'} ${seq} of "${id}"`
 }

@@ -1,4 +1,4 @@
-// A repair: makes what the index knows of one actor anew from the log, where a value of it is damaged.
+// Rebuilds one actor's damaged index entries from the log.
 import { Fault } from '../../runtime/fault.ts'
 import { advance, newHead } from './index/head.ts'
 import { damaged } from './damage.ts'
@@ -43,7 +43,7 @@ export class Repair {
   }
 
   /**
-   * Reads the whole log for one actor; has the gate for itself.
+   * Scans the whole log for one actor. The caller must hold the index lock.
    * @param known its head, if that can be read
    * @returns its head up to a position, null if it has no records there
    * @throws {Fault} `journal-damaged` the log does not have them all
@@ -53,7 +53,7 @@ export class Repair {
     const { records, hole } = await this.#recordsOf(id, upTo)
     const head = newHead()
     for (const record of records) advance(head, record)
-    // Only a head says what the last one was.
+    // Without the head, the actor's last record could be in the hole.
     if (known === undefined && hole !== undefined && hole.toPosition - 1 > head.position) {
       const where = `${hole.file} at byte ${hole.offset} is damaged`
       throw damaged(id, head.seq + 1, `the index of its records is damaged, and ${where}`)
@@ -67,10 +67,10 @@ export class Repair {
     }
     const fault = damage.fault(id, head)
     if (fault !== undefined && fault.details?.['seq'] === head.brokenSeq - 1) throw fault
-    // A snapshot only spares the way from the one before it, or from the beginning: with a gap there were a fault by now.
+    // A lost snapshot only lengthens replay; a real gap would have thrown above.
     const isLess = known !== undefined && head.snapshotSeq < known.snapshotSeq
     const less = isLess ? `, which does not have its snapshot at ${known.snapshotSeq} any more` : ''
-    found(id, `the index of "${id}" was damaged and has been made anew from the log${less}`)
+    found(id, `the index of "${id}" was damaged and has been rebuilt from the log${less}`)
     try {
       await index.clearActor(id)
       if (records.length === 0) return null
@@ -82,7 +82,7 @@ export class Repair {
     return head
   }
 
-  /** @returns the last hole with positions that nobody has accepted as lost, beside the records */
+  /** @returns the records and the last hole whose loss has not been accepted */
   async #recordsOf(
     id: string,
     upTo: number,
@@ -91,7 +91,7 @@ export class Repair {
     const log = this.#parts.log()
     if (log === undefined) {
       throw new Fault('index-damaged', `Cannot read the index of "${id}": a value is not what was written`, {
-        hint: 'Open the journal again: what is damaged is made anew from the log.',
+        hint: 'Reopen the journal to rebuild the index from the log.',
       })
     }
     const own: TailRecord[] = []
@@ -118,7 +118,7 @@ function indexUnwritable(id: string, cause: unknown): Fault {
     'journal-damaged',
     `Cannot recover "${id}": the index of its records is damaged and cannot be written`,
     {
-      hint: 'Stop the node, take the folder "index" of its journal away, and start it again: the index is made anew from the log.',
+      hint: 'Stop the node, delete the folder "index" of its journal, and restart it to rebuild the index from the log.',
       details: { id },
       cause,
     },

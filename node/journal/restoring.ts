@@ -1,4 +1,4 @@
-// A restoring: records of an export on their way into a journal, each behind what its actor has there already.
+// Appends exported records to a journal, skipping those already present.
 import { Fault } from '../../runtime/fault.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
 import { AppendBatch } from './append-batch.ts'
@@ -9,25 +9,23 @@ import type { JournalRecord, RecordKind } from '../../runtime/journal.ts'
 import type { Archive } from './archive.ts'
 import type { RecordLine } from './export-line.ts'
 
-/** Actors that one import may bring: about 200 MB of what has to be remembered of them. */
+/** Maximum actors per import: about 200 MB of bookkeeping. */
 export const importActorsMax = 1_000_000
-/** Records that may wait at once for the one that they go on from; it comes soon, or never. */
+/** Maximum records buffered until their base record appears. */
 export const looseRecordsMax = 10_000
 
-/** Where a line stands. */
 export interface LinePlace {
   readonly text: string
   readonly number: number
 }
 
-/** How far one actor is. */
 interface Standing {
-  /** What is taken off a number of the file to get that in the journal. */
+  /** Sequence number in the file minus that in the journal. */
   shift: number
   /** Number of the last record in the journal, as far as it is known. */
   seq: number
   epoch: number
-  /** Whether the lines are still among those that the journal had before. */
+  /** True while the lines match records that were already present. */
   isKnown: boolean
 }
 
@@ -65,7 +63,7 @@ export class Restoring {
     }
   }
 
-  /** When an actor has to be awake: it is said with its records. */
+  /** Stores a wake time to attach to the actor's records. */
   wake(id: string, wakeMs: number, number: number): void {
     if (this.#wakes.size >= importActorsMax) throw tooMany(id, number)
     this.#wakes.set(id, wakeMs)
@@ -88,23 +86,23 @@ export class Restoring {
     this.#loose.delete(id)
     this.#looseCount -= waiting.length
     for (const loose of waiting) {
-      // The others are in what it says.
+      // The base record covers the earlier ones.
       if (loose.line.seq > line.seq) await this.take(loose.line, loose.place)
     }
   }
 
-  /** Waits until all is safe. */
+  /** Waits until all records are durable. */
   async finish(): Promise<void> {
     await this.#batch.flush()
   }
 
-  /** Leaves the actors to whoever comes to live with their records. */
+  /** Releases the import's claims. */
   release(): void {
     for (const [id, { epoch, isKnown }] of this.#standings)
       if (!isKnown) this.#archive.journal.release(id, epoch)
   }
 
-  /** A commit whose snapshot was written behind it; or what is left of records that were dropped. */
+  /** Defers a commit whose base snapshot comes later in the file or was dropped. */
   #wait(line: RecordLine, place: LinePlace): void {
     if (this.#looseCount >= looseRecordsMax) {
       this.#dropped++
@@ -116,7 +114,7 @@ export class Restoring {
     this.#looseCount++
   }
 
-  /** The first line of an actor that something can be begun with. */
+  /** Starts an actor at its first usable base record. */
   async #begin(line: RecordLine, place: LinePlace): Promise<Standing> {
     const { id, seq, epoch } = line
     if (this.#standings.size >= importActorsMax) throw tooMany(id, place.number)
@@ -175,7 +173,7 @@ export class Restoring {
   }
 
   async #claim(standing: Standing, { id }: RecordLine, place: LinePlace, wanted?: number): Promise<void> {
-    if (this.#archive.isAlive(id)) throw refused(id, place, 'it lives')
+    if (this.#archive.isAlive(id)) throw refused(id, place, 'the actor is running')
     if (this.#batch.has(id)) await this.#batch.flush()
     this.#known.forget(id)
     const { journal } = this.#archive
@@ -183,7 +181,7 @@ export class Restoring {
       .recover(id, wanted, () => {})
       .catch((error: unknown) => {
         const isFenced = wanted !== undefined && Fault.is(error) && error.code === 'journal-fenced'
-        // The journal has given higher epochs than the file knows of: what counts is that they rise.
+        // The journal has already issued a higher epoch. Epochs only need to increase.
         if (isFenced) return journal.recover(id, undefined, () => {})
         throw error
       })
@@ -196,7 +194,7 @@ export class Restoring {
     const { id, atMs, tags } = line
     const isSnapshot = line.kind === 'snapshot'
     let seq = line.seq - standing.shift
-    // A snapshot that nothing lies before says all there is, and so does one behind a hole.
+    // A snapshot with no predecessor, or after a gap, becomes a full-state record.
     const isBase = isSnapshot && seq > standing.seq
     const kind = isBase ? 'whole' : line.kind
     if (seq !== standing.seq + 1 && (kind === 'whole' || kind === 'end')) {
@@ -222,15 +220,15 @@ export class Restoring {
     if (kind !== 'snapshot') standing.seq = seq
   }
 
-  /** @throws {Fault} `export-malformed` it says what no commit can */
+  /** @throws {Fault} `export-malformed` if the commit is invalid */
   #bodyOf({ id, seq, body, commit }: RecordLine, { text, number }: LinePlace): Uint8Array {
     if (body !== undefined) return body
     const { codec, refAt } = this.#archive
     try {
       const value = fromExactJson(commit, refAt)
-      if (typeof value !== 'object' || value === null) throw new TypeError('it is no commit')
+      if (typeof value !== 'object' || value === null) throw new TypeError('not a commit')
       const bytes = codec.encode(value, `import record ${seq} of "${id}"`).slice()
-      // What was made of a file must be read again as anything else is that comes from outside.
+      // The file is untrusted: validate by decoding.
       codec.decode(bytes)
       return bytes
     } catch (error) {
@@ -239,7 +237,7 @@ export class Restoring {
   }
 }
 
-/** A snapshot that nothing lay before has become a whole record. */
+/** A base snapshot is imported as a full-state record. */
 function isAlike(kept: RecordKind, given: RecordKind): boolean {
   return kept === given || (kept === 'whole' && given === 'snapshot')
 }

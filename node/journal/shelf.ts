@@ -1,4 +1,4 @@
-// A shelf: the records of one actor in a memory journal, and who may add to them.
+// One actor's records and claim in the in-memory journal.
 import { conflicting, fenced } from './refused-append.ts'
 import { snapshotsKeptMax } from './index/head.ts'
 import type { Fault } from '../../runtime/fault.ts'
@@ -8,27 +8,27 @@ export class Shelf {
   readonly id: string
   /** The highest epoch that has claimed it. */
   epoch: number = 0
-  /** The epoch that may append; undefined once its owner has ended, or does not know what was kept. */
+  /** The epoch that may append; undefined after release or an append with an unknown outcome. */
   owner: number | undefined = undefined
-  /** Whether that epoch is one of another node, whose records are copied. */
+  /** Whether the records are replicated from another node. */
   isFollowing: boolean = false
   /** Number of the last record. */
   seq: number = 0
   wakeMs: number = Infinity
   #atMs = 0
   #snapshotSeq = 0
-  /** Number of the last end; nothing up to it comes back. */
+  /** Sequence number of the last end record; recovery starts after it. */
   #endSeq = 0
-  /** By number, a snapshot behind its commit. */
+  /** In sequence order, each snapshot after its commit. */
   readonly #records: JournalRecord[] = []
-  /** Those among them. */
+  /** The snapshots in `#records`. */
   #snapshots: readonly JournalRecord[] = []
 
   constructor(id: string) {
     this.id = id
   }
 
-  /** Why a record is not the next one of its owner; undefined if it is. */
+  /** Returns a fault if the epoch or sequence number is wrong. */
   flaw(append: Append): Fault | undefined {
     const { epoch, seq, kind, owner } = append
     const isOwners = (owner ?? epoch) === this.owner && epoch <= this.owner
@@ -38,7 +38,7 @@ export class Shelf {
     return isNext || isAnew ? undefined : conflicting(append, this.seq)
   }
 
-  /** The records that are dropped for one that is the next. What recovery begins with is never dropped, whatever its owner says. */
+  /** The records that this append makes obsolete. Never includes the one that recovery starts from. */
   dropped({ kind, seq, keepFrom }: Append): readonly JournalRecord[] {
     const start = kind === 'commit' ? this.#snapshotSeq : Math.max(this.#snapshotSeq, seq)
     const before = kind === 'end' ? seq : Math.min(keepFrom ?? 0, start)
@@ -46,7 +46,7 @@ export class Shelf {
     return kind === 'snapshot' ? [...first, ...this.#superseded(seq, before)] : first
   }
 
-  /** Adds a record that is the next one, in the place of those that are dropped for it. */
+  /** Adds a validated record and removes the obsolete ones. */
   add(record: JournalRecord, wakeMs: number | undefined, dropped: readonly JournalRecord[]): void {
     const { kind, seq, atMs } = record
     this.#drop(dropped)
@@ -77,7 +77,7 @@ export class Shelf {
     return this.#records.slice(start, start + Math.max(countMax, 0))
   }
 
-  /** Undefined of one that has no records yet. */
+  /** Undefined if there are no records. */
   head(): JournalHead | undefined {
     const [first] = this.#records
     if (first === undefined) return undefined
@@ -93,7 +93,7 @@ export class Shelf {
     }
   }
 
-  /** Snapshots from a number on that are not needed any more when there is one at another number. */
+  /** Snapshots at or after `from` that a new one at `seq` supersedes. */
   #superseded(seq: number, from: number): readonly JournalRecord[] {
     const numbers = new Set([seq, ...this.#snapshots.map((one) => one.seq)])
     const kept = new Set([...numbers].toSorted((a, b) => b - a).slice(0, snapshotsKeptMax))
@@ -109,7 +109,7 @@ export class Shelf {
     if (dropped.length > 0) this.#snapshots = this.#snapshots.filter((one) => !dropped.includes(one))
   }
 
-  /** The place of the first record from a number on, or the end. */
+  /** Lower-bound search by sequence number. */
   #firstAt(seq: number): number {
     let low = 0
     let high = this.#records.length

@@ -1,4 +1,4 @@
-// The system journal: a node's journal on the real disk.
+// Opens a journal on the real file system with a LevelDB index.
 import { openJournal } from './open-journal.ts'
 import { openLevelTable } from './level-table.ts'
 import { resolve } from 'node:path'
@@ -6,7 +6,7 @@ import { SystemDurableDisk } from '../system-durable-disk.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { DiskJournal } from './disk-journal.ts'
 
-/** The cluster of a node that belongs to none. */
+/** Cluster name stored by a standalone node. */
 export const noCluster = 'alone'
 
 /** @throws {Fault} those of `openJournal` */

@@ -1,12 +1,12 @@
-// A table: bytes by keys in their order, changed in atomic batches. A contract; level-table.ts has the real one, the test kit one that can crash.
+// The interface of an ordered key-value store with atomic batches, implemented by LevelDB and the test kit.
 
-/** One key and its value. Whoever gets one may keep it and leaves it as it is. */
+/** Callers may retain entries but must not mutate them. */
 export type TableEntry = readonly [key: Uint8Array, value: Uint8Array]
 
-/** A key gets a value, or goes away. */
+/** An undefined value deletes the key. */
 export type TableChange = readonly [key: Uint8Array, value: Uint8Array | undefined]
 
-/** Keys between two others, by their bytes. */
+/** A key range in byte order. */
 export interface TableRange {
   readonly gt?: Uint8Array | undefined
   readonly gte?: Uint8Array | undefined
@@ -26,12 +26,12 @@ export interface Table {
   /** Entries as they were when the first chunk was read, some at a time, never an empty chunk. */
   range(range: TableRange): AsyncIterable<readonly TableEntry[]>
   /**
-   * Changes all or nothing, in this order. Read at once; safe at some later time: a crash takes back whole batches, the newest first,
-   * and the end of the process none. Keys and values are left alone until it settles.
+   * Applies changes atomically, in order. They are visible at once and durable later: a machine crash may lose the
+   * newest batches, a process exit none. Do not mutate the buffers until it settles.
    */
   write(changes: readonly TableChange[]): Promise<void>
-  /** Takes keys away, not atomically. */
+  /** Deletes a range, not atomically. */
   clear(range: TableRange): Promise<void>
-  /** Lets what runs come to its end; nothing is called after it. */
+  /** Waits for running operations. No calls may follow. */
   close(): Promise<void>
 }

@@ -4,19 +4,18 @@ import { tagsLength } from './log/group.ts'
 import type { Append, JournalRecord, RecordKind } from '../../runtime/journal.ts'
 import type { StoredRecord } from './log/stored-record.ts'
 
-/** Bytes of the tail from which on nothing more is taken until the index has caught up. */
+/** Tail size at which appends are rejected until the index catches up. */
 export const tailBytesMax = 16_777_216
-/** Bytes of the tail from which on the index is brought up to date. */
+/** Tail size that triggers a checkpoint. */
 export const tailBytesMin = 4_194_304
-/** Bodies are copied into pieces of so many bytes; larger ones stand for themselves. */
+/** Bodies are copied into slabs of this size; large ones get their own buffer. */
 const slabBytes = 1_048_576
-/** What a record takes beside its body. */
+/** Estimated per-record overhead. */
 const recordBytes = 128
 
 export class Tail {
-  /** Of all records in it. */
   bytes = 0
-  /** Those with tags, by their positions. */
+  /** Tagged records in position order. */
   tagged: TailRecord[] = []
   #slab: Buffer = Buffer.alloc(0)
   #used = 0
@@ -34,7 +33,7 @@ export class Tail {
     return this.#keep(record)
   }
 
-  /** Takes a record of the log, whose body nobody changes. */
+  /** Adds a replayed record without copying its immutable body. */
   takeStored(stored: StoredRecord): TailRecord {
     const { body } = stored
     const record = new TailRecord(
@@ -69,7 +68,7 @@ export class Tail {
   }
 }
 
-/** Its body is made when it is asked for: most are read once, many never. */
+/** Creates the body view lazily, since most are read once or never. */
 export class TailRecord implements StoredRecord {
   position = 0
   readonly id: string
@@ -121,7 +120,7 @@ export class TailRecord implements StoredRecord {
 
 const noTags: readonly string[] = []
 
-/** A record for somebody outside: nobody who reads can change what is kept. */
+/** Copies the body, so that readers cannot mutate stored data. */
 export function handOut(record: JournalRecord): JournalRecord {
   const { position, id, seq, epoch, kind, atMs, tags } = record
   const body = Uint8Array.prototype.slice.call(record.body)

@@ -1,18 +1,18 @@
-// A trial: counts processes in a row that opened a journal and ended soon without closing it; an index that brings them down is found out.
+// Counts consecutive crashes soon after opening a journal, to detect an index that crashes the process.
 import { ignoreMissing } from './damage.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { DurableDisk } from '../../runtime/disk.ts'
 
-/** Processes in a row that may end so before the index is made anew: LevelDB ends a process that reads certain damage. */
+/** Consecutive early crashes before the index is rebuilt. LevelDB aborts on some kinds of corruption. */
 export const unclosedMax = 5
-/** How long a journal has to be open for its index to have stood the test, in milliseconds. */
+/** Uptime after which the crash count resets. */
 export const trialMsMin = 60_000
 
 export class Trial {
   readonly #disk: DurableDisk
   readonly #file: string
   readonly #alarm: Alarm
-  /** Too many have ended; this process begins a new count. */
+  /** The limit was reached; this process restarts the count. */
   readonly isLost: boolean
 
   private constructor(
@@ -26,7 +26,7 @@ export class Trial {
     this.#alarm = parts.clock.alarm(parts.clock.now() + trialMsMin, () => void this.#forget())
   }
 
-  /** Counts this process, in a file that need not survive the machine. */
+  /** Increments the count. The file is not synced. */
   static async begin(
     parts: { readonly disk: DurableDisk; readonly clock: Clock },
     folder: string,
@@ -34,19 +34,19 @@ export class Trial {
     const file = `${folder}/unclosed`
     const before = await countIn(parts.disk, file)
     const isLost = before >= unclosedMax
-    // A disk that takes no count takes no journal either, and says so itself.
+    // If the disk is unwritable, opening the journal reports it.
     await write(parts.disk, file, isLost ? 1 : before + 1).catch(() => {})
     return new Trial(parts, file, isLost)
   }
 
-  /** The journal is closed as it has to be, or could not be opened. */
+  /** Resets the count after a clean close or a failed open. */
   async end(): Promise<void> {
     this.#alarm.cancel()
     await this.#forget()
   }
 
   async #forget(): Promise<void> {
-    // Nothing is lost with a count that stays.
+    // A stale count is harmless.
     await this.#disk.remove(this.#file).catch(() => {})
   }
 }

@@ -1,64 +1,61 @@
-// Upkeep of a journal: what is done to one as a whole, by people and programs of theirs, besides the contract that actors use.
+// The journal's maintenance interface: sizes, verification, compaction and accepting loss.
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
 
-/** Things found that are kept and told one by one; of more only the number is. */
+/** Maximum findings listed; further ones are only counted. */
 export const findingsMax = 1_000
 
 /**
- * What has been found where the journal should have been whole:
- * `tail-cut` the end of the log was torn and has been cut off · `hole` bytes in the log that are not what was written, with valid records
- * behind them · `actor` records of an actor are missing, cannot be read, or cannot be proven whole · `index` the index was lost or not to
- * be trusted, and has been made anew from the log, or differs from it · `compaction` one in the background has failed, the log is as whole
- * as it was.
+ * `tail-cut` a torn tail was truncated · `hole` corrupt log bytes before valid records · `actor` an actor's records
+ * are missing, unreadable or possibly incomplete · `index` the index was rebuilt or differs from the log ·
+ * `compaction` a background compaction failed, leaving the log intact.
  */
 export type FindingKind = 'tail-cut' | 'hole' | 'actor' | 'index' | 'compaction'
 
 export interface JournalFinding {
   readonly kind: FindingKind
-  /** Something that was safe is gone or cannot be read; without it nothing is lost. */
+  /** Whether durable data is lost or unreadable. */
   readonly isDamage: boolean
   /** The file, below the journal's folder. */
   readonly file?: string | undefined
   /** Where in the file it begins, and how long it is, in bytes. */
   readonly offset?: number | undefined
   readonly bytes?: number | undefined
-  /** Positions of the records that were there: the first, and the one behind the last. */
+  /** Affected positions, end exclusive. */
   readonly positions?: readonly [from: number, to: number] | undefined
-  /** Whose records, and the first number that is missing or cannot be read. */
+  /** The affected actor and its first missing or unreadable sequence number. */
   readonly id?: string | undefined
   readonly seq?: number | undefined
-  /** How things stood, as one sentence without a full stop. */
+  /** One sentence without a full stop. */
   readonly text: string
 }
 
 export interface JournalSizes {
   readonly logBytes: number
-  /** Left out where nobody knows. */
+  /** Absent if unknown. */
   readonly indexBytes?: number | undefined
   readonly segments: number
-  /** What is behind the index's checkpoint and is read again at each opening. */
+  /** Bytes after the checkpoint, which are replayed on open. */
   readonly tailBytes: number
-  /** Bytes of the log, about, that a compaction would drop. Left out where nobody knows. */
+  /** Estimated log bytes that compaction would free. Absent if unknown. */
   readonly droppableBytes?: number | undefined
-  /** Left out of a journal that never compacts by itself. */
+  /** Absent without background compaction. */
   readonly compactions?: JournalCompactions | undefined
 }
 
-/** Of this process. */
+/** Counters since the process started. */
 export interface JournalCompactions {
   readonly isRunning: boolean
-  /** How many have ended well, those that were asked for among them. */
+  /** Successful runs, including manual ones. */
   readonly runs: number
-  /** How many in the background have not. */
+  /** Failed background runs. */
   readonly failed: number
-  /** What the log was longer before. */
   readonly bytesFreed: number
 }
 
 export interface UpkeepOptions {
-  /** Called now and then with what is done and all there is to do, in bytes; `done` never falls, `all` may rise. */
+  /** Progress in bytes; `done` never decreases, `all` may increase. */
   progress?(done: number, all: number): void
-  /** Ends it with `command-cancelled`, the journal as whole as it was. */
+  /** Cancels with `command-cancelled`, leaving the journal intact. */
   readonly signal?: CancelSignal | undefined
 }
 
@@ -79,7 +76,6 @@ export interface CompactReport {
   readonly bytesAfter: number
   readonly segmentsBefore: number
   readonly segmentsAfter: number
-  /** Records that nobody needed any more and that are gone. */
   readonly recordsDropped: number
 }
 
@@ -92,7 +88,7 @@ export interface JournalUpkeep {
   /** Drops what is not needed any more. @throws {Fault} `command-cancelled` `journal-failed` `journal-full` `journal-closed` */
   compact(options: UpkeepOptions): Promise<CompactReport>
   /**
-   * Takes the damage that has been found as a loss: actors that were refused with `journal-damaged` live on with what can be read of them.
+   * Accepts the known damage, so that actors rejected with `journal-damaged` recover from their remaining records.
    * @throws {Fault} `journal-failed` `journal-closed`
    */
   acceptLoss(): Promise<void>

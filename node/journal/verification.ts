@@ -1,4 +1,4 @@
-// A verification of a journal: what the disk says of its bytes, and what its records say of themselves.
+// Verifies a journal's storage, then each actor's sequence numbers, epochs and bodies.
 import { cancelledFault } from '../verbs/within.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { recordsOf } from './records-of.ts'
@@ -115,17 +115,17 @@ class Looking {
       this.#archive.codec.decode(body)
     } catch (error) {
       if (!Fault.is(error)) throw error
-      this.#found(id, seq, `record ${seq} of "${id}" says nothing: ${error.message}`)
+      this.#found(id, seq, `record ${seq} of "${id}" cannot be decoded: ${error.message}`)
     }
   }
 
-  /** Whoever writes may have dropped what was read a moment ago. */
+  /** A concurrent writer may have dropped a record since it was read. */
   async #isKept(id: string, seq: number): Promise<boolean> {
     const [first] = await this.#archive.journal.read(id, 1, 1)
     return first !== undefined && first.seq <= seq
   }
 
-  /** What a whole log has is not lost, whatever the index says. */
+  /** If the log is intact, an unreadable index is not data loss. */
   #unreadable(id: string, seq: number, text: string): void {
     if (this.#isLogWhole) this.#add({ kind: 'index', isDamage: false, id, seq, text })
     else if (!this.#damaged.has(id)) this.#found(id, seq, text)

@@ -1,4 +1,4 @@
-// A verifier: reads all of a journal and compares what the log and the index say of each actor.
+// Compares the log with the index, actor by actor.
 import { crc32 } from 'node:zlib'
 import { Findings } from './findings.ts'
 import { checkCancelled } from './compactor.ts'
@@ -24,24 +24,22 @@ export interface VerifierParts {
   readonly index: RecordIndex
   readonly gate: Gate
   readonly checkpointing: Checkpointing
-  /** Those of the journal while it is open. */
+  /** Findings since the journal was opened. */
   readonly findings: Findings
   readonly tip: () => number
 }
 
-/** What the log says of one actor. */
 interface Account {
   readonly head: Head
-  /** Of its numbered records that are kept, whatever their order. */
+  /** Order-independent checksum of the retained sequenced records. */
   sum: number
-  /** Of the newest snapshot and of the one before it: of two with one number the last counts. */
+  /** Checksums of the two newest snapshots; the last write of a sequence number wins. */
   readonly snapshots: Map<number, number>
 }
 
-/** What of an actor is compared. */
 type Bounds = Pick<Head, 'floor' | 'snapshotSeq' | 'previousSeq'>
 
-/** Memory is taken for each actor, none for its records. */
+/** Memory use is proportional to actors, not records. */
 export class Verifier {
   readonly #parts: VerifierParts
   readonly #findings = new Findings()
@@ -119,7 +117,7 @@ export class Verifier {
     const account = this.#accounts.get(id)
     this.#accounts.delete(id)
     if (head === undefined) return this.#differs(id, 1, 'what the index knows of them cannot be read')
-    // It has gone on meanwhile: what is compared is not the same any more.
+    // Skip actors that changed during verification.
     if (head.position > upTo || head.floor !== this.#bounds.get(id)?.floor) return
     if (account === undefined) return this.#differs(id, head.firstSeq, 'the log has none of them')
     if (account.head.seq !== head.seq || account.head.position !== head.position) {
@@ -170,7 +168,7 @@ export class Verifier {
     this.#findings.add({ kind: 'actor', isDamage: true, id, seq, text: `records of "${id}": ${how}` })
   }
 
-  /** The log is the truth: where it is whole nothing is lost, and what is read of the index is made anew. */
+  /** The log is authoritative: if it is intact, a mismatch is a repairable index problem. */
   #differs(id: string, seq: number, how: string): void {
     if (this.#findings.damaged > 0) this.#lost(id, seq, how)
     else this.#findings.add({ kind: 'index', isDamage: false, id, seq, text: `records of "${id}": ${how}` })

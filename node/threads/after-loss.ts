@@ -1,4 +1,4 @@
-// After a loss: what becomes of the roots of a thread that is gone. A decision; who spawns them again is elsewhere.
+// Pure policy that decides what happens to the roots of a lost thread. `Respawner` applies the result.
 import { spend } from '../../supervisors/budget.ts'
 import type { Exit } from '../../runtime/exit.ts'
 import { failedExit, NODE_LOST, STOPPED } from '../../runtime/exit.ts'
@@ -6,35 +6,34 @@ import { Fault } from '../../runtime/fault.ts'
 import type { RestartType } from '../../runtime/supervision.ts'
 import type { BudgetLimits } from '../../supervisors/budget.ts'
 
-/** Strikes that a root may have; a loss that it is suspected of counts two. One loss in its own thread after that, and it is given up. */
+/** Strike budget per root. Being the main suspect for a loss costs two strikes, so a second such loss ends the root. */
 export const lossBudgetDefault: BudgetLimits = Object.freeze({ intensity: 3, periodMs: 60_000 })
 
-/** What is remembered of a root from loss to loss; a new root has none. */
+/** A root's history of thread losses. */
 export interface LossRecord {
-  /** When threads were lost in which it lived, oldest first. */
+  /** Times at which its thread was lost, oldest first. */
   readonly losses: readonly number[]
-  /** What counts against it, oldest first. */
+  /** Times of its strikes, oldest first. */
   readonly strikes: readonly number[]
 }
 
-/** A root of the lost thread. */
 export interface LostRoot {
   readonly path: string
   readonly restart: RestartType
-  /** Its end was under way. */
+  /** The root was already stopping. */
   readonly isEnding: boolean
   /** A handler of its tree ran when the thread was lost; undefined if that is not known. */
   readonly wasRunning: boolean | undefined
-  /** In what kind of thread it lived. */
+  /** The kind of thread that hosted it. */
   readonly home: 'shared' | 'dedicated' | 'quarantine'
   readonly record: LossRecord
 }
 
 export interface LossFacts {
   readonly nowMs: number
-  /** The node ended the thread on purpose, for no fault of an actor: nothing counts against anybody. */
+  /** The node terminated the thread deliberately, so no root gets a strike. */
   readonly isBlameless: boolean
-  /** A quarantine thread can be had. */
+  /** A quarantine thread is available. */
   readonly hasQuarantine: boolean
   readonly budget?: BudgetLimits
 }
@@ -42,21 +41,19 @@ export interface LossFacts {
 /** `respawn` in the replacement · `quarantine` in the quarantine thread, away from the others · `end` for good, with that exit. */
 export type AfterLoss = {
   readonly path: string
-  /** What to remember of it. */
+  /** The updated history. */
   readonly record: LossRecord
-  /** One line for people. */
+  /** One-line explanation. */
   readonly why: string
 } & ({ readonly act: 'respawn' | 'quarantine' } | { readonly act: 'end'; readonly exit: Exit })
 
 /**
- * Decides for each root, in the order given. What is permanent or transient comes back, unless it takes thread after thread down with it:
- *
- * - whose handler ran is suspected: two strikes, and the quarantine;
- * - where that is not known, those are suspected that were in most of the lost threads of the last while. One alone is treated like one
- *   that ran; of several the second half goes into quarantine, so that after a few losses the culprit is alone;
- * - without a quarantine each suspect has one strike.
- *
- * Who has more strikes than the budget allows is given up.
+ * Returns a decision per root, in order. Permanent and transient roots respawn until they exceed the strike budget.
+ * - A root whose handler was running gets two strikes and is quarantined.
+ * - If that is unknown, the suspects are the roots with the most recent losses. A single suspect is treated as
+ * above.
+ *   Otherwise half are quarantined, which isolates the culprit by bisection.
+ * - Without a quarantine thread, each suspect gets one strike.
  */
 export function afterLoss(roots: readonly LostRoot[], facts: LossFacts): AfterLoss[] {
   const budget = facts.budget ?? lossBudgetDefault
@@ -96,11 +93,11 @@ function suspected(
   const most = Math.max(0, ...unknown.map((root) => losses.get(root)?.length ?? 0))
   const suspects = unknown.filter((root) => losses.get(root)?.length === most)
   if (suspects.length === 1) {
-    const why = unknown.length === 1 ? 'nobody else could be to blame' : `it was in ${most} lost threads`
+    const why = unknown.length === 1 ? 'it was the only suspect' : `it was in ${most} lost threads`
     return sameFor(suspects, { strikes: 2, isApart: true, why })
   }
   if (!hasQuarantine)
-    return sameFor(suspects, { strikes: 1, isApart: false, why: 'nobody knows who was to blame' })
+    return sameFor(suspects, { strikes: 1, isApart: false, why: 'the cause of the loss is unknown' })
   if (most < 2) return new Map()
   const half = Math.ceil(suspects.length / 2)
   const why = `it was in ${most} lost threads, as ${suspects.length - 1} more`
@@ -115,7 +112,7 @@ function sameFor(roots: readonly LostRoot[], suspicion: Suspicion): Map<LostRoot
 
 function ends({ path, record, isEnding }: LostRoot): AfterLoss {
   return isEnding
-    ? { path, record, act: 'end', exit: STOPPED, why: 'its end was under way' }
+    ? { path, record, act: 'end', exit: STOPPED, why: 'it was already stopping' }
     : { path, record, act: 'end', exit: NODE_LOST, why: 'it is temporary' }
 }
 
@@ -144,7 +141,7 @@ function comesBack(
   const record = { losses, strikes }
   if (suspicion === undefined) return { path, record, act: placeOf(root), why: 'it lived in the lost thread' }
   const isApart = suspicion.isApart && facts.hasQuarantine && root.home !== 'dedicated'
-  // Half of the suspects leave a quarantine in which nobody knows who it was: only so they are told apart.
+  // Bisection also applies inside the quarantine thread: half of the suspects leave it.
   const act = isApart ? 'quarantine' : 'respawn'
   return { path, record, act, why: suspicion.why }
 }
@@ -153,12 +150,12 @@ function placeOf({ home }: LostRoot): 'respawn' | 'quarantine' {
   return home === 'quarantine' ? 'quarantine' : 'respawn'
 }
 
-/** As many as a root can live through within a period, with some to spare. */
+/** Records a loss and drops those older than the budget period. */
 function remember(losses: readonly number[], nowMs: number, { periodMs }: BudgetLimits): readonly number[] {
   return [...losses.filter((atMs) => nowMs <= atMs + periodMs), nowMs].slice(-lossesKeptMax)
 }
 
-/** Losses that are remembered of a root: enough to halve a million suspects. */
+/** Losses retained per root: enough to bisect a million suspects. */
 const lossesKeptMax = 32
 
 function killerFault(
@@ -170,7 +167,7 @@ function killerFault(
     'thread-killer',
     `Cannot start "${path}" again: it is blamed with ${strikes} strikes within ${periodMs} ms for threads that were lost, ${intensity} are allowed`,
     {
-      hint: 'Read why the threads were lost, mend what the actor did then, and spawn it again.',
+      hint: 'Check why the threads were lost, fix the actor, and spawn it again.',
       details: { path, restart, strikes, intensity, periodMs },
     },
   )

@@ -1,4 +1,4 @@
-// A parcel of appends: what a thread has gathered for the journal in one turn, with those who wait for the answer.
+// The appends that a worker has batched in one turn, with their completion callbacks.
 import { appendsOf, BatchBuilder } from './record-batch.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { shown } from '../journal/refused-append.ts'
@@ -7,17 +7,16 @@ import type { RecordBatch } from './record-batch.ts'
 
 export type Done = (fault: Fault | undefined) => void
 
-/** One who waits. */
 interface Waiting {
   readonly done: Done
-  /** Undefined of one that is in the batch. */
+  /** Set if the append was rejected locally and is not in the batch. */
   readonly refusal: Fault | undefined
 }
 
 export class AppendParcel {
   readonly #builder = new BatchBuilder()
   readonly #waiting: Waiting[] = []
-  /** The answers of those in the batch; undefined until there are any. */
+  /** Result per append; undefined until the response arrives. */
   #faults: readonly (Fault | null)[] | undefined = undefined
 
   /** Appends in the batch. */
@@ -29,7 +28,6 @@ export class AppendParcel {
     return this.#builder.bytes
   }
 
-  /** Whether anybody waits for it. */
   get isEmpty(): boolean {
     return this.#waiting.length === 0
   }
@@ -43,7 +41,7 @@ export class AppendParcel {
     this.#waiting.push({ done, refusal: undefined })
   }
 
-  /** Takes in one that goes nowhere, but is answered in its turn. */
+  /** Queues a local rejection so that callbacks still run in order. */
   refuse(refusal: Fault, done: Done): void {
     this.#waiting.push({ done, refusal })
   }
@@ -56,12 +54,12 @@ export class AppendParcel {
     this.#faults ??= faults ?? []
   }
 
-  /** Nobody knows what became of it. */
+  /** Fails every append with an unknown outcome. */
   lose(cause: Fault): void {
     this.#faults ??= appendsOf(this.take()).map((append) => unanswered(append, cause))
   }
 
-  /** Tells those who wait, in order. What one of them throws is thrown once all are told. */
+  /** Runs all callbacks in order, then rethrows the first exception, if any. */
   settle(): void {
     const thrown: unknown[] = []
     let index = 0
@@ -78,8 +76,8 @@ export class AppendParcel {
 }
 
 function unanswered(append: Append, cause: Fault): Fault {
-  return new Fault('journal-failed', `Cannot keep ${shown(append)}: the main thread gave no answer`, {
-    hint: 'Recover the actor to learn whether it was kept.',
+  return new Fault('journal-failed', `Cannot append ${shown(append)}: the main thread did not respond`, {
+    hint: 'Recover the actor to find out whether the record was stored.',
     outcome: 'unknown',
     cause,
   })

@@ -1,17 +1,17 @@
-// A balance board: roots on their threads, with loads and talk, on which a plan tries its moves before anybody makes them.
+// A model of thread load and traffic between roots, used to evaluate moves while planning.
 import type { ThreadStatus } from './place.ts'
 
-/** What delivering a message costs beside its handler, as a part of a thread's time if there is one each second: half a microsecond. */
+/** Delivery overhead per message, in seconds of thread time (0.5 µs). */
 const deliveryShare = 5e-7
 
 export interface BalanceRoot {
   readonly path: string
   readonly slot: number
-  /** The part of a thread's time that its tree takes: CPU milliseconds for each millisecond. */
+  /** Fraction of a thread's time used by the subtree. */
   readonly cpuShare: number
   /** Messages that its tree handles each second. */
   readonly rate: number
-  /** False for what must not be moved: definitions with `moves: false`, roots that were placed by wish. */
+  /** False for definitions with `moves: false` and for explicitly placed roots. */
   readonly moves: boolean
   /** When it moved last. */
   readonly movedMs?: number | undefined
@@ -20,7 +20,7 @@ export interface BalanceRoot {
 export interface BalanceThread {
   readonly slot: number
   readonly status: ThreadStatus
-  /** The part of its time that it is busy with what is no root. */
+  /** Fraction of its time not attributed to any root. */
   readonly otherShare: number
 }
 
@@ -31,7 +31,7 @@ export interface TalkRate {
   readonly rate: number
 }
 
-/** Threads that are not `up` are neither left nor entered, nor are those that are not named here. */
+/** Only listed threads with status `up` take part in balancing. */
 export interface BalanceFacts {
   readonly nowMs: number
   readonly roots: readonly BalanceRoot[]
@@ -71,12 +71,12 @@ export class BalanceBoard {
     return cpuShare + rate * deliveryShare
   }
 
-  /** Where it lives, if that is a thread that roots may leave and enter. */
+  /** The root's slot, if that thread takes part in balancing. */
   slotOf(path: string): number | undefined {
     return this.#slots.get(path)
   }
 
-  /** The idlest first, equals by number. */
+  /** Least loaded first; ties are broken by slot. */
   slotsByLoad(): number[] {
     return [...this.#loads].toSorted(([a, x], [b, y]) => x - y || a - b).map(([slot]) => slot)
   }
@@ -99,7 +99,7 @@ export class BalanceBoard {
     return this.#talk.get(a)?.get(b) ?? 0
   }
 
-  /** How many messages each second would no longer cross if it moved, less those that would begin to. */
+  /** Net reduction in cross-thread messages per second if the root moved. */
   kept(path: string, { from, to }: { readonly from: number; readonly to: number }): number {
     let sum = 0
     for (const [other, rate] of this.#talk.get(path) ?? []) {
@@ -126,7 +126,7 @@ export class BalanceBoard {
   }
 }
 
-/** From the lowest to the highest. */
+/** Maximum minus minimum. */
 function spreadOf(loads: readonly number[]): number {
   return loads.length === 0 ? 0 : Math.max(...loads) - Math.min(...loads)
 }

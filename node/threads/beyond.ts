@@ -1,47 +1,47 @@
-// Beyond: what a node asks about roots that live in other nodes, and says about its own. A contract; a node alone has none.
+// The interface through which a node locates remote roots and registers its own. Absent on a standalone node.
 import type { Exit } from '../../runtime/exit.ts'
 import type { Home } from '../../transports/link/record.ts'
 import type { SpawnOrder } from './spawn-order.ts'
 import type { HomeEntry } from './homes.ts'
 
-/** The room for moves between the threads of one node within one epoch of the cluster. */
+/** Epochs reserved for thread moves within one cluster epoch. */
 export const threadEpochs: number = 2 ** 20
 
 export interface Beyond {
   /**
-   * Says in which other node a path leads to somebody, as a number below zero; undefined where nobody in the cluster has it, or where this
-   * node has it after all. At once or later.
+   * Resolves a path to a remote home (negative thread number), or undefined if it is unknown or local. May call
+   * back synchronously.
    */
   resolve(path: string, answer: (home: Home | undefined) => void): void
   /**
-   * The same for whoever can wait: that nobody has it is not said before it is sure, however long this node is cut off.
-   * @param claim nothing is said either before this node knows of that claim
+   * Like `resolve`, but reports absence only when it is certain, waiting out any partition.
+   * @param claim also waits until this claim has been replicated to this node
    */
   seek(path: string, answer: (home: Home | undefined) => void, claim?: number): void
-  /** Calls once everything that was decided in the cluster before the call is known here, or cannot be found out. */
+  /** Calls back once this node has applied all earlier cluster decisions, or has failed to catch up. */
   catchUp(run: () => void): void
-  /** The epoch since which this node has the entities of a path's shard. */
+  /** The epoch at which this node acquired the path's shard. */
   epochOf(path: string): number
-  /** Whether an entity is to be woken in this node. */
+  /** Whether this node is responsible for activating the entity. */
   keeps(path: string): boolean
-  /** Whether an entity is this node's to wake, and nobody has loaded its definition here. */
+  /** Whether this node owns the entity but has not loaded its definition. */
   lacks(path: string): boolean
   /**
-   * Makes a name this node's; the root is not started before.
+   * Claims a name for this node. Must complete before the root starts.
    * @returns the epoch of its home
    * @throws {Fault} `name-taken` `place-split` `council-unreachable`
    */
   claim(order: Omit<SpawnOrder, 'epoch'>): Promise<number>
-  /** A root of this node has ended, or was not started after all. */
+  /** Reports that a local root has ended or failed to start. */
   released(entry: HomeEntry): void
-  /** The claim of whoever has the name of a path's root, as far as is known here: it moves along, and the next one has a higher one. */
+  /** The known claim number of the path's root. Moves preserve it; the next holder of the name gets a higher one. */
   claimOf(path: string): number | undefined
-  /** None that is known here is higher, whatever the name. */
+  /** The highest claim number known to this node. */
   lastClaim(): number
   /** Whether the cluster knows a root of that path. */
   hasHome(path: string): boolean
-  /** Whether a root whose node was lost lives on, or will. */
+  /** Whether the root has failed over, or will, after the loss of its node. */
   outlives(path: string): boolean
-  /** Somebody who lives in another node is to hear of an end. Says whether anybody knows where. */
+  /** Notifies a remote watcher of an exit. Returns false if its location is unknown. */
   tellEnd(watcher: string, path: string, exit: Exit): boolean
 }

@@ -1,10 +1,10 @@
-// Bonds: roots of this node that belong to an actor elsewhere, and end with it, however that ends.
+// Stops a root when its remote owner ends.
 import { refAt } from '../../runtime/ref.ts'
 import { shutdownMsDefault } from '../../supervisors/supervision-spec.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { HomeEntry } from './homes.ts'
 
-/** Ties a root to its owner, if it has one. What has moved away is tied where it has come to. */
+/** Watches the root's owner, if any. After a move, the target node sets up its own watch. */
 export function tie(host: Host, entry: HomeEntry): void {
   const { owner, options } = entry.order
   if (owner === undefined) return

@@ -1,4 +1,4 @@
-// Bookkeeping: has all threads of a node add up, and makes one sum of it.
+// Collects the message counters of all threads into one audit.
 import { Fault } from '../../runtime/fault.ts'
 import { booksOf, mergeBooks, trafficOf } from './books.ts'
 import { within } from './within-time.ts'
@@ -6,19 +6,21 @@ import type { Runtime } from '../../runtime/runtime.ts'
 import type { Books, NodeAudit } from './books.ts'
 import type { Crew } from './crew.ts'
 
-/** How long a thread may take to add up, in milliseconds. One that takes longer is left out: it may be blocked. */
+/** Timeout per thread. A slower thread may be blocked and is left out. */
 export const booksMsMax = 2_000
 
-/** What bookkeeping needs of a fleet. */
 export interface Ledger {
   readonly runtime: Runtime
   readonly crew: Crew
   readonly slotOf: (thread: number) => number
-  /** Asks a thread. @throws {Fault} `thread-lost` */
+  /**
+   * Fetches a thread's counters.
+   * @throws {Fault} `thread-lost`
+   */
   books(thread: number): Promise<Books>
 }
 
-/** Asks twice: what a thread has sent is read after all others have said what they had read. */
+/** Uses two rounds, so that all sent counts are sampled after all read counts. */
 export async function auditOf({ runtime, crew, slotOf, books }: Ledger): Promise<NodeAudit> {
   const ask = async (thread: number): Promise<Books | undefined> => {
     try {

@@ -1,4 +1,4 @@
-// Books: what each thread of a node has counted, and all of it together with the messages on their way between them.
+// Per-thread message counters and their aggregation, including messages in flight between threads.
 import { Outlet } from '../../transports/link/outlet.ts'
 import type { Audit } from '../../runtime/accounting.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
@@ -10,32 +10,30 @@ export interface LinkCount {
   readonly read: number
 }
 
-/** What one thread has counted. */
 export interface Books {
   readonly thread: number
   readonly audit: Audit
   readonly links: readonly LinkCount[]
-  /** Messages that wait in it for a way to another thread. */
+  /** Messages queued while their route is resolved. */
   readonly held: number
 }
 
-/** The books of all threads that answered. */
+/** Totals over the threads that responded. */
 export interface NodeAudit extends Audit {
-  /** Messages that have left one thread and not yet come into another. */
+  /** Messages in flight between threads. */
   readonly onTheWay: number
   readonly threads: number
-  /** Threads that were lost since the start, and with them what they had counted. */
+  /** Threads lost since startup. Their counts are missing. */
   readonly lostThreads: number
-  /** Slots of threads that gave no answer: what they have counted is missing. */
+  /** Slots of threads that did not respond. Their counts are missing. */
   readonly silent: readonly number[]
 }
 
-/** One thread's books at this moment. */
 export function booksOf(thread: number, runtime: Runtime): Books {
   return { thread, audit: runtime.audit(), ...trafficOf(runtime) }
 }
 
-/** The counts of what comes and goes alone. */
+/** Only the cross-thread counters. */
 export function trafficOf({ host }: Runtime): Pick<Books, 'links' | 'held'> {
   const { elsewhere } = host
   if (!(elsewhere instanceof Outlet)) return { links: [], held: 0 }
@@ -48,10 +46,10 @@ export function trafficOf({ host }: Runtime): Pick<Books, 'links' | 'held'> {
 }
 
 /**
- * Adds up. Each thread's own sums are of one moment; those of two threads are not, and so `later` was asked when all had answered: what a
- * thread had read by then was sent before. Less sent than read is a difference.
- * @param later the counts of each thread after all books were in
- * @param slotOf what people call a thread
+ * Merges counters sampled at different times. A link with fewer messages sent than read is reported as a
+ * discrepancy.
+ * @param later a second sample, taken after all threads responded, so it covers every message read in the first
+ * @param slotOf maps a thread id to its user-visible slot
  */
 export function mergeBooks(
   books: readonly Books[],
@@ -94,7 +92,6 @@ export function mergeBooks(
   }
 }
 
-/** Adds up what each has counted. */
 export function sumsOf(audits: readonly Audit[]): Omit<Audit, 'isBalanced' | 'differences'> {
   const sum = (of: (audit: Audit) => number): number => audits.reduce((total, audit) => total + of(audit), 0)
   return {

@@ -1,17 +1,17 @@
-// Comings: names that are being claimed in the cluster for roots of this node; what is asked about one may wait for how that goes.
+// Tracks names that this node is claiming in the cluster, so that lookups can wait for the result.
 import { upwards } from '../../runtime/path.ts'
 
 interface Coming {
-  /** Of that name at once; at most one succeeds. */
+  /** Concurrent claims of the name; at most one succeeds. */
   claims: number
-  /** No more than there are watches. */
+  /** Bounded by the number of watches. */
   readonly waiting: (() => void)[]
 }
 
 export class Comings {
   readonly #comings = new Map<string, Coming>()
 
-  /** @param claim ends when the root has a home in this node, or gets none */
+  /** @param claim settles when the root has a local home or the claim has failed */
   async during<T>(top: string, claim: () => Promise<T>): Promise<T> {
     const coming = this.#comings.get(top) ?? { claims: 0, waiting: [] }
     this.#comings.set(top, coming)
@@ -27,7 +27,10 @@ export class Comings {
     }
   }
 
-  /** Calls once nobody is coming any more under whom a path lies. @returns false if nobody is, and nothing will be called */
+  /**
+   * Calls back once the pending claims that cover a path have settled. Returns false, without calling, if there are
+   * none.
+   */
   after(path: string, run: () => void): boolean {
     const coming = upwards(path, (top) => this.#comings.get(top))
     coming?.waiting.push(run)

@@ -1,4 +1,4 @@
-// A crew: the worker threads of a node, by slot; it starts them, looks whether they live, and has a spare one ready to take over.
+// A node's worker threads, by slot. Starts them, checks their liveness and keeps a spare ready as a replacement.
 import { Deadline } from '../../runtime/deadline.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { judgeStall, stallBegin, stallLimits } from './stall.ts'
@@ -9,13 +9,12 @@ import type { Stall, StallLimits } from './stall.ts'
 
 /** Worker threads of one node, the spare and the dedicated ones included. */
 export const threadsMax = 64
-/** Old space of a thread's heap unless the node is told otherwise, in MiB. */
+/** Default old-space limit of a worker's heap. */
 export const heapMiBDefault = 2_048
 
-/** Milliseconds that a thread has to end after its wire was closed, and its last words to arrive after its last root has ended. */
+/** Grace period for a thread to exit after its wire closes, or to flush messages after its last root ends. */
 export const endMsMax = 1_000
 
-/** What a crew is told of the threads that it starts. */
 export interface CrewOptions {
   readonly name: string
   readonly strict: boolean
@@ -23,37 +22,35 @@ export interface CrewOptions {
   readonly threadStallMs?: number | undefined
   readonly heapMiBMax?: number | undefined
   readonly decisions: Int32Array
-  /** Says until when a thread that starts now may act; absent where nobody limits that. */
+  /** The shared lease for a new thread; absent on a node without a lease. */
   lease?(): Int32Array | undefined
   /** Modules that each thread loads, as file URLs, at the time of its start. */
   load(): readonly string[]
 }
 
-/** What a crew calls. */
 export interface CrewEvents {
   /** Links the new thread to the main thread; called before anything else happens to it. */
   started(thread: Thread): void
-  /** A thread is gone for good: it runs no more. */
+  /** The thread has exited. */
   lost(member: Member, why: Fault): void
-  /** Asks a thread for a sign of life. */
+  /** Sends a liveness probe. */
   ping(thread: number): Promise<unknown>
 }
 
-/** One worker thread. */
 export class Member {
   readonly thread: Thread
   readonly id: number
-  /** What people call it; stays with its replacement. 0 for the spare one. */
+  /** User-visible number, inherited by its replacement. 0 for the spare. */
   slot: number
-  /** Who may live in it: all, one root alone, or those that are suspected of having brought threads down. */
+  /** Whether it hosts any root, a single root, or roots suspected of crashing threads. */
   kind: 'shared' | 'dedicated' | 'quarantine' = 'shared'
-  /** Of the last look: the part of the time that it was busy. */
+  /** Utilization at the last check. */
   loadShare = 0
   readonly ready: PromiseWithResolvers<void> = Promise.withResolvers<void>()
   isReady = false
   /** It could not load its modules. */
   isUnfit = false
-  /** When, by the main thread's clock. */
+  /** When it became ready, on the main thread's clock. */
   readyMs: number | undefined = undefined
   isLost = false
   pongs = 0
@@ -66,7 +63,7 @@ export class Member {
     this.slot = slot
     this.usage = thread.usage()
     this.stall = stallBegin({ atMs: nowMs, usage: this.usage, pongs: 0, isLoading: true })
-    // Whoever waits for it is told; there may be nobody.
+    // Avoid an unhandled rejection if no caller awaits readiness.
     this.ready.promise.catch(() => undefined)
   }
 
@@ -85,13 +82,13 @@ export class Crew {
   readonly #events: CrewEvents
   readonly #limits: StallLimits
   readonly #members = new Map<number, Member>()
-  /** Nobody lives there any more; they end soon. */
+  /** Empty threads awaiting termination. */
   readonly #retired = new Set<Member>()
   readonly #look: Deadline = new Deadline(() => this.#lookAtAll())
   #lastId = 0
   #isStopped = false
   replaced = 0
-  /** How often each slot was given to another thread. */
+  /** Replacement count per slot. */
   readonly replacedIn: Map<number, number> = new Map()
 
   constructor(threads: Threads, host: Host, options: CrewOptions, events: CrewEvents) {
@@ -115,7 +112,7 @@ export class Crew {
     return this.#members.get(id)
   }
 
-  /** What people call a thread; 0 for the main one, the spare one, and any that is gone. */
+  /** Returns 0 for the main thread, the spare and unknown threads. */
   slotOf(id: number): number {
     return this.#members.get(id)?.slot ?? 0
   }
@@ -124,7 +121,10 @@ export class Crew {
     return this.members.find((member) => member.slot === slot)
   }
 
-  /** Starts as many and waits until they are ready; then, if there are any, the spare one starts, which nobody waits for. @throws {Fault} why one is not */
+  /**
+   * Starts `count` workers and waits until they are ready, then starts the spare in the background.
+   * @throws {Fault} the startup failure of a worker
+   */
   async open(count: number): Promise<void> {
     for (let slot = 1; slot <= count; slot++) this.start(slot)
     this.#host.timers.add(this.#look, this.#host.clock.now() + this.#limits.lookMs)
@@ -161,7 +161,7 @@ export class Crew {
     return member
   }
 
-  /** A thread says that it is ready, or why it never will be. */
+  /** Handles a worker's startup result. */
   ready(id: number, fault: Fault | undefined): void {
     const member = this.#members.get(id)
     if (member === undefined) return
@@ -183,10 +183,10 @@ export class Crew {
     return member
   }
 
-  /** Sees to it that a lost thread has a successor: the spare one takes its slot, and another becomes the spare. */
+  /** Gives a lost thread's slot to the spare and starts a new spare. */
   replace(lost: Member): void {
     this.replaced++
-    // One that was never ready would not be so the next time either.
+    // Do not restart a spare that never became ready: it would fail again.
     if (lost.slot === 0) {
       if (lost.isReady) this.start(0)
       return
@@ -200,7 +200,7 @@ export class Crew {
     if (spare !== undefined) this.start(0)
   }
 
-  /** Ends a thread in which nobody lives any more. Its slot is free at once; what was said last there has time to arrive. */
+  /** Frees an empty thread's slot and terminates the thread after a grace period for in-flight messages. */
   retire(member: Member): void {
     const { timers, clock } = this.#host
     member.isLost = true
@@ -209,7 +209,7 @@ export class Crew {
     timers.add(new Deadline(() => void this.#dismiss(member)), clock.now() + endMsMax)
   }
 
-  /** Gives a thread up, whatever it does. */
+  /** Terminates a thread and reports it as lost. */
   async giveUp(member: Member, why: Fault): Promise<void> {
     if (member.isLost) return
     member.isLost = true
@@ -217,11 +217,11 @@ export class Crew {
     this.#gone(member, why)
   }
 
-  /** Its wire is closed: if the thread does not end by itself, it is ended. */
+  /** Terminates a thread whose wire has closed, unless it exits within the grace period. */
   expectEnd(member: Member): void {
     const { timers, clock } = this.#host
-    const why = new Fault('thread-lost', `Cannot go on with thread ${member.slot}: its wire was closed`, {
-      hint: 'Report this as a bug of the runtime, unless something else is seen of the thread.',
+    const why = new Fault('thread-lost', `Cannot continue thread ${member.slot}: its wire was closed`, {
+      hint: 'Report this as a runtime bug, unless another event explains it.',
     })
     timers.add(new Deadline(() => void this.giveUp(member, why)), clock.now() + endMsMax)
   }
@@ -280,7 +280,7 @@ export class Crew {
       await this.#events.ping(member.id)
       member.pongs++
     } catch {
-      // The thread was lost: its own end takes care of that.
+      // The thread was lost; its exit handler deals with that.
     }
   }
 }
@@ -288,9 +288,9 @@ export class Crew {
 function stalledFault({ slot, id }: Member, silentMs: number): Fault {
   return new Fault(
     'thread-stalled',
-    `Cannot go on with thread ${slot}: it has taken no turn for ${silentMs} ms`,
+    `Cannot continue thread ${slot}: its event loop was blocked for ${silentMs} ms`,
     {
-      hint: 'Look for a handler that computes for long or never returns; give it "await" to breathe, or a dedicated thread.',
+      hint: 'Look for a long-running or non-terminating handler; make it yield with "await", or use a dedicated thread.',
       details: { thread: slot, id, silentMs },
     },
   )

@@ -1,13 +1,13 @@
-// Decisions: one shared word for each move under way; whoever changes it from open first has decided, and everybody can read how.
+// One shared-memory flag per move in progress. The first compare-and-swap decides between commit and abort.
 
-/** Moves that may be under way at once in one node. */
+/** Maximum concurrent moves per node. */
 export const movesMax = 4_096
 
 const open = 0
 const committed = 1
 const aborted = 2
 
-/** Where the numbers of moves begin anew: number and decision share a word. */
+/** Move numbers wrap here, because the number and the decision share 32 bits. */
 const numberMax = 2 ** 28
 
 /** Atomic in all threads, and readable after the thread that decided has died. */
@@ -16,18 +16,18 @@ export class Decisions {
   readonly #free: number[] = []
   #last = 0
 
-  /** @param words shared by all threads of a node; of the main thread's making if left out */
+  /** @param words the node's shared array; omitted on the main thread, which allocates it */
   constructor(words?: Int32Array) {
     this.words = words ?? new Int32Array(new SharedArrayBuffer(movesMax * Int32Array.BYTES_PER_ELEMENT))
     if (words === undefined) for (let slot = movesMax - 1; slot >= 0; slot--) this.#free.push(slot)
   }
 
-  /** Words that are open, in the thread that gives them out. */
+  /** Flags in use. Valid only on the allocating thread. */
   get underWay(): number {
     return movesMax - this.#free.length
   }
 
-  /** Opens a word; undefined if as many moves are under way as may be. */
+  /** Allocates a flag; undefined if `movesMax` are in use. */
   begin(): { readonly slot: number; readonly number: number } | undefined {
     const slot = this.#free.pop()
     if (slot === undefined) return undefined
@@ -36,18 +36,18 @@ export class Decisions {
     return { slot, number: this.#last }
   }
 
-  /** The word is not needed any more. */
+  /** Frees the flag. */
   end({ slot }: { readonly slot: number }): void {
     this.#free.push(slot)
   }
 
-  /** Decides that the root lives in its new home; false if the move was aborted before. */
+  /** Commits the move; false if it was already aborted. */
   commit({ slot, number }: { readonly slot: number; readonly number: number }): boolean {
     const before = wordOf(number, open)
     return Atomics.compareExchange(this.words, slot, before, wordOf(number, committed)) === before
   }
 
-  /** Decides that the root stays, unless the move was committed before; says which of the two holds. */
+  /** Aborts the move unless it is already committed, and returns the final outcome. */
   abort(move: { readonly slot: number; readonly number: number }): 'committed' | 'aborted' {
     const { slot, number } = move
     Atomics.compareExchange(this.words, slot, wordOf(number, open), wordOf(number, aborted))

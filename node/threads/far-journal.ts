@@ -1,4 +1,4 @@
-// A far journal: the node's journal as it is reached from another thread than the main one.
+// A worker thread's proxy for the journal on the main thread.
 import { AppendParcel } from './append-parcel.ts'
 import { closed, shown, tooLarge } from '../journal/refused-append.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -18,38 +18,37 @@ import type {
 } from '../../runtime/journal.ts'
 import type { Calls, Notes } from './orders.ts'
 
-/** Bytes of appends of one thread that are on their way or wait to become safe, unless one alone has more. */
+/** Maximum append bytes in flight per thread. A single batch may exceed it. */
 export const farJournalBytesMax = 8_388_608
-/** Bytes of appends that wait in the thread until there is room for them. */
+/** Maximum append bytes queued in the worker. */
 export const farJournalWaitingBytesMax = 33_554_432
-/** How many may wait there. */
+/** Maximum appends queued in the worker. */
 export const farJournalWaitingMax = 65_536
-/** Bytes from which on a parcel is closed before the turn ends. */
+/** A batch of this size is closed before the turn ends. */
 const parcelBytesMin = 1_048_576
-/** Records of the first page, whose size nobody knows. */
+/** Length of the first page, before record sizes are known. */
 const firstPageRecords = 64
 
 type Wakes = Calls['journal-wakes']['answer']
 
-/** What a far journal is made from. */
 export interface FarJournalParts {
   readonly thread: number
   readonly clock: Clock
-  /** Asks the main thread; what is asked arrives in its order, among what is told. */
+  /** Calls the main thread. Calls and notifications share one FIFO order. */
   call<V extends keyof Calls>(verb: V, input: Calls[V]['input']): Promise<Calls[V]['answer']>
   tell(verb: 'journal-release', input: Notes['journal-release']): void
 }
 
 /**
- * Gathers what is appended in a turn. Everything leaves in the order in which it was asked for, also where it has to wait for room; so a
- * claim finds all that was appended before it. Whose owner dies with its thread is refused by its epoch, as anywhere else.
+ * Batches appends per turn. Requests are sent in order, even under backpressure, so a claim sees all earlier
+ * appends. Appends from a lost thread are fenced by epoch.
  */
 export class FarJournal implements Journal {
   readonly #parts: FarJournalParts
   #open = new AppendParcel()
-  /** What has not left yet: parcels, and between them what must not overtake them. */
+  /** Unsent batches, and the requests queued behind them. */
   #outgoing: (AppendParcel | (() => void))[] = []
-  /** What has left, or had nothing to send, in its order; those who wait are told in that order. */
+  /** Sent or empty batches. Their callbacks run in this order. */
   readonly #sent: AppendParcel[] = []
   #underWayBytes = 0
   #waitingBytes = 0
@@ -64,7 +63,7 @@ export class FarJournal implements Journal {
 
   /** @throws {Fault} `journal-elsewhere` */
   get tip(): number {
-    throw this.#elsewhere('tell the tip of the journal')
+    throw this.#elsewhere('read the journal tip')
   }
 
   async recover(
@@ -79,7 +78,7 @@ export class FarJournal implements Journal {
       if (first.length > 0) take(first)
       if (!isAll) await this.#recoverRest(id, claim, { first, take })
     } catch (error) {
-      // Nobody knows of the claim.
+      // The caller never received the claim, so release it here.
       this.release(id, claim.epoch)
       throw error
     }
@@ -141,10 +140,10 @@ export class FarJournal implements Journal {
   }
 
   wakes(untilMs: number, countMax: number): Promise<Wakes> {
-    return this.#ask('read what is due', 'journal-wakes', { untilMs, countMax })
+    return this.#ask('read due wake times', 'journal-wakes', { untilMs, countMax })
   }
 
-  /** Ends this way to the journal; the journal itself goes on. */
+  /** Closes the proxy. The journal stays open. */
   close(): Promise<void> {
     this.#isClosed = true
     this.#close()
@@ -154,7 +153,7 @@ export class FarJournal implements Journal {
     })
   }
 
-  /** Nobody else appends meanwhile, or this one is no owner any more: what was found by the claim is read as it was. */
+  /** Reads the remaining pages. The records can change only if a newer claim has fenced this one. */
   async #recoverRest(
     id: string,
     claim: Claim,
@@ -180,7 +179,7 @@ export class FarJournal implements Journal {
     )
   }
 
-  /** Asks behind all that was appended before. */
+  /** Sends a request after all earlier appends. */
   #ask<V extends keyof Calls>(
     attempt: string,
     verb: V,
@@ -195,7 +194,7 @@ export class FarJournal implements Journal {
     })
   }
 
-  /** Does it behind all that was appended before: at once, if nothing waits. */
+  /** Runs after all earlier appends have been sent; immediately if none are queued. */
   #inTurn(run: () => void): void {
     this.#close()
     this.#outgoing.push(run)
@@ -208,7 +207,7 @@ export class FarJournal implements Journal {
     this.#open = new AppendParcel()
   }
 
-  /** At the end of the turn; nobody is told anything within a call. */
+  /** Defers to the end of the turn, so callbacks never run synchronously. */
   #schedule(): void {
     if (this.#isDue) return
     this.#isDue = true
@@ -274,7 +273,7 @@ export class FarJournal implements Journal {
   }
 
   #refusal(append: Append): Fault | undefined {
-    if (this.#isClosed) return closed(`keep ${shown(append)}`)
+    if (this.#isClosed) return closed(`append ${shown(append)}`)
     const isFull =
       this.#waitingCount >= farJournalWaitingMax ||
       this.#waitingBytes + append.body.byteLength + recordOverheadBytes > farJournalWaitingBytesMax
@@ -283,8 +282,8 @@ export class FarJournal implements Journal {
 
   #busy(append: Append): Fault {
     const held = `${this.#waitingCount} of ${farJournalWaitingMax} appends and ${this.#waitingBytes} of ${farJournalWaitingBytesMax} bytes`
-    return new Fault('journal-busy', `Cannot keep ${shown(append)}: ${held} wait for the disk`, {
-      hint: 'Try again once others have been kept, or persist less often.',
+    return new Fault('journal-busy', `Cannot append ${shown(append)}: ${held} wait for the disk`, {
+      hint: 'Retry when pending appends have completed, or persist less often.',
       details: { id: append.id, waitingCount: this.#waitingCount, waitingBytes: this.#waitingBytes },
     })
   }
@@ -294,7 +293,7 @@ export class FarJournal implements Journal {
       'journal-fenced',
       `Cannot recover "${id}" with epoch ${epoch}: its records changed meanwhile`,
       {
-        hint: 'Leave the actor to who has claimed it since, or claim it again.',
+        hint: 'Leave the actor to its new owner, or claim it again.',
         details: { id, epoch },
       },
     )
@@ -307,7 +306,7 @@ export class FarJournal implements Journal {
   }
 }
 
-/** Where to go on reading, and how many records one page should have by the size of the last ones. */
+/** The next read cursor, with a page length estimated from recent record sizes. */
 function after(
   records: readonly JournalRecord[],
   page: readonly JournalRecord[],

@@ -1,4 +1,4 @@
-// A fleet's parts: what the threads of a node are made from, and what a root in them is spawned from.
+// Dependency and request types of the thread coordinator.
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { ChildOptions } from '../../runtime/supervision.ts'
 import type { Definitions } from '../definitions.ts'
@@ -9,7 +9,6 @@ import type { PlaceWish } from './place.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import type { Threads } from '../../runtime/threads.ts'
 
-/** What a fleet is made from. */
 export interface FleetParts {
   readonly name: string
   readonly runtime: Runtime
@@ -20,22 +19,21 @@ export interface FleetParts {
   readonly threadHeapMiBMax?: number | undefined
   readonly failpoint?: ((thread: number, step: MoveStep, top: string) => void) | undefined
   readonly entities: EntityKeeper
-  /** Whether its threads act only while the node is told that it may. */
+  /** Whether workers may run actors only while the node holds a lease. */
   readonly isLeased?: boolean | undefined
 }
 
-/** What a root is spawned from. */
 export interface RootRequest {
   readonly definition: ActorDefinition
-  /** Undefined for one that is given a name. */
+  /** Undefined to generate a name. */
   readonly name: string | undefined
   readonly wish: PlaceWish
   readonly options: ChildOptions
   readonly args: readonly unknown[]
-  /** In a cluster: what becomes of it when this node is lost. */
+  /** Cluster only: the policy for the loss of this node. */
   readonly onLoss?: OnLoss | undefined
-  /** In a cluster: whether whoever spawns it where it is already is given the one that is there. */
+  /** Cluster only: spawning an existing root returns that root. */
   readonly isSingleton?: boolean | undefined
-  /** The actor elsewhere with which it ends. */
+  /** Path of a remote actor whose end stops this root. */
   readonly owner?: string | undefined
 }

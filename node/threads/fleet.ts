@@ -1,4 +1,4 @@
-// A fleet: the threads of a node and the roots in them: it spawns, moves, and starts again what a lost thread took along.
+// Coordinates a node's threads: spawns roots, moves them, and respawns them after a thread is lost.
 import { Border, isNode } from '../../transports/link/border.ts'
 import { auditOf } from './bookkeeping.ts'
 import { Crew } from './crew.ts'
@@ -29,11 +29,11 @@ import type { Books, NodeAudit } from './books.ts'
 import type { Calls, MoveOutcome, Notes } from './orders.ts'
 
 export class Fleet {
-  /** How other nodes read this one's numbers. */
+  /** Translates thread ids for other nodes. */
   readonly border: Border = new Border()
-  /** Says whether another node may say something of a sender; all may while this node is alone. */
+  /** Whether a peer may send on behalf of a sender. Allows everything on a standalone node. */
   maySpeak: (node: number, sender: string, sentOnBy: number, to: string) => boolean = () => true
-  /** What comes from other nodes to the node itself. */
+  /** Handles RPCs from other nodes. */
   nodeDesk: Desk | undefined = undefined
   readonly office: HeadOffice
   readonly resident: Resident
@@ -129,14 +129,14 @@ export class Fleet {
     })
   }
 
-  /** Other nodes have a desk of their own: what threads may order is none of their business. */
+  /** Peers get a separate handler, so that they cannot call thread-internal methods. */
   #deskFor({ thread }: Link): Desk {
     if (!isNode(thread)) return this.#desk
-    invariant(this.nodeDesk !== undefined, 'A node was linked to one that is in no cluster')
+    invariant(this.nodeDesk !== undefined, 'A peer was linked to a standalone node')
     return this.nodeDesk
   }
 
-  /** From now on entities are woken in the threads. */
+  /** Switches entity activation to multi-threaded mode. */
   #awakener(keeper: EntityKeeper): FarAwakener<Home> {
     keeper.goFar()
     return awakenerOf({
@@ -160,7 +160,10 @@ export class Fleet {
     return durability === undefined ? undefined : new JournalDesk(durability.journal, isAlive)
   }
 
-  /** Starts the threads and waits until all that serve are ready. @throws {Fault} why one is not */
+  /**
+   * Starts the workers and waits for all but the spare.
+   * @throws {Fault} the startup failure of a worker
+   */
   async open(count: number): Promise<void> {
     await this.crew.open(count)
   }
@@ -170,72 +173,78 @@ export class Fleet {
     return this.#loading.load(file)
   }
 
-  /** Asks a thread, or the main thread itself. */
+  /** Calls a method on a worker, or on the main thread (0). */
   async call<V extends keyof Calls>(
     thread: number,
     verb: V,
     input: Calls[V]['input'],
   ): Promise<Calls[V]['answer']> {
-    // Both ends are this package's: `Calls` says what the answer is.
+    // Both ends run this package, so the response matches `ThreadCalls`.
     const answer =
       thread === 0 ? this.#desk.answer(verb, input) : this.resident.station.call(thread, verb, input)
     return (await answer) as Calls[V]['answer']
   }
 
-  /** Starts a root where it is to be, or where there is most room. @throws {Fault} those of `node.spawn` */
+  /**
+   * Spawns a root on the requested or least loaded thread.
+   * @throws {Fault} those of `node.spawn`
+   */
   spawn(request: RootRequest): Promise<LocalRef> {
     return this.#starts.spawn(request)
   }
 
   /**
-   * Starts a root that is this node's by the word of the cluster: its own node was lost.
+   * Starts a root that the cluster has failed over to this node.
    * @throws {Fault} those of a spawn
    */
   takeOver(order: SpawnOrder): Promise<LocalRef> {
     return this.#starts.takeOver(order)
   }
 
-  /** Moves a root and all below it to another thread. @throws {Fault} those of `Journeys.move` */
+  /**
+   * Moves a root and its descendants to another thread.
+   * @throws {Fault} those of `ThreadMoves.move`
+   */
   move(path: string, slot: number, deadlineMs: number = moveDeadlineMsDefault): Promise<MoveOutcome> {
     return this.journeys.move(path, slot, { deadlineMs })
   }
 
-  /** What all threads have counted. */
+  /** Audits the message counters of all threads. */
   books(): Promise<NodeAudit> {
     const books = (thread: number): Promise<Books> => this.call(thread, 'books', null)
     const slotOf = (thread: number): number => this.slotOf(thread)
     return auditOf({ runtime: this.#parts.runtime, crew: this.crew, slotOf, books })
   }
 
-  /** Sends entities of some shards to sleep in all threads, those that may. */
+  /** Passivates the eligible entities of these shards on all threads. */
   async lull(shards: readonly number[]): Promise<void> {
     const threads = [0, ...this.crew.members.map(({ id }) => id)]
-    // A thread that is lost has nobody awake any more.
+    // A lost thread has no active entities.
     await Promise.all(threads.map((thread) => this.call(thread, 'lull', shards).catch(() => null)))
   }
 
-  /** Ends an entity between two messages, because another node is to have it: what waits for it goes there. */
+  /** Stops an entity between messages and forwards its mailbox to its new node. */
   oust(path: string): void {
     const thread = this.office.homes.get(path)?.thread
     if (thread === 0) this.resident.take('oust', path)
     else if (thread !== undefined) this.resident.station.control(thread, 'oust', path)
   }
 
-  /** From now on actors have turns until then, by the main thread's clock; -Infinity for none at all. The main thread sees to itself. */
+  /** Extends the workers' lease, on the main thread's clock; -Infinity revokes it. The main thread enforces its own. */
   mayActUntil(untilMs: number): void {
     this.#lease.extend(untilMs)
   }
 
-  /** What lives here lives elsewhere from now on, or nowhere. Called before `disown` where the program goes on, and with it what it watches. */
+  /** Converts watches of local actors into remote watches. Call before `disown` if the process keeps running. */
   handWatchesOn(): void {
     this.resident.handWatchesOn()
     this.office.watches.handedOn()
   }
 
-  /** Ends all roots without a last word: they are another node's by now. The threads are replaced. */
+  /** Kills all roots silently, because other nodes now own them, and replaces the workers. */
   disown(): void {
     this.#lease.extend(-Infinity)
-    // The old threads run until they have ended: nobody gives them leave again.
+    // Use a new lease, so that old workers cannot resume before they terminate.
     this.#lease = new LeaseWord()
     for (const entry of this.office.homes.entries()) this.office.homes.release(entry)
     this.resident.disown()
@@ -254,7 +263,10 @@ export class Fleet {
     await this.crew.close()
   }
 
-  /** The thread in which a root is to live. @throws {Fault} those of `place` */
+  /**
+   * Chooses the thread for a root.
+   * @throws {Fault} those of `place`
+   */
   placeFor(path: string, request: Pick<RootRequest, 'definition' | 'wish'>): number {
     return this.#starts.placeFor(path, request)
   }
@@ -263,7 +275,7 @@ export class Fleet {
     return this.crew.slotOf(thread)
   }
 
-  /** A thread that was started for one root goes with it. */
+  /** Retires a dedicated thread once it is empty. */
   #emptied(thread: number): void {
     const member = this.crew.member(thread)
     if (member?.kind === 'dedicated' && !member.isLost) this.crew.retire(member)

@@ -1,4 +1,4 @@
-// The head office: what the main thread knows of all roots of the node, and does for every runtime in it.
+// The main thread's directory of the node's roots. Serves lookups, activation and watches for all threads.
 import { capturedPaths } from '../../runtime/captured.ts'
 import { threadEpochs } from './beyond.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -26,16 +26,16 @@ export class HeadOffice implements Office {
   readonly homes: Homes = new Homes()
   readonly comings: Comings = new Comings()
   readonly decisions: Decisions = new Decisions()
-  /** Who wakes entities; undefined where there are none. */
+  /** The entity activator, if any. */
   sleepers: FarAwakener<Home> | undefined = undefined
-  /** The other nodes; undefined on a node alone. */
+  /** The cluster directory; undefined on a standalone node. */
   beyond: Beyond | undefined = undefined
   readonly #resident: () => Resident
   #wakings = 0
   readonly watches: Watches
   readonly lastExits: LastExits = new LastExits()
 
-  /** @param resident the main thread's own, made after this */
+  /** @param resident returns the main thread's root host, which is constructed later */
   constructor(resident: () => Resident) {
     this.#resident = resident
     this.watches = new Watches({
@@ -57,7 +57,7 @@ export class HeadOffice implements Office {
 
   resolve(path: string, answer: (home: Home | undefined) => void): void {
     if (this.beyond === undefined) this.homes.resolve(path, answer)
-    // Who was on the way to another node when it was asked for has left by the time of the answer.
+    // The root may move to another node before the lookup completes.
     else if (this.homes.under(path) !== undefined)
       this.homes.resolve(path, (home) => {
         if (home === undefined) this.#resolveBeyond(path, answer)
@@ -68,7 +68,7 @@ export class HeadOffice implements Office {
 
   #resolveBeyond(path: string, answer: (home: Home | undefined) => void): void {
     this.beyond?.resolve(path, (home) => {
-      // It may have come here while that was found out.
+      // The root may have moved here during the lookup.
       if (home === undefined) this.homes.resolve(path, answer)
       else answer(home)
     })
@@ -77,28 +77,28 @@ export class HeadOffice implements Office {
   awaken(path: string, waitMs: number, answer: (found: Home | DeadReason | undefined) => void): void {
     if (this.#wakes(path))
       this.sleepers?.awaken(path, waitMs, (found) => {
-        // Another node may have got it while there was no room for it here.
+        // The shard may have moved while the activation waited for capacity.
         if (found === undefined && this.beyond?.keeps(path) === false) this.awaken(path, waitMs, answer)
         else answer(found)
       })
     else if (this.beyond?.lacks(path) === true) answer('entity-unhosted')
     else
       this.resolve(path, (home) => {
-        // This node may have got it, or heard that it is an entity's, while that was found out.
+        // This node may have acquired the shard, or learned of the entity type, during the lookup.
         if (home === undefined && this.#wakes(path)) this.awaken(path, waitMs, answer)
         else answer(home)
       })
   }
 
-  /** Below a root that is no entity, or where nobody sleeps, there is nobody to wake. */
+  /** True for a locally owned entity path that is not below another root. */
   #wakes(path: string): boolean {
     const isHere = this.beyond?.keeps(path) !== false
     return isHere && this.sleepers?.owns(path) === true && (this.homes.under(path)?.top ?? path) === path
   }
 
   /**
-   * The epoch of an entity's next home. In a cluster it is that of its shard: whoever remembers that it lived in another node knows which is
-   * the newer.
+   * The epoch of an entity's next home. In a cluster it derives from the shard's epoch, so it supersedes cached
+   * routes to previous nodes.
    */
   epochFor(path: string): number {
     const { beyond, homes } = this
@@ -114,14 +114,14 @@ export class HeadOffice implements Office {
   }
 
   ended(path: string, exit: Exit): void {
-    // Whether that was an end is known with the answer to its start: see `returned`.
+    // During a respawn, only the spawn response tells an exit from a failed start: see `finishRespawn`.
     if (this.homes.get(path)?.trial === undefined) this.watches.ended(path, exit)
   }
 
   tellEnd(watcher: string, path: string, exit: Exit): void {
     const entry = this.homes.under(watcher)
     if (entry === undefined) this.beyond?.tellEnd(watcher, path, exit)
-    // While it moves its home may change before the word gets there: so the word waits until that is decided.
+    // Wait for any move of the watcher, or the notification could reach its old home.
     entry?.whenSettled(() => {
       if (this.homes.under(watcher) === entry) this.#order(entry.thread, 'hear', { watcher, path, exit })
       else this.tellEnd(watcher, path, exit)
@@ -129,8 +129,8 @@ export class HeadOffice implements Office {
   }
 
   /**
-   * A root lives in another node from now on. Whoever watches it, or somebody below it, goes on watching over this node; whom they watch they
-   * watch from there.
+   * Records that a root has moved to another node. Watches on its subtree continue through this node; the target
+   * re-creates the watches that the subtree holds.
    */
   movedAway(entry: HomeEntry, captured: Captured): void {
     this.homes.release(entry)
@@ -145,18 +145,18 @@ export class HeadOffice implements Office {
     const entry = this.homes.get(top)
     if (entry === undefined || entry.state === 'moving') return
     const { roads } = this.#resident().station
-    // The main thread may remember where another of that name lived: others ask it the way, and follow.
+    // Replace any cached route to a previous root of this name, because other threads follow it.
     roads.moved(entry.home)
     entry.settle()
-    // Other nodes need not be asked any more for what has waited here: a marker of that thread may be among it, without which the root cannot leave.
-    // Who wakes entities answers at once, and with many of them this would look at all for each.
+    // Release messages that wait for a cluster lookup: they may include a flush marker that the root needs before it
+    // can move. Entities skip this, because the activator responds directly and the scan would be quadratic.
     if (!entry.isEntity) roads.placed(top)
   }
 
   gone({ top, thread, epoch }: Home, exit: Exit): void {
     const entry = this.homes.get(top)
     if (entry === undefined) return
-    // A root that has ended in the target of its move has moved, though its end is known before the move is.
+    // An exit reported by the move's target implies that the move committed.
     if (thread === entry.move?.target && epoch === entry.epoch + 1)
       this.homes.change(entry, entry.epoch, thread)
     if (entry.epoch !== epoch || entry.thread !== thread) return
@@ -167,7 +167,7 @@ export class HeadOffice implements Office {
     }
   }
 
-  /** The trial of a root is over: it lives again, or has ended since, or was released because others are to try. */
+  /** Finishes a respawn attempt: the root is running, has ended since, or was released for another node to try. */
   returned(entry: HomeEntry): void {
     const { top, trial } = entry
     const isHere = this.homes.get(top) === entry
@@ -177,12 +177,11 @@ export class HeadOffice implements Office {
       this.#leave(entry, trial.exit)
       return
     }
-    // If nobody ever succeeds, that is how it has ended.
+    // This is the final exit unless a later attempt succeeds.
     if (trial?.exit !== undefined) this.lastExits.note(top, trial.exit)
     this.watches.observeAnew(top)
   }
 
-  /** Takes what another thread tells. */
   note(verb: string, input: unknown): void {
     switch (verb) {
       case 'watch': {
@@ -213,7 +212,7 @@ export class HeadOffice implements Office {
     }
   }
 
-  /** A root is not started again. Why not is an event here: there is no thread any more to tell it. */
+  /** Ends a root without respawning it. Emits the failure here, since its thread is gone. */
   ends(entry: HomeEntry, exit: Exit): void {
     const { events } = this.#resident().station.runtime.host
     const { cause, fault } = exit
@@ -221,10 +220,10 @@ export class HeadOffice implements Office {
       events.emit('failed', { path: entry.top }, Fault.from(fault))
     const isBelow = (path: string): boolean => path !== entry.top && this.homes.under(path) === entry
     const below = this.watches.watched(isBelow)
-    // Threads may have been told that it is there, though its start has failed then.
+    // Threads may have cached its home before the start failed.
     const wasSeen = entry.trial !== undefined
     entry.trial = undefined
-    // Before it is forgotten: who asks for one below it then finds that nobody was ever there.
+    // Notify before releasing the home; afterwards its descendants would resolve as never-existed.
     this.ended(entry.top, exit)
     for (const path of below) this.ended(path, NODE_LOST)
     if (wasSeen) this.#leave(entry, exit)
@@ -238,12 +237,12 @@ export class HeadOffice implements Office {
   }
 
   #release(entry: HomeEntry, exit: Exit): void {
-    // An entity sleeps, and whoever watches it wakes it.
+    // Entities have no last exit: watching one reactivates it.
     if (!entry.isEntity) this.lastExits.note(entry.top, exit)
     this.homes.release(entry, exit)
   }
 
-  /** Gives an order to a thread, which may be the main one. */
+  /** Sends a notification to a worker or to the main thread. */
   #order<V extends WatchOrder>(thread: number, verb: V, input: Notes[V]): void {
     const resident = this.#resident()
     if (thread === 0) resident.take(verb, input)

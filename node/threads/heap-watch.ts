@@ -1,20 +1,20 @@
-// A heap watch: gives up a thread whose heap has outgrown its bound, before V8 gives up the whole process.
+// Terminates a thread that exceeds its heap limit before V8 aborts the whole process.
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 
-/** What V8's own limit lies above the bound, in MiB: there it ends the process if what it cannot place is one large piece. */
+/** Margin between our limit and V8's, at which one large failed allocation aborts the process. */
 export const headroomMiB = 2_048
-/** Beyond the bound by so much, in MiB, nobody is asked any more. */
+/** A heap this far over its limit is terminated without trying garbage collection. */
 export const excessMiBMax = 256
-/** Between two looks at the memory of the process while it grows. */
+/** Polling interval while process memory grows. */
 export const lookMs = 50
-/** While it does not: in this time nobody takes as much as V8 is left above the bound. */
+/** Polling interval otherwise; too short for a thread to use up the headroom. */
 export const calmLookMs = 200
-/** What the process must have grown by since the last look at all heaps, in MiB, to look at them again. */
+/** Process growth that triggers a check of all heaps. */
 export const growthMiBMin = 16
-/** How long a thread may take to collect its garbage when it is asked to. */
+/** Timeout for a requested garbage collection. */
 export const collectMsMax = 1_000
 
-/** What a heap holds, with its garbage and with the buffers that belong to its objects, of the statistics that V8 gives. */
+/** Heap usage, including garbage and external buffers. */
 export function usedMiB(statistics: {
   readonly used_heap_size: number
   readonly external_memory: number
@@ -27,33 +27,33 @@ export interface WatchedHeap {
   readonly mibMax: number
   /** See `usedMiB`; undefined if the thread is gone. */
   usedMiB(): Promise<number | undefined>
-  /** Asks the thread to collect its garbage and to say what is left: see `collected`. It answers when it turns. */
+  /** Requests a garbage collection. The thread reports through `collected` on its next turn. */
   collect(): void
-  /** It is beyond its bound. May be called again. */
+  /** Called, possibly repeatedly, when the heap exceeds its limit. */
   full(): void
 }
 
 interface Look {
   /** When the thread was asked to collect. */
   askedMs: number | undefined
-  /** A thread that is stuck in native code does not say what its heap holds. */
+  /** A query is pending. A thread stuck in native code never responds. */
   isUnderWay: boolean
 }
 
 /**
- * Garbage counts only for a thread that does not turn: one that does is asked to collect it first. A thread that asks for gigabytes at once,
- * between two looks, can still end the process.
+ * A responsive thread gets to collect garbage before it is terminated. Allocating gigabytes between two polls can
+ * still abort the process.
  */
 export class HeapWatch {
   readonly #clock: Clock
   readonly #processMiB: () => number
   readonly #heaps = new Map<WatchedHeap, Look>()
   #alarm: Alarm | undefined = undefined
-  /** The least that the process has held since the last look at all heaps. */
+  /** Minimum process memory since all heaps were last checked. */
   #leastMiB = 0
   #isCalm = false
 
-  /** @param processMiB what the process holds of the machine's memory */
+  /** @param processMiB returns the resident set size */
   constructor(clock: Clock, processMiB: () => number) {
     this.#clock = clock
     this.#processMiB = processMiB
@@ -87,7 +87,7 @@ export class HeapWatch {
     })
   }
 
-  /** To ask a thread costs it a wake-up; to ask the system is cheap. */
+  /** Checks process memory first, because querying a thread wakes it. */
   #lookAtAll(): void {
     const processMiB = this.#processNow()
     this.#leastMiB = Math.min(this.#leastMiB, processMiB)
@@ -99,7 +99,7 @@ export class HeapWatch {
     }
   }
 
-  /** A process that may open no file cannot tell: then all heaps are looked at. */
+  /** Reading the RSS fails when file descriptors run out; all heaps are then checked. */
   #processNow(): number {
     try {
       return this.#processMiB()

@@ -1,4 +1,4 @@
-// Homes: the node's table of where each root lives; the main thread's word on it is final.
+// The authoritative table of which thread hosts each root, kept on the main thread.
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { upwards } from '../../runtime/path.ts'
@@ -15,9 +15,9 @@ import type { SpawnOrder } from './spawn-order.ts'
  */
 export type HomeState = 'starting' | 'settled' | 'moving' | 'returning'
 
-/** A start that is tried again where it fails. */
+/** A start that is retried on failure. */
 export interface Trial {
-  /** How the life has ended already that began with it. Whether that was an end, or the start has failed, only its answer says. */
+  /** An exit reported during the attempt. Only the spawn response tells whether the start itself failed. */
   exit: Exit | undefined
 }
 
@@ -28,21 +28,20 @@ export class HomeEntry {
   thread: number
   epoch: number
   state: HomeState = 'starting'
-  /** Whoever spawned it has it. Before, its loss is a spawn that has failed, and it does not come back. */
+  /** The spawn has completed. Before that, a thread loss fails the spawn and the root is not respawned. */
   hasStarted = false
-  /** Whether this node has it from one that was lost: it is tried again until it has started, and nobody else may have the name meanwhile. */
+  /** Failed over from a lost node: the start is retried and the name stays reserved. */
   isInherited = false
-  /** While it is started again after the loss of its thread, or of its node. */
+  /** Set while it respawns after a thread or node loss. */
   trial: Trial | undefined = undefined
-  /** Whether it comes back when its thread is lost. */
+  /** Determines whether it respawns after a thread loss. */
   restart: RestartType = 'transient'
-  /** The cluster's epoch of its home, of one that was born without a name and got one later. */
+  /** Cluster epoch of an anonymous root that was registered later. */
   claimed: number | undefined = undefined
-  /** The move that is under way. */
+  /** The move in progress. */
   move: MoveOrder | undefined = undefined
   /** When it was moved last, by the main thread's clock. */
   movedMs: number | undefined = undefined
-  /** What is remembered of the threads that were lost with it. */
   losses: LossRecord = { losses: [], strikes: [] }
   /** Called once, when it is settled or gone. */
   readonly #waiting: (() => void)[] = []
@@ -60,7 +59,7 @@ export class HomeEntry {
     return { top: this.top, thread: this.thread, epoch: this.epoch }
   }
 
-  /** It is woken by a message, and so comes back by itself only then. */
+  /** Entities are reactivated by their next message instead of being respawned. */
   get isEntity(): boolean {
     return this.order.idleMs !== undefined
   }
@@ -103,10 +102,10 @@ export class Homes {
   /** Called when a root has no home any more. */
   ended: (entry: HomeEntry) => void = () => undefined
   readonly #counts = new Map<number, number>()
-  /** The roots whose paths go on after a beginning, by that beginning: `bank` has `bank/ada`. */
+  /** Root paths by prefix: `bank` maps to `bank/ada`. */
   readonly #below = new Map<string, Set<string>>()
 
-  /** Higher than any epoch given so far: whoever remembers another root of the same path knows which is the newer. */
+  /** Higher than all earlier epochs, so a new home supersedes cached routes for the same path. */
   get nextEpoch(): number {
     return this.#lastEpoch + 1
   }
@@ -139,7 +138,7 @@ export class Homes {
     return entry
   }
 
-  /** The root has ended; whoever waits to hear where it lives hears that nobody does. */
+  /** Removes a root and resumes the lookups that wait for it. */
   release(entry: HomeEntry, exit?: Exit): void {
     if (this.#entries.get(entry.top) !== entry) return
     this.#entries.delete(entry.top)
@@ -155,12 +154,12 @@ export class Homes {
     entry.settle()
   }
 
-  /** The root under which a path lies: the longest one that begins it. */
+  /** The root with the longest path that is a prefix of `path`. */
   under(path: string): HomeEntry | undefined {
     return upwards(path, (top) => this.#entries.get(top))
   }
 
-  /** Says where a path leads, once the root under which it lies has a home. */
+  /** Resolves a path, waiting until its root has a home. */
   resolve(path: string, answer: (home: Home | undefined) => void): void {
     const entry = this.under(path)
     if (entry === undefined) answer(undefined)
@@ -168,12 +167,12 @@ export class Homes {
     else entry.whenSettled(() => this.resolve(path, answer))
   }
 
-  /** A root that moves may wait for a marker that asks for it here: until it has left its old home leads on. */
+  /** A moving root resolves to its old home: it may be waiting for a flush marker that needs this lookup. */
   #isThere({ state, thread }: HomeEntry): boolean {
     return state === 'settled' || (state === 'moving' && this.isRunning(thread))
   }
 
-  /** The roots whose paths begin with this path, and those with whose paths it begins; all of them share a thread. */
+  /** Roots whose path is a prefix or an extension of this path. They all share a thread. */
   kinOf(path: string): HomeEntry[] {
     const above = beginningsOf(path).flatMap((beginning) => this.#entries.get(beginning) ?? [])
     const below = [...(this.#below.get(path) ?? [])].flatMap((top) => this.#entries.get(top) ?? [])
@@ -184,17 +183,17 @@ export class Homes {
     return [...this.#entries.values()].filter((entry) => entry.thread === thread)
   }
 
-  /** Gives a root its next home after a move, unless its epoch says that it has another one by now. */
+  /** Applies a move, unless the epoch is stale. */
   change(entry: HomeEntry, from: number, to: number): boolean {
     if (this.#entries.get(entry.top) !== entry || entry.epoch !== from) return false
-    invariant(to >= 0, 'A root was given a home in no thread')
+    invariant(to >= 0, 'A root was assigned an invalid thread')
     this.rehome(entry, to)
-    // Nobody moves before it has started, whatever is known of that.
+    // A move implies that the root has started.
     entry.hasStarted = true
     return true
   }
 
-  /** Gives a root a new home, whatever it had before. */
+  /** Assigns a new home unconditionally. */
   rehome(entry: HomeEntry, to: number): void {
     this.#count(entry.thread, -1)
     this.#count(to, 1)
@@ -216,7 +215,6 @@ export class Homes {
   }
 }
 
-/** The fault of whoever wants a name that somebody has. */
 export function nameTaken(path: string): Fault {
   return new Fault('name-taken', `Cannot spawn "${path}": an actor lives there already`, {
     hint: 'Choose another name, or stop the one that lives there and wait for its end.',

@@ -1,4 +1,4 @@
-// Inquiries: what threads ask that only the main one can say: who lives where, who is woken, what is in the journal, what other nodes do.
+// Handles the RPCs that only the main thread serves: lookups, activation, remote spawns and the journal.
 import type { Border } from '../../transports/link/border.ts'
 import type { Calls } from './orders.ts'
 import type { HeadOffice } from './head-office.ts'
@@ -21,7 +21,7 @@ export class Inquiries {
     this.#parts = parts
   }
 
-  /** @returns undefined for what is none of them */
+  /** @returns undefined for any other method */
   answer(thread: number, verb: string, input: unknown): Promise<unknown> | undefined {
     const { office, host, journal } = this.#parts
     if (verb === 'resolve')
@@ -41,7 +41,7 @@ export class Inquiries {
     )
   }
 
-  /** As a thread has to read it: to it other nodes are behind the main one. */
+  /** Translates a home for a worker, which reaches other nodes through the main thread. */
   #homeFor(thread: number, home: Home | undefined): Home | null {
     return home === undefined ? null : this.#parts.border.homeOut(home, thread)
   }

@@ -1,18 +1,18 @@
-// A journal's desk: gives the other threads of the node their part in its journal.
+// Serves journal requests from worker threads.
 import { appendsOf, BatchBuilder, recordOverheadBytes } from './record-batch.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type { Journal, JournalRecord } from '../../runtime/journal.ts'
 import type { Calls } from './orders.ts'
 import type { RecordBatch } from './record-batch.ts'
 
-/** Bytes of records in one answer, unless the first one alone has more. */
+/** Maximum bytes per response. A single record may exceed it. */
 export const journalPageBytesMax = 4_194_304
-/** Records in one answer. */
+/** Maximum records per response. */
 export const journalPageRecordsMax = 1_000
-/** Owners in other threads that are remembered, to be let go with their thread. */
+/** Maximum worker claims tracked for release when their thread is lost. */
 export const farOwnersMax = 1_000_000
 
-/** Who may append in the name of an actor, and in which thread that was last known to be. */
+/** A claim and the last known thread of its holder. */
 interface Owner {
   readonly epoch: number
   thread: number
@@ -29,7 +29,10 @@ export class JournalDesk {
     this.#isAlive = isAlive
   }
 
-  /** Answers a call; undefined of one that is not about the journal. Inputs come from threads of this node, so they are what `Calls` says. */
+  /**
+   * Returns undefined for non-journal methods. Inputs come from local threads and are trusted to match
+   * `ThreadCalls`.
+   */
   answer(thread: number, verb: string, input: unknown): Promise<unknown> | undefined {
     switch (verb) {
       case 'journal-append':
@@ -58,7 +61,10 @@ export class JournalDesk {
     this.#journal.release(id, epoch)
   }
 
-  /** A thread runs no more. @param homeOf in which thread an actor lives now: one that has moved away is still the owner */
+  /**
+   * Releases a lost thread's claims.
+   * @param homeOf an actor's current thread; an actor that has moved keeps its claim
+   */
   threadLost(thread: number, homeOf: (id: string) => number | undefined): void {
     for (const [id, owner] of this.#owners) {
       if (owner.thread !== thread) continue
@@ -72,7 +78,7 @@ export class JournalDesk {
     const faults: (Fault | null)[] = appends.map(() => null)
     let left = appends.length
     return new Promise((resolve) => {
-      // Those of different actors may end in another order.
+      // Appends of different actors may complete out of order.
       for (const [place, append] of appends.entries())
         this.#journal.append(append, (fault) => {
           faults[place] = fault ?? null
@@ -82,7 +88,7 @@ export class JournalDesk {
     })
   }
 
-  /** Answers with the first records; the rest is read when it is asked for, so that it never lies here. */
+  /** Returns only the first page. The client fetches the rest, so nothing is buffered here. */
   async #recover(
     thread: number,
     { id, epoch }: Calls['journal-recover']['input'],
@@ -99,7 +105,7 @@ export class JournalDesk {
 
   #own(id: string, owner: Owner): void {
     const last = this.#owners.get(id)
-    // Two may claim at once, and the higher one is heard first.
+    // Concurrent claims may complete out of order; keep the higher epoch.
     if (last !== undefined && last.epoch > owner.epoch) return
     if (last === undefined && this.#owners.size >= farOwnersMax) {
       const [oldest = id] = this.#owners.keys()
@@ -108,7 +114,7 @@ export class JournalDesk {
     this.#owners.set(id, owner)
   }
 
-  /** Leaves out the first ones, which are known: a snapshot has the number of its commit. */
+  /** `skip` omits records already read, since a snapshot shares its commit's sequence number. */
   async #read({ id, fromSeq, countMax, skip }: Calls['journal-read']['input']): Promise<RecordBatch> {
     const page = new BatchBuilder()
     const most = Math.min(countMax, journalPageRecordsMax)

@@ -1,4 +1,4 @@
-// Journeys: moves of roots between the threads of a node, from the wish to the word that decides them.
+// Validates and coordinates moves of roots between the threads of a node.
 import { NODE_LOST } from '../../runtime/exit.ts'
 import {
   actorUnknown,
@@ -18,16 +18,15 @@ import type { HomeEntry } from './homes.ts'
 import type { MoveOrder, MoveOutcome } from './orders.ts'
 import type { Returns } from './returns.ts'
 
-/** How long handlers of a moving actor may run on unless somebody says otherwise, in milliseconds. */
+/** Default time that a move waits for running handlers. */
 export const moveDeadlineMsDefault = 5_000
 
-/** Where a root is to go: to another node, to a thread, or to a thread of another node. From there a signal takes it back until that is decided. */
+/** The target of a move: a node, a thread, or both. `signal` cancels a node move until it commits. */
 export type MoveWish = { readonly deadlineMs?: number } & (
   | { readonly node: string; readonly thread?: number; readonly signal?: CancelSignal }
   | { readonly node?: undefined; readonly thread: number }
 )
 
-/** What journeys are made from. */
 export interface JourneyParts {
   readonly office: HeadOffice
   readonly crew: Crew
@@ -37,10 +36,8 @@ export interface JourneyParts {
   leave(thread: number, order: MoveOrder): Promise<MoveOutcome>
 }
 
-/** How a root moves: see `MoveOrder`. */
 export type MoveManner = Pick<MoveOrder, 'deadlineMs' | 'isPassing'>
 
-/** Which root would go, and to which thread. */
 export interface Journey {
   readonly entry: HomeEntry
   readonly target: number
@@ -73,7 +70,7 @@ export class Journeys {
       office.homes.change(entry, order.home.epoch, target)
       return outcome
     } catch (error) {
-      // Whatever went wrong: the word alone says where the root lives.
+      // After any error, only the commit flag determines the root's home.
       if (office.decisions.abort(order) === 'committed') office.homes.change(entry, order.home.epoch, target)
       throw error
     } finally {
@@ -95,7 +92,10 @@ export class Journeys {
     return { entry, target }
   }
 
-  /** A root that may go, as far as its home tells. @throws {Fault} `actor-unknown` `move-refused` */
+  /**
+   * Returns the root's entry if its home state allows a move.
+   * @throws {Fault} `actor-unknown` `move-refused`
+   */
   movable(path: string): HomeEntry {
     const { homes } = this.#parts.office
     const entry = homes.get(path)
@@ -116,6 +116,6 @@ export class Journeys {
     if (office.homes.get(entry.top) !== entry) return
     if (entry.thread === 0 || crew.member(entry.thread) !== undefined) entry.settle()
     else if (entry.isEntity) office.ends(entry, NODE_LOST)
-    else void returns.take([entry], { kind: 'shared', slot: 0 }, threadLost(entry.thread, 'go on'))
+    else void returns.take([entry], { kind: 'shared', slot: 0 }, threadLost(entry.thread, 'continue'))
   }
 }

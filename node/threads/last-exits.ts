@@ -1,11 +1,11 @@
-// Last exits: how the latest roots of a node have ended, in whatever thread; whoever begins to watch one too late hears it from here.
+// A bounded cache of recent root exits, for watchers that subscribe late.
 import type { Exit } from '../../runtime/exit.ts'
 
-/** Roots whose end is remembered. */
+/** Maximum cached exits. */
 export const exitsKeptMax = 1_024
 
 export class LastExits {
-  /** By the path, the oldest first. */
+  /** By path, oldest first. */
   readonly #exits = new Map<string, Exit>()
 
   at(top: string): Exit | undefined {
@@ -19,12 +19,12 @@ export class LastExits {
     if (this.#exits.size > exitsKeptMax && oldest !== undefined) this.#exits.delete(oldest)
   }
 
-  /** Another one begins under that path. */
+  /** Called when a new root takes the path. */
   forget(top: string): void {
     this.#exits.delete(top)
   }
 
-  /** Others have gone on with the lives of this node: how somebody ended in them says nothing. */
+  /** Called when other nodes have taken over the roots, which makes local exits stale. */
   clear(): void {
     this.#exits.clear()
   }

@@ -1,8 +1,8 @@
-// A lease word: until when the actors of a node may act, written by the main thread and read by each other one before its turns.
+// The node's lease expiry in shared memory. The main thread writes it; workers check it before each turn.
 import type { Clock } from '../../runtime/clock.ts'
 import type { Runnable, Scheduler } from '../../runtime/scheduler.ts'
 
-/** Between two looks of a thread that may not act whether it may again, in milliseconds: about a heartbeat's fifth. */
+/** How often a frozen worker checks for renewal: about a fifth of a heartbeat. */
 export const leaseLookMs = 20
 
 const state = 0
@@ -10,19 +10,19 @@ const until = 1
 const states = { never: 0, until: 1 } as const
 
 /**
- * No word has to arrive for a thread to stop: it reads the time itself, so that one whose process was stopped finds on waking that its time is
- * over. The time is that of the main thread's clock in whole milliseconds, of which the lowest 32 bits are kept: a process that was stopped for
- * 24.8 days to the second would be mistaken.
+ * Workers check the clock themselves, so a suspended process sees the expiry on resume without any message. The
+ * expiry is the low 32 bits of the main thread's clock in milliseconds; the comparison wraps after a suspension of
+ * 24.8 days.
  */
 export class LeaseWord {
   readonly words: Int32Array
 
-  /** @param words those of another thread; new ones say no */
+  /** @param words an existing shared array; a new lease starts revoked */
   constructor(words: Int32Array = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT))) {
     this.words = words
   }
 
-  /** @param untilMs by the main thread's clock; -Infinity for not now */
+  /** @param untilMs on the main thread's clock; -Infinity revokes the lease */
   extend(untilMs: number): void {
     if (untilMs === -Infinity) {
       Atomics.store(this.words, state, states.never)
@@ -39,7 +39,7 @@ export class LeaseWord {
   }
 }
 
-/** Freezes a thread whenever the word says no, and thaws it once it says yes again. */
+/** Freezes the scheduler when the lease expires and resumes it on renewal. */
 export function obeyLease<R extends Runnable>(
   word: LeaseWord,
   scheduler: Scheduler<R>,

@@ -1,4 +1,4 @@
-// Loading: modules that all threads of a node import before any actor of them can be spawned.
+// Loads modules on all threads before their definitions can be spawned.
 import { Fault } from '../../runtime/fault.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Crew, Member } from './crew.ts'
@@ -16,7 +16,7 @@ export class Loading {
   /** The modules that all threads have loaded. */
   readonly #hosted: Set<string>
 
-  /** Made before the threads start: they begin with what is loaded here. */
+  /** Construct before the workers start: they begin with the modules already loaded here. */
   constructor(parts: LoadingParts) {
     this.#parts = parts
     this.#hosted = new Set(parts.definitions.sources())
@@ -31,9 +31,8 @@ export class Loading {
   }
 
   /**
-   * Imports a module here and in all threads. What a thread has loaded when another one refuses is of no use, and does no harm: it can be
-   * loaded again.
-   * @throws {Fault} those of `Definitions.load`, here or of the first thread that refuses, with its slot
+   * Imports a module on all threads. A partial failure is harmless and can be retried.
+   * @throws {Fault} the first fault of `Definitions.load`, naming the thread
    */
   async load(file: string): Promise<string[]> {
     const prepared = await this.#parts.definitions.prepare(file)
@@ -42,14 +41,14 @@ export class Loading {
     return names
   }
 
-  /** Keeps the definitions at the end, so that nothing can be spawned that some thread does not have. */
+  /** Registers the definitions last, so that none can be spawned before every thread has it. */
   async #loadEverywhere(prepared: Prepared): Promise<string[]> {
     const { crew, load } = this.#parts
     const done = new Set<number>()
     for (;;) {
       const missing = crew.members.filter(({ id, isLost }) => !isLost && !done.has(id))
       if (missing.length === 0) return prepared.keep()
-      // Others may have come up when these have loaded.
+      // Loop, because new workers may start meanwhile.
       await Promise.all(missing.map((member) => loadIn(member, () => load(member.id, prepared.url))))
       for (const { id } of missing) done.add(id)
     }
@@ -61,7 +60,7 @@ async function loadIn({ slot }: Member, load: () => Promise<unknown>): Promise<v
     await load()
   } catch (error) {
     const fault = Fault.wrap(error, 'file-unloadable', 'Cannot load a file')
-    // Another one takes its place, and is asked then.
+    // Its replacement loads the module in the next round.
     if (fault.code === 'thread-lost') return
     const where = slot === 0 ? 'the spare thread' : `thread ${slot}`
     throw Fault.from({ ...fault.toJSON(), message: `${fault.message}, in ${where}` })

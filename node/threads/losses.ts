@@ -1,4 +1,4 @@
-// Losses: what a thread that runs no more takes along, and what becomes of it. Its roots come back elsewhere, have left in time, or end.
+// Handles the loss of a thread: settles its moves, notifies the other threads, and respawns or ends its roots.
 import { NODE_LOST } from '../../runtime/exit.ts'
 import type { Crew, Member } from './crew.ts'
 import type { Fault } from '../../runtime/fault.ts'
@@ -17,7 +17,7 @@ export interface LossParts {
   readonly returns: Returns
   /** Undefined on a node without a journal. */
   readonly journal: JournalDesk | undefined
-  /** Nobody comes back to a node that ends. */
+  /** Roots are not respawned during shutdown. */
   readonly isStopping: () => boolean
 }
 
@@ -28,7 +28,7 @@ export class Losses {
     this.#parts = parts
   }
 
-  /** A thread is dead, or will be: nobody is to be sent there any more. The thread's own end tells why. */
+  /** Stops resolving roots to a dying thread. Its exit supplies the reason. */
   expect(thread: number): void {
     const { crew, office } = this.#parts
     for (const entry of office.homes.on(thread)) if (entry.state === 'settled') entry.state = 'returning'
@@ -36,20 +36,20 @@ export class Losses {
     if (member !== undefined) crew.expectEnd(member)
   }
 
-  /** A thread has ended. Resolves once its roots live again, or have ended. */
+  /** Resolves once all roots of the lost thread have respawned or ended. */
   async take(member: Member, why: Fault): Promise<void> {
     const { host, office, crew, returns } = this.#parts
     host.events.emit('thread-lost', { path: `thread ${member.slot}` }, why)
     const entries = this.#sort(member)
     this.#tell(member)
-    // Those on their way are seen to by their moves.
+    // Moving roots are handled when their move finishes.
     const staying = entries.filter(({ move }) => move === undefined)
     if (this.#parts.isStopping()) {
       for (const entry of entries) office.ends(entry, NODE_LOST)
       return
     }
     crew.replace(member)
-    // Their next message wakes them, and there are threads for that again.
+    // Entities are reactivated by their next message.
     for (const entry of staying) if (entry.isEntity) office.ends(entry, NODE_LOST)
     await returns.take(
       staying.filter(({ isEntity }) => !isEntity),
@@ -58,7 +58,7 @@ export class Losses {
     )
   }
 
-  /** Those whose home the thread was to its end. */
+  /** The roots still hosted on the thread when it was lost. */
   #sort(member: Member): HomeEntry[] {
     const { homes, watches } = this.#parts.office
     const { placed = [], starting = [] } = Object.groupBy(homes.on(member.id), (entry) =>
@@ -72,7 +72,7 @@ export class Losses {
     return entries
   }
 
-  /** Whoever may wait for its answer. */
+  /** Notifies everything that may be waiting for the thread. */
   #tell({ id }: Member): void {
     const { crew, journal, office, resident } = this.#parts
     for (const other of crew.members) resident.station.control(other.id, 'lost', id)
@@ -80,7 +80,7 @@ export class Losses {
     journal?.threadLost(id, (path) => office.homes.under(path)?.thread)
   }
 
-  /** A move that was decided before its source died is a move. */
+  /** A move that committed before its source died stays committed. */
   #hasLeft(entry: HomeEntry): boolean {
     const { decisions, homes } = this.#parts.office
     const { move } = entry
@@ -90,7 +90,7 @@ export class Losses {
   }
 }
 
-/** Of a root that has not started whoever spawns it hears of the loss, as the fault of that call; nobody has spawned what a lost node has left. */
+/** A root that is still starting fails its spawn call instead. An inherited root has no such caller. */
 function comesBack({ hasStarted, isInherited, move }: HomeEntry): boolean {
   return hasStarted || isInherited || move !== undefined
 }

@@ -1,23 +1,23 @@
-// A lost thread: the fault for each way in which a thread can end while the node goes on.
+// Faults for each way in which a worker thread can be lost.
 import { Fault } from '../../runtime/fault.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
 import { stackHead } from '../verbs/stack-head.ts'
 
-/** Something was thrown where nobody waited: in a timer, in an event handler, in a promise that nobody awaits. */
+/** An uncaught exception or unhandled rejection. */
 export function crashedFault(thread: number, thrown: unknown): Fault {
   const { name, message } = describeThrown(thrown)
   const what = message === '' ? name : `${name}: ${message}`
-  return new Fault('thread-crashed', `Cannot go on with thread ${thread}: it threw ${what}`, {
-    hint: 'Mend the code that threw: outside of a handler there is no supervisor to catch it.',
+  return new Fault('thread-crashed', `Cannot continue thread ${thread}: it threw ${what}`, {
+    hint: 'Fix the code that threw: supervisors do not catch errors outside handlers.',
     details: { thread, name, message, stack: stackHead(thrown) },
     cause: thrown,
   })
 }
 
-/** It left by itself: `process.exit`, or nothing kept it alive. */
+/** The thread called `process.exit` or its event loop emptied. */
 export function exitedFault(thread: number, exitCode: number): Fault {
-  return new Fault('thread-exited', `Cannot go on with thread ${thread}: it exited with code ${exitCode}`, {
-    hint: 'Call process.exit on no thread: to end an actor, use self.stop.',
+  return new Fault('thread-exited', `Cannot continue thread ${thread}: it exited with code ${exitCode}`, {
+    hint: 'Do not call process.exit in a thread; use self.stop to end an actor.',
     details: { thread, exitCode },
   })
 }
@@ -25,18 +25,17 @@ export function exitedFault(thread: number, exitCode: number): Fault {
 export function memoryFullFault(thread: number, heapMiBMax: number): Fault {
   return new Fault(
     'thread-memory-full',
-    `Cannot go on with thread ${thread}: its heap outgrew the ${heapMiBMax} MiB it may have`,
+    `Cannot continue thread ${thread}: its heap exceeded the limit of ${heapMiBMax} MiB`,
     {
-      hint: 'Look for an actor whose state or mailbox grows without end, or give threads more heap.',
+      hint: 'Look for an actor with unbounded state or mailbox growth, or raise the heap limit.',
       details: { thread, heapMiBMax },
     },
   )
 }
 
-/** The node itself has ended it. */
 export function terminatedFault(thread: number): Fault {
-  return new Fault('thread-terminated', `Cannot go on with thread ${thread}: the node has ended it`, {
-    hint: 'Read the event before this one: it says why the node gave the thread up.',
+  return new Fault('thread-terminated', `Cannot continue thread ${thread}: the node terminated it`, {
+    hint: 'See the preceding event for the reason.',
     details: { thread },
   })
 }

@@ -1,4 +1,4 @@
-// A move's context: what those who stay do for a root that goes, and what a runtime does for one that comes.
+// Builds the capture and restore contexts that reconnect watches, asks and refs across a move.
 import { Far } from '../../runtime/far.ts'
 import { refAt } from '../../runtime/ref.ts'
 import type { CaptureContext } from '../../runtime/capture.ts'
@@ -6,7 +6,7 @@ import type { Origin } from '../../runtime/envelope.ts'
 import type { RestoreContext } from '../../runtime/furnish.ts'
 import type { Resident } from './resident.ts'
 
-/** @param originOf plain data by which the reply to an ask will find whoever waits */
+/** @param originOf serializes the reply address of a pending ask */
 export function captureContextOf(resident: Resident, originOf: (origin: Origin) => unknown): CaptureContext {
   const { host } = resident.station.runtime
   return {
@@ -23,7 +23,7 @@ export function captureContextOf(resident: Resident, originOf: (origin: Origin) 
   }
 }
 
-/** @param originOf makes of that data what the reply is given to */
+/** @param originOf deserializes that reply address */
 export function restoreContextOf(resident: Resident, originOf: (data: unknown) => Origin): RestoreContext {
   const { definitions } = resident
   const { host } = resident.station.runtime

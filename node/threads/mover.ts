@@ -1,4 +1,4 @@
-// A mover: takes roots out of one runtime and into another, so that at every instant exactly one of the two has them.
+// The source and target sides of a thread move. Exactly one of them owns the root at any time.
 import { dataFlaw, pinFlaw } from '../../runtime/capture-flaw.ts'
 import type { Ask } from '../../runtime/ask.ts'
 import { busy, halting, starting } from '../../runtime/cell-flags.ts'
@@ -33,7 +33,7 @@ export const moveSteps = [
 
 export type MoveStep = (typeof moveSteps)[number]
 
-/** What moves along of an ask. */
+/** The serialized reply address of a pending ask. */
 interface CapturedAsk {
   readonly thread: number
   readonly id: number
@@ -47,7 +47,7 @@ export class Mover {
   readonly #failpoint: ((step: MoveStep, top: string) => void) | undefined
   readonly #uprooting: Uprooting
 
-  /** @param failpoint called at each step of each move; what it throws ends the move's code there, as the death of the thread would */
+  /** @param failpoint called at each step; throwing simulates the death of the thread */
   constructor(
     resident: Resident,
     decisions: Decisions,
@@ -60,7 +60,7 @@ export class Mover {
   }
 
   /**
-   * Moves a root away. Before the move is decided it stays, whatever happens.
+   * Moves a root to another thread. On any failure before the commit it stays here.
    * @throws {Fault} `move-refused` `state-unmovable` `move-busy` `actor-unknown`, and what the target refuses with
    */
   async leave(order: MoveOrder): Promise<MoveOutcome> {
@@ -69,7 +69,7 @@ export class Mover {
     if (!station.roads.links.has(order.target))
       await within(station.runtime.host, arriveMsMax, station.reach(order.target))
     const root = rootAt(station, order.home)
-    // An actor at rest is captured in this turn, and the codec finds its flaws. Where a handler runs they are looked for before the pause.
+    // An idle actor is captured in this turn and validated by the codec. Validate a busy one before pausing it.
     const flaw = pinFlaw(root) ?? (isAtRest(root) ? undefined : dataFlaw(root))
     if (flaw !== undefined) throw flaw
     const { clock } = root.host
@@ -78,7 +78,7 @@ export class Mover {
     const departure = await this.#uprooting.uproot(root, order, context)
     try {
       const arrival = station.call(order.target, 'arrive', { order, captured: departure.captured })
-      // Whoever has given up before that comes does not hear of it.
+      // Ignore a rejection that arrives after the timeout.
       arrival.catch(() => undefined)
       station.hurry(order.target)
       this.#failpoint?.('sent', order.home.top)
@@ -92,7 +92,7 @@ export class Mover {
     return { actors: departure.captured.cells.length, pausedMs: clock.now() - startMs }
   }
 
-  /** Takes a root in. The shared word decides: until then the root does nothing here, from then on it lives here. */
+  /** Restores a root and activates it only if setting the commit flag succeeds. */
   arrive(order: MoveOrder, captured: Captured): void {
     const { station } = this.#resident
     const { host, guardian } = station.runtime
@@ -115,7 +115,7 @@ export class Mover {
     this.#failpoint?.('activated', top)
   }
 
-  /** Acts on how the move was decided. A fault does not decide it: the target may have been faster. */
+  /** Applies the outcome. A fault does not imply an abort: the target may already have committed. */
   #settle(order: MoveOrder, departure: Departure, fault: Fault | undefined): void {
     const { top, epoch } = order.home
     const isGone = fault === undefined || this.#decisions.abort(order) === 'committed'
@@ -134,11 +134,11 @@ export class Mover {
       const { thread, id, dueMs, chain } = origin.ask
       const remainingMs = dueMs - nowMs
       if (!isNode(thread)) return { thread, id, remainingMs, chain }
-      // Behind the main thread nobody knows of other nodes: it answers them. The chain it has itself.
+      // Workers cannot address other nodes, so the main thread proxies the reply and keeps the call chain.
       const proxy = station.replies.open(new Proxied(origin), station.thread)
       return { thread: station.thread, id: proxy, remainingMs, chain: [] }
     }
-    // An origin that is neither a timer's nor from elsewhere is an ask of somebody here.
+    // Any other non-timer origin is a local ask.
     const ask = origin as Ask
     if (ask.table !== station.replies) {
       ask.id = station.replies.open(ask, station.thread)
@@ -149,33 +149,29 @@ export class Mover {
 
   #originOf(data: unknown): Origin {
     const { station } = this.#resident
-    // What `#askOf` gave, in another thread.
+    // Produced by `#askOf` on the source thread.
     const { remainingMs, ...ask } = data as CapturedAsk
     return station.askers.originOf({ ...ask, dueMs: station.runtime.host.clock.now() + remainingMs })
   }
 }
 
-/** What the codec refused is said of the actor whose it is. */
+/** Converts a codec fault into one that names the offending actor. */
 export function inOtherWords(root: Cell, fault: Fault): Fault {
   if (fault.code === 'payload-unencodable') return dataFlaw(root) ?? fault
   if (fault.code !== 'payload-too-large') return fault
-  return new Fault(
-    'state-unmovable',
-    `Cannot move "${root.path}": what it and those below it have is too large to cross`,
-    {
-      hint: 'Keep large data out of the actor, or split it up among several roots.',
-      cause: fault,
-    },
-  )
+  return new Fault('state-unmovable', `Cannot move "${root.path}": its subtree is too large to transfer`, {
+    hint: 'Keep large data out of the actor, or split it up among several roots.',
+    cause: fault,
+  })
 }
 
-/** Whether nobody's handler runs: then a root is captured in the same turn, and the codec finds its flaws. */
+/** Whether no handler is running, so the root can be captured in this turn. */
 export function isAtRest(root: Cell): boolean {
   return subtree(root).every(({ flags }) => (flags & (busy | starting | halting)) === 0)
 }
 
 function givenUp(top: string): Fault {
-  return new Fault('move-given-up', `Cannot move "${top}": the move was given up before it was decided`, {
-    hint: 'See "threads" whether the target is busy, and move again.',
+  return new Fault('move-given-up', `Cannot move "${top}": the move was aborted before it committed`, {
+    hint: 'Run "threads" to check whether the target is busy, then retry.',
   })
 }

@@ -1,4 +1,4 @@
-// No threads: for a node that has none besides the main one.
+// The `Threads` implementation for a node without workers.
 import { Fault } from '../../runtime/fault.ts'
 import type { Threads } from '../../runtime/threads.ts'
 

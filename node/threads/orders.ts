@@ -1,4 +1,4 @@
-// Orders: what the main thread and the others tell each other besides messages, by verb.
+// The RPC protocol between the threads of a node.
 import type { Exit } from '../../runtime/exit.ts'
 import type { FarChild } from '../../runtime/abroad.ts'
 import type { Fault, FaultRecord } from '../../runtime/fault.ts'
@@ -15,38 +15,37 @@ import type { SpawnOrder } from './spawn-order.ts'
 import type { Survey } from './survey.ts'
 import type { FarWatcher } from './watch-broker.ts'
 
-/** A move: which root, from where, to where, and the word that decides it. */
 export interface MoveOrder {
-  /** Where the root lives while the move has not succeeded. */
+  /** The source home. */
   readonly home: Home
   readonly target: number
-  /** The place of its word among the node's decisions, and the number of this move. */
+  /** Index of the commit flag. */
   readonly slot: number
   readonly number: number
-  /** How long handlers may run on before the move is given up. */
+  /** How long to wait for running handlers before aborting. */
   readonly deadlineMs: number
-  /** It goes on at once: in the target it does nothing. */
+  /** The target is an intermediate stop: the root stays paused there. */
   readonly isPassing?: boolean | undefined
-  /** Of an entity: how long it is idle before it sleeps, in milliseconds. */
+  /** Entities only: idle time before passivation. */
   readonly idleMs?: number | undefined
 }
 
-/** What a move came to, as its source saw it. */
+/** The result of a move, measured at the source. */
 export interface MoveOutcome {
   readonly actors: number
-  /** From the order to hold still until the source heard that all live in the new thread. */
+  /** From the start of quiescing until the target's acknowledgement. */
   readonly pausedMs: number
 }
 
-/** Asked of any thread: the answer by verb. */
+/** Request and response types by method. */
 export interface Calls extends JournalCalls {
-  /** Starts a root; the answer comes when its start has ended. */
+  /** Spawns a root; responds when its start has finished. */
   spawn: { readonly input: SpawnOrder; readonly answer: null }
-  /** Moves a root away; the answer comes when that is decided. */
+  /** Moves a root away; responds on commit or abort. */
   leave: { readonly input: MoveOrder; readonly answer: MoveOutcome }
-  /** Looks at what would move with a root. */
+  /** Runs the preflight check for a move. */
   survey: { readonly input: { readonly path: string; readonly isWeighed: boolean }; readonly answer: Survey }
-  /** Takes a root in; the answer says that it lives there now. */
+  /** Restores a moved root; success means that the move committed. */
   arrive: {
     readonly input: { readonly order: MoveOrder; readonly captured: Captured }
     readonly answer: null
@@ -55,41 +54,41 @@ export interface Calls extends JournalCalls {
   load: { readonly input: string; readonly answer: string[] }
   /** Ends all actors. */
   stop: { readonly input: null; readonly answer: null }
-  /** Shows that the thread takes turns. */
+  /** Liveness probe. */
   ping: { readonly input: null; readonly answer: null }
-  /** Asked of the main thread: starts a root in another node. */
+  /** Main thread only: spawns a root on another node. */
   'start-far': { readonly input: { readonly child: FarChild; readonly owner: string }; readonly answer: null }
-  /** Asked of the main thread: where a path leads. */
+  /** Main thread only: resolves a path. */
   resolve: { readonly input: string; readonly answer: Home | null }
-  /** Asked of the main thread: where an entity lives from now on, or the reason why it cannot be woken. */
+  /** Main thread only: activates an entity. */
   awaken: {
     readonly input: { readonly path: string; readonly waitMs: number }
     readonly answer: Home | DeadReason | null
   }
-  /** Sends idle entities to sleep, of one definition or of any; the answer is how many. */
+  /** Passivates idle entities of one or any definition; returns the count. */
   evict: { readonly input: { readonly name: string | null; readonly count: number }; readonly answer: number }
-  /** Sends entities of some shards to sleep, those that may. */
+  /** Passivates the eligible entities of these shards. */
   lull: { readonly input: readonly number[]; readonly answer: null }
-  /** Which entities are awake there. */
+  /** Reports active entities by type. */
   wards: { readonly input: null; readonly answer: readonly WardFacts[] }
-  /** Runs an operator's verb on what is in this thread; the answer is JSON text. */
+  /** Runs an admin command on this thread; returns JSON text. */
   verb: { readonly input: VerbOrder; readonly answer: string }
-  /** What it has counted. */
+  /** Returns the message counters. */
   books: { readonly input: null; readonly answer: Books }
-  /** What its roots have taken. */
+  /** Returns the load per root. */
   shares: { readonly input: null; readonly answer: Shares }
 }
 
-/** Asked of the main thread by the journals of others; see `Journal`. */
+/** Methods served by `JournalServer`; see `Journal`. */
 interface JournalCalls {
-  /** Keeps records in their order; the answer has a fault or null for each, and is null if all are safe. */
+  /** Appends in order. Returns a fault or null per record, or null if all are durable. */
   'journal-append': { readonly input: RecordBatch; readonly answer: readonly (Fault | null)[] | null }
-  /** The answer has the first of the records. */
+  /** Returns the claim and the first page. */
   'journal-recover': {
     readonly input: { readonly id: string; readonly epoch: number | null }
     readonly answer: { readonly claim: Claim; readonly page: RecordBatch; readonly isAll: boolean }
   }
-  /** Without the first `skip` of those from a number on; the answer may have fewer than there are. */
+  /** Reads one page from `fromSeq`, omitting the first `skip` records. */
   'journal-read': {
     readonly input: {
       readonly id: string
@@ -117,37 +116,37 @@ interface JournalCalls {
   }
 }
 
-/** Told to any thread, by verb. */
+/** One-way messages by method. */
 export interface Notes {
-  /** Its definitions are loaded, or why not. */
+  /** The worker's startup result. */
   ready: { readonly fault: FaultRecord | null }
-  /** A root has its place: it can be sent to. */
+  /** A root can receive messages. */
   placed: string
   /** A root has ended. */
   gone: { readonly home: Home; readonly exit: Exit }
   watch: { readonly path: string; readonly watcher: FarWatcher }
   unwatch: { readonly path: string; readonly watcher: FarWatcher }
-  /** Report the end of this one; to another node, with this number. A root is known by its claim: another may have its name by now. */
+  /** Requests an exit report. Between nodes, `id` identifies the request and `claim` the incarnation. */
   observe: { readonly path: string; readonly id: number; readonly claim?: number | undefined }
-  /** Nobody elsewhere watches this entity any more: it may sleep. */
+  /** The entity has no remote watchers left and may passivate. */
   unobserve: string
-  /** It has ended, and was to be observed; to another node, with that number. Whoever has claimed the name later has not. */
+  /** An observed actor has ended. Echoes the request's `id`; does not apply to later claims of the name. */
   ended: {
     readonly path: string
     readonly exit: Exit
     readonly id?: number
     readonly claim?: number | undefined
   }
-  /** An actor is to hear of an end. */
+  /** Delivers an exit to a watching actor. */
   hear: { readonly watcher: string; readonly path: string; readonly exit: Exit }
-  /** The same, told to the main thread, which knows where it lives. */
+  /** Asks the main thread to route an exit to a watching actor. */
   'tell-end': { readonly watcher: string; readonly path: string; readonly exit: Exit }
-  /** A function of this thread is to hear of an end. */
+  /** Delivers an exit to a watch callback. */
   heard: { readonly id: number; readonly exit: Exit }
-  /** End this entity between two messages, and send on what waits for it. */
+  /** Stops an entity between messages and forwards its mailbox. */
   oust: string
-  /** A thread is no more. */
+  /** A thread was lost. */
   lost: number
-  /** Told to the main thread: the owner of an actor's records has ended. */
+  /** Main thread only: releases a journal claim. */
   'journal-release': { readonly id: string; readonly epoch: number }
 }

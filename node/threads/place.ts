@@ -1,16 +1,16 @@
-// A place: in which thread a new root goes to live. A decision; the node's table of homes acts on it.
+// Pure policy that chooses the thread for a new root.
 import { Fault } from '../../runtime/fault.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import type { Ref } from '../../runtime/actor.ts'
 
-/** Characters of a refused place that its fault shows. */
+/** Maximum characters of an invalid value quoted in a fault. */
 const shownMax = 60
-/** What a thread that is busy all the time counts beside one that has as many roots as the others have. */
+/** Weight of full utilization relative to an average root count. */
 const busyWeight = 2
 
 /**
- * Where a new root goes to live: `auto` where there is most room · `main` the thread that does I/O · `thread` a numbered one, 0 is main ·
- * `near` where another actor lives now · `dedicated` a thread of its own, started for it.
+ * Where to spawn a root: `auto` the least loaded thread · `main` the I/O thread · `thread` by number, 0 is main ·
+ * `near` the current thread of another actor · `dedicated` a new thread of its own.
  */
 export type Place =
   | 'auto'
@@ -19,7 +19,7 @@ export type Place =
   | { readonly thread: number }
   | { readonly near: Pick<Ref, 'path'> }
 
-/** A place with the path of whom it names. */
+/** A `Place` with the ref reduced to its path. */
 export type PlaceWish =
   | 'auto'
   | 'main'
@@ -36,11 +36,11 @@ export interface ThreadFacts {
   readonly slot: number
   readonly status: ThreadStatus
   readonly roots: number
-  /** The part of the last while that it was busy, from 0 to 1. */
+  /** Recent utilization, from 0 to 1. */
   readonly loadShare: number
 }
 
-/** A living root whose path begins with the new one's, or the other way round. */
+/** An existing root whose path is a prefix or an extension of the new root's. */
 export interface Kin {
   readonly path: string
   readonly slot: number
@@ -54,18 +54,19 @@ export interface PlaceFacts {
   /** All worker threads; none if the node was started without. */
   readonly threads: readonly ThreadFacts[]
   readonly kin: readonly Kin[]
-  /** Where the actor lives that the wish names; undefined if nobody lives there. */
+  /** Slot of the `near` actor; undefined if it does not exist. */
   readonly nearSlot?: number | undefined
 }
 
-/** `why` is one line for people, without a full stop. */
+/** `why` is a one-line explanation without a full stop. */
 export type Placement =
   | { readonly slot: number; readonly why: string }
   | { readonly start: 'dedicated'; readonly why: string }
 
 /**
- * Decides where a root goes. Kin share a thread, because a child of one could have the other's name; a wish that would part them is
- * refused. A wish is never overruled in silence, but for a node without threads, where `dedicated` is the main thread.
+ * Chooses a thread. Roots with nested paths must share one, because a child of one could take the other's name. An
+ * explicit request is honoured or rejected, except that `dedicated` means the main thread on a node without
+ * workers.
  * @returns a fault instead of a place: `place-split` `place-invalid` `thread-unknown` `actor-unknown`
  */
 export function place(wish: PlaceWish, facts: PlaceFacts): Placement | Fault {
@@ -108,13 +109,9 @@ function wishedPlace(wish: Exclude<PlaceWish, 'auto'>, facts: PlaceFacts): Place
     const slot = facts.nearSlot
     if (slot !== undefined)
       return hosted(slot, `"${wish.near}" lives in ${threadText(slot)}, and near it was asked for`, facts)
-    return new Fault(
-      'actor-unknown',
-      `Cannot place "${facts.path}" near "${wish.near}": nobody lives there`,
-      {
-        hint: 'Spawn that one first, or place it elsewhere.',
-      },
-    )
+    return new Fault('actor-unknown', `Cannot place "${facts.path}" near "${wish.near}": no such actor`, {
+      hint: 'Spawn that one first, or place it elsewhere.',
+    })
   }
   const { thread } = wish
   const found = facts.threads.find(({ slot }) => slot === thread)
@@ -140,14 +137,14 @@ function hosted(slot: number, why: string, facts: PlaceFacts): Placement | Fault
   return slot === 0 || facts.isHosted ? { slot, why } : unhosted(facts, `in ${threadText(slot)}`)
 }
 
-/** Few roots and little to do: both, because the load of roots that have just come is not measured yet. */
+/** Scores both root count and utilization, because the load of new roots has not been measured yet. */
 function roomiest(facts: PlaceFacts): Placement {
   const { threads } = facts
   if (threads.length === 0) return { slot: 0, why: 'the node has no threads' }
   if (!facts.isHosted) return { slot: 0, why: 'its definition is not loaded in the threads' }
   const open = ['up', 'starting', 'lost'].map((wanted) => threads.filter(({ status }) => status === wanted))
   const candidates = open.find(({ length }) => length > 0)
-  if (candidates === undefined) return { slot: 0, why: 'no thread is open to all' }
+  if (candidates === undefined) return { slot: 0, why: 'no shared thread is available' }
   const roots = candidates.reduce((sum, thread) => sum + thread.roots, 0)
   const scored = candidates.map((thread) => ({
     thread,
@@ -162,7 +159,7 @@ function roomiest(facts: PlaceFacts): Placement {
   return { slot, why: `${threadText(slot)} has most room: ${rootsText(count)}, ${percent} % busy` }
 }
 
-/** A thread that cannot be measured may as well be full. */
+/** Treats unknown utilization as full. */
 function loadOf(share: number): number {
   return Number.isNaN(share) ? 1 : Math.min(1, Math.max(0, share))
 }
@@ -176,7 +173,7 @@ function parted(facts: PlaceFacts, how: string): Fault {
     'place-split',
     `Cannot place "${facts.path}": it shares a path, and so a thread, with ${how}`,
     {
-      hint: 'Place it where its kin live, or give it a path that does not begin like theirs.',
+      hint: 'Place it on the same thread as those roots, or use a different path prefix.',
       details: { kin: facts.kin.map(({ path, slot }) => ({ path, thread: slot })) },
     },
   )

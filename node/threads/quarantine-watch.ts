@@ -1,4 +1,4 @@
-// A quarantine watch: looks again and again what each root takes, and sends hogs to a thread where they hold up nobody but each other.
+// Samples CPU use per root and moves CPU hogs to the quarantine thread.
 import { Deadline } from '../../runtime/deadline.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { findHogs } from './quarantine.ts'
@@ -9,17 +9,19 @@ import type { Hog, QuarantinePolicy } from './quarantine.ts'
 import type { ThreadShares } from './root-rates.ts'
 import type { Shares } from './shares.ts'
 
-/** Looks within the time that a root must have been a hog: it has to be one in all of them. */
+/** A root must exceed the threshold in every sample of the window. */
 const looksInTime = 4
-/** The shortest time between two looks, in milliseconds: each walks over all actors. */
+/** Minimum sampling interval; each sample visits all actors. */
 const lookMsMin = 250
 
-/** What a watch needs of its node. */
 export interface QuarantineParts {
   readonly host: Host
   readonly crew: Crew
   readonly policy: QuarantinePolicy
-  /** What the roots of a thread have taken. @throws {Fault} `thread-lost` */
+  /**
+   * Fetches a thread's load per root.
+   * @throws {Fault} `thread-lost`
+   */
   shares(thread: number): Promise<Shares>
   move(path: string, slot: number): Promise<unknown>
 }
@@ -58,16 +60,16 @@ export class QuarantineWatch {
       })
       this.#seen = seen
       this.#since = since
-      // One after the other: each is a pause.
+      // Move sequentially, since each move pauses a root.
       for (const hog of hogs) if (!this.#isClosed) await this.#sendAway(hog)
     } catch (error) {
-      // A thread that is lost while it is asked is seen to elsewhere; the next look sees the others.
+      // Thread loss is handled elsewhere; retry at the next sample.
       if (!Fault.is(error)) throw error
     }
     this.#wait()
   }
 
-  /** Of the threads that all share; those that have one to themselves hold up nobody. */
+  /** Samples shared threads only. */
   async #sharesOfAll(): Promise<ThreadShares[]> {
     const { crew, shares } = this.#parts
     const asked = crew.serving.filter(({ kind, isReady }) => kind === 'shared' && isReady)
@@ -80,13 +82,13 @@ export class QuarantineWatch {
     try {
       const known = crew.serving.find(({ kind, isLost }) => kind === 'quarantine' && !isLost)
       const { slot, ready } = known ?? crew.add('quarantine')
-      // A thread that has just begun has no wire yet to the one that the hog leaves.
+      // A new thread has no wire to the source until it is ready.
       await ready.promise
       await move(path, slot)
       const message = `sent to the quarantine thread ${slot}: ${why}`
       host.events.emit('log', subject, { level: 'warn', message })
     } catch (error) {
-      // It stays where it is, and is found again by the next look.
+      // The next sample retries the move.
       const { code } = Fault.wrap(error, 'move-failed', `Cannot move "${path}"`)
       host.events.emit('log', subject, { level: 'warn', message: `stays, though ${why}: ${code}` })
     }

@@ -1,26 +1,26 @@
-// A quarantine policy: which roots take so much of their thread that they belong in one of their own. A decision; the node moves them.
+// Pure policy that identifies roots using too much CPU on a shared thread.
 import { Fault } from '../../runtime/fault.ts'
 
-/** A share below it is no hog. */
+/** Lowest configurable threshold. */
 const cpuShareMin = 0.1
-/** Bounds of the time that a root must have been a hog. */
+/** Bounds of `forMs`. */
 const forMsMin = 1_000
 const forMsMax = 86_400_000
 
-/** Off unless the node's options have one: a hog may be what the thread is there for. */
+/** Disabled by default, because high CPU use may be intended. */
 export interface QuarantinePolicy {
-  /** The part of a thread's time that one root takes, 0.1 to 1. */
+  /** Threshold as a fraction of a thread's time, 0.1 to 1. */
   readonly cpuShare: number
   /** For how long without a break, 1,000 to 86,400,000 ms. */
   readonly forMs: number
 }
 
-/** A root at one look. */
+/** One sample of a root. */
 export interface HogFacts {
   readonly path: string
   /** Its thread's slot. */
   readonly slot: number
-  /** The part of its thread's time that its tree took since the last look, from 0 to 1. */
+  /** Fraction of thread time used by its subtree since the previous sample. */
   readonly cpuShare: number
   /** Whether it may be moved at all. */
   readonly moves: boolean
@@ -28,11 +28,11 @@ export interface HogFacts {
 
 export interface Hog {
   readonly path: string
-  /** One line for people. */
+  /** One-line explanation. */
   readonly why: string
 }
 
-/** What one look found, and what the next one has to know. */
+/** The result of one sample and the state for the next. */
 export interface HogSearch {
   readonly hogs: readonly Hog[]
   /** Since when each has been over the limit without a break. */
@@ -40,8 +40,8 @@ export interface HogSearch {
 }
 
 /**
- * Finds the hogs. A root that has its thread for itself is none, however much it takes: nobody waits for it.
- * @param since from the look before; empty at first
+ * Finds CPU hogs. A root alone on its thread delays no other and is exempt.
+ * @param since from the previous result; initially empty
  */
 export function findHogs(
   roots: readonly HogFacts[],

@@ -1,24 +1,24 @@
-// A rebalance plan: which roots should move to which thread, and why. A decision; nothing moves before somebody carries it out.
+// Pure planner for moving roots between threads.
 import { BalanceBoard } from './balance-board.ts'
 import type { BalanceFacts, BalanceRoot, TalkRate } from './balance-board.ts'
 
-/** Moves of one plan: each is a pause for one actor, and what the first ones did should be measured before more follow. */
+/** Maximum moves per plan. Each pauses a root, and their effect should be measured before planning more. */
 const movesMaxDefault = 10
-/** Difference between the busiest and the idlest thread that is left alone, as a part of a thread's time. */
+/** Tolerated utilization gap between the busiest and the idlest thread. */
 const toleranceShareDefault = 0.15
-/** How long a root that has moved stays, so that it does not go to and fro. */
+/** Cooldown after a move, to prevent oscillation. */
 const recoveryMsDefault = 60_000
-/** Messages each second that a move must keep within a thread to be worth it. */
+/** Minimum cross-thread messages per second that a move must save. */
 const gainRateMin = 20
-/** The part of the tolerance that a move must gain to be worth it. */
+/** Minimum gain of a move, as a fraction of the tolerance. */
 const gainOfTolerance = 1 / 8
-/** What a message between threads costs more than one within, as a part of a thread's time if there is one each second: 2 µs. */
+/** Extra cost of a cross-thread message, in seconds of thread time (2 µs). */
 const crossingShare = 2e-6
 
-/** Sums of shares differ by their order. */
+/** Floating-point tolerance. */
 const roundingShare = 1e-9
 
-/** `spread`: all threads equally busy. `rebalance`: those that talk much to each other together, as far as the threads stay balanced. */
+/** `spread` equalizes load. `rebalance` colocates roots with heavy mutual traffic while preserving balance. */
 export type Goal = 'spread' | 'rebalance'
 
 export interface BalanceOptions {
@@ -33,14 +33,14 @@ export interface PlannedMove {
   readonly to: number
   /** With `spread` the part of a thread's time by which the two come closer; with `rebalance` messages each second that no longer cross. */
   readonly gain: number
-  /** One line for people. */
+  /** One-line explanation. */
   readonly why: string
 }
 
 /**
- * Plans moves, the best first, to be done in their order. Each root moves once at most. After each of them the threads are no further apart
- * than before, or within the tolerance. After Orleans' activation repartitioning: greedy, bounded, with a tolerance and a recovery time;
- * other than there, no swaps.
+ * Plans moves in execution order, best first, at most one per root. No move raises the imbalance above the larger
+ * of its previous value and the tolerance. Modelled on Orleans' activation repartitioning (greedy, bounded, with
+ * tolerance and cooldown), without swaps.
  */
 export function planMoves(goal: Goal, facts: BalanceFacts, options: BalanceOptions = {}): PlannedMove[] {
   const tolerance = options.toleranceShare ?? toleranceShareDefault
@@ -80,7 +80,7 @@ interface Candidate {
   readonly why: string
 }
 
-/** From the busiest thread that can give something to the idlest that can take it. */
+/** Picks a move from the busiest possible source to the idlest possible target. */
 function spreading(
   board: BalanceBoard,
   free: ReadonlySet<BalanceRoot>,
@@ -112,7 +112,7 @@ function bestToGive(
   for (const root of roots) {
     const relieved = relief(board.loadOf(root), gap)
     if (relieved < gainMin || relieved <= 0) continue
-    // Moved away from its friends it makes work; among equals those without friends go.
+    // Account for the cross-thread traffic that the move adds or saves.
     const gain = relieved + board.kept(root.path, { from, to }) * crossingShare
     if (gain > bestGain || (gain === bestGain && best !== undefined && root.path < best.path)) {
       best = root
@@ -122,7 +122,7 @@ function bestToGive(
   return best
 }
 
-/** By how much the busier of two threads gets less busy than it was, without the other one getting busier than that. */
+/** Reduction in the maximum load of the two threads. */
 function relief(load: number, gap: number): number {
   return Math.min(load, gap - load)
 }

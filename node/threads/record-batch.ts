@@ -1,19 +1,19 @@
-// A record batch: records, or appends, on their way between two threads: few large pieces instead of many small ones.
+// Packs records or appends into a few buffers for transfer between threads.
 import { invariant } from '../../runtime/invariant.ts'
 import type { Append, JournalRecord, RecordKind } from '../../runtime/journal.ts'
 
-/** Bytes that one record takes besides its body, at least; what a bound of bytes counts for it. */
+/** Per-record overhead counted against byte limits. */
 export const recordOverheadBytes = 128
 
-/** Plain data: bytes cost a copy on their way, while each value would be looked at. */
+/** Uses buffers because copying bytes is cheaper than serializing individual values. */
 export interface RecordBatch {
-  /** The bodies, one behind the other. */
+  /** Concatenated bodies. */
   readonly slab: Uint8Array
   /** Eight for each record, NaN for what is undefined. */
   readonly numbers: Float64Array
-  /** One for each record, or one for all; no path has a space. */
+  /** Space-separated ids, or a single id shared by all records. */
   readonly ids: string
-  /** Of each record; null where none has any. */
+  /** Tags per record; null if no record has any. */
   readonly tags: readonly (readonly string[])[] | null
 }
 
@@ -37,7 +37,7 @@ export class BatchBuilder {
     return this.#ids.length
   }
 
-  /** About what it takes. */
+  /** Approximate size. */
   get bytes(): number {
     return this.#bytes
   }
@@ -57,7 +57,7 @@ export class BatchBuilder {
     this.#bytes += body.byteLength + recordOverheadBytes
   }
 
-  /** What was gathered; nothing may be added after it. */
+  /** Finishes the batch. Do not add records afterwards. */
   take(): RecordBatch {
     const [first = ''] = this.#ids
     return {
@@ -80,7 +80,7 @@ export class BatchBuilder {
   }
 }
 
-/** The appends of a batch; their bodies lie in its slab. */
+/** Unpacks appends. Bodies are views into the slab. */
 export function appendsOf(batch: RecordBatch): Append[] {
   return unload(batch, (common, number) => ({
     ...common,
@@ -89,7 +89,7 @@ export function appendsOf(batch: RecordBatch): Append[] {
   }))
 }
 
-/** The records of a batch; their bodies lie in its slab, which nobody else has. */
+/** Unpacks records. Bodies are views into the slab, which the caller owns. */
 export function recordsOf(batch: RecordBatch): JournalRecord[] {
   return unload(batch, (common, number) => ({ ...common, position: number(0) }))
 }

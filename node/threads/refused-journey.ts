@@ -1,4 +1,4 @@
-// A refused journey: why a root does not move, or not there.
+// Faults for rejected thread moves.
 import { Fault } from '../../runtime/fault.ts'
 import type { HomeState } from './homes.ts'
 
@@ -22,7 +22,7 @@ export function movesFull(path: string): Fault {
 
 export function actorUnknown(path: string): Fault {
   return new Fault('actor-unknown', `Cannot move "${path}": no actor lives there`, {
-    hint: 'See who lives with "tree".',
+    hint: 'Run "tree" to list actors.',
   })
 }
 
@@ -38,7 +38,7 @@ export function notRoot(path: string, top: string): Fault {
 
 export function kinStay(path: string, kin: string): Fault {
   return new Fault('move-refused', `Cannot move "${path}": it shares its path with the root "${kin}"`, {
-    hint: 'Give roots that are to move paths of which none is the beginning of another.',
+    hint: 'Give movable roots paths that are not prefixes of each other.',
   })
 }
 

@@ -1,4 +1,4 @@
-// A resident's desk: answers what the main thread asks of a runtime, by verb.
+// Dispatches the RPCs that every thread serves.
 import { booksOf } from './books.ts'
 import { sharesOf } from './shares.ts'
 import { surveyOf } from './survey.ts'
@@ -13,13 +13,13 @@ import type { Calls } from './orders.ts'
 import type { Resident } from './resident.ts'
 import type { Station } from './station.ts'
 
-/** What a desk acts on. Made after the desk, because a station needs one. */
+/** Supplied lazily, because the endpoint needs the handler first. */
 export interface DeskParts {
   readonly resident: Resident
   readonly mover: Mover
-  /** Runs an operator's verb on what is in this thread; the main thread runs its own without. */
+  /** Runs an admin command. Absent on the main thread, which runs them directly. */
   verb?(order: VerbOrder): unknown
-  /** All else. */
+  /** Handles additional methods. */
   otherCall?(link: Link, verb: string, input: unknown): unknown
   otherNote?(link: Link, verb: string, input: unknown): void
 }
@@ -37,7 +37,7 @@ export class ResidentDesk implements Desk {
     return own === undefined ? this.answer(verb, input) : own
   }
 
-  /** The same for orders that the main thread gives itself. Inputs come from the main thread, so they are what `Calls` says. */
+  /** Also called directly by the main thread. Inputs are trusted to match `ThreadCalls`. */
   answer(verb: string, input: unknown): unknown {
     const { resident, mover, verb: run } = this.#parts()
     const { station } = resident
@@ -85,7 +85,7 @@ export class ResidentDesk implements Desk {
   }
 }
 
-/** Ends all actors, and lets what they have appended become safe; the main thread's own journal outlives its actors. */
+/** Stops all actors and flushes a worker's appends. The main thread's journal stays open. */
 async function stop({ runtime, thread }: Station): Promise<void> {
   await runtime.stop()
   runtime.close()
@@ -93,7 +93,7 @@ async function stop({ runtime, thread }: Station): Promise<void> {
 }
 
 function unknownVerb(verb: string): Fault {
-  return new Fault('call-unknown', `Cannot do "${verb}" in a thread: it knows no such order`, {
+  return new Fault('call-unknown', `Cannot call "${verb}" on a thread: unknown method`, {
     hint: 'Report this as a bug of the runtime: all threads of a node run the same code.',
   })
 }

@@ -1,4 +1,4 @@
-// A resident: what the runtime of one thread does with roots by order of the node: starts them, reports their ends, hears of others'.
+// Hosts roots on one thread: spawns them, reports their exits and delivers remote watch notifications.
 import { away, ended as endedFlag, settling } from '../../runtime/cell-flags.ts'
 import { NEVER_EXISTED } from '../../runtime/exit.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -26,7 +26,6 @@ import type { Notes } from './orders.ts'
 import type { SpawnOrder } from './spawn-order.ts'
 import type { FarWatcher } from './watch-broker.ts'
 
-/** What a resident is made from. */
 export interface ResidentParts {
   readonly thread: number
   readonly runtime: Runtime
@@ -38,24 +37,24 @@ export interface ResidentParts {
   lost?(thread: number): void
 }
 
-/** What says that nobody lives at a path any more. */
+/** Events after which a path has no active actor. */
 const endKinds: ReadonlySet<EventKind> = new Set(['stopped', 'killed', 'passivated'])
 
-/** The token under which the node itself watches an actor, on behalf of those elsewhere. */
+/** Watch token that the node uses on behalf of remote watchers. */
 const report = {}
 
 export class Resident {
   readonly station: Station
   readonly definitions: Definitions
-  /** The entities that are awake here. */
+  /** The active entities on this thread. */
   readonly residents: Residents
-  /** Roots that have been captured to go elsewhere, and have not gone yet. */
+  /** Captured roots whose move is undecided. */
   readonly uprooted: Set<Departure> = new Set()
   readonly #office: Office
-  /** The functions of this thread that watch somebody elsewhere. */
+  /** Local callbacks that watch remote actors. */
   readonly #hearers = new Map<number, (exit: Exit) => void>()
   #lastHearer = 0
-  /** Events before this one are of a life that others have gone on with: how somebody ended in it says nothing. */
+  /** Events before this sequence number predate `disown`; their exits are stale. */
   #disownedAt = 0
 
   constructor(parts: ResidentParts) {
@@ -110,7 +109,7 @@ export class Resident {
     await started
   }
 
-  /** Wakes an entity: how its start goes is between it and its supervisor. */
+  /** Activates an entity without waiting; its supervisor handles start failures. */
   #wake({ path, epoch, args }: SpawnOrder, idleMs: number, definition: ActorDefinition): void {
     const { runtime, thread } = this.station
     const cell = activate(runtime.guardian, { definition, options: path, args })
@@ -123,7 +122,7 @@ export class Resident {
     this.#office.placed(path)
   }
 
-  /** Sends idle entities to sleep, of one definition or of any; resolves with how many, once they do. */
+  /** Passivates idle entities of one or any definition and resolves with the count. */
   async evict(name: string | undefined, count: number): Promise<number> {
     const { now, later } = this.residents.evict(name, count)
     const slept = await Promise.all(later)
@@ -131,8 +130,8 @@ export class Resident {
   }
 
   /**
-   * All that lives here is another node's by now: nobody hears that it ends here, and functions that watch it go on by way of the main thread.
-   * Actors that watch end with it.
+   * Prepares for `disown`: reroutes watch callbacks through the main thread and clears local watchers, so the local
+   * kills are not reported. Watching actors are killed too.
    */
   handWatchesOn(): void {
     const cells = this.#cells()
@@ -142,11 +141,11 @@ export class Resident {
     for (const cell of cells) if (cell.rareIfAny !== undefined) cell.rare.watchers = undefined
   }
 
-  /** Nothing that has lived here does any more, what is on its way included: another node has it. */
+  /** Kills all roots, including captured ones, because other nodes now own them. */
   disown(): void {
     const cells = this.#cells()
     for (const root of this.station.runtime.guardian.children()) killForGood(root)
-    // Whoever has a ref asks elsewhere how it has ended.
+    // Make existing refs resolve remotely.
     for (const cell of cells) if ((cell.flags & endedFlag) !== 0) cell.flags |= away
     for (const departure of this.uprooted) departure.discard()
     this.uprooted.clear()
@@ -157,17 +156,20 @@ export class Resident {
     return this.station.runtime.guardian.children().flatMap((root) => subtree(root))
   }
 
-  /** Sends entities of some shards to sleep, those that may. */
+  /** Passivates the eligible entities of these shards. */
   async lull(shards: readonly number[]): Promise<null> {
     await this.residents.lull((path) => shards.includes(shardOf(path)))
     return null
   }
 
-  /** From now on the root is known to live here, and its end is reported. @param idleMs of an entity: after what time it sleeps */
+  /**
+   * Registers a root as local and reports its eventual exit.
+   * @param idleMs entities only: idle time before passivation
+   */
   adopt(root: Cell, home: Home, idleMs?: number): void {
     const { roads } = this.station
     if (idleMs !== undefined) this.residents.admit(root, idleMs)
-    // What was sent from here to one who lived elsewhere under its path may be on its way still.
+    // Messages sent from here to its previous home may still be in flight.
     if (roads.local.came(home)) for (const cell of subtree(root)) cell.flags |= settling
     whenEnded(root, (exit) => {
       if (roads.local.epochOf(home.top) === home.epoch) roads.local.gone(home.top)
@@ -176,7 +178,7 @@ export class Resident {
     roads.placed(home.top)
   }
 
-  /** Carries out an order that needs no answer; says whether it knows the verb. */
+  /** Returns false for an unknown method. */
   take(verb: string, input: unknown): boolean {
     switch (verb) {
       case 'observe':
@@ -210,7 +212,7 @@ export class Resident {
     }
   }
 
-  /** Reports the end of somebody, who may have ended already. */
+  /** Reports an actor's exit, immediately if it has already ended. */
   observe(path: string): void {
     const cell = this.station.runtime.cellAt(path)
     if (cell === undefined || (cell.flags & endedFlag) !== 0) this.#office.ended(path, this.lastExitAt(path))
@@ -221,20 +223,20 @@ export class Resident {
     observe(cell, report, (exit) => this.#office.ended(cell.path, exit))
   }
 
-  /** An actor here hears that one elsewhere has ended. */
+  /** Delivers a remote exit to a local actor. */
   hear(watcher: string, path: string, exit: Exit): void {
     const cell = this.station.runtime.cellAt(watcher)
     if (cell !== undefined) hearFar(cell, path, exit)
   }
 
-  /** A function here hears it. */
+  /** Delivers a remote exit to a local callback. */
   heard(id: number, exit: Exit): void {
     const hear = this.#hearers.get(id)
     this.#hearers.delete(id)
     hear?.(exit)
   }
 
-  /** Watches somebody elsewhere; returns the way to take that back. */
+  /** Watches a remote actor and returns the unwatch function. */
   watch(path: string, watcher: Watcher): () => void {
     const { hear } = watcher
     if (hear === undefined) return this.#watchAs(path, { path: watcher.path })
@@ -247,19 +249,19 @@ export class Resident {
     }
   }
 
-  /** An actor that is watched from here goes to live elsewhere: the watch is kept by the main thread from now on. */
+  /** Transfers a watch to the main thread when the watched actor moves away. */
   handWatchOver(cell: Cell, token: object, hear: (exit: Exit) => void): () => void {
     if (token === report) return () => undefined
     const watcher = watcherOf(token)
     return this.watch(cell.path, watcher === undefined ? { hear } : { path: watcher.path })
   }
 
-  /** An actor that lives elsewhere now goes on watching one that stays here. */
+  /** Preserves a departing actor's watch on a local one. */
   watchFor(watcher: string, target: Cell): void {
     this.#watchAs(target.path, { path: watcher })
   }
 
-  /** An actor that lives elsewhere now is to hear of an end. */
+  /** Forwards an exit to a watcher that has moved away. */
   tellEnd(watcher: string, path: string, exit: Exit): void {
     this.#office.tellEnd(watcher, path, exit)
   }
@@ -269,7 +271,7 @@ export class Resident {
     return () => this.#office.unwatch(path, watcher)
   }
 
-  /** How the last one ended that lived at a path, as long as the events remember. */
+  /** The latest exit at a path that is still in the event log. */
   lastExitAt(path: string): Exit {
     const { events } = this.station.runtime.host
     const last = events
@@ -277,12 +279,12 @@ export class Resident {
       .findLast(
         ({ seq, kind, subject }) => seq >= this.#disownedAt && endKinds.has(kind) && subject.path === path,
       )
-    // Who sleeps has not ended. The other kinds of event carry the exit.
+    // Passivation is not an exit. The other kinds carry the exit as their detail.
     return last === undefined || last.kind === 'passivated' ? NEVER_EXISTED : (last.detail as Exit)
   }
 }
 
-/** One that was born without a name keeps the one that its node gave it wherever it goes. */
+/** An anonymous root keeps its generated name across nodes. */
 function isNamedByNode({ number, path }: SpawnOrder): boolean {
   return number === undefined && path.includes('$')
 }

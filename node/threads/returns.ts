@@ -1,4 +1,4 @@
-// Returns: roots whose thread was lost live again elsewhere, or end for good.
+// Respawns or ends the roots of a lost thread, as the loss policy decides.
 import { afterLoss } from './after-loss.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { pause } from './within-time.ts'
@@ -9,12 +9,11 @@ import type { HeadOffice } from './head-office.ts'
 import type { HomeEntry } from './homes.ts'
 import type { SpawnOrder } from './spawn-order.ts'
 
-/** How often a root is tried that does not start again, say because a disk is full; then it has ended. */
+/** Start attempts before a root is ended, for example while the disk is full. */
 export const returnTriesMax = 6
-/** Before the next try, in milliseconds; twice as long each time. */
+/** Initial retry delay; doubles with each attempt. */
 export const returnRetryMs = 250
 
-/** What is needed to bring roots back. */
 export interface ReturnsParts {
   readonly host: Host
   readonly crew: Crew
@@ -31,7 +30,7 @@ export class Returns {
     this.#parts = parts
   }
 
-  /** Sees to all roots of a thread that runs no more; resolves when each lives again or has ended. */
+  /** Resolves when each root has respawned or ended. */
   async take(entries: readonly HomeEntry[], lost: Pick<Member, 'kind' | 'slot'>, why: Fault): Promise<void> {
     const roots = entries.map(({ top, restart, losses }) => ({
       path: top,
@@ -68,14 +67,14 @@ export class Returns {
     else await this.#respawn(entry, member)
   }
 
-  /** Whoever has the place of the lost thread now. */
+  /** The lost thread's replacement, or else any shared thread. */
   #successor(slot: number): Member | undefined {
     const { crew } = this.#parts
     const successor = slot === 0 ? undefined : crew.inSlot(slot)
     return successor ?? crew.serving.find(({ kind, isLost }) => kind === 'shared' && !isLost)
   }
 
-  /** The thread for suspects, away from the others; where there is no room for one more thread they live with the others. */
+  /** The quarantine thread, or a shared thread if the pool is full. */
   #quarantine(): Member | undefined {
     const { crew } = this.#parts
     const known = crew.serving.find(({ kind, isLost }) => kind === 'quarantine' && !isLost)
@@ -100,14 +99,14 @@ export class Returns {
         () => undefined,
         (error: unknown) => Fault.wrap(error, 'start-failed', `Cannot start "${top}" again`),
       )
-      // Lost again: that loss has it among its own roots.
+      // If this thread was lost too, the handling of that loss takes over.
       if (!isOurs() || wasLost(member.id, fault)) return
-      // Whoever was ended meanwhile has ended, or lives on there because its supervisor wants it so.
+      // If the root was stopped meanwhile, its supervisor decides whether it restarts.
       if (fault === undefined || fault.code === 'start-abandoned') {
         office.returned(entry)
         return
       }
-      // Its thread may have said that it is there: that was before its start had failed.
+      // The thread may have reported it as placed before the start failed.
       entry.state = 'returning'
       if (tries === returnTriesMax) office.ends(entry, { cause: 'failed', fault: fault.toJSON() })
       else await pause(host, returnRetryMs * 2 ** (tries - 1))

@@ -1,15 +1,14 @@
-// The rates of roots: what they took, and who talked to them, in the time between two looks at their shares.
+// Computes CPU and message rates per root from two load samples.
 import type { BalanceRoot, TalkRate } from './balance-board.ts'
 import type { Share, Shares } from './shares.ts'
 
-/** The shares of one thread, by its slot and its number. */
 export interface ThreadShares {
   readonly slot: number
   readonly id: number
   readonly data: Shares
 }
 
-/** What each root took in the time between two looks, where both looks saw it in one thread. */
+/** Rates of the roots that were on the same thread in both samples. */
 export function ratesOf(before: readonly ThreadShares[], after: readonly ThreadShares[]): BalanceRoot[] {
   return after.flatMap(({ id, slot, data }) => {
     const earlier = before.find((part) => part.id === id)?.data
@@ -26,8 +25,8 @@ export function ratesOf(before: readonly ThreadShares[], after: readonly ThreadS
 }
 
 /**
- * Who talks to whom, as far as it is counted: a road counts what a thread sends to a root, not who in that thread sends it. So each thread
- * stands as one caller for all that live in it; what a root handles beyond what came from elsewhere, came from its own thread.
+ * Estimates traffic. Routes count messages per sending thread, not per actor, so each thread is modelled as one
+ * caller. The rest of a root's messages are attributed to its own thread.
  */
 export function talkOf({
   before,
@@ -56,7 +55,7 @@ export function talkOf({
   return [...far, ...near]
 }
 
-/** Stands for all that live in a thread; no path has a space in it. */
+/** Pseudo-path for all senders on a thread. Real paths contain no spaces. */
 export function callerIn(slot: number): string {
   return `thread ${slot}`
 }

@@ -1,18 +1,18 @@
-// Shares: what each root of one thread has taken of it so far, and what went from this thread to roots elsewhere.
+// Samples a thread's cumulative load per root and its outgoing message counts.
 import { descendants } from '../../runtime/lookup.ts'
 import { Outlet } from '../../transports/link/outlet.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 
-/** Roots whose shares are told; a node with more is balanced by their number. */
+/** Maximum roots per sample; a node with more is balanced by root count. */
 export const sharesMax = 50_000
 
-/** One root with all below it, since it came into its thread. */
+/** Totals for a subtree since it arrived on this thread. */
 export interface Share {
   readonly path: string
   readonly cpuMs: number
   readonly handled: number
-  /** False if a definition says so. */
+  /** False if any definition in the subtree has `moves: false`. */
   readonly moves: boolean
 }
 

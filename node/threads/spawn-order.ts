@@ -1,30 +1,30 @@
-// A spawn order: what a thread has to know to start a root, as data; kept by the node to start it again when its thread is lost.
+// The serializable request that spawns a root. The node retains it to respawn the root after a thread loss.
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { OnLoss } from '../../actors/cluster/state/home.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { ChildOptions } from '../../runtime/supervision.ts'
 
 export interface SpawnOrder {
-  /** The whole path, also of a root without a name of its own. */
+  /** The full path, generated for anonymous roots. */
   readonly path: string
-  /** The number in the name of such a root. */
+  /** The counter in a generated name. */
   readonly number?: number
   readonly definition: string
   readonly version: number
   readonly args: readonly unknown[]
   readonly options: ChildOptions
   readonly epoch: number
-  /** Of an entity, which is woken: how long it is idle before it sleeps, in milliseconds. */
+  /** Entities only: idle time before passivation. */
   readonly idleMs?: number
-  /** In a cluster: what becomes of it when its node is lost. */
+  /** Cluster only: the policy for the loss of its node. */
   readonly onLoss?: OnLoss
-  /** In a cluster: whether there is to be one of it, whoever spawns it. */
+  /** Cluster only: spawning an existing root returns that root. */
   readonly isSingleton?: boolean
-  /** The path of an actor elsewhere to which it belongs, and with which it ends. */
+  /** Path of a remote actor whose end stops this root. */
   readonly owner?: string
 }
 
-/** The order for the first life of a root. */
+/** Builds the request for a root's first incarnation. */
 export function orderOf(root: {
   readonly path: string
   readonly number: number | undefined
@@ -54,8 +54,8 @@ export function orderOf(root: {
 }
 
 /**
- * The path of a root that nobody gives a name, and the number in it.
- * @param isTaken says that of one that an earlier process of this node has given, and that lives on elsewhere
+ * Generates the path of an anonymous root.
+ * @param isTaken detects names from an earlier process of this node that are still in use elsewhere
  */
 export function newName(
   host: Pick<Host, 'name' | 'totals'>,

@@ -1,48 +1,46 @@
-// A stall: whether a thread still takes turns, judged from outside. A decision; who looks and who replaces the thread is elsewhere.
+// Pure detector of blocked threads. The worker pool takes the samples and replaces the threads.
 import { Fault } from '../../runtime/fault.ts'
 import type { ThreadUsage } from '../../runtime/threads.ts'
 
-/** A thread without a turn for so long is replaced; with the time to notice and to replace it, within two seconds. */
+/** A thread blocked this long is replaced; detection and replacement take under two seconds in total. */
 export const threadStallMsDefault = 1_000
-/** Below it a collection of garbage would do. */
+/** A lower limit could be triggered by a GC pause. */
 export const threadStallMsMin = 100
-/** Longer is for ever. */
+/** One day, which effectively disables detection. */
 export const threadStallMsMax = 86_400_000
-/** What a thread may take to start or to load modules, without a turn. */
+/** How long a thread may block while starting or loading modules. */
 export const threadStartMsMax = 10_000
-/** How often to look in the time after which a thread is stalled. */
 const looksInStall = 4
 
 export interface StallLimits {
   readonly stallMs: number
   readonly startMsMax: number
-  /** Time between two looks. */
+  /** Sampling interval. */
   readonly lookMs: number
 }
 
-/** What is seen of a thread at one look. */
 export interface Sight {
-  /** The looker's monotonic time. */
+  /** The monitor's monotonic time. */
   readonly atMs: number
   readonly usage: ThreadUsage
   /** Pings that it has answered, in all. */
   readonly pongs: number
-  /** It loads modules, which may take long and is no turn. */
+  /** Module loading may block for longer than a handler. */
   readonly isLoading: boolean
 }
 
 /**
- * `well` · `loading` it starts or loads modules, within what that may take · `ping` nothing was seen of it for half
- * the time: ask it, an answer is a sign of life · `stalled` nothing was seen of it for too long, and it did not answer.
+ * `well` · `loading` within the startup timeout · `ping` silent for half the limit, so probe it · `stalled` silent
+ * beyond the limit with no response to the probe.
  */
 export type StallVerdict = 'well' | 'loading' | 'ping' | 'stalled'
 
-/** What is remembered from look to look. */
+/** State carried between samples. */
 export interface Stall {
   readonly sight: Sight
-  /** Without a sign of life, as far as the looker was there to see it. */
+  /** Time without activity, discounted for late samples. */
   readonly silentMs: number
-  /** Since it was asked, or undefined. */
+  /** Time since the probe, if one was sent. */
   readonly askedMs: number | undefined
   readonly isStarted: boolean
 }
@@ -66,15 +64,14 @@ export function stallLimits(stallMs: number = threadStallMsDefault): StallLimits
   return { stallMs, startMsMax: Math.max(threadStartMsMax, stallMs), lookMs: stallMs / looksInStall }
 }
 
-/** The first look, when the thread is started. */
 export function stallBegin(sight: Sight): Stall {
   return { sight, silentMs: 0, askedMs: undefined, isStarted: false }
 }
 
 /**
- * Judges a thread anew. A sign of life is a turn, an answer, or idle time: who waits in the event loop is not blocked. A handler that runs
- * for long shows none of them, nor does `Atomics.wait`. A look that comes late adds less than `lookMs` to the silence, the less the later it is:
- * where the looker has to wait for a processor, the thread has to do so, too.
+ * Evaluates a sample. A turn, a ping response or idle time counts as activity; a long handler or `Atomics.wait`
+ * shows none. The later a sample is, the less silence it adds: if the monitor was starved of CPU, the thread
+ * probably was too.
  */
 export function judgeStall(before: Stall, sight: Sight, limits: StallLimits): StallJudgement {
   const { usage, pongs } = sight
@@ -96,7 +93,7 @@ export function judgeStall(before: Stall, sight: Sight, limits: StallLimits): St
   return { stall, verdict, silentMs: Math.round(silentMs) }
 }
 
-/** How much of the time since the last look counts. */
+/** Elapsed time, discounted if the sample is late. */
 function heldAgainst(passedMs: number, { lookMs }: StallLimits): number {
   return passedMs <= lookMs ? passedMs : lookMs ** 2 / passedMs
 }

@@ -1,4 +1,4 @@
-// Starts: how roots begin to live in this node, new ones and those that lost nodes have left; and what a start that fails leaves behind.
+// Spawns new and failed-over roots on this node, and cleans up after failed starts.
 import { Fault } from '../../runtime/fault.ts'
 import { nameTaken } from './homes.ts'
 import { newName, orderOf } from './spawn-order.ts'
@@ -16,7 +16,6 @@ import type { RootRequest } from './fleet-parts.ts'
 import type { SpawnOrder } from './spawn-order.ts'
 import type { ThreadFacts } from './place.ts'
 
-/** What is needed to start roots, beside what brings them back. */
 export interface StartParts extends ReturnsParts {
   readonly resident: Resident
   readonly loading: Loading
@@ -47,22 +46,25 @@ export class Starts {
     return await this.#begin(entry, definition)
   }
 
-  /** Starts a root that a lost node has left. @throws {Fault} those of a spawn */
+  /**
+   * Starts a root that has failed over from a lost node.
+   * @throws {Fault} those of a spawn
+   */
   async takeOver(order: SpawnOrder): Promise<LocalRef> {
     const { resident, office } = this.#parts
     const definition = resident.definitions.get(order.definition)
     const thread = this.placeFor(order.path, { definition, wish: 'auto' })
-    // It was spawned by whatever version its lost node had.
+    // The lost node may have run another version of the definition.
     const entry = office.homes.claim({ ...order, version: definition.version }, thread)
     entry.isInherited = true
     entry.trial = { exit: undefined }
     try {
       const ref = await this.#begin(entry, definition)
-      // It may have ended with its thread, before it was known here that it had started: then nobody has let its name go.
+      // If it ended with its thread before the start was acknowledged, its name still has to be released.
       if (office.homes.get(order.path) !== entry) office.homes.ended(entry)
       return ref
     } finally {
-      // Where its thread was lost it is on trial again in the next one.
+      // If its thread was lost, a new respawn attempt owns the entry.
       if (entry.epoch === order.epoch) office.returned(entry)
     }
   }
@@ -77,10 +79,10 @@ export class Starts {
       else await spawn(thread, order)
     } catch (fault) {
       const isLost = wasLost(thread, fault)
-      // Its supervisor may start it again: then it lives, and else its thread has told of its end, or will.
+      // Either its supervisor restarts it or its thread reports the exit.
       const isAbandoned = Fault.is(fault) && fault.code === 'start-abandoned'
       const hasMoved = entry.move !== undefined || entry.thread !== thread
-      // Its thread was lost with the answer; what has moved has started, and what a lost node has left comes back with the roots of that thread.
+      // Ignore the fault if the root has moved, which implies it started, or is inherited and will be respawned.
       if (!hasMoved && !(entry.isInherited && (isLost || isAbandoned))) {
         if (isLost) office.ends(entry, NODE_LOST)
         else if (isAbandoned) entry.hasStarted = true
@@ -92,7 +94,10 @@ export class Starts {
     return refAt(host, path)
   }
 
-  /** The thread in which a root is to live; one of its own is started for it. @throws {Fault} those of `place` */
+  /**
+   * Chooses the thread for a root, starting a dedicated one if requested.
+   * @throws {Fault} those of `place`
+   */
   placeFor(path: string, { definition, wish }: Pick<RootRequest, 'definition' | 'wish'>): number {
     const { crew, loading, office } = this.#parts
     const { homes } = office

@@ -1,4 +1,4 @@
-// A station: one runtime with its links to the others of its node, whichever thread it is in.
+// Connects one runtime to other threads and nodes: links, routing and RPC.
 import { Ask } from '../../runtime/ask.ts'
 import { Askers } from '../../transports/link/askers.ts'
 import { Arrivals } from '../../transports/link/arrivals.ts'
@@ -18,18 +18,17 @@ import type { Runtime } from '../../runtime/runtime.ts'
 import type { Traveller } from '../../transports/link/traveller.ts'
 import type { Wire } from '../../runtime/wire.ts'
 
-/** What a station is made from. */
 export interface StationParts {
   /** Its number; 0 is the main thread. */
   readonly thread: number
   readonly runtime: Runtime
   readonly guide: Guide
   readonly desk: Desk
-  /** Of a main thread: how other nodes read its numbers. */
+  /** Main thread only: translates thread ids for other nodes. */
   readonly border?: Border | undefined
-  /** Whether another node may say something of that sender, itself or through one that has sent it on. */
+  /** Whether a peer may send or forward a message on behalf of this sender. */
   maySpeak?(node: number, sender: string, sentOnBy: number, to: string): boolean
-  /** A link has closed; called before anybody looks for another way to the roots that lived there. */
+  /** Called when a link closes, before its routes are resolved again. */
   lost?(thread: number): void
 }
 
@@ -60,7 +59,7 @@ export class Station {
     host.elsewhere = new Outlet(ways, this.roads)
   }
 
-  /** Begins to talk to another thread, or to another node by its number below zero. */
+  /** Opens a link to a thread, or to a node (negative id). */
   link(thread: number, wire: Wire, bulk?: Wire): Link {
     const { host } = this.runtime
     const { border } = this.#parts
@@ -75,14 +74,17 @@ export class Station {
     })
   }
 
-  /** Asks another runtime itself. @throws {Fault} `thread-lost`, and what it refuses with */
+  /**
+   * Calls a method on another runtime.
+   * @throws {Fault} `thread-lost`, or the remote fault
+   */
   call(thread: number, verb: string, input: unknown): Promise<unknown> {
     return this.#ask(thread, verb, (link, id) => link.call(id, verb, input))
   }
 
   /**
-   * The same with what may be large: it holds up nothing else, and keeps its order among its like.
-   * @param transfer buffers of the input that are given away instead of being copied
+   * Like `call`, for large inputs. Bulk calls are ordered among themselves and do not block other traffic.
+   * @param transfer buffers to transfer instead of copying
    */
   callInBulk(
     thread: number,
@@ -111,7 +113,10 @@ export class Station {
     })
   }
 
-  /** Whether a call had no answer because that thread was lost. An actor that it was to start may have failed by the same fault, of a third one. */
+  /**
+   * Whether a call failed because this thread was lost. A starting actor can also fail with `thread-lost` from a
+   * third thread.
+   */
   wasLost(thread: number, fault: unknown): boolean {
     const isAlive = thread === this.thread || this.roads.links.get(thread)?.isClosed === false
     return !isAlive && Fault.is(fault) && fault.code === 'thread-lost'
@@ -127,23 +132,23 @@ export class Station {
     })
   }
 
-  /** Sends what was gathered for another thread at once. */
+  /** Sends the buffered records now. */
   hurry(thread: number): void {
     this.roads.links.get(thread)?.hurry()
   }
 
-  /** Tells another runtime itself; nothing happens where it is gone. */
+  /** Sends a notification; dropped if there is no link. */
   control(thread: number, verb: string, input: unknown): void {
     this.roads.links.get(thread)?.control(verb, input)
   }
 
-  /** Whoever waits for an answer out of a thread, or a node, waits no longer: nobody can say whether one comes. */
+  /** Fails all calls pending on a thread or node with an unknown outcome. */
   giveUp(thread: number): void {
     for (const waiting of this.replies.takeAll(thread, new Set()))
-      waiting.refuse(threadLost(thread, 'have an answer'))
+      waiting.refuse(threadLost(thread, 'receive a reply'))
   }
 
-  /** The main thread knows that a thread is no more; the wire may have told so before, or not yet. */
+  /** Handles a loss announced by the main thread. The wire may already be closed. */
   threadLost(thread: number): void {
     if (isNode(thread)) this.arrivals.lostWays.nodeLost(thread)
     this.roads.threadLost(thread)
@@ -155,18 +160,18 @@ export class Station {
     if (this.roads.links.get(thread) !== link) return
     this.#parts.lost?.(thread)
     const { lostWays } = this.arrivals
-    // Whoever has sent something by way of that node has its wire closed, too, and finds another one.
+    // Senders that routed through that node see their own wire close and reroute.
     if (isNode(thread)) lostWays.nodeLost(thread)
     const unsent = lostWays.kept(link, travellersOf(link.takeUnsent(), this.#at))
     const { written, taken } = link.wire.counts('messages')
     this.lostRecords += written - taken
     for (const waiting of this.replies.takeAll(thread, unsentAsks(unsent, this.thread)))
-      waiting.refuse(threadLost(thread, 'have an answer'))
+      waiting.refuse(threadLost(thread, 'receive a reply'))
     this.roads.lost(link, unsent)
   }
 }
 
-/** The numbers of this runtime's asks that somebody else will be asked. */
+/** Ids of local asks that were never sent and will be rerouted. */
 function unsentAsks(travellers: readonly Traveller[], thread: number): Set<number> {
   return new Set(
     travellers.flatMap((traveller) => {
@@ -177,18 +182,18 @@ function unsentAsks(travellers: readonly Traveller[], thread: number): Set<numbe
   )
 }
 
-/** The fault of whoever waits for an answer out of a thread, or a node, that is no more. */
+/** The fault for a call pending on a lost thread or node. */
 export function threadLost(thread: number, attempt: string): Fault {
   if (isNode(thread)) return nodeLost(-thread, attempt)
   return new Fault('thread-lost', `Cannot ${attempt}: thread ${thread} was lost, the outcome is unknown`, {
-    hint: 'See "threads" for the reason; try again only if doing it twice does no harm.',
+    hint: 'Run "threads" for the reason; retry only if the operation is idempotent.',
     outcome: 'unknown',
   })
 }
 
 function nodeLost(member: number, attempt: string): Fault {
   return new Fault('node-lost', `Cannot ${attempt}: member ${member} was lost, the outcome is unknown`, {
-    hint: 'See "why" with the name of that node; try again only if doing it twice does no harm.',
+    hint: 'Run "why" with the name of that node; retry only if the operation is idempotent.',
     outcome: 'unknown',
   })
 }

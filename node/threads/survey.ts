@@ -1,4 +1,4 @@
-// A survey: what would move with a root, what a target has to have for it, and what keeps it from moving.
+// The preflight check of a move: the subtree's size, the definitions it needs, and any obstacle.
 import { captureFlaw, pinFlaw } from '../../runtime/capture-flaw.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -7,7 +7,7 @@ import { subtree } from '../../runtime/quiesce.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 
-/** Actors whose data are measured; beyond them the rest is taken to be alike. */
+/** Actors measured; the size of the rest is extrapolated. */
 export const weighedActorsMax = 1_000
 /** Messages of one mailbox that are measured, likewise. */
 const weighedMessagesMax = 100
@@ -16,22 +16,22 @@ export interface Survey {
   readonly actors: number
   /** Messages that wait or are stashed. */
   readonly messages: number
-  /** About what its data take on the way; 0 if they were not weighed. */
+  /** Estimated serialized size; 0 if not measured. */
   readonly bytes: number
-  /** `name@version` of all that live there, each once. */
+  /** Distinct `name@version` values in the subtree. */
   readonly definitions: readonly string[]
   /** Whether all of them may live on nodes that are not trusted, and come from there. */
   readonly goesAnywhere: boolean
   /** The paths of those that have a journal. */
   readonly durable: readonly string[]
-  /** Why it cannot move; null if it can, as far as was looked. */
+  /** Why it cannot move; null if no obstacle was found. */
   readonly flaw: FaultRecord | null
 }
 
-/** @param isWeighed to look at all data: what they take, and whether they can move; else only at the definitions */
+/** @param isWeighed also measure and validate the data, not just the definitions */
 export function surveyOf(root: Cell, { isWeighed }: { readonly isWeighed: boolean }): Survey {
   const cells = subtree(root)
-  // What stands for children elsewhere is known everywhere.
+  // Remote child proxies are built into every node.
   const loaded = cells.filter((cell) => !isEnvoy(cell))
   const definitions = new Set(loaded.map(({ definition: { name, version } }) => `${name}@${version}`))
   const flaw = isWeighed ? captureFlaw(root) : pinFlaw(root)
@@ -60,10 +60,10 @@ function weightOf(cell: Cell, encoder: Encoder): number {
   return cell.path.length + weigh(cell.state, encoder) + weigh(cell.args, encoder) + all
 }
 
-/** What cannot be packed weighs nothing: it does not move. */
+/** Unserializable values count as 0 bytes. */
 function weigh(value: unknown, encoder: Encoder): number {
   try {
-    encoder.admit(value, 'weigh an actor')
+    encoder.admit(value, 'measure an actor')
     return encoder.admittedBytes + encoder.attachedBytes
   } catch (error) {
     if (Fault.is(error)) return 0

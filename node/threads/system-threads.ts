@@ -1,4 +1,4 @@
-// The system's threads: workers of Node.js, each with a heap of its own.
+// Implements `Threads` with Node.js workers.
 import { enableCompileCache, getCompileCacheDir } from 'node:module'
 import { availableParallelism } from 'node:os'
 import { dirname } from 'node:path'
@@ -29,7 +29,7 @@ export interface SystemThreadsOptions {
   readonly body?: string
 }
 
-// The sources and the build lie alike: what this file is, the entry is too.
+// The entry is next to this file in both the sources and the build.
 const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
 const entry = new URL(`thread-entry.${extension}`, import.meta.url)
 
@@ -56,7 +56,7 @@ export class SystemThreads implements Threads {
   }
 
   start(request: ThreadRequest, listener: ThreadListener): Thread {
-    // Who spins on a core that another thread needs takes from it what it waits for; main and spare thread mostly sleep.
+    // Do not spin when cores are oversubscribed. The main and spare threads mostly sleep.
     const spinMs = this.#alive > this.cores + 1 ? 0 : spinMsDefault
     const parts = { request, clock: this.#clock, watch: this.#watch, spinMs, body: this.#body }
     const thread = new SystemThread(parts, (why) => {
@@ -68,7 +68,6 @@ export class SystemThreads implements Threads {
   }
 }
 
-/** What a thread is made from. */
 interface ThreadParts extends Pick<ThreadStart, 'request' | 'spinMs' | 'body'> {
   readonly clock: Clock
   readonly watch: HeapWatch
@@ -81,7 +80,7 @@ class SystemThread implements Thread, WatchedHeap {
   readonly #clock: Clock
   readonly #worker: Worker
   readonly #turns = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
-  /** What ended it first; what follows from that is not the reason. */
+  /** The first failure; later ones are consequences. */
   #why: Fault | undefined = undefined
   #isGone = false
 
@@ -101,7 +100,7 @@ class SystemThread implements Thread, WatchedHeap {
         ? memoryFullFault(this.id, this.mibMax)
         : crashedFault(this.id, arrived(thrown))
     })
-    // Told only now: until it has exited, its code may still run.
+    // Report the loss only on exit, because its code may run until then.
     this.#worker.on('exit', (exitCode) => {
       this.#isGone = true
       watch.remove(this)
@@ -118,7 +117,7 @@ class SystemThread implements Thread, WatchedHeap {
     other.#give(this.id, theirs)
   }
 
-  /** All 0 but the turns before it runs and once it has ended. */
+  /** Times are 0 before the worker starts and after it exits. */
   usage(): ThreadUsage {
     const { idle, active } = this.#worker.performance.eventLoopUtilization()
     return { idleMs: idle, activeMs: active, turns: Atomics.load(this.#turns, 0) & 0x7fff_ffff }
@@ -150,7 +149,7 @@ class SystemThread implements Thread, WatchedHeap {
   #give(id: number, end: ThreadWireEnd): void {
     const connection: ThreadConnection = { id, end }
     if (!this.#isGone) this.#worker.postMessage(connection, [end.port])
-    // Nobody will open it: the other side must hear that.
+    // The worker has exited: close the wire so that the peer notices.
     else openThreadWire(end, this.#clock, { spinMs: 0 }).cut()
   }
 }
@@ -169,8 +168,8 @@ function startWorker(start: ThreadStart): Worker {
 }
 
 /**
- * Each thread loads the same files: compiled once, they are kept for all threads and for the next run, which also spares each thread the
- * 10 MiB of a compiler of TypeScript. By its environment a worker has the cache before its entry is compiled.
+ * Shares the compile cache across threads and runs, which also saves each worker the 10 MiB TypeScript compiler.
+ * Passing it in the environment enables it before the entry is compiled.
  */
 function cachedEnvironment(): NodeJS.ProcessEnv {
   enableCompileCache()
@@ -183,7 +182,7 @@ function isMemoryFull(thrown: unknown): boolean {
   return Error.isError(thrown) && 'code' in thrown && thrown.code === 'ERR_WORKER_OUT_OF_MEMORY'
 }
 
-/** An error of another thread arrives as an object that only looks like one, and any code may have made it look so. */
+/** Rebuilds an Error from the untrusted error-like object that a worker sends. */
 function arrived(thrown: unknown): unknown {
   if (typeof thrown !== 'object' || thrown === null || Error.isError(thrown)) return thrown
   const { name, message, stack } = thrown as Readonly<Record<string, unknown>>

@@ -1,4 +1,4 @@
-// The entry of a worker thread: what SystemThreads starts a worker with.
+// Entry point of a worker thread.
 import { becomeThread } from './worker-inside.ts'
 
 await becomeThread()

@@ -1,4 +1,4 @@
-// The options of threads: how many a node starts, and the bounds that it holds them to.
+// Validates a node's thread options.
 import { Fault } from '../../runtime/fault.ts'
 import { threadStallMsMax, threadStallMsMin } from './stall.ts'
 import { threadsMax } from './crew.ts'
@@ -16,7 +16,10 @@ export function threadCount(wanted: number | 'auto' | undefined, cores: number):
   throw invalid(`${String(wanted)} threads`, `a node has 0 to ${threadsMax - 1}, or "auto"`)
 }
 
-/** Looks at the bounds before anything is started. @throws {Fault} `threads-invalid` */
+/**
+ * Validates the limits before any thread starts.
+ * @throws {Fault} `threads-invalid`
+ */
 export function checkThreadOptions(options: {
   readonly threadStallMs?: number
   readonly threadHeapMiBMax?: number

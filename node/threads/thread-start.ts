@@ -1,23 +1,23 @@
-// A thread's start: what the main thread hands to a new worker, and what it posts to it later.
+// A worker's startup data and its `postMessage` protocol.
 import type { ThreadRequest } from '../../runtime/threads.ts'
 import type { ThreadWireEnd } from '../../transports/thread/thread-wire-ends.ts'
 
 /** Given to the worker at its start. */
 export interface ThreadStart {
   readonly request: ThreadRequest
-  /** Of the wire to the main thread. */
+  /** The worker's end of the wire to the main thread. */
   readonly end: ThreadWireEnd
-  /** How long its wires look for more before they sleep, in milliseconds. */
+  /** How long its wires spin before sleeping. */
   readonly spinMs: number
-  /** Of the main thread's clock, as `SystemClock.originMs` says it. */
+  /** The main thread's `SystemClock.originMs`. */
   readonly originMs: number
-  /** One shared word, raised by the worker in each turn. */
+  /** Shared counter that the worker increments on each turn. */
   readonly turns: Int32Array
   /** The module whose `runThread` it runs, as a file URL; undefined for the node's own. */
   readonly body: string | undefined
 }
 
-/** Posted to the worker: it is to collect its garbage. Posted back: what is left then. */
+/** Requests a garbage collection; the response carries the remaining heap size. */
 export interface ThreadCollection {
   readonly leftMiB: number
 }

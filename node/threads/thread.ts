@@ -1,4 +1,4 @@
-// A thread of the node: one runtime with its definitions and its ways to the others; this runs in it.
+// The main function of a worker: creates its runtime, loads definitions and opens links.
 import { BodyCodec } from '../journal/commit-codec.ts'
 import { Decisions } from './decisions.ts'
 import { Definitions } from '../definitions.ts'
@@ -25,15 +25,15 @@ import type { Office } from './office.ts'
 import type { Calls } from './orders.ts'
 import type { MoveStep } from './mover.ts'
 
-/** What a thread runs on; tests and the simulator bring their own. */
+/** Platform dependencies, replaced by tests and the simulator. */
 export interface ThreadContracts {
   readonly clock: Clock
   readonly random: Random
   readonly shuffle?: Random
   readonly failpoint?: (thread: number, step: MoveStep, top: string) => void
-  /** Where all threads share one set of modules: what is loaded already. */
+  /** Preloaded definitions, for simulated threads that share modules. */
   readonly definitions?: Definitions
-  /** For tests: hears of what is inside of the thread before anything comes for it. */
+  /** Test hook, called before the first message arrives. */
   readonly opened?: (resident: Resident) => void
 }
 
@@ -81,12 +81,11 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
   main.control('ready', { fault: fault?.toJSON() ?? null })
 }
 
-/** The node's journal as it is reached from here. */
 function farDurability(thread: number, clock: Clock, resident: () => Resident): Durability {
   const journal = new FarJournal({
     thread,
     clock,
-    // Both ends are this package's: `Calls` says what the answer is.
+    // Both ends run this package, so the response matches `ThreadCalls`.
     call: (verb, input) => resident().station.call(0, verb, input) as Promise<Calls[typeof verb]['answer']>,
     tell: (verb, input) => resident().station.control(0, verb, input),
   })
@@ -102,7 +101,7 @@ async function loadAll(definitions: Definitions, files: readonly string[]): Prom
   }
 }
 
-/** The verbs are loaded when an operator first asks: a thread is ready sooner without. */
+/** Imports admin commands lazily to shorten startup. */
 function verbRunner(ground: Ground): (order: VerbOrder) => Promise<unknown> {
   let desk: Promise<VerbDesk> | undefined
   const open = async (): Promise<VerbDesk> => new (await import('../verbs/verb-desk.ts')).VerbDesk(ground)
@@ -112,7 +111,7 @@ function verbRunner(ground: Ground): (order: VerbOrder) => Promise<unknown> {
   }
 }
 
-/** The main thread's office as it is reached from here. */
+/** An RPC proxy for the node directory. */
 function farOffice(resident: () => Resident): Office {
   const tell = (verb: string, input: unknown): void => {
     resident().station.control(0, verb, input)
@@ -141,7 +140,7 @@ async function awaken(
   answer(found ?? undefined)
 }
 
-/** A main thread that gives no answer is gone, and with it this thread: nobody is left to answer to. */
+/** The call fails only if the main thread is gone, in which case this worker is exiting too. */
 async function resolve(
   resident: Resident,
   path: string,

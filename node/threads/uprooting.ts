@@ -1,4 +1,4 @@
-// An uprooting: a root comes to rest, behind all that it has sent, and is captured; until its move is decided it can be planted back.
+// Quiesces and captures a root for a move, flushes its sent messages, and then commits or aborts.
 import { capture } from '../../runtime/capture.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { quiesce } from '../../runtime/quiesce.ts'
@@ -12,26 +12,26 @@ import type { Home } from '../../transports/link/record.ts'
 import type { Resident } from './resident.ts'
 import type { Station } from './station.ts'
 
-/** Milliseconds that others have for answering before a move is given up. */
+/** Timeout for responses from other runtimes during a move. */
 export const arriveMsMax = 10_000
 
-/** How often a move begins anew because something that its root has sent waits on its way. */
+/** Maximum attempts while messages sent by the root are still queued. */
 export const clearTriesMax = 20
-/** Milliseconds between two of these. */
+/** Delay between those attempts. */
 const clearPauseMs = 5
 
 export interface UprootOrder {
-  /** Where the root lives while the move has not succeeded. */
+  /** The source home. */
   readonly home: Home
-  /** How long its handlers may run on. */
+  /** How long to wait for running handlers. */
   readonly deadlineMs: number
-  /** Aborted when nobody wants the move any more: then its actors go on at once. */
+  /** Cancels the move and resumes the actors immediately. */
   readonly signal?: CancelSignal | undefined
 }
 
 export class Uprooting {
   readonly #station: Station
-  /** Shared by all uprootings of a runtime: the node may be removed from its cluster meanwhile, and then none of them comes back. */
+  /** Shared per runtime, so that removal from the cluster can discard all captured roots. */
   readonly #uprooted: Set<Departure>
   readonly #failpoint: ((step: 'quiesced' | 'captured', top: string) => void) | undefined
 
@@ -44,7 +44,7 @@ export class Uprooting {
     this.#failpoint = failpoint
   }
 
-  /** A root that has just come does not leave before everything on its way to it has arrived: two tails would mix. */
+  /** Waits for messages in flight from the root's previous move, which could otherwise be reordered. */
   async settled({ home, deadlineMs }: UprootOrder): Promise<void> {
     if ((rootAt(this.#station, home).flags & settling) === 0) return
     const { roads, runtime } = this.#station
@@ -53,8 +53,8 @@ export class Uprooting {
   }
 
   /**
-   * Captures a root once all that it has sent has arrived, or waits on no way of its own: what it sends from its new home would overtake it.
-   * @throws {Fault} `move-busy` a handler runs for too long, or some of that waits because its receivers move too
+   * Captures a root once its sent messages are flushed, so that messages from its new home cannot overtake them.
+   * @throws {Fault} `move-busy` a handler runs too long, or messages stay queued for receivers that are also moving
    */
   async uproot(root: Cell, order: UprootOrder, context: CaptureContext): Promise<Departure> {
     const { clearing } = this.#station.arrivals
@@ -62,9 +62,9 @@ export class Uprooting {
     for (let tries = 1; ; tries++) {
       const departure = await this.#depart(root, order, context)
       try {
-        // What waits now and goes off before the answers come would be behind the questions: so this is asked first.
+        // Check this first: a queued message released during the flush would follow the flush markers.
         const waits = clearing.holdsFrom(top)
-        // Most often nobody has anything left to read, and the move goes on in the same turn.
+        // Usually nothing is unread, and the move continues in the same turn.
         const isClear =
           !waits && (clearing.isClear || (await within(root.host, arriveMsMax, clearing.clear(top))))
         if (isClear) return departure
@@ -78,7 +78,7 @@ export class Uprooting {
     }
   }
 
-  /** It lives on here: whatever waited for it is for somebody here after all. */
+  /** Resumes the root here and delivers held messages locally. */
   plantBack({ top, epoch }: Home, departure: Departure): void {
     const { roads } = this.#station
     const isOurs = this.#uprooted.delete(departure)
@@ -87,7 +87,7 @@ export class Uprooting {
     if (!isOurs) roads.local.gone(top)
   }
 
-  /** It lives there now: whatever waited for it goes there, and so does all that still comes. */
+  /** Discards the local copy and forwards held and later messages to the new home. */
   giveAway(home: Home, departure: Departure): void {
     this.#uprooted.delete(departure)
     departure.discard()
@@ -127,7 +127,10 @@ export class Uprooting {
   }
 }
 
-/** @param home.epoch of the one that is meant: another may have its name by now @throws {Fault} `actor-unknown` it has ended */
+/**
+ * Returns the root with this path and epoch; the name may have been reused.
+ * @throws {Fault} `actor-unknown` if it has ended
+ */
 export function rootAt(
   { runtime, roads }: Pick<Station, 'runtime' | 'roads'>,
   { top, epoch = roads.local.epochOf(top) }: Pick<Home, 'top'> & Partial<Home>,
@@ -135,21 +138,20 @@ export function rootAt(
   const root = runtime.cellAt(top)
   if (root !== undefined && roads.local.epochOf(top) === epoch) return root
   throw new Fault('actor-unknown', `Cannot move "${top}": it has ended`, {
-    hint: 'See who lives with "tree".',
+    hint: 'Run "tree" to list actors.',
   })
 }
 
-/** The fault of who has ordered a move, and does not want it any more. */
 export function takenBack(top: string): Fault {
-  return new Fault('move-given-up', `Cannot move "${top}": it was taken back before it was decided`, {
-    hint: 'Nothing has to be done: it lives on where it was.',
+  return new Fault('move-given-up', `Cannot move "${top}": the move was cancelled before it committed`, {
+    hint: 'No action is needed: the actor keeps running where it was.',
   })
 }
 
 function unclear(top: string): Fault {
   return new Fault(
     'move-busy',
-    `Cannot move "${top}": what it has sent waits for receivers that move too, ${clearTriesMax} times in a row`,
-    { hint: 'Move it when the others have come to rest.' },
+    `Cannot move "${top}": its messages are still queued for moving receivers after ${clearTriesMax} attempts`,
+    { hint: 'Retry when the other moves have finished.' },
   )
 }

@@ -1,4 +1,4 @@
-// Waking: how a node with threads gives an entity a home and a life, and makes room for one more.
+// Places, activates and evicts entities on a node with worker threads.
 import { Fault } from '../../runtime/fault.ts'
 import { FarAwakener } from '../entities/far-awakener.ts'
 import { keyOf } from '../entities/register.ts'
@@ -18,16 +18,22 @@ export interface WakingParts {
   readonly host: Host
   readonly homes: Homes
   readonly keeper: EntityKeeper
-  /** The worker threads that serve. */
+  /** Ids of all workers except the spare. */
   threads(): readonly number[]
   isStopping(): boolean
   /** The epoch of its next home. */
   epochFor(path: string): number
-  /** Whether an entity may be woken in this node. */
+  /** Whether this node may activate the entity. */
   keeps(path: string): boolean
-  /** In which thread a root goes to live. @throws {Fault} those of `place` */
+  /**
+   * Chooses the thread for a root.
+   * @throws {Fault} those of `place`
+   */
   placeFor(path: string, request: { readonly definition: ActorDefinition; readonly wish: PlaceWish }): number
-  /** Gives the order, to the main thread itself with the definition. @throws {Fault} `thread-lost` and those of a spawn */
+  /**
+   * Spawns on a thread; only the main thread uses `definition`.
+   * @throws {Fault} `thread-lost` and those of a spawn
+   */
   spawn(thread: number, order: SpawnOrder, definition: ActorDefinition): Promise<unknown>
   evict(thread: number, input: Calls['evict']['input']): Promise<number>
 }
@@ -36,7 +42,7 @@ export function awakenerOf(parts: WakingParts): FarAwakener<Home> {
   const { host, homes, keeper } = parts
   const { register, cooldowns, waiting } = keeper
   const pins = new Pins()
-  // Whose turn it is to make room.
+  // Round-robin cursor for eviction.
   let turn = 0
   const awakener = new FarAwakener<Home>({
     host,
@@ -58,14 +64,14 @@ export function awakenerOf(parts: WakingParts): FarAwakener<Home> {
     },
   })
   homes.released = ({ top, thread }, exit) => {
-    // What a lost thread had sent is with it.
+    // A lost thread's unsent messages are gone, so no affinity is needed.
     if (exit !== undefined && exit.cause !== 'node-lost') pins.note(top, thread, host.clock.now())
     awakener.released(top, exit)
   }
   return awakener
 }
 
-/** One that gives no answer is lost or blocked, and makes no room. */
+/** A lost or blocked thread evicts nothing. */
 async function evictIn(parts: WakingParts, thread: number, input: Calls['evict']['input']): Promise<number> {
   try {
     return await parts.evict(thread, input)
@@ -99,7 +105,7 @@ async function start(
     await parts.spawn(thread, order, definition)
     entry.hasStarted = true
   } catch (error) {
-    // What has moved has started.
+    // A move implies that the entity has started.
     if (entry.move !== undefined || entry.thread !== thread) entry.hasStarted = true
     else {
       homes.release(entry)

@@ -1,32 +1,34 @@
-// A watch broker: who, in whatever thread, is to hear of the end of whom; it lives in the main thread and moves with nobody.
+// The main thread's table of remote watchers by watched path.
 import { isNode } from '../../transports/link/border.ts'
 import type { Exit } from '../../runtime/exit.ts'
 
-/**
- * Who watches, as it crosses threads: an actor wherever it lives, or a function of one thread by its number there; or another node, with the number of
- * the question that it asked last.
- */
+/** A serializable watcher: an actor by path, a callback by thread and id, or a node with its latest request id. */
 export type FarWatcher =
   | { readonly path: string; readonly thread?: undefined; readonly id?: undefined }
   | { readonly path?: undefined; readonly thread: number; readonly id: number }
 
-/** What the broker has done. */
 export interface BrokerActs {
-  /** Has the thread of the path report its end, once; it may have ended already. @param last how, if nobody is there */
+  /**
+   * Requests one exit report for a path, which may already have ended.
+   * @param last the exit to report if no actor exists
+   */
   observe(path: string, last?: Exit): void
-  /** Tells a watcher. @param claim of whoever has ended, if that is known */
+  /**
+   * Notifies a watcher.
+   * @param claim the ended actor's claim, if known
+   */
   tell(watcher: FarWatcher, path: string, exit: Exit, claim?: number): void
 }
 
 interface Watch {
   readonly watcher: FarWatcher
-  /** Of whoever has the name, as far as the watcher knows. */
+  /** The claim of the incarnation being watched. */
   readonly claim: number | undefined
-  /** Whether it began when somebody's thread had been asked already. */
+  /** Added after the exit report was requested. */
   readonly hasJoined: boolean
 }
 
-/** Each watcher hears once. A move of either side changes nothing here. */
+/** Notifies each watcher once. Moves of either side do not affect the table. */
 export class WatchBroker {
   readonly #watches = new Map<string, Map<string, Watch>>()
   readonly #acts: BrokerActs
@@ -45,7 +47,7 @@ export class WatchBroker {
     return count
   }
 
-  /** @param claim of whoever has the name, as far as the watcher knows */
+  /** @param claim the claim of the incarnation being watched */
   watch(path: string, watcher: FarWatcher, claim?: number): void {
     const watches = this.#watches.get(path)
     const watch = { watcher, claim, hasJoined: watches !== undefined }
@@ -60,17 +62,20 @@ export class WatchBroker {
   unwatch(path: string, watcher: FarWatcher): void {
     const watchers = this.#watches.get(path)
     watchers?.delete(keyOf(watcher))
-    // Its thread goes on observing, and reports an end that nobody wants to hear.
+    // The hosting thread still reports the exit, which is then ignored.
     if (watchers?.size === 0) this.#watches.delete(path)
   }
 
-  /** Somebody has ended. @param claim those who mean a later one go on; undefined if there is none yet */
+  /**
+   * Notifies watchers of an exit.
+   * @param claim watches on later claims stay active
+   */
   ended(path: string, exit: Exit, claim?: number): void {
     const watches = this.#watches.get(path)
     this.#watches.delete(path)
     if (watches === undefined) return
     const later = new Map<string, Watch>()
-    // That nobody was there says nothing to those who began to watch after the question: somebody may have come by then.
+    // `never-existed` is stale for watchers added after the request: the actor may have started since.
     const isNobody = exit.cause === 'never-existed'
     for (const [key, watch] of watches)
       if (isNobody ? watch.hasJoined : isLater(watch, claim)) later.set(key, { ...watch, hasJoined: false })
@@ -80,7 +85,7 @@ export class WatchBroker {
     this.#acts.observe(path, isNobody ? undefined : exit)
   }
 
-  /** Forgets the functions that watched in a thread. */
+  /** Removes a thread's watch callbacks. */
   forgetThread(thread: number): void {
     for (const [path, watchers] of this.#watches) {
       for (const [key, { watcher }] of watchers) if (watcher.thread === thread) watchers.delete(key)
@@ -88,7 +93,7 @@ export class WatchBroker {
     }
   }
 
-  /** Forgets the watches of actors that are no more. */
+  /** Removes the watches held by ended actors. */
   forgetActors(isGone: (path: string) => boolean): void {
     for (const [path, watchers] of this.#watches) {
       for (const [key, { watcher }] of watchers)
@@ -97,14 +102,14 @@ export class WatchBroker {
     }
   }
 
-  /** Of the latest one of a name that somebody means; 0 if nobody knows. */
+  /** The highest claim watched at a path; 0 if unknown. */
   claimFor(path: string): number {
     let latest = 0
     for (const { claim = 0 } of this.#watches.get(path)?.values() ?? []) latest = Math.max(latest, claim)
     return latest
   }
 
-  /** The watched paths for which this says yes. */
+  /** The watched paths that match a predicate. */
   watched(of: (path: string) => boolean): string[] {
     return [...this.#watches.keys()].filter(of)
   }

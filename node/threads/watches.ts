@@ -1,4 +1,4 @@
-// The watches of a node: whose end somebody wants to hear, and which thread or other node was told to report it.
+// Manages a node's remote watches and tracks which thread or node must report each exit.
 import { isNode } from '../../transports/link/border.ts'
 import { NEVER_EXISTED, NODE_LOST } from '../../runtime/exit.ts'
 import { WatchBroker } from './watch-broker.ts'
@@ -16,25 +16,25 @@ export type WatchOrder = 'observe' | 'unobserve' | 'ended' | 'hear' | 'heard'
 export interface WatchesParts {
   readonly homes: Homes
   readonly comings: Comings
-  /** The other nodes; undefined on a node alone. */
+  /** The cluster directory; undefined on a standalone node. */
   beyond(): Beyond | undefined
-  /** Who wakes entities; undefined where there are none. */
+  /** The entity activator, if any. */
   sleepers(): FarAwakener<Home> | undefined
-  /** How the last root of that name ended, if it has ended in this node and nobody has the name here since. */
+  /** The exit of the last local root at this path, unless the name was reused here. */
   endOf(top: string): Exit | undefined
   /** How the last one at a path ended. */
   lastExitAt(path: string): Exit
   tellEnd(watcher: string, path: string, exit: Exit): void
-  /** Gives an order to a thread, or to another node. */
+  /** Sends a notification to a thread or node. */
   order<V extends WatchOrder>(thread: number, verb: V, input: Notes[V]): void
 }
 
-/** Who was told to report an end. */
+/** The thread or node that must report an exit. */
 interface Reporter {
   readonly thread: number
-  /** That question's number: the answer to a former one says nothing about who has the name now. */
+  /** Request id, used to discard stale responses. */
   readonly id: number
-  /** Of the one of whom it was asked. */
+  /** The claim of the observed incarnation. */
   readonly claim: number | undefined
 }
 
@@ -44,7 +44,7 @@ export class Watches {
     observe: (path, last) => this.#observe(path, last),
     tell: (...told) => this.#tell(...told),
   })
-  /** By the path. */
+  /** By path. */
   readonly #observing = new Map<string, Reporter>()
   #lastId = 0
 
@@ -52,12 +52,12 @@ export class Watches {
     this.#parts = parts
   }
 
-  /** Those that have not ended. */
+  /** Number of active watches. */
   get count(): number {
     return this.#broker.count
   }
 
-  /** The watched paths for which this says yes. */
+  /** The watched paths that match a predicate. */
   watched(of: (path: string) => boolean): string[] {
     return this.#broker.watched(of)
   }
@@ -71,8 +71,8 @@ export class Watches {
   }
 
   /**
-   * Another node wants to hear of an end. If it is the one that was to report it, it has nobody there: who has is found out anew, once this
-   * node knows what the other may know already, or the two would ask each other for as long as that takes.
+   * Adds a peer's watch. If that peer is our own reporter for the path, our view is stale: catch up with the
+   * cluster before resolving again, or the two nodes would keep asking each other.
    */
   watchFor(node: number, { path, id, claim }: Notes['observe']): void {
     this.#broker.watch(path, { thread: node, id }, claim)
@@ -88,9 +88,9 @@ export class Watches {
     if (!this.#broker.has(path)) this.#unobserve(path)
   }
 
-  /** @param claim of whoever has ended: somebody else may have the name by now */
+  /** @param claim the ended actor's claim; the name may have been reused */
   ended(path: string, exit: Exit, claim?: number): void {
-    // It fell asleep before it could be observed: whoever watches it wakes it.
+    // The entity passivated before it was observed: reactivate it.
     if (exit.cause === 'never-existed' && this.#parts.sleepers()?.owns(path) === true) this.#observe(path)
     else this.#ended(path, exit, claim)
   }
@@ -100,7 +100,7 @@ export class Watches {
     this.#broker.ended(path, exit, claim)
   }
 
-  /** A thread is no more: its actors have ended with it, but for the roots that come back, and nobody in it watches any more. */
+  /** Drops a lost thread's watches and reports its actors as ended, except roots that may respawn. */
   threadLost(thread: number, lost: readonly HomeEntry[]): void {
     this.#broker.forgetThread(thread)
     const tops = new Set(lost.map(({ top }) => top))
@@ -109,20 +109,20 @@ export class Watches {
     for (const path of this.#observing.keys()) if (!this.#broker.has(path)) this.#unobserve(path)
     for (const path of this.#broker.watched((watched) => wasThere(watched) && !tops.has(watched)))
       this.ended(path, NODE_LOST)
-    // Actors whose end it was to report, and that are nowhere any more.
+    // Actors that it was observing and that no longer have a home.
     for (const [path, reporter] of this.#observing)
       if (reporter.thread === thread && this.#parts.homes.under(path) === undefined)
         this.ended(path, NODE_LOST)
   }
 
-  /** Somebody lives elsewhere than a moment ago: whoever watches goes on watching, from there. */
+  /** Subscribes again after a watched actor has changed homes. */
   observeAnew(path: string): void {
     if (this.#broker.has(path)) this.#observe(path)
   }
 
   /**
-   * Another node was asked to report an end, and may have to ask this one for it by now, by way of others: whoever comes first is heard. Or who is to
-   * report it is still looked for: this one may have ended by the time of the answer.
+   * Observes a watched root that has started here. A remote reporter may forward the request back to this node, and
+   * a pending lookup may finish after the root has ended. The first report wins.
    */
   began(entry: HomeEntry): void {
     const { top } = entry
@@ -135,27 +135,26 @@ export class Watches {
     })
   }
 
-  /** A root had left its thread when that was lost; what that thread had yet to report of it is asked for again. */
+  /** Subscribes again for a subtree that left its thread just before that thread was lost. */
   outlived(top: string): void {
     const isHere = (path: string): boolean => this.#parts.homes.under(path)?.top === top
     for (const path of this.#broker.watched(isHere)) this.#observe(path)
   }
 
-  /** @param last how it has ended if nobody is there; default as it is remembered here */
+  /** @param last the exit to report if no actor exists; defaults to the last local exit */
   #observe(path: string, last?: Exit): void {
     const entry = this.#parts.homes.under(path)
     if (entry === undefined) this.#observeBeyond(path, last)
     else if (entry.state === 'settled') this.#askFor(path, entry.thread)
     else
       entry.whenSettled(() => {
-        // It may have ended by then, and another may live under its path.
+        // It may have ended meanwhile, and its path may have been reused.
         const exit = path === entry.top ? this.#parts.endOf(path) : undefined
         if (exit === undefined) this.#observe(path, last)
         else this.ended(path, exit, this.#claimOf(path))
       })
   }
 
-  /** In another node, if one has it. */
   #observeBeyond(path: string, last?: Exit): void {
     const beyond = this.#parts.beyond()
     if (beyond === undefined) {
@@ -181,35 +180,35 @@ export class Watches {
     this.#parts.order(thread, 'observe', { path, id, claim })
   }
 
-  /** A node says that somebody has ended whose end it was to report. */
+  /** Handles an exit report from a peer. */
   reported(node: number, { path, exit, id, claim }: Notes['ended']): void {
     const reporter = this.#observing.get(path)
     if (reporter?.thread === node && reporter.id === id) this.ended(path, exit, claim)
   }
 
-  /** All that has lived in this node lives elsewhere, or nowhere: who was watched in a thread has nobody left who would report its end. */
+  /** Ends all watches on local actors with `node-lost`, after this node has disowned them. */
   disowned(): void {
     for (const [path, { thread }] of this.#observing) if (!isNode(thread)) this.ended(path, NODE_LOST)
   }
 
-  /** The same, while this node goes on: whoever watches from here goes on watching, wherever that lives now. */
+  /** Redirects watches on disowned local actors to their new homes. */
   handedOn(): void {
     for (const [path, reporter] of this.#observing) if (!isNode(reporter.thread)) this.#seek(path, reporter)
   }
 
-  /** A node may have said an end that nobody has heard: it is asked for each again. */
+  /** Resends all subscriptions to a node, in case a report was lost. */
   observeAgain(node: number): void {
     for (const [path, { thread, id, claim }] of this.#observing)
       if (thread === node) this.#parts.order(node, 'observe', { path, id, claim })
   }
 
-  /** A node is no more: nobody in it watches, and whom it was to report on lives elsewhere by now, or nowhere. */
+  /** Drops a lost node's watches and relocates the actors that it was observing. */
   nodeLost(node: number): void {
     this.#broker.forgetThread(node)
     for (const [path, reporter] of this.#observing) if (reporter.thread === node) this.#seek(path, reporter)
   }
 
-  /** This node was removed, and may not know of a node what has become of it: where each lives by now is found out once it is a member again. */
+  /** After this node's removal, relocates the actors observed through a peer once membership is restored. */
   parted(node: number): void {
     this.#broker.forgetThread(node)
     for (const [path, { thread }] of this.#observing) {
@@ -219,14 +218,14 @@ export class Watches {
     }
   }
 
-  /** Who was to report an end is no more. */
+  /** Handles the loss of a reporter. */
   #seek(path: string, { claim }: Reporter): void {
     this.#observing.delete(path)
     if (this.#parts.beyond()?.outlives(path) === true) this.#observeBeyond(path, NODE_LOST)
     else this.ended(path, NODE_LOST, claim)
   }
 
-  /** Who is watched stays awake: so an entity has to hear that nobody watches it any more. */
+  /** Cancels the subscription, because a watched entity cannot passivate. */
   #unobserve(path: string): void {
     const { thread: reporter } = this.#observing.get(path) ?? { thread: 0 }
     this.#observing.delete(path)
@@ -239,10 +238,10 @@ export class Watches {
     })
   }
 
-  /** Only who is awake can end: so a watch wakes, or is told at once that there is nobody. */
+  /** Activates an entity in order to observe it; for other paths, reports the last exit. */
   #observeAsleep(path: string, last: Exit = this.#parts.lastExitAt(path), claim?: number): void {
     const sleepers = this.#parts.sleepers()
-    // Who watches late, or again because a word was lost, hears how it was.
+    // Late and repeated watches get the recorded exit.
     if (sleepers?.owns(path) !== true) this.#ended(path, last, claim)
     else
       sleepers.awaken(path, 0, (found) => {

@@ -1,15 +1,15 @@
-// Waiting within time: for a promise, but no longer than a deadline of the runtime's own clock.
+// Timeouts and delays on the runtime's timer queue.
 import { Deadline } from '../../runtime/deadline.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { Host } from '../../runtime/cell.ts'
 
-/** @throws {Fault} `thread-silent` nothing came in time */
+/** @throws {Fault} `thread-silent` on timeout */
 export async function within<T>(host: Host, ms: number, promise: Promise<T>): Promise<T> {
   const { promise: over, reject } = Promise.withResolvers<never>()
   const deadline = new Deadline(() =>
     reject(
-      new Fault('thread-silent', `Cannot have an answer: another thread gave none within ${ms} ms`, {
-        hint: 'See "threads" whether it is blocked.',
+      new Fault('thread-silent', `Cannot call another thread: timed out after ${ms} ms`, {
+        hint: 'Run "threads" to check whether it is blocked.',
         outcome: 'unknown',
       }),
     ),
@@ -22,7 +22,7 @@ export async function within<T>(host: Host, ms: number, promise: Promise<T>): Pr
   }
 }
 
-/** Resolves after so many milliseconds, unless the runtime has ended by then: unlike `runtime/pause.ts`, which only knows a clock. */
+/** Resolves after `ms`. Unlike the clock-based `pause`, it never resolves once the runtime has stopped. */
 export function pause(host: Host, ms: number): Promise<void> {
   return new Promise((resolve) => {
     host.timers.add(new Deadline(resolve), host.clock.now() + ms)

@@ -1,4 +1,4 @@
-// A worker's inside: what a thread of the node finds when it looks around, made from what the main thread gave it.
+// Bootstraps a worker from its startup data.
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { parentPort, workerData } from 'node:worker_threads'
@@ -23,8 +23,8 @@ export interface ThreadBody {
 }
 
 /**
- * Makes this worker a thread of the node. A promise that is rejected and that nobody awaits ends it, whatever the flags of the process say:
- * what failed may have been an actor's work, and a thread that goes on without it would be one that nobody heals.
+ * Runs this worker as a thread of the node. An unhandled rejection always ends it, regardless of process flags: it
+ * may be failed actor work that no supervisor would otherwise see.
  */
 export async function becomeThread(): Promise<void> {
   process.on('unhandledRejection', (reason) => {
@@ -80,7 +80,7 @@ class WorkerInside implements ThreadInside {
   }
 }
 
-/** Done at the watch's word alone: it stops the thread for as long as what lives in it takes to be seen. @returns what is left, in MiB */
+/** Forces a stop-the-world collection for the heap monitor. Returns the remaining heap in MiB. */
 function collectGarbage(): number {
   // The collector is given to new contexts alone, and only while the flag is on.
   setFlagsFromString('--expose-gc')

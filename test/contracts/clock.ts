@@ -1,12 +1,12 @@
-// The contract of a clock, one body for every clock.
+// Contract tests for every `Clock` implementation.
 import { expect, test } from 'vitest'
 import type { Clock } from '../../runtime/clock.ts'
 
-/** Lets `ms` pass on the clock, and all work with it. */
+/** Advances the clock by `ms` and runs due work. */
 export type Pass<C extends Clock> = (clock: C, ms: number) => Promise<void>
 
 export function clockContract<C extends Clock>(make: () => C, pass: Pass<C>): void {
-  test('now goes on with the time that passes, and never back', async () => {
+  test('now advances monotonically', async () => {
     const clock = make()
     const before = clock.now()
     expect(clock.now()).toBeGreaterThanOrEqual(before)
@@ -31,7 +31,7 @@ export function clockContract<C extends Clock>(make: () => C, pass: Pass<C>): vo
     expect(rung[0]).toBeGreaterThanOrEqual(atMs)
   })
 
-  test('an alarm in the past runs soon, but not within the call that sets it', async () => {
+  test('an overdue alarm runs asynchronously', async () => {
     const clock = make()
     const rung: string[] = []
     clock.alarm(clock.now() - 1_000, () => rung.push('alarm'))

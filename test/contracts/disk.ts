@@ -1,10 +1,10 @@
-// The contract of a disk: what every one of them does, real or in memory.
+// Contract tests for every `Disk` implementation.
 import { expect, test } from 'vitest'
 import type { Disk } from '../../runtime/disk.ts'
 
-/** @param open gives a disk and an empty folder on it, which nobody else uses */
+/** @param open returns a disk and a private empty folder */
 export function testDisk(open: () => Promise<{ readonly disk: Disk; readonly folder: string }>): void {
-  test('what was appended is read in its order, folders are made on the way', async () => {
+  test('appends in order and creates parent folders', async () => {
     const { disk, folder } = await open()
     await disk.append(`${folder}/a/b/lines`, 'one\n')
     await disk.append(`${folder}/a/b/lines`, 'zwei ü\n')
@@ -19,7 +19,7 @@ export function testDisk(open: () => Promise<{ readonly disk: Disk; readonly fol
     expect(await disk.list(folder)).toEqual(['file'])
   })
 
-  test('a file of as many bytes as allowed is read, one of more is not', async () => {
+  test('enforces the read size limit', async () => {
     const { disk, folder } = await open()
     await disk.append(`${folder}/file`, 'äbc')
     expect(await disk.read(`${folder}/file`, 4)).toBe('äbc')
@@ -29,7 +29,7 @@ export function testDisk(open: () => Promise<{ readonly disk: Disk; readonly fol
     })
   })
 
-  test('what is not there and what is no file cannot be read', async () => {
+  test('rejects reads of missing paths and non-files', async () => {
     const { disk, folder } = await open()
     await disk.append(`${folder}/sub/file`, 'x')
     await expect(disk.read(`${folder}/none`, 10)).rejects.toMatchObject({
@@ -49,7 +49,7 @@ export function testDisk(open: () => Promise<{ readonly disk: Disk; readonly fol
     await expect(disk.replace(`${folder}/sub`, 'y')).rejects.toMatchObject({ code: 'file-unwritable' })
   })
 
-  test('a list is sorted and marks folders; of what is not there it is empty', async () => {
+  test('lists sorted names, marks folders, and returns nothing for a missing folder', async () => {
     const { disk, folder } = await open()
     await disk.append(`${folder}/b`, '')
     await disk.append(`${folder}/c/d`, '')

@@ -1,11 +1,11 @@
-// The contract of a durable disk, one body for the real one and the one in memory. What a fall of the machine does is not in it.
+// Contract tests for every `DurableDisk` implementation, excluding machine crashes.
 import { expect, test } from 'vitest'
 import { troubleOf } from '../../runtime/disk-fault.ts'
 import type { DiskFile, DiskTrouble, DurableDisk } from '../../runtime/disk.ts'
 
 export interface DiskStage {
   readonly disk: DurableDisk
-  /** An empty folder that nobody else uses. */
+  /** A private empty folder. */
   readonly folder: string
   /** Another process takes the lock of a folder and holds it until it is killed. */
   readonly holdElsewhere: (folder: string) => Promise<{ readonly pid: number; kill(): Promise<void> }>
@@ -19,7 +19,7 @@ export async function readAll(file: DiskFile): Promise<string> {
   return new TextDecoder().decode(into.subarray(0, count))
 }
 
-/** What a disk says that it cannot do. */
+/** The disk's error classification. */
 export async function trouble(attempt: Promise<unknown>): Promise<DiskTrouble | undefined> {
   return attempt.then(
     () => undefined,
@@ -44,7 +44,7 @@ function files(open: () => Promise<DiskStage>): void {
     return { file, path: `${folder}/file`, disk }
   }
 
-  test('what was written is read at its offset, by this and by any other opening of the file', async () => {
+  test('writes are visible at their offset through every handle', async () => {
     const { file, path, disk } = await make('0123456789')
     expect(await file.write(bytes('abc'), 4)).toBe(3)
     expect(await readAll(file)).toBe('0123abc789')
@@ -55,7 +55,7 @@ function files(open: () => Promise<DiskStage>): void {
     await Promise.all([file.close(), other.close()])
   })
 
-  test('a read at the end is short, one behind it is empty, and the rest of the bytes is left alone', async () => {
+  test('reads are short at the end of the file and leave the rest of the buffer unchanged', async () => {
     const { file } = await make('0123456789')
     const into = new Uint8Array(5).fill(7)
     expect(await file.read(into, 8)).toBe(2)
@@ -66,14 +66,14 @@ function files(open: () => Promise<DiskStage>): void {
     await file.close()
   })
 
-  test('between the end and a write behind it there are zeros', async () => {
+  test('writing past the end fills the gap with zeros', async () => {
     const { file } = await make('ab')
     await file.write(bytes('c'), 4)
     expect(await readAll(file)).toBe('ab\0\0c')
     await file.close()
   })
 
-  test('a file is as long as it was cut, what is cut off comes back as zeros', async () => {
+  test('truncate sets the length, and truncated bytes return as zeros', async () => {
     const { file } = await make('0123456789')
     await file.truncate(3)
     expect([await file.size(), await readAll(file)]).toEqual([3, '012'])
@@ -85,7 +85,7 @@ function files(open: () => Promise<DiskStage>): void {
     await file.close()
   })
 
-  test('no bytes can be written and nothing can be made safe', async () => {
+  test('accepts empty writes and syncs', async () => {
     const { file } = await make('')
     expect(await file.write(new Uint8Array(), 5)).toBe(0)
     await file.sync()
@@ -93,7 +93,7 @@ function files(open: () => Promise<DiskStage>): void {
     await file.close()
   })
 
-  test('writes that are under way at once have all been done, each at its offset', async () => {
+  test('concurrent writes complete at their offsets', async () => {
     const { file } = await make('')
     await Promise.all([5, 3, 1, 7].map((offset) => file.write(bytes(`${offset}${offset}`), offset)))
     await file.sync()
@@ -101,7 +101,7 @@ function files(open: () => Promise<DiskStage>): void {
     await file.close()
   })
 
-  test('a write that is under way when the file is closed is done', async () => {
+  test('close waits for a pending write', async () => {
     const { file, path, disk } = await make('')
     const written = file.write(bytes('late'), 0)
     await file.close()
@@ -111,7 +111,7 @@ function files(open: () => Promise<DiskStage>): void {
     await other.close()
   })
 
-  test('a closed file does nothing any more, and is closed once', async () => {
+  test('a closed file rejects operations and closes only once', async () => {
     const { file } = await make('abc')
     await Promise.all([file.close(), file.close()])
     await file.close()
@@ -134,7 +134,7 @@ function files(open: () => Promise<DiskStage>): void {
     await Promise.all([file.close(), reader.close()])
   })
 
-  test('an offset that is no whole number from 0 up is a bug of the caller', async () => {
+  test('a negative or fractional offset violates an invariant', async () => {
     const { file } = await make('abc')
     const wrong = async (offset: number): Promise<unknown> => file.write(bytes('x'), offset)
     const wrongRead = async (offset: number): Promise<unknown> => file.read(new Uint8Array(1), offset)
@@ -148,7 +148,7 @@ function files(open: () => Promise<DiskStage>): void {
 }
 
 function names(open: () => Promise<DiskStage>): void {
-  test('only what is not there can be made, only what is a file can be opened', async () => {
+  test('create requires a new path and open requires a file', async () => {
     const { disk, folder } = await open()
     expect(await trouble(disk.open(`${folder}/file`, 'read'))).toBe('missing')
     expect(await trouble(disk.open(`${folder}/file`, 'write'))).toBe('missing')
@@ -162,7 +162,7 @@ function names(open: () => Promise<DiskStage>): void {
     expect(await trouble(disk.open(`${folder}/file/below`, 'create'))).toBe('other')
   })
 
-  test('a fault names the path, the trouble, and what to do', async () => {
+  test('a fault includes the path, the cause and a hint', async () => {
     const { disk, folder } = await open()
     await expect(disk.open(`${folder}/none`, 'read')).rejects.toMatchObject({
       code: 'disk-failed',
@@ -172,7 +172,7 @@ function names(open: () => Promise<DiskStage>): void {
     })
   })
 
-  test('folders are made with those above them, and stay if they are there', async () => {
+  test('creates folders recursively and idempotently', async () => {
     const { disk, folder } = await open()
     await disk.makeFolder(`${folder}/a/b/c`)
     await (await disk.open(`${folder}/a/b/c/file`, 'create')).close()
@@ -183,7 +183,7 @@ function names(open: () => Promise<DiskStage>): void {
     expect(await trouble(disk.makeFolder(`${folder}/a/b/c/file/d`))).toBe('other')
   })
 
-  test('names are sorted and mark folders; of what is no folder there are none', async () => {
+  test('lists sorted names and marks folders, for folders only', async () => {
     const { disk, folder } = await open()
     for (const name of ['b', 'B', '10', '9']) await (await disk.open(`${folder}/${name}`, 'create')).close()
     await disk.makeFolder(`${folder}/a`)
@@ -193,7 +193,7 @@ function names(open: () => Promise<DiskStage>): void {
     expect(await trouble(disk.names(`${folder}/b`))).toBe('other')
   })
 
-  test('a renamed file takes the place of another one, and whoever has one of the two open goes on with it', async () => {
+  test('rename replaces the target and keeps open handles valid', async () => {
     const { disk, folder } = await open()
     const [one, two] = [
       await disk.open(`${folder}/one`, 'create'),
@@ -209,7 +209,7 @@ function names(open: () => Promise<DiskStage>): void {
     await Promise.all([one.close(), two.close(), found.close()])
   })
 
-  test('a folder gets another name with all that is in it', async () => {
+  test('renames a folder with its contents', async () => {
     const { disk, folder } = await open()
     await disk.makeFolder(`${folder}/old/inner`)
     await disk.makeFolder(`${folder}/new`)
@@ -218,7 +218,7 @@ function names(open: () => Promise<DiskStage>): void {
     expect(await disk.names(`${folder}/new/place`)).toEqual(['inner/'])
   })
 
-  test('what is not there is not renamed, nor a file to a folder or to nowhere', async () => {
+  test('rejects renames with a missing source or an invalid target', async () => {
     const { disk, folder } = await open()
     await (await disk.open(`${folder}/file`, 'create')).close()
     await disk.makeFolder(`${folder}/sub`)
@@ -230,7 +230,7 @@ function names(open: () => Promise<DiskStage>): void {
     expect(await disk.names(folder)).toEqual(['file', 'sub/'])
   })
 
-  test('a removed file is gone, but not for whoever has it open; a folder goes with all that is in it', async () => {
+  test('remove is recursive and keeps open handles valid', async () => {
     const { disk, folder } = await open()
     await disk.makeFolder(`${folder}/sub/inner`)
     const file = await disk.open(`${folder}/sub/inner/file`, 'create')
@@ -243,7 +243,7 @@ function names(open: () => Promise<DiskStage>): void {
     expect(await trouble(disk.remove(`${folder}/sub`))).toBe('missing')
   })
 
-  test('only a folder that is there is made safe', async () => {
+  test('syncs only existing folders', async () => {
     const { disk, folder } = await open()
     await (await disk.open(`${folder}/file`, 'create')).close()
     await disk.syncFolder(folder)
@@ -253,7 +253,7 @@ function names(open: () => Promise<DiskStage>): void {
 }
 
 function locks(open: () => Promise<DiskStage>): void {
-  test('a folder is locked once, also by one process, and again after it was let go', async () => {
+  test('a folder lock is exclusive until released, even within a process', async () => {
     const { disk, folder } = await open()
     const lock = await disk.lock(folder)
     await expect(disk.lock(folder)).rejects.toMatchObject({
@@ -269,14 +269,14 @@ function locks(open: () => Promise<DiskStage>): void {
     await next.release()
   })
 
-  test('of many who lock a folder at once one gets it', async () => {
+  test('exactly one concurrent lock attempt succeeds', async () => {
     const { disk, folder } = await open()
     const results = await Promise.allSettled(Array.from({ length: 20 }, () => disk.lock(folder)))
     expect(results.filter(({ status }) => status === 'fulfilled')).toHaveLength(1)
     expect(await disk.names(folder)).toEqual(['lock'])
   })
 
-  test('each folder has a lock of its own, one that is not there has none', async () => {
+  test('locks are per folder and require the folder to exist', async () => {
     const { disk, folder } = await open()
     await disk.makeFolder(`${folder}/a`)
     const locks = [await disk.lock(folder), await disk.lock(`${folder}/a`)]
@@ -284,7 +284,7 @@ function locks(open: () => Promise<DiskStage>): void {
     for (const lock of locks) await lock.release()
   })
 
-  test('who lives and has a folder is named; when it is killed the folder goes to one of those who want it', async () => {
+  test('names the lock holder and grants the lock to one contender after it is killed', async () => {
     const { disk, folder, holdElsewhere } = await open()
     const { pid, kill } = await holdElsewhere(folder)
     await expect(disk.lock(folder)).rejects.toMatchObject({

@@ -1,4 +1,4 @@
-// The contract of a journal: what is appended is kept or refused, and answered.
+// Journal contract: appends and their acknowledgements.
 import { expect } from 'vitest'
 import { recordBytesMax, recordTagsMax } from '../../runtime/journal.ts'
 import { code } from './journal-given.ts'
@@ -8,7 +8,7 @@ import type { Fault } from '../../runtime/fault.ts'
 import type { Given } from './journal-given.ts'
 
 export function appends(given: Given): void {
-  given('is read as it was written, with its number and its tags', async (journal) => {
+  given('round-trip with their sequence number and tags', async (journal) => {
     const ada = await Writer.open(journal, 'bank/ada')
     const body = new Uint8Array([0, 255, 1, 128])
     expect(await ada.commit({ body, tags: ['money', 'Ä/ß'], atMs: 1_700_000_000_123 })).toBeUndefined()
@@ -26,7 +26,7 @@ export function appends(given: Given): void {
     })
   })
 
-  given('may be changed once the call has returned', async (journal) => {
+  given('copy their input before returning', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     const body = Buffer.from('as it was')
     const tags = ['one']
@@ -39,7 +39,7 @@ export function appends(given: Given): void {
     expect(record!.tags).toEqual(['one'])
   })
 
-  given('cannot be changed by who reads it', async (journal) => {
+  given('cannot be mutated by readers', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     await ada.commit({ body: 'as it was' })
     for (const record of await journal.read('ada', 1, 1)) record.body.fill(0)
@@ -47,13 +47,13 @@ export function appends(given: Given): void {
     expect((await Writer.open(journal, 'ada')).found.map(textOf)).toEqual(['as it was'])
   })
 
-  given('may have no body at all', async (journal) => {
+  given('may have an empty body', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     expect(await ada.commit({ body: '' })).toBeUndefined()
     expect((await journal.read('ada', 1, 1))[0]!.body.byteLength).toBe(0)
   })
 
-  given('may be as large as a record may be, with as many tags', async (journal) => {
+  given('may reach the size and tag limits', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     const body = new Uint8Array(recordBytesMax).fill(7)
     const tags = Array.from({ length: recordTagsMax }, (_, index) => `tag ${index}`)
@@ -64,7 +64,7 @@ export function appends(given: Given): void {
     expect(record!.tags).toEqual(tags)
   })
 
-  given('is refused if it is larger, or has more tags, and then the same number is free', async (journal) => {
+  given('are rejected above the limits without consuming a sequence number', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     const body = new Uint8Array(recordBytesMax + 1)
     const tags = Array.from({ length: recordTagsMax + 1 }, (_, index) => `tag ${index}`)
@@ -73,7 +73,7 @@ export function appends(given: Given): void {
     expect(await ada.commit()).toBeUndefined()
   })
 
-  given('has positions that rise over all actors', async (journal) => {
+  given('get increasing positions across actors', async (journal) => {
     const writers = [await Writer.open(journal, 'a'), await Writer.open(journal, 'b')]
     for (const writer of [...writers, ...writers, ...writers]) await writer.commit()
     const { records } = await drain(journal, { countMax: 100 })
@@ -85,9 +85,9 @@ export function appends(given: Given): void {
   })
 }
 
-/** Not of one behind a thread, which does not say it. */
+/** Not supported by the thread proxy. */
 export function written(given: Given): void {
-  given('is said to be written before it is safe, and not if it is refused', async (journal) => {
+  given('signal written before durable, unless rejected', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     const heard: string[] = []
     const append = (one: Append): Promise<void> =>
@@ -108,7 +108,7 @@ export function written(given: Given): void {
 }
 
 export function answers(given: Given): void {
-  given('is answered after the call has returned, refused or not', async (journal) => {
+  given('always complete asynchronously', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     const heard: string[] = []
     const last = new Promise<void>((resolve) => {
@@ -127,7 +127,7 @@ export function answers(given: Given): void {
     expect(heard).toEqual(['returned', 'kept', 'fenced', 'conflict', 'too large', 'kept'])
   })
 
-  given('is answered once, in the order of the calls, over all actors', async (journal) => {
+  given('complete once, in call order, across actors', async (journal) => {
     const writers = await Promise.all(['a', 'b', 'c'].map((id) => Writer.open(journal, id)))
     const heard: number[] = []
     const all = Promise.withResolvers<void>()
@@ -143,7 +143,7 @@ export function answers(given: Given): void {
     expect(heard).toEqual(Array.from({ length: 300 }, (_, call) => call))
   })
 
-  given('may be appended while another one is answered', async (journal) => {
+  given('may be made from a completion callback', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     const heard: (Fault | undefined)[] = []
     const chain = (left: number, end: () => void): void => {

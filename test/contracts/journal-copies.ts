@@ -1,26 +1,23 @@
-// The contract of a journal: it takes copies of what another node's journal has, fenced by the epoch of who owns it there.
+// Journal contract: replicated records, fenced by the remote owner's epoch.
 import { expect } from 'vitest'
 import { code } from './journal-given.ts'
 import { appendOf, keep, told, Writer } from './journal-writer.ts'
 import type { Given } from './journal-given.ts'
 
 export function copies(given: Given): void {
-  given(
-    'are taken in the name of their owner, each with its own epoch, and recovered like any other',
-    async (journal) => {
-      expect(await journal.follow('ada', 9)).toBe(0)
-      expect(await keep(journal, appendOf('ada', 3, 1, { owner: 9 }))).toBeUndefined()
-      expect(await keep(journal, appendOf('ada', 9, 2, { owner: 9 }))).toBeUndefined()
-      expect(await keep(journal, appendOf('ada', 9, 2, { owner: 9, kind: 'snapshot' }))).toBeUndefined()
-      expect(await keep(journal, appendOf('ada', 9, 3, { owner: 9 }))).toBeUndefined()
-      expect((await journal.read('ada', 1, 10)).map(({ epoch }) => epoch)).toEqual([3, 9, 9, 9])
-      const ada = await Writer.open(journal, 'ada')
-      expect(ada.epoch).toBeGreaterThan(9)
-      expect(told(ada.found)).toEqual(['snapshot 2', 'commit 3'])
-    },
-  )
+  given('are accepted for their owner, keep their epochs and recover normally', async (journal) => {
+    expect(await journal.follow('ada', 9)).toBe(0)
+    expect(await keep(journal, appendOf('ada', 3, 1, { owner: 9 }))).toBeUndefined()
+    expect(await keep(journal, appendOf('ada', 9, 2, { owner: 9 }))).toBeUndefined()
+    expect(await keep(journal, appendOf('ada', 9, 2, { owner: 9, kind: 'snapshot' }))).toBeUndefined()
+    expect(await keep(journal, appendOf('ada', 9, 3, { owner: 9 }))).toBeUndefined()
+    expect((await journal.read('ada', 1, 10)).map(({ epoch }) => epoch)).toEqual([3, 9, 9, 9])
+    const ada = await Writer.open(journal, 'ada')
+    expect(ada.epoch).toBeGreaterThan(9)
+    expect(told(ada.found)).toEqual(['snapshot 2', 'commit 3'])
+  })
 
-  given('go on with the same epoch where they have ended', async (journal) => {
+  given('resume with the same epoch', async (journal) => {
     await journal.follow('ada', 9)
     expect(await keep(journal, appendOf('ada', 9, 1, { owner: 9 }))).toBeUndefined()
     expect(await journal.follow('ada', 9)).toBe(1)
@@ -39,14 +36,14 @@ export function copies(given: Given): void {
     expect(await ada.commit()).toBeUndefined()
   })
 
-  given('end the claim of whoever owned the actor here', async (journal) => {
+  given('fence the local owner', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     expect(await ada.commit()).toBeUndefined()
     expect(await journal.follow('ada', ada.epoch + 5)).toBe(1)
     expect(await ada.commit()).toEqual(code('journal-fenced'))
   })
 
-  given('are no way around a claim', async (journal) => {
+  given('cannot bypass a claim', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     expect(await keep(journal, appendOf('ada', ada.epoch, 1, { owner: ada.epoch }))).toEqual(
       code('journal-fenced'),
@@ -56,7 +53,7 @@ export function copies(given: Given): void {
     expect(await keep(journal, appendOf('bob', 10, 1, { owner: 9 }))).toEqual(code('journal-fenced'))
   })
 
-  given('have no holes, unless they begin anew with an end', async (journal, { reopen }) => {
+  given('have no gaps unless reset by an end record', async (journal, { reopen }) => {
     await journal.follow('ada', 9)
     expect(await keep(journal, appendOf('ada', 9, 1, { owner: 9 }))).toBeUndefined()
     expect(await keep(journal, appendOf('ada', 9, 3, { owner: 9 }))).toEqual(code('journal-conflict'))
@@ -69,7 +66,7 @@ export function copies(given: Given): void {
     expect([ada.seq, told(ada.found)]).toEqual([701, ['commit 701']])
   })
 
-  given('count as what is known of the actor', async (journal) => {
+  given('update the head', async (journal) => {
     expect(await journal.head('ada')).toBeUndefined()
     await journal.follow('ada', 9)
     expect(await journal.head('ada')).toBeUndefined()
@@ -78,7 +75,7 @@ export function copies(given: Given): void {
     expect(await journal.heads(undefined, 10)).toEqual([await journal.head('ada')])
   })
 
-  given('are told apart from what was appended here', async (journal) => {
+  given('are distinguishable from local appends', async (journal) => {
     const bob = await Writer.open(journal, 'bob')
     await bob.commit()
     await journal.follow('ada', 9)

@@ -1,11 +1,11 @@
-// A journal in tests: how one is opened for each test of its contract, and closed after it.
+// Opens and closes a journal for each contract test.
 import { expect, test } from 'vitest'
 import type { Journal } from '../../runtime/journal.ts'
 
-/** A journal without records, and what belongs to it. */
+/** An empty journal and its lifecycle hooks. */
 export interface OpenJournal {
   readonly journal: Journal
-  /** The same one as the next process finds it, after this one was closed. */
+  /** Reopens the closed journal, as a new process would. */
   reopen?(): Promise<Journal>
   /** Closes what is open. */
   end(): Promise<void>

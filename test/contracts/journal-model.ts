@@ -1,4 +1,4 @@
-// The model of a journal: what every one of them must come to, in as few words as possible; nothing in it takes time or is ever dropped.
+// A minimal synchronous reference model of a journal that never drops records.
 import type { Append, JournalRecord } from '../../runtime/journal.ts'
 
 type Kept = Omit<JournalRecord, 'position'>
@@ -38,7 +38,7 @@ export class ModelActor {
     return this.records[index]?.kind === 'end' ? index + 1 : Math.max(index, 0)
   }
 
-  /** Behind the last end. */
+  /** The index after the last end record. */
   get firstSeq(): number {
     return (this.records.findLast(({ kind }) => kind === 'end')?.seq ?? 0) + 1
   }

@@ -1,4 +1,4 @@
-// The contract of a journal: one owner writes, and finds all that was written before.
+// Journal contract: single-writer ownership and recovery.
 import { expect } from 'vitest'
 import { recordBytesMax } from '../../runtime/journal.ts'
 import { code } from './journal-given.ts'
@@ -6,7 +6,7 @@ import { appendOf, drain, keep, textOf, told, Writer } from './journal-writer.ts
 import type { Given } from './journal-given.ts'
 
 export function owners(given: Given): void {
-  given('is nobody before a claim', async (journal) => {
+  given('does not exist before a claim', async (journal) => {
     for (const epoch of [0, 1, 2])
       expect(await keep(journal, appendOf('ada', epoch, 1))).toEqual(code('journal-fenced'))
     expect(await journal.read('ada', 1, 10)).toEqual([])
@@ -28,13 +28,13 @@ export function owners(given: Given): void {
     expect(await next.commit()).toBeUndefined()
   })
 
-  given('that was refused takes nothing away from the one who is it', async (journal) => {
+  given('is unaffected by a rejected claim', async (journal) => {
     const ada = await Writer.open(journal, 'ada', 5)
     await expect(Writer.open(journal, 'ada', 4)).rejects.toEqual(code('journal-fenced'))
     expect(await ada.commit()).toBeUndefined()
   })
 
-  given('can write no more once there is another, and does no harm by trying', async (journal) => {
+  given('is fenced by a newer owner', async (journal) => {
     const old = await Writer.open(journal, 'ada')
     await old.commits(3)
     const ada = await Writer.open(journal, 'ada')
@@ -46,7 +46,7 @@ export function owners(given: Given): void {
     expect((await journal.read('ada', 4, 10)).map(textOf)).toEqual(['mine'])
   })
 
-  given('is nobody when the reading of its records was ended', async (journal) => {
+  given('is released when recovery is aborted', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     await ada.commits(3)
     const enough = (): never => {
@@ -60,13 +60,13 @@ export function owners(given: Given): void {
     expect(next.seq).toBe(3)
   })
 
-  given('with an epoch that nobody has claimed yet is none', async (journal) => {
+  given('cannot use an unclaimed epoch', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     expect(await keep(journal, appendOf('ada', ada.epoch + 1, 1))).toEqual(code('journal-fenced'))
     expect(await ada.commit()).toBeUndefined()
   })
 
-  given('that has ended can write no more, and what it had appended before is kept', async (journal) => {
+  given('cannot append after release, but earlier appends are stored', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     const before = ada.commit()
     journal.release('ada', ada.epoch)
@@ -76,7 +76,7 @@ export function owners(given: Given): void {
     expect(await journal.read('ada', 1, 10)).toHaveLength(1)
   })
 
-  given('does not end by the end of the one before', async (journal) => {
+  given('is unaffected by the release of its predecessor', async (journal) => {
     const old = await Writer.open(journal, 'ada')
     const ada = await Writer.open(journal, 'ada')
     journal.release('ada', old.epoch)
@@ -84,7 +84,7 @@ export function owners(given: Given): void {
     expect(await ada.commit()).toBeUndefined()
   })
 
-  given('has a higher epoch also where the one before has kept nothing', async (journal) => {
+  given('gets a higher epoch even if its predecessor stored nothing', async (journal) => {
     const old = await Writer.open(journal, 'ada')
     journal.release('ada', old.epoch)
     const ada = await Writer.open(journal, 'ada')
@@ -104,7 +104,7 @@ export function owners(given: Given): void {
     expect(told(await journal.read('ada', 1, 10))).toEqual(['commit 1', 'commit 2', 'commit 3'])
   })
 
-  given('whose record was refused has all refused that were to follow it', async (journal) => {
+  given('has all appends after a rejected one rejected too', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     const large = ada.commit({ body: new Uint8Array(recordBytesMax + 1) })
     const next = ada.commit()
@@ -113,7 +113,7 @@ export function owners(given: Given): void {
     expect(await keep(journal, appendOf('ada', ada.epoch, 1))).toBeUndefined()
   })
 
-  given('has no say in the records of others', async (journal) => {
+  given('cannot append for other actors', async (journal) => {
     const [a, b] = [await Writer.open(journal, 'a'), await Writer.open(journal, 'a/b')]
     await Promise.all([a.commits(3), b.commits(2)])
     expect((await Writer.open(journal, 'a')).found).toHaveLength(3)
@@ -128,7 +128,7 @@ export function recovery(given: Given): void {
     expect([ada.seq, ada.found]).toEqual([0, []])
   })
 
-  given('finds all records in order, also those that were not safe yet', async (journal) => {
+  given('finds all records in order, including pending ones', async (journal) => {
     const old = await Writer.open(journal, 'ada')
     const faults = Array.from({ length: 50 }, () => old.commit())
     const ada = await Writer.open(journal, 'ada')
@@ -172,7 +172,7 @@ export function recovery(given: Given): void {
     expect(told((await Writer.open(journal, 'ada')).found)).toEqual(['snapshot 5'])
   })
 
-  given('begins with a whole record, which has a number of its own', async (journal) => {
+  given('begins with a full-state record, which has its own sequence number', async (journal) => {
     const old = await Writer.open(journal, 'ada')
     await old.commits(1)
     await old.snapshot()
@@ -183,7 +183,7 @@ export function recovery(given: Given): void {
     expect(told((await Writer.open(journal, 'ada')).found)).toEqual(['whole 2', 'commit 3', 'commit 4'])
   })
 
-  given('finds nothing from before an end, and the numbers go on', async (journal) => {
+  given('ignores records before an end and continues the sequence', async (journal) => {
     const old = await Writer.open(journal, 'ada')
     await old.commits(2)
     await old.snapshot()
@@ -196,7 +196,7 @@ export function recovery(given: Given): void {
     expect(next.epoch).toBeGreaterThan(ada.epoch)
   })
 
-  given('misses nothing that it needs, whatever was said not to be needed', async (journal) => {
+  given('keeps required records regardless of keepFrom', async (journal) => {
     const old = await Writer.open(journal, 'ada')
     await old.commits(3)
     await old.commit({ keepFrom: 4 })
@@ -209,7 +209,7 @@ export function recovery(given: Given): void {
     expect(told((await Writer.open(journal, 'ada')).found)).toEqual(['whole 6'])
   })
 
-  given('ends with what is thrown while it reads', async (journal) => {
+  given('fails if the callback throws', async (journal) => {
     const old = await Writer.open(journal, 'ada')
     await old.commits(1)
     const thrown = new Error('enough')
@@ -228,23 +228,20 @@ export function recovery(given: Given): void {
     expect(await high!.commit()).toBeUndefined()
   })
 
-  given(
-    'by the next process finds all that was safe, and has a higher epoch',
-    async (journal, { reopen }) => {
-      const old = await Writer.open(journal, 'ada')
-      await old.commits(3)
-      await old.snapshot()
-      await old.commits(1, { tags: ['t'], wakeMs: 77 })
-      if (reopen === undefined) return
-      await journal.close()
-      const next = await reopen()
-      const ada = await Writer.open(next, 'ada')
-      expect(told(ada.found)).toEqual(['snapshot 3', 'commit 4'])
-      expect(ada.epoch).toBeGreaterThan(old.epoch)
-      expect(await keep(next, appendOf('ada', old.epoch, 5))).toEqual(code('journal-fenced'))
-      expect(await ada.commit()).toBeUndefined()
-      expect(told((await drain(next, { countMax: 10, tags: ['t'] })).records)).toEqual(['commit 4'])
-      expect(await next.wakes(100, 10)).toEqual([{ id: 'ada', wakeMs: 77 }])
-    },
-  )
+  given('after reopening finds all durable records and gets a higher epoch', async (journal, { reopen }) => {
+    const old = await Writer.open(journal, 'ada')
+    await old.commits(3)
+    await old.snapshot()
+    await old.commits(1, { tags: ['t'], wakeMs: 77 })
+    if (reopen === undefined) return
+    await journal.close()
+    const next = await reopen()
+    const ada = await Writer.open(next, 'ada')
+    expect(told(ada.found)).toEqual(['snapshot 3', 'commit 4'])
+    expect(ada.epoch).toBeGreaterThan(old.epoch)
+    expect(await keep(next, appendOf('ada', old.epoch, 5))).toEqual(code('journal-fenced'))
+    expect(await ada.commit()).toBeUndefined()
+    expect(told((await drain(next, { countMax: 10, tags: ['t'] })).records)).toEqual(['commit 4'])
+    expect(await next.wakes(100, 10)).toEqual([{ id: 'ada', wakeMs: 77 }])
+  })
 }

@@ -1,4 +1,4 @@
-// The property of a journal: whatever is asked of it, it comes to what its model comes to, and its checkers are content.
+// Property test: a journal matches the reference model and passes the history checkers.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { appendOf, drain, keep, textOf, Writer } from './journal-writer.ts'
@@ -48,7 +48,7 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
 )
 
 export function journalProperty(make: () => Promise<OpenJournal>, numRuns: number): void {
-  test('a random story ends as its model says', async () => {
+  test('random operations match the model', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(steps, { minLength: 1, maxLength: 60 }), async (story) => {
         const open = await make()
@@ -114,7 +114,7 @@ class Run {
     const actor = this.#model.at(id)
     const { kind, wakeMs, keepBack, size, stale, off } = step
     const seq = Math.max(0, actor.seq + (kind === 'snapshot' ? 0 : 1) + off)
-    // What that would say is not laid down.
+    // This behaviour is unspecified.
     if (kind === 'snapshot' && (actor.isEnded || seq < Math.max(1, actor.snapshotSeq, actor.firstSeq))) return
     const body = `${this.#appends} of ${id}`.padEnd(size)
     const keepFrom = keepBack === undefined ? undefined : Math.max(0, seq - keepBack)
@@ -174,7 +174,7 @@ class Run {
       const kept = await this.#journal.read(id, 0, 1_000)
       expect(kept[0]?.seq).toBe(firstSeq)
       const all = actor.records.map(strip)
-      // What is not needed any more may be there or not, what is needed is.
+      // Obsolete records are optional; required ones must be present.
       expect(all).toEqual(expect.arrayContaining(kept.map(strip)))
       expect(kept.map(strip)).toEqual(expect.arrayContaining(actor.recovery.map(strip)))
       const numbers = kept.map((record) => record.seq)
@@ -188,7 +188,7 @@ class Run {
     expect(records.map(({ position }) => position)).toEqual(positionsOf(records))
     for (const id of ids) {
       const own = records.filter((record) => record.id === id).map(strip)
-      // What is not needed any more may be found here for longer.
+      // Obsolete records may remain visible here for longer.
       expect(own).toEqual(expect.arrayContaining((await journal.read(id, 0, 1_000)).map(strip)))
       expect(this.#model.at(id).records.map(strip)).toEqual(expect.arrayContaining(own))
     }

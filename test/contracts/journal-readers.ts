@@ -1,4 +1,4 @@
-// The contract of a journal: what others than the owner read, and what is known of actors.
+// Journal contract: reads, feeds and heads.
 import { expect } from 'vitest'
 import { recordsAtOnceMax } from '../../runtime/journal.ts'
 import { code } from './journal-given.ts'
@@ -28,7 +28,7 @@ export function readers(given: Given): void {
     },
   )
 
-  given('is given no more than may be asked for', async (journal) => {
+  given('is limited to the maximum page size', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     await ada.commits(recordsAtOnceMax + 1, { body: 'x' })
     const records = await journal.read('ada', 1, recordsAtOnceMax * 2)
@@ -50,26 +50,23 @@ export function readers(given: Given): void {
 }
 
 export function feeds(given: Given): void {
-  given(
-    'of all actors is given each record once, page by page, and goes on where it was',
-    async (journal) => {
-      const [a, b] = [await Writer.open(journal, 'a'), await Writer.open(journal, 'b')]
-      for (let round = 0; round < 5; round++) {
-        await a.commit()
-        await b.commit()
-      }
-      const first = await drain(journal, { countMax: 3 })
-      expect(first.records.map(({ id, seq }) => `${id}${seq}`)).toEqual(
-        [1, 2, 3, 4, 5].flatMap((seq) => [`a${seq}`, `b${seq}`]),
-      )
-      expect(first.pages).toBeGreaterThanOrEqual(4)
+  given('of the feed gets each record once, page by page', async (journal) => {
+    const [a, b] = [await Writer.open(journal, 'a'), await Writer.open(journal, 'b')]
+    for (let round = 0; round < 5; round++) {
       await a.commit()
-      const next = await drain(journal, { countMax: 3 }, first.next)
-      expect(told(next.records)).toEqual(['commit 6'])
-      expect(next.next).toBe(next.records[0]!.position + 1)
-      expect(await journal.feed(next.next, { countMax: 3 })).toEqual({ records: [], next: next.next })
-    },
-  )
+      await b.commit()
+    }
+    const first = await drain(journal, { countMax: 3 })
+    expect(first.records.map(({ id, seq }) => `${id}${seq}`)).toEqual(
+      [1, 2, 3, 4, 5].flatMap((seq) => [`a${seq}`, `b${seq}`]),
+    )
+    expect(first.pages).toBeGreaterThanOrEqual(4)
+    await a.commit()
+    const next = await drain(journal, { countMax: 3 }, first.next)
+    expect(told(next.records)).toEqual(['commit 6'])
+    expect(next.next).toBe(next.records[0]!.position + 1)
+    expect(await journal.feed(next.next, { countMax: 3 })).toEqual({ records: [], next: next.next })
+  })
 
   given('of an empty journal is given nothing', async (journal) => {
     expect(await journal.feed(1, { countMax: 10 })).toEqual({ records: [], next: 1 })
@@ -86,7 +83,7 @@ export function feeds(given: Given): void {
     expect(await of('toString')).toEqual([])
   })
 
-  given('hears of an end, and of what came after it', async (journal) => {
+  given('sees end records and later records', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     await ada.commit()
     await ada.commit({ kind: 'end' })
@@ -98,7 +95,7 @@ export function feeds(given: Given): void {
 }
 
 export function tips(given: Given): void {
-  given('is 1 at first, and lies behind the last record that is safe', async (journal) => {
+  given('starts at 1 and follows the last durable record', async (journal) => {
     expect(journal.tip).toBe(1)
     const ada = await Writer.open(journal, 'ada')
     await ada.commits(3)
@@ -107,7 +104,7 @@ export function tips(given: Given): void {
     expect((await journal.feed(1, { countMax: 100 })).next).toBe(journal.tip)
   })
 
-  given('is told whenever it has risen, until that is ended', async (journal) => {
+  given('notifies listeners until they unsubscribe', async (journal) => {
     const heard: number[] = []
     const risen = Promise.withResolvers<void>()
     const end = journal.onTip(() => {
@@ -129,7 +126,7 @@ export function tips(given: Given): void {
     expect(heard).toHaveLength(count)
   })
 
-  given('does not rise by what is refused', async (journal) => {
+  given('does not advance on rejected appends', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     await ada.commit()
     const { tip } = journal
@@ -140,7 +137,7 @@ export function tips(given: Given): void {
 }
 
 export function heads(given: Given): void {
-  given('is in the order of their names, page by page', async (journal) => {
+  given('is paged in id order', async (journal) => {
     for (const id of ['b/c', 'a', 'B', 'b', 'b-1', 'b/a']) await (await Writer.open(journal, id)).commit()
     await Writer.open(journal, 'silent')
     const names: string[] = []
@@ -155,7 +152,7 @@ export function heads(given: Given): void {
     expect((await journal.heads('b0', 10)).map(({ id }) => id)).toEqual([])
   })
 
-  given('is what was appended last', async (journal) => {
+  given('reflects the last append', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     await ada.commits(2, { atMs: 10 })
     const [first] = await journal.heads(undefined, 10)
@@ -187,7 +184,7 @@ export function heads(given: Given): void {
     expect((await journal.heads(undefined, 10))[0]).toMatchObject({ seq: 6, isEnded: false })
   })
 
-  given('names those who have to be awake, the earliest first, as it was said last', async (journal) => {
+  given('lists the latest wake time per actor, earliest first', async (journal) => {
     const wake = async (id: string, ...times: (number | undefined)[]): Promise<void> => {
       const writer = await Writer.open(journal, id)
       for (const wakeMs of times) await writer.commit({ wakeMs })
@@ -210,7 +207,7 @@ export function heads(given: Given): void {
     expect(await of(150, 10)).toEqual(['e 0'])
   })
 
-  given('keeps its wake through snapshots that say nothing of it', async (journal) => {
+  given('keeps the wake time across snapshots that omit it', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     await ada.commit({ wakeMs: 5 })
     await ada.snapshot()
@@ -221,7 +218,7 @@ export function heads(given: Given): void {
 }
 
 export function ends(given: Given): void {
-  given('waits for what was appended', async (journal, { reopen }) => {
+  given('waits for pending appends', async (journal, { reopen }) => {
     const ada = await Writer.open(journal, 'ada')
     const answered: (Fault | undefined)[] = []
     for (let count = 0; count < 20; count++) journal.append(ada.next(), (fault) => void answered.push(fault))
@@ -231,7 +228,7 @@ export function ends(given: Given): void {
     if (next !== undefined) expect((await Writer.open(next, 'ada')).seq).toBe(20)
   })
 
-  given('lets nothing follow, and may be asked for again', async (journal) => {
+  given('rejects later calls and is idempotent', async (journal) => {
     const ada = await Writer.open(journal, 'ada')
     await journal.close()
     await journal.close()
@@ -246,16 +243,16 @@ export function ends(given: Given): void {
   })
 }
 
-/** Of one that can look for a single actor. */
+/** For journals that support `head`. */
 export function looks(given: Given): void {
-  given('is there also while somebody claims them', async (journal, { reopen }) => {
+  given('are available during a concurrent claim', async (journal, { reopen }) => {
     const ids = Array.from({ length: 12 }, (_, turns) => `a${turns}`)
     for (const id of ids) await (await Writer.open(journal, id)).commit()
     if (reopen !== undefined) await journal.close()
     const next = (await reopen?.()) ?? journal
     for (const [turns, id] of ids.entries()) {
       const looks = [next.head(id), next.read(id, 1, 10)] as const
-      // Somebody may begin to claim it at each step that a look takes.
+      // A claim may start at any step of the lookup.
       for (let turn = 0; turn < turns; turn++) await undefined
       await next.recover(id, undefined, () => undefined)
       const [head, records] = await Promise.all(looks)

@@ -1,4 +1,4 @@
-// A journal's writer in tests: the owner of one actor's records, who knows the next number.
+// A test writer that claims an actor and tracks its sequence numbers.
 import type { Fault } from '../../runtime/fault.ts'
 import type { Append, FeedOptions, Journal, JournalRecord } from '../../runtime/journal.ts'
 
@@ -20,7 +20,7 @@ export class Writer {
   readonly id: string
   readonly epoch: number
   seq: number
-  /** What was found when it became the owner. */
+  /** The recovered records. */
   readonly found: readonly JournalRecord[]
 
   static async open(journal: Journal, id: string, epoch?: number): Promise<Writer> {
@@ -42,12 +42,12 @@ export class Writer {
     this.found = found
   }
 
-  /** Keeps the next record. */
+  /** Appends the next record. */
   commit(more: More = {}): Promise<Fault | undefined> {
     return keep(this.journal, this.next(more))
   }
 
-  /** Keeps what stands for all records so far. */
+  /** Appends a snapshot of all records so far. */
   snapshot(more: More = {}): Promise<Fault | undefined> {
     return keep(this.journal, appendOf(this.id, this.epoch, this.seq, { kind: 'snapshot', ...more }))
   }
@@ -67,12 +67,12 @@ export function textOf({ body }: { readonly body: Uint8Array }): string {
   return Buffer.from(body).toString()
 }
 
-/** What a record says, in short. */
+/** A short description of a record. */
 export function told(records: readonly JournalRecord[]): string[] {
   return records.map(({ kind, seq }) => `${kind} ${seq}`)
 }
 
-/** All that a feed has to give, from a position on, and the position behind it. */
+/** Drains a feed and returns its records and next position. */
 export async function drain(
   journal: Journal,
   options: FeedOptions,

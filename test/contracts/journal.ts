@@ -1,4 +1,4 @@
-// The contract of a journal: one body for all of them, in memory, on a disk and behind a thread.
+// Contract tests for every `Journal` implementation.
 import { describe } from 'vitest'
 import { answers, appends, written } from './journal-appends.ts'
 import { copies } from './journal-copies.ts'
@@ -9,11 +9,11 @@ import { ends, feeds, heads, looks, readers, tips } from './journal-readers.ts'
 import type { OpenJournal } from './journal-given.ts'
 
 export interface JournalTestOptions {
-  /** How many random stories. Default 100. */
+  /** Number of random runs. Default 100. */
   readonly runs?: number
 }
 
-/** @param make gives a new journal, which nobody else uses */
+/** @param make returns a new private journal */
 export function testJournal(
   name: string,
   make: () => Promise<OpenJournal>,
@@ -21,7 +21,7 @@ export function testJournal(
 ): void {
   const given = givenJournal(make)
   describe(name, () => {
-    describe('what is appended', () => {
+    describe('appends', () => {
       appends(given)
       answers(given)
     })
@@ -35,7 +35,7 @@ export function testJournal(
       readers(given)
       feeds(given)
     })
-    describe('what is known of actors', () => {
+    describe('actor metadata', () => {
       heads(given)
     })
     describe('the end', () => {
@@ -45,19 +45,19 @@ export function testJournal(
   })
 }
 
-/** The rest of the contract, which one behind a thread need not keep: there the tip is not known, and no other node is heard. */
+/** The parts of the contract that the thread proxy does not support, such as the tip and replication. */
 export function testMainJournal(name: string, make: () => Promise<OpenJournal>): void {
   const given = givenJournal(make)
-  describe(`what is appended to one ${name}`, () => {
+  describe(`appends to a journal ${name}`, () => {
     written(given)
   })
-  describe(`what is known of an actor in one ${name}`, () => {
+  describe(`actor heads in a journal ${name}`, () => {
     looks(given)
   })
-  describe(`the tip of one ${name}`, () => {
+  describe(`the tip of a journal ${name}`, () => {
     tips(given)
   })
-  describe(`copies in one ${name}`, () => {
+  describe(`replicas in a journal ${name}`, () => {
     copies(given)
   })
 }

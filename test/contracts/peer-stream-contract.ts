@@ -1,4 +1,4 @@
-// The contract of a peer stream: what every one of them does, whatever carries its bytes.
+// Contract tests for every peer stream implementation.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { StreamEar } from './stream-ear.ts'
@@ -13,7 +13,7 @@ function joined(parts: readonly Uint8Array[]): Uint8Array {
   return Uint8Array.from(Buffer.concat(parts))
 }
 
-/** Whether they are the same, without a difference of a million lines. */
+/** Compares without producing a huge diff. */
 function isSame(one: Uint8Array, other: Uint8Array): boolean {
   return Buffer.from(one.buffer, one.byteOffset, one.byteLength).equals(other)
 }
@@ -30,7 +30,7 @@ export function peerStreamContract(connect: () => Promise<[PeerStream, PeerStrea
     expect(await Promise.all([near.closing, far.closing])).toEqual([undefined, undefined])
   }
 
-  test('each end names the other, and says which of them has dialled', async () => {
+  test('each end reports its peer and direction', async () => {
     const pair = await heard()
     const [{ stream: near }, { stream: far }] = pair
     expect(near.peer).not.toBe(far.peer)
@@ -41,7 +41,7 @@ export function peerStreamContract(connect: () => Promise<[PeerStream, PeerStrea
     await closedBoth(pair)
   })
 
-  test('bytes come whole and in order, in both directions, from one byte to some mebibytes', async () => {
+  test('delivers bytes intact and in order in both directions, from one byte to several MiB', async () => {
     const pair = await heard()
     const [near, far] = pair
     const sizes = [1, 2, 4_095, 4_096, 4_097, 65_535, 65_536, 65_537, 262_144, 1_000_003, 4_194_304]
@@ -57,7 +57,7 @@ export function peerStreamContract(connect: () => Promise<[PeerStream, PeerStrea
     await closedBoth(pair)
   })
 
-  test('whatever the pieces are, the bytes are the same', async () => {
+  test('chunk boundaries do not affect the data', async () => {
     const pair = await heard()
     const [near, far] = pair
     const sent: Uint8Array[] = []
@@ -80,7 +80,7 @@ export function peerStreamContract(connect: () => Promise<[PeerStream, PeerStrea
     await closedBoth(pair)
   })
 
-  test('a hundred thousand writes of a few bytes in one turn come whole', async () => {
+  test('delivers 100,000 small writes made in one turn', async () => {
     const pair = await heard()
     const [near, far] = pair
     const parts = Array.from({ length: 100_000 }, (_, index) => patternOf(1 + (index % 7), index))
@@ -91,7 +91,7 @@ export function peerStreamContract(connect: () => Promise<[PeerStream, PeerStrea
     await closedBoth(pair)
   })
 
-  test('what comes before anybody listens waits for the listener', async () => {
+  test('buffers data until a listener is attached', async () => {
     const [nearStream, farStream] = await connect()
     const near = new StreamEar(nearStream)
     const early = patternOf(100_000)
@@ -104,7 +104,7 @@ export function peerStreamContract(connect: () => Promise<[PeerStream, PeerStrea
     await closedBoth([near, far])
   })
 
-  test('queued bytes are counted until they have left, and then it is said once', async () => {
+  test('counts queued bytes and signals drain once', async () => {
     const pair = await heard()
     const [near] = pair
     expect(near.stream.queuedBytes).toBe(0)
@@ -217,7 +217,7 @@ export function peerStreamContract(connect: () => Promise<[PeerStream, PeerStrea
     expect([near.stream.queuedBytes, far.stream.queuedBytes, far.byteCount]).toEqual([0, 0, 0])
   })
 
-  test('whoever listens after the end hears the bytes, and then the end', async () => {
+  test('a listener attached after close receives the data and then the close', async () => {
     const [nearStream, farStream] = await connect()
     const near = new StreamEar(nearStream)
     await near.write(patternOf(1_000))

@@ -1,4 +1,4 @@
-// The contract of the kernel's promises between two actors, wherever the two live: one body for one thread, two threads and simulated ones.
+// Contract tests for the guarantees between two actors, run for each placement.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Fault } from 'troupe'
 import { narrow, traveller } from '../node/threads/traveller.ts'
@@ -7,11 +7,11 @@ import type { kid } from '../node/threads/traveller.ts'
 import type { ClusterPlace } from '../../runtime/actor.ts'
 import type { Exit, Node, Place, Ref, RefOf, RestartType } from 'troupe'
 
-/** A node and where in it the two live. */
+/** A node and the placement of both actors. */
 export interface World {
   readonly node: Node
   readonly places: readonly [Place | ClusterPlace, Place | ClusterPlace]
-  /** Lets time pass, where that does not pass by itself. */
+  /** Advances a simulated clock. */
   pass(ms: number): Promise<void>
   /** Ends it; default by stopping the node. */
   close?(): Promise<void>
@@ -59,13 +59,13 @@ export function promisesContract(open: () => Promise<World>): void {
   describe('full mailboxes', () => {
     offers(() => world)
   })
-  describe('ends', () => {
+  describe('termination', () => {
     ends(() => world)
   })
-  describe('lives', () => {
+  describe('incarnations', () => {
     lives(() => world)
   })
-  test('the books of all threads balance', async () => {
+  test('the message counters of all threads balance', async () => {
     const audit = await world.node.auditAll()
     expect(audit.differences).toEqual([])
     expect(audit).toMatchObject({ isBalanced: true, silent: [] })
@@ -79,20 +79,20 @@ function messages(world: () => World): void {
     expect(await a.ask('askOf', [b, 'notes'])).toEqual(Array.from({ length: 1_000 }, (_, index) => index + 1))
   })
 
-  test('a ref that came in a message reaches whom it names, from there', async () => {
+  test('a ref received in a message reaches its actor', async () => {
     const { a, b } = await two(world())
     b.tell('add', 7)
     await b.ask('count')
     expect(await a.ask('askOf', [b, 'count'])).toBe(7)
   })
 
-  test('an actor that is told of by its path alone is reached', async () => {
+  test('an actor is reachable by path', async () => {
     const { b } = await two(world())
     const found = world().node.find(b.path)
     expect(await found?.ask('echo', 'there')).toBe('there')
   })
 
-  test('what is told to nobody is a dead letter', async () => {
+  test('a message to an unknown actor is a dead letter', async () => {
     const { free } = await two(world())
     const before = world().node.runtime.audit().deadLetters['actor-unknown'] ?? 0
     free.tell('add', 1)
@@ -100,7 +100,7 @@ function messages(world: () => World): void {
     expect(world().node.runtime.audit().deadLetters['actor-unknown']).toBe(before + 2)
   })
 
-  test('a message that was put aside is handled later, before newer ones, and its asker has the reply', async () => {
+  test('an unstashed message is handled before newer ones and its ask is answered', async () => {
     const { b } = await two(world())
     const aside = b.ask('aside', 'first')
     b.tell('open')
@@ -108,7 +108,7 @@ function messages(world: () => World): void {
     expect(await b.ask('notes')).toEqual(['open', 'first'])
   })
 
-  test('after become only the new table answers', async () => {
+  test('after become only the new handlers run', async () => {
     const { b } = await two(world())
     await b.ask('sleep')
     expect(await b.ask('mood')).toBe('asleep')
@@ -150,7 +150,7 @@ function asks(world: () => World): void {
     await expect(b.ask('crash')).rejects.toEqual(code('handler-failed'))
   })
 
-  test('a message that nobody knows is "message-unknown"', async () => {
+  test('an unknown message fails with "message-unknown"', async () => {
     const { b } = await two(world())
     await expect((b as Ref).ask('dance')).rejects.toEqual(code('message-unknown'))
   })
@@ -163,15 +163,15 @@ function asks(world: () => World): void {
     b.kill()
   })
 
-  test('whoever would wait for himself through another is told so', async () => {
+  test('detects an ask cycle', async () => {
     const { a, b } = await two(world())
     await expect(a.ask('askBack', b)).rejects.toEqual(code('ask-cycle'))
   })
 
-  test('an ask that waits in the mailbox of one that is killed ends', async () => {
+  test('a queued ask fails when the receiver is killed', async () => {
     const { a, b } = await two(world(), 'temporary')
     const stuck = b.ask('stick', a).catch((fault: unknown) => fault)
-    // Now it is in hand.
+    // The handler is now running.
     await a.ask('reached', 1)
     const waiting = b.ask('count').catch((fault: Fault) => fault.code)
     const end = endOf(b)
@@ -182,7 +182,7 @@ function asks(world: () => World): void {
     expect((await end).cause).toBe('killed')
   })
 
-  test('an ask of one that has ended ends', async () => {
+  test('an ask to an ended actor fails', async () => {
     const { b } = await two(world(), 'temporary')
     const end = endOf(b)
     b.stop()
@@ -192,7 +192,7 @@ function asks(world: () => World): void {
 }
 
 function payloads(world: () => World): void {
-  test('plain data, collections, dates, big numbers, bytes and refs come back as they went', async () => {
+  test('plain data, collections, dates, bigints, bytes and refs round-trip', async () => {
     const { a, b } = await two(world())
     const payload = {
       text: 'Ä\u0000€',
@@ -218,14 +218,14 @@ function payloads(world: () => World): void {
     expect(echo).toMatchObject({ code: 'some-code', hint: 'Stay.', details: { way: 1 } })
   })
 
-  test('a function is refused to its sender, and as a reply to its asker', async () => {
+  test('rejects functions in messages and replies', async () => {
     const { b } = await two(world())
     expect(() => b.tell('note', () => undefined)).toThrow(code('payload-unencodable') as Error)
     await expect(b.ask('echo', Symbol('no'))).rejects.toEqual(code('payload-unencodable'))
     await expect(b.ask('wrong')).rejects.toEqual(code('payload-unencodable'))
   })
 
-  test('a buffer that is given away arrives whole', async () => {
+  test('a transferred buffer arrives intact', async () => {
     const { b } = await two(world())
     const bytes = new Uint8Array(100_000).fill(7)
     b.tell('note', bytes, { transfer: [bytes.buffer] })
@@ -235,7 +235,7 @@ function payloads(world: () => World): void {
   })
 }
 
-/** One with room for two messages, busy until the gate is opened. */
+/** An actor with a mailbox of two, blocked until the gate opens. */
 async function blocked({ node, places }: World): Promise<{
   full: RefOf<typeof narrow>
   open: () => void
@@ -246,7 +246,7 @@ async function blocked({ node, places }: World): Promise<{
   const full = await node.spawn(narrow, { name: `full${number}`, place: places[1] })
   full.tell('block', gate)
   await full.offer('put', 1)
-  // There is room for it once the first message is in hand.
+  // Space frees up once the first message is being handled.
   await full.offer('put', 2)
   const ear = await node.spawn(traveller, { name: `ear${number}`, place: places[0] })
   const seen = async (): Promise<unknown> => {
@@ -267,7 +267,7 @@ function offers(world: () => World): void {
     expect(await seen()).toEqual([1, 2, 3])
   })
 
-  test('an offer that finds no room in time says that nothing was sent', async () => {
+  test('an offer that times out reports that nothing was sent', async () => {
     const { full, open, seen } = await blocked(world())
     await expect(full.ask('seen')).rejects.toEqual(code('mailbox-full'))
     const offered = full.offer('put', 3, { timeoutMs: 40 }).catch((fault: unknown) => fault)
@@ -278,45 +278,42 @@ function offers(world: () => World): void {
     expect(await seen()).toEqual([1, 2, 4])
   })
 
-  test('an offer to nobody is refused', async () => {
+  test('rejects an offer to an unknown actor', async () => {
     const { free } = await two(world())
     await expect(free.offer('put', 1)).rejects.toEqual(code('actor-unknown'))
   })
 }
 
 function ends(world: () => World): void {
-  test.each(['stop', 'kill'] as const)(
-    'who watches hears of a %s once, as an actor and from outside',
-    async (how) => {
-      const { a, b } = await two(world(), 'temporary')
-      await a.ask('watch', b)
-      const heard: Exit[] = []
-      b.watch((exit) => heard.push(exit))
-      const end = endOf(b)
-      await b.ask('count')
-      b[how]()
-      const cause = how === 'stop' ? 'stopped' : 'killed'
-      expect((await end).cause).toBe(cause)
-      expect(await a.ask('heardOf', 1)).toEqual([{ path: b.path, cause }])
-      expect(heard.map((exit) => exit.cause)).toEqual([cause])
-    },
-  )
+  test.each(['stop', 'kill'] as const)('notifies actor and callback watchers of a %s once', async (how) => {
+    const { a, b } = await two(world(), 'temporary')
+    await a.ask('watch', b)
+    const heard: Exit[] = []
+    b.watch((exit) => heard.push(exit))
+    const end = endOf(b)
+    await b.ask('count')
+    b[how]()
+    const cause = how === 'stop' ? 'stopped' : 'killed'
+    expect((await end).cause).toBe(cause)
+    expect(await a.ask('heardOf', 1)).toEqual([{ path: b.path, cause }])
+    expect(heard.map((exit) => exit.cause)).toEqual([cause])
+  })
 
-  test('who fails for good ends by "failed", with the fault', async () => {
+  test('a permanent failure exits as "failed" with the fault', async () => {
     const { b } = await two(world(), 'temporary')
     const end = endOf(b)
     b.tell('crash')
     expect(await end).toMatchObject({ cause: 'failed', fault: { code: 'handler-failed' } })
   })
 
-  test('who watches somebody that never was hears so', async () => {
+  test('notifies the watcher of an actor that never existed', async () => {
     const { a, free } = await two(world())
     await a.ask('watch', free)
     expect(await a.ask('heardOf', 1)).toEqual([{ path: free.path, cause: 'never-existed' }])
     expect((await endOf(free)).cause).toBe('never-existed')
   })
 
-  test('who has stopped watching hears nothing', async () => {
+  test('sends no notification after unwatch', async () => {
     const { a, b } = await two(world(), 'temporary')
     await a.ask('watch', b)
     await a.ask('unwatch', b)
@@ -329,7 +326,7 @@ function ends(world: () => World): void {
     expect(isHeard).toEqual([])
   })
 
-  test('the name of one that has ended is free, and its ref reaches the next of that name', async () => {
+  test('a freed name can be reused, and old refs reach the new actor', async () => {
     const { b } = await two(world(), 'temporary')
     b.tell('add', 5)
     const end = endOf(b)
@@ -342,7 +339,7 @@ function ends(world: () => World): void {
 }
 
 function lives(world: () => World): void {
-  test('who crashes begins anew; its mail stays, and nobody hears an end', async () => {
+  test('a restart keeps the mailbox and does not notify watchers', async () => {
     const { a, b } = await two(world())
     await a.ask('watch', b)
     b.tell('add', 5)
@@ -352,7 +349,7 @@ function lives(world: () => World): void {
     expect(await a.ask('heard')).toEqual([])
   })
 
-  test('a child is reached, crashes and comes back like any other', async () => {
+  test('a child is reachable and restarts after a crash', async () => {
     const { a, b } = await two(world())
     const child = (await b.ask('child')) as RefOf<typeof kid>
     expect(child.path).toBe(`${b.path}/kid`)
@@ -363,7 +360,7 @@ function lives(world: () => World): void {
     expect(await a.ask('askOf', [child as unknown as Ref, 'count'])).toBe(0)
   })
 
-  test('who ends takes its children along', async () => {
+  test('children end with their parent', async () => {
     const { b } = await two(world(), 'temporary')
     const child = (await b.ask('child')) as RefOf<typeof kid>
     const ends = [endOf(child as unknown as Ref), endOf(b)]
@@ -371,7 +368,7 @@ function lives(world: () => World): void {
     expect((await Promise.all(ends)).map(({ cause }) => cause)).toEqual(['stopped', 'stopped'])
   })
 
-  test('a permanent one that is stopped or killed comes back', async () => {
+  test('a permanent actor restarts after stop or kill', async () => {
     const { b } = await two(world(), 'permanent')
     b.tell('add', 5)
     await b.ask('count')

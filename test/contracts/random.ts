@@ -1,16 +1,16 @@
-// The contract of a source of chance, one body for every source.
+// Contract tests for every `Random` implementation.
 import { describe, expect, test } from 'vitest'
 import type { Random } from '../../runtime/random.ts'
 
 const draws = 10_000
 
 export function randomContract(make: () => Random): void {
-  describe('as any source of chance', () => {
-    test('next lies from 0 up to 1, half of it below one half', () => {
+  describe('Random contract', () => {
+    test('next is in [0, 1) with a median of one half', () => {
       const random = make()
       const drawn = Array.from({ length: draws }, () => random.next())
       expect(drawn.every((number) => number >= 0 && number < 1)).toBe(true)
-      // Beyond 400 from the middle lies one run in 10^15.
+      // A deviation above 400 occurs once in 10^15 runs.
       expect(Math.abs(drawn.filter((number) => number < 0.5).length - draws / 2)).toBeLessThan(400)
     })
 
@@ -22,7 +22,7 @@ export function randomContract(make: () => Random): void {
       for (const count of counts) expect(Math.abs(count - draws / 6)).toBeLessThan(350)
     })
 
-    test('integer favours no part of a limit that no power of two is a multiple of', () => {
+    test('integer has no modulo bias', () => {
       const random = make()
       const third = 2 ** 30
       const low = Array.from({ length: draws }, () => random.integer(3 * third)).filter(

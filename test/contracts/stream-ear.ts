@@ -1,11 +1,11 @@
-// A stream's ear: the listener of a peer stream under test, which keeps what it hears and lets tests wait for it.
+// A peer stream listener that records events for tests to await.
 import type { PeerStream, StreamListener } from '../../runtime/transport.ts'
 
 export class StreamEar implements StreamListener {
   readonly stream: PeerStream
-  /** What ended it; undefined if it ended in order. */
+  /** The closing fault; undefined after a clean close. */
   readonly closing: Promise<Error | undefined>
-  /** All calls, by their names; of several in a row of one kind the first. */
+  /** Callback names, with consecutive duplicates collapsed. */
   readonly events: string[] = []
   /** Whether bytes are kept; of floods they are only counted. */
   keeps = true
@@ -34,7 +34,7 @@ export class StreamEar implements StreamListener {
     if (bytes.byteLength === 0) throw new Error('a piece without bytes')
     this.#hear('data')
     this.byteCount += bytes.byteLength
-    // What is handed over is good until the call returns.
+    // The buffer is valid only during the callback.
     if (this.keeps) this.#parts.push(bytes.slice())
     this.#look()
   }
@@ -52,7 +52,7 @@ export class StreamEar implements StreamListener {
     this.#look()
   }
 
-  /** Resolves when it is so; rejects if the stream ends before. */
+  /** Resolves when the condition holds; rejects if the stream closes first. */
   async until(isSo: () => boolean): Promise<void> {
     if (isSo()) return
     if (this.#isOver) throw new Error('the stream has ended')

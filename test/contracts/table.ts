@@ -1,15 +1,15 @@
-// The contract of a table: what every one of them does, LevelDB's or the one in memory.
+// Contract tests for every `Table` implementation.
 import { expect, test } from 'vitest'
 import type { Table, TableEntry, TableRange } from '../../node/journal/table.ts'
 
 export interface OpenTable {
   readonly table: Table
-  /** The same one as the next process finds it, after this one was closed. */
+  /** Reopens the closed table, as a new process would. */
   reopen(): Promise<Table>
   end(): Promise<void>
 }
 
-/** @param open gives an empty table, which nobody else uses */
+/** @param open returns a private empty table */
 export function testTable(open: () => Promise<OpenTable>): void {
   const given = (sentence: string, body: (table: Table, opened: OpenTable) => Promise<void>): void => {
     test(sentence, async () => {
@@ -22,7 +22,7 @@ export function testTable(open: () => Promise<OpenTable>): void {
     })
   }
 
-  given('a key has the value that it was given last, others have none', async (table) => {
+  given('get returns the latest value, or nothing for an unknown key', async (table) => {
     await table.write([[bytes('a'), bytes('1')]])
     await table.write([
       [bytes('a'), bytes('2')],
@@ -33,7 +33,7 @@ export function testTable(open: () => Promise<OpenTable>): void {
     expect(await table.get(bytes('b'))).toBeUndefined()
   })
 
-  given('many keys are answered in the order they were asked for', async (table) => {
+  given('getMany preserves the requested order', async (table) => {
     await table.write([
       [bytes('a'), bytes('1')],
       [bytes('c'), bytes('3')],
@@ -43,7 +43,7 @@ export function testTable(open: () => Promise<OpenTable>): void {
     expect(await table.getMany([])).toEqual([])
   })
 
-  given('the later change of a key in one batch is the one that counts', async (table) => {
+  given('the last change to a key in a batch wins', async (table) => {
     await table.write([
       [bytes('a'), bytes('1')],
       [bytes('a'), undefined],
@@ -53,7 +53,7 @@ export function testTable(open: () => Promise<OpenTable>): void {
     expect(await all(table, {})).toEqual(['b=2'])
   })
 
-  given('a range is in the order of bytes, bounded as it was asked for', async (table) => {
+  given('a range is in byte order and respects its bounds', async (table) => {
     const keys = [[0], [0, 0], [0, 255], [1], [127], [128], [255], [255, 0]]
     await table.write(keys.toReversed().map((key) => [Uint8Array.from(key), bytes('v')]))
     const found = async (range: TableRange): Promise<number[][]> =>
@@ -77,7 +77,7 @@ export function testTable(open: () => Promise<OpenTable>): void {
     expect(await found({ gt: Uint8Array.of(9), lt: Uint8Array.of(3) })).toEqual([])
   })
 
-  given('a range is as it was when it was begun to be read, whatever is written meanwhile', async (table) => {
+  given('a range reads a snapshot despite concurrent writes', async (table) => {
     const keys = Array.from({ length: 3_000 }, (_, index) => bytes(String(index).padStart(5, '0')))
     await table.write(keys.map((key) => [key, key]))
     const seen: string[] = []
@@ -89,7 +89,7 @@ export function testTable(open: () => Promise<OpenTable>): void {
     expect(await all(table, {})).toEqual([])
   })
 
-  given('clearing takes away what is in the range and nothing else', async (table) => {
+  given('clear deletes only the range', async (table) => {
     await table.write(['a', 'b', 'c', 'd'].map((key) => [bytes(key), bytes('1')]))
     await table.clear({ gte: bytes('b'), lt: bytes('d') })
     expect(await all(table, {})).toEqual(['a=1', 'd=1'])
@@ -97,7 +97,7 @@ export function testTable(open: () => Promise<OpenTable>): void {
     expect(await all(table, {})).toEqual([])
   })
 
-  given('what was written is there when the table is opened again', async (table, { reopen }) => {
+  given('writes survive reopening', async (table, { reopen }) => {
     await table.write([[bytes('a'), bytes('1')]])
     await table.close()
     expect(await all(await reopen(), {})).toEqual(['a=1'])

@@ -1,11 +1,11 @@
-// The contract of threads, one body for all of them. Each thread runs a courier.
+// Contract tests for every `Threads` implementation. Each thread runs the frame forwarder in courier.ts.
 import { expect, test } from 'vitest'
 import { letter, throwWord } from '../node/threads/courier.ts'
 import { Inbox } from '../node/threads/inbox.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type { Thread, ThreadRequest, Threads } from '../../runtime/threads.ts'
 
-/** Nobody moves. */
+/** These tests make no moves. */
 const decisions = new Int32Array(new SharedArrayBuffer(4))
 
 /** Nothing is loaded: the courier knows no modules. */
@@ -17,7 +17,7 @@ export function requestOf(id: number, more: Partial<ThreadRequest> = {}): Thread
 export interface Started {
   readonly thread: Thread
   readonly inbox: Inbox
-  /** Why it was lost, each time that it was said. */
+  /** Every reported loss. */
   readonly reasons: Fault[]
   readonly lost: Promise<Fault>
 }
@@ -41,13 +41,13 @@ export function threadsContract(make: () => Threads): void {
     expect(make().cores).toBeGreaterThanOrEqual(1)
   })
 
-  test('a thread is known by the number it was asked for', async () => {
+  test('a thread has the requested id', async () => {
     const { thread } = startIn(make(), 7)
     expect(thread.id).toBe(7)
     await thread.terminate()
   })
 
-  test('what is written at once waits until the thread is ready, and comes back in order', async () => {
+  test('buffers early writes until the thread is ready and preserves their order', async () => {
     const { thread, inbox } = startIn(make(), 1)
     for (const number of [5, 6, 7]) expect(thread.wire.write('messages', letter(0, number))).toBe(true)
     expect([await inbox.next(), await inbox.next(), await inbox.next()].map(([number]) => number)).toEqual([
@@ -67,7 +67,7 @@ export function threadsContract(make: () => Threads): void {
     await Promise.all([one.thread.terminate(), two.thread.terminate()])
   })
 
-  test('three threads are connected each with each', async () => {
+  test('three threads form a full mesh', async () => {
     const threads = make()
     const started = [1, 2, 3].map((id) => startIn(threads, id))
     const [one, two, three] = started.map(({ thread }) => thread)
@@ -81,7 +81,7 @@ export function threadsContract(make: () => Threads): void {
     for (const { thread } of started) await thread.terminate()
   })
 
-  test('terminate ends a thread and says so once', async () => {
+  test('terminate reports the loss once', async () => {
     const { thread, reasons, lost, inbox } = startIn(make(), 3)
     await Promise.all([thread.terminate(), thread.terminate()])
     expect(await lost).toMatchObject({ code: 'thread-terminated', details: { thread: 3 } })
@@ -91,12 +91,12 @@ export function threadsContract(make: () => Threads): void {
     expect(reasons).toHaveLength(1)
   })
 
-  test('what is thrown where nobody waits ends the thread with its name and message', async () => {
+  test('an uncaught error ends the thread with its name and message', async () => {
     const { thread, reasons, lost, inbox } = startIn(make(), 4)
     thread.wire.write('messages', letter(throwWord))
     expect((await lost).toJSON()).toMatchObject({
       code: 'thread-crashed',
-      message: 'Cannot go on with thread 4: it threw RangeError: the courier stumbled',
+      message: 'Cannot continue thread 4: it threw RangeError: the courier stumbled',
       details: { thread: 4, name: 'RangeError', message: 'the courier stumbled' },
     })
     expect(await inbox.closed).toBe('cut')
@@ -104,7 +104,7 @@ export function threadsContract(make: () => Threads): void {
     expect(reasons).toHaveLength(1)
   })
 
-  test('when one of two connected threads is lost, the other hears it from their wire', async () => {
+  test('losing a thread closes the wire of its peer', async () => {
     const threads = make()
     const [one, two] = [startIn(threads, 1), startIn(threads, 2)]
     one.thread.connect(two.thread)
@@ -115,7 +115,7 @@ export function threadsContract(make: () => Threads): void {
     await one.thread.terminate()
   })
 
-  test('whoever is connected to a thread that is gone hears it from their wire', async () => {
+  test('connecting to an exited thread closes the wire', async () => {
     const threads = make()
     const [one, two] = [startIn(threads, 1), startIn(threads, 2)]
     await two.thread.terminate()
@@ -124,7 +124,7 @@ export function threadsContract(make: () => Threads): void {
     await one.thread.terminate()
   })
 
-  test('turns rise when the thread says that it turns', async () => {
+  test('the turn counter increases with each turn', async () => {
     const { thread, inbox } = startIn(make(), 1)
     thread.wire.write('messages', letter(0, 1))
     await inbox.next()

@@ -1,4 +1,4 @@
-// An ear: the listener of a wire under test, which keeps copies of what it hears and lets tests wait for it.
+// A wire listener that records events for tests to await.
 import { recordWords } from '../../runtime/wire.ts'
 import type { Frame, Lane, Wire, WireListener } from '../../runtime/wire.ts'
 
@@ -6,7 +6,7 @@ export class Ear implements WireListener {
   readonly closing: Promise<'closed' | 'cut'>
   /** Whether frames are kept; for floods they are not. */
   keeps = true
-  /** Lanes whose room was told. */
+  /** Lanes that signalled free capacity. */
   readonly rooms: Lane[] = []
   /** All calls, by their names. */
   readonly events: string[] = []
@@ -51,7 +51,7 @@ export class Ear implements WireListener {
     return this.#frames[lane].filter(({ count }) => count > 0).map(({ words }) => words[0]!)
   }
 
-  /** Resolves when room is told that has not been told yet. */
+  /** Resolves on the next unconsumed capacity signal. */
   async waitForRoom(lane: Lane): Promise<void> {
     await new Promise<void>((go) => this.#rooms[lane].push(go))
   }
@@ -82,7 +82,7 @@ export class Ear implements WireListener {
   }
 }
 
-/** What a frame says is only there until the listener returns. */
+/** A frame is valid only during the callback. */
 function copyOf({ words, count, body, attachments }: Frame): Frame {
   return {
     words: words.slice(0, count * recordWords),

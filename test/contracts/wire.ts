@@ -1,4 +1,4 @@
-// The contract of a wire: what every one of them does, whatever carries its frames.
+// Contract tests for every `Wire` implementation.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { recordWords } from '../../runtime/wire.ts'
@@ -32,7 +32,7 @@ export function wireContract(connect: () => [Wire, Wire]): void {
     expect(await Promise.all([nearEar.closing, farEar.closing])).toEqual(['closed', 'closed'])
   }
 
-  test('frames come on their lane, once, in their order, in both directions', async () => {
+  test('delivers frames once and in order per lane, in both directions', async () => {
     const pair = heard()
     for (let mark = 0; mark < 40; mark++) {
       expect(pair.near.write('messages', frameOf(mark, 1 + (mark % 5), mark))).toBe(true)
@@ -46,7 +46,7 @@ export function wireContract(connect: () => [Wire, Wire]): void {
     expect(pair.nearEar.marks('messages')).toEqual(marks.map((mark) => mark + 1_000))
   })
 
-  test('words and body come as they were, from no record and no byte up to a mebibyte', async () => {
+  test('preserves words and bodies from empty up to 1 MiB', async () => {
     const pair = heard()
     const sizes = [0, 1, 7, 8, 9, 4_095, 4_096, 16_384, 65_536, 98_304, 100_000, 262_144, 1_048_576]
     for (const [index, size] of sizes.entries()) {
@@ -80,7 +80,7 @@ export function wireContract(connect: () => [Wire, Wire]): void {
     expect(bodies[1]).toEqual(new Uint8Array(large))
   })
 
-  test('attachments are taken away from the writer and come whole, in order with other frames', async () => {
+  test('transfers attachments intact and in frame order', async () => {
     const pair = heard()
     const first = Uint8Array.from([1, 2, 3]).buffer
     const second = new ArrayBuffer(100_000)
@@ -107,7 +107,7 @@ export function wireContract(connect: () => [Wire, Wire]): void {
     expect(attachments.map(({ detached }) => detached)).toEqual(taken)
   })
 
-  test('what nobody takes is bounded, in records and in bytes', () => {
+  test('bounds unread records and bytes', () => {
     for (const [count, bodyBytes] of [
       [1, 0],
       [64, 100],
@@ -124,7 +124,7 @@ export function wireContract(connect: () => [Wire, Wire]): void {
     }
   })
 
-  test('signals pass while messages find no room, and come', async () => {
+  test('delivers signals while the message lane is full', async () => {
     const { near, nearEar, farEar } = heard()
     const messages = fill(near, 'messages', frameOf(1, 4, 100))
     for (let mark = 0; mark < 10; mark++) expect(near.write('signals', frameOf(mark))).toBe(true)
@@ -142,7 +142,7 @@ export function wireContract(connect: () => [Wire, Wire]): void {
     expect(near.write('messages', frameOf(1))).toBe(false)
   })
 
-  test('room is told once, however often a lane has said no before, and then the frame is taken', async () => {
+  test('signals capacity once after repeated rejections, then accepts the frame', async () => {
     for (const lane of lanes) {
       const pair = heard()
       const frame = frameOf(1, 64, 60_000)
@@ -156,7 +156,7 @@ export function wireContract(connect: () => [Wire, Wire]): void {
     }
   })
 
-  test('a frame larger than all bounds is taken when nothing is in its way', async () => {
+  test('accepts an oversized frame when nothing is queued', async () => {
     const pair = heard()
     await pair.nearEar.write('messages', frameOf(1, 20_000, 1_000))
     await pair.nearEar.write('messages', frameOf(2))
@@ -164,7 +164,7 @@ export function wireContract(connect: () => [Wire, Wire]): void {
     expect(pair.farEar.frames('messages').map(({ count }) => count)).toEqual([20_000, 1])
   })
 
-  test('counts tell what was written and what of it was handed over', async () => {
+  test('counts written and delivered records', async () => {
     const pair = heard()
     await pair.nearEar.write('messages', frameOf(1, 5))
     await pair.nearEar.write('messages', frameOf(2, 70_000))
@@ -176,7 +176,7 @@ export function wireContract(connect: () => [Wire, Wire]): void {
     expect(pair.far.counts('signals')).toMatchObject({ written: 0, taken: 0 })
   })
 
-  test('counts tell what was taken when the other side has been cut', async () => {
+  test('counts remain valid after the peer is cut', async () => {
     const pair = heard()
     pair.farEar.onFrame = (_, frame) => frame.words[0] === 3 && pair.far.cut()
     for (let mark = 1; mark <= 5; mark++) pair.near.write('messages', frameOf(mark, 2))
@@ -186,7 +186,7 @@ export function wireContract(connect: () => [Wire, Wire]): void {
     expect(pair.near.counts('messages')).toMatchObject({ written: 10, taken: 6 })
   })
 
-  test('who begins to listen late hears what came before', async () => {
+  test('a late listener receives earlier frames', async () => {
     const [near, far] = connect()
     const ear = new Ear(near)
     for (let mark = 0; mark < 10; mark++) expect(near.write('messages', frameOf(mark))).toBe(true)
@@ -197,7 +197,7 @@ export function wireContract(connect: () => [Wire, Wire]): void {
     expect(late.marks('messages')).toEqual([...Array(10).keys()])
   })
 
-  test('who begins to listen after the end hears of it', async () => {
+  test('a late listener is notified of the close', async () => {
     const [near, far] = connect()
     const ear = new Ear(near)
     far.cut()
@@ -205,7 +205,7 @@ export function wireContract(connect: () => [Wire, Wire]): void {
     expect(await new Ear(far).closing).toBe('cut')
   })
 
-  test('room that came before anybody listened is told to who listens', async () => {
+  test('a late listener is notified of free capacity', async () => {
     const [near, far] = connect()
     const frames = fill(near, 'messages', frameOf(1, 64, 1_000))
     const farEar = new Ear(far)
@@ -215,7 +215,7 @@ export function wireContract(connect: () => [Wire, Wire]): void {
     expect(nearEar.rooms).toEqual(['messages'])
   })
 
-  test('closing hands over what both sides had written', async () => {
+  test('close flushes both directions', async () => {
     const pair = heard()
     const there = fill(pair.near, 'messages', frameOf(1, 2, 50))
     const back = fill(pair.far, 'messages', frameOf(2, 2, 50))
@@ -240,7 +240,7 @@ export function wireContract(connect: () => [Wire, Wire]): void {
     expect(pair.nearEar.marks('messages')).toHaveLength(50)
   })
 
-  test('cutting ends it at once, and nothing more is taken or handed over', async () => {
+  test('cut stops writes and delivery immediately', async () => {
     const pair = heard()
     pair.far.write('messages', frameOf(1))
     pair.near.cut()
@@ -293,7 +293,7 @@ export function wireContract(connect: () => [Wire, Wire]): void {
     expect([next, isInOrder]).toEqual([1_000_000, true])
   })
 
-  test('whatever is written and whenever it is read, each lane brings what it took', async () => {
+  test('each lane delivers what it accepted under random interleavings', async () => {
     const step = fc.oneof(
       {
         weight: 6,

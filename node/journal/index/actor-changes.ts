@@ -1,4 +1,4 @@
-// The changes of one actor: what has to be written to the table for its next records. Decides only; record-index.ts reads and writes.
+// Computes the table changes that index an actor's new records. `RecordIndex` does the I/O.
 import { bytesInPage, encodePage } from './page.ts'
 import { encodeHead, isSuperseded } from './head.ts'
 import { weigh } from './droppable.ts'
@@ -9,12 +9,12 @@ import type { JournalRecord } from '../../../runtime/journal.ts'
 import type { StoredRecord } from '../log/stored-record.ts'
 import type { TableChange } from '../table.ts'
 
-/** Bytes from which a page is not made longer. */
+/** A stored page of this size is no longer extended. */
 const pageBytesMin = 2_048
 /** Bytes after which a page is ended; it is longer by one record at most. */
 export const pageBytesMax = 65_536
 
-/** A record, and what it takes in memory and in the log. */
+/** A record with its size in memory and in the log. */
 export interface SizedRecord extends StoredRecord {
   readonly size: number
   readonly logBytes: number
@@ -23,7 +23,7 @@ export interface SizedRecord extends StoredRecord {
 /** What an actor's changes depend on. */
 export interface ActorUpdate {
   readonly id: string
-  /** As it stands in the table, and as it is with the records. */
+  /** The stored head, before the new records. */
   readonly old: Head
   readonly head: Head
   readonly records: readonly SizedRecord[]
@@ -53,8 +53,8 @@ export function wantsWholeKeys({ old, head }: ActorUpdate): boolean {
 }
 
 /**
- * Adds an actor's changes to a batch, and says in its head where things stand from then on.
- * @returns bytes of the log, about, that nobody needs from then on
+ * Adds an actor's changes to a batch and updates the page bookkeeping in its head.
+ * @returns estimated log bytes that became droppable
  */
 export function changeActor(update: ActorUpdate, parts: StoredParts, batch: TableChange[]): number {
   dropPages(update, parts, batch)
@@ -102,7 +102,7 @@ function dropsWholes(old: Head, { floor, previousSeq }: Head): boolean {
 
 type WholeName = readonly [seq: number, kind: WholeKind]
 
-/** The wholes in the table, if there are none but those that the head names. */
+/** The stored full-state records, if the head lists all of them. */
 function knownWholes(old: Head): readonly WholeName[] | undefined {
   const newest: WholeName = [old.snapshotSeq, old.snapshotKind]
   const names: WholeName[] = old.previousSeq > 0 ? [[old.previousSeq, old.previousKind], newest] : [newest]

@@ -1,24 +1,24 @@
-// The checkpoint of the index: how far of the log it holds, and what damage was known by then.
+// The index checkpoint: the last indexed log position and the damage known at that point.
 import { seal, sealBytes, unsealed } from './sealed.ts'
 
-/** Raised when an index of the version before could be read wrongly; another one is made anew from the log. */
+/** Incremented on incompatible changes. An index in another format is rebuilt from the log. */
 export const indexFormat = 3
 
-/** Seal, format, position, suspicion, epoch, droppable bytes and whether it is the last stand before the text. */
+/** Offset of the text, after the checksum and the fixed-size fields. */
 const textAt = sealBytes + 34
 
 export interface Checkpoint {
   /** All records up to this position are in the index. */
   readonly position: number
-  /** Actors whose last record is at this position or before may have lost some behind it; 0 if nobody has. */
+  /** Actors whose last record is at or before this position may have lost later ones; 0 if none. */
   readonly suspectUntil: number
-  /** The highest epoch that anybody had claimed, also without a record: none is given again. */
+  /** Highest epoch ever claimed, even without a record, so that epochs are not reused. */
   readonly epoch: number
-  /** Bytes of the log, about, that a compaction would drop. */
+  /** Estimated log bytes that compaction would free. */
   readonly droppableBytes: number
-  /** The journal was closed with it, and had nothing behind it. */
+  /** The journal was closed cleanly at this position. */
   readonly isLast: boolean
-  /** Where the damage was, in words. */
+  /** Description of the damaged location. */
   readonly where: string
 }
 
@@ -45,7 +45,7 @@ export function encodeCheckpoint(checkpoint: Checkpoint): Uint8Array {
   return seal(value)
 }
 
-/** Undefined of what another format has written, or nobody. */
+/** Returns undefined if the value is corrupt or in another format. */
 export function decodeCheckpoint(value: Uint8Array): Checkpoint | undefined {
   const bytes = unsealed(value)
   if (bytes === undefined || bytes.length < textAt) return undefined

@@ -1,4 +1,4 @@
-// Droppable bytes: how much of the log an actor's records take that nobody needs any more, about, so that somebody knows when to compact it.
+// Estimates an actor's obsolete log bytes, which determine when to compact.
 import { isSuperseded } from './head.ts'
 import type { Head } from './head.ts'
 import type { RecordKind } from '../../../runtime/journal.ts'
@@ -6,13 +6,12 @@ import type { RecordKind } from '../../../runtime/journal.ts'
 export interface Weighed {
   readonly seq: number
   readonly kind: RecordKind
-  /** What it takes in the log. */
   readonly logBytes: number
 }
 
 /**
- * Says in an actor's head what its records take. Those that the table had are taken to be of one size each, so that none is read again.
- * @returns what was needed before these records, or is among them, and is not needed any more
+ * Updates the byte counts in a head. Stored records are assumed equal in size to avoid reading them.
+ * @returns bytes that became droppable
  */
 export function weigh(old: Head, head: Head, records: readonly Weighed[]): number {
   const before = old.numberedBytes
@@ -34,7 +33,7 @@ export function weigh(old: Head, head: Head, records: readonly Weighed[]): numbe
   return numbered.dropped + all - head.snapshotBytes - head.previousBytes
 }
 
-/** How much of the numbered records that were kept is before a number. */
+/** Fraction of the retained sequenced records below `floor`. */
 function droppedShare({ firstSeq, seq }: Head, floor: number): number {
   if (floor <= firstSeq) return 0
   return Math.min(1, (floor - firstSeq) / (seq - firstSeq + 1))

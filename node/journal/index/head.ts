@@ -1,4 +1,4 @@
-// A head: what the index knows of an actor's records, and how a further record changes it.
+// The head: the index's summary of one actor's records. A "whole" is a sequenced record that holds the full state.
 import { seal, sealBytes, unsealed } from './sealed.ts'
 import type { JournalHead, RecordKind } from '../../../runtime/journal.ts'
 import type { StoredRecord } from '../log/stored-record.ts'
@@ -13,24 +13,24 @@ export interface Head {
   seq: number
   epoch: number
   atMs: number
-  /** Of the newest whole or snapshot; 0 if there is none. */
+  /** Sequence number of the newest full-state record or snapshot; 0 if none. */
   snapshotSeq: number
   snapshotKind: WholeKind
-  /** Of the newest before that, the last of `snapshotsKeptMax`; 0 if there is none. Snapshots before it are dropped. */
+  /** Likewise for the one before it. Older snapshots are dropped. */
   previousSeq: number
   previousKind: WholeKind
   isEnded: boolean
   wakeMs: number
-  /** Position of the record that has said so. */
+  /** Position of the record that set `wakeMs`. */
   wakePosition: number
   /** Records before this number are dropped. */
   floor: number
-  /** The highest number that its owner has said nothing is needed before, and the position of the record that says it. */
+  /** Highest `keepFrom` requested by the owner, and the position of that record. */
   keepFrom: number
   keepPosition: number
-  /** Of the last record. */
+  /** Log position of the last record. */
   position: number
-  /** Number and position of the record behind a gap that no whole has made good; 0 if there is none. */
+  /** Sequence number and position of the record after a gap that no full state covers; 0 if none. */
   brokenSeq: number
   brokenPosition: number
   /** Pages in the table, the number at which the second and the last begin, and the bytes of the last. */
@@ -117,7 +117,7 @@ export function encodeHead(head: Head): Uint8Array {
   return seal(value)
 }
 
-/** Undefined of what was not written by `encodeHead`. */
+/** Returns undefined if the value is corrupt. */
 export function decodeHead(value: Uint8Array): Head | undefined {
   const bytes = unsealed(value)
   if (bytes?.length !== headBytes) return undefined
@@ -135,13 +135,13 @@ export function decodeHead(value: Uint8Array): Head | undefined {
 }
 
 /**
- * Takes an actor's next record into its head; what stands in the table is left to who writes there.
- * @returns how many numbers are missing before it
+ * Applies a record to a head, leaving page bookkeeping to the index writer.
+ * @returns the count of sequence numbers missing before it
  */
 export function advance(head: Head, record: StoredRecord): number {
   const { kind, seq } = record
   if (kind !== 'snapshot' && seq <= head.seq) return 0
-  // A copy that begins anew leaves numbers out on purpose.
+  // A replica that resets skips sequence numbers deliberately.
   const isJump = kind === 'end' && record.isCopy === true
   const missing = isJump ? 0 : Math.max(0, seq - head.seq - (kind === 'snapshot' ? 0 : 1))
   if (head.position === 0) head.firstSeq = seq
@@ -157,8 +157,7 @@ export function advance(head: Head, record: StoredRecord): number {
     if (record.wakeMs !== undefined) [head.wakeMs, head.wakePosition] = [record.wakeMs, record.position]
     if ((record.keepFrom ?? 0) > head.keepFrom)
       [head.keepFrom, head.keepPosition] = [record.keepFrom ?? 0, record.position]
-    // What recovery begins with is never dropped, whatever the owner says. Of both only the highest counts: a log without the records
-    // that are dropped comes to the same.
+    // Never drop the record that recovery starts from. Using only maxima makes a compacted log yield the same floor.
     head.floor = Math.max(head.floor, Math.min(head.keepFrom, head.snapshotSeq))
     if (head.previousSeq < head.floor) head.previousSeq = 0
   }
@@ -166,7 +165,10 @@ export function advance(head: Head, record: StoredRecord): number {
   return missing
 }
 
-/** Whether a whole or a snapshot is not needed any more. A whole is one of the numbered records: without it there were a gap. */
+/**
+ * Whether a record is obsolete. Unlike snapshots, full-state records are sequenced, so dropping one above the floor
+ * would leave a gap.
+ */
 export function isSuperseded(
   { floor, previousSeq }: Pick<Head, 'floor' | 'previousSeq'>,
   kind: RecordKind,
@@ -189,7 +191,7 @@ function end(head: Head, seq: number): void {
   head.isEnded = true
   head.snapshotSeq = head.previousSeq = 0
   head.wakeMs = Infinity
-  // Like any other that says when to wake: without it, an older one would count again.
+  // Retain this record, or an older wake time would apply again after a rebuild.
   if (head.wakePosition > 0) head.wakePosition = head.position
   head.floor = seq
   head.keepFrom = head.keepPosition = 0

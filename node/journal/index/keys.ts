@@ -1,22 +1,21 @@
-// The keys of the index: where each thing stands in the table. docs/journal-format.md has the same byte by byte.
+// Key encoding of the index. See docs/journal-format.md.
 
-/** Number or position, as eight bytes, the highest first: numbers sort as their bytes do. */
+/** Numbers are big-endian, so byte order equals numeric order. */
 const numberBytes = 8
 
-/** The first byte of a key says what stands there. */
+/** The first byte of a key gives its type. */
 const kinds = { checkpoint: 0, head: 1, page: 2, whole: 3, tag: 4, wake: 5 } as const
 
-/** Where the checkpoint stands. */
 export const checkpointKey: Uint8Array = Buffer.from([kinds.checkpoint])
 
-/** Whether the newest whole of an actor is a snapshot beside its commits or a whole record among them. */
+/** A full state is either a sequenced record or a snapshot beside the commits. */
 export type WholeKind = 'whole' | 'snapshot'
 
 export function headKey(id: string): Uint8Array {
   return texted(kinds.head, id, 0)
 }
 
-/** All heads behind an actor's. */
+/** Range of the heads after `id`. */
 export function headsAfter(id: string | undefined): { readonly gt: Uint8Array; readonly lt: Uint8Array } {
   return { gt: id === undefined ? Buffer.from([kinds.head]) : headKey(id), lt: Buffer.from([kinds.head + 1]) }
 }
@@ -25,7 +24,7 @@ export function headId(key: Uint8Array): string {
   return asBuffer(key).toString('utf8', 1)
 }
 
-/** A page stands at the number of its first record. */
+/** Pages are keyed by their first sequence number. */
 export function pageKey(id: string, firstSeq: number): Uint8Array {
   const key = texted(kinds.page, id, numberBytes + 1)
   writeNumber(key, firstSeq, key.length - numberBytes)
@@ -39,17 +38,14 @@ export function wholeKey(id: string, seq: number, kind: WholeKind): Uint8Array {
   return key
 }
 
-/** The number in the key of a page. */
 export function pageSeq(key: Uint8Array): number {
   return readNumber(key, key.length - numberBytes)
 }
 
-/** The number in the key of a whole. */
 export function wholeSeq(key: Uint8Array): number {
   return readNumber(key, key.length - numberBytes - 1)
 }
 
-/** What stands at the key of a whole. */
 export function wholeKind(key: Uint8Array): WholeKind {
   return key.at(-1) === 1 ? 'snapshot' : 'whole'
 }
@@ -64,7 +60,7 @@ export function tagPosition(key: Uint8Array): number {
   return readNumber(key, key.length - numberBytes)
 }
 
-/** What has to be awake sooner stands before. A time is a double of at least 0; those sort as their bytes do. */
+/** Sorts by wake time: non-negative big-endian doubles sort bytewise. */
 export function wakeKey(wakeMs: number, id: string): Uint8Array {
   const key = Buffer.allocUnsafe(1 + numberBytes + Buffer.byteLength(id))
   key[0] = kinds.wake
@@ -73,7 +69,7 @@ export function wakeKey(wakeMs: number, id: string): Uint8Array {
   return key
 }
 
-/** All that has to be awake until then. */
+/** Range of the wake times up to `untilMs`. */
 export function wakesUntil(untilMs: number): { readonly gte: Uint8Array; readonly lt: Uint8Array } {
   const lt = Buffer.alloc(1 + numberBytes + 1, 0xff)
   lt[0] = kinds.wake
@@ -90,7 +86,7 @@ export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
-/** A kind, a text, and room; the first byte behind the text is 0, which no text of ours has in it. */
+/** Type byte, text, and `room` spare bytes that start with a NUL separator. Texts never contain NUL. */
 function texted(kind: number, text: string, room: number): Buffer {
   const bytes = Buffer.byteLength(text)
   const key = Buffer.allocUnsafe(1 + bytes + room)

@@ -1,16 +1,15 @@
-// A page: records of one actor in one value of the table.
+// Encodes several records of one actor as a single table value.
 import { seal, sealBytes, unsealed } from './sealed.ts'
 import type { JournalRecord, RecordKind } from '../../../runtime/journal.ts'
 
 const kinds: readonly RecordKind[] = ['commit', 'whole', 'snapshot', 'end']
 const noTags: readonly string[] = []
 
-/** The seal, and the numbers of the first and the last record. */
+/** Checksum, first and last sequence number. */
 const pageHeadBytes: number = sealBytes + 16
 /** Position, number, epoch, time, kind, tags, length of the body. */
 const recordHeadBytes = 38
 
-/** What a record takes in a page. */
 export function bytesInPage({ tags, body }: JournalRecord): number {
   let bytes = recordHeadBytes + body.byteLength
   for (const tag of tags) bytes += 2 + Buffer.byteLength(tag)
@@ -28,7 +27,7 @@ export function encodePage(records: readonly JournalRecord[], bytes: number): Ui
   return seal(page)
 }
 
-/** The records of a page; their bodies are parts of it. Undefined of what was not written by `encodePage`. */
+/** Bodies are views into the page. Returns undefined if it is corrupt. */
 export function decodePage(value: Uint8Array, id: string): JournalRecord[] | undefined {
   const page = unsealed(value)
   if (page === undefined || page.length < pageHeadBytes) return undefined
@@ -64,7 +63,7 @@ function writeRecord(page: Buffer, view: DataView, offset: number, record: Journ
   view.setFloat64(offset + 24, record.atMs)
   view.setUint8(offset + 32, kinds.indexOf(record.kind))
   view.setUint8(offset + 33, record.tags.length)
-  // Asked for once: some make it when they are asked.
+  // Read once: `body` may be an allocating getter.
   const { body } = record
   view.setUint32(offset + 34, body.byteLength)
   let at = offset + recordHeadBytes

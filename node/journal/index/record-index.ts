@@ -1,4 +1,4 @@
-// The record index: heads, pages, wholes, tags and wakes of all actors in one table, made from the records of the log.
+// The index derived from the log: heads, pages, full states, tags and wake times in one table.
 import { Fault } from '../../../runtime/fault.ts'
 import { changeActor, wantsLastPage, wantsPageKeys, wantsWholeKeys } from './actor-changes.ts'
 import { decodeCheckpoint, encodeCheckpoint } from './checkpoint.ts'
@@ -22,19 +22,18 @@ import type { Checkpoint } from './checkpoint.ts'
 import type { Head } from './head.ts'
 import type { Table, TableChange, TableRange } from '../table.ts'
 
-/** Numbers of an actor go up to here. */
 const seqMax = Number.MAX_SAFE_INTEGER
 
 /** Actors whose changes are made between two turns of the event loop. */
 const updatesInTurnMax = 256
 const nothing = new Uint8Array()
 
-/** Every method that reads throws the Fault `index-damaged` for a value that is not what was written. */
+/** Reads throw `index-damaged` on corrupt values. */
 export class RecordIndex {
   readonly #table: Table
   readonly #turn: () => Promise<void>
 
-  /** @param turn lets the event loop have its turn, between parts of a large batch */
+  /** @param turn yields to the event loop during large batches */
   constructor(table: Table, turn: () => Promise<void>) {
     this.#table = table
     this.#turn = turn
@@ -56,7 +55,7 @@ export class RecordIndex {
     return values.map((value) => (value === undefined ? null : decodeHead(value)))
   }
 
-  /** Heads behind a name, in the order of the names; damaged ones are left out. */
+  /** Heads after an id, in order; a damaged head is undefined. */
   async headsAfter(
     after: string | undefined,
     countMax: number,
@@ -69,13 +68,13 @@ export class RecordIndex {
   }
 
   /**
-   * Writes what further records change, with the checkpoint, as one batch.
-   * @returns what the checkpoint then says that is droppable
+   * Writes the updates and the checkpoint atomically.
+   * @returns the new estimate of droppable bytes
    */
   async apply(updates: readonly ActorUpdate[], checkpoint: Checkpoint): Promise<number> {
     const longer = updates.filter(wantsLastPage)
     const lastPages = await this.#table.getMany(longer.map(({ id, old }) => pageKey(id, old.lastPage)))
-    // A page that is damaged is not made longer: who reads it has it made anew.
+    // Do not extend a damaged page; the next read repairs it.
     const pages = new Map(
       longer.map(({ id }, place) => [id, decodePage(lastPages[place] ?? nothing, id) ?? []]),
     )
@@ -96,7 +95,7 @@ export class RecordIndex {
     return droppableBytes
   }
 
-  /** The newest wholes of some actors, and their last pages: all that most of them have. Undefined where there is none. */
+  /** Each actor's newest full state and last page, which suffice for most recoveries. */
   async newest(
     heads: readonly (readonly [id: string, head: Head])[],
   ): Promise<readonly (readonly [whole: Uint8Array | undefined, page: Uint8Array | undefined])[]> {
@@ -142,7 +141,7 @@ export class RecordIndex {
     return keys.map(wakeOf)
   }
 
-  /** Takes all away that is known of an actor, so that its records can be put in anew. */
+  /** Deletes an actor's entries before they are rebuilt. */
   async clearActor(id: string): Promise<void> {
     await this.#table.clear(pageRange(id))
     await this.#table.clear(wholeRange(id))
@@ -154,7 +153,7 @@ export class RecordIndex {
   }
 
   async clear(): Promise<void> {
-    // The checkpoint goes first: without it nothing else is believed.
+    // Delete the checkpoint first, which invalidates everything else.
     await this.#table.write([[checkpointKey, undefined]])
     await this.#table.clear({})
   }
@@ -181,7 +180,7 @@ export function records(id: string, page: Uint8Array | undefined): readonly Jour
 
 export function indexDamaged(message: string): Fault {
   return new Fault('index-damaged', message, {
-    hint: 'Open the journal again: what is damaged is made anew from the log.',
+    hint: 'Reopen the journal to rebuild the index from the log.',
   })
 }
 

@@ -1,16 +1,16 @@
-// A seal: the first four bytes of a value, by which damage to the rest shows.
+// The CRC-32 prefix of index values.
 import { crc32 } from 'node:zlib'
 import { asBuffer } from './keys.ts'
 
 export const sealBytes = 4
 
-/** Seals a value whose first four bytes were left free. */
+/** Writes the checksum into the four reserved leading bytes. */
 export function seal(value: Buffer): Uint8Array {
   value.writeUInt32BE(crc32(value.subarray(sealBytes)), 0)
   return value
 }
 
-/** The value with its seal, if it is as it was written. */
+/** Returns the value, including its prefix, if the checksum matches. */
 export function unsealed(value: Uint8Array): Buffer | undefined {
   const bytes = asBuffer(value)
   if (bytes.length < sealBytes) return undefined

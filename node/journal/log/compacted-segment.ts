@@ -1,4 +1,4 @@
-// A compacted segment while it is made: groups of what is kept of others, under a name of its own until it is whole.
+// Writes a compacted segment to a temporary file and renames it when complete.
 import { Group } from './group.ts'
 import { rawRecords } from './frame.ts'
 import { encodeSegmentHeader, identityMarks } from './segment-header.ts'
@@ -10,7 +10,7 @@ import type { DiskFile, DurableDisk } from '../../../runtime/disk.ts'
 import type { Frame } from './frame.ts'
 import type { LogIdentity, SegmentHeader } from './segment-header.ts'
 
-/** What is written is made safe piece by piece: a sync of much would hold up those of the records that are appended meanwhile. */
+/** Sync in small steps, because one large sync would delay concurrent appends. */
 const syncBytes = 1_048_576
 
 interface Mark {
@@ -32,7 +32,7 @@ export class CompactedSegment {
   #header: SegmentHeader | undefined
   #isRenamed = false
 
-  /** @param old what it is going to stand for, in order and next to each other */
+  /** @param old the adjacent segments to replace, in order */
   static async begin(disk: DurableDisk, folder: string, old: readonly Segment[]): Promise<CompactedSegment> {
     const name = `${segmentName(old[0]?.number ?? 1)}${unfinishedSuffix}`
     if ((await disk.names(folder)).includes(name)) await disk.remove(`${folder}/${name}`)
@@ -58,7 +58,7 @@ export class CompactedSegment {
     }
   }
 
-  /** Makes all of it safe under its own name. The header comes last. */
+  /** Writes the header last and syncs the temporary file. */
   async finish(identity: LogIdentity): Promise<void> {
     await this.#flush()
     const header = {
@@ -88,7 +88,7 @@ export class CompactedSegment {
     return segment
   }
 
-  /** Leaves nothing open, and nothing behind that has not got its name. */
+  /** Closes the file, and deletes it unless it was renamed. */
   async discard(): Promise<void> {
     await this.#file.close()
     if (!this.#isRenamed) await this.#disk.remove(`${this.#folder}/${this.#name}${unfinishedSuffix}`)

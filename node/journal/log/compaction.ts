@@ -1,4 +1,4 @@
-// A compaction: closed segments are written anew without the records that nobody needs, several small ones into one.
+// Rewrites closed segments without obsolete records and merges small ones.
 import { CompactedSegment } from './compacted-segment.ts'
 import { readRecords } from './frame.ts'
 import { recordLength, tagsLength } from './group.ts'
@@ -23,28 +23,27 @@ export interface CompactionParts {
 export interface CompactionOptions {
   readonly signal?: AbortSignal
   progress?(bytesDone: number, bytesAll: number): void
-  /** Called with bytes that were worked on, and waited for. */
+  /** Throttling hook, awaited with the number of bytes processed. */
   readonly pace?: ((bytes: number) => Promise<void> | undefined) | undefined
 }
 
 export interface CompactionOutcome {
   readonly bytesBefore: number
   readonly bytesAfter: number
-  /** Records that were looked at. */
+  /** Records scanned. */
   readonly records: number
   readonly dropped: number
-  /** What the segments that were written anew were longer before. */
+  /** Bytes freed. */
   readonly freed: number
 }
 
 type IsKept = (record: StoredRecord) => boolean
 
-/** A segment that nothing is dropped from is put together with the one before it if it has this part of the bytes of one. */
+/** A segment with nothing to drop is still merged if it is at most 1/8 of the segment size. */
 const smallShare = 8
 /** Records that are looked at between two chances to pause. */
 const recordsInTurnMax = 1_000
 
-/** What a look at a segment has found. */
 interface Look {
   readonly segment: Segment
   readonly records: number
@@ -53,7 +52,7 @@ interface Look {
   readonly isWhole: boolean
 }
 
-/** A segment is replaced by one rename, so that a crash finds either; one that is damaged stays as it is, to be looked at. */
+/** Replaces segments by atomic rename. Damaged segments are left untouched for inspection. */
 export class Compaction {
   readonly #parts: CompactionParts
   readonly #isKept: IsKept
@@ -126,7 +125,7 @@ export class Compaction {
       await made.finish(identity)
       const segment = await turns.take(async () => {
         const renamed = await made.rename()
-        // At once: from here on the file has the new places.
+        // Update under the same lock: the file now has the new offsets.
         segments.splice(segments.indexOf(old[0] as Segment), old.length, renamed)
         this.#freed += sumOf(old) - renamed.bytes
         return renamed
@@ -149,7 +148,7 @@ export class Compaction {
     })
     if (isWhole) return dropped
     segment.isDamaged = true
-    throw new Error(`"${segment.file}" was whole and is not any more`)
+    throw new Error(`"${segment.file}" became unreadable during compaction`)
   }
 
   async #eachKept(frame: Frame, take: (record: StoredRecord) => void): Promise<void> {

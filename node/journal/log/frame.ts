@@ -1,4 +1,4 @@
-// A frame: the bytes of one group in a segment, checked before anything in them is believed, and read back as records.
+// Validates and decodes frames, the on-disk form of a group of records.
 import { crc32 } from 'node:zlib'
 import {
   frameBytesMax,
@@ -12,7 +12,6 @@ import {
 } from './layout.ts'
 import type { StoredRecord } from './stored-record.ts'
 
-/** Where it stands in its segment, and what its header says. */
 export interface FrameHead {
   readonly offset: number
   readonly length: number
@@ -27,7 +26,7 @@ export interface Frame extends FrameHead {
   readonly lastPosition: number
 }
 
-/** The head of a frame, if one can be here: its magic, and its own segment and offset, which make false ones unlikely. */
+/** Parses a frame header. Checking its magic, segment and offset makes false matches unlikely. */
 export function frameHeadAt(
   bytes: Buffer,
   at: number,
@@ -80,7 +79,7 @@ export function readRecords(frame: Frame, after: number, countMax: number = Infi
   return records
 }
 
-/** The bytes of each record above a position, for a copy elsewhere. */
+/** Each record's encoded bytes, for copying. */
 export function* rawRecords(frame: Frame): Generator<{ readonly position: number; readonly raw: Buffer }> {
   let at = frameHeaderBytes
   for (let index = 0; index < frame.count; index++) {
@@ -129,7 +128,7 @@ function readTags(bytes: Buffer, from: number, tagBytes: number): string[] {
   return tags
 }
 
-/** Whether a record's lengths fit each other. A right checksum over a wrong record is a writer's bug, and must not become a reader's. */
+/** Checks a record's lengths, since a buggy writer can produce a valid checksum over an invalid record. */
 function isWhole(bytes: Buffer, start: number, length: number): boolean {
   const flags = bytes[start + 9] ?? 0
   const tagBytes = bytes.readUInt16LE(start + 12)

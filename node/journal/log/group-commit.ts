@@ -1,4 +1,4 @@
-// A group commit: gathers records while others are being made safe, so that one sync serves all that waited for it.
+// Group commit: batches the appends that arrive during a sync into the next sync.
 import { Fault } from '../../../runtime/fault.ts'
 import { closed, shown, tooLarge } from '../refused-append.ts'
 import { Group, recordLength, tagsLength } from './group.ts'
@@ -9,25 +9,24 @@ import type { Clock } from '../../../runtime/clock.ts'
 import type { Done } from './group.ts'
 import type { LogTail } from './log-tail.ts'
 
-/** A group of so many begins at once; a smaller one waits a turn of the event loop for those who were told just now and go on. */
+/** A group this large is written at once; a smaller one waits a turn for the writers just acknowledged. */
 const groupCountMin = 256
 
 /**
- * What waits when a group has become safe is the next one. It begins in the event loop's next turn, and so does the first append after a
- * pause: those who answer to the same news come into the same group, and one who is alone loses microseconds. Otherwise two halves of all
- * writers would wait for each other's sync as well as their own.
+ * Each group starts on the next event loop turn, so writers acknowledged together append together, at a cost of
+ * microseconds for a single writer. Otherwise writers would split into two halves that wait for each other's sync.
  */
 export class GroupCommit {
   readonly #clock: Clock
   readonly #tail: LogTail
-  /** Called after each group that became safe, before those who appended are told. */
+  /** Called when a group is durable, before its append callbacks. */
   onSafe: (from: number, to: number) => void = () => {}
   #gathering = new Group()
-  /** Full ones, the oldest first. */
+  /** Full groups, oldest first. */
   #waiting: Group[] = []
   #spare: Group | undefined
   #nextPosition: number
-  /** Bytes that are not safe yet, those that are being written among them. */
+  /** Bytes not yet durable, including those being written. */
   #waitingBytes = 0
   #isRunning = false
   #isClosed = false
@@ -39,7 +38,7 @@ export class GroupCommit {
     this.#nextPosition = tail.tip
   }
 
-  /** @returns its position, 0 if it is refused at once; the fault comes in its turn */
+  /** @returns the position, or 0 if rejected; the fault is delivered in callback order */
   append(append: Append, done: Done, written?: () => void): number {
     const tagBytes = append.tags.length === 0 ? 0 : tagsLength(append.tags)
     const bytes = recordLength(append, tagBytes)
@@ -59,13 +58,13 @@ export class GroupCommit {
     return position
   }
 
-  /** Calls back in its turn among those who append: nobody hears of a later record first. */
+  /** Queues a callback in order with the append callbacks. */
   tell(call: () => void): void {
     this.#gathering.dones.push(call)
     this.#wake()
   }
 
-  /** Lets what was appended become safe; nothing more is taken. */
+  /** Flushes pending appends and rejects new ones. */
   async close(): Promise<void> {
     this.#isClosed = true
     if (this.#isRunning) await new Promise<void>((resolve) => this.#whenIdle.push(resolve))
@@ -73,12 +72,12 @@ export class GroupCommit {
   }
 
   #refusal(append: Append, bytes: number, tagBytes: number): Fault | undefined {
-    if (this.#isClosed) return closed(`keep ${shown(append)}`)
+    if (this.#isClosed) return closed(`append ${shown(append)}`)
     if (this.#tail.failed !== undefined) return this.#tail.failed
     const large = tooLarge(append) ?? (isOverlong(append, tagBytes) ? overlong(append, tagBytes) : undefined)
     if (large !== undefined) return large
     if (this.#waitingBytes + bytes > journalWaitingBytesMax)
-      return busy(`keep ${shown(append)}`, this.#waitingBytes)
+      return busy(`append ${shown(append)}`, this.#waitingBytes)
     return undefined
   }
 
@@ -128,8 +127,8 @@ export class GroupCommit {
   }
 
   /**
-   * All that waits is refused with the group: a record of an actor must not be kept when the one before it was not. So their positions can be
-   * given again.
+   * Fails all queued appends too, because a record must not be stored without its predecessor. Their positions are
+   * reused.
    */
   #refuseAll(group: Group, fault: Fault): void {
     const refused = [group, ...this.#waiting, this.#gathering]
@@ -148,7 +147,7 @@ export class GroupCommit {
     for (const done of group.dones) this.#guarded(done, fault)
   }
 
-  /** One who throws must not keep the others from hearing; it is heard of where nobody can overlook it. */
+  /** Rethrows asynchronously, so that one failing callback does not block the rest. */
   #guarded<T>(call: (value: T) => void, value: T): void {
     try {
       call(value)
@@ -167,7 +166,7 @@ function isOverlong({ id }: Append, tagBytes: number): boolean {
 function overlong(append: Append, tagBytes: number): Fault {
   return new Fault(
     'record-too-large',
-    `Cannot keep ${shown(append)}: its tags have ${tagBytes} bytes and its name ${append.id.length}, ${tagBytesMax} and ${idLengthMax} are allowed`,
+    `Cannot append ${shown(append)}: its tags have ${tagBytes} bytes and its name ${append.id.length}, ${tagBytesMax} and ${idLengthMax} are allowed`,
     { hint: 'Give it fewer or shorter tags.', details: { tagBytes, idLength: append.id.length } },
   )
 }

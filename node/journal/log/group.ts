@@ -1,4 +1,4 @@
-// A group: records that become safe together, gathered as the bytes of one frame.
+// Encodes records that are synced together as one frame.
 import { crc32 } from 'node:zlib'
 import { invariant } from '../../../runtime/invariant.ts'
 import {
@@ -16,12 +16,12 @@ import type { Fault } from '../../../runtime/fault.ts'
 
 export type Done = (fault: Fault | undefined) => void
 
-/** A buffer begins with so much and doubles. */
+/** Initial buffer size; doubles as needed. */
 const beginningBytes = 65_536
 
 /**
- * Records are written as bytes where they are going to be, so that one costs no object but its callback. The checksum is zlib's CRC-32: a
- * pure function of Node.js itself, several GB/s, no dependency.
+ * Encodes records in place to avoid per-record allocations. Uses zlib's CRC-32, which is built in and runs at
+ * several GB/s.
  */
 export class Group {
   #bytes: Buffer = Buffer.allocUnsafeSlow(beginningBytes)
@@ -31,7 +31,7 @@ export class Group {
   #firstPosition = 0
   /** In the order of the calls; some may belong to refused appends. */
   dones: Done[] = []
-  /** Who wants to know as soon as the group is written, before it is safe. */
+  /** Called after the write, before the sync completes. */
   writtens: (() => void)[] = []
 
   get length(): number {
@@ -61,7 +61,7 @@ export class Group {
     return this.#count === 0 || this.#length + recordBytes <= groupBytesMax
   }
 
-  /** @param bytes what `recordLength` says of it */
+  /** @param bytes the result of `recordLength` */
   add(append: Append, position: number, bytes: number, tagBytes: number): void {
     if (this.#count === 0) this.#firstPosition = position
     this.#makeRoom(bytes)
@@ -69,7 +69,7 @@ export class Group {
     let at = this.#head(append, position, bytes, tagBytes)
     let seen = 0
     const buffer = this.#bytes
-    // Shorter than the way into native code for a path of usual length, and the check of ASCII is free.
+    // Faster than a native call for typical paths, and checks for ASCII at no cost.
     for (let index = 0; index < id.length; index++) {
       const code = id.charCodeAt(index)
       seen |= code
@@ -92,12 +92,12 @@ export class Group {
     this.#count++
   }
 
-  /** Whether a position can be said within this frame. */
+  /** Whether the position fits the frame's 32-bit delta. */
   canSay(position: number): boolean {
     return this.#count === 0 || position - this.#firstPosition <= 0xff_ff_ff_ff
   }
 
-  /** The frame as it stands in a segment at an offset; good until the group is cleared. */
+  /** Finalizes the frame for a segment and offset. Valid until `clear`. */
   seal(segment: number, offset: number): Buffer {
     const view = this.#view
     view.setUint32(0, frameMagicNumber, true)

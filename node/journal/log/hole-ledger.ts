@@ -1,4 +1,4 @@
-// A hole ledger: follows the positions through a log, and says which of them may have been in what could not be read.
+// Maps unreadable byte ranges of the log to the positions that they may have held.
 import { isCompacted } from './segment-header.ts'
 import { recordHeaderBytes, segmentHeaderBytes, segmentName } from './layout.ts'
 import type { Frame } from './frame.ts'
@@ -17,7 +17,7 @@ export class HoleLedger {
   #readTo: Lack = { file: segmentName(1), offset: 0, bytes: 0 }
   readonly #damaged = new Set<string>()
 
-  /** Bytes are no group, or not there. */
+  /** Records a corrupt or missing byte range. */
   lack(file: string, offset: number, bytes: number): void {
     this.#open.push({ file, offset, bytes })
     this.#damaged.add(file)
@@ -35,7 +35,7 @@ export class HoleLedger {
     this.#readTo = { file, offset: segmentHeaderBytes, bytes: 0 }
   }
 
-  /** Whether a frame can follow what came before; then it does. */
+  /** Advances past a frame if its positions are consistent with the earlier ones. */
   fits({ file, header }: FoundSegment, frame: Frame): boolean {
     const { firstPosition, lastPosition } = frame
     const mayLeap = header !== undefined && isCompacted(header)
@@ -47,7 +47,7 @@ export class HoleLedger {
     return true
   }
 
-  /** Of a segment nothing follows; what it says itself of its end, or the next one does, is believed. */
+  /** Finishes a segment, trusting the end position in its own header or the next one. */
   end({ header }: FoundSegment, next: FoundSegment | undefined): void {
     if (header !== undefined && isCompacted(header)) {
       if (this.#open.length > 0) this.#settle(header.endPosition)
@@ -55,11 +55,11 @@ export class HoleLedger {
     }
     if (next !== undefined || this.#open.length === 0) return
     const bytes = this.#open.reduce((sum, one) => sum + one.bytes, 0)
-    // Nobody knows how many records there were: no position is given again that one of them may have had.
+    // The number of lost records is unknown, so skip every position they could have used.
     this.#settle(this.expected + Math.ceil(bytes / recordHeaderBytes))
   }
 
-  /** Somebody knows that the log has been so far. */
+  /** Advances to a position that the log is known to have reached. */
   reach(position: number): void {
     this.#settle(position)
   }

@@ -1,4 +1,4 @@
-// The identity file: says in words whose journal a folder holds and in which format, so that nobody else begins to write there.
+// `identity.json` records a journal's node, cluster and format, so that no other node writes to it.
 import { Fault } from '../../../runtime/fault.ts'
 import { formatVersion } from './layout.ts'
 import { damaged, foreign, newer, troubleOf } from './log-faults.ts'
@@ -11,7 +11,7 @@ const identityBytesMax = 65_536
 const name = 'identity.json'
 
 /**
- * Whether the folder is this node's; makes the file in a folder that has none and no segments.
+ * Checks that the folder belongs to this node, and creates the file for a new journal.
  * @param hasSegments whether there are any
  * @throws {Fault} `journal-newer` `journal-foreign` `journal-damaged` `disk-failed`
  */
@@ -55,7 +55,7 @@ async function readText(disk: DurableDisk, path: string): Promise<string | undef
   } catch (error) {
     const trouble = troubleOf(error)
     if (trouble === 'missing') return undefined
-    if (trouble === 'not-a-file') throw damaged(path, 'is no file')
+    if (trouble === 'not-a-file') throw damaged(path, 'is not a file')
     throw error
   }
 }
@@ -67,10 +67,10 @@ function parsed(file: string, text: string): Readonly<Record<string, unknown>> {
   } catch (error) {
     if (Fault.is(error)) throw error
   }
-  throw damaged(file, 'is not JSON of an object')
+  throw damaged(file, 'is not a JSON object')
 }
 
-/** Under another name first: the file is there whole or not at all. */
+/** Writes atomically through a temporary file. */
 async function writeIdentity(disk: DurableDisk, folder: string, own: LogIdentity): Promise<void> {
   const beside = `${folder}/${name}.new`
   if ((await disk.names(folder)).includes(`${name}.new`)) await disk.remove(beside)

@@ -1,14 +1,14 @@
 // The layout of the log's files: sizes, magics and limits. docs/journal-format.md has it byte by byte.
 import { recordBytesMax } from '../../../runtime/journal.ts'
 
-/** Raised when a reader of the version before could read a file wrongly. */
+/** Incremented on incompatible changes. */
 export const formatVersion = 1
 
 /** Bytes of one segment; a group that is larger than the rest of it begins the next one. */
 export const segmentBytesMax = 67_108_864
 /** Bytes of one group, unless a single record is larger. */
 export const groupBytesMax = 1_048_576
-/** Bytes that wait for being safe. */
+/** Maximum bytes waiting to become durable. */
 export const journalWaitingBytesMax = 67_108_864
 /** Bytes of a record's tags, with two for the length of each. */
 export const tagBytesMax = 16_384
@@ -19,7 +19,7 @@ export const segmentHeaderBytes = 64
 export const frameHeaderBytes = 32
 /** A record without its optional numbers, its id, tags and body. */
 export const recordHeaderBytes = 40
-/** No frame is longer; what says so is damaged. */
+/** A frame that declares a greater length is corrupt. */
 export const frameBytesMax: number =
   frameHeaderBytes + recordHeaderBytes + 16 + idLengthMax + tagBytesMax + recordBytesMax
 
@@ -46,7 +46,7 @@ export function segmentName(number: number): string {
   return `${String(number).padStart(digits, '0')}${suffix}`
 }
 
-/** The number in a segment's name; undefined if it is no segment's. */
+/** Parses a segment file name; undefined for other files. */
 export function segmentNumber(name: string): number | undefined {
   if (!/^\d{16}\.log$/.test(name)) return undefined
   const number = Number(name.slice(0, digits))

@@ -1,10 +1,9 @@
-// The faults of the log: why it does not open, and what becomes of records that could not be made safe.
+// Faults for opening and writing the log.
 import { Fault } from '../../../runtime/fault.ts'
 import { journalWaitingBytesMax } from './layout.ts'
 import type { DiskTrouble } from '../../../runtime/disk.ts'
 import type { LogIdentity } from './segment-header.ts'
 
-/** @param file the file that says so */
 export function newer(file: string, version: number, known: number): Fault {
   return new Fault(
     'journal-newer',
@@ -16,7 +15,7 @@ export function newer(file: string, version: number, known: number): Fault {
   )
 }
 
-/** @param found whose it is, as far as that is known */
+/** @param found the actual owner, if known */
 export function foreign(file: string, own: LogIdentity, found: Partial<LogIdentity>): Fault {
   const whose =
     found.cluster === undefined ? 'another node' : `node "${found.node}" of cluster "${found.cluster}"`
@@ -33,7 +32,7 @@ export function foreign(file: string, own: LogIdentity, found: Partial<LogIdenti
 /** @param how what is wrong with it */
 export function damaged(file: string, how: string): Fault {
   return new Fault('journal-damaged', `Cannot open the journal: "${file}" ${how}`, {
-    hint: 'Put the file back from a copy, or move the folder away and begin with an empty one.',
+    hint: 'Restore the file from a backup, or move the folder away and start with an empty one.',
     details: { file },
   })
 }
@@ -43,50 +42,49 @@ export function busy(attempt: string, waitingBytes: number): Fault {
     'journal-busy',
     `Cannot ${attempt}: ${waitingBytes} of ${journalWaitingBytesMax} bytes wait for the disk`,
     {
-      hint: 'Try again when records before it are safe, and wait for each `persist`.',
+      hint: 'Retry when earlier records are durable, and await each `persist`.',
       details: { waitingBytes },
     },
   )
 }
 
-/** @param file that was written when the disk was full */
 export function full(file: string, cause: unknown): Fault {
-  return new Fault('journal-full', `Cannot keep records in "${file}": the disk is full, nothing was kept`, {
+  return new Fault('journal-full', `Cannot append to "${file}": the disk is full, nothing was stored`, {
     hint: 'Make room on the disk, or compact the journal, and try again.',
     details: { file },
     cause,
   })
 }
 
-/** Of records that were on their way; the log goes on in another file. */
+/** For in-flight records that were discarded; the log continues in a new segment. */
 export function unkept(file: string, cause: unknown): Fault {
-  return new Fault('journal-failed', `Cannot keep records in "${file}": the disk failed, nothing was kept`, {
-    hint: 'Try again, and look after the disk.',
+  return new Fault('journal-failed', `Cannot append to "${file}": the disk failed, nothing was stored`, {
+    hint: 'Check the disk and retry.',
     details: { file },
     cause,
   })
 }
 
-/** Of those that were on their way when no other file could be begun: they may come back when the log is opened again. */
+/** For in-flight records when no new segment could be created. They may reappear after reopening. */
 export function failed(file: string, cause: unknown): Fault {
-  return new Fault('journal-failed', `Cannot keep records in "${file}": the disk did not make them safe`, {
-    hint: 'Recover the actor to learn what was kept, and look after the disk.',
+  return new Fault('journal-failed', `Cannot append to "${file}": the write or sync failed`, {
+    hint: 'Check the disk, and recover the actor to find out what was stored.',
     details: { file },
     cause,
     outcome: 'unknown',
   })
 }
 
-/** Of records that came after the log had failed for good. */
+/** For appends after the log has failed permanently. */
 export function failedBefore(file: string, cause: unknown): Fault {
   return new Fault(
     'journal-failed',
-    `Cannot keep records: the journal has failed at "${file}" and no new file could be begun`,
-    { hint: 'Look after the disk, then start the node again.', details: { file }, cause },
+    `Cannot append: the journal failed at "${file}" and could not create a new segment`,
+    { hint: 'Check the disk, then restart the node.', details: { file }, cause },
   )
 }
 
-/** What kind of trouble a disk had. */
+/** Classifies a disk error. */
 export function troubleOf(error: unknown): DiskTrouble {
   const trouble = Fault.is(error) ? error.details?.['trouble'] : undefined
   return typeof trouble === 'string' ? (trouble as DiskTrouble) : 'other'

@@ -1,4 +1,4 @@
-// A log reader: finds records by their position and reads on from there, only those that are safe.
+// Reads durable records by position.
 import { readRecords } from './frame.ts'
 import { SegmentScan } from './segment-scan.ts'
 import type { DiskFile, DurableDisk } from '../../../runtime/disk.ts'
@@ -12,19 +12,19 @@ export interface ReaderParts {
   readonly disk: DurableDisk
   readonly folder: string
   readonly segments: readonly Segment[]
-  /** Files are opened, and put in the place of others, one at a time. */
+  /** Serializes opening files with their replacement by compaction. */
   readonly turns: Turns
 }
 
 export interface LogPage {
   readonly records: readonly StoredRecord[]
-  /** Where to go on: behind all that was looked at. */
+  /** The position after the last one scanned. */
   readonly next: number
-  /** What could not be read on the way, and is passed over. */
+  /** Unreadable ranges that were skipped. */
   readonly holes: readonly LogHole[]
 }
 
-/** A group that was read last: who reads on has it without the disk. */
+/** The last frame read, cached for sequential readers. */
 interface Bookmark {
   readonly segment: Segment
   readonly frame: Frame
@@ -70,7 +70,7 @@ export class LogReader {
     return page
   }
 
-  /** The first with records at a position or behind it. */
+  /** The first segment with records at or after a position. */
   #segmentOf(position: number): Segment | undefined {
     const { segments } = this.#parts
     let low = 0
@@ -84,7 +84,7 @@ export class LogReader {
   }
 
   async #readSegment(segment: Segment, page: Page): Promise<void> {
-    // Records that become safe meanwhile are for the next call.
+    // Records that become durable meanwhile are left for the next call.
     const { file: name, firstPosition, bytes, endPosition } = segment
     if (page.next < firstPosition) {
       page.holes.push({ file: name, offset: 0, bytes: 0, fromPosition: page.next, toPosition: firstPosition })
@@ -103,7 +103,7 @@ export class LogReader {
     if (!page.isFull) page.next = Math.max(page.next, endPosition)
   }
 
-  /** @returns undefined if another has taken its place meanwhile */
+  /** @returns undefined if compaction has replaced the segment */
   #open(segment: Segment): Promise<DiskFile | undefined> {
     const { disk, folder, segments, turns } = this.#parts
     return turns.take(async () =>

@@ -1,4 +1,4 @@
-// The log's tail: the segment that is written to, the next one when it is full, and what is done when the disk fails.
+// Writes the active segment, rotates it when full, and handles disk failures.
 import { beginningHeader, encodeSegmentHeader } from './segment-header.ts'
 import { segmentHeaderBytes, segmentName } from './layout.ts'
 import { failed, failedBefore, full, troubleOf, unkept } from './log-faults.ts'
@@ -21,8 +21,8 @@ export interface TailParts {
 }
 
 /**
- * Once a segment is left it is never written again: the header of the next one says where it ends. A file whose `sync` has failed is left at
- * once, because the system may count its pages as written although they are not.
+ * A closed segment is never appended to again; the next header records its length. A segment is abandoned after a
+ * failed sync, because the OS may mark unwritten pages as clean.
  */
 export class LogTail {
   readonly #parts: TailParts
@@ -30,27 +30,27 @@ export class LogTail {
   #tip: number
   #failed: Fault | undefined
 
-  /** @param file of the last segment, safe up to its `bytes`; undefined to begin a new one with the first group */
+  /** @param file the last segment, durable up to its `bytes`; undefined to create one on the first write */
   constructor(parts: TailParts, file: DiskFile | undefined, tip: number) {
     this.#parts = parts
     this.#file = file
     this.#tip = tip
   }
 
-  /** The position behind the last safe record. */
+  /** The position after the last durable record. */
   get tip(): number {
     return this.#tip
   }
 
-  /** Set once nothing can be kept any more. */
+  /** Set once the log has failed permanently. */
   get failed(): Fault | undefined {
     return this.#failed
   }
 
   /**
-   * Resolves when all records of the group are safe.
-   * @param written called while they are being made safe: from then on nothing but `journal-failed` can come of it
-   * @throws {Fault} `journal-full` nothing of it was kept · `journal-failed`
+   * Resolves when the group is durable.
+   * @param written called during the sync, after which only `journal-failed` can occur
+   * @throws {Fault} `journal-full` nothing was stored · `journal-failed`
    */
   async write(group: Group, written: () => void): Promise<void> {
     if (this.#failed !== undefined) throw this.#failed
@@ -87,7 +87,7 @@ export class LogTail {
       last !== undefined &&
       (last.bytes + bytes <= this.#parts.segmentBytes || last.bytes === segmentHeaderBytes)
     if (this.#file !== undefined && hasRoom) return { file: this.#file, segment: last }
-    // All that it holds is safe by a sync.
+    // Its contents are already synced.
     await this.close().catch(() => {})
     try {
       return await this.#begin()
@@ -97,7 +97,7 @@ export class LogTail {
     }
   }
 
-  /** A full disk keeps nothing of the group, and the segment goes on from where it was. */
+  /** On a full disk, truncates the partial write and keeps using the segment. */
   async #unwritten(file: DiskFile, segment: Segment, error: unknown): Promise<Fault> {
     if (troubleOf(error) !== 'full') return this.#leave(file, segment, error)
     try {
@@ -109,8 +109,8 @@ export class LogTail {
   }
 
   /**
-   * Leaves a segment that cannot be trusted, and begins another. Once that is there nothing of the group can come back; without it that is
-   * for the next opening to find out, and until then no record is taken.
+   * Rotates away from a failed segment. The new header guarantees that the group cannot reappear. If rotation
+   * fails, the outcome is unknown and appends are rejected until the log is reopened.
    */
   async #leave(file: DiskFile, segment: Segment, error: unknown): Promise<Fault> {
     this.#file = undefined
@@ -142,7 +142,7 @@ export class LogTail {
     return { file, segment }
   }
 
-  /** A file of that name is what an attempt before has left behind. */
+  /** Replaces any file left by an earlier attempt. */
   async #create(name: string, header: Buffer): Promise<DiskFile> {
     const { disk, folder } = this.#parts
     if ((await disk.names(folder)).includes(name)) await disk.remove(`${folder}/${name}`)

@@ -1,4 +1,4 @@
-// A walk through a log: its segments one after the other, group by group, with a ledger of what could not be read. Changes nothing.
+// A read-only scan of all segments that tracks unreadable ranges.
 import { HoleLedger } from './hole-ledger.ts'
 import { isCompacted } from './segment-header.ts'
 import { segmentHeaderBytes } from './layout.ts'
@@ -12,9 +12,9 @@ import type { Gap } from './segment-scan.ts'
 export interface WalkVisitor {
   /** Segments with no higher positions are passed over. */
   readonly after: number
-  /** A good group in its order. */
+  /** Called for each valid frame, in order. */
   frame(segment: Segment, frame: Frame): void | Promise<void>
-  /** What was being written when the log ended. */
+  /** Called for a torn write at the end of the log. */
   torn(file: string, offset: number, bytes: number): void
   progress(bytesDone: number): void
 }
@@ -32,7 +32,7 @@ export class LogWalk {
     this.#visitor = visitor
   }
 
-  /** @returns the segment as far as it counts */
+  /** @returns the segment, limited to its valid length */
   async take(found: FoundSegment, next: FoundSegment | undefined): Promise<Segment> {
     this.ledger.begin(found)
     const end = closedAt(found, next)
@@ -49,7 +49,7 @@ export class LogWalk {
     return segment
   }
 
-  /** Where a segment ends that need not be read: it is as long as it should be, and nothing in it is asked for. */
+  /** The end position of a segment that can be skipped: it has the expected length and needs no replay. */
   #knownEnd(
     found: FoundSegment,
     next: FoundSegment | undefined,
@@ -85,7 +85,7 @@ export class LogWalk {
     await this.#visitor.frame(segment, frame)
   }
 
-  /** Behind the last good group of the log is what was being written at the end; everywhere else it is damage. */
+  /** A gap at the end of the log is a torn write; anywhere else it is damage. */
   #gap(found: FoundSegment, segment: Segment, { gap, isLast }: { gap: Gap; isLast: boolean }): void {
     const isTorn = isLast && gap.isTail && found.header !== undefined && !isCompacted(found.header)
     if (!isTorn) {
@@ -97,7 +97,7 @@ export class LogWalk {
   }
 }
 
-/** How many of its bytes count, if anything says so. */
+/** The segment's valid length, if a header records it. */
 function closedAt(found: FoundSegment, next: FoundSegment | undefined): number | undefined {
   if (found.header !== undefined && isCompacted(found.header)) return found.header.bytes
   const isNext = next?.header !== undefined && next.number === found.number + 1

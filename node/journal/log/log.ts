@@ -1,4 +1,4 @@
-// The log: all records of a node's journal in the order in which they became safe, in segments of one folder.
+// The segmented append-only log that holds all records of a node's journal.
 import { closed } from '../refused-append.ts'
 import { invariant } from '../../../runtime/invariant.ts'
 import { checkIdentity } from './identity-file.ts'
@@ -22,7 +22,7 @@ import type { Segment } from './segment.ts'
 
 export interface LogParts {
   readonly disk: DurableDisk
-  /** Whoever opens the log holds the lock on it. */
+  /** The caller must hold the lock on this folder. */
   readonly folder: string
   readonly identity: LogIdentity
   readonly clock: Clock
@@ -30,9 +30,9 @@ export interface LogParts {
   readonly segmentBytes?: number
 }
 
-/** Knows positions, not actors: numbers and epochs are checked by those who append. */
+/** Deals only in positions. Callers validate sequence numbers and epochs. */
 export class Log {
-  /** What the opening found. */
+  /** Problems found while opening. */
   readonly findings: LogFindings
   readonly #parts: TailParts
   readonly #tail: LogTail
@@ -71,7 +71,7 @@ export class Log {
     this.findings = findings
   }
 
-  /** Position behind the last safe record. */
+  /** The position after the last durable record. */
   get tip(): number {
     return this.#tail.tip
   }
@@ -83,12 +83,12 @@ export class Log {
     return this.#parts.segments
   }
 
-  /** Of all segments, as far as they are safe. */
+  /** Durable bytes in all segments. */
   get bytes(): number {
     return this.#parts.segments.reduce((sum, { bytes }) => sum + bytes, 0)
   }
 
-  /** Called after each group that became safe, with its positions [from, to), before those who appended are told. */
+  /** Called when positions [from, to) become durable, before their append callbacks. */
   get onSafe(): (from: number, to: number) => void {
     return this.#commit.onSafe
   }
@@ -108,13 +108,13 @@ export class Log {
     return this.#commit.append(append, done, written)
   }
 
-  /** Calls back once, never within this call, when all have been told that have appended before. */
+  /** Calls back asynchronously, after the callbacks of all earlier appends. */
   tell(call: () => void): void {
     this.#commit.tell(call)
   }
 
   /**
-   * Reads safe records from a position on, at most `countMax`, in order. What cannot be read is passed over and named.
+   * Reads up to `countMax` durable records in order. Unreadable ranges are skipped and reported.
    * @throws {Fault} `journal-closed` `disk-failed`
    */
   async read(from: number, countMax: number): Promise<LogPage> {
@@ -123,7 +123,8 @@ export class Log {
   }
 
   /**
-   * Writes closed segments anew without the records that `isKept` says no to; the others keep their positions. One at a time.
+   * Rewrites closed segments without the records that `isKept` rejects, preserving positions. Must not run
+   * concurrently.
    * @param isKept called twice for a record, perhaps with different answers; it stays only after two times yes
    * @throws {Fault} `journal-closed` `disk-failed`, and the signal's reason
    */
@@ -144,7 +145,7 @@ export class Log {
     }
   }
 
-  /** Lets what was appended become safe; a compaction is given up. */
+  /** Flushes pending appends and cancels any compaction. */
   async close(): Promise<void> {
     this.#life.abort(closed('compact the log'))
     const committed = this.#commit.close()

@@ -1,4 +1,4 @@
-// The opening of a log: hands over what is in it, ends what a crash has left unfinished, and says where it goes on.
+// Opens a log: cleans up after a crash, replays records and finds the append position.
 import { readRecords } from './frame.ts'
 import { covered, isUnbegun, survey, unfinishedSuffix } from './survey.ts'
 import { isCompacted } from './segment-header.ts'
@@ -12,14 +12,14 @@ import type { Segment } from './segment.ts'
 import type { TailParts } from './log-tail.ts'
 
 export interface LogOpening {
-  /** Records with higher positions than this are handed over, 0 for all. The rest is read only as far as is needed to find them. */
+  /** Replay the records after this position; 0 for all. */
   readonly after: number
-  /** In order, those of one group at a time. Bodies are views: who keeps a few of many copies them. */
+  /** Called per frame, in order. Bodies are views; copy them to avoid retaining the buffer. */
   replay(records: readonly StoredRecord[]): void | Promise<void>
   progress?(bytesDone: number, bytesAll: number): void
 }
 
-/** Files are changed only to cut a torn tail and to take away what nothing refers to. */
+/** Modifies files only to truncate a torn tail and delete orphans. */
 export class Opening {
   readonly #parts: TailParts
   readonly #wanted: LogOpening
@@ -63,7 +63,7 @@ export class Opening {
     return new LogTail(this.#parts, file, ledger.expected)
   }
 
-  /** Without what a crash has left behind: unfinished files, segments that another stands for, a last one that was never begun. */
+  /** Deletes temporary files, superseded segments and an uninitialized last segment. */
   async #tidied(): Promise<FoundSegment[]> {
     const { disk, folder, identity } = this.#parts
     const found = await survey(disk, folder, identity)
@@ -89,7 +89,7 @@ export class Opening {
     if (frame.lastPosition > after) await this.#wanted.replay(readRecords(frame, after))
   }
 
-  /** What was read may have been in memory alone: before anybody builds on it, it is made safe. */
+  /** Syncs first, because replayed data may exist only in the page cache. */
   async #reopened(last: Segment): Promise<DiskFile> {
     const { disk, folder } = this.#parts
     const file = await disk.open(`${folder}/${last.file}`, 'write')

@@ -1,8 +1,7 @@
-// A segment's header: which part of whose log a file is, and how long the part before it was.
+// The segment header: the log's identity, the segment's range and the previous segment's length.
 import { crc32 } from 'node:zlib'
 import { formatVersion, segmentHeaderBytes, segmentMagic } from './layout.ts'
 
-/** Whose log it is. */
 export interface LogIdentity {
   readonly cluster: string
   readonly node: string
@@ -12,12 +11,12 @@ export interface SegmentHeader {
   readonly version: number
   /** The number in the file's name. */
   readonly number: number
-  /** The number of the last segment that it stands for: its own, unless compaction has put several together. */
+  /** The last segment number that it covers; differs from `number` after a merge. */
   readonly lastNumber: number
   readonly firstPosition: number
-  /** Bytes of the segment before that count, as they were when this one was begun; 0 in the first. What is behind them was refused. */
+  /** Valid length of the previous segment; 0 in the first. Bytes beyond it belong to failed appends. */
   readonly previousBytes: number
-  /** Only in a compacted one: the position behind its last record, dropped or not, and its length; otherwise 0. */
+  /** Compacted segments only, otherwise 0: the position after the last original record, and the file length. */
   readonly endPosition: number
   readonly bytes: number
   readonly clusterMark: number
@@ -26,7 +25,7 @@ export interface SegmentHeader {
 
 const crcOffset = 60
 
-/** CRCs of both names. They tell a file that was put in the wrong place, not one that was made to deceive. */
+/** CRCs of both names. They detect misplaced files, not forgery. */
 export function identityMarks({
   cluster,
   node,
@@ -50,7 +49,7 @@ export function encodeSegmentHeader(header: SegmentHeader): Buffer {
   return bytes
 }
 
-/** @returns undefined if it is none, or not as it was written; of a newer version only `version` is to be believed */
+/** @returns undefined if invalid; for a newer format only `version` is reliable */
 export function decodeSegmentHeader(bytes: Buffer): SegmentHeader | undefined {
   if (bytes.length < segmentHeaderBytes || !bytes.subarray(0, 8).equals(segmentMagic)) return undefined
   if (crc32(bytes.subarray(0, crcOffset)) !== bytes.readUInt32LE(crcOffset)) return undefined
@@ -67,7 +66,7 @@ export function decodeSegmentHeader(bytes: Buffer): SegmentHeader | undefined {
   }
 }
 
-/** The header of a segment that is about to be begun behind another. */
+/** The header of a new active segment. */
 export function beginningHeader(
   number: number,
   firstPosition: number,

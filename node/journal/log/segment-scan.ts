@@ -1,13 +1,13 @@
-// A segment scan: goes over the frames of a segment, one after the other, and finds the next good one behind bytes that are none.
+// Iterates over a segment's frames and resynchronizes after corrupt bytes.
 import { frameHeaderBytes, frameMagic } from './layout.ts'
 import { checkFrame, frameHeadAt } from './frame.ts'
 import type { DiskFile } from '../../../runtime/disk.ts'
 import type { Frame } from './frame.ts'
 
-/** Bytes that are read at once, unless a frame is longer: the price of one read is small beside that of handling so many. */
+/** Read size, unless a frame is longer. */
 const windowBytesMax = 1_048_576
 
-/** Bytes that are no frame; `isTail` if nothing good is behind them. */
+/** An invalid byte range; `isTail` if no valid frame follows. */
 export interface Gap {
   readonly frame?: undefined
   readonly offset: number
@@ -18,10 +18,10 @@ export interface Gap {
 export type ScanStep = { readonly frame: Frame } | Gap
 
 export interface ScanRange {
-  /** The number that its frames bear. */
+  /** The segment number expected in frame headers. */
   readonly segment: number
   readonly from: number
-  /** Nothing behind it is looked at. */
+  /** Exclusive end offset. */
   readonly to: number
 }
 

@@ -1,9 +1,9 @@
-// A segment: one file of the log as the open log knows it, and where in it to begin reading for a position.
+// In-memory metadata of one log file, with a sparse index from positions to offsets.
 import { segmentHeaderBytes, segmentName } from './layout.ts'
 import { isCompacted } from './segment-header.ts'
 import type { SegmentHeader } from './segment-header.ts'
 
-/** Bytes between two places that a segment remembers: a read begins at most so far before what it looks for. */
+/** Minimum distance between sparse index entries. */
 const markBytesMin = 262_144
 
 interface Mark {
@@ -13,16 +13,16 @@ interface Mark {
 
 export class Segment {
   readonly number: number
-  /** Compaction puts several together: the last that this one stands for. */
+  /** The last segment number merged into this one. */
   readonly lastNumber: number
   readonly file: string
   readonly firstPosition: number
-  /** Behind its last record, dropped or not. */
+  /** The position after its last record, including dropped ones. */
   endPosition: number
-  /** Bytes that count: those that are safe. */
+  /** Durable length. */
   bytes: number
   readonly isCompacted: boolean
-  /** Whether something in it could not be read: it is never rewritten, so that it can be looked at. */
+  /** Damaged segments are never rewritten, so that they can be inspected. */
   isDamaged = false
   readonly #marks: Mark[]
 
@@ -46,7 +46,7 @@ export class Segment {
     if (last === undefined || offset >= last.offset + markBytesMin) this.#marks.push({ position, offset })
   }
 
-  /** Where the frame with a position is found when all frames from there on are looked at. */
+  /** The offset from which to scan for a position. */
   offsetBefore(position: number): number {
     let low = 0
     let high = this.#marks.length - 1

@@ -1,13 +1,13 @@
-// A stored record: a record as it stands in the log, with what only the journal itself needs to know of it.
+// Types for stored records and for damage found in the log.
 import type { JournalRecord } from '../../../runtime/journal.ts'
 
-/** The body is a view into a larger buffer that nobody writes to any more: who keeps a few of many copies them. */
+/** The body is a view into a larger immutable buffer; copy it to avoid retaining that buffer. */
 export interface StoredRecord extends JournalRecord {
   readonly keepFrom: number | undefined
   readonly wakeMs: number | undefined
 }
 
-/** What cannot be read of a log: bytes of a file, and the positions from `fromPosition` to before `toPosition` that may have been in them. */
+/** An unreadable byte range and the positions [fromPosition, toPosition) that it may have held. */
 export interface LogHole {
   readonly file: string
   readonly offset: number
@@ -18,9 +18,9 @@ export interface LogHole {
 
 /** What the opening of a log found. */
 export interface LogFindings {
-  /** Bytes behind the last whole group, which were cut: nobody was told that they are safe. */
+  /** Unacknowledged bytes truncated after the last complete frame. */
   readonly tornBytes: number
-  /** It ends before the position from which on it was asked for: nobody knows what was behind its end. */
+  /** The log ends before the replay position, so an unknown amount is missing. */
   readonly isShort?: true
   readonly tornFile?: string
   readonly holes: readonly LogHole[]

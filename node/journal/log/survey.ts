@@ -1,4 +1,4 @@
-// A survey: which segments a log has, as their names and headers say, before their records are looked at.
+// Lists a log's segments from file names and headers.
 import { decodeSegmentHeader, identityMarks } from './segment-header.ts'
 import { formatVersion, segmentHeaderBytes, segmentNumber } from './layout.ts'
 import { foreign, newer } from './log-faults.ts'
@@ -9,16 +9,16 @@ export interface FoundSegment {
   readonly number: number
   readonly file: string
   readonly size: number
-  /** Undefined if there is none that is right for this name. */
+  /** Undefined if the header is invalid or does not match the file name. */
   readonly header: SegmentHeader | undefined
 }
 
-/** What compaction works on until it has its name; one that is found was never used. */
+/** Suffix of compaction's temporary files, which are safe to delete. */
 export const unfinishedSuffix = '.new'
 
 /**
- * In the order of their numbers.
- * @param own whose log it has to be; undefined for whosever it is
+ * Returns segments in numeric order.
+ * @param own the expected identity; undefined skips the check
  * @throws {Fault} `journal-newer` `journal-foreign` `disk-failed`
  */
 export async function survey(
@@ -37,7 +37,7 @@ export async function survey(
   return found.toSorted((one, other) => one.number - other.number)
 }
 
-/** Those that another one stands for: compaction was ended before it had taken them away. */
+/** Segments that an interrupted compaction merged but did not delete. */
 export function covered(found: readonly FoundSegment[]): FoundSegment[] {
   let last = 0
   return found.filter(({ number, header }) => {
@@ -68,7 +68,7 @@ function checkHeader(file: string, header: SegmentHeader, own: LogIdentity | und
   if (header.clusterMark !== clusterMark || header.nodeMark !== nodeMark) throw foreign(file, own, {})
 }
 
-/** Of the last segment: a header is safe before anything follows it, so without one there is nothing. */
+/** The header is synced before any frame, so a last segment without one has no records. */
 export function isUnbegun({ header, size }: FoundSegment): boolean {
   return header === undefined && size <= segmentHeaderBytes
 }

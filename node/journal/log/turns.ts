@@ -1,9 +1,9 @@
-// Turns: one after the other, for steps with waits inside that must not come between each other.
+// A FIFO mutex for asynchronous tasks.
 
 export class Turns {
   #last: Promise<unknown> = Promise.resolve()
 
-  /** Runs when all before it have ended, however they ended. */
+  /** Runs a task after all earlier ones have settled. */
   take<T>(run: () => Promise<T>): Promise<T> {
     const turn = this.#last.then(run)
     this.#last = turn.catch(() => {})

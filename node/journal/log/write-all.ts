@@ -1,4 +1,4 @@
-// Writing all: a write may end short without an error, so it goes on from where it ended.
+// Writes a whole buffer, continuing after short writes.
 import { invariant } from '../../../runtime/invariant.ts'
 import type { DiskFile } from '../../../runtime/disk.ts'
 
@@ -6,7 +6,7 @@ export async function writeAll(file: DiskFile, bytes: Uint8Array, offset: number
   let done = 0
   while (done < bytes.length) {
     const written = await file.write(done === 0 ? bytes : bytes.subarray(done), offset + done)
-    invariant(written > 0, 'A disk wrote nothing and did not say why')
+    invariant(written > 0, 'A disk write made no progress')
     done += written
   }
 }

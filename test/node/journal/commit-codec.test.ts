@@ -1,4 +1,4 @@
-// Tests of the commit codec: what is kept of a commit is what is read again, and bytes of strangers do no harm.
+// Tests commit round trips and the rejection of malformed bodies.
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -24,7 +24,7 @@ function code(expected: string): unknown {
   return expect.objectContaining({ code: expected })
 }
 
-/** As a stranger would write one: a body of any list. */
+/** Encodes an arbitrary array as a body. */
 function bodyOf(...row: unknown[]): Uint8Array {
   return new Encoder({ isWhole: true }).encode(row, row.length).bytes
 }
@@ -91,7 +91,7 @@ test('every commit is read as it was written', () => {
   )
 })
 
-test('nothing, and a reply that is undefined, are not the same as what is missing', () => {
+test('distinguishes empty and undefined values from absent fields', () => {
   const commit: Commit = { events: [], replies: [['a'], ['b', undefined], ['c', null]] }
   expect(again({})).toStrictEqual({})
   expect(again(commit)).toStrictEqual(commit)
@@ -108,7 +108,7 @@ test('a fault stays a fault, with its details and its outcome', () => {
   expect(reply?.[1]).toMatchObject({ code: 'a-b', hint: 'Stay.', details: { way: 1 }, outcome: 'unknown' })
 })
 
-test('a ref is what the given function makes of its path', async () => {
+test('decodes refs with the given factory', async () => {
   await using node = await startTestNode()
   const ada = await node.spawn(defineActor('ada', { on: { ping: () => 'pong' } }), 'bank/ada')
   const kept = new BodyCodec((path) => refAt(node.runtime.host, path))
@@ -117,29 +117,29 @@ test('a ref is what the given function makes of its path', async () => {
   expect(await (met as { whom: typeof ada }).whom.ask('ping')).toBe('pong')
 })
 
-test('what a payload is made of when it is encoded is kept, and not what becomes of it', () => {
+test('ignores mutations after encoding', () => {
   const list = [1]
   const bytes = codec.encode({ events: [['noted', list, 1]] }, attempt).slice()
   list.push(2)
   expect(codec.decode(bytes).events).toEqual([['noted', [1], 1]])
 })
 
-test('bytes lie in the body, however many', () => {
+test('stores binary data inline at any size', () => {
   const bytes = new Uint8Array(1_000_000).fill(7)
   const body = codec.encode({ state: { version: 1, data: { bytes, also: bytes.buffer } } }, attempt)
   expect(body.byteLength).toBeGreaterThan(2_000_000)
   expect(codec.decode(body).state?.data).toEqual({ bytes, also: bytes.buffer })
 })
 
-test('a payload is kept as deep as one may be that is told', () => {
+test('allows the same payload depth as messages', () => {
   let deep: unknown = 1n << 70n
   for (let level = 0; level < payloadDepthMax; level++) deep = new Map([[1, deep]])
   const commit: Commit = { events: [['deepened', deep, 1]], state: { version: 1, data: deep } }
   expect(again(commit)).toEqual(commit)
 })
 
-describe('is refused', () => {
-  test('what is no data, by its place', () => {
+describe('rejects', () => {
+  test('unserializable values, naming their path', () => {
     const commit: Commit = { events: [['deposited', { by: { whom: () => 'me' } }, 1]] }
     expect(() => codec.encode(commit, attempt)).toThrow(
       expect.objectContaining({
@@ -150,14 +150,14 @@ describe('is refused', () => {
     expect(again({ sender: 'still there' })).toEqual({ sender: 'still there' })
   })
 
-  test('what is more than a record may have', () => {
+  test('oversized commits', () => {
     const commit: Commit = { state: { version: 1, data: new Uint8Array(recordBytesMax) } }
     expect(() => codec.encode(commit, attempt)).toThrow(code('payload-too-large') as Error)
     const largest = { state: { version: 1, data: new Uint8Array(recordBytesMax - 100) } }
     expect(codec.encode(largest, attempt).byteLength).toBeLessThanOrEqual(recordBytesMax)
   })
 
-  test('a body from which bytes are missing, or that is none', () => {
+  test('truncated or invalid bodies', () => {
     const body = codec.encode({ events: [['deposited', 5, 1]], sender: 'me' }, attempt).slice()
     for (let size = 0; size < body.length; size++)
       expect(() => codec.decode(body.subarray(0, size))).toThrow(code('frame-malformed') as Error)

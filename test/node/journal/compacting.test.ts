@@ -1,4 +1,4 @@
-// Tests of compaction in the background: when it begins, what it leaves, who waits for it, and what ends it.
+// Tests the scheduling and cancellation of background compaction.
 import { expect, test } from 'vitest'
 import { isWorthCompacting } from '../../../node/journal/compacting.ts'
 import { Writer } from '../../contracts/journal-writer.ts'
@@ -8,7 +8,7 @@ import type { DiskMishap, DiskOperation } from '../../../scenarios/testing/disk-
 
 const body = Buffer.alloc(2_000)
 
-/** A place whose journal compacts a log of some segments. */
+/** An environment with a compaction threshold of a few segments. */
 function smallPlace(): JournalPlace {
   const place = new JournalPlace()
   place.segmentBytes = 16_000
@@ -39,7 +39,7 @@ async function writeUntil(
 
 const isRename = ({ op }: DiskOperation): boolean => op === 'rename'
 
-test('a log of which most is droppable is compacted by itself, and that is counted', async () => {
+test('compacts a mostly droppable log automatically and counts the run', async () => {
   const place = smallPlace()
   const journal = await place.open()
   const ada = await writeUntil(place, journal, isRename)
@@ -88,7 +88,7 @@ test('a log whose records are needed is left alone', async () => {
   await journal.close()
 })
 
-test('what is droppable is counted over openings, by an index made anew, too', async () => {
+test('droppable bytes survive reopening and an index rebuild', async () => {
   const place = smallPlace()
   place.compactBytes = undefined
   let journal = await place.open()
@@ -120,7 +120,7 @@ test('what is droppable is counted over openings, by an index made anew, too', a
   await journal.close()
 })
 
-test('it ends at once when the journal is closed, and nothing is left behind', async () => {
+test('close cancels compaction and leaves no temporary files', async () => {
   const place = smallPlace()
   const journal = await place.open()
   const begun = ({ op, path }: DiskOperation): boolean => op === 'open' && path.endsWith('.new')
@@ -133,7 +133,7 @@ test('it ends at once when the journal is closed, and nothing is left behind', a
   await next.close()
 })
 
-test('one that fails is told as a finding, costs nothing, and is not tried again at once', async () => {
+test('a failed compaction is reported, loses nothing and backs off', async () => {
   const place = smallPlace()
   const journal = await place.open()
   const ada = await writeUntil(place, journal, isRename, () => ({ fail: 'other' }))
@@ -146,7 +146,7 @@ test('one that fails is told as a finding, costs nothing, and is not tried again
   await journal.close()
 })
 
-test('two who ask at the same time are served one after the other, and one who has no time is told so', async () => {
+test('serializes concurrent requests and rejects a cancelled one', async () => {
   const place = smallPlace()
   place.compactBytes = undefined
   const journal = await place.open()

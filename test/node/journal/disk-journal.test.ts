@@ -24,14 +24,14 @@ testJournal('on a disk in memory, compacted all the time', () => inMemory(small,
 testJournal('on a real disk with LevelDB', onDisk, { runs: 10 })
 testMainJournal('on a real disk with LevelDB', onDisk)
 
-/** Is compacted when it is opened, and after an append unless that is under way. */
+/** Compacts on open and after each append, unless already compacting. */
 async function compacting(journal: DiskJournal): Promise<DiskJournal> {
   await journal.compact({})
   const append = journal.append.bind(journal)
   journal.append = (one, done) =>
     append(one, (fault) => {
       const isRunning = journal.sizes().compactions?.isRunning === true
-      // It ends early where the journal is closed.
+      // Closing the journal cancels it.
       if (!isRunning) journal.compact({}).catch(() => {})
       done(fault)
     })

@@ -1,4 +1,4 @@
-// Tests of exact JSON: every payload comes back as it was, and what is no payload is refused.
+// Tests exact JSON round trips and validation.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Fault } from 'troupe'
@@ -43,19 +43,19 @@ const kept: readonly (readonly [what: string, value: unknown, json: unknown])[] 
   ['an empty ArrayBuffer', new ArrayBuffer(0), { $bytes: '', as: 'ArrayBuffer' }],
 ]
 
-test.each(kept)('%s is written so that people can read it, and comes back', (_what, value, json) => {
+test.each(kept)('%s is readable and round-trips', (_what, value, json) => {
   expect(toExactJson(value)).toEqual(json)
   expect(around(value)).toStrictEqual(value)
 })
 
-test('a part of a larger buffer comes back as its own bytes alone', () => {
+test('a view round-trips without the rest of its buffer', () => {
   const part = new Uint16Array(Uint16Array.of(1, 2, 3, 4).buffer, 2, 2)
   const back = around(part) as Uint16Array
   expect(back).toStrictEqual(Uint16Array.of(2, 3))
   expect(back.buffer.byteLength).toBe(4)
 })
 
-test('a ref comes back as a ref of the same path, and a fault with all that it says', async () => {
+test('refs and faults round-trip', async () => {
   await using node = new TestNode()
   const probe = node.probe('bank/ada')
   expect(toExactJson(probe.ref)).toEqual({ $ref: 'bank/ada' })
@@ -71,7 +71,7 @@ test('a ref comes back as a ref of the same path, and a fault with all that it s
   expect(back.fault.toJSON()).toEqual(fault.toJSON())
 })
 
-test('any payload comes back', () => {
+test('any payload round-trips', () => {
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
       { depthSize: 'medium' },
@@ -99,19 +99,19 @@ test('any payload comes back', () => {
 
 const refused: readonly (readonly [json: unknown, how: RegExp])[] = [
   [{ $map: 1 }, /^\$ is "\$map" without a list$/],
-  [{ a: [{ $map: [[1]] }] }, /^\$\.a\[0\] is "\$map" with what is no pair$/],
-  [{ $number: '1' }, /no number such as NaN/],
-  [{ $bigint: '0x1' }, /no whole number/],
-  [{ $bigint: 5 }, /no whole number/],
-  [{ $date: 'yesterday' }, /no date/],
+  [{ a: [{ $map: [[1]] }] }, /^\$\.a\[0\] is "\$map" with an invalid pair$/],
+  [{ $number: '1' }, /not NaN, Infinity/],
+  [{ $bigint: '0x1' }, /not an integer string/],
+  [{ $bigint: 5 }, /not an integer string/],
+  [{ $date: 'yesterday' }, /not a date/],
   [{ $bytes: '!' }, /base64/],
-  [{ $bytes: 'AA==', as: 'Uint16Array' }, /half a number/],
+  [{ $bytes: 'AA==', as: 'Uint16Array' }, /not a multiple of the element size/],
   [{ $bytes: 'AA==', as: 'Function' }, /no known kind/],
-  [{ $ref: '../x' }, /no path/],
-  [{ $fault: { code: 1 } }, /no fault/],
-  [{ $nothing: 1 }, /means nothing here/],
-  [{ $undefined: true, more: 1 }, /something beside it/],
-  [{ $record: [['__proto__', 1]] }, /a name that is none/],
+  [{ $ref: '../x' }, /not a path/],
+  [{ $fault: { code: 1 } }, /not a fault/],
+  [{ $nothing: 1 }, /an unknown tag/],
+  [{ $undefined: true, more: 1 }, /with extra keys/],
+  [{ $record: [['__proto__', 1]] }, /an invalid key/],
   [JSON.parse('{"__proto__": 1}'), /named "__proto__"/],
 ]
 
@@ -119,7 +119,7 @@ test.each(refused)('%j is refused', (json, how) => {
   expect(() => fromExactJson(json, refAt)).toThrow(how)
 })
 
-test('what is nested too deeply is refused before it fills the stack', () => {
+test('rejects deep nesting before the stack overflows', () => {
   const deep = JSON.parse(`${'['.repeat(5_000)}${']'.repeat(5_000)}`) as unknown
   expect(() => fromExactJson(deep, refAt)).toThrow(/nested deeper than 256 levels/)
 })

@@ -1,4 +1,4 @@
-// An index whose table cannot be read in places: it is thrown away when the journal is closed, and made anew at the next opening.
+// Tests that a partly unreadable index is deleted on close and rebuilt on open.
 import { expect, test } from 'vitest'
 import { CrashDisk } from '../../../scenarios/testing/crash-disk.ts'
 import { indexDamaged } from '../../../node/journal/index/record-index.ts'
@@ -13,7 +13,7 @@ const disk = new CrashDisk()
 const tables = new MemoryTables()
 let isRotten = false
 
-// Tables in memory are in no folder: what is removed there is removed here.
+// Mirror folder removal to the in-memory tables.
 disk.hook = ({ op, path }) => {
   if (op === 'remove' && path === 'j/index') tables.remove(path)
   return undefined
@@ -24,7 +24,7 @@ function open(): Promise<DiskJournal> {
   return openJournal({ disk, table, folder: 'j', identity, clock: new ManualClock(), checkpointBytes: 1 })
 }
 
-/** What LevelDB says of a block whose sum is wrong. */
+/** LevelDB's error for a block checksum mismatch. */
 async function table(folder: string): Promise<Table> {
   const sound = await tables.open(folder)
   return {
@@ -40,7 +40,7 @@ async function table(folder: string): Promise<Table> {
   }
 }
 
-test('who asks hears of it, and the next opening has all there is', async () => {
+test('reports the damage and recovers all records after reopening', async () => {
   const first = await open()
   await (await Writer.open(first, 'ada')).commits(3)
   isRotten = true

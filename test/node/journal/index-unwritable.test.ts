@@ -1,4 +1,4 @@
-// Tests of an index that LevelDB can neither read nor write any more in some places: the log makes it anew.
+// Tests rebuilding an index that LevelDB can neither read nor write.
 import { mkdtemp, readdir, rm, stat, truncate } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

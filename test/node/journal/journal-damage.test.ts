@@ -1,4 +1,4 @@
-// Tests of a disk journal whose files are not what it has written: an index that is lost, old or rotten, and holes in the log.
+// Tests a missing, stale or corrupt index, and holes in the log.
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../../runtime/random.ts'
 import { SystemClock } from '../../../node/system-clock.ts'
@@ -29,7 +29,7 @@ async function filled(place: JournalPlace): Promise<void> {
 }
 
 describe('an index', () => {
-  test('that is gone is made anew from the log, and that is said', async () => {
+  test('that is missing is rebuilt and reported', async () => {
     const place = new JournalPlace()
     await filled(place)
     place.tables.remove('j/index')
@@ -76,7 +76,7 @@ describe('an index', () => {
     ['heads', 1],
     ['pages', 2],
     ['wholes', 3],
-  ])('with rotten %s is mended from the log, and that is said', async (_, kind) => {
+  ])('with corrupt %s is repaired from the log and reported', async (_, kind) => {
     const place = new JournalPlace()
     await filled(place)
     await place.rotIndex(kind)
@@ -88,7 +88,7 @@ describe('an index', () => {
     await journal.close()
   })
 
-  test('with rotten pages is mended for who reads and owns nothing', async () => {
+  test('with corrupt pages is repaired on a read without a claim', async () => {
     const place = new JournalPlace()
     await filled(place)
     await place.rotIndex(2)
@@ -97,7 +97,7 @@ describe('an index', () => {
     await journal.close()
   })
 
-  test('with rotten heads still lists everybody, and says in a verification that they are rotten', async () => {
+  test('with corrupt heads still lists all actors, and verification reports them', async () => {
     const place = new JournalPlace()
     await filled(place)
     await place.rotIndex(1)
@@ -116,7 +116,7 @@ describe('an index', () => {
     await journal.close()
   })
 
-  test('that is rotten where the log is, too, stops that actor and no other', async () => {
+  test('that is corrupt along with the log blocks only the affected actor', async () => {
     const place = new JournalPlace()
     await filled(place)
     await place.rotIndex(2)
@@ -129,7 +129,7 @@ describe('an index', () => {
     await journal.close()
   })
 
-  test('whose heads are rotten does not tell what was in a hole of the log: who may have been in it is stopped', async () => {
+  test('with corrupt heads blocks actors that may have had records in a log hole', async () => {
     const place = new JournalPlace()
     await separately(place)
     await place.rotIndex(1)
@@ -171,7 +171,7 @@ describe('an index', () => {
 })
 
 describe('a hole in the log', () => {
-  test('is nobody’s affair where the index has what was in it', async () => {
+  test('affects no actor if the index has its records', async () => {
     const place = new JournalPlace()
     await filled(place)
     rotRecord(place, 'ada 4')
@@ -183,7 +183,7 @@ describe('a hole in the log', () => {
     await journal.close()
   })
 
-  test('stops whose record is missing until the loss is accepted, and nobody else', async () => {
+  test('blocks only the affected actor until the loss is accepted', async () => {
     const place = new JournalPlace()
     await separately(place)
     rotRecord(place, 'ada 2')
@@ -207,7 +207,7 @@ describe('a hole in the log', () => {
     }
   })
 
-  test('in which somebody’s last record was stops all who have nothing behind it, at each opening', async () => {
+  test('that held a final record blocks all actors without later records, on every open', async () => {
     const place = new JournalPlace()
     await separately(place)
     rotRecord(place, 'bob 2')
@@ -230,13 +230,13 @@ describe('a hole in the log', () => {
   })
 })
 
-describe('a log that ends before what the index knows', () => {
+describe('a log that ends before the checkpoint', () => {
   /** Takes the last file of the log away. */
   async function shorten(place: JournalPlace): Promise<void> {
     await place.disk.remove(place.segments.at(-1) ?? '')
   }
 
-  test('is nobody’s affair when the journal was closed with that', async () => {
+  test('affects no actor after a clean shutdown', async () => {
     const place = new JournalPlace()
     await filled(place)
     await shorten(place)
@@ -248,7 +248,7 @@ describe('a log that ends before what the index knows', () => {
     }
   })
 
-  test('may have had records of anybody, unless it was closed: all are stopped until the loss is accepted', async () => {
+  test('blocks all actors after an unclean shutdown until the loss is accepted', async () => {
     const place = new JournalPlace()
     await filled(place)
     place.checkpointBytes = 1
@@ -276,7 +276,7 @@ describe('a log that ends before what the index knows', () => {
   })
 })
 
-test('whenever the machine falls, all that was safe is recovered, and nothing that was not appended', async () => {
+test('a crash at any point preserves acknowledged records and invents none', async () => {
   for (let seed = 0; seed < 150; seed++) {
     const random = seededRandom(seed)
     const place = new JournalPlace()
@@ -300,7 +300,7 @@ test('whenever the machine falls, all that was safe is recovered, and nothing th
   }
 })
 
-/** Some records of each one after the other, snapshots among them; it ends where the disk does. */
+/** Appends commits and snapshots for each actor until the disk fails. */
 async function write(writers: readonly Writer[], safe: Map<string, number>, every: number): Promise<void> {
   for (let round = 1; round <= 12; round++) {
     await Promise.all(
@@ -340,7 +340,7 @@ function rotRecord(place: JournalPlace, body: string): void {
   }
 }
 
-test('a journal whose last file cannot be closed says so, and leaves its folder to the next one', async () => {
+test('reports a failure to close the last file and still releases the folder', async () => {
   const place = new JournalPlace()
   const journal = await place.open()
   await fill(journal)

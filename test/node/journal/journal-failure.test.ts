@@ -1,4 +1,4 @@
-// Tests of a disk journal whose disk fails under an append or falls behind an accepted loss, and of an index that lacks a page.
+// Tests failed appends, crashes after an accepted loss, and missing index pages.
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../runtime/random.ts'
 import { Writer } from '../../contracts/journal-writer.ts'
@@ -16,7 +16,7 @@ function failNext(place: JournalPlace, op: 'write' | 'sync', fail: 'full' | 'oth
   disk.hook = hook
 }
 
-test('a number that a full disk has refused is the next one again', async () => {
+test('reuses a sequence number rejected by a full disk', async () => {
   const place = new JournalPlace()
   const journal = await place.open()
   const ada = await Writer.open(journal, 'ada')
@@ -33,7 +33,7 @@ test('a number that a full disk has refused is the next one again', async () => 
   await journal.close()
 })
 
-test('a record that was not made safe leaves its number to the next, under the same epoch', async () => {
+test('reuses the sequence number and epoch after a failed sync', async () => {
   const place = new JournalPlace()
   const journal = await place.open()
   await (await Writer.open(journal, 'zoe')).commit()
@@ -48,7 +48,7 @@ test('a record that was not made safe leaves its number to the next, under the s
   await next.close()
 })
 
-test('where the log cannot go on nobody appends before he has recovered, and nobody after that', async () => {
+test('a permanently failed log rejects appends before and after recovery', async () => {
   const place = new JournalPlace()
   const journal = await place.open()
   const ada = await Writer.open(journal, 'ada')
@@ -66,7 +66,7 @@ test('where the log cannot go on nobody appends before he has recovered, and nob
   await journal.close()
 })
 
-test('a loss that was accepted is not asked about again, whatever falls', async () => {
+test('an accepted loss survives a crash', async () => {
   for (let seed = 0; seed < 20; seed++) {
     const place = new JournalPlace()
     const journal = await place.open()
@@ -85,7 +85,7 @@ test('a loss that was accepted is not asked about again, whatever falls', async 
   }
 })
 
-test('a page that is gone from the middle of the index is missed, and made anew from the log', async () => {
+test('detects a missing index page and rebuilds it from the log', async () => {
   const place = new JournalPlace()
   const journal = await place.open()
   const ada = await Writer.open(journal, 'ada')

@@ -1,4 +1,4 @@
-// A place for a journal in tests: a disk and tables in memory that can crash, and what opens a journal there.
+// A test environment with an in-memory disk and tables that can simulate crashes.
 import { SystemClock } from '../../../node/system-clock.ts'
 import { openJournal } from '../../../node/journal/open-journal.ts'
 import { CrashDisk } from '../../../scenarios/testing/crash-disk.ts'
@@ -28,13 +28,13 @@ export class JournalPlace {
     })
   }
 
-  /** The machine falls; what the next one finds is drawn. */
+  /** Simulates a machine crash with a random surviving state. */
   crash(random: Random): void {
     this.disk = this.disk.crash(random)
     this.tables.crash((unsafe) => random.integer(unsafe + 1))
   }
 
-  /** The process dies, the machine goes on. */
+  /** Simulates a process crash. */
   die(): void {
     this.disk.halt()
     this.disk = this.disk.clone()

@@ -1,4 +1,4 @@
-// Tests of a disk journal's upkeep: what a compaction drops and keeps, what a verification says, and sizes.
+// Tests compaction, verification and size reporting.
 import { expect, test } from 'vitest'
 import { Writer } from '../../contracts/journal-writer.ts'
 import { JournalPlace, recovered } from './journal-place.ts'
@@ -18,7 +18,7 @@ async function fill(journal: DiskJournal): Promise<void> {
   await bob.commit({ kind: 'end' })
 }
 
-test('a compaction drops what is not needed, and an index made anew after it says the same', async () => {
+test('compaction drops obsolete records and a rebuilt index matches', async () => {
   const place = new JournalPlace()
   let journal = await place.open()
   await fill(journal)
@@ -79,7 +79,7 @@ test('a verification counts all there is, and names the actor whose index differ
   await next.close()
 })
 
-test('sizes tell the log from what is in memory until the index has it', async () => {
+test('reports log and tail sizes separately', async () => {
   const place = new JournalPlace()
   const journal = await place.open()
   const ada = await Writer.open(journal, 'ada')

@@ -1,4 +1,4 @@
-// Tests of JSON flaws: the column is that of the first character that cannot stand where it is.
+// Tests locating JSON syntax errors.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { jsonFlaw } from '../../../node/journal/json-flaw.ts'
@@ -26,12 +26,12 @@ const flaws: readonly (readonly [text: string, column: number])[] = [
   ['  {"a":nul}', 8],
 ]
 
-test.each(flaws)('the flaw of %j is in column %i', (text, column) => {
+test.each(flaws)('the error in %j is in column %i', (text, column) => {
   expect(() => JSON.parse(text) as unknown).toThrow(SyntaxError)
   expect(jsonFlaw(text).column).toBe(column)
 })
 
-test('all before the column can be the beginning of JSON, wherever a character was lost or changed', () => {
+test('the text before the reported column is a valid JSON prefix', () => {
   fc.assert(
     fc.property(fc.json(), fc.nat(), fc.constantFrom('', 'x', '"', ',', '}', '\\'), (json, seed, change) => {
       const at = seed % Math.max(1, json.length)

@@ -1,4 +1,4 @@
-// Tests of the look at LevelDB's own log: what it would pass over is damage, an early end is none.
+// Tests the check of LevelDB's write-ahead log.
 import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { readdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -48,12 +48,12 @@ async function openedWith(changed: Buffer): Promise<readonly [said: number, foun
   return [said, found]
 }
 
-test('a log that is whole is opened with all there is', async () => {
+test('an intact log opens with all batches', async () => {
   expect(bytes.length).toBeGreaterThan(4 * 32_768)
   expect(await openedWith(bytes)).toEqual([batches, batches])
 })
 
-test('a log that ends too early is an older one', async () => {
+test('a truncated log yields an older state', async () => {
   const random = seededRandom(1)
   for (let run = 0; run < 25; run++) {
     const end = run === 0 ? 0 : random.integer(bytes.length)
@@ -63,7 +63,7 @@ test('a log that ends too early is an older one', async () => {
 })
 
 test.each(['a bit', 'a block', 'bytes to the end of a block'])(
-  'a log in which %s is not what was written is damaged, or an older one',
+  'corruption in %s is detected or yields an older state',
   async (what) => {
     const random = seededRandom(what)
     let damaged = 0

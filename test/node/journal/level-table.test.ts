@@ -1,4 +1,4 @@
-// Tests of the level table: the contract in a real folder, and what it says of files that are not its own any more.
+// Tests the LevelDB table against the contract and with damaged files.
 import { mkdtemp, readdir, rm, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,7 +19,7 @@ testTable(async () => {
   }
 })
 
-test('a table whose files are damaged or gone says index-damaged', async () => {
+test('damaged or missing files fail with index-damaged', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'table-'))
   const table = await openLevelTable(folder)
   await table.write([[Buffer.from('a'), Buffer.from('1')]])
@@ -32,7 +32,7 @@ test('a table whose files are damaged or gone says index-damaged', async () => {
   await rm(folder, { recursive: true })
 })
 
-test('a table that is open already, or in no folder, says index-failed', async () => {
+test('a locked table or invalid folder fails with index-failed', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'table-'))
   const table = await openLevelTable(folder)
   await expect(openLevelTable(folder)).rejects.toMatchObject({ code: 'index-failed' })

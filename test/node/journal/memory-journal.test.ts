@@ -1,4 +1,4 @@
-// Tests of the memory journal: the contract, what it holds at most, and what tests can make it do.
+// Tests the memory journal's contract, capacity and fault injection.
 import { describe, expect, test } from 'vitest'
 import { appendOf, keep, told, Writer } from '../../contracts/journal-writer.ts'
 import { Fault } from '../../../runtime/fault.ts'
@@ -37,8 +37,8 @@ const torn = new Fault('journal-failed', 'Cannot keep it: the disk is gone', {
 })
 const busy = new Fault('journal-busy', 'Cannot keep it: too much waits', { hint: 'Wait.' })
 
-describe('what it holds', () => {
-  test('is bounded; what is dropped, and an end, make room', async () => {
+describe('storage', () => {
+  test('is bounded, and dropped records and end records free space', async () => {
     const journal = new MemoryJournal(new ManualClock(), { bytesMax: 10_000 })
     const ada = await Writer.open(journal, 'ada')
     const body = new Uint8Array(3_000)
@@ -53,7 +53,7 @@ describe('what it holds', () => {
     expect(journal.bytes).toBeLessThan(1_000)
   })
 
-  test('is bounded also while nothing becomes safe', async () => {
+  test('is bounded for pending appends too', async () => {
     const journal = new MemoryJournal(new ManualClock(), { bytesMax: 10_000 })
     const ada = await Writer.open(journal, 'ada')
     journal.hold()
@@ -68,7 +68,7 @@ describe('what it holds', () => {
     ])
   })
 
-  test('tells from which number on records are kept', async () => {
+  test('reports the first retained sequence number', async () => {
     const journal = new MemoryJournal(new ManualClock())
     const ada = await Writer.open(journal, 'ada')
     await ada.commits(5)
@@ -80,7 +80,7 @@ describe('what it holds', () => {
 })
 
 describe('a test', () => {
-  test('can hold back what was appended, and all that comes after it', async () => {
+  test('can suspend appends and later operations', async () => {
     const clock = new ManualClock()
     const journal = new MemoryJournal(clock)
     const ada = await Writer.open(journal, 'ada')
@@ -96,7 +96,7 @@ describe('a test', () => {
     expect(await journal.read('ada', 1, 10)).toHaveLength(1)
   })
 
-  test('can let an append fail, and only recovery tells whether it was kept', async () => {
+  test('can fail an append with an unknown outcome', async () => {
     for (const isKept of [true, false]) {
       const journal = new MemoryJournal(new ManualClock())
       const ada = await Writer.open(journal, 'ada')
@@ -111,7 +111,7 @@ describe('a test', () => {
     }
   })
 
-  test('can let an append be refused: then nothing was kept, and the owner is still it', async () => {
+  test('can reject an append without losing the claim', async () => {
     const journal = new MemoryJournal(new ManualClock())
     const ada = await Writer.open(journal, 'ada')
     journal.failNext(busy, true)
@@ -119,7 +119,7 @@ describe('a test', () => {
     expect(await keep(journal, appendOf('ada', ada.epoch, 1))).toBeUndefined()
   })
 
-  test('can let the process die: what was not safe is gone, nobody is answered, and epochs go on', async () => {
+  test('can simulate a crash that drops pending appends and preserves epochs', async () => {
     const clock = new ManualClock()
     const journal = new MemoryJournal(clock)
     const old = await Writer.open(journal, 'ada')
@@ -137,7 +137,7 @@ describe('a test', () => {
     expect(heard).toEqual([])
   })
 
-  test('loses no answer by an answer that throws', async () => {
+  test('loses no callback when another one throws', async () => {
     const clock = new ManualClock()
     const thrown: unknown[] = []
     const journal = new MemoryJournal({

@@ -1,10 +1,10 @@
-// Tests of owners of a disk journal who come in each other's way: claims while others claim, numbers that were given before.
+// Tests concurrent claims and sequence number reuse.
 import { expect, test } from 'vitest'
 import { JournalPlace, recovered } from './journal-place.ts'
 import { Writer } from '../../contracts/journal-writer.ts'
 import type { Table } from '../../../node/journal/table.ts'
 
-test('a record that is refused at once leaves its number to the next, also before anybody hears of it', async () => {
+test('a rejected sequence number is reusable before the callback runs', async () => {
   const place = new JournalPlace()
   const journal = await place.open()
   const ada = await Writer.open(journal, 'ada')
@@ -19,7 +19,7 @@ test('a record that is refused at once leaves its number to the next, also befor
   await journal.close()
 })
 
-test('who claims while another does finds nothing of that one that is not safe', async () => {
+test('a concurrent claim recovers only durable records', async () => {
   const place = new JournalPlace()
   let reached = Promise.withResolvers<void>()
   let gate = Promise.withResolvers<void>()
@@ -45,7 +45,7 @@ test('who claims while another does finds nothing of that one that is not safe',
   const [openFirst, isSecondServed] = [gate.resolve, reached.promise]
   gate = Promise.withResolvers()
   const second = Writer.open(journal, 'ada')
-  // Nobody knows of this one: the table is asked.
+  // An uncached actor forces a table read.
   const other = Writer.open(journal, 'zoe')
   openFirst()
   const ada = await first

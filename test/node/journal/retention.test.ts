@@ -1,4 +1,4 @@
-// Tests of what a journal keeps: two snapshots of an actor, in the index and in a log that is compacted, and an index made of that says the same.
+// Tests snapshot retention in the index, after compaction and after an index rebuild.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
@@ -33,7 +33,7 @@ async function pad(journal: DiskJournal): Promise<void> {
 const snapshots = (records: readonly { readonly kind: string; readonly seq: number }[]): number[] =>
   records.filter(({ kind }) => kind === 'snapshot').map(({ seq }) => seq)
 
-/** All that is known of all, as it is read. */
+/** The readable state of all actors. */
 async function known(journal: DiskJournal): Promise<unknown> {
   const heads = await journal.heads(undefined, 100)
   const read: string[] = []
@@ -51,7 +51,7 @@ async function anew(place: JournalPlace, journal: DiskJournal): Promise<DiskJour
   return place.open()
 }
 
-describe('of the snapshots of an actor', () => {
+describe('snapshot retention', () => {
   test.each([1, undefined])(
     'the index keeps the newest two, with checkpoints from %s bytes on',
     async (bytes) => {
@@ -71,7 +71,7 @@ describe('of the snapshots of an actor', () => {
     },
   )
 
-  test('a compaction leaves the newest two, and an index made anew says the same', async () => {
+  test('compaction keeps the newest two and a rebuilt index matches', async () => {
     const place = newPlace()
     let journal = await place.open()
     const ada = await Writer.open(journal, 'ada')
@@ -90,7 +90,7 @@ describe('of the snapshots of an actor', () => {
     await journal.close()
   })
 
-  test('one that says what else is dropped, or when to wake, stays in the log', async () => {
+  test('keeps a snapshot that carries keepFrom or a wake time', async () => {
     const place = newPlace()
     let journal = await place.open()
     const ada = await Writer.open(journal, 'ada')
@@ -110,7 +110,7 @@ describe('of the snapshots of an actor', () => {
     await journal.close()
   })
 
-  test('an actor that has ended and begun anew is not woken at the time of the one before', async () => {
+  test('a new incarnation does not inherit the previous wake time', async () => {
     const place = newPlace()
     let journal = await place.open()
     const ada = await Writer.open(journal, 'ada')
@@ -125,7 +125,7 @@ describe('of the snapshots of an actor', () => {
     await journal.close()
   })
 
-  test('of two with one number the last counts', async () => {
+  test('the last snapshot of a sequence number wins', async () => {
     const place = newPlace()
     let journal = await place.open()
     const ada = await Writer.open(journal, 'ada')
@@ -143,7 +143,7 @@ describe('of the snapshots of an actor', () => {
     await journal.close()
   })
 
-  test('whole records are numbered and go only where their owner says so', async () => {
+  test('drops full-state records only when the owner allows it', async () => {
     const place = newPlace()
     let journal = await place.open()
     const ada = await Writer.open(journal, 'ada')
@@ -176,7 +176,7 @@ describe('a snapshot that is damaged in the index and in the log', () => {
     return place
   }
 
-  test('is as if it had not been: recovery begins with the one before', async () => {
+  test('falls back to the previous snapshot', async () => {
     const place = await damaged()
     place.rotRecord('all 6')
     const journal = await place.open()
@@ -186,7 +186,7 @@ describe('a snapshot that is damaged in the index and in the log', () => {
     await journal.close()
   })
 
-  test('like the one before leaves all commits, if they are there', async () => {
+  test('falls back to all commits if the previous one is damaged too', async () => {
     const place = await damaged()
     for (const text of ['all 2', 'all 4', 'all 6']) place.rotRecord(text)
     const journal = await place.open()
@@ -195,7 +195,7 @@ describe('a snapshot that is damaged in the index and in the log', () => {
     await journal.close()
   })
 
-  test('is damage of the actor where the records before it are gone', async () => {
+  test('fails recovery if earlier records were dropped', async () => {
     const place = newPlace()
     let journal = await place.open()
     const ada = await Writer.open(journal, 'ada')
@@ -214,7 +214,7 @@ describe('a snapshot that is damaged in the index and in the log', () => {
   })
 })
 
-test('what a compaction has dropped behind an older index does not account for a hole', async () => {
+test('records compacted after a stale checkpoint do not account for a hole', async () => {
   const place = newPlace()
   const journal = await place.open()
   const ada = await Writer.open(journal, 'ada')
@@ -254,7 +254,7 @@ const steps = fc.record({
   wakeMs: fc.option(fc.constantFrom(0, 7, Infinity), { nil: undefined, freq: 2 }),
 })
 
-/** Found by chance: an older snapshot that comes late and lets the actor sleep for ever was dropped, and the one that wakes it stayed. */
+/** A late, older snapshot that clears the wake time must be retained along with the one that sets it. */
 const lateSleep: Step[] = [
   { does: 'commit' },
   { does: 'commit' },
@@ -268,7 +268,7 @@ const lateSleep: Step[] = [
   { does: 'commit' },
 ].map((step) => ({ who: 0, keepBack: undefined, wakeMs: undefined, ...step }) as Step)
 
-test('after any story a compacted log, the index beside it and one made anew from it say the same', async () => {
+test('the compacted log, its index and a rebuilt index agree after random operations', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(steps, { minLength: 5, maxLength: 60 }), async (story) => {
       const place = newPlace()
@@ -307,7 +307,7 @@ async function take(journal: DiskJournal, writer: Writer, step: Step): Promise<v
   else {
     const head = (await journal.heads(undefined, 9)).find(({ id }) => id === writer.id)
     const seq = does === 'late' ? writer.seq - 1 : writer.seq
-    // What a snapshot of what was forgotten would say is not laid down.
+    // A snapshot of deleted records is unspecified.
     if (head === undefined || head.isEnded || seq < Math.max(1, head.firstSeq + 1)) return
     await writer.snapshot({ ...more, seq, body: `snapshot ${seq} ${does}` })
   }

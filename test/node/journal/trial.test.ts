@@ -1,4 +1,4 @@
-// The trial of an index: one that processes do not survive is made anew from the log, and one that they close is not.
+// Tests that repeated early crashes rebuild the index and clean shutdowns do not.
 import { expect, test } from 'vitest'
 import { CrashDisk } from '../../../scenarios/testing/crash-disk.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
@@ -37,7 +37,7 @@ class Machine {
 const isAnew = (journal: DiskJournal): boolean =>
   journal.findings.some(({ kind, text }) => kind === 'index' && text.includes('ended soon'))
 
-test('after five processes that did not close it the index is made anew, with all records', async () => {
+test('rebuilds the index with all records after five unclean exits', async () => {
   const machine = new Machine()
   await (await Writer.open(await machine.open(), 'ada')).commits(3)
   for (let process = 1; process <= unclosedMax; process++) {
@@ -51,7 +51,7 @@ test('after five processes that did not close it the index is made anew, with al
   expect(isAnew(await machine.open())).toBe(false)
 })
 
-test.each(['closed', 'open for a minute'])('a journal that was %s begins a new count', async (how) => {
+test.each(['closed', 'open for a minute'])('a journal that was %s resets the count', async (how) => {
   const machine = new Machine()
   let journal = await machine.open()
   await (await Writer.open(journal, 'ada')).commits(1)

@@ -1,4 +1,4 @@
-// Tests of what follows the loss of a thread: roots come back by their restart type, and a killer of threads is isolated and given up.
+// Tests the respawn, quarantine and strike policy for lost threads.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { afterLoss } from '../../../node/threads/after-loss.ts'
@@ -24,7 +24,7 @@ const shown = (decided: readonly AfterLoss[]): string =>
   decided.map((one) => `${one.path} ${one.act}${one.act === 'end' ? ` ${one.exit.cause}` : ''}`).join(', ')
 
 describe('a first loss', () => {
-  test('brings back what is permanent or transient, and ends the rest', () => {
+  test('respawns permanent and transient roots and ends the rest', () => {
     for (const isBlameless of [true, false])
       for (const hasQuarantine of [true, false])
         expect(
@@ -42,7 +42,7 @@ describe('a first loss', () => {
         ).toBe('p respawn, t respawn, x end node-lost, e end stopped')
   })
 
-  test('sends the one whose handler ran into quarantine, and holds nothing against the others', () => {
+  test('quarantines the running root and gives the others no strikes', () => {
     const decided = afterLoss(
       [root('a', { wasRunning: false }), root('k', { wasRunning: true })],
       facts({ nowMs: 7 }),
@@ -51,7 +51,7 @@ describe('a first loss', () => {
     expect(decided.map(({ record }) => record.strikes)).toEqual([[], [7, 7]])
   })
 
-  test('leaves who has a dedicated thread there, and who is in quarantine there', () => {
+  test('keeps dedicated and quarantined roots in their kind of thread', () => {
     expect(shown(afterLoss([root('k', { wasRunning: true, home: 'dedicated' })], facts()))).toBe('k respawn')
     expect(
       shown(
@@ -66,13 +66,13 @@ describe('a first loss', () => {
     ).toBe('k quarantine, l quarantine')
   })
 
-  test('that the node itself wanted is remembered of nobody', () => {
+  test('is not recorded if the node caused it', () => {
     const decided = afterLoss([root('k', { wasRunning: true })], facts({ isBlameless: true, nowMs: 9 }))
     expect(decided).toMatchObject([{ act: 'respawn', record: blank }])
   })
 })
 
-/** A node whose roots come back as decided, while one of them kills the thread that it is in. */
+/** A model node that applies the decisions while one root keeps crashing its thread. */
 class Story {
   nowMs = 0
   losses = 0
@@ -84,7 +84,7 @@ class Story {
     this.#facts = given
   }
 
-  /** @param knows whether it is seen whose handler runs */
+  /** @param knows whether the running handler is known */
   kill(killer: string, knows: boolean): readonly AfterLoss[] {
     const home = this.roots.get(killer)?.home
     const lost = [...this.roots.values()].filter((one) => one.home === home)
@@ -104,7 +104,7 @@ class Story {
     return decided
   }
 
-  /** Kills again and again. @returns how many losses it took until the killer was given up */
+  /** Returns the number of losses until the culprit is ended. */
   end(killer: string, knows: boolean, everyMs: number): number {
     while (this.roots.has(killer) && this.losses < 100) {
       this.kill(killer, knows)
@@ -117,14 +117,14 @@ class Story {
 const names = (count: number): string[] => Array.from({ length: count }, (_, i) => `r${i}`)
 
 describe('a root that kills its thread each time', () => {
-  test('is given up with its second loss where its handler was seen, and costs the others one', () => {
+  test('ends after two losses if its handler was observed, affecting the others once', () => {
     const story = new Story(names(10))
     expect(story.end('r3', true, 1_000)).toBe(2)
     expect(story.roots.size).toBe(9)
     expect([...story.roots.values()].every(({ record }) => record.losses.length === 1)).toBe(true)
   })
 
-  test('is told from the others by halves where nobody saw it, and is given up alone', () => {
+  test('is isolated by bisection if it was not observed', () => {
     for (const count of [1, 2, 3, 10, 100, 1_000]) {
       for (const index of [0, count >> 1, count - 1]) {
         const story = new Story(names(count))
@@ -135,13 +135,13 @@ describe('a root that kills its thread each time', () => {
     }
   })
 
-  test('ends with all that share its thread where there is no quarantine, so that it ends at all', () => {
+  test('ends along with the other roots of its thread if there is no quarantine', () => {
     const story = new Story(names(5), { hasQuarantine: false })
     expect(story.end('r0', false, 1_000)).toBe(4)
     expect(story.roots.size).toBe(0)
   })
 
-  test('rarely enough is let live', () => {
+  test('survives if it stays within the budget', () => {
     const story = new Story(names(5))
     expect(story.end('r0', true, 61_000)).toBe(100)
     expect(story.roots.size).toBe(5)
@@ -156,7 +156,7 @@ describe('a root that kills its thread each time', () => {
   })
 })
 
-test('whatever happens, each root has one answer, nobody ends whose handler did not run, and records stay small', () => {
+test('each root gets one decision, idle roots survive, and histories stay bounded', () => {
   const kill = fc.record({ killer: fc.nat(5), everyMs: fc.integer({ min: 0, max: 30_000 }) })
   fc.assert(
     fc.property(fc.array(kill, { maxLength: 60 }), (kills) => {

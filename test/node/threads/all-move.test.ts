@@ -1,4 +1,4 @@
-// Tests on real threads in which senders and receivers all move to and fro while messages flow.
+// Tests ordering on real threads while senders and receivers move.
 import { expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
 import { seededRandom } from '../../../runtime/random.ts'
@@ -8,11 +8,11 @@ import { shooter, target } from './crowd.ts'
 const rounds = 500
 const times = 10
 
-test('nobody overtakes its own messages, and none is lost, while all who send and receive move', async () => {
+test('preserves order and loses no messages while all actors move', async () => {
   await using node = await startNode({
     name: 'crowd',
     threads: 2,
-    load: [new URL('crowd.ts', import.meta.url).href],
+    load: [new URL('./crowd.ts', import.meta.url).href],
   })
   const random = seededRandom(7)
   const place = (index: number): { readonly thread: number } => ({ thread: index % 3 })
@@ -33,7 +33,7 @@ test('nobody overtakes its own messages, and none is lost, while all who send an
         await node.move(all[random.integer(all.length)]!, { thread: random.integer(3) })
         moves++
       } catch (fault) {
-        // Somebody else has it on its way already, or those whom it has told are on theirs.
+        // The root or its receivers are already moving.
         if (!Fault.is(fault) || !['move-refused', 'move-busy'].includes(fault.code)) throw fault
       }
     })

@@ -1,9 +1,9 @@
-// Tests of a thread that blocks: how soon the node gives it up, and who is back then.
+// Tests the replacement of a blocked thread.
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { counter } from '../../../scenarios/hello/counter.ts'
 
-test('a thread that was ready and then blocks is given up after the time of a stall, not of a start', async () => {
+test('a ready thread that blocks gets the stall timeout, not the startup timeout', async () => {
   await using node = await startTestNode({ threads: 1, load: ['scenarios/hello/counter.ts'] })
   const lost: unknown[] = []
   node.runtime.host.events.follow(({ kind, atMs, detail }) => {

@@ -1,9 +1,9 @@
-// The courier as the body of a thread.
+// Runs the frame forwarder as a thread body.
 import { startCourier } from './courier.ts'
 import type { ThreadInside } from '../../../runtime/threads.ts'
 import type { Clock } from '../../../runtime/clock.ts'
 
-/** The thread lives by its wires. */
+/** Its wires keep the thread alive. */
 export async function runThread(inside: ThreadInside, { clock }: { readonly clock: Clock }): Promise<void> {
   startCourier(inside, (run) => clock.later(run))
 }

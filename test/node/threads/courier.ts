@@ -1,9 +1,9 @@
-// A courier: what a thread runs in the tests of threads. It passes each frame on to the thread that the frame's first word names.
+// A test thread that forwards each frame to the thread named by its first word.
 import { recordWords } from '../../../runtime/wire.ts'
 import type { ThreadInside } from '../../../runtime/threads.ts'
 import type { Frame, Lane, Wire, WireListener } from '../../../runtime/wire.ts'
 
-/** As a first word: throws in the next turn, where nobody catches it. */
+/** A first word that triggers an uncaught exception in the next turn. */
 export const throwWord = -1
 
 /** A frame of one record and no payload; the first word says where it goes next, the others follow it there. */
@@ -13,7 +13,7 @@ export function letter(...words: readonly number[]): Frame {
   return { words: record, count: 1, body: new Uint8Array(1), attachments: [] }
 }
 
-/** @param later where it throws what it is told to throw */
+/** @param later schedules that exception */
 export function startCourier(inside: ThreadInside, later: (run: () => void) => void): void {
   const courier = new Courier(later)
   courier.add(0, inside.wire)

@@ -1,4 +1,4 @@
-// Tests of the crew: a lost thread has a successor in its slot, and a thread that shows no life is given up.
+// Tests worker replacement and liveness checks.
 import { describe, expect, test } from 'vitest'
 import { Crew, endMsMax, threadsMax } from '../../../node/threads/crew.ts'
 import { Decisions } from '../../../node/threads/decisions.ts'
@@ -58,7 +58,7 @@ class Camp {
     })
   }
 
-  /** Starts as many, all of which are ready. */
+  /** Starts a pool of ready workers. */
   async open(count: number): Promise<void> {
     const opened = this.crew.open(count)
     for (const { id } of this.crew.members) this.crew.ready(id, undefined)
@@ -72,7 +72,7 @@ class Camp {
   }
 }
 
-test('there are as many threads as were asked for and a spare one, with wires between all', async () => {
+test('starts the requested workers and a spare, fully connected', async () => {
   const camp = new Camp()
   await camp.open(2)
   expect(camp.slots).toEqual([
@@ -112,7 +112,7 @@ describe('the successor of a lost thread', () => {
     expect(camp.crew.members).toHaveLength(2)
   })
 
-  test('has the same use', async () => {
+  test('has the same kind', async () => {
     const camp = new Camp()
     await camp.open(1)
     const alone = camp.crew.add('dedicated')
@@ -138,8 +138,8 @@ describe('the successor of a lost thread', () => {
   })
 })
 
-describe('a thread that shows no life', () => {
-  test('is asked, then given up as stalled, and the others are left alone', async () => {
+describe('an unresponsive thread', () => {
+  test('is pinged and then terminated, without affecting others', async () => {
     const camp = new Camp()
     await camp.open(2)
     await camp.clock.advance(5_000)
@@ -153,7 +153,7 @@ describe('a thread that shows no life', () => {
     expect(camp.threads.alive).toEqual([1, 3, 4])
   })
 
-  test('goes on if it answers', async () => {
+  test('survives if it responds', async () => {
     const camp = new Camp()
     camp.answers = true
     await camp.open(1)
@@ -163,7 +163,7 @@ describe('a thread that shows no life', () => {
     expect(camp.pinged.length).toBeGreaterThan(10)
   })
 
-  test('goes on if it thaws in time', async () => {
+  test('survives if it resumes in time', async () => {
     const camp = new Camp()
     await camp.open(1)
     camp.threads.freeze(1)
@@ -173,7 +173,7 @@ describe('a thread that shows no life', () => {
     expect(camp.lost).toEqual([])
   })
 
-  test('because it never had a turn has longer, and is given up then', async () => {
+  test('gets a longer timeout before its first turn', async () => {
     const camp = new Camp(async () => undefined)
     camp.crew.open(1).catch(() => undefined)
     camp.threads.freeze(1)
@@ -184,7 +184,7 @@ describe('a thread that shows no life', () => {
   })
 })
 
-test('whoever waits for a thread to be ready hears why it is not', async () => {
+test('reports a startup failure to callers awaiting readiness', async () => {
   const camp = new Camp()
   camp.crew.open(2).catch(() => undefined)
   const [one, two] = camp.crew.serving.map(({ ready }) => ready.promise)
@@ -194,7 +194,7 @@ test('whoever waits for a thread to be ready hears why it is not', async () => {
   await expect(two).rejects.toMatchObject({ code: 'thread-crashed' })
 })
 
-test('a thread that could not load its modules serves nobody, is no spare, and is not started over and over', async () => {
+test('a thread that fails to load modules is neither used nor restarted in a loop', async () => {
   const camp = new Camp()
   await camp.open(1)
   camp.threads.kill(1)
@@ -212,7 +212,7 @@ test('a thread that could not load its modules serves nobody, is no spare, and i
   expect(camp.started).toEqual([1, 2, 3, 4])
 })
 
-test('there are no more threads than may be', async () => {
+test('enforces the thread limit', async () => {
   const camp = new Camp()
   await camp.open(threadsMax - 1)
   expect(() => camp.crew.add('dedicated')).toThrow(expect.objectContaining({ code: 'threads-full' }))
@@ -220,7 +220,7 @@ test('there are no more threads than may be', async () => {
 })
 
 describe('a thread whose wire is closed', () => {
-  test('has a moment to tell why it ended', async () => {
+  test('has a grace period to exit', async () => {
     const camp = new Camp()
     await camp.open(1)
     camp.crew.expectEnd(camp.crew.inSlot(1)!)
@@ -240,7 +240,7 @@ describe('a thread whose wire is closed', () => {
   })
 })
 
-test('a thread that is given up is lost once, whoever else saw its end', async () => {
+test('reports a terminated thread as lost once', async () => {
   const camp = new Camp()
   await camp.open(1)
   const member = camp.crew.inSlot(1)!
@@ -251,7 +251,7 @@ test('a thread that is given up is lost once, whoever else saw its end', async (
   expect(camp.lost).toEqual([[1, 1, 'file-unloadable']])
 })
 
-test('a crew that is closed loses nobody, and leaves nothing behind', async () => {
+test('closing the pool reports no losses and leaks nothing', async () => {
   const camp = new Camp()
   await camp.open(3)
   await camp.crew.close()

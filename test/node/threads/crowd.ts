@@ -1,4 +1,4 @@
-// A crowd: actors that count what others send them in order, and others that send; for tests in which all of them move.
+// Senders and order-checking receivers for concurrent move tests.
 import { defineActor } from 'troupe'
 import type { RefOf } from 'troupe'
 
@@ -30,7 +30,7 @@ export const shooter = defineActor('shooter', {
         for (const one of self.state.targets) one.tell('hit', { from: self.path, number: self.state.shots })
       }
     },
-    /** Answers once all targets have handled what they were sent: each is asked behind that. */
+    /** Replies once all targets have handled the earlier messages. */
     async finish({ state }) {
       for (const one of state.targets) await one.ask('tally')
       return state.shots

@@ -1,9 +1,9 @@
-// Tests of decisions: of all who try to decide a move exactly one does, and all read the same.
+// Tests that commit flags decide each move exactly once.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Decisions, movesMax } from '../../../node/threads/decisions.ts'
 
-test('a move is committed once, and then it cannot be given up', () => {
+test('a committed move cannot be aborted', () => {
   const main = new Decisions()
   const move = main.begin()!
   const target = new Decisions(main.words)
@@ -12,7 +12,7 @@ test('a move is committed once, and then it cannot be given up', () => {
   expect([main.abort(move), new Decisions(main.words).abort(move)]).toEqual(['committed', 'committed'])
 })
 
-test('a move that was given up is not committed any more', () => {
+test('an aborted move cannot be committed', () => {
   const main = new Decisions()
   const move = main.begin()!
   expect(main.abort(move)).toBe('aborted')
@@ -20,7 +20,7 @@ test('a move that was given up is not committed any more', () => {
   expect(main.abort(move)).toBe('aborted')
 })
 
-test('whoever comes in whatever order: one decides, and all agree', () => {
+test('all parties agree on one decision in any order', () => {
   fc.assert(
     fc.property(fc.array(fc.boolean(), { minLength: 1, maxLength: 12 }), (tries) => {
       const main = new Decisions()
@@ -36,7 +36,7 @@ test('whoever comes in whatever order: one decides, and all agree', () => {
   )
 })
 
-test('who decides too late about a move whose word is another one’s decides nothing', () => {
+test('a stale decision does not affect a reused flag', () => {
   const main = new Decisions()
   const old = main.begin()!
   main.end(old)
@@ -49,7 +49,7 @@ test('who decides too late about a move whose word is another one’s decides no
   expect(main.abort(old)).toBe('aborted')
 })
 
-test('moves that are under way have words of their own, and no more are than may be', () => {
+test('concurrent moves get distinct flags, up to the limit', () => {
   const main = new Decisions()
   const moves = Array.from({ length: movesMax }, () => main.begin()!)
   expect(new Set(moves.map(({ slot }) => slot)).size).toBe(movesMax)
@@ -59,6 +59,6 @@ test('moves that are under way have words of their own, and no more are than may
   expect(main.begin()).toBeUndefined()
 })
 
-test('only who made the words gives them out', () => {
+test('only the creating thread allocates flags', () => {
   expect(new Decisions(new Decisions().words).begin()).toBeUndefined()
 })

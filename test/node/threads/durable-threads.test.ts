@@ -1,4 +1,4 @@
-// Tests of durable actors in threads: what they have kept survives the thread, whoever had it.
+// Tests that durable state survives thread moves and losses.
 import { describe, expect, test } from 'vitest'
 import { ManualClock, startTestNode } from 'troupe/testing'
 import { account } from '../../runtime/durable/account.ts'
@@ -17,7 +17,7 @@ import type { RefOf } from 'troupe'
 
 const file = new URL('../../runtime/durable/account.ts', import.meta.url).href
 
-/** Asks until nobody is in the way any more: who was lost on the way asks again. */
+/** Retries an ask that fails because of a thread loss. */
 async function balanceOf(ada: RefOf<typeof account>): Promise<number> {
   for (;;) {
     try {
@@ -29,7 +29,7 @@ async function balanceOf(ada: RefOf<typeof account>): Promise<number> {
 }
 
 describe('an actor', () => {
-  test('whose thread dies goes on in another one with all that it was told to be safe', async () => {
+  test('recovers all acknowledged records after its thread dies', async () => {
     await using node = await startTestNode({ threads: 2, load: [file] })
     const ada = await node.spawn(account, { name: 'bank/ada', place: { thread: 1 } }, 'Ada')
     for (const amount of [1, 2, 3]) await ada.ask('deposit', amount)
@@ -38,7 +38,7 @@ describe('an actor', () => {
     expect(await ada.ask('deposit', 4)).toBe(10)
   })
 
-  test('that moves takes its records along, to the main thread and back, and the next of its name finds them', async () => {
+  test('keeps its records across moves, and its next incarnation recovers them', async () => {
     await using node = await startTestNode({ threads: 2, load: [file] })
     const ada = await node.spawn(account, { name: 'bank/ada', place: { thread: 1 } }, 'Ada')
     let balance = 0
@@ -54,7 +54,7 @@ describe('an actor', () => {
     expect(await again.ask('balance')).toBe(balance)
   })
 
-  test('that has persisted behind its handler moves once that is safe', async () => {
+  test('with a pending persist moves once it is durable', async () => {
     const journal = new MemoryJournal(new ManualClock())
     await using node = await startTestNode({ threads: 2, load: [file], journal })
     const ada = await node.spawn(account, { name: 'bank/ada', place: { thread: 0 } }, 'Ada')
@@ -81,7 +81,7 @@ describe('an actor', () => {
   })
 
   test.each(Array.from({ length: 12 }, (_, seed) => seed))(
-    'whose threads die again and again while it is told loses nothing that was answered (%i)',
+    'loses no acknowledged write across repeated thread losses (%i)',
     async (seed) => {
       const random = seededRandom(seed)
       await using node = await startTestNode({
@@ -105,7 +105,7 @@ describe('an actor', () => {
         }
         const thread = node.fleet!.office.homes.get('bank/ada')!.thread
         if (thread > 0) node.threads.kill(thread)
-        // A root that takes thread after thread along is given up.
+        // A root involved in too many losses would be ended.
         await node.advance(61_000)
       }
       const balance = balanceOf(ada)
@@ -117,7 +117,7 @@ describe('an actor', () => {
   )
 })
 
-test('on real threads that are ended under load nothing that was answered is lost, and no lower epoch writes', async () => {
+test('terminating real threads under load loses no acknowledged write and fences old epochs', async () => {
   const clock = new SystemClock()
   const journal = new JournalRecorder(new MemoryJournal(clock))
   const threads = new SystemThreads({ clock, cores: 2 })

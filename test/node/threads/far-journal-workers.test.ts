@@ -1,4 +1,4 @@
-// Tests of the far journal over a real worker: the contract, and what it refuses where it is.
+// Tests the journal client over a real worker.
 import { afterAll, expect, test } from 'vitest'
 import { code } from '../../contracts/journal-given.ts'
 import { FarJournal } from '../../../node/threads/far-journal.ts'
@@ -13,7 +13,7 @@ import { Tree } from '../../../supervisors/tree.ts'
 import { Writer } from '../../contracts/journal-writer.ts'
 import type { Calls } from '../../../node/threads/orders.ts'
 
-/** The other way round than in a node: the journal lives in the worker. */
+/** The roles are reversed here: the worker hosts the journal. */
 function startIn(id: number): { readonly far: () => FarJournal; readonly end: () => Promise<void> } {
   const clock = new SystemClock()
   const runtime = new Runtime({ name: 'test', clock, random: new SystemRandom(), supervision: new Tree() })
@@ -28,7 +28,7 @@ function startIn(id: number): { readonly far: () => FarJournal; readonly end: ()
     },
     desk: { call: () => null, control: () => undefined },
   })
-  const threads = new SystemThreads({ clock, body: new URL('journal-body.ts', import.meta.url).href })
+  const threads = new SystemThreads({ clock, body: new URL('./journal-body.ts', import.meta.url).href })
   const lost = Promise.withResolvers<void>()
   const thread = threads.start(requestOf(id, { heapMiBMax: 512 }), {
     lost: () => {
@@ -66,13 +66,13 @@ testJournal(
   { runs: 50 },
 )
 
-test('the tip is not known behind a thread', () => {
+test('the tip is unavailable through the proxy', () => {
   const journal = worker.far()
   expect(() => journal.tip).toThrow(code('journal-elsewhere') as Error)
   expect(() => journal.onTip()).toThrow(code('journal-elsewhere') as Error)
 })
 
-test('what was appended to a thread that is gone has an unknown outcome, and so has all that follows', async () => {
+test('pending and later appends have an unknown outcome after the server thread is lost', async () => {
   const { far, end } = startIn(2)
   const journal = far()
   const ada = await Writer.open(journal, 'ada')

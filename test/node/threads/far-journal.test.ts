@@ -1,4 +1,4 @@
-// Tests of the far journal in a simulated node: the contract, what it bounds, and threads that die or stall with appends under way.
+// Tests the journal client's contract, limits and thread failures on a simulated node.
 import { describe, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { checkAcked } from '../../../scenarios/testing/checkers/check-acked.ts'
@@ -51,7 +51,7 @@ test('a node gives all its threads the same journal, and one without has none', 
   expect(codec.decode(codec.encode({ sender: 'me' }, 'persist'))).toEqual({ sender: 'me' })
 })
 
-test('a node that stops lets become safe what its threads have appended, also what waits in them', async () => {
+test('shutdown flushes in-flight and queued appends of all workers', async () => {
   const journal = new MemoryJournal(new ManualClock())
   const node = await startTestNode({ threads: 1, journal })
   const ada = await Writer.open(journalIn(node, 1), 'ada')
@@ -63,12 +63,12 @@ test('a node that stops lets become safe what its threads have appended, also wh
   expect((await Writer.open(journal, 'ada')).seq).toBe(20)
 })
 
-/** A far journal whose main thread is right beside it, and answers when it is let. */
+/** A client with an in-process server whose responses the test controls. */
 class Pair {
   readonly clock = new ManualClock()
   readonly journal = new MemoryJournal(this.clock, { bytesMax: 2 ** 30 })
   readonly desk = new JournalDesk(this.journal, () => true)
-  /** What was asked, by verb. */
+  /** The methods called. */
   readonly asked: string[] = []
   readonly far: FarJournal = new FarJournal({
     thread: 1,
@@ -84,8 +84,8 @@ class Pair {
   })
 }
 
-describe('what is appended', () => {
-  test('in one turn crosses in one piece', async () => {
+describe('an append', () => {
+  test('is batched with others from the same turn', async () => {
     const pair = new Pair()
     const writers = await Promise.all(['a', 'b', 'c'].map((id) => Writer.open(pair.far, id)))
     pair.asked.length = 0
@@ -93,7 +93,7 @@ describe('what is appended', () => {
     expect(pair.asked).toEqual(['journal-append'])
   })
 
-  test('waits in the thread beyond what may be under way, keeps its order, and what follows does not overtake it', async () => {
+  test('queues in order beyond the in-flight limit', async () => {
     const pair = new Pair()
     const ada = await Writer.open(pair.far, 'ada')
     pair.asked.length = 0
@@ -112,7 +112,7 @@ describe('what is appended', () => {
     expect(pair.asked.slice(10)).toEqual(['journal-release', 'journal-recover', ...pages(pair.asked)])
   })
 
-  test('is refused as busy once too many bytes wait, and taken again once they do not', async () => {
+  test('fails as busy while too many bytes are queued', async () => {
     const pair = new Pair()
     const ada = await Writer.open(pair.far, 'ada')
     pair.journal.hold()
@@ -133,7 +133,7 @@ describe('what is appended', () => {
     expect(await next.commit()).toBeUndefined()
   })
 
-  test('is refused as busy once too many wait', async () => {
+  test('fails as busy when too many appends are queued', async () => {
     const pair = new Pair()
     const ada = await Writer.open(pair.far, 'ada')
     pair.journal.hold()
@@ -149,7 +149,7 @@ describe('what is appended', () => {
 })
 
 describe('recovery', () => {
-  test('crosses page by page, each asked for', async () => {
+  test('fetches one page per request', async () => {
     const pair = new Pair()
     const ada = await Writer.open(pair.far, 'ada')
     await ada.commit()
@@ -166,7 +166,7 @@ describe('recovery', () => {
     expect(new Set(pair.asked.slice(1))).toEqual(new Set(['journal-read']))
   })
 
-  test('that another one overtakes while it reads says so', async () => {
+  test('fails if a newer claim changes the records', async () => {
     const pair = new Pair()
     const ada = await Writer.open(pair.far, 'ada')
     const body = new Uint8Array(journalPageBytesMax / 2)
@@ -199,7 +199,7 @@ function judge(story: JournalStory): void {
   }
 }
 
-/** Somebody who appends again and again, as fast as it is answered, until it is refused. */
+/** Appends in a loop until rejected. */
 function busyWriter(journal: Journal, { id, epoch, seq }: Writer): void {
   let last = seq
   const next = (): void => {
@@ -214,7 +214,7 @@ function busyWriter(journal: Journal, { id, epoch, seq }: Writer): void {
 
 describe('a thread', () => {
   test.each(Array.from({ length: 20 }, (_, seed) => seed))(
-    'that dies with appends under way takes nothing along that was said to be safe (%i)',
+    'that dies with appends in flight loses no acknowledged record (%i)',
     async (seed) => {
       const random = seededRandom(seed)
       await using node = await startTestNode({ threads: 2, seed, delayMs: () => random.integer(10) })
@@ -238,7 +238,7 @@ describe('a thread', () => {
     },
   )
 
-  test('that stalls while its root comes back elsewhere can write no more', async () => {
+  test('that stalls is fenced once its root respawns elsewhere', async () => {
     await using node = await startTestNode({ threads: 2, threadStallMs: 86_400_000 })
     const frozen = new JournalRecorder(journalIn(node, 1))
     const old = await Writer.open(frozen, 'ada')
@@ -259,7 +259,7 @@ describe('a thread', () => {
     judge(other.story)
   })
 
-  test('that is lost owns nothing any more, and who has moved away from it still does', async () => {
+  test('that is lost releases its claims, except those of moved actors', async () => {
     const pair = new Pair()
     const [gone, moved] = [await Writer.open(pair.far, 'gone'), await Writer.open(pair.far, 'moved')]
     pair.desk.threadLost(1, (id) => (id === 'moved' ? 2 : 1))

@@ -1,4 +1,4 @@
-// Tests of the fleet: where roots are started, which moves are refused and what is left of those that fail.
+// Tests spawning, moving and message order across threads.
 import { describe, expect, test } from 'vitest'
 import { defineActor, startNode } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -28,7 +28,7 @@ import { movesMax } from '../../../node/threads/decisions.ts'
 import type { Fleet } from '../../../node/threads/fleet.ts'
 import type { TestNode, TestNodeOptions } from 'troupe/testing'
 
-const file = new URL('tenants.ts', import.meta.url).href
+const file = new URL('./tenants.ts', import.meta.url).href
 
 function start(options: TestNodeOptions = {}): Promise<TestNode> {
   return startTestNode({ threads: 2, load: [file], ...options })
@@ -60,14 +60,14 @@ describe('a spawn', () => {
     }
   })
 
-  test('gives a name that is given once in all threads', async () => {
+  test('generates names that are unique across threads', async () => {
     await using node = await start()
     const refs = await Promise.all([0, 1, 2, 1, 0].map((thread) => node.spawn(tenant, { place: { thread } })))
     expect(new Set(refs.map(({ path }) => path)).size).toBe(5)
     for (const ref of refs) expect(await ref.ask('notes')).toEqual([])
   })
 
-  test('is refused where the name is taken, in whatever thread, and is not when it is free again', async () => {
+  test('is rejected while the name is taken on any thread', async () => {
     await using node = await start()
     const ref = await node.spawn(tenant, { name: 'a', place: { thread: 1 } })
     for (const thread of [0, 1, 2])
@@ -86,20 +86,20 @@ describe('a spawn', () => {
     await node.spawn(tenant, wish)
   })
 
-  test('of what the threads have not loaded stays in the main thread, and is refused elsewhere', async () => {
+  test('of a definition that workers have not loaded is limited to the main thread', async () => {
     await using node = await start()
     const own = defineActor('own', { on: { ping: () => 'pong' } })
     await node.spawn(own, 'own')
     expect(homeOf(node, 'own')).toBe(0)
     const elsewhere = node.spawn(own, { name: 'b', place: { thread: 1 } })
     await expect(elsewhere).rejects.toEqual(code('place-invalid'))
-    // Of the same name, but another one.
+    // A different definition with the same name.
     const other = defineActor('tenant', { on: {} })
     const mistaken = node.spawn(other, { name: 'c', place: { thread: 1 } })
     await expect(mistaken).rejects.toEqual(code('place-invalid'))
   })
 
-  test('near somebody is where that one lives', async () => {
+  test('near an actor uses its thread', async () => {
     await using node = await start()
     const near = await node.spawn(tenant, { name: 'a', place: { thread: 2 } })
     await node.spawn(tenant, { name: 'b', place: { near } })
@@ -108,7 +108,7 @@ describe('a spawn', () => {
     await expect(nobody).rejects.toEqual(code('actor-unknown'))
   })
 
-  test('whose thread is lost before its start has ended is told so, and leaves nothing behind', async () => {
+  test('fails and cleans up if its thread is lost during the start', async () => {
     await using node = await start()
     const spawned = node.spawn(slowStarter, { name: 'a', place: { thread: 1 } })
     await node.settle()
@@ -119,7 +119,7 @@ describe('a spawn', () => {
     await node.spawn(tenant, { name: 'a', place: { thread: 1 } })
   })
 
-  test('of a root that a lost node has left outlives its thread: nobody else would start it again', async () => {
+  test('of an inherited root survives the loss of its thread', async () => {
     await using node = await start()
     const fleet = fleetOf(node)
     const definition = compiled(tenant)
@@ -132,7 +132,7 @@ describe('a spawn', () => {
     expect(await node.find('a')?.ask('notes')).toEqual([])
   })
 
-  test('of a root that a lost node has left comes back although its wire is cut before its thread has ended, and nobody hears an end', async () => {
+  test('of an inherited root respawns without notifying watchers if the wire closes before the thread exits', async () => {
     await using node = await start()
     const fleet = fleetOf(node)
     const definition = compiled(tenant)
@@ -146,11 +146,11 @@ describe('a spawn', () => {
     expect([await node.find('a')?.ask('notes'), heard]).toEqual([[], []])
   })
 
-  test('of a root that a lost node has left may fail, and nobody hears an end: the next may not', async () => {
+  test('of an inherited root can fail without notifying watchers', async () => {
     await using node = await start()
     const fleet = fleetOf(node)
     const asked: (() => void)[] = []
-    // The cluster says who has it once it has started somewhere.
+    // The cluster reports its home once it has started.
     fleet.office.beyond = { ...homeless, seek: (_path, answer) => void asked.push(() => answer(undefined)) }
     const definition = compiled(hesitant)
     const order = orderOf({ path: 'a', number: undefined, definition, args: [], options: {}, epoch: 7 })
@@ -191,7 +191,7 @@ describe('a spawn', () => {
     expect(await (await node.spawn(quitter, wish)).ask('ping')).toBe('pong')
   })
 
-  test('in a thread of its own ends that thread with it, which takes nothing along that was said', async () => {
+  test('on a dedicated thread retires the thread with the root, without losing messages', async () => {
     await using node = await start({ delayMs: (lane) => (lane === 'messages' ? 50 : 1) })
     const listener = await passing(node, node.spawn(tenant, { name: 'listener', place: { thread: 1 } }))
     const before = node.threads.alive
@@ -204,7 +204,7 @@ describe('a spawn', () => {
     expect(node.threads.alive).toEqual(before)
   })
 
-  test('in a thread of its own starts one', async () => {
+  test('on a dedicated thread starts that thread', async () => {
     await using node = await start()
     await node.spawn(tenant, { name: 'a', place: 'dedicated' })
     expect(homeOf(node, 'a')).toBe(3)
@@ -225,7 +225,7 @@ describe('a move', () => {
     expect(await ref.ask('notes')).toEqual([2, 0, 1, 0, 2, 1])
   })
 
-  test('to where it lives is none', async () => {
+  test('to the current thread is a no-op', async () => {
     await using node = await start()
     const ref = await node.spawn(settler, { name: 'a', place: { thread: 1 } })
     await node.move(ref, { thread: 1 })
@@ -233,7 +233,7 @@ describe('a move', () => {
   })
 
   describe('is refused, and changes nothing,', () => {
-    test('of nobody, of a child, of kin, and to a thread that there is not', async () => {
+    test('for an unknown actor, a child, nested roots or an unknown thread', async () => {
       await using node = await start()
       const a = await node.spawn(tenant, { name: 'a', place: { thread: 1 } })
       await node.spawn(tenant, { name: 'b', place: { thread: 1 } })
@@ -256,7 +256,7 @@ describe('a move', () => {
       expect(await own.ask('ping')).toBe('pong')
     })
 
-    test('where the definition says so, or the state is no data', async () => {
+    test('if the definition forbids it or the state is not serializable', async () => {
       await using node = await start()
       const still = await node.spawn(settler, { name: 'still', place: { thread: 1 } })
       const closed = await node.spawn(keeper, { name: 'closed', place: { thread: 1 } })
@@ -269,7 +269,7 @@ describe('a move', () => {
       expect([homeOf(node, 'still'), homeOf(node, 'closed')]).toEqual([1, 1])
     })
 
-    test('to the thread that another one has for itself', async () => {
+    test('to a thread dedicated to another root', async () => {
       await using node = await start()
       const ref = await node.spawn(tenant, { name: 'a', place: { thread: 1 } })
       const alone = await node.spawn(tenant, { name: 'alone', place: 'dedicated' })
@@ -280,7 +280,7 @@ describe('a move', () => {
       expect([homeOf(node, 'a'), homeOf(node, 'alone')]).toEqual([1, 2])
     })
 
-    test('where the state throws when it is looked at', async () => {
+    test('if reading the state throws', async () => {
       await using node = await start()
       const ref = await node.spawn(trapper, { name: 'a', place: { thread: 1 } })
       await expect(node.move(ref, { thread: 2 })).rejects.toEqual(code('state-unmovable'))
@@ -307,7 +307,7 @@ describe('a move', () => {
       await expect(spawned).rejects.toEqual(code('thread-lost'))
     })
 
-    test('while as many are under way as may be', async () => {
+    test('at the limit of concurrent moves', async () => {
       await using node = await start()
       const ref = await node.spawn(tenant, { name: 'a', place: { thread: 1 } })
       const { decisions } = fleetOf(node).office
@@ -318,7 +318,7 @@ describe('a move', () => {
       expect(homeOf(node, 'a')).toBe(2)
     })
 
-    test('where a handler does not end in time; its mail comes after', async () => {
+    test('if a handler misses the deadline; queued messages are still handled', async () => {
       await using node = await start()
       const ref = await node.spawn(tenant, { name: 'a', place: { thread: 1 } })
       ref.tell('hold', 'busy')
@@ -340,7 +340,7 @@ describe('a move', () => {
     })
   })
 
-  test('in which something is thrown is given up, and the actor goes on with all its mail', async () => {
+  test('aborts on an exception and keeps the mailbox', async () => {
     await using node = await start({
       failpoint: (_thread, step) => {
         if (step === 'sent') throw new Error('no luck')
@@ -357,7 +357,7 @@ describe('a move', () => {
     expect(homeOf(node, 'a')).toBe(1)
   })
 
-  test('that was given up before its target was there is none', async () => {
+  test('aborted before it reaches the target has no effect', async () => {
     await using node: TestNode = await start({
       failpoint: (_thread, step, top) => {
         const { office } = fleetOf(node)
@@ -374,7 +374,7 @@ describe('a move', () => {
     expect(node.residents.get(2)?.station.runtime.cellAt('a')).toBeUndefined()
   })
 
-  test('whose target is silent for too long is given up', async () => {
+  test('aborts when the target times out', async () => {
     await using node = await start({ threadStallMs: 86_400_000 })
     const ref = await node.spawn(tenant, { name: 'a', place: { thread: 1 } })
     node.threads.freeze(2)
@@ -387,7 +387,7 @@ describe('a move', () => {
     expect(homeOf(node, 'a')).toBe(1)
   })
 
-  test('is not noticed by who watches, before and after, and the end is told once', async () => {
+  test('is invisible to watchers, which are notified of the exit once', async () => {
     await using node = await start()
     const target = await node.spawn(tenant, { name: 'target', place: { thread: 1 } })
     const watcher = await node.spawn(tenant, { name: 'watcher', place: { thread: 2 } })
@@ -442,7 +442,7 @@ describe('the order of one sender', () => {
     expect(await passing(node, receiver.ask('notes'))).toEqual(['first', 'last'])
   })
 
-  test('holds while the receiver moves to and fro, and frames take their time', async () => {
+  test('holds while the receiver moves repeatedly and frames are delayed', async () => {
     let delays = 7
     const delayMs = (): number => {
       delays = (delays * 73 + 11) % 101
@@ -467,7 +467,7 @@ describe('the order of one sender', () => {
   })
 })
 
-/** Moves the time on until that is there, and no further than it must. */
+/** Advances the clock just until the result is available. */
 async function passing<T>(node: TestNode, promise: Promise<T>): Promise<T> {
   let isOver = false
   const over = (): void => {
@@ -506,12 +506,12 @@ describe('a node', () => {
     },
   )
 
-  test('with as many threads as it likes has one less than there are cores', async () => {
+  test('with automatic threads has one fewer than the core count', async () => {
     await using node = await start({ threads: 'auto' })
     expect(fleetOf(node).crew.serving).toHaveLength(node.threads.cores - 1)
   })
 
-  test('finds a root in whatever thread, and whoever may live below it', async () => {
+  test('finds roots and their descendants on any thread', async () => {
     await using node = await start()
     await node.spawn(tenant, { name: 'a/b', place: { thread: 1 } })
     expect(['a/b', 'a/b/c', 'a', 'a/bc'].map((path) => node.find(path)?.path)).toEqual([

@@ -1,8 +1,8 @@
-// A flow: sources that tell sinks numbers, and sinks that notice each number that is missing, repeated or out of order.
+// Sources that send numbered messages, and sinks that detect loss, duplication and reordering.
 import { defineActor } from 'troupe'
 import type { Ref } from 'troupe'
 
-/** Numbers told between two questions: the sink may move in the middle. */
+/** Messages sent between two asks; the sink may move in between. */
 const chunk = 200
 
 /** What a sink has seen. */
@@ -44,7 +44,7 @@ export const source = defineActor('source', {
       }
       return number
     },
-    /** Asks a sink again and again until it has had as many answers; says how many were none. */
+    /** Asks a sink until it has enough replies; returns the number of failed asks. */
     async ask(_self, [to, count]: readonly [Ref, number]): Promise<number> {
       let refused = 0
       for (let answered = 0; answered < count;) {

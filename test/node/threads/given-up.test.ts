@@ -1,4 +1,4 @@
-// Tests of roots that are given up: who is blamed for one lost thread too many ends, and the node tells why.
+// Tests respawn retries and the reporting of roots that cannot be respawned.
 import { expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
@@ -11,7 +11,7 @@ import type { Ref } from 'troupe'
 import type { TestNode } from 'troupe/testing'
 
 const load = [new URL('../../../scenarios/hello/counter.ts', import.meta.url).pathname]
-const tenants = [new URL('tenants.ts', import.meta.url).href]
+const tenants = [new URL('./tenants.ts', import.meta.url).href]
 /** Until the last try is over. */
 const triesMs = returnRetryMs * 2 ** returnTriesMax
 
@@ -22,7 +22,7 @@ function diskFull(): Fault {
   })
 }
 
-test('a root that is not started again after a loss is an event of the node, with its reason', async () => {
+test('emits an event with the reason when a root is not respawned', async () => {
   await using node = await startTestNode({ threads: 1, load })
   await node.spawn(counter, { name: 'clicks', place: { thread: 1 } })
   const reasons: unknown[] = []
@@ -32,14 +32,14 @@ test('a root that is not started again after a loss is an event of the node, wit
   node.killThread(1)
   await node.settle()
   expect(reasons).toEqual([])
-  // It was alone in the thread that was lost, and lives in one for suspects now.
+  // It was the only root on the lost thread and is now quarantined.
   const home = node.fleet!.office.homes.get('clicks')!
   node.threads.kill(home.thread)
   await node.settle()
   expect(reasons).toEqual([['clicks', 'thread-killer']])
 })
 
-test('a root that does not start again at once is tried for a while, and then given up', async () => {
+test('retries a failing respawn, then ends the root', async () => {
   await using node = await startTestNode({ threads: 2, load: tenants })
   const ref = await node.spawn(fickle, { name: 'a', place: { thread: 1 } })
   await node.spawn(fickle, { name: 'b', place: { thread: 1 } })
@@ -53,7 +53,7 @@ test('a root that does not start again at once is tried for a while, and then gi
   expect([node.find('a'), node.find('b')]).toEqual([undefined, undefined])
 })
 
-test('a root whose start fails only after it is there is tried again all the same, and nobody hears an end', async () => {
+test('retries a start that fails after placement without notifying watchers', async () => {
   await using node = await startTestNode({ threads: 2, load: tenants })
   const ref = await node.spawn(hesitant, { name: 'a', place: { thread: 1 } })
   const heard: string[] = []
@@ -62,7 +62,7 @@ test('a root whose start fails only after it is there is tried again all the sam
   moods.push(...Array<string>(returnTriesMax - 1).fill('the disk is full'))
   node.killThread(1)
   await node.settle()
-  // Who begins to watch or asks between two tries waits for the next one.
+  // Watches and asks between attempts wait for the next attempt.
   ref.watch(({ cause }) => void heard.push(cause))
   const asked = ref.ask('ping', undefined, { timeoutMs: triesMs })
   await expect(node.spawn(hesitant, 'a')).rejects.toMatchObject({ code: 'name-taken' })
@@ -75,7 +75,7 @@ test('a root whose start fails only after it is there is tried again all the sam
   expect(heard).toEqual(['stopped', 'stopped'])
 })
 
-test('a root whose start goes on failing after it is there is given up, and its end is told once', async () => {
+test('reports one exit when starts keep failing after placement', async () => {
   await using node = await startTestNode({ threads: 2, load: tenants })
   const ref = await node.spawn(hesitant, { name: 'a', place: { thread: 1 } })
   const heard: string[] = []
@@ -88,7 +88,7 @@ test('a root whose start goes on failing after it is there is given up, and its 
   await node.spawn(hesitant, { name: 'a', place: { thread: 1 } })
 })
 
-test('a durable root whose disk is full for a while comes back once there is room', async () => {
+test('a durable root respawns once the disk has space again', async () => {
   const journal = new MemoryJournal(new ManualClock())
   await using node = await startTestNode({ threads: 2, load: tenants, journal })
   const ref = await node.spawn(diarist, { name: 'a', place: { thread: 1 } })
@@ -98,7 +98,7 @@ test('a durable root whose disk is full for a while comes back once there is roo
   expect(await ref.ask('starts')).toBe(2)
 })
 
-test('a root whose start fails because somebody else’s thread is lost is tried again as well', async () => {
+test('retries a start that fails because another thread is lost', async () => {
   await using node = await startTestNode({ threads: 2, load: tenants })
   const ref = await node.spawn(hesitant, { name: 'a', place: { thread: 1 } })
   moods.push('thread-lost')
@@ -107,7 +107,7 @@ test('a root whose start fails because somebody else’s thread is lost is tried
   expect([moods, await ref.ask('ping')]).toEqual([[], 'pong'])
 })
 
-/** A root whose thread was lost, in the middle of a start that fails once the disk answers; what was heard of its end. */
+/** A respawning root whose start fails when the disk responds, and its observed exits. */
 async function failing(node: TestNode, journal: MemoryJournal): Promise<{ ref: Ref; heard: string[] }> {
   const ref = await node.spawn(diarist, { name: 'a', place: { thread: 1 } })
   const heard: string[] = []
@@ -120,7 +120,7 @@ async function failing(node: TestNode, journal: MemoryJournal): Promise<{ ref: R
   return { ref, heard }
 }
 
-test('a root that is told to stop while it is started again has ended, also where that start fails', async () => {
+test('a root stopped during respawn ends even if the start fails', async () => {
   const journal = new MemoryJournal(new ManualClock())
   await using node = await startTestNode({ threads: 2, load: tenants, journal })
   const { ref, heard } = await failing(node, journal)
@@ -132,7 +132,7 @@ test('a root that is told to stop while it is started again has ended, also wher
   expect([heard, node.find('a')]).toEqual([['failed'], undefined])
 })
 
-test('a root that is killed while it is started again lives on where its supervisor starts it', async () => {
+test('a root killed during respawn can be restarted by its supervisor', async () => {
   const journal = new MemoryJournal(new ManualClock())
   await using node = await startTestNode({ threads: 2, load: tenants, journal })
   const { ref, heard } = await failing(node, journal)

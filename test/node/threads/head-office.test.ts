@@ -1,4 +1,4 @@
-// Tests of the head office: whoever watches somebody in another thread hears once how that one ended, whatever threads are lost.
+// Tests exactly-once watch notifications across threads, including thread losses.
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { refAt } from '../../../runtime/ref.ts'
@@ -8,20 +8,20 @@ import { tenant } from './tenants.ts'
 import type { Exit, Ref } from 'troupe'
 import type { TestNode, TestNodeOptions } from 'troupe/testing'
 
-const file = new URL('tenants.ts', import.meta.url).href
+const file = new URL('./tenants.ts', import.meta.url).href
 
 function start(options: TestNodeOptions = {}): Promise<TestNode> {
   return startTestNode({ threads: 2, load: [file], ...options })
 }
 
-/** The causes that a function of the main thread hears. */
+/** Exit causes received by a callback on the main thread. */
 function hearing(ref: Pick<Ref, 'watch'>): Exit['cause'][] {
   const heard: Exit['cause'][] = []
   ref.watch(({ cause }) => void heard.push(cause))
   return heard
 }
 
-test('an end is told to actors and functions in all threads, once each', async () => {
+test('notifies actors and callbacks on all threads once', async () => {
   await using node = await start()
   const target = await node.spawn(tenant, { name: 'target', restart: 'temporary', place: { thread: 1 } })
   const watchers = await Promise.all(
@@ -40,7 +40,7 @@ test('an end is told to actors and functions in all threads, once each', async (
   expect(heard).toEqual([['killed'], ['killed']])
 })
 
-test('who begins to watch too late is told how it ended, in whatever thread that was', async () => {
+test('a late watcher receives the exit from any thread', async () => {
   await using node = await start()
   const target = await node.spawn(tenant, { name: 'target', place: { thread: 1 } })
   await target.ask('notes')
@@ -54,7 +54,7 @@ test('who begins to watch too late is told how it ended, in whatever thread that
   expect(await watcher.ask('notes')).toEqual([{ path: 'target', cause: 'stopped' }])
 })
 
-test('who takes the watch back hears nothing', async () => {
+test('sends no notification after unwatch', async () => {
   await using node = await start()
   const target = await node.spawn(tenant, { name: 'target', place: { thread: 1 } })
   const heard: unknown[] = []
@@ -66,7 +66,7 @@ test('who takes the watch back hears nothing', async () => {
   expect(heard).toEqual([])
 })
 
-test('who watches a child elsewhere hears of its end with its parent', async () => {
+test('notifies watchers of a remote child when its parent ends', async () => {
   await using node = await start()
   const parent = await node.spawn(tenant, { name: 'parent', place: { thread: 1 } })
   const watcher = await node.spawn(tenant, { name: 'watcher', place: { thread: 2 } })
@@ -79,7 +79,7 @@ test('who watches a child elsewhere hears of its end with its parent', async () 
   expect(await watcher.ask('notes')).toMatchObject([{ path: 'parent/child' }])
 })
 
-test('a lost thread is the end of whoever does not come back, and of all children, and of nobody else', async () => {
+test('a thread loss reports exits only for children and roots that do not respawn', async () => {
   await using node = await start()
   const parent = await node.spawn(tenant, { name: 'parent', restart: 'transient', place: { thread: 1 } })
   const child = await parent.ask('raise', 'child')
@@ -97,7 +97,7 @@ test('a lost thread is the end of whoever does not come back, and of all childre
   expect(heard[0]).toEqual(['stopped'])
 })
 
-test('whoever watched out of a lost thread watches no more', async () => {
+test('removes the watches of a lost thread', async () => {
   await using node = await start()
   const target = await node.spawn(tenant, { name: 'target', place: { thread: 2 } })
   const watcher = await node.spawn(tenant, { name: 'watcher', restart: 'permanent', place: { thread: 1 } })
@@ -110,12 +110,12 @@ test('whoever watched out of a lost thread watches no more', async () => {
   expect(await watcher.ask('notes')).toEqual([])
 })
 
-test('who watches below a root hears, although the thread that was to tell is lost while the root leaves it', async () => {
+test('notifies watchers of a child if the source thread is lost during a move', async () => {
   let isSlow = false
   await using node: TestNode = await start({
     delayMs: () => (isSlow ? 50 : 1),
     failpoint: (_thread, step) => {
-      // What its old thread has to tell takes longer than that thread lives; the root itself does not.
+      // The root arrives, but the source dies before its report does.
       if (step === 'quiesced') {
         isSlow = true
         void Promise.resolve().then(() => {
@@ -138,14 +138,14 @@ test('who watches below a root hears, although the thread that was to tell is lo
   expect(node.fleet!.slotOf(node.fleet!.office.homes.get('a')!.thread)).toBe(1)
 })
 
-test('who is watched by way of another node, and begins here meanwhile, is heard from here', async () => {
+test('observes an actor locally if it starts here while watched through a peer', async () => {
   await using node = await start()
   const { office } = node.fleet!
   const elsewhere = { top: 'target', thread: -5, epoch: 1 }
   office.beyond = { ...homeless, seek: (_path, answer) => answer(elsewhere) }
   const heard = hearing(refAt(node.runtime.host, 'target'))
   await node.settle()
-  // The other node may have passed the question on, and it may come back to this one: neither would ever answer.
+  // The peer may forward the request back here, so neither node would respond.
   office.beyond = undefined
   const target = await node.spawn(tenant, { name: 'target', place: { thread: 1 } })
   await node.settle()
@@ -155,7 +155,7 @@ test('who is watched by way of another node, and begins here meanwhile, is heard
   expect(heard).toEqual(['stopped'])
 })
 
-test('what waits for an answer from other nodes goes to whoever begins here meanwhile', async () => {
+test('delivers messages awaiting a cluster lookup to a root that starts here', async () => {
   await using node = await start()
   const { office } = node.fleet!
   office.beyond = { ...homeless, resolve: () => undefined }
@@ -170,7 +170,7 @@ test('what waits for an answer from other nodes goes to whoever begins here mean
   expect(replies).toEqual([[]])
 })
 
-test('who watches a name that is being claimed here hears how that one ends, not how the one before it did', async () => {
+test('a watch during a pending claim observes the new incarnation', async () => {
   await using node = await start()
   const { office } = node.fleet!
   const former = await node.spawn(tenant, { name: 'target', restart: 'temporary', place: { thread: 1 } })
@@ -191,7 +191,7 @@ test('who watches a name that is being claimed here hears how that one ends, not
   expect(heard).toEqual([['stopped'], ['never-existed']])
 })
 
-test('who watches a name that is not got after all hears how the last one ended', async () => {
+test('a watch during a failed claim receives the previous exit', async () => {
   await using node = await start()
   const { office } = node.fleet!
   const former = await node.spawn(tenant, { name: 'target', restart: 'temporary', place: { thread: 1 } })
@@ -209,7 +209,7 @@ test('who watches a name that is not got after all hears how the last one ended'
   expect(heard).toEqual(['killed'])
 })
 
-test('a node that knows already who has a name next is not told how the last one ended', async () => {
+test('a peer watching a newer claim does not receive the previous exit', async () => {
   await using node = await start()
   const { office, resident } = node.fleet!
   const former = await node.spawn(tenant, { name: 'target', restart: 'temporary', place: { thread: 1 } })
@@ -233,7 +233,7 @@ test('a node that knows already who has a name next is not told how the last one
   expect([heard, told, answers.length]).toEqual([['killed'], ['-5 ended'], 1])
 })
 
-test('who watches while the one that is meant is looked for elsewhere hears of one that has begun and ended here meanwhile', async () => {
+test('reports an actor that starts and ends here during a cluster lookup', async () => {
   await using node = await start()
   const { office } = node.fleet!
   office.beyond = { ...homeless, seek: () => undefined }
@@ -246,7 +246,7 @@ test('who watches while the one that is meant is looked for elsewhere hears of o
   expect(heard).toEqual(['stopped'])
 })
 
-test('who watches one that is on its way hears when it ends before it has left, and not of the next one elsewhere', async () => {
+test('reports the exit of a root that ends during a move, not that of its successor', async () => {
   await using node = await start()
   const { office } = node.fleet!
   const target = await node.spawn(tenant, { name: 'target', place: { thread: 1 } })

@@ -1,4 +1,4 @@
-// The tests of the heap watch: when a thread is asked to collect, and when it is given up.
+// Tests when the heap monitor requests a collection or terminates a thread.
 import { beforeEach, expect, test } from 'vitest'
 import {
   HeapWatch,
@@ -11,7 +11,7 @@ import {
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import type { WatchedHeap } from '../../../node/threads/heap-watch.ts'
 
-/** A heap that holds what the test says. */
+/** A fake heap of adjustable size. */
 class Heap implements WatchedHeap {
   readonly mibMax = 100
   used = 0
@@ -46,14 +46,14 @@ beforeEach(() => {
   watch.add(heap)
 })
 
-/** The heap holds so much, and the process with it. */
+/** Sets the heap and process size. */
 async function grow(used: number): Promise<void> {
   heap.used = used
   processMiB += growthMiBMin
   await clock.advance(lookMs)
 }
 
-test('nobody is looked at while the process does not grow', async () => {
+test('checks no heap while process memory is stable', async () => {
   processMiB = growthMiBMin - 1
   await clock.advance(10 * lookMs)
   expect(heap.looks).toBe(0)
@@ -62,7 +62,7 @@ test('nobody is looked at while the process does not grow', async () => {
   expect(heap.looks).toBe(1)
 })
 
-test('while the system does not say what the process holds, all heaps are looked at', async () => {
+test('checks all heaps if process memory is unavailable', async () => {
   heap.used = heap.mibMax + excessMiBMax + 1
   const blind = new HeapWatch(clock, () => {
     throw new Error('EMFILE: too many open files')
@@ -72,7 +72,7 @@ test('while the system does not say what the process holds, all heaps are looked
   expect(heap.isFull).toBe(true)
 })
 
-test('growth counts from the least that the process has held', async () => {
+test('measures growth from the minimum process size', async () => {
   processMiB = 500
   await clock.advance(lookMs)
   processMiB = 100
@@ -87,7 +87,7 @@ test('a heap at its bound is left alone', async () => {
   expect([heap.collections, heap.isFull]).toEqual([0, false])
 })
 
-test('a heap beyond its bound is asked to collect, once, and lives if that helps', async () => {
+test('a heap over its limit collects once and survives if that suffices', async () => {
   await grow(101)
   await clock.advance(lookMs)
   expect(heap.collections).toBe(1)
@@ -118,7 +118,7 @@ test('a heap far beyond its bound is full at once', async () => {
   expect(heap.isFull).toBe(true)
 })
 
-test('a thread that does not say what its heap holds keeps nobody else from being looked at', async () => {
+test('an unresponsive thread does not block checks of the others', async () => {
   const { promise } = Promise.withResolvers<number>()
   const stuck: WatchedHeap = {
     mibMax: 1,
@@ -132,7 +132,7 @@ test('a thread that does not say what its heap holds keeps nobody else from bein
   expect(heap.collections).toBe(1)
 })
 
-test('a heap that was taken away is neither looked at nor full, and no alarm is left', async () => {
+test('removing a heap stops its checks and the timer', async () => {
   watch.remove(heap)
   watch.collected(heap, 1_000)
   expect(clock.pendingAlarms).toBe(0)

@@ -1,4 +1,4 @@
-// Homeless: what a node hears of others in a cluster in which nobody has a home.
+// A stub cluster directory with no roots.
 import type { Beyond } from '../../../node/threads/beyond.ts'
 
 export const homeless: Beyond = {

@@ -1,4 +1,4 @@
-// Tests of homes: the main thread knows where each root lives, and says so only while that is settled.
+// Tests lookups and updates in the home table.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Homes } from '../../../node/threads/homes.ts'
@@ -21,7 +21,7 @@ function answers(homes: Homes, ...paths: string[]): (Home | undefined)[] {
   return heard
 }
 
-test('a path leads to the longest root that begins it, and to no other', () => {
+test('a path resolves to the root with the longest prefix', () => {
   const homes = new Homes()
   settled(homes, 'a', 1)
   settled(homes, 'a/b/c', 1)
@@ -31,20 +31,20 @@ test('a path leads to the longest root that begins it, and to no other', () => {
   ).toEqual(['a', 'a', 'a/b/c', 'a/b/c', 'ab', undefined, undefined, undefined])
 })
 
-describe('whoever asks where a path leads', () => {
-  test('is told at once of a root that is settled, and of one that nobody has', () => {
+describe('a lookup', () => {
+  test('completes immediately for settled and unknown roots', () => {
     const homes = new Homes()
     settled(homes, 'a', 2)
     expect(answers(homes, 'a/child', 'b')).toEqual([{ top: 'a', thread: 2, epoch: 1 }, undefined])
   })
 
-  test('is told where it was of one that moves: its thread knows more', () => {
+  test('returns the source of a moving root', () => {
     const homes = new Homes()
     claim(homes, 'a', 2).state = 'moving'
     expect(answers(homes, 'a')).toEqual([{ top: 'a', thread: 2, epoch: 1 }])
   })
 
-  test('waits while it moves out of a thread that is lost', () => {
+  test('waits while the root moves out of a lost thread', () => {
     const homes = new Homes()
     homes.isRunning = (thread) => thread !== 2
     const entry = claim(homes, 'a', 2)
@@ -56,7 +56,7 @@ describe('whoever asks where a path leads', () => {
   })
 
   test.each(['starting', 'returning'] as const)(
-    'waits while it is %s, and hears where it is then',
+    'waits while the root is %s and returns its new home',
     (state) => {
       const homes = new Homes()
       const entry = claim(homes, 'a', 2)
@@ -70,7 +70,7 @@ describe('whoever asks where a path leads', () => {
     },
   )
 
-  test('hears that nobody lives there when it ends meanwhile', () => {
+  test('returns nothing if the root ends meanwhile', () => {
     const homes = new Homes()
     const entry = claim(homes, 'a')
     const heard = answers(homes, 'a')
@@ -79,7 +79,7 @@ describe('whoever asks where a path leads', () => {
     expect(homes.count).toBe(0)
   })
 
-  test('hears of the successor when there is one by then, or waits for it', () => {
+  test('returns or waits for the successor', () => {
     const homes = new Homes()
     const entry = claim(homes, 'a', 1)
     const heard: (Home | undefined)[] = []
@@ -94,7 +94,7 @@ describe('whoever asks where a path leads', () => {
     expect(heard).toEqual([{ top: 'a', thread: 2, epoch: 1 }])
   })
 
-  test('is told in the order of asking', () => {
+  test('completes in request order', () => {
     const homes = new Homes()
     const entry = claim(homes, 'a')
     const order: number[] = []
@@ -104,19 +104,19 @@ describe('whoever asks where a path leads', () => {
   })
 })
 
-test('a name is given once, and again when it is free', () => {
+test('a name is exclusive until released', () => {
   const homes = new Homes()
   const entry = claim(homes, 'a')
   expect(() => claim(homes, 'a')).toThrow(expect.objectContaining({ code: 'name-taken' }))
   homes.release(entry)
   const next = claim(homes, 'a')
-  // Whoever held the old one cannot take the new one's place.
+  // A stale entry cannot affect its successor.
   homes.release(entry)
   expect(homes.get('a')).toBe(next)
 })
 
 describe('a change of home', () => {
-  test('counts from the home it was decided for, and raises the epoch', () => {
+  test('applies to the expected epoch and increments it', () => {
     const homes = new Homes()
     const entry = settled(homes, 'a', 1)
     expect(homes.change(entry, 1, 2)).toBe(true)
@@ -124,7 +124,7 @@ describe('a change of home', () => {
     expect([homes.countOn(1), homes.countOn(2)]).toEqual([0, 1])
   })
 
-  test('is refused for an epoch that is over, and for a root that is gone', () => {
+  test('is rejected for a stale epoch or a released root', () => {
     const homes = new Homes()
     const entry = settled(homes, 'a', 1)
     homes.change(entry, 1, 2)
@@ -137,7 +137,7 @@ describe('a change of home', () => {
   })
 })
 
-test('kin are all whose paths begin with it and whose beginning it is, and nobody else', () => {
+test('colocated roots are exactly the prefixes and extensions of a path', () => {
   const homes = new Homes()
   for (const path of ['a', 'a/b', 'a/b/c', 'a/x', 'ab', 'b/a']) settled(homes, path)
   const kin = (path: string): string[] => homes.kinOf(path).map(({ top }) => top)
@@ -148,7 +148,7 @@ test('kin are all whose paths begin with it and whose beginning it is, and nobod
   expect(kin('c')).toEqual([])
 })
 
-test('whatever comes and goes: kin, counts and lists are those of the roots that are there', () => {
+test('colocation, counts and lists stay consistent under random changes', () => {
   const path = fc
     .array(fc.constantFrom('a', 'b', 'ab'), { minLength: 1, maxLength: 4 })
     .map((names) => names.join('/'))

@@ -1,4 +1,4 @@
-// An inbox: what comes over a wire, one frame after the other, for a test that awaits it.
+// Queues a wire's frames for tests to await.
 import { recordWords } from '../../../runtime/wire.ts'
 import type { Frame, Wire } from '../../../runtime/wire.ts'
 
@@ -18,7 +18,7 @@ export class Inbox {
     })
   }
 
-  /** Frames that nobody has read. */
+  /** Unread frames. */
   get unread(): number {
     return this.#came.length
   }
@@ -30,7 +30,7 @@ export class Inbox {
     return new Promise((take, fail) => this.#readers.push({ take, fail }))
   }
 
-  /** Nothing more will come: whoever waits is told why. */
+  /** Rejects pending reads. */
   fail(why: Error): void {
     for (const reader of this.#readers.splice(0)) reader.fail(why)
   }

@@ -1,4 +1,4 @@
-// The body of a thread in tests: it keeps a journal in memory and gives others their part in it, as the main thread of a node does.
+// A test thread that serves an in-memory journal.
 import { JournalDesk } from '../../../node/threads/journal-desk.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { Runtime } from '../../../runtime/runtime.ts'
@@ -8,7 +8,7 @@ import type { Notes } from '../../../node/threads/orders.ts'
 import type { ThreadContracts } from '../../../node/threads/thread.ts'
 import type { ThreadInside } from '../../../runtime/threads.ts'
 
-/** Told `journal-new` it begins a journal; that is all it knows besides what a journal is asked. */
+/** Handles journal methods and `journal-new`, which creates a new journal. */
 export async function runThread(inside: ThreadInside, { clock, random }: ThreadContracts): Promise<void> {
   const { id, name } = inside.request
   const runtime = new Runtime({ name, clock, random, thread: id, supervision: new Tree() })

@@ -1,11 +1,11 @@
-// The tests of the lease word: a thread acts until the time that the main thread wrote, and finds that out by itself.
+// Tests that workers enforce the shared lease on their own.
 import { expect, test } from 'vitest'
 import { LeaseWord, leaseLookMs, obeyLease } from '../../../node/threads/lease-word.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { notQueued, Scheduler } from '../../../runtime/scheduler.ts'
 import type { Runnable } from '../../../runtime/scheduler.ts'
 
-test('nobody may act before the first word, and after the last', () => {
+test('the lease is invalid before it is granted and after it ends', () => {
   const word = new LeaseWord()
   expect(word.holds(0)).toBe(false)
   word.extend(100)
@@ -14,20 +14,20 @@ test('nobody may act before the first word, and after the last', () => {
   expect(word.holds(0)).toBe(false)
 })
 
-test('another thread reads the same words', () => {
+test('another thread sees the same lease', () => {
   const word = new LeaseWord()
   word.extend(5_000)
   expect(new LeaseWord(word.words).holds(4_000)).toBe(true)
 })
 
-test('times beyond what 32 bits hold are told apart by what lies between them', () => {
+test('handles 32-bit wraparound', () => {
   const word = new LeaseWord()
   const farMs = 2 ** 40
   word.extend(farMs + 10)
   expect([word.holds(farMs), word.holds(farMs + 11)]).toEqual([true, false])
 })
 
-test('a thread stops by itself when its time is over, and goes on within one look', async () => {
+test('a thread freezes on expiry and resumes within one poll of renewal', async () => {
   const clock = new ManualClock()
   const turns: number[] = []
   const scheduler = new Scheduler<Runnable>(clock, {

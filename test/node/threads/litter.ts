@@ -1,11 +1,11 @@
-// A thread that litters: makes far more garbage than its heap may hold, some of it old, and says when it is done.
+// A test thread that allocates more garbage than its heap limit, then reports completion.
 import { letter } from './courier.ts'
 import type { Clock } from '../../../runtime/clock.ts'
 import type { ThreadInside } from '../../../runtime/threads.ts'
 
 export async function runThread({ wire }: ThreadInside, { clock }: { readonly clock: Clock }): Promise<void> {
   for (let round = 0; round < 60; round++) {
-    // Objects that live as long as this are old when they die.
+    // Retain objects long enough to be promoted to old space.
     const kept: object[] = []
     for (let index = 0; index < 200_000; index++) kept.push({ index, round })
     await new Promise<void>((resolve) => clock.later(resolve))

@@ -9,7 +9,7 @@ import type { Exit, Fault, Ref } from 'troupe'
 import type { TestNode } from 'troupe/testing'
 import type { MoveStep } from '../../../node/threads/mover.ts'
 
-const load = [new URL('traveller.ts', import.meta.url).href]
+const load = [new URL('./traveller.ts', import.meta.url).href]
 
 type Victims = 'source' | 'target' | 'both'
 
@@ -22,7 +22,7 @@ interface Outcome {
   readonly move: Fault | 'moved'
 }
 
-/** What lives in a thread, by the one path: those that could act. */
+/** The runnable instances of the path on a thread. */
 function homesOf(node: TestNode, path: string): number[] {
   const alive = node.threads.alive.map((id) => [id, node.residents.get(id)?.station.runtime] as const)
   return [[0, node.runtime] as const, ...alive]
@@ -75,12 +75,12 @@ function survives(step: MoveStep, whom: Victims): boolean {
 
 describe.each(moveSteps.map((step) => [step] as const))('a thread dies at the step %s', (step) => {
   test.each(['source', 'target', 'both'] as const)(
-    'as the %s of a permanent root: it lives once, with its state or anew, and all else goes on',
+    'as the %s of a permanent root: exactly one instance survives, moved or respawned',
     async (whom) => {
       const { node, count, downs, replies } = await run(step, whom, 'permanent')
       expect(homesOf(node, 'a')).toHaveLength(1)
       expect(homesOf(node, 'a')).toEqual([node.fleet?.office.homes.get('a')?.thread])
-      // The source had sent all when it died: then the target takes it in or is too late, and either is right.
+      // The source died after sending, so both commit and abort are valid.
       if ((step === 'sent' || step === 'restored') && whom === 'source') expect([0, 3]).toContain(count)
       else expect(count).toBe(survives(step, whom) ? 3 : 0)
       expect(replies).toBeGreaterThan(0)
@@ -93,7 +93,7 @@ describe.each(moveSteps.map((step) => [step] as const))('a thread dies at the st
   )
 
   test.each(['source', 'target', 'both'] as const)(
-    'as the %s of a temporary root: it lives on, or its watcher hears once that it was lost',
+    'as the %s of a temporary root: it survives or its watcher is notified once',
     async (whom) => {
       const { node, downs } = await run(step, whom, 'temporary')
       const homes = homesOf(node, 'a')
@@ -124,7 +124,7 @@ test('a root whose thread is lost before its start has ended is not started agai
   await node[Symbol.asyncDispose]()
 })
 
-test('the next one of a name does not go in the place of the one that was to move', async () => {
+test('a move does not apply to a later root with the same name', async () => {
   await using node = await startTestNode({ threads: 1, load })
   const { office, resident } = node.fleet!
   const former = await node.spawn(narrow, { name: 'a', restart: 'temporary', place: { thread: 0 } })

@@ -4,7 +4,7 @@ import { startNode } from 'troupe'
 import { sink, source } from './flow.ts'
 import type { Fault } from 'troupe'
 
-const load = [new URL('flow.ts', import.meta.url).href]
+const load = [new URL('./flow.ts', import.meta.url).href]
 
 test('two senders in two threads tell 10,000 numbers each while their receiver moves 50 times between three threads', async () => {
   await using node = await startNode({ threads: 2, load })
@@ -21,7 +21,7 @@ test('two senders in two threads tell 10,000 numbers each while their receiver m
   })
 })
 
-test('a thread that leaves in the middle of it takes its roots along and brings them back; every ask has an end', async () => {
+test('roots respawn and every ask settles when a thread exits under load', async () => {
   await using node = await startNode({ threads: 2, load })
   const receiver = await node.spawn(sink, { name: 'receiver', restart: 'permanent', place: { thread: 1 } })
   const bystander = await node.spawn(sink, { name: 'bystander', place: { thread: 2 } })

@@ -1,4 +1,4 @@
-// Not evil: asks the package under its name whether it is the very instance that the thread runs, and says so.
+// A test thread that reports whether importing the package by name yields the running instance.
 import { Fault } from 'troupe'
 import { Fault as Own } from '../../../runtime/fault.ts'
 import { letter } from './courier.ts'

@@ -1,4 +1,4 @@
-// Tests of placement: kin share a thread, wishes are kept or refused, and what nobody asked for goes where there is room.
+// Tests automatic and explicit thread placement.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { place, readPlace } from '../../../node/threads/place.ts'
@@ -35,7 +35,7 @@ describe('auto', () => {
     expect(placed('auto', { threads: [thread(1, { status: 'dedicated' })] })).toBe(0)
   })
 
-  test('is where there are few roots and little to do, the first of equals', () => {
+  test('picks the least loaded thread, breaking ties by slot', () => {
     expect(placed('auto')).toBe(1)
     expect(placed('auto', { threads: [thread(1, { roots: 3 }), thread(2, { roots: 2 })] })).toBe(2)
     expect(placed('auto', { threads: [thread(1, { loadShare: 0.9 }), thread(2, { roots: 1 })] })).toBe(2)
@@ -65,15 +65,15 @@ describe('auto', () => {
     expect(roots).toEqual([25, 25, 25, 25])
   })
 
-  test('is with its kin, whatever the load', () => {
+  test('colocates nested roots regardless of load', () => {
     const kin = [{ path: 'bank/ada', slot: 2 }]
     expect(placed('auto', { kin, threads: [thread(1), thread(2, { roots: 99, status: 'lost' })] })).toBe(2)
     expect(placed('auto', { kin: [{ path: 'bank/ada', slot: 0 }] })).toBe(0)
   })
 })
 
-describe('a wish', () => {
-  test('is kept', () => {
+describe('an explicit request', () => {
+  test('is honoured', () => {
     expect(placed('main')).toBe(0)
     expect(placed({ thread: 0 })).toBe(0)
     expect(placed({ thread: 2 })).toBe(2)
@@ -86,7 +86,7 @@ describe('a wish', () => {
     expect(placed('dedicated', { threads: [] })).toBe(0)
   })
 
-  test('for what is not there is refused', () => {
+  test('for an unknown target is rejected', () => {
     expect(placed({ thread: 3 })).toBe('thread-unknown')
     expect(placed({ thread: 1 }, { threads: [] })).toBe('thread-unknown')
     expect(placed({ near: 'ada' })).toBe('actor-unknown')
@@ -99,7 +99,7 @@ describe('a wish', () => {
     expect(placed({ near: 'ada' }, { isHosted: false, nearSlot: 0 })).toBe(0)
   })
 
-  test('that parts kin is refused', () => {
+  test('that separates nested roots is rejected', () => {
     const kin = [{ path: 'bank/ada', slot: 2 }]
     expect(placed({ thread: 2 }, { kin })).toBe(2)
     for (const wish of ['main', 'dedicated', { thread: 1 }] as const)
@@ -108,7 +108,7 @@ describe('a wish', () => {
     expect(placed('auto', { kin, isHosted: false })).toBe('place-split')
   })
 
-  test('that is refused says how things stood', () => {
+  test('that is rejected explains why', () => {
     expect(place({ thread: 3 }, facts())).toMatchObject({
       message: 'Cannot place "bank" in thread 3: the node has 0 (main) and 1, 2',
     })
@@ -119,7 +119,7 @@ describe('a wish', () => {
   })
 })
 
-test('whatever the facts, a root is placed with all its kin, in a thread that is there and knows it, or a fault says why not', () => {
+test('always yields a fault or a valid thread shared with nested roots', () => {
   const status = fc.constantFrom('up', 'starting', 'lost', 'dedicated', 'quarantine')
   const threads = fc
     .array(fc.record({ status, roots: fc.nat(50), loadShare: fc.double({ min: 0, max: 1 }) }), {
@@ -155,7 +155,7 @@ test('whatever the facts, a root is placed with all its kin, in a thread that is
   )
 })
 
-test('the option is read, and what is no place is refused', () => {
+test('parses the option and rejects invalid values', () => {
   expect(
     [undefined, 'auto', 'main', 'dedicated', { thread: 2 }, { near: { path: 'a' } }].map(readPlace),
   ).toEqual(['auto', 'auto', 'main', 'dedicated', { thread: 2 }, { near: 'a' }])

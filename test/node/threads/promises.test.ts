@@ -1,11 +1,11 @@
-// The tests of the kernel's promises between two actors: in one thread, in two real ones, in two simulated ones, and while one moves.
+// Runs the actor guarantees contract on one thread and across real and simulated threads.
 import { describe } from 'vitest'
 import { startNode } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { promisesContract } from '../../contracts/promises.ts'
 import type { World } from '../../contracts/promises.ts'
 
-const load = [new URL('traveller.ts', import.meta.url).href]
+const load = [new URL('./traveller.ts', import.meta.url).href]
 
 describe('in one thread', () => {
   promisesContract(async (): Promise<World> => {

@@ -7,7 +7,7 @@ import { RealDesk } from '../verbs/threads/real-desk.ts'
 
 const hogs = fileURLToPath(new URL('../verbs/threads/hogs.ts', import.meta.url))
 
-test('a root that takes too much of its thread for too long is sent to a thread for such', async () => {
+test('moves a root with sustained high CPU use to the quarantine thread', async () => {
   const quarantine = { cpuShare: 0.3, forMs: 1_000 }
   await using desk = new RealDesk(await startNode({ threads: 2, load: [hogs], quarantine }))
   await desk.run('spawn hog h --place 1', 'spawn talker t --place 1')
@@ -23,7 +23,7 @@ test('a root that takes too much of its thread for too long is sent to a thread 
   })
 })
 
-test('a policy that cannot be followed is refused before anything starts', async () => {
+test('rejects an invalid policy before startup', async () => {
   for (const quarantine of [{ cpuShare: 2, forMs: 1_000 }, { cpuShare: 0.5, forMs: 1 }, 'yes'])
     await expect(startTestNode({ quarantine: quarantine as never })).rejects.toMatchObject({
       code: 'quarantine-invalid',

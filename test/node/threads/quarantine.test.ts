@@ -1,4 +1,4 @@
-// Tests of the quarantine policy: a hog is who takes much, for long, from others.
+// Tests the detection of CPU hogs.
 import { expect, test } from 'vitest'
 import { findHogs, readQuarantine } from '../../../node/threads/quarantine.ts'
 import type { HogFacts } from '../../../node/threads/quarantine.ts'
@@ -12,7 +12,7 @@ const root = (path: string, cpuShare: number, more: Partial<HogFacts> = {}): Hog
   ...more,
 })
 
-/** Looks each second. @returns whom each look found */
+/** Samples once per second and returns the hogs of each sample. */
 function looks(
   shares: readonly number[],
   more: Partial<HogFacts> = {},
@@ -26,7 +26,7 @@ function looks(
   })
 }
 
-test('who takes its share for the whole time is a hog, not before', () => {
+test('flags a root only after the full window', () => {
   expect(looks(Array.from({ length: 12 }, () => 0.9))).toEqual([
     ...Array.from({ length: 10 }, () => ''),
     'hog',
@@ -34,30 +34,30 @@ test('who takes its share for the whole time is a hog, not before', () => {
   ])
 })
 
-test('a look below the share begins the time anew', () => {
+test('a sample below the threshold resets the window', () => {
   expect(
     looks([...Array.from({ length: 9 }, () => 0.9), 0.4, ...Array.from({ length: 10 }, () => 0.5)]).join(''),
   ).toBe('')
 })
 
-test('who has its thread alone, or may not move, is no hog', () => {
+test('exempts pinned roots and roots alone on a thread', () => {
   const long = Array.from({ length: 20 }, () => 1)
   expect(looks(long, { slot: 2 }).join('')).toBe('')
   expect(looks(long, { moves: false }).join('')).toBe('')
 })
 
-test('who has gone is not remembered', () => {
+test('forgets removed roots', () => {
   const first = findHogs([root('a', 1), root('b', 0)], new Map(), { policy, nowMs: 0 })
   expect([...first.since]).toEqual([['a', 0]])
   expect([...findHogs([], first.since, { policy, nowMs: 1 }).since]).toEqual([])
 })
 
-test('why says how much and how long', () => {
+test('the explanation includes the share and duration', () => {
   const { hogs } = findHogs([root('a', 0.87), root('b', 0)], new Map([['a', 0]]), { policy, nowMs: 12_000 })
   expect(hogs).toEqual([{ path: 'a', why: 'it took 87 % of its thread for 12000 ms' }])
 })
 
-test('the option is read, and what is no policy is refused', () => {
+test('parses the option and rejects invalid values', () => {
   expect(readQuarantine(undefined)).toBeUndefined()
   expect(readQuarantine(policy)).toEqual(policy)
   for (const bad of [

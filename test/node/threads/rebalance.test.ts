@@ -1,4 +1,4 @@
-// Tests of the rebalance plan: it evens out or brings together, never makes things worse, and comes to an end.
+// Tests that plans improve balance or locality and converge.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { imbalance, planMoves } from '../../../node/threads/rebalance.ts'
@@ -42,7 +42,7 @@ function carriedOut(before: BalanceFacts, plan: readonly PlannedMove[]): Balance
 }
 
 describe('spread', () => {
-  test('takes from the busiest what brings it next to the idlest', () => {
+  test('moves load from the busiest to the idlest thread', () => {
     const roots = [root('a', 1, 0.6), root('b', 1, 0.35), root('c', 1, 0.05), root('d', 2, 0.2)]
     const plan = planMoves('spread', facts({ roots }))
     expect(shown(plan)).toEqual(['b 1→2'])
@@ -73,13 +73,13 @@ describe('spread', () => {
     }
   })
 
-  test('among equals takes the one without friends', () => {
+  test('prefers the root without local traffic', () => {
     const roots = [root('a', 1, 0.3), root('b', 1, 0.3), root('c', 1, 0.3)]
     const talk = [{ a: 'a', b: 'b', rate: 1_000 }]
     expect(shown(planMoves('spread', facts({ roots, talk })))).toEqual(['c 1→2'])
   })
 
-  test('plans so many moves and no more', () => {
+  test('respects the move limit', () => {
     const roots = Array.from({ length: 100 }, (_, i) => root(`r${i}`, 1, 0.02))
     expect(planMoves('spread', facts({ roots }))).toHaveLength(10)
     expect(planMoves('spread', facts({ roots }), { movesMax: 3 })).toHaveLength(3)
@@ -87,7 +87,7 @@ describe('spread', () => {
 })
 
 describe('rebalance', () => {
-  test('brings the heaviest talkers together first, as far as the threads stay balanced', () => {
+  test('colocates the busiest pairs first while preserving balance', () => {
     const roots = [root('a', 1, 0.1), root('b', 2, 0.1), root('c', 1, 0.1), root('d', 2, 0.1)]
     const talk = [
       { a: 'a', b: 'b', rate: 500 },
@@ -99,7 +99,7 @@ describe('rebalance', () => {
     expect(plan[0]?.why).toBe('it and "d" in thread 2 send each other 900 messages/s; 900 fewer cross in all')
   })
 
-  test('does not tear one apart from more than it joins', () => {
+  test('does not add more cross-thread traffic than it saves', () => {
     const roots = [root('a', 1, 0.01), root('b', 2, 0.01), root('c', 1, 0.01, { moves: false })]
     const talk = [
       { a: 'a', b: 'b', rate: 500 },
@@ -108,7 +108,7 @@ describe('rebalance', () => {
     expect(shown(planMoves('rebalance', facts({ roots, talk })))).toEqual(['b 2→1'])
   })
 
-  test('moves nobody for a few messages, and nobody where it would unbalance', () => {
+  test('skips moves that gain little or cause imbalance', () => {
     const light = [root('a', 1, 0.01), root('b', 2, 0.01)]
     expect(planMoves('rebalance', facts({ roots: light, talk: [{ a: 'a', b: 'b', rate: 19 }] }))).toEqual([])
     const heavy = [root('a', 1, 0.5), root('b', 2, 0.5)]
@@ -174,7 +174,7 @@ describe.each(['spread', 'rebalance'] as const)('any plan of %s', (goal: Goal) =
     )
   })
 
-  test('made again and again comes to an end, and is the same for the same facts', () => {
+  test('is deterministic and converges when repeated', () => {
     fc.assert(
       fc.property(anyFacts, (first) => {
         let now = first
@@ -188,7 +188,7 @@ describe.each(['spread', 'rebalance'] as const)('any plan of %s', (goal: Goal) =
     )
   })
 
-  test('is followed by none while those that moved recover and nothing else has changed', () => {
+  test('is followed by an empty plan during the cooldown', () => {
     fc.assert(
       fc.property(anyFacts, (before) => {
         const plan = planMoves(goal, before, { movesMax: 1_000 })

@@ -1,4 +1,4 @@
-// Tests of reliable messages, keys and durable timers between threads: they go along wherever their actors go.
+// Tests reliable messages, idempotency keys and durable timers across threads.
 import { beforeEach, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { listener, teller, tried } from '../../runtime/durable/bank.ts'
@@ -18,7 +18,7 @@ async function bank(node: TestNode) {
   return { ada, bob }
 }
 
-test('a letter crosses from one thread to another, and its receiver and sender may change places', async () => {
+test('delivers reliable messages while sender and receiver swap threads', async () => {
   await using node = await startTestNode({ threads: 2, load })
   const { ada, bob } = await bank(node)
   for (let round = 0; round < 6; round++) {
@@ -27,7 +27,7 @@ test('a letter crosses from one thread to another, and its receiver and sender m
       node.move(ada, { thread: (round + 2) % 3 }),
       node.move(bob, { thread: (round + 1) % 3 }),
     ])
-    // Whoever moves waits until what it has sent has arrived.
+    // A move waits for the root's sent messages to arrive.
     await node.advance(200)
     await moved
   }
@@ -38,7 +38,7 @@ test('a letter crosses from one thread to another, and its receiver and sender m
   expect(await node.runtime.host.durability?.journal.wakes(Infinity, 10)).toEqual([])
 })
 
-test('the letters of a sender whose thread dies go on from where they were', async () => {
+test('resumes delivery after the thread of the sender dies', async () => {
   await using node = await startTestNode({ threads: 2, load })
   const { ada, bob } = await bank(node)
   const ids = Array.from({ length: 200 }, (_, index) => `${index}`)
@@ -49,7 +49,7 @@ test('the letters of a sender whose thread dies go on from where they were', asy
   expect([...tried.values()].every((count) => count === 1)).toBe(true)
 })
 
-test('what a receiver that forgets has handled moves with it', async () => {
+test('deduplication state moves with a volatile receiver', async () => {
   await using node = await startTestNode({ threads: 2, load })
   const { ada } = await bank(node)
   const ear = await node.spawn(listener, { name: 'ear', place: { thread: 2 } })
@@ -63,7 +63,7 @@ test('what a receiver that forgets has handled moves with it', async () => {
   expect(await ear.ask('log')).toEqual(['a', 'b', 'c'])
 })
 
-test('a key is known wherever the actor is', async () => {
+test('idempotency keys survive moves', async () => {
   await using node = await startTestNode({ threads: 2, load })
   const { ada, bob } = await bank(node)
   const order = { to: bob, id: 'a', amount: 5 }
@@ -76,7 +76,7 @@ test('a key is known wherever the actor is', async () => {
   expect(await bob.ask('balance')).toBe(105)
 })
 
-test('a durable timer runs on where its actor goes', async () => {
+test('durable timers survive moves', async () => {
   await using node = await startTestNode({ threads: 2, load })
   const ref = await node.spawn(clockwork, { name: 'c', place: { thread: 1 } })
   await ref.ask('every', { ms: 1_000 })

@@ -1,4 +1,4 @@
-// A thread that rests: says that it is here, does nothing for a while, and says that it is still here.
+// A test thread that reports before and after an idle period.
 import { letter } from './courier.ts'
 import type { Clock } from '../../../runtime/clock.ts'
 import type { ThreadInside } from '../../../runtime/threads.ts'

@@ -1,4 +1,4 @@
-// Tests of the judgement of stalls: a blocked thread is found in time, and nobody is accused who is busy, new, idle or looked at late.
+// Tests that stalls are detected in time and without false positives.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { judgeStall, stallBegin, stallLimits } from '../../../node/threads/stall.ts'
@@ -6,7 +6,7 @@ import type { Sight, Stall, StallVerdict } from '../../../node/threads/stall.ts'
 
 const limits = stallLimits(1_000)
 
-/** A thread that is looked at, and that does what a test says between two looks. */
+/** A scripted thread under observation. */
 class Watched {
   atMs = 0
   idleMs = 0
@@ -27,7 +27,7 @@ class Watched {
     return verdict
   }
 
-  /** Looks until it is found stalled, without a sign of life. @returns after how many milliseconds */
+  /** Samples a blocked thread and returns the milliseconds until detection. */
   untilStalled(mostMs = 60_000): number {
     const startMs = this.atMs
     while (this.atMs - startMs < mostMs) if (this.look() === 'stalled') return this.atMs - startMs
@@ -42,14 +42,14 @@ function started(): Watched {
   return thread
 }
 
-test('a blocked thread is pinged, then found stalled after the limit and one look at most', () => {
+test('pings a blocked thread and detects the stall within one sample of the limit', () => {
   const thread = started()
   const verdicts = [1, 2, 3, 4].map(() => thread.look())
   expect(verdicts).toEqual(['well', 'ping', 'well', 'stalled'])
   expect(started().untilStalled()).toBe(1_000)
 })
 
-test('a busy thread that takes turns is well for ever, also where the count wraps', () => {
+test('a busy thread that takes turns stays healthy, even when the counter wraps', () => {
   const thread = started()
   thread.turns = 2 ** 31 - 3
   for (let i = 0; i < 100; i++) {
@@ -58,7 +58,7 @@ test('a busy thread that takes turns is well for ever, also where the count wrap
   }
 })
 
-test('an idle thread is well for ever', () => {
+test('an idle thread stays healthy', () => {
   const thread = started()
   for (let i = 0; i < 100; i++) {
     thread.idleMs += limits.lookMs
@@ -75,13 +75,13 @@ test('handlers just below the limit are no stall', () => {
   }
 })
 
-test('an answer to a ping is a sign of life', () => {
+test('a ping response counts as activity', () => {
   const thread = started()
   for (let i = 0; i < 50; i++) if (thread.look() === 'ping') thread.pongs++
   expect(thread.look()).not.toBe('stalled')
 })
 
-test('a thread that starts or loads modules has more time, but not all the time', () => {
+test('startup and module loading have a longer but finite timeout', () => {
   const thread = new Watched()
   thread.isLoading = true
   expect(thread.look()).toBe('loading')
@@ -92,7 +92,7 @@ test('a thread that starts or loads modules has more time, but not all the time'
   expect(loader.untilStalled()).toBe(limits.startMsMax - limits.lookMs)
 })
 
-test('who is looked at late is given time: the looker has waited for a processor, too', () => {
+test('discounts late samples', () => {
   const thread = started()
   for (let i = 0; i < 10; i++) expect(thread.look(60_000)).toBe('well')
   const busy = started()
@@ -101,7 +101,7 @@ test('who is looked at late is given time: the looker has waited for a processor
   expect(verdicts.at(-1)).toBe('stalled')
 })
 
-test('a thread that was pinged by a late looker has a look of time to answer', () => {
+test('allows one interval to answer a late ping', () => {
   const thread = new Watched()
   thread.isLoading = true
   thread.turns++
@@ -111,7 +111,7 @@ test('a thread that was pinged by a late looker has a look of time to answer', (
   expect([thread.look(), thread.look()]).toEqual(['ping', 'stalled'])
 })
 
-test('no thread is stalled that gave a sign of life within the limit, and each that gave none for longer is', () => {
+test('reports a stall exactly when inactivity exceeds the limit', () => {
   const step = fc.record({
     afterMs: fc.integer({ min: 0, max: 2_000 }),
     sign: fc.constantFrom('turn', 'idle', 'none'),

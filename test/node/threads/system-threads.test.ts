@@ -1,4 +1,4 @@
-// The tests of the system's threads: real workers, some of which do evil.
+// Tests real workers, including faulty ones.
 import { describe, expect, test } from 'vitest'
 import { SystemClock } from '../../../node/system-clock.ts'
 import { SystemThreads } from '../../../node/threads/system-threads.ts'
@@ -49,7 +49,7 @@ describe('a thread', () => {
     await thread.terminate()
   })
 
-  test('finds this very package under its name', async () => {
+  test('resolves the package name to the running instance', async () => {
     const { thread, inbox } = startIn(threadsOf('own-name.ts'), 1)
     expect((await inbox.next())[0]).toBe(1)
     await thread.terminate()
@@ -59,7 +59,7 @@ describe('a thread', () => {
     const { lost, reasons, thread } = startEvil('leave')
     expect(await lost).toMatchObject({
       code: 'thread-exited',
-      message: 'Cannot go on with thread 1: it exited with code 3',
+      message: 'Cannot continue thread 1: it exited with code 3',
       details: { thread: 1, exitCode: 3 },
     })
     await thread.terminate()
@@ -77,7 +77,7 @@ describe('a thread', () => {
     async (name) => {
       expect(await startEvil(name).lost).toMatchObject({
         code: 'thread-memory-full',
-        message: 'Cannot go on with thread 1: its heap outgrew the 24 MiB it may have',
+        message: 'Cannot continue thread 1: its heap exceeded the limit of 24 MiB',
         details: { heapMiBMax: 24 },
       })
     },
@@ -97,7 +97,7 @@ describe('a thread', () => {
   ])('that fails by "%s" is lost with the cause and its place', async (name, message, place) => {
     const why = await startEvil(name).lost
     expect(why.code).toBe('thread-crashed')
-    expect(why.message).toBe(`Cannot go on with thread 1: it threw ${message}`)
+    expect(why.message).toBe(`Cannot continue thread 1: it threw ${message}`)
     expect(why.details?.['stack']).toEqual(
       place === undefined ? [] : expect.arrayContaining([expect.stringContaining(place)]),
     )

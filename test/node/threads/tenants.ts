@@ -1,4 +1,4 @@
-// Tenants: definitions that all threads of a test's node have loaded.
+// Actor definitions that tests load on all threads.
 import { defineActor, Fault } from 'troupe'
 import type { Exit, Ref } from 'troupe'
 
@@ -14,15 +14,15 @@ function held(name: string): Promise<void> {
   return door(name).promise
 }
 
-/** Lets go who holds. */
+/** Releases the blocked handlers. */
 export function letGo(name: string): void {
   door(name).resolve()
 }
 
-/** Lives with a tenant. */
+/** A child actor. */
 export const lodger = defineActor('lodger', { on: { ping: () => 'pong' } })
 
-/** Keeps what it is told, and says so. */
+/** Stores and returns received values. */
 export const tenant = defineActor('tenant', {
   state: () => ({ notes: [] as unknown[] }),
   on: {
@@ -33,7 +33,7 @@ export const tenant = defineActor('tenant', {
     tellOn(_self, { to, count }: { to: Ref; count: number }) {
       for (let number = 0; number < count; number++) to.tell('note', number)
     },
-    /** Tells now, and again after a while, wherever it lives then. */
+    /** Sends now and again after a delay. */
     tellTwice(self, { to, afterMs }: { to: Ref; afterMs: number }) {
       to.tell('note', 'first')
       self.after(afterMs, 'tellLast', to)
@@ -41,7 +41,7 @@ export const tenant = defineActor('tenant', {
     tellLast(_self, to: Ref) {
       to.tell('note', 'last')
     },
-    /** Tells one more, answers, and ends. */
+    /** Sends one more message, replies and stops. */
     leave(self, to: Ref) {
       to.tell('note', 'farewell')
       self.stop()
@@ -53,7 +53,7 @@ export const tenant = defineActor('tenant', {
     watch(self, other: Ref) {
       self.watch(other)
     },
-    /** Does not come to rest before the test lets go. */
+    /** Blocks until the test releases it. */
     async hold(_self, until: string) {
       await held(until)
     },
@@ -63,16 +63,16 @@ export const tenant = defineActor('tenant', {
   },
 })
 
-/** Stays where it is. */
+/** Cannot move. */
 export const settler = defineActor('settler', { moves: false, on: { ping: () => 'pong' } })
 
-/** Has what is no data. */
+/** Has unserializable state. */
 export const keeper = defineActor('keeper', {
   state: () => ({ open: () => 'door' }),
   on: { ping: () => 'pong' },
 })
 
-/** Has what throws when it is looked at. */
+/** Has state that throws when read. */
 export const trapper = defineActor('trapper', {
   state: () => ({
     get trap(): string {
@@ -90,7 +90,7 @@ export const stillborn = defineActor('stillborn', {
   on: {},
 })
 
-/** What the next starts of a fickle one are: it starts when there is nothing left. */
+/** Queued start failures; starts succeed once it is empty. */
 export const moods: string[] = []
 
 export const fickle = defineActor('fickle', {
@@ -101,19 +101,19 @@ export const fickle = defineActor('fickle', {
   on: { ping: () => 'pong' },
 })
 
-/** The same, and it is in its thread before its start has failed. */
+/** Likewise, but fails after placement. */
 export const hesitant = defineActor('hesitant', {
   async started() {
     await Promise.resolve()
     const mood = moods.shift()
-    // As an ask does whose answer was to come from another thread.
+    // Mimics an ask to a lost thread.
     if (mood === 'thread-lost') throw new Fault(mood, 'Cannot ask: thread 9 was lost', { hint: 'Ask again.' })
     if (mood !== undefined) throw new Error(mood)
   },
   on: { ping: () => 'pong' },
 })
 
-/** Stops, and fails, before anybody knows that it is there. */
+/** Stops and fails before its placement is reported. */
 export const quitter = defineActor('quitter', {
   started(self) {
     const mood = moods.shift()

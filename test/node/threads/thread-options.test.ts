@@ -1,4 +1,4 @@
-// What a node takes for the options of its threads, and what it refuses before it starts one.
+// Tests the validation of thread options.
 import { expect, test } from 'vitest'
 import { checkThreadOptions, threadCount } from '../../../node/threads/thread-options.ts'
 import { startNode } from '../../../node/start-node.ts'

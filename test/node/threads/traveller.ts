@@ -1,4 +1,4 @@
-// A traveller: an actor with a little of everything that has to come along when it moves.
+// Actors that exercise every feature that a move must preserve.
 import { defineActor, Fault } from 'troupe'
 import type { Exit, Ref, Self } from 'troupe'
 
@@ -13,7 +13,7 @@ interface State {
   readonly heard: Heard[]
 }
 
-/** Lives below one, and moves along. */
+/** A child that moves with its parent. */
 export const kid = defineActor('kid', {
   state: () => ({ count: 0 }),
   on: {
@@ -32,13 +32,13 @@ const handlers = {
     self.state.count += by
     self.unstash()
   },
-  /** Answers once the count is as high. */
+  /** Replies once the count is reached. */
   reached(self: Self<State>, count: number): number | undefined {
     if (self.state.count >= count) return self.state.count
     self.stash()
     return undefined
   },
-  /** Answers once it has heard of as many ends. */
+  /** Replies once it has observed that many exits. */
   heardOf(self: Self<State>, ends: number): Heard[] | undefined {
     if (self.state.heard.length >= ends) return [...self.state.heard]
     self.stash()
@@ -106,7 +106,7 @@ const handlers = {
   async askBack(self: Self<State>, ref: Ref): Promise<unknown> {
     return await ref.ask('askOf', [self.ref, 'count'], { timeoutMs: 1_000 })
   },
-  /** Tells another each number up to one. */
+  /** Sends consecutive numbers up to a limit. */
   tellAll(_self: Self<State>, [ref, upTo]: readonly [Ref, number]) {
     for (let number = 1; number <= upTo; number++) ref.tell('note', number)
   },
@@ -131,12 +131,12 @@ export const narrow = defineActor('narrow', {
     put(self, number: number) {
       self.state.seen.push(number)
     },
-    /** Is busy until somebody opens. */
+    /** Blocks until the gate opens. */
     async block(_self, gate: Ref) {
       await gate.ask('aside', 'blocked')
     },
     seen: (self) => [...self.state.seen],
-    /** The same, for whoever has to wait for room. */
+    /** Likewise, for backpressure tests. */
     report(self, to: Ref) {
       to.tell('note', [...self.state.seen])
     },

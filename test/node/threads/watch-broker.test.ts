@@ -1,4 +1,4 @@
-// Tests of the watch broker: each watcher hears once of an end, whoever moves or is lost.
+// Tests that the broker notifies each watcher once.
 import { describe, expect, test } from 'vitest'
 import { WatchBroker } from '../../../node/threads/watch-broker.ts'
 import { NEVER_EXISTED, STOPPED } from '../../../runtime/exit.ts'
@@ -18,7 +18,7 @@ function make(): { broker: WatchBroker; observed: string[]; told: unknown[][] } 
   return { broker, observed, told }
 }
 
-test('all who watch hear once, in the order in which they began, and the end is looked for once', () => {
+test('subscribes once and notifies each watcher once, in order', () => {
   const { broker, observed, told } = make()
   for (const watcher of [ada, program, bob, ada, program]) broker.watch('target', watcher)
   expect([observed, broker.count]).toEqual([['target'], 3])
@@ -28,7 +28,7 @@ test('all who watch hear once, in the order in which they began, and the end is 
   expect(broker.count).toBe(0)
 })
 
-test('who watches again after an end hears of the next one', () => {
+test('a new watch after an exit observes the next incarnation', () => {
   const { broker, observed, told } = make()
   broker.watch('target', ada)
   broker.ended('target', STOPPED)
@@ -38,7 +38,7 @@ test('who watches again after an end hears of the next one', () => {
   expect(told.map(([, , cause]) => cause)).toEqual(['stopped', NEVER_EXISTED.cause])
 })
 
-test('one who has ended already is told of while the watch begins', () => {
+test('reports an already ended actor during the watch call', () => {
   const told: unknown[] = []
   const broker: WatchBroker = new WatchBroker({
     observe: (path) => broker.ended(path, NEVER_EXISTED),
@@ -48,7 +48,7 @@ test('one who has ended already is told of while the watch begins', () => {
   expect([told, broker.count]).toEqual([[ada], 0])
 })
 
-test('functions of one thread, and of two with the same number, are different watchers', () => {
+test('identifies callbacks by both thread and id', () => {
   const { broker, told } = make()
   for (const watcher of [
     { thread: 1, id: 1 },
@@ -64,7 +64,7 @@ test('functions of one thread, and of two with the same number, are different wa
   ])
 })
 
-test('who takes a watch back hears nothing, and others do', () => {
+test('unwatch affects only that watcher', () => {
   const { broker, told } = make()
   broker.watch('target', ada)
   broker.watch('target', bob)
@@ -75,7 +75,7 @@ test('who takes a watch back hears nothing, and others do', () => {
   expect(told).toEqual([[bob, 'target', 'stopped']])
 })
 
-test('who watches the next one of a name hears nothing of the former one, and how that ended if there is no next one', () => {
+test('a watch on a later claim gets the earlier exit only if there is no successor', () => {
   const observed: unknown[] = []
   const told: unknown[] = []
   const broker = new WatchBroker({
@@ -91,7 +91,7 @@ test('who watches the next one of a name hears nothing of the former one, and ho
   expect(told).toEqual([ada, bob, ada])
 })
 
-test('who means the one that has ended hears, and so does who means one before it', () => {
+test('notifies watchers of the same or an earlier claim', () => {
   const { broker, told } = make()
   broker.watch('target', ada)
   broker.watch('target', bob, 2)
@@ -100,8 +100,8 @@ test('who means the one that has ended hears, and so does who means one before i
   expect(told.map(([watcher]) => watcher)).toEqual([ada, bob, program])
 })
 
-describe('what is forgotten', () => {
-  test('of a thread is what its functions watched, and not what its actors did', () => {
+describe('cleanup', () => {
+  test('of a thread removes its callback watches but not its actor watches', () => {
     const { broker, told } = make()
     broker.watch('one', program)
     broker.watch('two', program)
@@ -113,7 +113,7 @@ describe('what is forgotten', () => {
     expect(told).toEqual([[ada, 'two', 'stopped']])
   })
 
-  test('of actors that are no more is what they watched, and nothing else', () => {
+  test('of ended actors removes only their watches', () => {
     const { broker, told } = make()
     for (const watcher of [ada, bob, program]) broker.watch('target', watcher)
     broker.forgetActors((path) => path === 'ada')
@@ -122,7 +122,7 @@ describe('what is forgotten', () => {
   })
 })
 
-test('it knows who is watched', () => {
+test('lists the watched paths', () => {
   const { broker } = make()
   for (const path of ['a', 'a/b', 'c']) broker.watch(path, ada)
   broker.unwatch('c', ada)

@@ -1,4 +1,4 @@
-// Tests of waiting within time: what comes in time is had, and what does not is not waited for.
+// Tests promise timeouts.
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { Runtime } from '../../../runtime/runtime.ts'
@@ -13,14 +13,14 @@ function make(): { clock: ManualClock; host: Host } {
   return { clock, host }
 }
 
-test('what comes in time is had, be it a fault', async () => {
+test('passes through a timely result or fault', async () => {
   const { host } = make()
   expect(await within(host, 100, Promise.resolve(1))).toBe(1)
   const broken = new Error('broken')
   await expect(within(host, 100, Promise.reject(broken))).rejects.toBe(broken)
 })
 
-test('what does not come in time is a fault of unknown outcome, and what comes later is nobody’s', async () => {
+test('times out with an unknown outcome and ignores a late result', async () => {
   const { clock, host } = make()
   const { promise, reject } = Promise.withResolvers<never>()
   const waited = within(host, 100, promise).catch((fault: unknown) => fault)

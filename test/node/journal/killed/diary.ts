@@ -1,4 +1,4 @@
-// A diary: a durable actor that notes the next number, so that a hole or a repetition shows.
+// A durable actor that persists consecutive numbers, exposing gaps and duplicates.
 import { defineActor } from 'troupe'
 
 export const diary = defineActor('diary', {

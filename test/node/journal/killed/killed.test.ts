@@ -1,4 +1,4 @@
-// Kills: a node that is killed with SIGKILL under load has what it had acknowledged, each time.
+// Tests that acknowledged writes survive SIGKILL under load.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -31,7 +31,7 @@ test.each([0, 2])(
   },
 )
 
-test('a loss would be seen', () => {
+test('the checker detects a loss', () => {
   const before: Round = { recovered: [], safe: [3] }
   expect(lossesBetween(before, { recovered: [{ last: 2, flaws: 0 }], safe: [] })).toHaveLength(1)
   expect(lossesBetween(before, { recovered: [{ last: 3, flaws: 1 }], safe: [] })).toHaveLength(1)

@@ -1,10 +1,10 @@
-// Killing: a process that writes to a journal is killed at a moment of chance, again and again, and each time what it had said is there.
+// Repeatedly kills a writer process at random points and checks its acknowledged writes.
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import type { Random } from '../../../../runtime/random.ts'
 
-/** What one process has recovered, and the last number of each diary that it said was safe. */
+/** The numbers that one process recovered and acknowledged. */
 export interface Round {
   readonly recovered: readonly { readonly last: number; readonly flaws: number }[]
   readonly safe: readonly number[]
@@ -44,7 +44,7 @@ export async function killedRound(options: KillingOptions): Promise<Round> {
   return { recovered, safe }
 }
 
-/** Where a round has not found what the one before had said: one line each. */
+/** Lists acknowledged writes that the next round did not recover. */
 export function lossesBetween(before: Round, after: Round): string[] {
   return before.safe.flatMap((number, i) => {
     const found = after.recovered[i] ?? { last: 0, flaws: 0 }

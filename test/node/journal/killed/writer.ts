@@ -1,4 +1,4 @@
-// A process that writes diaries until it is killed: it tells what it has recovered, then each number once that is safe.
+// A process that prints its recovered state, then each durable write, until it is killed.
 import { startNode } from 'troupe'
 import type { diary } from './diary.ts'
 

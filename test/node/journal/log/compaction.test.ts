@@ -1,4 +1,4 @@
-// Tests of compaction: what is kept keeps its place, what nobody needs is gone, and a crash or a failure at any point loses nothing.
+// Tests log compaction, including crashes and failures at every step.
 import { expect, test } from 'vitest'
 import { CrashDisk } from '../../../../scenarios/testing/crash-disk.ts'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
@@ -21,7 +21,7 @@ async function filled(disk: CrashDisk, count: number = 60): Promise<Log> {
   return log
 }
 
-test('what is kept is the same as before at the same positions, in fewer files', async () => {
+test('preserves retained records and positions in fewer files', async () => {
   const disk = new CrashDisk()
   const log = await filled(disk)
   const before = await readAll(log)
@@ -44,7 +44,7 @@ test('what is kept is the same as before at the same positions, in fewer files',
   expect(again.log.tip).toBe(61)
 })
 
-test('a log from which all is dropped goes on at the same position', async () => {
+test('preserves the tip when all records are dropped', async () => {
   const disk = new CrashDisk()
   const log = await filled(disk)
   await log.compact(() => false, {})
@@ -113,7 +113,7 @@ test('a segment that is damaged is left as it is', async () => {
   expect(again.findings.holes.length).toBe(1)
 })
 
-test('it ends at once when it is told to, and when the log is closed', async () => {
+test('stops on cancellation and on close', async () => {
   const disk = new CrashDisk()
   const log = await filled(disk)
   const before = await readAll(log)
@@ -138,7 +138,7 @@ test('progress ends with all bytes of the closed segments', async () => {
   expect(seen.at(-1)).toEqual([all, all])
 })
 
-test('a crash at any operation of a compaction loses nothing that is kept, and what is appended meanwhile is safe', async () => {
+test('a crash at any step preserves retained records and concurrent appends', async () => {
   const random = seededRandom('compaction')
   let states = 0
   for (let at = 0; ; at++) {
@@ -165,7 +165,7 @@ test('a crash at any operation of a compaction loses nothing that is kept, and w
   expect(states).toBeGreaterThan(100)
 }, 60_000)
 
-/** All that is needed is there once, in order, and no file more than the log consists of. */
+/** Checks that required records appear once, in order, with no stray files. */
 async function check(disk: CrashDisk, needed: readonly number[]): Promise<void> {
   const { replayed, log } = await openLog(disk, { segmentBytes })
   expect(log.findings.holes).toEqual([])

@@ -1,4 +1,4 @@
-// Tests of the log after a fall of the machine: whatever may be found on the disk, what was acknowledged is there, in order, and nothing else.
+// Tests that every disk state after a machine crash preserves acknowledged records in order.
 import { expect, test } from 'vitest'
 import { CrashDisk } from '../../../../scenarios/testing/crash-disk.ts'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
@@ -7,15 +7,15 @@ import { keep, named, openLog, outcome, readAll, record } from './log-rig.ts'
 import type { DiskMishap } from '../../../../scenarios/testing/disk-gate.ts'
 import type { Random } from '../../../../runtime/random.ts'
 
-/** What was tried and what was said to be safe, in order. */
+/** Attempted and acknowledged appends, in order. */
 interface History {
   readonly attempted: string[]
   readonly acknowledged: string[]
-  /** Refused with the word that nothing was kept. */
+  /** Rejected with a known outcome. */
   readonly refused: string[]
 }
 
-/** Small segments, so that some begin. */
+/** Small segments force rotation. */
 const segmentBytes = 1_500
 
 test('at every operation of a busy log, each state that a crash can leave holds what was acknowledged', async () => {
@@ -45,7 +45,7 @@ test.each(['full', 'other'] as const)(
   60_000,
 )
 
-test('a fall while the log opens after a fall changes nothing', async () => {
+test('a second crash during recovery changes nothing', async () => {
   let states = 0
   for (let fall = 30; fall < 70; fall++) {
     const random = seededRandom(fall)
@@ -60,7 +60,7 @@ test('a fall while the log opens after a fall changes nothing', async () => {
   expect(states).toBeGreaterThan(1_000)
 }, 60_000)
 
-test('what a log finds of a process that has died is safe once it is open', async () => {
+test('opening syncs the records left by a crashed process', async () => {
   let unsafe = 0
   for (let death = 10; death < 80; death++) {
     const disk = new CrashDisk({ clock: new ManualClock() })
@@ -96,8 +96,8 @@ async function fallWhileOpening(disk: CrashDisk, history: History, random: Rando
 type Hook = (operation: { readonly op: string; readonly index: number }) => DiskMishap | undefined
 
 /**
- * Does some work again and again, each time with a crash one operation later.
- * @param mishaps what else befalls it
+ * Repeats a workload, crashing one operation later each time.
+ * @param mishaps additional injected faults
  */
 async function crashEverywhere(
   seed: string,
@@ -123,7 +123,7 @@ async function crashEverywhere(
   }
 }
 
-/** Three actors append in groups, as far as they come. */
+/** Three actors append in groups until the crash. */
 async function work(
   disk: CrashDisk,
   history: History,
@@ -147,7 +147,7 @@ async function work(
     }
     await log.close()
   } catch {
-    // The machine has fallen while the log was opened or closed.
+    // The crash occurred during open or close.
   }
 }
 

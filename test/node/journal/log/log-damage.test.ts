@@ -1,4 +1,4 @@
-// Tests of a damaged log: every bit, every length, files that are missing, swapped, doubled or of somebody else. What is good is read, what is not is named.
+// Tests logs with flipped bits, truncation, and missing, swapped, duplicated or foreign files.
 import { describe, expect, test } from 'vitest'
 import { crc32 } from 'node:zlib'
 import { CrashDisk } from '../../../../scenarios/testing/crash-disk.ts'
@@ -75,7 +75,7 @@ test('a log that is cut at any byte gives all whole groups before it, and the re
   }
 }, 60_000)
 
-test('a bit that is turned over anywhere costs the group it is in, and nothing else', async () => {
+test('a flipped bit loses only its group', async () => {
   const disk = await tenRecords()
   const bits = disk.contents(file(1)).length * 8
   for (let bit = 0; bit < bits; bit++) {
@@ -110,7 +110,7 @@ test('a hole of zeros costs the groups that it touches', async () => {
   }
 })
 
-test('two groups that are swapped or doubled are holes: each says where it belongs', async () => {
+test('detects swapped or duplicated groups as holes', async () => {
   const disk = await tenRecords()
   const bytes = disk.contents(file(1))
   const group = (at: number): Uint8Array => bytes.slice(64 + at * groupBytes, 64 + (at + 1) * groupBytes)
@@ -128,7 +128,7 @@ test('two groups that are swapped or doubled are holes: each says where it belon
   expect(await survey(disk)).toMatchObject({ found: ten, holes: [], tornBytes: groupBytes })
 })
 
-test('a group inside of a record is not taken for one when the group around it is damaged', async () => {
+test('ignores a frame embedded in the body of a damaged frame', async () => {
   const disk = await tenRecords()
   const inner = disk.contents(file(1)).slice(64)
   const other = new CrashDisk()
@@ -168,7 +168,7 @@ describe('segments', () => {
     expect(holes.at(-1)).toMatchObject({ fromPosition: 5, toPosition: 7 })
   })
 
-  test.each([0, 1, 63])('a last segment of %i bytes was never begun', async (length) => {
+  test.each([0, 1, 63])('a last segment of %i bytes is uninitialized', async (length) => {
     const disk = await fiveSegments()
     disk.cut(file(5), length)
     expect(await survey(disk)).toEqual({ found: ten.slice(0, 8), holes: [], tornBytes: length })
@@ -211,7 +211,7 @@ describe('segments', () => {
     expect(holes.at(-1)).toMatchObject({ fromPosition: 5, toPosition: 7 })
   })
 
-  test('a segment of an older copy with other positions gives none twice', async () => {
+  test('a segment from an older copy never duplicates positions', async () => {
     const disk = await fiveSegments()
     const older = new CrashDisk()
     const { log } = await openLog(older, { segmentBytes: 400 })
@@ -226,7 +226,7 @@ describe('segments', () => {
     expect((await readAll(again.log)).map(named)).toEqual(again.replayed.map(named))
   })
 
-  test('what stands behind the end of a closed segment was refused, and is not read', async () => {
+  test('ignores bytes after the recorded end of a closed segment', async () => {
     const disk = await fiveSegments()
     const bytes = disk.contents(file(2))
     const longer = new Uint8Array(bytes.length * 2)
@@ -236,7 +236,7 @@ describe('segments', () => {
     expect(await survey(disk)).toEqual({ found: ten, holes: [], tornBytes: 0 })
   })
 
-  test('a log that ends before what somebody knows of it goes on behind that, and the rest is a hole', async () => {
+  test('a log shorter than the checkpoint reports a hole and continues after it', async () => {
     const disk = await fiveSegments()
     await disk.remove(file(5))
     const { log } = await openLog(disk, { after: 10 })
@@ -244,7 +244,7 @@ describe('segments', () => {
     expect(await keep(log, record('a', 11))).toBe(11)
   })
 
-  test('a hole that reading meets is named and passed over', async () => {
+  test('reads report and skip holes', async () => {
     const disk = await fiveSegments()
     const { log } = await openLog(disk, { after: 10 })
     disk.flip(file(2), (64 + 50) * 8)
@@ -254,7 +254,7 @@ describe('segments', () => {
   })
 })
 
-describe('whose log it is', () => {
+describe('identity', () => {
   const identityFile = `${folder}/identity.json`
   const said = (value: unknown): Buffer => Buffer.from(JSON.stringify(value))
 

@@ -1,10 +1,10 @@
-// Tests of the log on a disk that fails: short writes, a full disk, a sync that does not, and no way to go on.
+// Tests the log with short writes, a full disk, failed syncs and failed rotation.
 import { expect, test } from 'vitest'
 import { CrashDisk } from '../../../../scenarios/testing/crash-disk.ts'
 import { folder, keep, keepEach, named, openLog, outcome, readAll, record } from './log-rig.ts'
 import type { DiskMishap, DiskOperation } from '../../../../scenarios/testing/disk-gate.ts'
 
-test('a write that ends short is gone on with', async () => {
+test('continues after a short write', async () => {
   const disk = new CrashDisk()
   const { log } = await openLog(disk)
   disk.hook = ({ op }) => (op === 'write' ? { short: 7 } : undefined)
@@ -14,7 +14,7 @@ test('a write that ends short is gone on with', async () => {
     expect((await openLog(state)).replayed.map(named)).toEqual(['a/1', 'a/2'])
 })
 
-test('on a full disk nothing of the group is kept, nor of what waits, and the next one is tried again', async () => {
+test('a full disk rejects the group and queued appends, but later appends are attempted', async () => {
   const disk = new CrashDisk()
   const { log } = await openLog(disk)
   await keep(log, record('a', 1))
@@ -37,7 +37,7 @@ test('on a full disk nothing of the group is kept, nor of what waits, and the ne
   expect((await openLog(disk.clone())).replayed.map(named)).toEqual(['a/1', 'a/2'])
 })
 
-test('after a sync that failed nothing of the group can come back: the file is left, and the log goes on in a new one', async () => {
+test('a failed sync rotates the segment so that the group cannot reappear', async () => {
   const disk = new CrashDisk()
   const { log } = await openLog(disk)
   await keep(log, record('a', 1))
@@ -112,7 +112,7 @@ test('a disk that is full when a segment begins keeps the old one closed and tri
   }
 })
 
-test('what one who is told throws does not keep the others from hearing', async () => {
+test('a throwing callback does not block the others', async () => {
   const { SystemClock } = await import('../../../../node/system-clock.ts')
   const thrown: unknown[] = []
   const real = new SystemClock()
@@ -139,7 +139,7 @@ test('what one who is told throws does not keep the others from hearing', async 
   expect(thrown.map(String)).toEqual(['Error: listener', 'Error: first', 'Error: listener'])
 })
 
-test('a disk that fails while the log opens is the fault of the opening, and nothing stays open', async () => {
+test('a disk failure during open is reported and leaks no handles', async () => {
   const disk = new CrashDisk()
   const { log } = await openLog(disk)
   await keep(log, record('a', 1))
@@ -150,8 +150,8 @@ test('a disk that fails while the log opens is the fault of the opening, and not
   expect(disk.count('open') - disk.count('close')).toBe(left)
 })
 
-/** The first operation of a kind meets with it. */
-test('a segment that cannot be closed when it is full is left all the same, and nobody is refused', async () => {
+/** Injects a fault into the first operation of a kind. */
+test('rotation succeeds even if the full segment cannot be closed', async () => {
   const disk = new CrashDisk()
   const { log } = await openLog(disk, { segmentBytes: 1_000 })
   disk.hook = once('close', { fail: 'other' })

@@ -1,4 +1,4 @@
-// A log rig: opens logs on a disk in memory, appends records whose bodies say what they are, and reads all of them back.
+// Helpers that open in-memory logs, append self-describing records and read them back.
 import { SystemClock } from '../../../../node/system-clock.ts'
 import { Log } from '../../../../node/journal/log/log.ts'
 import type { Append } from '../../../../runtime/journal.ts'
@@ -44,7 +44,7 @@ export function record(
   return { id, seq, epoch: 1, kind: 'commit', atMs: 1000 + seq, tags: [], body, ...fields }
 }
 
-/** Resolves when it is safe. @throws what it is refused with */
+/** Resolves when durable; rejects with the append's fault. */
 export function keep(log: Log, append: Append): Promise<number> {
   return new Promise((resolve, reject) => {
     const position = log.append(append, (fault) => {
@@ -54,7 +54,7 @@ export function keep(log: Log, append: Append): Promise<number> {
   })
 }
 
-/** The fault that it is refused with; undefined if it is safe. */
+/** The append's fault, or undefined once durable. */
 export async function outcome(log: Log, append: Append): Promise<Fault | undefined> {
   return new Promise((resolve) => void log.append(append, resolve))
 }

@@ -1,4 +1,4 @@
-// Tests of the log: what was appended is safe when that is said, comes back as it was, in its order, and limits are kept.
+// Tests the log's durability, ordering and limits.
 import { expect, test } from 'vitest'
 import { CrashDisk } from '../../../../scenarios/testing/crash-disk.ts'
 import {
@@ -53,7 +53,7 @@ test('a body may be changed as soon as append has returned', async () => {
   expect(textOf((await readAll(log))[0]!)).toBe('before')
 })
 
-test('all that is appended in one turn is made safe by one sync', async () => {
+test('appends in one turn share one sync', async () => {
   const disk = new CrashDisk()
   const { log } = await openLog(disk)
   await keep(log, record('a', 1))
@@ -63,7 +63,7 @@ test('all that is appended in one turn is made safe by one sync', async () => {
   expect(log.tip).toBe(502)
 })
 
-test('what is appended during a write is the next group', async () => {
+test('appends during a write form the next group', async () => {
   const disk = new CrashDisk()
   const { log } = await openLog(disk)
   const groups: [number, number][] = []
@@ -89,7 +89,7 @@ test('what is appended during a write is the next group', async () => {
   ])
 })
 
-test('done comes never within append, in the order of the calls, after onSafe, also of those that are refused', async () => {
+test('done runs asynchronously, in call order and after onDurable, including rejections', async () => {
   const { log } = await openLog(new CrashDisk())
   const heard: string[] = []
   log.onSafe = (from, to) => heard.push(`safe ${from}-${to}`)
@@ -162,7 +162,7 @@ test('more waiting bytes than the limit are refused as journal-busy, and nothing
   expect(await keep(log, record('a', 5))).toBe(5)
 })
 
-test('reading goes on from anywhere and is given no more than asked for', async () => {
+test('reads from any position up to the requested count', async () => {
   const disk = new CrashDisk()
   const { log } = await openLog(disk, { segmentBytes: 5_000 })
   for (let group = 0; group < 40; group++)
@@ -188,7 +188,7 @@ test('reading goes on from anywhere and is given no more than asked for', async 
   }
 })
 
-test('what is not safe is not read', async () => {
+test('reads only durable records', async () => {
   const disk = new CrashDisk()
   const { log } = await openLog(disk)
   await keep(log, record('a', 1))
@@ -205,7 +205,7 @@ test('what is not safe is not read', async () => {
   expect((await readAll(log)).map(named)).toEqual(['a/1', 'a/2'])
 })
 
-test('only records behind a position are replayed, and old segments are not read for it', async () => {
+test('replays only records after a position and skips older segments', async () => {
   const disk = new CrashDisk()
   const { log } = await openLog(disk, { segmentBytes: 2_000 })
   await keepEach(
@@ -240,7 +240,7 @@ test('progress ends with all bytes', async () => {
   expect(seen.map(([done]) => done)).toEqual(seen.map(([done]) => done).toSorted((one, other) => one - other))
 })
 
-test('closing lets what waits become safe, and takes nothing more', async () => {
+test('close flushes pending appends and rejects new ones', async () => {
   const disk = new CrashDisk()
   const { log } = await openLog(disk)
   const waiting = keep(log, record('a', 1))

@@ -1,4 +1,4 @@
-// Evil: wants to end the process with a core dump.
+// Faulty worker: calls process.abort.
 export async function runThread(): Promise<void> {
   process.abort()
 }

@@ -1,4 +1,4 @@
-// Evil: takes memory in pieces of many megabytes.
+// Faulty worker: leaks multi-megabyte allocations.
 export async function runThread(): Promise<void> {
   const piece = Array.from({ length: 10_000_000 }, () => 0)
   const hoard: number[][] = []

@@ -1,4 +1,4 @@
-// Evil: leaves the process, as it thinks.
+// Faulty worker: calls process.exit.
 export async function runThread(): Promise<void> {
   process.exit(3)
 }

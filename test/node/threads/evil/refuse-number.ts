@@ -1,4 +1,4 @@
-// Evil: lets a promise fail with what is no error.
+// Faulty worker: rejects a promise with a non-error value.
 export async function runThread(): Promise<void> {
   void Promise.reject(5 as unknown as Error)
 }

@@ -1,4 +1,4 @@
-// Evil: lets a promise fail that nobody awaits.
+// Faulty worker: causes an unhandled rejection.
 export async function runThread(): Promise<void> {
   void Promise.reject(new TypeError('nobody awaits this'))
 }

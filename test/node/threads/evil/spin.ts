@@ -1,4 +1,4 @@
-// Evil: tells the main thread that it is here, and spins for ever.
+// Faulty worker: reports ready, then loops forever.
 import { letter } from '../courier.ts'
 import type { ThreadInside } from '../../../../runtime/threads.ts'
 

@@ -1,4 +1,4 @@
-// Evil: fails while it is loaded.
+// Faulty worker: throws while loading.
 throw new SyntaxError('this file cannot be loaded')
 
 export async function runThread(): Promise<void> {}

@@ -1,4 +1,4 @@
-// Evil: tells the main thread that it is here, and waits for ever for what nobody notifies.
+// Faulty worker: reports ready, then blocks forever.
 import { letter } from '../courier.ts'
 import type { ThreadInside } from '../../../../runtime/threads.ts'
 
