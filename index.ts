@@ -1,4 +1,4 @@
-// The front door: what a program that uses Troupe imports.
+// The public API of Troupe.
 export { defineActor } from './runtime/definition.ts'
 export { Fault } from './runtime/fault.ts'
 export { Node } from './node/node.ts'

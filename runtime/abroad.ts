@@ -1,8 +1,8 @@
-// Abroad: starts roots on other nodes for the actors of this runtime. A contract; a runtime of a node alone has none.
+// Interface for spawning children on other nodes. Only clustered nodes have one.
 import type { ClusterPlace } from './actor.ts'
 import type { ChildOptions, DirectiveRule } from './supervision.ts'
 
-/** A root that belongs to an actor elsewhere, as data. */
+/** Serializable description of a root owned by an actor on another node. */
 export interface FarChild {
   readonly path: string
   readonly definition: string
@@ -14,8 +14,8 @@ export interface FarChild {
 
 export interface Abroad {
   /**
-   * Starts it, and waits until its start has ended. One that was started before for the same owner is ended first.
-   * @param owner path of the actor here with which it ends
+   * Starts the child and waits for its start. A previous instance with the same owner is terminated first.
+   * @param owner path of the local actor whose termination also terminates the child
    * @throws {Fault} those of `node.spawn`
    */
   start(child: FarChild, owner: string): Promise<void>

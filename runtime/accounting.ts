@@ -1,9 +1,9 @@
-// Accounting: every message that was accepted is handled, waiting, set aside, in hand or dead, and the sums reconcile.
+// Message accounting: every accepted message is handled, queued, stashed, in progress or a dead letter.
 import { busy } from './cell-flags.ts'
 import type { Cell, Host } from './cell.ts'
 import type { DeadReason } from './dead-letters.ts'
 
-/** The books of one actor; `accepted` must be the sum of the others. */
+/** One actor's message counters; `accepted` must equal the sum of the others. */
 export interface Account {
   readonly accepted: number
   readonly handled: number
@@ -16,7 +16,7 @@ export interface Account {
   readonly refused: number
 }
 
-/** The books of a runtime, and the actors whose sums do not reconcile. */
+/** A runtime's message counters, with any discrepancies. */
 export interface Audit extends Account {
   readonly actors: number
   readonly deadLetters: Readonly<Record<string, number>>
@@ -24,7 +24,7 @@ export interface Audit extends Account {
   readonly differences: readonly string[]
 }
 
-/** The books of one cell. Each figure is counted where it happens or looked up where it lies, none is derived from the others. */
+/** Reads a cell's counters. None is derived from the others, so their sum is a real check. */
 export function accountOf(cell: Cell): Account {
   const rare = cell.rareIfAny
   const isInHand = cell.host.current?.to === cell || ((cell.flags & busy) !== 0 && cell.current !== undefined)
@@ -39,7 +39,7 @@ export function accountOf(cell: Cell): Account {
   }
 }
 
-/** How the messages of one actor went, over all its lives, and those of its children that have gone. */
+/** Message outcomes across all incarnations of an actor, including its terminated children. */
 export interface Tally {
   /** Handled, and not answered with a fault. */
   readonly good: number
@@ -47,7 +47,7 @@ export interface Tally {
   readonly failed: number
 }
 
-/** Why messages die without anybody having failed: their receiver has ended as it was to, or their sender waits no more. */
+/** Dead-letter reasons that are not failures: a normal stop, or a sender that stopped waiting. */
 const harmless: ReadonlySet<DeadReason> = new Set(['actor-stopped', 'message-unwanted'])
 
 export function tallyOf({ handled, rareIfAny: rare }: Cell): Tally {
@@ -59,14 +59,14 @@ export function tallyOf({ handled, rareIfAny: rare }: Cell): Tally {
   return { good: handled - faults + goodBelow, failed }
 }
 
-/** Keeps what a child had counted that goes: sums over a tree never fall. */
+/** Adds a terminated child's tally to its parent, so subtree totals never decrease. */
 export function addBelow({ rare }: Cell, child: Cell): void {
   const { good, failed } = tallyOf(child)
   rare.goodBelow += good
   rare.failedBelow += failed
 }
 
-/** Adds up a whole runtime. Costs a walk over all its actors. */
+/** Reconciles a runtime's counters in O(actors). */
 export function audit(host: Host, cells: Iterable<Cell>): Audit {
   const { totals, deadLetters } = host
   const sums = {

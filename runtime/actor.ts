@@ -1,20 +1,20 @@
-// An actor as its author and its callers see it: the definition, `self` and the ref, and the types that tie them together.
+// Public actor types: definitions, `self` and refs.
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { CatchUp } from './commit.ts'
 import type { Exit } from './exit.ts'
 import type { ChildOptions, SupervisionSpec } from './supervision.ts'
 import type { NodeKind } from './transport.ts'
 
-/** What an actor answers to: a message's name to a function from its payload to its reply. */
+/** Maps each message name to a function from its payload to its reply. */
 export type Protocol = Record<string, (...payload: never[]) => unknown>
 
-/** The protocol of a ref that was found by its path: any name, any payload, checked when it is handled. */
+/** The protocol of an untyped ref. Message names are checked at delivery. */
 export type AnyProtocol = Record<string, (payload?: unknown) => unknown>
 
 /** A table of message handlers; `self` comes first, then one payload or none. */
 export type Handlers<S, E = unknown> = Record<string, (self: Self<S, E>, payload: never) => unknown>
 
-/** What can happen to an actor: by name, how that changes its state, in place or by the new state that is returned. */
+/** Event reducers by name. Each mutates the state or returns a new one. */
 export type Events<S, E> = { [K in keyof E]: (state: S, payload: E[K]) => unknown }
 
 type EventPayload<P> = unknown extends P ? [payload?: undefined] : [payload: P]
@@ -31,48 +31,51 @@ export interface OldEvent {
   readonly version: number
 }
 
-/** What a durable actor has been given back before its life begins. */
+/** The result of a durable actor's recovery. */
 export interface Recovered {
-  /** Number of the last record of its journal; 0 in its first life. */
+  /** Sequence number of the last journal record; 0 if there is none. */
   readonly seq: number
 }
 
-/** When a durable actor's state is written down whole, so that its next life need not begin with the first event. */
+/** Snapshot policy. Snapshots bound the number of events replayed during recovery. */
 export interface SnapshotOptions {
-  /** After so many records, 1 to 1,000,000; default 1,000. */
+  /** Records between snapshots, 1 to 1,000,000; default 1,000. */
   readonly every?: number
-  /** Deletes events that two snapshots make unnecessary. Default false: projections may want them. */
+  /** Deletes events covered by two snapshots. Default false, because projections may need them. */
   readonly deletesEvents?: boolean
 }
 
-/** The protocol that a handler table is: the handlers without `self`, their replies awaited. */
+/** Infers a protocol from a handler table by removing `self` and awaiting the replies. */
 export type ProtocolOf<H> = {
   [K in keyof H]: H[K] extends (self: never, ...payload: infer P) => infer R
     ? (...payload: P) => Awaited<R>
     : never
 }
 
-/** Milliseconds until an ask or an offer gives up; 1 to 2,147,483,647, default 5,000. */
+/** Timeout of an ask or offer: 1 to 2,147,483,647 ms, default 5,000. */
 export interface DeadlineOptions {
   readonly timeoutMs?: number
 }
 
-/** How long an ask waits, and whether it may be sent again. */
+/** Timeout and idempotency options of an ask. */
 export interface AskOptions extends DeadlineOptions {
   /**
-   * Asks a durable actor so that the same message can be sent again: what it has handled under a key it does not handle again, the reply is
-   * that of the first time. 1 to 128 printable ASCII characters; an actor remembers its last 1,000 keys.
+   * Makes an ask to a durable actor safe to retry: a repeated key returns the first reply without running the
+   * handler. 1 to 128 printable ASCII characters; an actor retains its last 1,000 keys.
    */
   readonly idempotencyKey?: string
 }
 
-/** How a message travels to an actor in another thread. */
+/** Delivery options of a tell. */
 export interface TellOptions {
-  /** Buffers in the payload that are moved instead of copied; the sender cannot read them any more. Here they are handed over as they are. */
+  /**
+   * Payload buffers to transfer to another thread instead of copying; the sender loses access. Ignored for local
+   * delivery.
+   */
   readonly transfer?: readonly ArrayBuffer[]
   /**
-   * Only in a handler or a hook of a durable actor: the message is written with what the handler persists, leaves once that is safe, and is
-   * sent again until its receiver has handled it. It takes effect once, in order from this sender.
+   * Commits the message with the handler's writes, sends it once durable, and retries until it is handled. It takes
+   * effect once, in order per sender. Allowed only in a durable actor's handler or hook.
    */
   readonly reliable?: boolean
 }
@@ -84,35 +87,38 @@ type WithOptions<P extends unknown[], O> = P extends []
   : [...P, options?: O]
 
 /**
- * A typed handle on an actor's path. It stays valid whatever happens to the actor: restarts, moves, or a successor of the same name.
- * Refs are equal when their paths are; they may travel in payloads and state.
+ * A typed handle on an actor's path. It remains valid across restarts, moves and respawns under the same name. Refs
+ * are equal when their paths are, and can be stored in payloads and state.
  */
 export interface Ref<P extends Protocol = AnyProtocol> {
   /**
-   * For the compiler alone, no ref has it. It tells refs of other protocols apart, which methods do not; a ref of any protocol can be
-   * given for all of them, and all for it.
+   * Phantom field that distinguishes protocols at compile time, which the methods alone cannot. An untyped ref is
+   * assignable to and from every typed ref.
    */
   // oxlint-disable-next-line no-explicit-any
   readonly [understands]?: string extends keyof P ? any : P
 
-  /** The actor's name, such as `bank/ada`; says nothing of where it lives. */
+  /** The actor's location-independent name, such as `bank/ada`. */
   readonly path: string
 
   /**
-   * Hands a message over and returns at once. At most once, in order from this sender; what cannot be delivered becomes a dead letter
-   * with a reason. Never waits and never throws for the receiver's sake. With `reliable: true` it is written down and sent until it has
-   * arrived.
-   * @throws {Fault} `sender-volatile` `handler-over` `outbox-full` `payload-unencodable` `payload-too-large` of reliable ones
+   * Sends a message without waiting: at most once, in order per sender. An undeliverable message becomes a dead
+   * letter; the receiver's state never causes a throw. With `reliable: true` it is persisted and retried until
+   * acknowledged.
+   * @throws {Fault} `sender-volatile` `handler-over` `outbox-full` `payload-unencodable` `payload-too-large` of
+   * reliable ones
    */
   tell<K extends keyof P & string>(name: K, ...rest: WithOptions<Parameters<P[K]>, TellOptions>): void
 
   /**
-   * Sends a message and waits for its reply. Ends exactly once: with the reply, with a fault, or at its deadline.
+   * Sends a message and waits for the reply. Settles exactly once: with the reply, a fault or a timeout.
    * @throws {Fault} `ask-expired` no reply in time; the outcome is unknown
    * @throws {Fault} `ask-cycle` the asked actor waits, directly or through others, for this one
-   * @throws {Fault} `handler-failed` the handler threw something that is not a Fault; a Fault arrives as it was thrown
-   * @throws {Fault} `actor-unknown` `actor-stopped` `actor-killed` `message-unknown` `mailbox-full` `message-dropped` not handled
-   * @throws {Fault} `key-invalid` `actor-volatile` `reply-lost` of those with an idempotencyKey
+   * @throws {Fault} `handler-failed` the handler threw something that is not a Fault; a Fault arrives as it was
+   * thrown
+   * @throws {Fault} `actor-unknown` `actor-stopped` `actor-killed` `message-unknown` `mailbox-full`
+   * `message-dropped` not handled
+   * @throws {Fault} `key-invalid` `actor-volatile` `reply-lost` with an idempotencyKey
    */
   ask<K extends keyof P & string>(
     name: K,
@@ -120,38 +126,41 @@ export interface Ref<P extends Protocol = AnyProtocol> {
   ): Promise<ReturnType<P[K]>>
 
   /**
-   * Waits until the mailbox has room, then tells; callers are served in order.
-   * @throws {Fault} `offer-expired` no room in time; nothing was sent
-   * @throws {Fault} `offers-full` too many callers wait already
-   * @throws {Fault} `actor-unknown` `actor-stopped` `actor-killed` there is nobody to wait for
+   * Sends with backpressure: waits for mailbox capacity, serving callers in order.
+   * @throws {Fault} `offer-expired` timed out; nothing was sent
+   * @throws {Fault} `offers-full` too many pending offers
+   * @throws {Fault} `actor-unknown` `actor-stopped` `actor-killed` the receiver is not running
    */
   offer<K extends keyof P & string>(
     name: K,
     ...rest: WithOptions<Parameters<P[K]>, DeadlineOptions>
   ): Promise<void>
 
-  /** Calls `observer` exactly once when the actor has ended, with how; at once if it lives no more. Returns the way to stop watching. */
+  /**
+   * Calls `observer` once with the actor's exit, even if it has already terminated. Returns an unsubscribe
+   * function.
+   */
   watch(observer: (exit: Exit) => void): () => void
 
-  /** Asks the actor to end kindly: after the mail it has, children first. A permanent child is started again by its supervisor. */
+  /** Stops the actor gracefully, after its queued messages and its children. A permanent child is then restarted. */
   stop(): void
 
-  /** Ends the actor after the code that runs now; its mail stays for its successor or becomes dead letters. */
+  /** Kills the actor once the running code returns. Queued messages go to its next incarnation or to dead letters. */
   kill(): void
 
   equals(other: Ref): boolean
   toString(): string
 }
 
-/** How to spawn: a name alone, or a name and what the supervisor should know. */
+/** A new actor's name and supervision options. */
 export interface SpawnOptions extends ChildOptions {
   /** One path segment for a child, a path for a root; without it a name such as `counter$7` is given. */
   readonly name?: string | undefined
 }
 
 /**
- * On which node of the cluster a new root goes to live: `anywhere` where most room is · `node` the one of that name · `kind` `label` one that
- * is of it, or has it · `near` the one on which another actor lives now.
+ * Placement of a new root: `anywhere` picks the node with the most spare capacity; `node`, `kind` and `label`
+ * select by that attribute; `near` picks another actor's current node.
  */
 export type ClusterPlace =
   | 'anywhere'
@@ -163,21 +172,24 @@ export type ClusterPlace =
 /** How to start a child, and where. */
 export interface StartOptions extends SpawnOptions {
   /**
-   * On which node; left out, the child lives with its parent. One with a place is a root there: its name is a whole path, free in the cluster,
-   * and it is watched, restarted and stopped as any child, also when its node is lost; see docs/supervision.md.
+   * Defaults to the parent's location. A placed child is a root on the chosen node, so its name is a full path,
+   * unique in the cluster. It is supervised like any child, including on node loss; see docs/supervision.md.
    */
   readonly place?: ClusterPlace | undefined
 }
 
-/** When a timer's message is sent, and under which key it can be replaced or cancelled. */
+/** Options of `self.after` and `self.every`. */
 export interface TimerOptions {
   /** Default: the message's name. A timer started under a key in use replaces the old one. */
   readonly key?: string
-  /** In a durable actor: the timer is written with what the handler persists, is due by the wall clock, and outlives the process. */
+  /**
+   * Commits the timer with the handler's writes. It uses wall time and survives process restarts. Durable actors
+   * only.
+   */
   readonly durable?: boolean
   /**
-   * What becomes of the beats of a durable timer that nobody was awake for: `skip` none is made up for, `once` one for all of them, `each`
-   * every one, the last 1,000 at most. Default `once`.
+   * Policy for firings missed while the actor was inactive: `skip` them, fire `once` (default), or fire `each` of
+   * the last 1,000.
    */
   readonly catchUp?: CatchUp
 }
@@ -190,7 +202,7 @@ export interface Log {
   error(message: string, details?: unknown): void
 }
 
-/** What an actor knows and can do; the first argument of each handler and hook. Good only for the life it was given to. */
+/** The actor context, passed first to every handler and hook. Valid for one incarnation. */
 export interface Self<S = unknown, E = unknown> {
   /** The actor's own data; change it in place or assign a new value. */
   state: S
@@ -200,12 +212,13 @@ export interface Self<S = unknown, E = unknown> {
 
   /** Milliseconds since 1970 by the node's clock. */
   now(): number
-  /** A number from 0 up to 1, from the node's source of chance. */
+  /** A number in [0, 1) from the node's random source. */
   random(): number
 
   /**
-   * Starts a child, which lives, moves and ends with this actor.
-   * @throws {Fault} `name-invalid` `name-taken` `supervision-invalid` `actors-full` `tree-too-deep` `actor-stopped` `start-failed`
+   * Spawns a child that moves and terminates with this actor.
+   * @throws {Fault} `name-invalid` `name-taken` `supervision-invalid` `actors-full` `tree-too-deep` `actor-stopped`
+   * `start-failed`
    */
   spawn<A extends unknown[], C, H, B>(
     definition: Definition<A, C, H, B>,
@@ -213,7 +226,7 @@ export interface Self<S = unknown, E = unknown> {
     ...args: A
   ): Ref<DefinitionProtocol<H, B>>
   /**
-   * The same, and waits until the child's `started` hook has ended. With a `place` the child lives on another node.
+   * Like `spawn`, but waits for the child's `started` hook. `place` can select another node.
    * @throws {Fault} `start-failed` and those of `spawn`; with a place those of `node.spawn`
    */
   start<A extends unknown[], C, H, B>(
@@ -221,49 +234,53 @@ export interface Self<S = unknown, E = unknown> {
     options?: string | StartOptions,
     ...args: A
   ): Promise<Ref<DefinitionProtocol<H, B>>>
-  /** The children alive now, in the order of their start. */
+  /** The live children, in start order. */
   readonly children: readonly Ref[]
 
   /**
-   * Sends this actor a message after `delayMs`; with `durable: true` at that time, also if the process has ended meanwhile.
-   * @throws {Fault} `timer-invalid` `timers-full` `message-unknown` `payload-unencodable` `actor-volatile` `handler-over`
+   * Sends this actor a message after `delayMs`. With `durable: true` the timer survives process restarts.
+   * @throws {Fault} `timer-invalid` `timers-full` `message-unknown` `payload-unencodable` `actor-volatile`
+   * `handler-over`
    */
   after(delayMs: number, name: string, payload?: unknown, options?: TimerOptions): void
-  /** Sends it again and again; a beat that finds the last one still unhandled is skipped and counted. */
+  /** Sends a message periodically. A firing is skipped and counted while the previous one is unhandled. */
   every(periodMs: number, name: string, payload?: unknown, options?: TimerOptions): void
-  /** Stops a timer; its message is not handled even if it waits in the mailbox already. Says whether there was one. */
+  /** Cancels a timer, including an already queued message. Returns whether the timer existed. */
   cancel(key: string): boolean
 
-  /** From now on `down` is called once when that actor ends, also if it has ended long ago. */
+  /** Calls the `down` hook once when the actor terminates, or if it already has. */
   watch(ref: Ref): void
   /** Stops watching; no `down` comes after this returns. */
   unwatch(ref: Ref): void
 
-  /** Answers to another handler table of the definition from the next message on; without a name to `on`. */
+  /** Switches the handler table for subsequent messages. Defaults to `on`. */
   become(behaviour?: string): void
   readonly behaviour: string
 
-  /** Puts the message in hand aside. @throws {Fault} `stash-full` `stash-misused` */
+  /**
+   * Defers the current message until `unstash`.
+   * @throws {Fault} `stash-full` `stash-misused`
+   */
   stash(): void
-  /** Puts all that was set aside back to the front of the mailbox, in order. */
+  /** Moves all stashed messages to the front of the mailbox, in order. */
   unstash(): void
 
-  /** Ends this actor after its mail; with a child's ref, ends that child for good. */
+  /** Stops this actor after its queued messages, or permanently stops the given child. */
   stop(child?: Ref): void
 
   /**
-   * Writes an event to the journal, and applies it to the state. Resolves once it is safe on the disk and applied; in the order of the
-   * calls. The handler is not over before that, awaited or not: nobody sees its reply, and no other message is handled.
-   * @throws {Fault} `event-unknown` `actor-volatile` `payload-unencodable` `record-too-large` `journal-full` `journal-busy` nothing was
-   *   written; the state is as it was
-   * @throws {Fault} `journal-failed` `journal-fenced` whether it was written is unknown: the actor begins a new life from its journal
+   * Appends an event and applies it to the state. Resolves in call order, once durable and applied. The handler's
+   * reply and the next message wait for this even if it is not awaited.
+   * @throws {Fault} `event-unknown` `actor-volatile` `payload-unencodable` `record-too-large` `journal-full`
+   * `journal-busy` nothing was written; the state is unchanged
+   * @throws {Fault} `journal-failed` `journal-fenced` the outcome is unknown; the actor restarts from its journal
    */
   persist<K extends keyof E & string>(name: K, ...payload: EventPayload<E[K]>): Promise<void>
-  /** The same for several events, 1 to 10,000: all of them become safe, or none. */
+  /** Persists 1 to 10,000 events atomically. */
   persistAll(events: readonly EventOf<E>[]): Promise<void>
-  /** Writes the state as it is now, in an actor with `durable: 'state'`. Resolves once it is safe; its faults are those of `persist`. */
+  /** Saves the state of a `durable: 'state'` actor. Resolves once durable; throws the same faults as `persist`. */
   save(): Promise<void>
-  /** Deletes what the journal has of this actor: after the next restart it knows nothing. Its state stays as it is until then. */
+  /** Deletes this actor's journal records. The in-memory state is unchanged until the next restart. */
   forget(): Promise<void>
 }
 
@@ -271,69 +288,71 @@ export interface Self<S = unknown, E = unknown> {
 export type Overflow = 'reject' | 'drop-newest' | 'drop-oldest'
 
 export interface MailboxOptions {
-  /** Messages that may wait, 1 to 1,000,000; default 100,000. */
+  /** Mailbox capacity, 1 to 1,000,000; default 100,000. */
   readonly messagesMax?: number
-  /** `reject` and `drop-newest` refuse the new one (an ask is told `mailbox-full` or `message-dropped`), `drop-oldest` the first in line. */
+  /**
+   * `reject` (`mailbox-full`) and `drop-newest` (`message-dropped`) discard the new message; `drop-oldest` evicts
+   * the head.
+   */
   readonly overflow?: Overflow
 }
 
 /** Everything `defineActor` takes besides the name. */
 export interface ActorSpec<A extends unknown[], S, H, B, E = unknown> {
-  /** Makes the state of each new life from the arguments of the spawn. */
+  /** Creates each incarnation's initial state from the spawn arguments. */
   state?(...args: A): S
-  /** Makes the actor durable: what happens to it is written down by `self.persist`, and its state is made of that again in each life. */
+  /** Makes the actor event-sourced: `self.persist` appends events, and recovery replays them. */
   readonly events?: Events<S, E>
   readonly on: H
   /** Further handler tables, for `self.become(name)`. */
   readonly behaviours?: B
-  /** Runs before the first message of each life. */
+  /** Runs before each incarnation's first message. */
   started?(self: Self<S, E>): void | Promise<void>
-  /** Runs before `started` in each life of a durable actor, once its state is made again. */
+  /** Runs after a durable actor's recovery and before `started`. */
   recovered?(self: Self<S, E>, recovered: Recovered): void | Promise<void>
-  /** Runs last in each life that does not end by a kill. */
+  /** Runs at the end of each incarnation, unless it is killed. */
   stopping?(self: Self<S, E>, exit: Exit): void | Promise<void>
-  /** Hears that a watched actor has ended. */
+  /** Runs when a watched actor terminates. */
   down?(self: Self<S, E>, ref: Ref, exit: Exit): void | Promise<void>
-  /** `state` makes the actor durable without events: the last state that `self.save` has written is what it begins with. */
+  /** `state` makes the actor durable without events: it recovers the last state written by `self.save`. */
   readonly durable?: 'state'
   /**
-   * Where a record has to be before it is acknowledged: `mirrored`, the default, on the disks of the node's mirrors as well, where it has any;
-   * `local` on its own node's alone. A local root waits for its node when that is lost. Entities, which have no node of their own, are mirrored.
+   * Where a record must be durable before it is acknowledged: on this node and its mirrors, if any (`mirrored`, the
+   * default), or on this node only (`local`). A local root does not fail over; it waits for its node. Entities are
+   * always mirrored.
    */
   readonly durability?: 'local' | 'mirrored'
-  /** The versions of the events' payloads, whole numbers from 1; 1 where an event is not named. */
+  /** Payload version of each event: a positive integer, default 1. */
   readonly eventVersions?: { readonly [K in keyof NoInfer<E>]?: number }
-  /** Makes of an event of an older version, or of a name that is gone, one of today; undefined leaves it out. */
+  /** Converts an old or removed event to a current one. Return undefined to skip it. */
   upcast?(
     event: OldEvent,
   ): { readonly name: keyof NoInfer<E> & string; readonly payload?: unknown } | undefined
-  /** By what projections find this actor's events. */
+  /** Tags that projections can filter on. */
   readonly tags?: readonly string[] | ((event: string, payload: unknown) => readonly string[])
   readonly snapshots?: SnapshotOptions
   /** The version of the state's shape; a whole number from 1. */
   readonly version?: number
   /**
-   * Makes a state of this version from that of an older one, when an actor moves to where newer code is loaded, or begins with a state that
-   * older code has written. Without it such an actor cannot move there. What it throws gives up the move; the actor goes on where it is.
+   * Converts older state after a move to newer code or during recovery. Required for such a move. Throwing aborts
+   * the move, and the actor continues at the source.
    */
   upgrade?(state: unknown, fromVersion: number): S
-  /**
-   * The way back: makes of a state of this version, a copy of the actor's, one that an older version knows, when an actor moves to where that is
-   * loaded. Without it such an actor stays. What it throws gives up the move.
-   */
+  /** Converts a copy of the state for a move to older code. Required for such a move. Throwing aborts the move. */
   downgrade?(state: NoInfer<S>, toVersion: number): unknown
   readonly mailbox?: MailboxOptions
   /** Schemas for payloads that come from outside the node. */
   readonly accepts?: { readonly [K in keyof NoInfer<H>]?: StandardSchemaV1 }
-  /** How often a message that fails is handled before it is quarantined, 1 to 100; default 1, which keeps "at most once". */
+  /** Attempts before a failing message is quarantined, 1 to 100. The default of 1 preserves at-most-once handling. */
   readonly triesMax?: number
-  /** How this actor looks after its children. */
+  /** How this actor supervises its children. */
   readonly supervision?: Partial<SupervisionSpec>
-  /** How this actor wants to be looked after, unless the spawn says otherwise. */
+  /** How this actor is supervised; spawn options override it. */
   readonly child?: ChildOptions
   /**
-   * Default true: between threads, and between initial and trusted nodes. `anywhere` also to and from nodes of other kinds, whose owners can read
-   * its state, change it, and say of a message that comes after it whose it is. False pins the actor to where it was spawned.
+   * `true` (default) allows moves between threads and between initial and trusted nodes. `anywhere` also allows
+   * other node kinds, whose owners can read and alter the state and forge the sender of forwarded messages. `false`
+   * pins the actor.
    */
   readonly moves?: boolean | 'anywhere'
 }
@@ -350,7 +369,7 @@ export type DefinitionProtocol<H, B> = string extends keyof B
   ? ProtocolOf<H>
   : ProtocolOf<H> & Omit<ProtocolOf<Merged<B>>, keyof H>
 
-/** What `defineActor` returns: a name, a version and the code; never a running thing. */
+/** The result of `defineActor`: named, versioned code from which actors are spawned. */
 export interface Definition<A extends unknown[] = never, S = unknown, H = unknown, B = unknown> {
   readonly name: string
   readonly version: number

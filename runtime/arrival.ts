@@ -1,4 +1,4 @@
-// An arrival: a restored subtree that does not act yet. It begins to, or is taken away as if it had never been here.
+// A restored, paused subtree on the target of a move. It is either activated or disposed.
 import { away, closed, down, ended } from './cell-flags.ts'
 import { countCell } from './departure.ts'
 import { takeRecordsOver } from './durable/recovery.ts'
@@ -8,7 +8,7 @@ import type { Captured } from './captured.ts'
 import type { Cell } from './cell.ts'
 import type { Tick } from './tick.ts'
 
-/** A timer and when it is due, from the activation on. */
+/** A timer and its delay from activation. */
 export interface ArrivingTick {
   readonly tick: Tick
   readonly remainingMs: number
@@ -21,32 +21,35 @@ export class Arrival {
   readonly #ticks: readonly ArrivingTick[]
   #isOver = false
 
-  /** @param cells in the order of what was captured */
+  /** @param cells in capture order */
   constructor(captured: Captured, cells: readonly Cell[], ticks: readonly ArrivingTick[]) {
     this.captured = captured
     this.#cells = cells
     this.#ticks = ticks
-    // Whoever restores has a root.
+    // A capture always contains its root.
     this.root = cells[0] as Cell
   }
 
-  /** They lie here for longer than this turn, and live elsewhere as long as nobody has decided: whoever looks for them has to look there. */
+  /** Hides the cells from local routing while the move is uncommitted. */
   hide(): void {
     for (const cell of this.#cells) cell.flags |= away
   }
 
-  /** Whoever looks for them finds them from now on; what comes for them waits until they are activated. */
+  /** Makes the cells routable. Messages queue until activation. */
   show(): void {
     if (this.#isOver) return
     for (const cell of this.#cells) cell.flags &= ~away
   }
 
-  /** Whether some of them have journals, which are another node's until `takeRecordsOver`. */
+  /** Whether any cell has a journal; the source node owns those until `claimJournals`. */
   get isDurable(): boolean {
     return this.captured.cells.some(({ durable }) => durable !== undefined)
   }
 
-  /** Makes their records their own here. @throws {Fault} those of `takeRecordsOver`: they cannot go on as they are */
+  /**
+   * Takes ownership of the journals.
+   * @throws {Fault} those of `claimJournal`; the captured state is then unusable
+   */
   async takeRecordsOver(): Promise<void> {
     await Promise.all(
       this.#cells.map(async (cell, index) => {
@@ -56,7 +59,7 @@ export class Arrival {
     )
   }
 
-  /** They live here now: timers run, mail is handled. */
+  /** Resumes timers and message processing. */
   activate(): void {
     this.show()
     if (this.#end()) return
@@ -68,7 +71,7 @@ export class Arrival {
     unpause(this.#cells)
   }
 
-  /** They live on where they came from. Who was killed here meanwhile is gone already. */
+  /** Removes the subtree after an aborted move, unless it was already killed. */
   dispose(): void {
     const { root } = this
     if (this.#end() || (root.flags & ended) !== 0) return
@@ -93,7 +96,7 @@ export class Arrival {
   }
 }
 
-/** Nothing of a restored cell is to be found any more. */
+/** Unregisters a restored cell without notifying watchers. */
 export function takeAway(cell: Cell): void {
   if (cell.hasName) cell.host.registry.delete(cell.path)
   countCell(cell, -1)

@@ -1,13 +1,16 @@
-// A call chain: the asks that led to an ask; who would wait for itself along it is told at once.
+// Detects deadlocks in chains of asks.
 import { busy, ended, halting } from './cell-flags.ts'
 import { Fault } from './fault.ts'
 import type { Cell } from './cell.ts'
 import type { Envelope } from './envelope.ts'
 
-/** Steps of a call chain that are looked at; a longer chain is a fault of its own. */
+/** Maximum length of an ask chain; a longer one fails with `ask-cycle`. */
 export const askChainMax = 100
 
-/** Looks whether the asked actor waits, through the asks that led here, for the asking one. @throws {Fault} `ask-cycle` */
+/**
+ * Checks that the target is not transitively waiting for the caller.
+ * @throws {Fault} `ask-cycle`
+ */
 export function checkChain(cell: Cell, name: string, cause: Envelope): void {
   const chain: string[] = []
   let step: Envelope | undefined = cause
@@ -21,9 +24,9 @@ export function checkChain(cell: Cell, name: string, cause: Envelope): void {
   throw new Fault(
     'ask-cycle',
     waitsIn(cell, step)
-      ? `Cannot ask "${cell.path}" for "${name}": it waits for this reply itself, along "${road}" → "${cell.path}"`
-      : `Cannot ask "${cell.path}" for "${name}": ${chain.length} actors wait for each other already, ${askChainMax} may`,
-    { hint: 'Answer with a tell, or ask before the first actor waits.' },
+      ? `Cannot ask "${cell.path}" for "${name}": it would deadlock, along "${road}" → "${cell.path}"`
+      : `Cannot ask "${cell.path}" for "${name}": the ask chain has ${chain.length} actors, the limit is ${askChainMax}`,
+    { hint: 'Replace one ask in the chain with a tell, or make it before the chain starts.' },
   )
 }
 

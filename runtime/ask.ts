@@ -1,20 +1,20 @@
-// An ask: a message whose sender waits, until exactly one ending.
+// Pending request/response state and its timeout.
 import { Fault } from './fault.ts'
 import type { Envelope, Origin, Party } from './envelope.ts'
 import type { TimerEntry, TimerQueue } from './timer-queue.ts'
 
-/** How long an ask or offer waits unless told otherwise, in milliseconds. */
+/** Default timeout of an ask or offer, in milliseconds. */
 export const timeoutMsDefault = 5_000
-/** The longest it may wait: 2^31 - 1 ms, about 24.8 days. */
+/** Maximum timeout: 2^31 - 1 ms, about 24.8 days. */
 export const timeoutMsMax = 2_147_483_647
 
-/** How the asks of a runtime ended; `opened` is the sum of the others and of those that wait. */
+/** Ask outcomes: `opened` = replied + faulted + expired + waiting. */
 export class AskCounters {
   opened = 0
   replied = 0
   faulted = 0
   expired = 0
-  /** Endings that came after the ending: never delivered, always counted. */
+  /** Results dropped because the ask had already settled. */
   late = 0
 
   get waiting(): number {
@@ -22,7 +22,7 @@ export class AskCounters {
   }
 }
 
-/** Ends once: with a reply, a fault, or at its deadline; what comes later is counted and dropped. */
+/** Settles once, with a reply, a fault or a timeout. Later results are counted and dropped. */
 export class Ask implements Origin, TimerEntry {
   dueMs = 0
   seq = 0
@@ -34,7 +34,7 @@ export class Ask implements Origin, TimerEntry {
   readonly #name: string
   readonly #timers: TimerQueue
   readonly #counters: AskCounters
-  /** Where this ask is known by a number to others, while it is open. */
+  /** The correlation table of a pending remote ask. */
   table: { delete(id: number): void } | undefined = undefined
   id = 0
   #timeoutMs = 0
@@ -81,7 +81,7 @@ export class Ask implements Origin, TimerEntry {
     this.#reject?.(fault)
   }
 
-  /** The deadline has come: called by the timer queue. */
+  /** Called by the timer queue on timeout. */
   due(): void {
     if (!this.#isOpen) return
     this.#isOpen = false
@@ -90,7 +90,7 @@ export class Ask implements Origin, TimerEntry {
     const attempt = `Cannot ask "${this.#to.path}" for "${this.#name}"`
     this.#reject?.(
       new Fault('ask-expired', `${attempt}: no reply within ${this.#timeoutMs} ms, the outcome is unknown`, {
-        hint: 'Look at the actor with "why"; ask again only if handling the message twice does no harm.',
+        hint: 'Inspect the actor with "why"; retry only if the message is idempotent.',
         outcome: 'unknown',
         details: { timeoutMs: this.#timeoutMs },
       }),
@@ -109,14 +109,17 @@ export class Ask implements Origin, TimerEntry {
   }
 }
 
-/** Reads a deadline that a caller gave. @throws {Fault} `timeout-invalid` */
+/**
+ * Returns the validated timeout or the default.
+ * @throws {Fault} `timeout-invalid`
+ */
 export function timeoutOf(options: { readonly timeoutMs?: number } | undefined): number {
   const timeoutMs = options?.timeoutMs
   if (timeoutMs === undefined) return timeoutMsDefault
   if (Number.isFinite(timeoutMs) && timeoutMs >= 1 && timeoutMs <= timeoutMsMax) return timeoutMs
   throw new Fault(
     'timeout-invalid',
-    `Cannot wait for ${String(timeoutMs)} ms: a deadline is 1 to ${timeoutMsMax} ms`,
+    `Cannot wait for ${String(timeoutMs)} ms: the timeout must be 1 to ${timeoutMsMax} ms`,
     {
       hint: 'Give timeoutMs in milliseconds, or leave it out for 5,000.',
     },

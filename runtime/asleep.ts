@@ -1,4 +1,4 @@
-// For those who sleep: a message that finds nobody wakes its receiver, or becomes a dead letter.
+// Activates entities on demand when a message has no running receiver.
 import { Cell } from './cell.ts'
 import { closed } from './cell-flags.ts'
 import { makeOffer } from './offer.ts'
@@ -7,13 +7,13 @@ import { Envelope } from './envelope.ts'
 import type { Host } from './cell.ts'
 import type { Far } from './far.ts'
 
-/** Whoever is awake at a path after this, if somebody sleeps there. */
+/** Activates the entity at a path, if possible. */
 export function awakened(host: Host, path: string): Cell | undefined {
   const found = host.awakener?.awaken(path)
   return found instanceof Cell ? found : undefined
 }
 
-/** Wakes the receiver and delivers, or ends the message with the reason why nobody is there. */
+/** Activates the receiver and delivers the message, or records a dead letter. */
 export function deliverAsleep(host: Host, envelope: Envelope): void {
   const { to, name, payload, from, origin } = envelope
   const found = host.awakener?.awaken(to.path)
@@ -21,7 +21,10 @@ export function deliverAsleep(host: Host, envelope: Envelope): void {
   else deliverToNobody(host, envelope, found)
 }
 
-/** Waits until the receiver can be woken, and then for room in its mailbox. @throws {Fault} those of `offer` */
+/**
+ * Waits for activation, then for mailbox capacity.
+ * @throws {Fault} those of `offer`
+ */
 export async function offerAsleep(host: Host, to: Far, envelope: Envelope, timeoutMs: number): Promise<void> {
   const { name, payload, from } = envelope
   const { awakener } = host

@@ -1,16 +1,15 @@
-// An awakener: gives a life to whoever sleeps under a path, so that a message for it finds somebody. A contract.
+// Interface for activating entities on demand.
 import type { DeadReason } from './dead-letters.ts'
 
-/** `C` is what a runtime keeps of one actor. */
+/** `C` is the runtime's cell type. */
 export interface Awakener<C> {
   /**
-   * Who lives at a path from now on; why nobody can; undefined where nobody sleeps under it. Runs the code of the actor's start, and never
-   * throws.
+   * Returns the activated cell, the reason for failure, or undefined if the path is not an entity. Runs the actor's
+   * start code; never throws.
    */
   awaken(path: string): C | DeadReason | undefined
   /**
-   * The same for whoever may wait until there is room: calls `found` once somebody is awake; callers are served in order.
-   * @returns what `found` did, once that has ended
+   * Waits for capacity, activates the entity and awaits `found`. Callers are served in order.
    * @throws {Fault} `entities-full` `entity-cooling` `offers-full` `actor-unknown`
    */
   awakenLater(path: string, timeoutMs: number, found: (awake: C) => Promise<void>): Promise<void>

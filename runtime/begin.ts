@@ -1,4 +1,4 @@
-// The begin of a life: state from its factory, then the `started` hook, then the mail.
+// Starts an incarnation: state factory, `started` hook, then message processing.
 import { busy, closed, committing, down, halting, starting } from './cell-flags.ts'
 import { Fault } from './fault.ts'
 import { endDurableLife } from './durable/durable-life.ts'
@@ -7,10 +7,7 @@ import { isThenable, whenSettled } from './thenable.ts'
 import type { Cell, WhenBegun } from './cell.ts'
 import type { Directive } from './supervision.ts'
 
-/**
- * Starts a life. With `whenBegun` the caller may see to a failed start itself; without it that goes to the supervisor, where it counts
- * like any failure.
- */
+/** A failed start goes to the supervisor like any failure, unless `onStarted` handles it. */
 export function begin(cell: Cell, whenBegun?: WhenBegun): void {
   const { host } = cell
   const { spec } = cell.definition
@@ -35,7 +32,7 @@ export function begin(cell: Cell, whenBegun?: WhenBegun): void {
     return
   }
   host.hooks--
-  // `isThenable` has seen it.
+  // Checked by `isThenable`.
   if (isAsync) awaitStart(cell, result as PromiseLike<unknown>, whenBegun)
   else begun(cell, whenBegun)
 }
@@ -73,13 +70,13 @@ function begun(cell: Cell, whenBegun: WhenBegun | undefined): void {
 function beginFailed(cell: Cell, error: unknown, whenBegun: WhenBegun | undefined): void {
   const { host } = cell
   const fault = Fault.wrap(error, 'start-failed', `Cannot start "${cell.path}"`)
-  // Who never started has nothing to stop: the hook is not run.
+  // A failed start skips the `stopping` hook.
   cell.self?.expire()
   cell.self = undefined
   endDurableLife(cell)
   cell.rare.lastFault = fault
   if ((cell.flags & (down | halting)) !== 0) {
-    // Its end was decided while it started; this changes nothing more.
+    // The actor is already terminating, so no supervision decision is needed.
     host.events.emit('failed-ending', cell, fault)
     ranIdle(cell)
     whenBegun?.('abandoned')
@@ -91,14 +88,14 @@ function beginFailed(cell: Cell, error: unknown, whenBegun: WhenBegun | undefine
   host.supervision.failed(cell, fault, afterFailedStart(cell, error, fault))
 }
 
-/** A start cannot be gone on with, and what is damaged does not mend itself. */
+/** A failed start cannot be resumed, and a restart cannot repair a damaged journal. */
 function afterFailedStart(cell: Cell, error: unknown, fault: Fault): Directive {
   if (fault.code === 'journal-damaged') return 'stop'
   const directive = cell.host.supervision.directive(cell, error)
   return directive === 'resume' ? 'restart' : directive
 }
 
-/** Goes on with a halt that waits for the running handler or hook; says whether one did. */
+/** Continues a halt that was waiting for the running handler or hook. Returns whether there was one. */
 export function ranIdle(cell: Cell): boolean {
   const waiting = cell.rareIfAny?.whenIdle
   if (waiting === undefined) return false

@@ -1,4 +1,4 @@
-// A cancel signal: what of an AbortSignal is used here; the type of that one is not known everywhere where this package is.
+// The subset of AbortSignal that Troupe uses; consumers may not have the global type.
 
 export interface CancelSignal {
   readonly aborted: boolean

@@ -1,28 +1,25 @@
-// The flaw of a capture: what keeps a subtree from moving, found before anything is paused.
+// Checks that a subtree can move before it is paused.
 import { Fault } from './fault.ts'
 import { subtree } from './quiesce.ts'
 import { ticksOf } from './tick.ts'
 import type { Cell, Host } from './cell.ts'
 import type { Envelope } from './envelope.ts'
 
-/** Levels of containers around a payload in what is captured; the codec counts them too. */
+/** Nesting depth of a payload inside a capture; it counts towards the codec's limit. */
 const levelsAround = 5
 
-/**
- * Why an actor and all below it cannot move; undefined if they can.
- * @returns `move-refused` a definition says `moves: false` · `state-unmovable` something an actor has is not data; names what and where
- */
+/** @returns `move-refused` for `moves: false`, `state-unmovable` for unserializable data, or undefined if movable */
 export function captureFlaw(root: Cell): Fault | undefined {
   return pinFlaw(root) ?? dataFlaw(root)
 }
 
-/** Whether somebody's definition keeps the subtree where it is. */
+/** Checks for a definition with `moves: false`. */
 export function pinFlaw(root: Cell): Fault | undefined {
   const pinned = subtree(root).find((cell) => cell.definition.spec.moves === false)
   return pinned === undefined ? undefined : pinnedFault(root, pinned)
 }
 
-/** Whether all that somebody has is data. Looks at each value, which of large states is dear. */
+/** Checks that all data is serializable. Visits every value, which is expensive for large states. */
 export function dataFlaw(root: Cell): Fault | undefined {
   for (const cell of subtree(root)) {
     const flaw = cellFlaw(cell)
@@ -61,7 +58,7 @@ function mailFlaw(host: Host, at: string, mail: readonly Envelope[]): Flaw | und
   return undefined
 }
 
-/** Looks at a value as deep down as it will stand. */
+/** Validates a value at the depth it will have in the capture. */
 function flawAt(host: Host, at: string, value: unknown): Flaw | undefined {
   if (typeof value === 'number' || typeof value === 'boolean' || value === undefined) return undefined
   let wrapped = value
@@ -78,7 +75,7 @@ function pinnedFault(root: Cell, cell: Cell): Fault {
     'move-refused',
     `Cannot move "${root.path}": ${who} is a "${cell.definition.name}", which does not move`,
     {
-      hint: 'Leave it where it is, or take moves: false out of its definition.',
+      hint: 'Remove moves: false from the definition to allow moves.',
       details: { path: cell.path, definition: cell.definition.name },
     },
   )
@@ -86,7 +83,7 @@ function pinnedFault(root: Cell, cell: Cell): Fault {
 
 function unmovableFault(root: Cell, cell: Cell, { path, what }: Flaw): Fault {
   return new Fault('state-unmovable', `Cannot move "${root.path}": ${path} of "${cell.path}" is ${what}`, {
-    hint: 'Keep plain data, Map, Set, Date, bytes and refs in the state; make the rest anew where it is needed.',
+    hint: 'Keep only plain data, Map, Set, Date, bytes and refs in the state; recreate other values on demand.',
     details: { path: cell.path, property: path },
   })
 }

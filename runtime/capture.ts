@@ -1,4 +1,4 @@
-// A capture: a root and all below it become plain data, and hold on to nothing here but what is needed to go back.
+// Converts a quiescent subtree to plain data for migration.
 import { accountOf } from './accounting.ts'
 import { closed, down, ended, suspended } from './cell-flags.ts'
 import { Departure } from './departure.ts'
@@ -16,15 +16,15 @@ import type { Cell, Signal } from './cell.ts'
 import type { DepartureContext } from './departure.ts'
 import type { Envelope, Origin } from './envelope.ts'
 
-/** What whoever moves a subtree has to do for those who stay. */
+/** Routing callbacks supplied by the migration driver. */
 export interface CaptureContext extends DepartureContext {
-  /** Plain data by which the reply to an ask will find whoever waits; called for each that waits to be handled. */
+  /** Serializes the reply address of a queued ask. */
   origin(origin: Origin): unknown
 }
 
 /**
- * Captures a root that has come to rest, in one go. From here on it counts as being elsewhere: its names are free, its timers stand still,
- * it is in no sum. It comes back by `release`, or is given up by `discard`.
+ * Synchronously captures and detaches a quiescent root: frees its names, pauses its timers and removes it from the
+ * totals. Follow with `release` to abort or `discard` to commit.
  */
 export function capture(root: Cell, context: CaptureContext): Departure {
   const { host } = root
@@ -38,7 +38,7 @@ export function capture(root: Cell, context: CaptureContext): Departure {
 
 interface Surroundings {
   readonly nowMs: number
-  /** The captured cells and their places. */
+  /** Each cell's index in the capture. */
   readonly indexes: ReadonlyMap<Cell, number>
   readonly context: CaptureContext
 }
@@ -107,7 +107,7 @@ function originOf(origin: Origin | undefined, context: CaptureContext): Captured
   return { kind: 'ask', data: context.origin(origin) }
 }
 
-/** What has been tried and handled since has no place any more. */
+/** Locates the message being retried; undefined if it has since been handled. */
 function failingOf(
   cell: Cell,
   mail: readonly Envelope[],
@@ -126,7 +126,6 @@ function signalsOf(cell: Cell): CapturedSignal[] {
   return (cell.signals?.list() ?? []).map(captureSignal)
 }
 
-/** A signal as plain data. */
 export function captureSignal(signal: Signal): CapturedSignal {
   switch (signal.type) {
     case 'restart':
@@ -136,7 +135,7 @@ export function captureSignal(signal: Signal): CapturedSignal {
   }
 }
 
-/** Who has ended already is heard of by a signal that waits. */
+/** Omits terminated targets, whose `down` signals are already queued. */
 function watchesOf(cell: Cell): string[] {
   const rare = cell.rareIfAny
   const here = [...(rare?.watching?.keys() ?? [])].filter(({ flags }) => (flags & ended) === 0)

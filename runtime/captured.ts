@@ -1,4 +1,4 @@
-// What is captured: a subtree as plain data, so that another runtime can go on with it.
+// The serialized form of a migrating subtree.
 import type { DeadReason } from './dead-letters.ts'
 import type { CapturedDurable, HandledLetters } from './durable/durable-life.ts'
 import type { Exit } from './exit.ts'
@@ -6,10 +6,7 @@ import type { FaultRecord } from './fault.ts'
 import type { ChildSpec } from './supervision.ts'
 import type { CapturedTick } from './tick.ts'
 
-/**
- * What stands behind a message: a timer of its receiver, known by its key; an ask, known by what whoever captures it has said; or nobody any
- * more: the ask has expired, the timer was cancelled.
- */
+/** A message's origin: a timer key, an ask's reply address, or `unwanted` for an expired ask or cancelled timer. */
 export type CapturedOrigin =
   | { readonly kind: 'tick'; readonly key: string }
   | { readonly kind: 'ask'; readonly data: unknown }
@@ -23,17 +20,17 @@ export interface CapturedMessage {
   readonly origin: CapturedOrigin | undefined
 }
 
-/** A `down` of the actor at that path, or the order to begin a new life. */
+/** A `down` notification or a restart request. */
 export type CapturedSignal =
   | { readonly type: 'down'; readonly path: string; readonly exit: Exit }
   | { readonly type: 'restart' }
 
-/** The books of one actor. */
+/** One actor's message counters. */
 export interface CapturedCounts {
   readonly accepted: number
   readonly handled: number
   readonly restarts: number
-  /** These three are missing in what an older node has captured. */
+  /** Older nodes omit these three fields. */
   readonly faults?: number | undefined
   readonly goodBelow?: number | undefined
   readonly failedBelow?: number | undefined
@@ -41,33 +38,33 @@ export interface CapturedCounts {
   readonly refused: readonly (readonly [DeadReason, number])[]
 }
 
-/** A message that has failed and is to be tried again: its place, and how often it was tried. */
+/** Position and attempt count of a message awaiting retry. */
 export interface CapturedFailing {
   readonly isStashed: boolean
   readonly index: number
   readonly tries: number
 }
 
-/** One actor between two messages. States and payloads are as they are: refs in them stay refs. */
+/** An actor between two messages. State and payloads are not copied or encoded. */
 export interface CapturedCell {
-  /** The parent's place in the list; -1 for the root. */
+  /** The parent's index; -1 for the root. */
   readonly parent: number
-  /** A number stands for a name such as `counter$7`; it is the node's, not the thread's. */
+  /** A number denotes a generated name such as `counter$7` and is unique per node. */
   readonly key: string | number
   readonly definition: string
   readonly version: number
   readonly args: readonly unknown[]
   readonly spec: ChildSpec
   readonly behaviour: string
-  /** False between two lives. */
+  /** False between incarnations. */
   readonly isAlive: boolean
   readonly isDown: boolean
   readonly isClosed: boolean
   readonly isSuspended: boolean
   readonly state: unknown
-  /** Of an actor with a journal, while it lives. */
+  /** Set for a running durable actor. */
   readonly durable: CapturedDurable | undefined
-  /** What an actor without a journal has handled of reliable messages. */
+  /** A non-durable actor's deduplication marks for reliable messages. */
   readonly handled: readonly HandledLetters[]
   readonly counts: CapturedCounts
   readonly mailbox: readonly CapturedMessage[]
@@ -75,27 +72,27 @@ export interface CapturedCell {
   readonly failing: CapturedFailing | undefined
   readonly timers: readonly CapturedTick[]
   readonly signals: readonly CapturedSignal[]
-  /** Paths of those whose end it is to hear. */
+  /** Paths of the actors it watches. */
   readonly watches: readonly string[]
-  /** Whether somebody outside of the subtree is to hear of its end. */
+  /** Whether it has watchers outside the subtree. */
   readonly isWatched: boolean
   readonly lastFault: FaultRecord | undefined
   readonly exit: Exit | undefined
-  /** Until its next life begins. */
+  /** Delay until its scheduled restart. */
   readonly startsInMs: number | undefined
-  /** False where that begin is a group's affair. */
+  /** False if a restart group starts it. */
   readonly startsAlone: boolean
-  /** What is remembered of its restarts and of its children's. */
+  /** Restart history of the actor and its children. */
   readonly supervision: unknown
 }
 
-/** A root and all below it, parents before children, siblings in the order of their start. A list, so that it is never deep. */
+/** A subtree flattened to bound nesting: parents before children, siblings in start order. */
 export interface Captured {
   readonly path: string
   readonly cells: readonly CapturedCell[]
 }
 
-/** The paths of all that were captured, in their order. */
+/** The captured actors' paths, in capture order. */
 export function capturedPaths({ path, cells }: Captured): string[] {
   const paths: string[] = []
   for (const { parent, key, definition } of cells) {

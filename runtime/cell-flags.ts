@@ -1,40 +1,40 @@
-// The flags of a cell: what it is at the moment, as bits of one number.
+// Bit flags for a cell's state.
 
-// Mail is handled only while none of `blocked` is set.
-/** An async handler or hook has not ended. */
+// Messages are processed only while no `blocked` flag is set.
+/** An async handler or hook is running. */
 export const busy = 1
-/** An operator has suspended it: its messages wait, its signals do not. */
+/** Suspended by an operator. Signals are still processed. */
 export const suspended = 2
-/** Between two lives: not begun, failed, halted or waiting for a restart. */
+/** Between incarnations: not started, failed, halted or awaiting restart. */
 export const down = 4
-/** Gone for good. */
+/** Permanently terminated. */
 export const ended = 8
-/** Takes no more mail. */
+/** Rejects new messages. */
 export const closed = 16
-/** Somebody traces it. */
+/** A trace is active. */
 export const traced = 32
-/** A halt is under way: children end, then the hook runs. */
+/** A halt is in progress: children stop, then the `stopping` hook runs. */
 export const halting = 64
-/** The message in hand was set aside by its handler. */
+/** The handler has stashed the current message. */
 export const stashing = 128
-/** To be killed as soon as the code that runs now has ended. */
+/** To be killed when the running actor code returns. */
 export const doomed = 256
-/** An async start has not ended; with `busy`. */
+/** An async start is running; implies `busy`. */
 export const starting = 512
-/** Its end was ordered from above: nobody asks for its restart type. */
+/** Stopped by its parent or the runtime, regardless of restart type. */
 export const ordered = 1024
-/** Holds still because it is about to move: its mail and its signals wait. */
+/** Paused for a move; neither messages nor signals are processed. */
 export const paused = 2048
-/** Captured: it lives on elsewhere, or will live on here if the move is given up. Whoever looks for it has to look elsewhere. */
+/** Captured for a move. Messages are routed remotely unless the move is aborted. */
 export const away = 4096
-/** A quiescence waits until it has come to rest. */
+/** Quiescence is waiting for this cell to become idle. */
 export const restless = 8192
 export const blocked: number = busy | suspended | down | ended | doomed | paused | away
-/** Signals are heard only while none of these is set. */
+/** Signals are processed only while none of these is set. */
 export const deaf: number = busy | ended | doomed | paused | away
-/** It has come here from elsewhere, and what was sent to it from here before may still be on its way: who sends now must wait for that. */
+/** Just moved here. Local sends must wait for earlier messages that are still in flight. */
 export const settling = 16384
-/** Commits of it are under way or staged, or could not be kept: the handler that runs is not over before they are safe. */
+/** Commits are staged, in flight or failed. The handler completes only when they are durable. */
 export const committing = 32768
-/** Here is nobody to whom a message may be handed straight away. */
+/** Any of these prevents direct local delivery. */
 export const absent: number = ended | away | settling

@@ -1,4 +1,4 @@
-// A cell: one actor's identity in a runtime. It keeps the mailbox, the place in the tree and the counters over all its lives.
+// A cell holds what outlasts an actor's restarts: its mailbox, tree position and counters.
 import { blocked, busy, closed, deaf, down, ended, halting, ordered, paused, restless } from './cell-flags.ts'
 import { Children } from './children.ts'
 import { Mailbox } from './mailbox.ts'
@@ -23,53 +23,53 @@ import type { Runnable, Scheduler } from './scheduler.ts'
 import type { ChildOptions, ChildSpec, Directive } from './supervision.ts'
 import type { TimerEntry, TimerQueue } from './timer-queue.ts'
 
-/** Names such as `counter$7` that one thread may give: with seven digits of 36, a million each second for 21 hours. */
+/** Generated names such as `counter$7` per thread: seven base-36 digits, or 21 hours at a million per second. */
 export const keysPerThread: number = 36 ** 7
 
-/** What comes before messages; `watched` is undefined where nobody ever lived. */
+/** Processed ahead of messages. `watched` is undefined if the target has no local cell. */
 export type Signal =
   | { readonly type: 'down'; readonly ref: Ref; readonly exit: Exit; readonly watched: Cell | undefined }
   | { readonly type: 'restart' }
 
 /** `self` as its cell sees it. */
 export interface LivingSelf extends Self {
-  /** The life is over: whoever still holds it gets `self-expired`. */
+  /** Makes every further use throw `self-expired`. */
   expire(): void
 }
 
 /**
- * Hears once how a start went. Whoever abandons a start decides what follows. Of a failed one this says true if it sees to it itself;
- * otherwise the supervisor decides.
+ * Called once with a start's result. Return true to handle a failure instead of the supervisor. After an abandoned
+ * start, the code that abandoned it decides what follows.
  */
 export type WhenBegun = (result: 'begun' | 'abandoned' | Fault) => boolean | void
 
-/** A message that waits for room. */
+/** A message waiting for mailbox capacity. */
 export interface WaitingOffer {
   admit(): void
   refuse(fault: Fault): void
-  /** Lets somebody else wait with it, in whose hands it ends. */
+  /** Forwards the offer and settles it with the result. */
   handOn(to: (envelope: Envelope, timeoutMs: number) => Promise<void>): void
 }
 
-/** Lets actors come to rest before a move. */
+/** Tracks cells that are quiescing before a move. */
 export interface Pauses {
   /** A message is about to enter the mailbox of a paused cell. */
   arrived(cell: Cell, envelope: Envelope): void
-  /** A new cell has its place below a paused one. */
+  /** A child was spawned under a paused cell. */
   spawned(cell: Cell): void
-  /** Something has happened to a paused or restless cell: it may be at rest now. */
+  /** A quiescing cell changed state and may now be idle. */
   stirred(cell: Cell): void
 }
 
-/** A watch of somebody elsewhere, with the way to take it back. */
+/** A watch on a remote actor. */
 export interface FarWatch {
   readonly ref: Ref
   readonly takeBack: () => void
-  /** How the last one ended who lived at the path here. */
+  /** Exit of the last local actor at this path. */
   readonly last?: Exit | undefined
 }
 
-/** What only some cells need; made at first need so that an idle actor stays small. */
+/** Rarely used fields, allocated lazily to keep idle actors small. */
 export class Rare {
   /** Accepted and not handled, by reason. */
   readonly dead: Map<DeadReason, number> = new Map()
@@ -79,73 +79,76 @@ export class Rare {
   stash: Envelope[] | undefined = undefined
   watchers: Map<object, (exit: Exit) => void> | undefined = undefined
   watching: Map<Cell, object> | undefined = undefined
-  /** By path, those watched that live elsewhere, and how to take that back. */
+  /** Watched remote actors, by path. */
   watchingFar: Map<string, FarWatch> | undefined = undefined
   offers: Set<WaitingOffer> | undefined = undefined
   /** Owned by the supervision of this cell's children. */
   supervisor: object | undefined = undefined
   halt: { cut(): void; after(listener: () => void): void } | undefined = undefined
-  /** Called once, when the async handler that runs now has ended. */
+  /** Called once when the running async handler completes. */
   whenIdle: (() => void) | undefined = undefined
-  /** Called once, when the async start that runs now has ended. */
+  /** Called once when the running async start completes. */
   whenBegun: WhenBegun | undefined = undefined
-  /** Called once, when the cell has gone. */
+  /** Called once on termination. */
   whenEnded: ((exit: Exit) => void)[] | undefined = undefined
-  /** Of an actor with a journal, while it lives. */
+  /** Set for a running durable actor. */
   durable: DurableLife | undefined = undefined
-  /** Of an actor that was sent a letter. */
+  /** Created by the first incoming reliable message. */
   inbox: LetterBook | undefined = undefined
-  /** How this life is going to end, once that is decided. */
+  /** This incarnation's exit, once decided. */
   exit: Exit | undefined = undefined
   failing: { readonly envelope: Envelope; tries: number } | undefined = undefined
   restarts = 0
-  /** Asks that a handler has answered with a fault; they are handled all the same. */
+  /** Asks answered with a fault; they also count as handled. */
   faults = 0
-  /** What children that have gone had handled, and what of that had failed. */
+  /** Successful and failed messages of terminated children. */
   goodBelow = 0
   failedBelow = 0
   lastFault: Fault | undefined = undefined
   nextStartMs: number | undefined = undefined
-  /** The begin that this cell waits for; a second one takes its place, and an end takes it back. */
+  /** The scheduled restart. Rescheduling replaces it and termination cancels it. */
   nextStart: TimerEntry | undefined = undefined
-  /** CPU time that a cell's `cpu` had no more room for. */
+  /** CPU time that overflowed `Cell.cpu`. */
   cpuMs = 0
 }
 
-/** Decides and acts when an actor fails or ends; one floor up. */
+/** Handles actor failures and exits; implemented in supervisors/. */
 export interface Supervision {
-  /** How a new actor is to be looked after. @throws {Fault} `supervision-invalid` */
+  /**
+   * Resolves a new actor's child spec.
+   * @throws {Fault} `supervision-invalid`
+   */
   childSpec(definition: ActorDefinition, options: ChildOptions | undefined, parent: Cell): ChildSpec
-  /** What an error calls for, before anything is undone. */
+  /** Chooses the directive for an error, without side effects. */
   directive(cell: Cell, error: unknown): Directive
   /** A cell is down because of `fault`; `directive` is not resume. */
   failed(cell: Cell, fault: Fault, directive: Directive): void
-  /** An operator wants a new life for a running actor. */
+  /** An operator requested a restart. */
   restart(cell: Cell): void
-  /** A life has ended by itself or by a kill, and the cell is halted. */
+  /** The incarnation stopped or was killed, and the cell is halted. */
   ended(cell: Cell, exit: Exit): void
-  /** Somebody asks a cell to stop that is between two lives. */
+  /** A stop was requested between incarnations. */
   stopDown(cell: Cell): void
-  /** A child has gone for good. */
+  /** A child terminated permanently. */
   gone(parent: Cell, child: Cell, exit: Exit): void
-  /** Whether a restart of its children is at a step that has to end before they can be captured. */
+  /** Whether a group restart step must finish before the children can be captured. */
   isActing(parent: Cell): boolean
-  /** What is remembered of the restarts of a cell and of its children, as plain data; stops the pauses between them. */
+  /** Serializes the restart history of a cell and its children, and pauses their backoff. */
   capture(cell: Cell): unknown
-  /** Takes up what `capture` gave, on a cell in its place in the tree. Nothing begins before `resume`. */
+  /** Restores captured history on a linked cell. Nothing starts before `resume`. */
   restore(cell: Cell, captured: unknown): void
-  /** Goes on with the pauses that `capture` has stopped or `restore` has brought. */
+  /** Resumes backoff after `capture` or `restore`. */
   resume(cell: Cell): void
-  /** Begins the next life of a cell that is down. */
+  /** Schedules the next incarnation of a cell that is down. */
   beginLater(cell: Cell, delayMs: number): void
 }
 
-/** What all cells of a runtime share. */
+/** Services and state shared by a runtime's cells. */
 export interface Host {
   readonly name: string
   readonly clock: Clock
   readonly random: Random
-  /** Added to the number of each name that is given here: no other runtime of the node gives the same. */
+  /** Offset that makes generated names unique across the node's threads. */
   readonly keyBase: number
   readonly timers: TimerQueue
   readonly scheduler: Scheduler<Cell>
@@ -156,35 +159,34 @@ export interface Host {
   readonly totals: Totals
   readonly supervision: Supervision
   readonly isStrict: boolean
-  /** Where durable actors are kept; undefined on a node without a journal. */
+  /** Undefined on a node without a journal. */
   durability: Durability | undefined
-  /** Where a payload would not survive the codec. */
+  /** Finds the first unserializable value in a payload. */
   flawOf(payload: unknown): { readonly path: string; readonly what: string } | undefined
   readonly traces: {
     sent(cell: Cell, envelope: Envelope): void
     handled(cell: Cell, envelope: Envelope, outcome: string): void
   }
-  /** Wakes whoever sleeps under a path; undefined where nobody does, and where those elsewhere see to it. */
+  /** Undefined if there are no entities, or if remoting activates them. */
   awakener: Awakener<Cell> | undefined
-  /** Who takes what is not for anybody here; undefined where there is nobody else. */
+  /** Undefined if this is the only runtime. */
   elsewhere: Elsewhere | undefined
-  /** Who starts children on other nodes; undefined on a node alone. */
+  /** Undefined outside a cluster. */
   abroad: Abroad | undefined
-  /** The cell that lives at a path. */
   cellAt(path: string): Cell | undefined
   /** The message whose synchronous handler runs now. */
   current: Envelope | undefined
   /** How many hooks and state factories are on the stack. */
   hooks: number
-  /** Acts that wait for the actors' code on the stack to end. */
+  /** Number of actions deferred until the running actor code returns. */
   deferred: number
-  /** Undefined while nobody is about to move. */
+  /** Undefined while no subtree is quiescing. */
   pauses: Pauses | undefined
-  /** Makes `self` for a new life. */
+  /** Creates `self` for a new incarnation. */
   makeSelf(cell: Cell): LivingSelf
 }
 
-/** Sums over the cells that have gone, and what never reached a cell. */
+/** Counters for terminated cells and for messages that never reached a cell. */
 export class Totals {
   actors = 0
   spawned = 0
@@ -194,11 +196,11 @@ export class Totals {
   refused = 0
   restarts = 0
   timerBeatsSkipped = 0
-  /** Dead letters of cells that came from another runtime, which has them; less those of cells that have moved away. Zero over all. */
+  /** Dead-letter counts of cells that moved in, minus those of cells that moved out. Sums to zero across runtimes. */
   deadElsewhere = 0
 }
 
-/** What an async handler or hook works on; made while there is one, so that an idle actor stays small. */
+/** A running async handler or hook; allocated on demand to keep idle actors small. */
 class InHand {
   readonly sinceMs: number | undefined
   envelope: Envelope | undefined = undefined
@@ -212,7 +214,7 @@ export class Cell implements Runnable, Party {
   readonly host: Host
   readonly definition: ActorDefinition
   readonly parent: Cell | undefined
-  /** A number stands for a name such as `counter$7`: most actors are never looked at by name. */
+  /** A number denotes a generated name such as `counter$7`, formatted only on demand. */
   readonly key: string | number
   readonly spec: ChildSpec
   readonly args: readonly unknown[]
@@ -222,7 +224,7 @@ export class Cell implements Runnable, Party {
   self: LivingSelf | undefined = undefined
   ref: Ref | undefined = undefined
   flags: number = down
-  /** Rises with each begin and each end of a life: what an abandoned handler brings back late is not taken. */
+  /** Incremented at each start and end, so late results of abandoned handlers are ignored. */
   life = 0
   accepted = 0
   handled = 0
@@ -259,13 +261,16 @@ export class Cell implements Runnable, Party {
   get path(): string {
     const above = this.parent
     if (above === undefined) return ''
-    // A root's own name is its path; one without a name carries the node of its birth.
+    // A root's name is its path; a generated one is prefixed with the node name.
     if (above.parent === undefined)
       return typeof this.key === 'string' ? this.key : `${this.host.name}/${this.name}`
     return `${above.path}/${this.name}`
   }
 
-  /** Whether it stands in the registry: a name costs a child most of its spawn time, but roots that others reach must be found at once. */
+  /**
+   * Whether the cell is in the registry. Registration dominates spawn time, so anonymous cells skip it unless they
+   * are remotely reachable roots.
+   */
   get hasName(): boolean {
     return (
       typeof this.key === 'string' || (this.host.elsewhere !== undefined && this.parent?.parent === undefined)
@@ -277,7 +282,7 @@ export class Cell implements Runnable, Party {
     return this.#rare
   }
 
-  /** The same without making it. */
+  /** Like `extras`, without allocating. */
   get rareIfAny(): Rare | undefined {
     return this.#rare
   }
@@ -295,7 +300,7 @@ export class Cell implements Runnable, Party {
     }
   }
 
-  /** When `busy` was set last, by the scheduler's record time; asked only while it is set. */
+  /** Scheduler record time at which `busy` was set; valid only while it is. */
   get busySinceMs(): number | undefined {
     return this.#inHand?.sinceMs
   }
@@ -304,7 +309,7 @@ export class Cell implements Runnable, Party {
     this.#inHand = new InHand(sinceMs)
   }
 
-  /** CPU time of its turns over all its lives, in milliseconds, as its thread's meter saw it. */
+  /** Metered CPU time across all incarnations. */
   get cpuMs(): number {
     return (this.cpu >>> 1) / 1_000 + (this.#rare?.cpuMs ?? 0)
   }
@@ -317,12 +322,12 @@ export class Cell implements Runnable, Party {
     return (this.flags & ordered) !== 0
   }
 
-  /** Messages that wait, in the mailbox alone. */
+  /** Mailbox length, excluding the stash. */
   get waiting(): number {
     return this.mailbox.count
   }
 
-  /** @param before the sibling that it is to stand before; otherwise it is the last */
+  /** @param before the sibling to insert before; appends by default */
   link(child: Cell, before?: Cell): void {
     this.#children ??= new Children()
     this.#children.add(child, before)
@@ -350,7 +355,7 @@ export class Cell implements Runnable, Party {
     return this.#children === undefined ? [] : [...this.#children]
   }
 
-  /** Clears a bit and takes a turn if there is something to do. */
+  /** Clears a flag and schedules the cell if it has work. */
   unblock(bit: number): void {
     this.flags &= ~bit
     this.wake()

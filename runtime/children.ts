@@ -1,6 +1,6 @@
-// The children of a cell: a linked list in the order of their start, which costs a childless cell one pointer.
+// An intrusive linked list of children in start order. A childless cell pays one pointer.
 
-/** What can stand in the list, in one at a time. */
+/** A list node; belongs to at most one list. */
 export interface Sibling<T> {
   previous: T | undefined
   next: T | undefined
@@ -11,7 +11,7 @@ export class Children<T extends Sibling<T>> implements Iterable<T> {
   last: T | undefined = undefined
   count = 0
 
-  /** @param before whom it is to stand before; otherwise it is the last */
+  /** @param before the sibling to insert before; appends by default */
   add(child: T, before?: T): void {
     const previous = before === undefined ? this.last : before.previous
     child.previous = previous

@@ -1,16 +1,16 @@
-// A clock: where time and turns of the event loop come from. A contract; node/ has the real one, the test kit one that is moved by hand.
+// Interface for time and event-loop scheduling. node/ has the system clock and the test kit a manual one.
 
-/** A call that is due once. */
+/** A one-shot timer. */
 export interface Alarm {
-  /** Makes sure that it is not called; does nothing once it was. */
+  /** Has no effect after the alarm has fired. */
   cancel(): void
 }
 
 export interface Clock {
-  /** Monotonic milliseconds with fractions, from a start of the clock's own; never goes back. */
+  /** Monotonic, fractional milliseconds from an arbitrary origin. */
   now(): number
 
-  /** Milliseconds since 1970; may jump, so it is for showing and for records, never for measuring. */
+  /** Unix time in milliseconds. It can jump, so never use it to measure durations. */
   wall(): number
 
   /**
@@ -19,9 +19,9 @@ export interface Clock {
    */
   alarm(atMs: number, run: () => void): Alarm
 
-  /** Calls `run` before the event loop goes on: a microtask. I/O and timers wait for it. */
+  /** Queues `run` as a microtask, ahead of I/O and timers. */
   soon(run: () => void): void
 
-  /** Calls `run` in the event loop's next turn, after I/O and timers had their share. Calls come in the order they were asked for. */
+  /** Queues `run` for the next event-loop iteration, after I/O and timers, in FIFO order. */
   later(run: () => void): void
 }

@@ -1,25 +1,25 @@
-// A commit: what one record of an actor's journal says, as plain data, and the contract of who makes bytes of it.
+// The contents of a journal record, and the interface of its codec.
 
-/** One thing that has happened to an actor. The version is that of the payload's shape. */
+/** An event with the version of its payload schema. */
 export type JournalEvent = readonly [name: string, payload: unknown, version: number]
 
-/** A durable timer is started, or has come to its end. */
+/** Sets or removes a durable timer. */
 export type TimerChange =
   | {
       readonly key: string
       readonly name: string
       readonly payload: unknown
-      /** The next beat, in milliseconds since 1970. */
+      /** Next firing, as Unix time. */
       readonly dueMs: number
       readonly periodMs: number | undefined
       readonly catchUp: CatchUp
     }
   | { readonly key: string; readonly name?: undefined }
 
-/** What becomes of the beats that nobody was awake for: none is made up for, one for all of them, or each. */
+/** Policy for missed firings: skip them, coalesce them into one, or deliver each. */
 export type CatchUp = 'skip' | 'once' | 'each'
 
-/** A reliable message on its way; numbered for each receiver from 1, without a gap. */
+/** Numbered consecutively from 1 per receiver. */
 export interface Letter {
   readonly to: string
   readonly number: number
@@ -27,27 +27,30 @@ export interface Letter {
   readonly payload: unknown
 }
 
-/** All of these are applied in this order to what was there before; a whole record or a snapshot is applied to nothing. */
+/** Fields are applied in declaration order. A `whole` record or snapshot is applied to empty state. */
 export interface Commit {
   readonly events?: readonly JournalEvent[]
-  /** The state after it, in the shape of that version of the definition. */
+  /** The resulting state and its definition version. */
   readonly state?: { readonly version: number; readonly data: unknown }
   readonly timers?: readonly TimerChange[]
-  /** Told apart from those of another actor of the same path by this name: drawn once, with the first letter. */
+  /** Random id, chosen at the first reliable send, that distinguishes successive actors at one path. */
   readonly sender?: string
   readonly sent?: readonly Letter[]
-  /** Up to which number letters to a receiver have arrived; they are sent no more. */
+  /** Highest acknowledged sequence number per receiver. */
   readonly arrived?: readonly (readonly [to: string, upTo: number])[]
-  /** Up to which number letters of a sender have been handled; they are handled no more. */
+  /** Highest handled sequence number per sender, for deduplication. */
   readonly handled?: readonly (readonly [from: string, sender: string, upTo: number])[]
-  /** What asks with a key came to, by that key; without a reply, that it was handled. */
+  /** Cached replies by idempotency key. A key alone records only that the ask was handled. */
   readonly replies?: readonly (readonly [key: string, reply?: unknown])[]
 }
 
-/** Makes bytes of commits. Refs and faults in them stay what they are. */
+/** Serializes commits, preserving refs and faults. */
 export interface CommitCodec {
   /** @returns bytes that are good until the next call @throws {Fault} `payload-unencodable` `payload-too-large` */
   encode(commit: Commit, attempt: string): Uint8Array
-  /** Trusts nobody. @throws {Fault} `frame-malformed` */
+  /**
+   * Treats the input as untrusted.
+   * @throws {Fault} `frame-malformed`
+   */
   decode(body: Uint8Array): Commit
 }

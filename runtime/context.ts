@@ -1,11 +1,11 @@
-// The context: which message is being handled, also after an `await` in its handler.
+// Tracks the current message across `await` with AsyncLocalStorage.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Envelope } from './envelope.ts'
 
 const handled = new AsyncLocalStorage<Envelope>()
 const outside = AsyncLocalStorage.snapshot()
 
-/** Runs an async handler so that whatever it sends, also after an `await`, is known to come from this message's receiver. */
+/** Runs an async handler so that its sends are attributed to its actor, even after an `await`. */
 export function inContextOf<T>(
   envelope: Envelope,
   run: (self: never, payload: unknown) => T,
@@ -25,7 +25,7 @@ export function outOfContext<T>(run: () => T): T {
   return outside(run)
 }
 
-/** Wraps what runs for everybody, such as the pump: without it each actor would see the context of whoever woke the pump. */
+/** Wraps a shared callback, such as the scheduler pump, so it does not inherit the scheduling actor's context. */
 export function outsideOfActors(run: () => void): () => void {
   return () => outside(run)
 }

@@ -1,61 +1,59 @@
-// A CPU meter: whose turns took the thread's time. It looks at the clock so seldom that messages do not pay for it.
+// Attributes thread time to actors by sampling, to avoid a clock read per message.
 import type { Clock } from './clock.ts'
 
-/** Time of a few messages beyond which it matters who took it, in milliseconds. */
+/** Duration at which a span or turn counts as slow, in milliseconds. */
 const slowMsMin = 0.0625
-/** Turns of anybody that are timed one by one after a time that nobody can be charged with, and after one that may have been idle. */
+/** Turns timed individually after an unattributable slow span, and after one that may include idle time. */
 const exactTurnsMax = 4_096
 const exactTurnsAfterIdle = 64
-/** Turns that are timed of one who was slow, after the last slow one. */
+/** Fast turns after which a slow actor is no longer timed individually. */
 const provenTurns = 64
-/** How many may be timed turn by turn at once. */
+/** Maximum number of actors timed individually. */
 const suspectsMax = 1_024
-/** Microseconds that stand in a `cpu`; with its mark they stay a small integer, which needs no memory of its own. */
+/** Microseconds stored in `cpu`; with the flag bit the value stays an unboxed small integer. */
 const microsecondsMax = 2 ** 29
 
-/** Whose time is measured. */
 export interface Metered {
-  /** Microseconds below `microsecondsMax`, times two; the lowest bit marks who is timed turn by turn. */
+  /** Microseconds shifted left by one. The low bit enables per-turn timing. */
   cpu: number
 }
 
 /**
- * The scheduler looks at the clock once for up to 32 messages, so the time of a span has to find its actor:
+ * The scheduler reads the clock once per span of up to 32 messages. Spans are attributed as follows:
  *
- * - a span of one turn belongs to that turn: with slow messages this is each one, exactly;
- * - a short span of many turns goes to the last one. As spans are not quite of the same length, that is right on the average, as a sampling
- *   profiler is;
- * - a long span of many turns goes to nobody, but for a while all turns are timed one by one, and whoever is found slow then for longer.
+ * - A single-turn span is charged exactly. This covers slow messages.
+ * - A short multi-turn span is charged to its last turn. Span lengths are dithered, so this is correct on average.
+ * - A long multi-turn span is not charged. All turns are then timed for a while, and slow actors for longer.
  *
- * A pump that begins with a microtask does not look first, so nobody knows whether the thread was idle before: of up to 32 such pumps one is
- * timed turn by turn and counts for all. It is time by the clock: what the machine gave to others during a turn counts as well. What is not
- * seen: what an async handler does after its first `await`, and code outside of turns.
+ * A pump started by a microtask does not read the clock first, so its span may include idle time. One in up to 32
+ * such pumps is timed per turn and weighted. The meter measures elapsed time, including preemption. It misses code
+ * after a handler's first `await` and code outside turns.
  */
 export class CpuMeter<R extends Metered> {
   readonly #clock: Clock
   readonly #carry: (runnable: R, microseconds: number) => void
   readonly #suspects = new Map<R, number>()
-  /** 1 while the turns of all are timed; else 0. */
+  /** 1 while every turn is timed, otherwise 0. */
   timing = 0
   #exactTurns = 0
   #sinceMs: number
   #isKnown = false
-  /** Pumps that a sampled one stands for; 0 if this one is none. */
+  /** Number of pumps that this sample represents; 0 if not sampled. */
   #weight = 0
   #pumps = 0
   #untilSample = 1
   #chance = 1
-  /** Fractions of a microsecond go on to the next. */
+  /** Fractional microseconds carried to the next charge. */
   #rest = 0
 
-  /** @param carry takes over the microseconds that a `cpu` has no more room for */
+  /** @param carry receives microseconds that overflow `cpu` */
   constructor(clock: Clock, carry: (runnable: R, microseconds: number) => void) {
     this.#clock = clock
     this.#carry = carry
     this.#sinceMs = clock.now()
   }
 
-  /** A span begins whose time is known. */
+  /** Starts a span at a known time. */
   start(nowMs: number): void {
     this.#sinceMs = nowMs
     this.#isKnown = true
@@ -63,7 +61,10 @@ export class CpuMeter<R extends Metered> {
     this.timing = this.#exactTurns > 0 ? 1 : 0
   }
 
-  /** A pump begins that has not looked at the clock. @param every for how many such pumps one sample is affordable */
+  /**
+   * Starts a pump without a clock read.
+   * @param every the sampling interval, in pumps
+   */
   begin(every: number): void {
     this.#pumps++
     this.#isKnown = false
@@ -74,7 +75,7 @@ export class CpuMeter<R extends Metered> {
     this.#untilSample = this.dithered(every)
   }
 
-  /** A turn has ended that was timed. */
+  /** Records an individually timed turn. */
   timed(runnable: R, tookMs: number): void {
     if (this.#exactTurns > 0 && --this.#exactTurns === 0 && this.#weight === 0) this.timing = 0
     this.#sinceMs += tookMs
@@ -84,7 +85,7 @@ export class CpuMeter<R extends Metered> {
       this.#suspect(runnable)
       return
     }
-    // Who is always timed has been timed in the other pumps as well.
+    // A slow actor is timed in every pump, so it needs no weighting.
     this.#charge(runnable, isSuspect || this.#weight === 0 ? tookMs : tookMs * this.#weight)
     if (!isSuspect) return
     const left = (this.#suspects.get(runnable) ?? 0) - 1
@@ -92,7 +93,10 @@ export class CpuMeter<R extends Metered> {
     else this.#clear(runnable)
   }
 
-  /** The span ends with a turn of this one, and the next span begins. @param isAlone it had no other turn */
+  /**
+   * Ends the span and starts the next.
+   * @param isAlone whether `last` had the span's only turn
+   */
   look(nowMs: number, last: R, isAlone: boolean): void {
     const tookMs = nowMs - this.#sinceMs
     if (this.#isKnown) {
@@ -105,21 +109,21 @@ export class CpuMeter<R extends Metered> {
     this.start(nowMs)
   }
 
-  /** The pump ends with a turn of this one because nobody is left. */
+  /** Ends a pump whose run queue is empty. */
   end(last: R): void {
     if (this.#isKnown && this.timing === 0) this.#charge(last, this.#clock.now() - this.#sinceMs)
     this.#weight = 0
     this.timing = this.#exactTurns > 0 ? 1 : 0
   }
 
-  /** Somewhat less by chance: what comes in step would be seen always or never. */
+  /** Jitters the interval to avoid aliasing with periodic workloads. */
   dithered(every: number): number {
     this.#chance = (Math.imul(this.#chance, 1_103_515_245) + 12_345) & 0x7f_ff_ff_ff
     return every < 8 ? every : every - ((this.#chance >>> 12) & 3)
   }
 
   #charge(runnable: R, tookMs: number): void {
-    // Sums of fractions may end a hair below nothing.
+    // Rounding can make the sum slightly negative.
     const microseconds = Math.max(0, tookMs * 1_000 + this.#rest)
     const whole = Math.floor(microseconds)
     this.#rest = microseconds - whole
@@ -133,7 +137,7 @@ export class CpuMeter<R extends Metered> {
   }
 
   #suspect(runnable: R): void {
-    // Again at the end of the line, where it is not the first to be forgotten.
+    // Reinsert to refresh the LRU position.
     this.#suspects.delete(runnable)
     this.#suspects.set(runnable, provenTurns)
     runnable.cpu |= 1

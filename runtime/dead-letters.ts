@@ -1,10 +1,10 @@
-// Dead letters: what could not be handled, counted by reason, sampled and ready to be sent again.
+// Counts unhandled messages by reason and retains the newest for replay.
 import type { Fault } from './fault.ts'
 import type { Envelope } from './envelope.ts'
 
-/** Dead letters kept to look at and to replay; older ones are only counted. */
+/** Dead letters retained for inspection and replay; older ones are only counted. */
 export const deadLettersKeptMax = 1_000
-/** Quarantined messages kept apart, so that a flood of others does not push them out. */
+/** Quarantined messages retained separately, so other dead letters cannot evict them. */
 export const quarantineKeptMax = 100
 
 /** Why a message was not handled. */
@@ -54,7 +54,7 @@ export class DeadLetters {
     return this.#total
   }
 
-  /** How many there were of each reason. */
+  /** Counts by reason. */
   counts(): Record<string, number> {
     return Object.fromEntries(this.#counts)
   }
@@ -66,20 +66,20 @@ export class DeadLetters {
     shelf.add({ id, reason, atMs: this.#nowMs(), envelope, fault })
   }
 
-  /** The kept ones in the order they died. */
+  /** Retained dead letters, oldest first. */
   list(): DeadLetter[] {
     return [...this.#kept.letters(), ...this.#quarantine.letters()].toSorted((a, b) => a.id - b.id)
   }
 
-  /** Takes one out, to be sent again. */
+  /** Removes a dead letter for replay. */
   take(id: number): DeadLetter | undefined {
     return this.#kept.take(id) ?? this.#quarantine.take(id)
   }
 }
 
 /**
- * The last letters of one kind, in a ring. A map would have to lose its oldest for each new one: it is copied every thousand times, and
- * the copies keep what they have lost from the collector.
+ * A ring buffer. A Map with constant eviction rehashes regularly, and its old tables keep evicted entries from
+ * being collected.
  */
 class Shelf {
   readonly #places: (DeadLetter | undefined)[] = []

@@ -1,4 +1,4 @@
-// A deadline: one callback at one time, in the timer queue.
+// A timer queue entry that runs a callback.
 import type { TimerEntry } from './timer-queue.ts'
 
 export class Deadline implements TimerEntry {

@@ -1,34 +1,34 @@
-// A definition: an actor's code under a name and a version, checked once and compiled into handler tables.
+// Validates actor definitions and compiles their handler tables.
 import { Fault } from './fault.ts'
 import { escapeText } from './escape.ts'
 import type { ActorSpec, Definition, Handlers, Overflow, Self } from './actor.ts'
 
-/** Messages that may wait in a mailbox unless the definition says otherwise: about 6 MB of envelopes. */
+/** Default mailbox capacity: about 6 MB of envelopes. */
 export const mailboxMessagesDefault = 100_000
-/** The most a definition may ask for; beyond it a mailbox is a leak, not a buffer. */
+/** Largest configurable mailbox capacity. */
 export const mailboxMessagesMax = 1_000_000
-/** The most often a failing message may be tried. */
+/** Largest configurable number of attempts per message. */
 export const triesMaxMax = 100
 
-/** Records after which a state is written down whole: to read so many again takes a few milliseconds. */
+/** Default records between snapshots; replaying this many takes a few milliseconds. */
 export const snapshotEveryDefault = 1_000
-/** The most a definition may ask for. */
+/** Largest configurable snapshot interval. */
 export const snapshotEveryMax = 1_000_000
 
 /** Applies an event to a state: changes it in place, or returns the new one. */
 export type ApplyEvent = (state: unknown, payload: unknown) => unknown
 
-/** The name of the behaviour that `on` is. */
+/** The name of the `on` handler table. */
 export const defaultBehaviour = 'on'
 
 /** A compiled handler. */
 export interface Handler {
   readonly run: (self: Self, payload: unknown) => unknown
-  /** Declared `async`: what it sends after an `await` must still be known to come from it. */
+  /** Declared `async`, so it needs a message context that survives `await`. */
   readonly isAsync: boolean
 }
 
-/** One handler table: looks a handler up by the message's name, the last one without hashing. */
+/** A handler table that caches its last lookup. */
 export class Behaviour {
   readonly name: string
   readonly handlers: ReadonlyMap<string, Handler>
@@ -65,11 +65,10 @@ export class ActorDefinition {
   readonly overflow: Overflow
   readonly triesMax: number
   readonly events: ReadonlyMap<string, ApplyEvent>
-  /** Its actors have journals. */
   readonly isDurable: boolean
-  /** It keeps the last state alone. */
+  /** True for `durable: 'state'`. */
   readonly keepsState: boolean
-  /** Records after which its state is written down whole. */
+  /** Records between snapshots. */
   readonly snapshotEvery: number
 
   constructor(name: string, spec: ActorSpec<unknown[], unknown, unknown, unknown>) {
@@ -112,7 +111,7 @@ export class ActorDefinition {
   }
 }
 
-/** What tables must be, beside what they are: so `self` is known in them once the state and the events above them are. */
+/** Gives `self` in handler tables its contextual type from the state and events. */
 interface Tables<S, E> {
   readonly on: Handlers<S, E>
   readonly behaviours?: Readonly<Record<string, Handlers<S, E>>>
@@ -187,17 +186,16 @@ function checkDurability(name: string, spec: ActorSpec<unknown[], unknown, unkno
   const { durable, events, durability } = spec
   if (durable !== undefined && durable !== 'state')
     refuse(name, `durable is ${escapeText(durable, 40)}, not state`)
-  if (durable !== undefined && events !== undefined)
-    refuse(name, 'it has both events and durable; one makes the other useless')
+  if (durable !== undefined && events !== undefined) refuse(name, 'events and durable are mutually exclusive')
   if (durability !== undefined && !['local', 'mirrored'].includes(durability))
     refuse(name, `durability is ${escapeText(durability, 40)}, not local or mirrored`)
   if (durability !== undefined && durable === undefined && events === undefined)
-    refuse(name, 'it has a durability, and neither events nor durable')
+    refuse(name, 'durability requires events or durable')
   if (events !== undefined) checkTable(name, 'events', events)
   checkRange(name, 'snapshots.every', spec.snapshots?.every, snapshotEveryMax)
   for (const [event, version] of Object.entries<number>(spec.eventVersions ?? {})) {
     if (events === undefined || !Object.hasOwn(events, event))
-      refuse(name, `eventVersions.${escapeText(event, 40)} is no event`)
+      refuse(name, `eventVersions.${escapeText(event, 40)} is not a declared event`)
     checkRange(name, `eventVersions.${event}`, version, Number.MAX_SAFE_INTEGER)
   }
 }
@@ -207,7 +205,7 @@ function checkTable(name: string, where: string, table: unknown): void {
   for (const [key, handler] of Object.entries(table)) {
     if (typeof handler !== 'function') refuse(name, `${where}.${escapeText(key, 40)} is not a function`)
     if (key.startsWith('$'))
-      refuse(name, `${where}.${escapeText(key, 40)} begins with "$", as the runtime's own messages do`)
+      refuse(name, `${where}.${escapeText(key, 40)} begins with "$", which is reserved for system messages`)
   }
 }
 
@@ -218,6 +216,6 @@ function checkRange(name: string, where: string, value: number | undefined, max:
 
 function refuse(name: string, why: string): never {
   throw new Fault('definition-invalid', `Cannot define "${escapeText(name, 64)}": ${why}`, {
-    hint: 'Mend the call of defineActor; docs/architecture.md lists its parts.',
+    hint: 'Fix the defineActor call; docs/architecture.md lists its options.',
   })
 }

@@ -1,4 +1,4 @@
-// A departure: a captured subtree that is not yet gone. It comes back with everything, or is given up for good.
+// A captured subtree on the source of a move. It is reattached on abort and discarded on commit.
 import { away, closed, down, ended, paused, restless } from './cell-flags.ts'
 import { STOPPED, SUPERSEDED } from './exit.ts'
 import { stopForGood } from './ending.ts'
@@ -11,19 +11,19 @@ import type { Envelope } from './envelope.ts'
 import type { Exit } from './exit.ts'
 import type { TimerEntry } from './timer-queue.ts'
 
-/** What a departure asks of whoever moves the subtree. */
+/** Callbacks that hand watches, signals and offers over to remoting. */
 export interface DepartureContext {
   /**
-   * Somebody who is not captured watches an actor that is: the actor that `watcherOf` says, or else a function. Called at the capture.
-   * When it has ended where it went, an actor is told by `hearFar`, a function by `hear`.
-   * @returns the way to take it back
+   * Called during capture for each outside watcher. When the actor terminates remotely, notify an actor
+   * (`watcherOf`) through `notifyRemoteExit` and an observer through its callback.
+   * @returns an unsubscribe function
    */
   watchedBy(cell: Cell, token: object, hear: (exit: Exit) => void): () => void
-  /** A captured actor watches one that stays here, and has gone: the end of `target` is to be told at `path`. */
+  /** Registers the moved actor at `path` as a remote watcher of the local `target`. */
   watches(path: string, target: Cell): void
-  /** What a captured actor was to hear after the capture, once it has gone. */
+  /** Forwards a signal that arrived after the capture. */
   signal(path: string, signal: Signal): void
-  /** A message that waits for room in the mailbox of an actor that has gone. */
+  /** Forwards a pending offer. */
   offer(envelope: Envelope, timeoutMs: number): Promise<void>
 }
 
@@ -33,7 +33,7 @@ interface HeldTimer {
   readonly dueMs: number
 }
 
-/** A watch from outside that is kept elsewhere too. */
+/** An outside watch that is also registered remotely. */
 interface HeldWatch {
   readonly cell: Cell
   readonly token: object
@@ -46,13 +46,13 @@ export class Departure {
   readonly #context: DepartureContext
   readonly #held: HeldTimer[] = []
   readonly #watches: HeldWatch[] = []
-  /** The signals that were captured, by cell: those that come after are handed on. */
+  /** Number of captured signals per cell; later ones are forwarded. */
   readonly #signals = new Map<Cell, number>()
-  /** The root's place among its siblings: before this one. */
+  /** The root's next sibling, to restore its position on abort. */
   readonly #next: Cell | undefined
   #isOver = false
 
-  /** @param cells in the order of what was captured */
+  /** @param cells in capture order */
   constructor(captured: Captured, cells: readonly Cell[], context: DepartureContext) {
     this.captured = captured
     this.#cells = cells
@@ -63,7 +63,7 @@ export class Departure {
     if (root !== undefined) root.parent?.unlink(root)
   }
 
-  /** Gives the move up: all go on as if nothing had happened. */
+  /** Aborts the move and resumes the subtree. */
   release(): void {
     if (this.#end()) return
     const [root] = this.#cells
@@ -75,11 +75,11 @@ export class Departure {
     for (const { entry, dueMs } of this.#held) timers.add(entry, dueMs)
     for (const cell of this.#cells) cell.host.supervision.resume(cell)
     unpause(this.#cells)
-    // The runtime may have ended meanwhile; it could not tell them.
+    // The runtime may have stopped while the subtree was detached.
     if (root?.parent !== undefined && (root.parent.flags & (closed | ended)) !== 0) stopForGood(root, STOPPED)
   }
 
-  /** They live elsewhere now. Nobody is told here that they have ended: they have not. */
+  /** Commits the move. Watchers are not notified, because the actors have not terminated. */
   discard(): void {
     if (this.#end()) return
     const [root] = this.#cells
@@ -91,7 +91,7 @@ export class Departure {
   }
 
   get #host(): Host {
-    // There is a root at least.
+    // A capture always contains its root.
     return (this.#cells[0] as Cell).host
   }
 
@@ -128,7 +128,7 @@ export class Departure {
     this.#watches.push({ cell, token, takeBack })
   }
 
-  /** It is kept here again, unless its watcher has moved away itself, or has taken it back. */
+  /** Makes a watch local again, unless the watcher has moved or unsubscribed. */
   #takeWatchBack({ cell, token, takeBack }: HeldWatch): void {
     if (cell.rareIfAny?.watchers?.has(token) === true) {
       takeBack()
@@ -146,7 +146,7 @@ export class Departure {
     return above !== undefined
   }
 
-  /** An actor that stays goes on watching by the path; whoever has taken the watch back meanwhile does not. */
+  /** Converts a local actor's watch to a remote one, unless it has unsubscribed. */
   #handWatchOn(cell: Cell, token: object): void {
     if (cell.rareIfAny?.watchers?.has(token) !== true || !(token instanceof Watch)) return
     const { watcher, ref, takeBack } = token
@@ -161,7 +161,7 @@ export class Departure {
     for (const signal of cell.signals?.list().slice(heard) ?? []) this.#context.signal(path, signal)
     for (const [target, token] of rare?.watching ?? []) {
       target.rareIfAny?.watchers?.delete(token)
-      // One that is about to move as well sees to it itself.
+      // A target that is also moving hands over its own watches.
       const staysHere = (target.flags & (ended | away)) === 0
       if (staysHere) this.#context.watches(path, target)
     }
@@ -178,7 +178,7 @@ function comeBack(cell: Cell): void {
   countCell(cell, 1)
 }
 
-/** Nothing of a cell that lives elsewhere is to be found here, and nobody has it act. */
+/** Clears a moved cell so that it can never run here again. */
 function empty(cell: Cell): void {
   cell.flags |= ended | closed | down
   cell.life++
@@ -198,7 +198,7 @@ function empty(cell: Cell): void {
   rare.watchingFar = undefined
   rare.offers = undefined
   rare.supervisor = undefined
-  // Not released: its journal is written on where it has gone, by the same claim.
+  // Do not release the claim: the target continues to write under it.
   rare.durable = undefined
   rare.inbox = undefined
   rare.failing = undefined
@@ -206,7 +206,7 @@ function empty(cell: Cell): void {
   rare.nextStartMs = undefined
 }
 
-/** Puts a cell into the sums that are kept beside the cells, or takes it out. */
+/** Adds a cell to the runtime's totals, or subtracts it. */
 export function countCell(cell: Cell, sign: 1 | -1): void {
   const { totals } = cell.host
   totals.actors += sign

@@ -1,11 +1,11 @@
-// The faults of a durable disk: what was tried with which path, and what stood against it.
+// Builds and classifies disk faults.
 import { escapeText } from './escape.ts'
 import { Fault } from './fault.ts'
 import type { DiskTrouble } from './disk.ts'
 import type { FaultOutcome } from './fault.ts'
 
 export interface DiskFaultOptions {
-  /** How things stood; default is what the trouble says. */
+  /** Overrides the default text for the error kind. */
   readonly reason?: string
   /** More values behind the message. */
   readonly details?: Readonly<Record<string, unknown>>
@@ -15,23 +15,23 @@ export interface DiskFaultOptions {
 }
 
 const reasons: Readonly<Record<DiskTrouble, string>> = {
-  missing: 'it is not there',
-  exists: 'it is there already',
-  forbidden: 'this user may not',
-  full: 'the disk, or what may be used of it, is full',
+  missing: 'it does not exist',
+  exists: 'it already exists',
+  forbidden: 'permission denied',
+  full: 'the disk is full or the quota is exceeded',
   'read-only': 'the file system is read-only',
-  'not-a-file': 'it is no regular file',
+  'not-a-file': 'it is not a regular file',
   other: 'the disk failed',
 }
 
 const hints: Readonly<Record<DiskTrouble, string>> = {
   missing: 'Check the path.',
   exists: 'Move it away, or choose another path.',
-  forbidden: 'Check who owns it and who may read and write it.',
-  full: 'Make room on the disk, or raise the quota or the limit of file sizes.',
-  'read-only': 'Mount the file system for writing, after looking why it is not.',
+  forbidden: 'Check its owner and permissions.',
+  full: 'Free disk space, or raise the quota or the file size limit.',
+  'read-only': 'Find out why the file system is read-only, then remount it read-write.',
   'not-a-file': 'Put a regular file in its place, or choose another path.',
-  other: 'Look at the code in the details, and into the log of the system for failures of the disk.',
+  other: 'Check the error code in the details, and the system log for disk errors.',
 }
 
 /** @param attempted the verb of the message: `write` */
@@ -50,22 +50,23 @@ export function diskFault(
   })
 }
 
-/** The trouble of a `disk-failed`; undefined for everything else. */
+/** The error kind of a `disk-failed` fault; otherwise undefined. */
 export function troubleOf(error: unknown): DiskTrouble | undefined {
   if (!Fault.is(error) || error.code !== 'disk-failed') return undefined
   const trouble = error.details?.['trouble']
   return isTrouble(trouble) ? trouble : undefined
 }
 
-/** @param pid of the process that has it; undefined where several take it at this moment */
+/** @param pid the lock holder; undefined if several processes are racing for the lock */
 export function folderLocked(folder: string, pid: number | undefined): Fault {
   const shown = escapeText(folder, 300)
-  const holder = pid === undefined ? 'other processes are about to take it' : `process ${pid} has it`
+  const holder =
+    pid === undefined ? 'other processes are acquiring the lock' : `process ${pid} holds the lock`
   return new Fault('folder-locked', `Cannot lock "${shown}": ${holder}`, {
     hint:
       pid === undefined
         ? 'Try again, and start one process only.'
-        : `Stop process ${pid}, or choose another folder; if it is no process of Troupe, remove the file "lock".`,
+        : `Stop process ${pid}, or choose another folder; if it is not a Troupe process, remove the file "lock".`,
     details: pid === undefined ? { folder } : { folder, pid },
   })
 }

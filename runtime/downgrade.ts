@@ -1,4 +1,4 @@
-// A downgrade: a captured subtree takes the shape that older code knows, so that it can go on there.
+// Converts captured state for a target that runs older definitions.
 import { Fault } from './fault.ts'
 import { runHook } from './hook.ts'
 import type { ActorDefinition } from './definition.ts'
@@ -6,9 +6,9 @@ import type { Captured, CapturedCell } from './captured.ts'
 import type { Host } from './cell.ts'
 
 export interface OlderCode {
-  /** Versions that are lower there, by the definition's name. */
+  /** The target's lower versions, by definition name. */
   readonly lower: ReadonlyMap<string, number>
-  /** The code that runs here: only it knows both shapes. */
+  /** The local definition; only the newer code knows both schemas. */
   definitionOf(name: string): ActorDefinition | undefined
 }
 
@@ -26,7 +26,7 @@ export function downgraded(host: Host, captured: Captured, code: OlderCode): Cap
   function asOf(version: number, cell: CapturedCell): CapturedCell {
     const { durable, isAlive } = cell
     const state = isAlive ? runHook(host, () => stateOf(version, cell)) : cell.state
-    // What newer code has written down of it may be unreadable there.
+    // The target may be unable to read records written by the newer code.
     return { ...cell, version, state, durable: durable && { ...durable, isReshaped: true } }
   }
 
@@ -37,7 +37,7 @@ export function downgraded(host: Host, captured: Captured, code: OlderCode): Cap
       throw Fault.wrap(
         error,
         'downgrade-failed',
-        `Cannot move "${captured.path}": cannot make a state of version ${version} of "${definition}"`,
+        `Cannot move "${captured.path}": cannot downgrade the state to version ${version} of "${definition}"`,
       )
     }
   }

@@ -1,29 +1,29 @@
-// Elsewhere: where messages go whose receiver is not in this runtime. A contract; a runtime without threads or hosts has none.
+// Interface for reaching actors in other runtimes. A standalone runtime has none.
 import type { Envelope } from './envelope.ts'
 import type { Exit } from './exit.ts'
 import type { Far } from './far.ts'
 
-/** Who watches: an actor, which may move, or a function of the program, which stays where it is. */
+/** An actor, which can move, or a local callback. */
 export type Watcher =
   | { readonly path: string; readonly hear?: undefined }
   | { readonly path?: undefined; readonly hear: (exit: Exit) => void }
 
-/** Keeps the order of what one sender sends to one receiver, wherever that lives and however often it moves. */
+/** Preserves order per sender and receiver, including across moves. */
 export interface Elsewhere {
   /**
-   * Takes a tell on its way. It is delivered, becomes a dead letter with a reason, or dies with a thread.
+   * Sends a tell. It is delivered, becomes a dead letter, or is lost with a thread.
    * @param transfer buffers in the payload that are moved, not copied
    * @throws {Fault} `payload-unencodable` `payload-too-large` `transfer-invalid`
    */
   tell(to: Far, envelope: Envelope, transfer?: readonly ArrayBuffer[]): void
-  /** The same for what was accepted once: an ask, or the message of an actor that has moved away. Never throws. */
+  /** Sends an ask or forwards an already accepted message. Never throws. */
   send(to: Far, envelope: Envelope): void
-  /** Waits for room in a far mailbox. */
+  /** Waits for capacity in a remote mailbox. */
   offer(to: Far, envelope: Envelope, timeoutMs: number): Promise<void>
   stop(to: Far): void
   kill(to: Far): void
-  /** Lets the watcher hear once when the actor at the path has ended; returns the way to take that back. */
+  /** Notifies the watcher once when the actor terminates. Returns an unsubscribe function. */
   watch(path: string, watcher: Watcher): () => void
-  /** An actor that somebody elsewhere watches has ended. */
+  /** Reports the exit of an actor with remote watchers. */
   ended(path: string, exit: Exit): void
 }

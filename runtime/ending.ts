@@ -1,4 +1,4 @@
-// Ending: how actors stop, are killed and go for good.
+// Stops, kills and removes actors.
 import {
   busy,
   closed,
@@ -25,7 +25,7 @@ import type { DeadReason } from './dead-letters.ts'
 import type { EventKind } from './event-log.ts'
 import type { Exit } from './exit.ts'
 
-/** Ends a life and calls `done` with how it really ended; the mail stays. */
+/** Ends an incarnation and calls `done` with the actual exit. The mailbox is preserved. */
 export function halt(cell: Cell, exit: Exit, done: (exit: Exit) => void): void {
   if (isSimple(cell)) {
     cell.flags |= down
@@ -44,15 +44,15 @@ function stopChild(child: Cell): void {
   stopForGood(child, STOPPED)
 }
 
-/** Nothing runs, nobody lives below and no hook is to be run. */
+/** True if there is no running handler, child or `stopping` hook to wait for. */
 function isSimple(cell: Cell): boolean {
   if ((cell.flags & (busy | halting)) !== 0 || cell.firstChild !== undefined) return false
   return cell.definition.spec.stopping === undefined || cell.self === undefined
 }
 
 /**
- * Takes no more mail; ends once the mail accepted so far is handled. The supervisor's restart type then decides; if that asks for no
- * further life after a stop, there is none however this one ends.
+ * Closes the mailbox and stops once it is drained. The restart type then treats the exit as a stop, even if the
+ * actor fails meanwhile.
  */
 export function requestStop(cell: Cell): void {
   const { flags, host } = cell
@@ -66,7 +66,7 @@ export function requestStop(cell: Cell): void {
   cell.wake()
 }
 
-/** Ends an actor by order from above: after its mail, within its shutdown time, never to be started again. */
+/** Stops an actor after its queued messages, within its shutdown timeout, and never restarts it. */
 export function stopForGood(cell: Cell, exit: Exit, done?: (exit: Exit) => void): void {
   if ((cell.flags & ended) !== 0) {
     done?.(cell.rareIfAny?.exit ?? exit)
@@ -76,7 +76,7 @@ export function stopForGood(cell: Cell, exit: Exit, done?: (exit: Exit) => void)
   if (cell.isOrdered) return
   if (exit !== STOPPED || cell.rareIfAny !== undefined) cell.rare.exit = exit
   cell.flags = (cell.flags | closed | ordered) & ~suspended
-  // A halt that is under way already finds the order when it is done.
+  // A halt in progress checks `stopOrdered` when it completes.
   if ((cell.flags & halting) !== 0) return
   if ((cell.flags & down) !== 0) {
     halt(cell, exit, (how) => finish(cell, how))
@@ -99,15 +99,15 @@ function isStarting(cell: Cell): boolean {
   return (cell.flags & starting) !== 0
 }
 
-/** Ends the life of a closed cell whose mail is done. */
+/** Ends the incarnation of a closed cell with a drained mailbox. */
 export function endLife(cell: Cell): void {
   endBy(cell, cell.rareIfAny?.exit ?? STOPPED)
 }
 
-/** Ends an actor after the code that runs now; its restart type decides what follows. Who is between two lives has none to lose. */
+/** Kills the incarnation, if any, once the running actor code returns. The restart type decides what follows. */
 export function kill(cell: Cell): void {
   if ((cell.flags & (ended | doomed)) !== 0) return
-  // Until then it handles no further message.
+  // Blocks further messages until then.
   cell.flags |= doomed
   afterCode(cell.host, () => {
     cell.flags &= ~doomed
@@ -122,14 +122,14 @@ function killNow(cell: Cell): void {
     return
   }
   if ((cell.flags & ended) !== 0 || ((cell.flags & down) !== 0 && !cell.isOrdered)) return
-  // From now on nobody below is started again: the end of one child may be what the others have waited for.
+  // Set `down` first: killing one child could otherwise unblock a restart of its siblings.
   cell.flags |= down
   abandon(cell)
   for (const child of cell.children().toReversed()) killForGood(child)
   endBy(cell, KILLED)
 }
 
-/** Ends an actor and all below it at once, without hooks and for good. */
+/** Kills a subtree immediately, without hooks or restarts. */
 export function killForGood(cell: Cell): void {
   if ((cell.flags & ended) !== 0) return
   cell.flags |= ordered
@@ -144,7 +144,7 @@ function endBy(cell: Cell, exit: Exit): void {
   } else haltAndSettle(cell, exit)
 }
 
-// Apart, because a function that makes a closure pays for it also where it does not come to that.
+// A separate function, so the fast path does not allocate a closure context.
 function haltAndSettle(cell: Cell, exit: Exit): void {
   halt(cell, exit, (how) => settleEnd(cell, how))
 }
@@ -164,7 +164,10 @@ function startShutdown(cell: Cell): void {
   whenEnded(cell, () => host.timers.remove(deadline))
 }
 
-/** The cell is gone: its mail dies, its name is free, its watchers hear, in this order. @param kind the event that says so */
+/**
+ * Removes a cell: drains its mailbox to dead letters, frees its name, then notifies watchers.
+ * @param kind the lifecycle event to emit
+ */
 export function finish(cell: Cell, exit: Exit, kind: EventKind = endKind(exit)): void {
   if ((cell.flags & ended) !== 0) return
   const { host, parent } = cell
@@ -175,7 +178,7 @@ export function finish(cell: Cell, exit: Exit, kind: EventKind = endKind(exit)):
   parent?.unlink(cell)
   if (cell.hasName) host.registry.delete(cell.path)
   const { totals } = host
-  // The guardian is no actor: nobody spawned it.
+  // The guardian is not counted as an actor.
   if (parent !== undefined) totals.actors--
   totals.accepted += cell.accepted
   totals.handled += cell.handled
@@ -196,7 +199,7 @@ function endKind({ cause }: Exit): EventKind {
   return cause === 'killed' ? 'killed' : 'stopped'
 }
 
-/** Takes back the begin that a cell waits for. */
+/** Cancels a scheduled restart. */
 export function cancelNextStart(cell: Cell): void {
   const rare = cell.rareIfAny
   if (rare?.nextStart === undefined) return

@@ -1,21 +1,21 @@
-// An envelope: one message in flight to one actor, with who sent it and what stands behind it.
+// A message with its receiver, sender and origin.
 import type { Directive } from './supervision.ts'
 import type { Fault } from './fault.ts'
 
-/** Whoever can be named as a sender or receiver. The path is made only when somebody looks: a message pays nothing for it. */
+/** A sender or receiver. The path is computed lazily, off the message path. */
 export interface Party {
   readonly path: string
 }
 
-/** What stands behind a message: an ask that waits for the reply, or a timer that must not send twice. */
+/** The ask or timer that tracks a message's outcome. */
 export interface Origin {
-  /** Whether somebody waits for the reply; nobody hears what a timer's message comes to. */
+  /** Whether a caller awaits the reply. */
   readonly isAsk: boolean
-  /** False once the message need not be handled any more: the ask has expired, the timer was cancelled. */
+  /** False once the ask has expired or the timer is cancelled. */
   readonly wanted: boolean
-  /** The message in whose handling this one was sent; the links make the call chain of an ask. */
+  /** The message whose handler sent this one; these links form the ask chain. */
   readonly cause: Envelope | undefined
-  /** Of a message that is written down as handled. */
+  /** Set if handling the message must be recorded. */
   readonly duty?: DutyOf
   /** The handler has ended with this reply. */
   settle(reply: unknown): void
@@ -23,18 +23,18 @@ export interface Origin {
   refuse(fault: Fault): void
 }
 
-/** How a handler has ended. */
+/** A handler's result. */
 export type Outcome = { readonly reply: unknown } | { readonly error: unknown }
 
-/** What a message asks of the end of its handler that is written down as handled. */
+/** Records a message as handled when its handler completes. */
 export interface DutyOf {
-  /** Whoever sent it sends it again: if it is not handled, it is not dead. */
+  /** If true, a failed delivery is not a dead letter. */
   readonly isSentAgain: boolean
-  /** It has failed each time, and is not sent again. */
+  /** Every attempt failed, so there is no redelivery. */
   readonly isPoisoned: boolean
-  /** Says once more in the next record that it is handled. */
+  /** Adds the handled mark to the next commit. */
   stage(): void
-  /** The handler has ended; resolves, or rejects, as it has, once what that means is safe. */
+  /** Settles with the handler's outcome once its effects are durable. */
   ends(outcome: Outcome): Promise<unknown>
   /** The handler of an actor without a journal has failed. */
   failed(error: unknown, directive: Directive): void
@@ -47,10 +47,10 @@ export class Envelope {
   readonly payload: unknown
   readonly from: Party | undefined
   readonly origin: Origin | undefined
-  /** The runtimes by which it came, the first sender's first; undefined if it was sent here. */
+  /** The runtimes it passed through, origin first; undefined for a local send. */
   readonly via: readonly number[] | undefined
 
-  // Six: one object more for each message would cost what this shape saves.
+  // Positional parameters avoid an extra allocation per message.
   // oxlint-disable-next-line max-params
   constructor(
     to: Party,

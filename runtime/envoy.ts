@@ -1,4 +1,4 @@
-// An envoy: the actor that stands among its siblings for one that lives on another node; what befalls that one befalls it.
+// A local proxy that represents a remote child in the supervision tree and mirrors its exits.
 import { checkPath } from './path.ts'
 import { compiled, defineActor } from './definition.ts'
 import { down, halting } from './cell-flags.ts'
@@ -17,11 +17,11 @@ import type { Definition, Self, StartOptions } from './actor.ts'
 
 interface EnvoyState {
   readonly child: FarChild
-  /** The child has ended: there is nobody to be stopped. */
+  /** The child has already terminated. */
   isOver: boolean
 }
 
-/** Known in each thread of each node, so that an actor can move with its envoys. */
+/** Registered on every thread, so proxies can move with their parent. */
 export const envoy: Definition<[child: FarChild], EnvoyState> = defineActor('troupe.envoy', {
   state: (child: FarChild): EnvoyState => ({ child, isOver: false }),
   on: {},
@@ -35,7 +35,7 @@ export const envoy: Definition<[child: FarChild], EnvoyState> = defineActor('tro
   down(self, _ref, exit) {
     self.state.isOver = true
     const cell = cellOf(self)
-    // Not before this hook is over: it would end under itself.
+    // Termination is deferred until this hook returns.
     if (exit.cause === 'stopped') self.stop()
     else if (exit.cause === 'killed') kill(cell)
     else afterCode(cell.host, () => fail(cell, exit))
@@ -60,7 +60,7 @@ export async function startFar(
   const { name: of, version, spec } = compiled(definition)
   const { name, place, ...given } = options
   const wish: ChildOptions = { ...spec.child, ...given }
-  // Unlike other names that are given, it has to be free in the whole cluster.
+  // This generated name must be unique across the cluster.
   const path = name ?? `${of}.${host.random.integer(36 ** 8).toString(36)}`
   checkPath(path)
   const child: FarChild = {
@@ -82,28 +82,26 @@ export async function startFar(
   return refAt(host, path)
 }
 
-/** The ref of a child, wherever it lives. */
+/** The ref of a local or remote child. */
 export function childRef(cell: Cell): LocalRef {
   const path = farPathOf(cell)
   return path === undefined ? refOf(cell) : refAt(cell.host, path)
 }
 
-/** The envoy of a child that lives elsewhere. */
 export function envoyFor(parent: Cell, path: string): Cell | undefined {
   return parent.children().find((cell) => farPathOf(cell) === path)
 }
 
-/** Whether it stands for a child that lives elsewhere. */
 export function isEnvoy({ definition }: Cell): boolean {
   return definition === compiled(envoy)
 }
 
 function farPathOf(cell: Cell): string | undefined {
-  // Only `startFar` spawns envoys.
+  // Only `startRemoteChild` spawns proxies.
   return isEnvoy(cell) ? (cell.args[0] as FarChild).path : undefined
 }
 
-/** What a parent's rules say of faults by code. A rule by class stays at home: classes do not travel. */
+/** The parent's rules that match by code. Rules that match by class cannot be serialized. */
 function codeRules({ definition }: Cell): readonly DirectiveRule[] {
   const rules = definition.spec.supervision?.directives ?? []
   return rules.flatMap(({ code, error, directive }) =>
@@ -111,7 +109,7 @@ function codeRules({ definition }: Cell): readonly DirectiveRule[] {
   )
 }
 
-/** The child's failure is the envoy's own: from here on its supervisor decides as about any other. */
+/** Reports the remote child's failure to the supervisor as the proxy's own. */
 function fail(cell: Cell, exit: Exit): void {
   const { host, flags } = cell
   if ((flags & (down | halting)) !== 0) return
@@ -120,28 +118,24 @@ function fail(cell: Cell, exit: Exit): void {
   cell.rare.lastFault = fault
   host.events.emit('failed', cell, fault)
   cell.flags |= down
-  // There is no life to go on with.
+  // A terminated child cannot be resumed.
   host.supervision.failed(cell, fault, directive === 'resume' ? 'restart' : directive)
 }
 
 function cellOf(self: Self<EnvoyState>): Cell {
   const { cell } = localRef(self.ref)
-  invariant(cell !== undefined, 'An envoy has a life and no cell')
+  invariant(cell !== undefined, 'A running remote child proxy has no cell')
   return cell
 }
 
 function lostFault(cell: Cell, { cause }: Exit): Fault {
-  return new Fault(
-    'node-lost',
-    `Cannot go on with "${farPathOf(cell)}": it was lost with its node (${cause})`,
-    {
-      hint: 'See "why" with the name of that node; its parent starts it again if its restart type says so.',
-    },
-  )
+  return new Fault('node-lost', `Cannot reach "${farPathOf(cell)}": it was lost with its node (${cause})`, {
+    hint: 'Inspect that node with "why"; the parent restarts the child according to its restart type.',
+  })
 }
 
 function aloneFault(path: string): Fault {
-  return new Fault('place-invalid', `Cannot start "${path}" on another node: this one is in no cluster`, {
+  return new Fault('place-invalid', `Cannot start "${path}" on another node: this node is not in a cluster`, {
     hint: 'Leave the place out, or start the node with the option `cluster`.',
   })
 }

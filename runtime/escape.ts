@@ -1,15 +1,15 @@
-// Escaping: text from outside made fit to be shown, in one line and no longer than asked for.
+// Escapes and truncates untrusted text for single-line display.
 
 /**
- * What may not reach a terminal, a log or a page as it is: controls, format characters such as bidi and zero-width marks, halves of
- * characters, private and unassigned ones, and every separator but the space.
+ * Control, format (bidi, zero-width), surrogate, private-use and unassigned characters, and all separators except
+ * space.
  */
 const unprintable = /[\p{C}\p{Zl}\p{Zp}]|(?! )\p{Zs}/u
 const plain = /^[ -~]*$/
 
 /**
- * Shows text as it is where it is printable, and the rest as `\n`, `\t`, `\r` or `\u{202e}`. What is longer than `max` ends in `…`.
- * For eyes, not for machines: quotes, backslashes and HTML stay, and nothing turns the result back into the text.
+ * Escapes unprintable characters as `\n`, `\t`, `\r` or `\u{202e}` and truncates with `…`. For display only: it is
+ * not reversible and leaves quotes, backslashes and HTML unchanged.
  * @param max characters (UTF-16 units) of the result, at least 1
  */
 export function escapeText(text: string, max: number): string {

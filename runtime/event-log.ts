@@ -1,15 +1,15 @@
-// The event log: the last lifecycle events of a runtime, and whoever follows them live.
+// A ring buffer of lifecycle events, with live subscribers.
 import type { Party } from './envelope.ts'
 import type { Exit } from './exit.ts'
 
-/** Events kept; older ones are overwritten. Each keeps its actor from being collected, which with 4,096 of them is felt in each spawn. */
+/** Events retained. Each keeps its actor from being collected; 4,096 measurably slowed spawning. */
 export const eventsKeptMax = 1_024
-/** Followers at once; each costs every event a call. */
+/** Concurrent subscribers; each adds a call per event. */
 export const followersMax = 64
 
 /**
- * What can happen to an actor. `failed` calls for a decision, `failed-ending` and `hook-failed` for none: the life was ending anyway, or
- * goes on. `halted` is the end of a life that has not failed and is to be followed by another. `log` is a line the actor wrote itself.
+ * `failed` triggers supervision; `failed-ending` and `hook-failed` do not. `halted` ends an incarnation that did
+ * not fail and will restart. `log` comes from `self.log`.
  */
 export type EventKind = (typeof eventKinds)[number]
 
@@ -46,25 +46,25 @@ export const eventKinds = [
   'log',
 ] as const
 
-/** Why a life was halted that had not failed: it ended by itself or by a kill, with a sibling, or by order. */
+/** The reason for a halt: the actor's own stop or kill, a sibling's restart, or an operator's request. */
 export interface Halted {
   readonly by: 'itself' | 'sibling' | 'order'
   readonly exit: Exit
 }
 
-/** One event; the path is made when it is read. */
+/** The subject's path is computed lazily. */
 export interface LifecycleEvent {
   readonly seq: number
   readonly kind: EventKind
   readonly subject: Party
-  /** Milliseconds since the runtime's start, by the scheduler's last look at the clock. */
+  /** Milliseconds since runtime start, as of the scheduler's last clock read. */
   readonly atMs: number
   readonly detail: unknown
 }
 
-/** Always on: a few stores for each event. The object is made when somebody looks, and its text later still. */
+/** Always enabled: emitting costs a few stores, and event objects are created on read. */
 export class EventLog {
-  // The kept events by field, each at its `seq` modulo `eventsKeptMax`.
+  // Parallel arrays indexed by `seq % eventsKeptMax`.
   readonly #kinds: EventKind[] = []
   readonly #subjects: Party[] = []
   readonly #times = new Float64Array(eventsKeptMax)
@@ -77,7 +77,7 @@ export class EventLog {
     this.#nowMs = nowMs
   }
 
-  /** All events ever, also those overwritten. */
+  /** Total events emitted. */
   get count(): number {
     return this.#seq
   }
@@ -109,8 +109,8 @@ export class EventLog {
   }
 
   /**
-   * Calls `follow` for each event from now on; false if too many follow already. `follow` must neither throw nor act on actors: what it
-   * hears of is only half done.
+   * Subscribes to new events; false at the subscriber limit. The callback runs mid-transition, so it must not throw
+   * or act on actors.
    */
   follow(follow: (event: LifecycleEvent) => void): boolean {
     if (this.#followers.size >= followersMax) return false

@@ -1,15 +1,15 @@
-// An exit: how an actor ended, as data. Watchers hear it and supervisors decide by it; nobody throws it.
+// Describes how an actor terminated, for watchers and supervisors. Exits are never thrown.
 import type { Fault, FaultRecord } from './fault.ts'
 
 /**
- * `stopped` by itself or when asked to · `failed` by a fault or bug that its supervisor did not mend · `killed` without a last word ·
- * `node-lost` with its node or thread · `never-existed` when somebody began to watch · `superseded` by a newer home of the same identity.
+ * `stopped`: gracefully. `failed`: by an unrecovered error. `killed`: without hooks. `node-lost`: with its node or
+ * thread. `never-existed`: unknown when the watch began. `superseded`: replaced at a newer home.
  */
 export type ExitCause = 'stopped' | 'failed' | 'killed' | 'node-lost' | 'never-existed' | 'superseded'
 
 export interface Exit {
   readonly cause: ExitCause
-  /** What it failed of; with `failed` always, with other causes where there is more to say. */
+  /** Always set for `failed`; optional otherwise. */
   readonly fault?: FaultRecord
 }
 
@@ -23,7 +23,7 @@ export function failedExit(fault: Fault): Exit {
   return Object.freeze({ cause: 'failed', fault: fault.toJSON() })
 }
 
-/** Whether a life was cut off. A superseded actor lives on elsewhere, and one that never existed had no life to lose. */
+/** `superseded` and `never-existed` count as normal, because no actor was lost. */
 export function isAbnormal(exit: Exit): boolean {
   switch (exit.cause) {
     case 'failed':

@@ -1,12 +1,12 @@
-// A far party: an actor by its path alone, with room for what the way there remembers of it.
+// A remote actor's path, with cached routing data.
 import type { Party } from './envelope.ts'
 
-/** The fields but the path belong to whoever carries messages away; see elsewhere.ts. */
+/** All fields except `path` belong to the `Remoting` implementation. */
 export class Far implements Party {
   readonly path: string
-  /** The way there that was taken last. */
+  /** The last route used. */
   road: object | undefined = undefined
-  /** The path's number in the dictionary of a wire, good for that dictionary and generation alone. */
+  /** The path's interned number, valid only for this wire dictionary and generation. */
   dictionary: object | undefined = undefined
   number = 0
   generation = 0

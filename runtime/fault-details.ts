@@ -1,4 +1,4 @@
-// The details of a fault: the values behind its message, as small plain data that is safe to print and to send.
+// Sanitizes fault details into bounded plain data that is safe to print and serialize.
 import { types } from 'node:util'
 import { escapeText } from './escape.ts'
 
@@ -19,8 +19,8 @@ export type FaultDetail =
 export type FaultDetails = { readonly [key: string]: FaultDetail }
 
 /**
- * Copies and freezes details. What is not plain data is named instead, as `[function]`; what is too much is left out. Runs no code of
- * the values: no getter, no `toJSON`, no trap.
+ * Returns a frozen, truncated copy with placeholders such as `[function]` for other values. Never runs getters,
+ * `toJSON` or proxy traps.
  */
 export function faultDetails(given: Readonly<Record<string, unknown>>): FaultDetails {
   const copy = detail(given, 0)

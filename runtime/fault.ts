@@ -1,24 +1,24 @@
-// A fault: an expected failure with a stable code, what happened and what to do. It crosses threads and hosts as a record.
+// Expected failures with a stable code, a message and a hint. They serialize across threads and nodes.
 import { faultDetails } from './fault-details.ts'
 import { describeThrown } from './thrown.ts'
 import type { FaultDetails } from './fault-details.ts'
 import type { Thrown } from './thrown.ts'
 
-/** Whether the sender knows what became of the attempt; `unknown` means it may have had its effect. */
+/** `unknown` means that the operation may have taken effect. */
 export type FaultOutcome = 'known' | 'unknown'
 
 export interface FaultOptions {
   /** One imperative sentence: what to do about it. */
   readonly hint: string
-  /** The values behind the message: plain data; anything else is named instead of kept. */
+  /** Structured context. Values other than plain data become placeholders. */
   readonly details?: Readonly<Record<string, unknown>> | undefined
-  /** What led to it; any value that was thrown, also undefined. */
+  /** The underlying thrown value, which may be undefined. */
   readonly cause?: unknown
   /** Default `known`. */
   readonly outcome?: FaultOutcome | undefined
 }
 
-/** A fault as plain data. The cause is named only: its object, stack and own cause stay where it was thrown. */
+/** A serialized fault. Only the name and message of its cause are included. */
 export interface FaultRecord {
   readonly code: string
   readonly message: string
@@ -30,7 +30,7 @@ export interface FaultRecord {
 }
 
 /**
- * An expected failure. Thrown by a handler it is an answer: the asker gets it with code, message and hint, wherever it lives.
+ * An expected failure. When a handler throws one, the local or remote caller receives its code, message and hint.
  * @example
  * throw new Fault('account-overdrawn', `Cannot withdraw ${amount}: the balance is ${balance}`, {
  *   hint: 'Deposit first, or withdraw less.',
@@ -42,7 +42,7 @@ export class Fault extends Error {
     Fault.prototype.name = 'Fault'
   }
 
-  // Only a real fault has it; unlike `instanceof` it can be asked without running a proxy's traps.
+  // A brand check, unlike `instanceof`, does not run proxy traps.
   readonly #isFault = true
   /** Names the kind of failure, as `noun-state`; stable, meant for programs. */
   readonly code: string
@@ -82,7 +82,7 @@ export class Fault extends Error {
   }
 
   /**
-   * Makes a fault of whatever was thrown; a fault stays the one it is. Never throws. The stack is the cause's affair: this one has none.
+   * Wraps a thrown value in a fault without a stack; a fault is returned unchanged. Never throws.
    * @param attempted the first half of the message: `Cannot start "bank/ada"`
    */
   static wrap(error: unknown, code: string, attempted: string): Fault {
@@ -92,7 +92,7 @@ export class Fault extends Error {
     return withoutStack(
       () =>
         new Fault(code, `${attempted}: it threw ${thrown}`, {
-          hint: 'Read the cause, and mend the code that threw it or let it throw a Fault.',
+          hint: 'Fix the code that threw the cause, or make it throw a Fault.',
           cause: error,
         }),
     )
@@ -116,7 +116,7 @@ function causeError(cause: Thrown): Error {
   return error
 }
 
-/** Where a fault is wrapped or rebuilt says nothing, and to find it out costs more than all the rest. */
+/** The stack of a wrapped or rebuilt fault is useless, and capturing it dominates the cost. */
 function withoutStack(make: () => Fault): Fault {
   const framesMax = Error.stackTraceLimit
   try {

@@ -1,4 +1,4 @@
-// The furnishing of a cell: what was captured of an actor goes into the cell that has its place.
+// Populates restored cells from their captured data.
 import { keysPerThread } from './cell.ts'
 import { closed, down, paused, suspended } from './cell-flags.ts'
 import { countCell } from './departure.ts'
@@ -17,22 +17,22 @@ import type { ActorDefinition, Behaviour } from './definition.ts'
 import type { Origin, Party } from './envelope.ts'
 import type { Tick } from './tick.ts'
 
-/** What whoever moves a subtree knows of the world around it. */
+/** Definitions and routing supplied by the migration driver. */
 export interface RestoreContext {
   /** The definition that is loaded here under a name; a fault if there is none. */
   definitionOf(name: string, version: number): ActorDefinition | Fault
-  /** Sends the reply to whoever waits, by what `CaptureContext.origin` has said. */
+  /** Rebuilds a reply address serialized by `CaptureContext.origin`. */
   origin(data: unknown): Origin
-  /** Stands for the sender of a message that waits. */
+  /** Resolves a queued message's sender. */
   party(path: string): Party
   ref(path: string): Ref
-  /** Sees to it that the end of somebody outside of the subtree is told by `hearFar`; also if that was so where it comes from. */
+  /** Watches an actor outside the subtree through `notifyRemoteExit`, even if the source already did. */
   watches(cell: Cell, path: string): () => void
-  /** Somebody outside of the subtree is to hear of the end of `cell`. */
+  /** Registers that `cell` has watchers outside the subtree. */
   watched(cell: Cell): void
 }
 
-/** A cell to be, with all that could fail behind it. */
+/** A validated and upgraded cell, ready to create. */
 export interface Plan {
   readonly data: CapturedCell
   readonly definition: ActorDefinition
@@ -40,7 +40,7 @@ export interface Plan {
   readonly state: unknown
 }
 
-/** Stands behind a message that need not be handled any more. */
+/** The origin of an expired or cancelled message. */
 const unwanted: Origin = Object.freeze({
   isAsk: false,
   wanted: false,
@@ -49,7 +49,7 @@ const unwanted: Origin = Object.freeze({
   refuse: () => undefined,
 })
 
-/** Fills a cell, counts it and claims its name; returns its timers, which do not run yet. */
+/** Populates, counts and registers a cell. Returns its timers, not yet started. */
 export function furnish(cell: Cell, plan: Plan, context: RestoreContext): ArrivingTick[] {
   const { data } = plan
   const { host } = cell
@@ -61,7 +61,7 @@ export function furnish(cell: Cell, plan: Plan, context: RestoreContext): Arrivi
   if (data.durable !== undefined) cell.rare.durable = restoreDurable(cell, data.durable)
   for (const handled of data.handled) inboxOf(cell).keep(handled)
   if (cell.hasName) host.registry.set(cell.path, cell)
-  // No number is given twice; those of other threads are never given here.
+  // Avoid reusing a generated name. Other threads' ranges cannot collide.
   if (typeof cell.key === 'number' && cell.key > 0 && cell.key < keysPerThread)
     host.totals.spawned = Math.max(host.totals.spawned, cell.key)
   const ticks = restoreTicks(cell, data)
@@ -77,7 +77,7 @@ export function furnish(cell: Cell, plan: Plan, context: RestoreContext): Arrivi
   })
 }
 
-/** Takes up the watches once all cells are there. */
+/** Call after all cells exist. */
 export function watchAgain(cells: readonly Cell[], plans: readonly Plan[], context: RestoreContext): void {
   const inside = new Map(cells.map((cell) => [cell.path, cell]))
   for (const [index, { data }] of plans.entries()) {
@@ -142,7 +142,7 @@ function restoreSignal(signal: CapturedSignal, context: RestoreContext): Signal 
   return { type: 'down', ref: context.ref(signal.path), exit: signal.exit, watched: undefined }
 }
 
-/** What an idle actor that has seen nothing yet need not have. */
+/** Sets only non-default values, to avoid allocating `extras`. */
 function restoreHistory(cell: Cell, { counts, lastFault, exit }: CapturedCell): void {
   const { restarts, faults = 0, goodBelow = 0, failedBelow = 0, dead, refused } = counts
   if (dead.length > 0) for (const [reason, letters] of dead) cell.rare.dead.set(reason, letters)

@@ -1,4 +1,4 @@
-// A halt: the end of one life, step by step: the handler that runs, the children, the hook; or cut short at the deadline.
+// Ends an incarnation within its shutdown timeout: awaits the handler, stops the children, then runs the hook.
 import { busy, down, ended, halting, starting, stashing } from './cell-flags.ts'
 import { endDurableLife } from './durable/durable-life.ts'
 import { Deadline } from './deadline.ts'
@@ -13,20 +13,17 @@ import { KILLED } from './exit.ts'
 import type { Cell } from './cell.ts'
 import type { Exit } from './exit.ts'
 
-/** What a halt needs from those who end whole actors. */
+/** Callbacks supplied by termination.ts. */
 export interface HaltSteps {
-  /** Ends a child for good, kindly: at once if nothing keeps it. */
+  /** Stops a child gracefully and permanently; synchronous if it is idle. */
   stopChild(child: Cell): void
-  /** Ends a child for good, at once. */
+  /** Kills a child permanently. */
   killChild(child: Cell): void
-  /** The cell is down: no state, no timers, no watches; its mail waits. */
+  /** State, timers and watches are cleared; the mailbox is preserved. */
   done(exit: Exit): void
 }
 
-/**
- * For what is asynchronous in the end of a life; `halt` in ending.ts spares itself one where nothing is. From the first wait on it has the
- * cell's shutdown time, for all its steps together.
- */
+/** The asynchronous path of `halt`. One shutdown timeout covers all steps and starts at the first wait. */
 export class Halt {
   readonly #cell: Cell
   readonly #steps: HaltSteps
@@ -47,12 +44,12 @@ export class Halt {
     const cell = this.#cell
     cell.flags |= down | halting
     cell.rare.halt = this
-    // A start may wait for children of its own: it ends when they do.
+    // A start may be waiting for its children, so stop them first.
     if ((cell.flags & (busy | starting)) === busy) this.#whenIdle(() => this.#endChildren())
     else this.#endChildren()
   }
 
-  /** Ends it now: what runs is abandoned, what lives below is killed. */
+  /** Forces completion: abandons running code and kills the children. */
   cut(): void {
     if (this.#isCut || this.#isOver) return
     this.#isCut = true
@@ -62,7 +59,7 @@ export class Halt {
     this.#complete()
   }
 
-  /** Calls `listener` once this is over, after the one it was made for. */
+  /** Calls `listener` on completion, after `done`. */
   after(listener: () => void): void {
     this.#listeners ??= []
     this.#listeners.push(listener)
@@ -79,7 +76,7 @@ export class Halt {
     this.#cell.rare.whenIdle = next
   }
 
-  /** The last started goes first. Loops while children end at once, so that a million of them need no deep stack. */
+  /** Stops children in reverse start order, iteratively to bound the stack depth. */
   #endChildren(): void {
     for (let child = this.#cell.lastChild; child !== undefined; child = this.#cell.lastChild) {
       if (this.#isCut) return
@@ -144,7 +141,7 @@ export class Halt {
   }
 }
 
-/** What a life leaves behind is taken away; the mail stays, with what was set aside in front. */
+/** Releases an incarnation's resources. The mailbox is preserved, with stashed messages in front. */
 export function clear(cell: Cell): void {
   cell.life++
   cell.signals = undefined
@@ -153,7 +150,7 @@ export function clear(cell: Cell): void {
     cancelAllTicks(cell)
     unwatchAll(cell)
     unstashAll(cell)
-    // The next life looks after its children with a budget of its own.
+    // The next incarnation gets a fresh restart budget.
     rare.supervisor = undefined
     endDurableLife(cell)
   }
@@ -162,7 +159,7 @@ export function clear(cell: Cell): void {
   cell.self = undefined
 }
 
-/** Gives up on the async handler or hook that runs: its result will not be taken, its message is a dead letter. */
+/** Abandons the running async handler or hook: its result is ignored and its message becomes a dead letter. */
 export function abandon(cell: Cell): void {
   if ((cell.flags & busy) === 0) return
   const { current, rare } = cell

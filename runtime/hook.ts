@@ -1,4 +1,4 @@
-// A hook: the author's code that runs beside the messages; while it is on the stack nobody's life ends under it.
+// Runs lifecycle hooks, and defers termination while actor code is on the stack.
 import { contextMessage, outOfContext } from './context.ts'
 import type { Host } from './cell.ts'
 
@@ -12,10 +12,7 @@ export function runHook<T>(host: Host, run: () => T): T {
   }
 }
 
-/**
- * Runs what no message waits for, also if it is brought about in the middle of one: whoever is asked in it need not fear that the asking
- * actor waits for the end of that message.
- */
+/** Runs code that the current message does not await, so its asks are not mistaken for a cycle. */
 export function besideMessages<T>(host: Host, run: () => T): T {
   const { current } = host
   const isInContext = contextMessage() !== undefined
@@ -29,8 +26,8 @@ export function besideMessages<T>(host: Host, run: () => T): T {
 }
 
 /**
- * Acts at once if none of the actors' code is on the stack, and else as soon as it has ended. One end may bring about others, also that
- * of the actor whose code runs now, which would go on without state and be counted wrongly.
+ * Runs `act` as soon as no actor code is on the stack. Termination can cascade to the running actor, which would
+ * otherwise continue without state and be miscounted.
  */
 export function afterCode(host: Host, act: () => void): void {
   if (host.current === undefined && host.hooks === 0 && contextMessage() === undefined) act()

@@ -1,16 +1,16 @@
-// An inspection: what an actor is and does right now, as plain data. Looking changes nothing.
+// Read-only views of an actor's status and counters.
 import { accountOf } from './accounting.ts'
 import { busy, closed, down, ended, halting, starting, suspended } from './cell-flags.ts'
 import type { Account } from './accounting.ts'
 import type { Cell } from './cell.ts'
 
 /**
- * `running` takes its mail · `starting` its `started` hook has not ended · `busy` an async handler or hook has not ended · `suspended` by
- * an operator · `stopping` ends or goes through a stop · `failed` is down and waits to be started again · `ended` is gone.
+ * `starting`: in its `started` hook. `busy`: in an async handler or hook. `suspended`: by an operator. `failed`:
+ * awaiting restart. `ended`: terminated.
  */
 export type ActorStatus = 'running' | 'starting' | 'busy' | 'suspended' | 'stopping' | 'failed' | 'ended'
 
-/** All statuses, in the order in which they are worth a look. */
+/** All statuses, most urgent first. */
 export const actorStatuses: readonly ActorStatus[] = [
   'failed',
   'stopping',
@@ -21,7 +21,7 @@ export const actorStatuses: readonly ActorStatus[] = [
   'ended',
 ]
 
-/** One actor at one moment; what does not apply is null, so that every line of a list has the same fields. */
+/** Inapplicable fields are null, so every row has the same keys. */
 export interface ActorView extends Account {
   readonly path: string
   readonly definition: string
@@ -30,13 +30,13 @@ export interface ActorView extends Account {
   readonly status: ActorStatus
   readonly restarts: number
   readonly children: number
-  /** Thread time that its turns took over all its lives, in milliseconds: drawn where messages are short, and without what follows an `await`. */
+  /** Thread time across all incarnations. Sampled for short messages; excludes code after an `await`. */
   readonly cpuMs: number
   /** How long its async handler or hook has run, in milliseconds. */
   readonly busyMs: number | null
   /** The message that this handler handles; null in a hook. */
   readonly message: string | null
-  /** Milliseconds until its next start, while a backoff makes it wait. */
+  /** Remaining backoff delay. */
   readonly startsInMs: number | null
 }
 
@@ -61,7 +61,6 @@ export function describe(cell: Cell): ActorView {
   }
 }
 
-/** What a cell is at the moment, in one word. */
 export function statusOf(cell: Cell): ActorStatus {
   const { flags } = cell
   if ((flags & ended) !== 0) return 'ended'

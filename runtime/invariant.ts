@@ -1,4 +1,4 @@
-// An invariant: what must be true for the code after it to mean anything. It is checked in production too.
+// Assertions that stay enabled in production.
 
 /** A mistake in Troupe or in its use, not an expected failure; those are Faults. */
 export class Bug extends Error {
@@ -8,8 +8,8 @@ export class Bug extends Error {
 }
 
 /**
- * Ends the running code if the condition does not hold.
- * @param message the invariant as a sentence that turned out false; made before the check, so keep it a constant on fast paths
+ * Throws unless the condition holds.
+ * @param message evaluated eagerly, so use a constant on hot paths
  * @throws {Bug}
  */
 export function invariant(condition: unknown, message: string): asserts condition {

@@ -1,14 +1,14 @@
-// Lookup: from a path to the cell that lives there, also where it has no name of its own.
+// Resolves paths to cells, including generated names.
 import type { Cell, Host } from './cell.ts'
 
-/** Named actors are found at once; one such as `counter$7` costs a walk along its siblings. */
+/** O(1) for named actors; a generated name such as `counter$7` requires a scan of its siblings. */
 export function lookup(host: Host, guardian: Cell, path: string): Cell | undefined {
   const named = host.registry.get(path)
   if (named !== undefined || !path.includes('$')) return named
   const cut = path.lastIndexOf('/')
   const name = path.slice(cut + 1)
   const above = path.slice(0, Math.max(cut, 0))
-  // A root may be called like its node: then both have children of such paths, and no two of them the same.
+  // A root can share the node's name, so check both parents. Generated names never collide.
   const root = above === host.name ? childNamed(guardian, name) : undefined
   return root ?? childNamed(lookup(host, guardian, above), name)
 }

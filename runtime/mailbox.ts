@@ -1,7 +1,7 @@
-// A mailbox: the messages that wait for one actor, an inline slot for the first and a ring for the rest.
+// An actor's message queue: an inline slot followed by a ring buffer.
 import type { Envelope } from './envelope.ts'
 
-/** A ring longer than this is given back when it runs empty, so that one burst does not cost memory for ever. */
+/** A larger ring is freed when empty, so a burst does not hold memory forever. */
 const ringKeptMax = 1_024
 
 type Ring = (Envelope | undefined)[]
@@ -9,14 +9,14 @@ type Ring = (Envelope | undefined)[]
 const none: Ring = []
 
 /**
- * First in, first out. The slot spares an actor with one waiting message the ring's memory; the ring doubles as it fills.
- * The bound is the caller's: the mailbox itself takes what it is given.
+ * FIFO. The slot avoids allocating a ring for a single message; the ring doubles when full. The caller enforces the
+ * capacity.
  */
 export class Mailbox {
   #slot: Envelope | undefined = undefined
-  /** A power of two long, or none. */
+  /** Its length is zero or a power of two. */
   #ring = none
-  /** Where in the ring the first message is, and how many there are from there on, round the end. */
+  /** Index of the ring's first message. */
   #head = 0
   #ringCount = 0
 
@@ -67,7 +67,7 @@ export class Mailbox {
     this.#ringCount++
   }
 
-  /** The messages in order, at most `max` of them, left where they are. */
+  /** Returns up to `max` messages without removing them. */
   peek(max: number): Envelope[] {
     const seen: Envelope[] = this.#slot === undefined ? [] : [this.#slot]
     for (let i = 0; i < this.#ringCount && seen.length < max; i++) {
@@ -78,7 +78,7 @@ export class Mailbox {
   }
 }
 
-/** A full ring with twice the room: what had gone round its end now follows the rest, so that the head stays where it is. */
+/** Doubles a full ring, moving the wrapped part so that the head index stays valid. */
 function grown(ring: Ring, head: number): Ring {
   if (ring.length === 0) return [undefined, undefined, undefined, undefined]
   return ring

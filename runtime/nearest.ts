@@ -1,10 +1,10 @@
-// A nearest name: which of the known names somebody probably meant.
+// Suggests a known name for a misspelled one.
 
-/** Characters of a name that are compared; a longer one is no slip, and the cost is quadratic. */
+/** Longest name compared; the cost is quadratic. */
 const comparedCharactersMax = 64
 
 /**
- * Finds the known name that is nearest to a wrong one, letter case and punctuation aside.
+ * Finds the closest known name, ignoring case and punctuation.
  * @returns undefined when none is near: more than two edits, and more than a third of the longer name, away
  */
 export function nearest(wrong: string, known: readonly string[]): string | undefined {
@@ -27,7 +27,7 @@ function plain(name: string): string {
   return name.toLowerCase().replace(/[^a-z0-9]/g, '')
 }
 
-// After Levenshtein: insertions, deletions and replacements that turn one word into the other.
+// Levenshtein distance.
 function distance(from: string, to: string): number {
   let previous = Array.from({ length: to.length + 1 }, (_, index) => index)
   for (let row = 1; row <= from.length; row++) {

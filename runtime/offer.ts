@@ -1,4 +1,4 @@
-// An offer: a message that waits for room in a full mailbox.
+// Backpressure: offers wait for mailbox capacity.
 import { closed } from './cell-flags.ts'
 import type { Envelope } from './envelope.ts'
 import { Fault } from './fault.ts'
@@ -6,10 +6,10 @@ import { deathFault, deliver } from './router.ts'
 import type { Cell, WaitingOffer } from './cell.ts'
 import type { TimerEntry } from './timer-queue.ts'
 
-/** Offers that may wait for one actor. */
+/** Pending offers per actor. */
 export const offersMax = 10_000
 
-/** Ends once: sent, refused, or expired without having been sent. */
+/** Settles once: sent, rejected, or timed out unsent. */
 class Offer implements TimerEntry, WaitingOffer {
   dueMs = 0
   seq = 0
@@ -57,7 +57,7 @@ class Offer implements TimerEntry, WaitingOffer {
         'offer-expired',
         `${attempt}: no room in its mailbox within ${this.#timeoutMs} ms, nothing was sent`,
         {
-          hint: 'Offer again later, or look why the actor is slow with "why".',
+          hint: 'Retry later, or inspect the slow actor with "why".',
         },
       ),
     )
@@ -87,7 +87,7 @@ export async function makeOffer(cell: Cell, envelope: Envelope, timeoutMs: numbe
   await offer.promise
 }
 
-/** Lets offers in while there is room; who takes no more mail has none. */
+/** Admits offers while there is capacity, or rejects them if the mailbox is closed. */
 export function admitOffers(cell: Cell): void {
   const offers = cell.rareIfAny?.offers
   if (offers === undefined || offers.size === 0) return
@@ -102,7 +102,7 @@ export function admitOffers(cell: Cell): void {
   }
 }
 
-/** Tells all that wait that there will never be room. */
+/** Rejects all pending offers. */
 export function refuseOffers(cell: Cell, fault: () => Fault): void {
   const offers = cell.rareIfAny?.offers
   if (offers === undefined || offers.size === 0) return

@@ -1,29 +1,35 @@
-// A path: an actor's name, segments joined by `/`. It says nothing of where the actor lives.
+// Validates actor paths: location-independent names with `/`-separated segments.
 import { escapeCharacter, escapeText } from './escape.ts'
 import { Fault } from './fault.ts'
 
-/** The most a path may take; each character of one takes a byte. It stands in every frame and every line of a log. */
+/** Maximum path length in ASCII bytes. Paths appear in frames and log lines. */
 export const pathBytesMax = 512
 /** Characters of a refused name that its fault shows. */
 const shownMax = 60
 
-// Letters, digits and `._:@+=,~-` of ASCII alone: no controls, no HTML, no marks that turn the line round, no two names that look alike.
-// A first character that is a letter or digit rules out `.`, `..` and what looks like an option. `$` marks names that a runtime gave.
+// A restricted ASCII set excludes controls, HTML, bidi marks and homoglyphs. An alphanumeric first character excludes
+// `.`, `..` and option-like names. `$` marks generated names.
 const segment = /^[A-Za-z0-9][\w.:@+=,~-]*$/
 const segments = /^[A-Za-z0-9][\w.:@+=,~-]*(?:\/[A-Za-z0-9][\w.:@+=,~-]*)*$/
 const anySegments = /^[A-Za-z0-9][\w.:@+=,~$-]*(?:\/[A-Za-z0-9][\w.:@+=,~$-]*)*$/
 
-/** Takes a name that somebody gives a child: one segment. @throws {Fault} `name-invalid` */
+/**
+ * Validates a child name: one segment.
+ * @throws {Fault} `name-invalid`
+ */
 export function checkName(name: unknown): asserts name is string {
   if (typeof name !== 'string' || name.length > pathBytesMax || !segment.test(name)) refuse(name, 1)
 }
 
-/** Takes a name that somebody gives a root: one segment or more. @throws {Fault} `name-invalid` */
+/**
+ * Validates a root name: one or more segments.
+ * @throws {Fault} `name-invalid`
+ */
 export function checkPath(path: unknown): asserts path is string {
   if (typeof path !== 'string' || path.length > pathBytesMax || !segments.test(path)) refuse(path, Infinity)
 }
 
-/** Whether an actor of that path could exist; also one whose name a runtime gave, such as `amsterdam/counter$7`. */
+/** Whether the path is valid, allowing generated names such as `amsterdam/counter$7`. */
 export function isPath(text: string): boolean {
   return text.length <= pathBytesMax && anySegments.test(text)
 }
@@ -36,7 +42,7 @@ function refuse(name: unknown, segmentsMax: number): never {
   })
 }
 
-/** Says what is wrong first, counting from 1. */
+/** Describes the first problem, with 1-based positions. */
 function nameFlaw(name: string, segmentsMax: number): string {
   if (name === '') return 'it is empty'
   if (name.length > pathBytesMax) return `it has ${name.length} characters, ${pathBytesMax} are allowed`
@@ -51,17 +57,17 @@ function nameFlaw(name: string, segmentsMax: number): string {
     if (position <= name.length && segmentsMax === 1)
       return `character ${position - 1} is "/", a child's name is one segment`
   }
-  return 'it is no path'
+  return 'it is not a valid path'
 }
 
-/** The first character of a text, as itself if it is ASCII: others may look like what they are not. */
+/** Formats the first character, escaping non-ASCII to expose homoglyphs. */
 function shownCharacter(text: string): string {
   const character = String.fromCodePoint(text.codePointAt(0) ?? 0)
   if (character === '$') return '"$", which marks names given by the runtime'
   return /^[ -~]$/.test(character) ? `"${character}"` : escapeCharacter(character)
 }
 
-/** What is found first for a path, or else for those above it: `a/b/c`, `a/b`, `a`. */
+/** Returns the first match for a path or its ancestors: `a/b/c`, `a/b`, `a`. */
 export function upwards<T>(path: string, find: (path: string) => T | undefined): T | undefined {
   for (let at = path; at !== ''; at = at.slice(0, Math.max(0, at.lastIndexOf('/')))) {
     const found = find(at)

@@ -1,7 +1,7 @@
-// A pause: some time by a clock, for a loop that looks or tries again.
+// A clock-based sleep for polling and retry loops.
 import type { Clock } from './clock.ts'
 
-/** Resolves after so many milliseconds; nothing ends it before. */
+/** Resolves after `ms`; cannot be cancelled. */
 export function pause(clock: Clock, ms: number): Promise<void> {
   return new Promise((resolve) => {
     clock.alarm(clock.now() + ms, resolve)

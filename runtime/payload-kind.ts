@@ -1,4 +1,4 @@
-// The kind of a payload: what the codec would make of one value, its contents aside.
+// Classifies a single value as the codec would.
 import { types } from 'node:util'
 import { escapeText } from './escape.ts'
 import { Fault } from './fault.ts'
@@ -9,12 +9,12 @@ const nameMax = 60
 /** A leaf is encoded as it is, a `record`, `list`, `map` or `set` with its contents; what is `foreign` cannot be encoded at all. */
 export type PayloadKind = 'leaf' | 'record' | 'list' | 'map' | 'set' | 'foreign'
 
-/** Says yes to refs; these are encoded as their path. */
+/** Identifies refs, which are encoded as their path. */
 export type IsRef = (value: unknown) => boolean
 
 const typedArray = prototypeOf(Uint8Array.prototype)
 
-/** Tells the kind by what a value is inside, not by what it says of itself. Runs none of its code; only `isRef` may. */
+/** Classifies by internal type, without running the value's code (except through `isRef`). */
 export function payloadKind(value: unknown, isRef: IsRef): PayloadKind {
   switch (typeof value) {
     case 'string':
@@ -44,20 +44,20 @@ function objectKind(value: object): PayloadKind {
   return prototype === Date.prototype && types.isDate(value) ? 'leaf' : 'foreign'
 }
 
-/** Not the bytes of a subclass, nor those that another thread can change. */
+/** Excludes subclasses and shared memory. */
 function isOwnBytes(view: ArrayBufferView, prototype: object | null): boolean {
   if (types.isSharedArrayBuffer(view.buffer)) return false
   if (prototype === DataView.prototype || prototype === Buffer.prototype) return true
-  // Uint8Array and its like are one step below the typed array they share; a subclass of theirs is two.
+  // Built-in typed arrays inherit directly from TypedArray; their subclasses do not.
   return prototype !== null && prototypeOf(prototype) === typedArray
 }
 
 function prototypeOf(value: object): object | null {
-  // The language knows no other answer.
+  // A prototype is always an object or null.
   return Object.getPrototypeOf(value) as object | null
 }
 
-/** Says what a foreign value is, to be read after "is". */
+/** Describes an unsupported value, as a phrase that follows "is". */
 export function foreignName(value: unknown): string {
   if (typeof value === 'string') return 'a string with half a character in it (a lone surrogate)'
   if (typeof value === 'symbol' || typeof value === 'function') return `a ${typeof value}`
@@ -71,7 +71,7 @@ export function foreignName(value: unknown): string {
   return name === '' ? 'an object with a prototype of its own' : `an instance of ${name}`
 }
 
-/** The name of the class that made an object, read without asking the object or the class. */
+/** Reads the class name without running getters or proxy traps. */
 function className(value: object): string {
   const prototype = prototypeOf(value)
   if (prototype === null || types.isProxy(prototype)) return ''

@@ -1,39 +1,39 @@
-// A payload: what a message carries, and strict mode's two acts on it: to check that it would survive the codec, and to freeze it.
+// Strict mode: validates that payloads are serializable, and freezes them.
 import { escapeText } from './escape.ts'
 import { foreignName, payloadKind } from './payload-kind.ts'
 import type { IsRef, PayloadKind } from './payload-kind.ts'
 
-/** Levels of containers in each other; the codec recurses, and so do most readers. */
+/** Maximum nesting depth; the codec and most consumers recurse. */
 export const payloadDepthMax = 64
-/** Values in one payload, containers and map keys included; more belongs into several messages. */
+/** Maximum values per payload, including containers and map keys. */
 export const payloadNodesMax = 1_000_000
 /** Characters shown of one property's name. */
 const keyShownMax = 40
 
-/** The first thing that would be lost or changed on the way: `path` is where, `what` is read after "is". */
+/** The first value that would not round-trip. `what` is a phrase that follows "is". */
 export interface PayloadFlaw {
   /** From the payload, `$`: `$.items[3].name`, `$.byId.keys()[0]`. */
   readonly path: string
   readonly what: string
 }
 
-/** A container on the way down. */
+/** A frame of the traversal stack. */
 interface Level {
   readonly value: object
   readonly kind: PayloadKind
-  /** The container itself, or a map's or set's contents in a row. */
+  /** The container, or the flattened contents of a map or set. */
   readonly contents: object
   readonly keys: readonly PropertyKey[]
   /** The next key to look at. */
   index: number
 }
 
-/** Names that can change what an object is when it is built again. */
+/** Keys that allow prototype pollution when decoded. */
 const refusedKeys: ReadonlySet<PropertyKey> = new Set(['__proto__', 'constructor', 'prototype'])
 
 /**
- * Finds the first place that would not survive the codec, undefined if all would. Never throws and runs no code of the payload.
- * The same object twice is fine, it arrives as two; within itself it is a cycle.
+ * Finds the first unserializable value. Never throws or runs payload code. Shared references are allowed and arrive
+ * as copies; cycles are not.
  */
 export function payloadFlaw(value: unknown, isRef: IsRef): PayloadFlaw | undefined {
   const levels: Level[] = []
@@ -41,11 +41,11 @@ export function payloadFlaw(value: unknown, isRef: IsRef): PayloadFlaw | undefin
     const what = new Inspection(levels, isRef).firstFlaw(value)
     return what === undefined ? undefined : { path: pathOf(levels), what }
   } catch {
-    return { path: pathOf(levels), what: 'unreadable: looking at it threw' }
+    return { path: pathOf(levels), what: 'unreadable: inspecting it threw' }
   }
 }
 
-/** Walks a payload down and up again; where it stops, the levels are the path. */
+/** Iterative depth-first traversal; on failure the stack gives the path. */
 class Inspection {
   readonly #levels: Level[]
   readonly #isRef: IsRef
@@ -106,7 +106,7 @@ class Inspection {
 
 const tooMany = `too big: a payload has at most ${payloadNodesMax} values`
 
-/** `length` comes after the indexes: there must have been as many. */
+/** `length` follows the index keys, so their count must match it. */
 function endFlaw({ value, index }: Level): string | undefined {
   return index - 1 === sizeOf(value) ? undefined : 'a list with a hole at its end'
 }
@@ -123,7 +123,10 @@ function keyFlaw(level: Level, key: PropertyKey): string | undefined {
   return String(key).isWellFormed() ? undefined : 'a name with half a character in it (a lone surrogate)'
 }
 
-/** Freezes records and lists to the bottom, also inside maps and sets, which like dates and bytes cannot be frozen themselves. Never throws. */
+/**
+ * Recursively freezes objects and arrays, also inside maps and sets. Maps, sets, dates and bytes stay mutable.
+ * Never throws.
+ */
 export function freezeDeep<T>(value: T, isRef: IsRef): T {
   if (typeof value !== 'object' || value === null) return value
   const seen = new Set<unknown>()
@@ -139,7 +142,7 @@ export function freezeDeep<T>(value: T, isRef: IsRef): T {
       pushContents(levelOf(next, kind), waiting)
     }
   } catch {
-    // What `isRef` cannot look at stays as it is.
+    // If `isRef` throws, leave the rest unfrozen.
   }
   return value
 }

@@ -1,4 +1,4 @@
-// Quiescence: the actors of a subtree come to rest, so that they can be captured between two messages.
+// Pauses a subtree so that it can be captured between messages.
 import { askChainMax } from './ask-chain.ts'
 import { Cell } from './cell.ts'
 import {
@@ -24,15 +24,14 @@ import type { Host, Pauses } from './cell.ts'
 import type { Envelope } from './envelope.ts'
 
 /**
- * Pauses a root and all below it, and calls `done` once: with `still` in the very turn in which none of them runs a handler or hook, starts,
- * halts, or waits for a restart of its group; at once if that is so already and none of the actors' code is on the stack. Whoever captures
- * does so within that call: later a backoff may have ended, and its actor begun. After the deadline all go on as before, and `done` gets a
- * fault.
+ * Pauses a subtree and calls `done` once. The result is `still` as soon as no handler, hook, start, halt or group
+ * restart is running; synchronously if already idle and no actor code is on the stack. Capture inside that
+ * callback, because a backoff could expire afterwards. On timeout the subtree resumes and `done` receives a fault.
  *
- * While a handler runs on, what its actor sends to a paused one below the same root lets that one go on until it has no mail: the handler
- * may wait for it.
+ * A paused actor that receives a message from a running handler in the subtree is allowed to drain its mailbox,
+ * since the handler may be awaiting it.
  *
- * @returns the way to give up: all go on, and `done` is not called any more. Of no effect once they are captured
+ * @returns a function that resumes the subtree without calling `done`; it has no effect after capture
  */
 export function quiesce(
   root: Cell,
@@ -47,12 +46,11 @@ export function quiesce(
   return () => quiescence.giveUp()
 }
 
-/** Keeps a root and all below it from acting, of whom none runs: they are only on their way through. They go on by `unpause`, or are captured. */
+/** Pauses an idle subtree that is in transit, until `unpause` or a capture. */
 export function holdStill(root: Cell): void {
   for (const cell of subtree(root)) cell.flags |= paused
 }
 
-/** Clears the pause of cells and lets them go on. */
 export function unpause(cells: readonly Cell[]): void {
   for (const cell of cells) cell.flags &= ~(paused | restless)
   for (const cell of cells) cell.wake()
@@ -63,7 +61,7 @@ export function subtree(root: Cell): Cell[] {
   return [root, ...descendants(root)]
 }
 
-/** All that are under way in a runtime, by their roots. */
+/** A runtime's active quiescences, by root. */
 class Quiescences implements Pauses {
   readonly #host: Host
   readonly #byRoot = new Map<Cell, Quiescence>()
@@ -73,7 +71,7 @@ class Quiescences implements Pauses {
   }
 
   add(root: Cell, quiescence: Quiescence): void {
-    invariant(!this.#byRoot.has(root), 'A root was paused that is about to move already')
+    invariant(!this.#byRoot.has(root), 'The root is already quiescing')
     this.#byRoot.set(root, quiescence)
     this.#host.pauses = this
   }
@@ -103,7 +101,7 @@ class Quiescences implements Pauses {
 interface QuiescenceParts {
   readonly deadlineMs: number
   readonly done: (result: 'still' | Fault) => void
-  /** Called when it waits for nothing more. */
+  /** Called on completion or cancellation. */
   readonly over: () => void
 }
 
@@ -111,7 +109,7 @@ class Quiescence {
   readonly #root: Cell
   readonly #parts: QuiescenceParts
   readonly #deadline: Deadline
-  /** Cells with the bit `restless`. */
+  /** Number of cells flagged `quiescePending`. */
   #restless = 0
   #isLooking = false
   #isOver = false
@@ -138,7 +136,7 @@ class Quiescence {
     unpause(subtree(this.#root))
   }
 
-  /** Lets the receiver go on if somebody waits, directly or through others, whose handler has to end. */
+  /** Unpauses the receiver if a running handler may be transitively waiting for it. */
   arrived(cell: Cell, envelope: Envelope): void {
     if (this.#isAwaited(envelope)) this.#letGoOn(cell)
   }
@@ -158,12 +156,12 @@ class Quiescence {
     if (isRestless(cell)) return
     cell.flags = (cell.flags | paused) & ~restless
     this.#restless--
-    // Not now: what has stirred may be in the middle of its end.
+    // Defer the check: the cell may be partway through termination.
     if (this.#restless === 0) this.#root.host.clock.soon(this.#lookSoon)
   }
 
   #pause(cell: Cell): void {
-    // Whoever has to end does: somebody waits for that, or will.
+    // A cell that was told to stop must finish, because others may wait for it.
     if ((cell.flags & ordered) === 0) cell.flags |= paused
     if (isRestless(cell)) this.#mark(cell)
   }
@@ -177,7 +175,7 @@ class Quiescence {
   #letGoOn(cell: Cell): void {
     cell.flags &= ~paused
     this.#mark(cell)
-    // Without mail it is about to get some; to wake it before would find it at rest.
+    // With an empty mailbox the message is about to be queued; waking now would mark the cell idle.
     if (cell.wantsTurn) cell.wake()
   }
 
@@ -212,11 +210,11 @@ class Quiescence {
     afterCode(this.#root.host, () => this.#look())
   }
 
-  /** Looks at all of them: also one that nobody has heard of may be at work. */
+  /** Rescans the subtree, since a cell may have become busy without a notification. */
   #look(): void {
     const { host } = this.#root
     if (host.deferred > 0 && !this.#isOver) {
-      // Somebody is to be stopped or killed once the code that ran has ended.
+      // Wait for deferred stops and kills.
       host.clock.soon(() => this.#look())
       return
     }
@@ -250,13 +248,13 @@ class Quiescence {
   }
 }
 
-/** Whether something about a cell has to end, or a turn of it to come, before it can be captured. */
+/** Whether the cell must finish some work before capture. */
 function isRestless(cell: Cell): boolean {
   const { flags, host } = cell
   if ((flags & ended) !== 0) return false
   if ((flags & (busy | starting | halting | doomed | ordered)) !== 0) return true
   if (host.current?.to === cell || cell.wantsTurn) return true
-  // What is under way to its journal would be missing where it goes.
+  // The capture would miss journal writes in flight.
   if ((flags & committing) !== 0 && cell.rareIfAny?.durable !== undefined) return true
   const nextStart = cell.rareIfAny?.nextStart
   // It begins in the next turn of the event loop.
@@ -280,9 +278,9 @@ function busyFault(root: Cell, cell: Cell, deadlineMs: number): Fault {
         ? `has been starting for ${busyMs} ms`
         : (flags & busy) !== 0
           ? `has run a hook for ${busyMs} ms`
-          : 'is ending or has mail that somebody waits for'
+          : 'is stopping or has messages that another actor awaits'
   return new Fault('move-busy', `Cannot move "${root.path}": after ${deadlineMs} ms "${cell.path}" ${what}`, {
-    hint: 'Try again when its handler has ended, or give the move more time.',
+    hint: "Retry when the handler has completed, or increase the move's timeout.",
     details: { path: cell.path, deadlineMs, busyMs },
   })
 }

@@ -1,4 +1,4 @@
-// Chance: where random numbers come from. A contract, and the seeded source that makes a run repeatable.
+// Interface for random numbers, with a seeded implementation for reproducible runs.
 import { invariant } from './invariant.ts'
 
 export interface Random {
@@ -8,14 +8,11 @@ export interface Random {
   /** A whole number from 0 up to, not including, `limit`, each equally likely. @param limit 1 to 2^53 - 1 */
   integer(limit: number): number
 
-  /**
-   * A source of its own, told apart by the label. It depends on the seed and the label alone: one more draw here does not change what
-   * is drawn there. The same label gives the same source again.
-   */
+  /** Returns an independent stream determined only by the seed and label, regardless of earlier draws. */
   fork(label: string): Random
 }
 
-/** Makes a source whose numbers follow from the seed, on every machine. Not for secrets. A number seeds as its decimal text does. */
+/** Creates a portable, deterministic, non-cryptographic source. A numeric seed equals its decimal string. */
 export function seededRandom(seed: string | number): Random {
   return new SeededRandom(hashKey(String(seed), rootKey))
 }
@@ -40,7 +37,7 @@ class SeededRandom implements Random {
     this.#a = key[0]
     this.#b = key[1]
     this.#c = key[2]
-    // A state of nothing but zeros would stay so.
+    // The all-zero state is a fixed point.
     this.#d = (key[0] | key[1] | key[2] | key[3]) === 0 ? 1 : key[3]
   }
 
@@ -51,11 +48,11 @@ class SeededRandom implements Random {
   integer(limit: number): number {
     invariant(
       Number.isSafeInteger(limit) && limit >= 1,
-      'A random integer was wanted below a limit that is not 1 to 2^53 - 1',
+      'The limit of a random integer must be 1 to 2^53 - 1',
     )
     const isWide = limit > twoTo32
     const range = isWide ? twoTo53 : twoTo32
-    // Draws beyond the last whole multiple of the limit are thrown away: with them the small numbers would come more often.
+    // Rejection sampling avoids modulo bias.
     const end = range - (range % limit)
     for (;;) {
       const drawn = isWide ? this.#next53() : this.#next32()
@@ -85,7 +82,7 @@ class SeededRandom implements Random {
   }
 }
 
-/** Hashes a text under a key: four lanes after MurmurHash3, each with its own start, each stirred to the end. */
+/** A keyed hash: four separately seeded and finalized MurmurHash3 lanes. */
 function hashKey(text: string, key: Key): Key {
   return [
     hash(text, key[0]),

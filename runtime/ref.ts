@@ -1,4 +1,4 @@
-// A ref: the handle on a path, with what is known of the one who lives there: the cell if it is here, the way to it if it is not.
+// Implements refs, caching the local cell or the remote route.
 import { Ask, timeoutOf } from './ask.ts'
 import { awakened, deliverAsleep, offerAsleep } from './asleep.ts'
 import { checkChain } from './ask-chain.ts'
@@ -20,7 +20,7 @@ import type { Host } from './cell.ts'
 import type { Party } from './envelope.ts'
 import type { Exit } from './exit.ts'
 
-/** Finds the cell again by its path when the one it knows has gone: a successor of the same name is the same actor to its callers. */
+/** Resolves its path again when the cached cell is gone, so it reaches a successor of the same name. */
 export class LocalRef implements Ref {
   readonly #host: Host
   #cell: Cell | undefined
@@ -36,18 +36,18 @@ export class LocalRef implements Ref {
     return this.#far?.path ?? this.#cell?.path ?? ''
   }
 
-  /** What stands for the actor where it is not here; made at first need, so that most refs stay small. */
+  /** Allocated lazily to keep local refs small. */
   get far(): Far {
     this.#far ??= new Far(this.path)
     return this.#far
   }
 
-  /** The cell that lives at the path now, if it lives here. */
+  /** The local cell at this path, if any. */
   get cell(): Cell | undefined {
     const cell = this.#cell
     if (cell !== undefined && (cell.flags & absent) === 0) return cell
     const host = this.#host
-    // Who has no name of its own has no successor either, but may come back from elsewhere; looking for it is dear.
+    // An anonymous actor has no successor, but with remoting it can move back. Only then is the slow lookup needed.
     const successor =
       host.elsewhere === undefined ? host.registry.get(this.far.path) : host.cellAt(this.far.path)
     if (successor === undefined || (successor.flags & absent) !== 0) return undefined
@@ -55,7 +55,7 @@ export class LocalRef implements Ref {
     return successor
   }
 
-  /** The same, or the last one that lived there. */
+  /** The current cell, or else the last known one. */
   get cellOrLast(): Cell | undefined {
     return this.cell ?? this.#cell
   }
@@ -74,7 +74,7 @@ export class LocalRef implements Ref {
     else this.#tellAway(name, payload, sender, options)
   }
 
-  /** The same for a sender that is not in the middle of a message. Never throws. */
+  /** Sends with an explicit sender, outside a handler. Never throws. */
   tellFrom(sender: Cell, name: string, payload: unknown): void {
     const cell = this.#cellAtHand
     if (cell !== undefined) deliver(cell, new Envelope(cell, name, payload, sender, undefined))
@@ -98,7 +98,7 @@ export class LocalRef implements Ref {
     }
     if (cell !== undefined) deliver(cell, new Envelope(cell, name, payload, cause?.to, ask))
     else this.#send(new Envelope(this.far, name, payload, partyOf(cause?.to), ask))
-    // The definition's types, which the caller's ref carries, say what the reply is.
+    // The caller's typed ref determines the reply type.
     return ask.promise as Promise<never>
   }
 
@@ -122,7 +122,7 @@ export class LocalRef implements Ref {
     const token = {}
     const { clock, elsewhere } = this.#host
     let isWatching = true
-    // Observers run outside of all actors: what they throw is the program's, not an actor's.
+    // Observers run outside actor context, so their exceptions do not fail an actor.
     const hear = (exit: Exit): void => {
       clock.soon(
         outsideOfActors(() => {
@@ -130,13 +130,13 @@ export class LocalRef implements Ref {
         }),
       )
     }
-    // Who is to tell of an end has to live.
+    // Watching an entity activates it.
     const cell = this.cell ?? awakened(this.#host, this.path)
     let end: (() => void) | undefined
     if (cell !== undefined) observe(cell, token, hear)
     else if (elsewhere !== undefined) {
       const last = this.#hasEndedHere && this.#cell !== undefined ? lastExit(this.#cell) : undefined
-      // Who has ended here may have a successor elsewhere.
+      // An actor that terminated here may have a remote successor.
       end = elsewhere.watch(this.path, { hear: (exit) => hear(remembered(exit, last)) })
     } else hear(this.#cell === undefined ? NEVER_EXISTED : lastExit(this.#cell))
     return () => {
@@ -158,7 +158,7 @@ export class LocalRef implements Ref {
     else this.#host.elsewhere?.kill(this.far)
   }
 
-  /** The last one that was known lived here and has ended; it has not gone to live elsewhere. */
+  /** The cached cell terminated here rather than moving. */
   get #hasEndedHere(): boolean {
     return this.#cell !== undefined && (this.#cell.flags & absent) === ended
   }
@@ -169,13 +169,13 @@ export class LocalRef implements Ref {
       throw new Fault(
         'key-invalid',
         `Cannot ask "${this.path}" for "${name}": its idempotencyKey is not 1 to ${keyCharactersMax} printable ASCII characters`,
-        { hint: 'Give a text that stands for this one attempt, such as the number of an order.' },
+        { hint: 'Use a string that identifies the operation, such as an order id.' },
       )
     }
     return this.ask(onceName, { key, name, payload }, options)
   }
 
-  /** The cell, unless there is a road to it: whoever has one lives there, and the registry need not be asked for each message. */
+  /** Skips the registry lookup while a remote route is cached. */
   get #cellAtHand(): Cell | undefined {
     return this.#far?.road === undefined ? this.cell : undefined
   }
@@ -197,11 +197,11 @@ export class LocalRef implements Ref {
     }
   }
 
-  /** @throws {Fault} `sender-volatile` and those of `LetterBox.send` */
+  /** @throws {Fault} `sender-volatile` and those of `ReliableOutbox.send` */
   #tellReliably(name: string, payload: unknown, sender: Party | undefined): void {
     const durable = sender instanceof Cell ? sender.rareIfAny?.durable : undefined
     if (durable === undefined) {
-      const who = sender === undefined ? 'nobody that is an actor' : `"${sender.path}", which is not durable`
+      const who = sender === undefined ? 'outside an actor' : `"${sender.path}", which is not durable`
       throw new Fault(
         'sender-volatile',
         `Cannot tell "${this.path}" "${name}" reliably: it comes from ${who}`,
@@ -235,7 +235,7 @@ export class LocalRef implements Ref {
   }
 }
 
-/** The ref of a cell; made when first asked for. */
+/** Returns a cell's ref, creating it on first use. */
 export function refOf(cell: Cell): LocalRef {
   if (cell.ref instanceof LocalRef) return cell.ref
   const ref = new LocalRef(cell.host, cell)
@@ -243,13 +243,13 @@ export function refOf(cell: Cell): LocalRef {
   return ref
 }
 
-/** The ref of a path, whoever lives there and wherever. */
+/** Returns a ref for any local or remote path. */
 export function refAt(host: Host, path: string): LocalRef {
   const cell = host.registry.get(path)
   return cell === undefined ? new LocalRef(host, undefined, path) : refOf(cell)
 }
 
-/** A sender as those elsewhere may know it. */
+/** Converts a local sender to its remote address. */
 export function partyOf(sender: Party | undefined): Party | undefined {
   return sender instanceof Cell ? refOf(sender).far : sender
 }
@@ -258,7 +258,7 @@ export function partyOf(sender: Party | undefined): Party | undefined {
 export function localRef(value: unknown): LocalRef {
   if (value instanceof LocalRef) return value
   throw new Fault('ref-invalid', `Cannot use a ${typeof value} as a ref: it was not given out by a node`, {
-    hint: 'Pass what spawn returned or find found.',
+    hint: 'Pass a ref returned by spawn or find.',
   })
 }
 
@@ -272,12 +272,12 @@ async function rejected(fault: unknown): Promise<never> {
   throw fault
 }
 
-/** In strict mode a payload must survive the codec, and is frozen from here on. */
+/** Validates and freezes a payload in strict mode. */
 export function checkPayload(host: Host, attempt: string, payload: unknown): void {
   const flaw = host.flawOf(payload)
   if (flaw !== undefined) {
     throw new Fault('payload-unencodable', `Cannot ${attempt}: ${flaw.path} is ${flaw.what}`, {
-      hint: 'Send plain data, Map, Set, Date, bytes, refs or Faults; functions and class instances stay at home.',
+      hint: 'Send plain data, Map, Set, Date, bytes, refs or Faults; functions and class instances cannot be serialized.',
     })
   }
   freezeDeep(payload, isRef)

@@ -1,4 +1,4 @@
-// A registry: the live actors that have names, by path.
+// Indexes live, named actors by path.
 
 /** Anonymous actors are not in it: a map entry would cost them most of their spawn time. */
 export class Registry<T> {
@@ -24,7 +24,7 @@ export class Registry<T> {
     this.#byPath.delete(path)
   }
 
-  /** At most `max` paths that start so, in no particular order. */
+  /** Up to `max` paths with the prefix, unordered. */
   startingWith(prefix: string, max: number): string[] {
     const found: string[] = []
     for (const path of this.#byPath.keys()) {

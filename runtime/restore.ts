@@ -1,4 +1,4 @@
-// A restore: what was captured elsewhere becomes a subtree of this runtime, complete and paused.
+// Rebuilds a captured subtree in this runtime, paused.
 import { Arrival, takeAway } from './arrival.ts'
 import { Cell } from './cell.ts'
 import { closed, ended } from './cell-flags.ts'
@@ -13,10 +13,10 @@ import type { ActorDefinition } from './definition.ts'
 import type { Plan, RestoreContext } from './furnish.ts'
 
 /**
- * Checks what was captured, then builds it under the guardian: it counts, and holds its names, from here on, but does nothing until
- * `activate`. Nobody may send it anything before; `dispose` takes it away.
- * @throws {Fault} `definition-unknown` from `definitionOf` · `definition-differs` the state is of another version, and nothing bridges that
- * @throws {Fault} `behaviour-unknown` `name-taken` `actors-full` `actor-stopped` there is no place for it here
+ * Validates a capture and builds it under the guardian. It is counted and registered, but must not receive messages
+ * until `activate`; `dispose` removes it.
+ * @throws {Fault} `definition-unknown` from `definitionOf` · `definition-differs` incompatible state version
+ * @throws {Fault} `behaviour-unknown` `name-taken` `actors-full` `actor-stopped` it cannot be hosted here
  * @throws {Fault} `upgrade-failed` the definition's `upgrade` threw
  */
 export function restore(host: Host, guardian: Cell, captured: Captured, context: RestoreContext): Arrival {
@@ -41,7 +41,7 @@ export function restore(host: Host, guardian: Cell, captured: Captured, context:
     watchAgain(cells, plans, context)
     return new Arrival(captured, cells, ticks)
   } catch (error) {
-    // What came from another node was not what it seemed: nothing of it stays behind.
+    // The capture is malformed: roll back the partial restore.
     const half = cells[furnished.length]
     if (half?.hasName === true) host.registry.delete(half.path)
     for (const cell of furnished) takeAway(cell)
@@ -52,7 +52,7 @@ export function restore(host: Host, guardian: Cell, captured: Captured, context:
 
 interface Attempt {
   readonly host: Host
-  /** The root's. */
+  /** The root's path. */
   readonly path: string
 }
 
@@ -75,7 +75,7 @@ function planOf({ host, path }: Attempt, data: CapturedCell, context: RestoreCon
   return { data, definition, behaviour, state }
 }
 
-/** Says whether the state needs an upgrade. */
+/** Returns whether the state needs an upgrade. */
 function checkVersion(attempt: string, data: CapturedCell, { version, spec }: ActorDefinition): boolean {
   if (version === data.version) return false
   if (version > data.version && spec.upgrade !== undefined) return true
@@ -105,14 +105,14 @@ function upgraded(attempt: string, data: CapturedCell, { spec }: ActorDefinition
 function checkRoom(host: Host, guardian: Cell, { path, cells }: Captured): void {
   const attempt = `Cannot restore "${path}" on node "${host.name}"`
   if ((guardian.flags & (closed | ended)) !== 0) {
-    throw new Fault('actor-stopped', `${attempt}: the node is ending`, {
+    throw new Fault('actor-stopped', `${attempt}: the node is stopping`, {
       hint: 'Move it to another node or thread.',
     })
   }
   if (host.totals.actors + cells.length > actorsMax) {
     throw new Fault(
       'actors-full',
-      `${attempt}: ${host.totals.actors} of ${actorsMax} actors live, ${cells.length} are to come`,
+      `${attempt}: ${host.totals.actors} of ${actorsMax} actors exist, and the move adds ${cells.length}`,
       {
         hint: 'Move it to another node or thread.',
       },
@@ -120,7 +120,7 @@ function checkRoom(host: Host, guardian: Cell, { path, cells }: Captured): void 
   }
 }
 
-/** A bare cell in its place; its own counter of lives begins again. */
+/** Creates and links an empty cell with a fresh incarnation counter. */
 function place(host: Host, guardian: Cell, cells: readonly Cell[], { data, definition }: Plan): Cell {
   const parent = data.parent < 0 ? guardian : (cells[data.parent] ?? guardian)
   const key = typeof data.key === 'string' ? data.key : data.key - host.keyBase
@@ -137,12 +137,12 @@ function checkNames(host: Host, path: string, cells: readonly Cell[]): void {
   if (root === undefined) return
   const taken = cells.find((cell) => cell.hasName && host.registry.has(cell.path)) ?? twinOf(root)
   if (taken === undefined) return
-  throw new Fault('name-taken', `Cannot restore "${path}": an actor lives at "${taken.path}" already`, {
-    hint: 'Stop the one that lives there and wait for its end, then move again.',
+  throw new Fault('name-taken', `Cannot restore "${path}": an actor already exists at "${taken.path}"`, {
+    hint: 'Stop the existing actor, wait for it to terminate, then retry the move.',
   })
 }
 
-/** Another root of the same number: only one without a name of its own has to be looked for among all. */
+/** An anonymous root is not in the registry, so its siblings must be scanned. */
 function twinOf(root: Cell): Cell | undefined {
   if (root.hasName) return undefined
   const { path } = root

@@ -1,4 +1,4 @@
-// The router: one decision for each envelope. It goes to a cell here, or becomes a dead letter with a reason.
+// Delivers envelopes to local mailboxes or to dead letters.
 import { away, blocked, closed, ended, paused, traced } from './cell-flags.ts'
 import { Envelope } from './envelope.ts'
 import { Far } from './far.ts'
@@ -17,7 +17,7 @@ export function deliver(cell: Cell, envelope: Envelope): void {
   if (cell.readyMs === notQueued && (cell.flags & blocked) === 0) cell.host.scheduler.ready(cell)
 }
 
-/** A message that reaches no cell: nobody lives there, or there is no way. */
+/** Records a dead letter for a message with no receiver or route. */
 export function deliverToNobody(
   host: Host,
   envelope: Envelope,
@@ -28,10 +28,10 @@ export function deliverToNobody(
   bury(host, envelope, reason, fault)
 }
 
-/** Ends a message that a cell had accepted and does not handle. */
+/** Drops a message that the cell has already accepted. */
 export function drop(cell: Cell, envelope: Envelope, reason: DeadReason, fault?: Fault): void {
   if (envelope.origin?.duty?.isSentAgain === true) {
-    // It comes again: this time is over, and the message is not.
+    // It will be redelivered, so count this attempt as handled.
     cell.handled++
     envelope.origin.refuse(fault ?? deathFault(envelope, reason))
     return
@@ -42,7 +42,7 @@ export function drop(cell: Cell, envelope: Envelope, reason: DeadReason, fault?:
   bury(cell.host, envelope, reason, fault)
 }
 
-/** Sends a dead letter once more, as a tell: whoever asked then has had an ending. */
+/** Replays a dead letter as a tell, since any ask has already settled. */
 export function resend(letter: Envelope, cell: Cell): void {
   deliver(cell, new Envelope(cell, letter.name, letter.payload, letter.from, undefined))
 }
@@ -61,7 +61,7 @@ function isOpen(cell: Cell, envelope: Envelope): boolean {
   return false
 }
 
-/** For somebody who has moved, or is about to. */
+/** Forwards a message for a cell that is moving or has moved. */
 export function sendAfter(cell: Cell, envelope: Envelope): void {
   const { name, payload, from, origin, via } = envelope
   const far = new Far(cell.path)
@@ -92,11 +92,11 @@ function bury(host: Host, envelope: Envelope, reason: DeadReason, fault?: Fault)
 }
 
 const causes: Record<DeadReason, readonly [how: string, hint: string]> = {
-  'actor-unknown': ['no actor lives there', 'Spawn it first, or look for its path with "ls".'],
+  'actor-unknown': ['no such actor', 'Spawn it first, or look for its path with "ls".'],
   'actor-stopped': ['the actor is stopping or has stopped', 'Watch the ref to learn when an actor ends.'],
   'actor-failed': [
-    'the actor has failed for good',
-    'Ask "why" for its last failure, mend that and spawn it again.',
+    'the actor has failed permanently',
+    'Find the failure with "why", fix it and spawn the actor again.',
   ],
   'actor-killed': [
     'the actor was killed',
@@ -104,67 +104,67 @@ const causes: Record<DeadReason, readonly [how: string, hint: string]> = {
   ],
   'mailbox-full': ['its mailbox is full', 'Use offer, which waits for room, or raise mailbox.messagesMax.'],
   'message-dropped': [
-    'its mailbox was full and its policy drops',
+    'its mailbox was full and the overflow policy dropped the message',
     'Use offer, which waits for room, or raise mailbox.messagesMax.',
   ],
-  'message-unknown': ['its behaviour has no such message', 'See which messages it knows with "info".'],
+  'message-unknown': ['its behaviour has no such message', 'List its messages with "info".'],
   'message-unwanted': [
-    'nobody waits for it any more',
-    'Give the ask more time, or look why the mailbox is slow.',
+    'it expired or was cancelled',
+    'Increase the timeout, or find out why the actor is slow.',
   ],
-  'handler-failed': ['its handler failed', 'Ask "why" for the failure and mend the handler.'],
+  'handler-failed': ['its handler failed', 'Find the failure with "why" and fix the handler.'],
   'message-poisoned': [
-    'its handler failed each time it was tried',
-    'Look at it with "dead", mend the handler and replay it.',
+    'its handler failed on every attempt',
+    'Inspect it with "dead", fix the handler and replay it.',
   ],
   'wire-full': [
-    'too much waits on the way to its thread',
-    'Use offer, which waits for room, or look with "threads" why that thread is slow.',
+    'the send queue to its thread is full',
+    'Use offer for backpressure, or inspect the slow thread with "threads".',
   ],
   'payload-unencodable': [
-    'its payload cannot cross to another thread',
+    'its payload cannot be serialized',
     'Send plain data, Map, Set, Date, bytes, refs or Faults.',
   ],
   'thread-lost': [
     'its thread was lost',
-    'Treat the outcome as unknown; ask again if handling it twice does no harm.',
+    'Treat the outcome as unknown; retry only if the message is idempotent.',
   ],
   'node-lost': [
-    'its way led over a node that was lost',
-    'Treat the outcome as unknown; ask again if handling it twice does no harm.',
+    'a node on its route was lost',
+    'Treat the outcome as unknown; retry only if the message is idempotent.',
   ],
   'entities-full': [
-    'as many entities are awake as may be, and none of them is idle',
+    'the limit of active entities is reached, and none is idle',
     'Use offer, which waits for room, or raise residentMax.',
   ],
   'entity-cooling': [
-    'the entity has failed for good and is not woken again for a while',
-    'Ask "why" for its last failure, mend that, and send again later.',
+    'the entity failed and cannot be reactivated until its cooldown ends',
+    'Find the failure with "why", fix it and retry later.',
   ],
   'entity-unhosted': [
     'the node that has its shard has not loaded its definition',
     'Load its file on that node, or on all trusted nodes; see "nodes".',
   ],
   'senders-full': [
-    'it remembers as many senders of reliable messages as it may',
+    'it has reached its limit of reliable senders',
     'Send through fewer actors, or give each sender another receiver.',
   ],
   'sender-elsewhere': [
-    'it came from a node that may not speak for its sender, who has moved on since or was never there',
-    'Send it again if that does no harm; if it happens often, see with "homes" who lives where.',
+    'the source node does not host its sender',
+    'Retry if the message is idempotent; if this recurs, check actor locations with "homes".',
   ],
-  'handler-abandoned': ['the actor was ended in the middle of it', 'Treat the outcome as unknown.'],
+  'handler-abandoned': ['the actor terminated while handling it', 'Treat the outcome as unknown.'],
 }
 
 const unknowns: ReadonlySet<DeadReason> = new Set(['handler-abandoned', 'thread-lost', 'node-lost'])
 
-/** The fault that whoever waits for a dead message gets. */
+/** Builds the fault reported to the sender of a dead letter. */
 export function deathFault(
   envelope: { readonly to: Party; readonly name: string },
   reason: DeadReason,
 ): Fault {
   const [how, hint] = causes[reason]
-  return new Fault(reason, `Cannot have "${envelope.to.path}" handle "${envelope.name}": ${how}`, {
+  return new Fault(reason, `Cannot deliver "${envelope.name}" to "${envelope.to.path}": ${how}`, {
     hint,
     ...(unknowns.has(reason) ? { outcome: 'unknown' as const } : {}),
   })

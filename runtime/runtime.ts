@@ -1,4 +1,4 @@
-// A runtime: one thread's kernel, put together from its contracts; actors of one runtime reach each other without a wire.
+// Assembles one thread's actor kernel. Its actors communicate without serialization.
 import { AskCounters } from './ask.ts'
 import { audit } from './accounting.ts'
 import { begin } from './begin.ts'
@@ -29,26 +29,25 @@ import type { Random } from './random.ts'
 import type { LocalRef } from './ref.ts'
 import type { SpawnRequest } from './spawn.ts'
 
-/** What a runtime is made from. */
 export interface RuntimeParts {
-  /** The node's name: part of the paths of roots without a name. */
+  /** The node name, which prefixes anonymous roots' paths. */
   readonly name: string
   readonly clock: Clock
   readonly random: Random
   readonly supervision: Supervision
-  /** Checks each payload for what would not survive a wire, and freezes it. */
+  /** Validates that each payload is serializable, and freezes it. */
   readonly isStrict?: boolean
-  /** Where durable actors are kept. */
+  /** Storage for durable actors. */
   readonly durability?: Durability | undefined
-  /** Which thread of its node; 0, the default, is the main one. */
+  /** Thread id; defaults to 0, the main thread. */
   readonly thread?: number
-  /** Called whenever the runtime goes on after it gave way to the event loop: shows that it is not blocked. */
+  /** Liveness callback, called each time the scheduler resumes after yielding. */
   readonly turned?: () => void
-  /** For tests: lets the seed decide whose turn it is. */
+  /** For tests: randomizes the scheduling order. */
   readonly shuffle?: Random
 }
 
-/** Looks after the roots: each has a budget of its own, and only the one that exhausts it is given up. */
+/** Supervises the roots, each with its own restart budget. */
 const guardianDefinition = defineActor('guardian', { on: {}, supervision: { budget: 'each' } })
 
 export class Runtime {
@@ -113,12 +112,11 @@ export class Runtime {
     return spawnAndWait(this.guardian, request)
   }
 
-  /** The cell that lives at a path. */
   cellAt(path: string): Cell | undefined {
     return lookup(this.host, this.guardian, path)
   }
 
-  /** The ref of who lives at a path. */
+  /** Returns the ref of a local actor. */
   find(path: string): LocalRef | undefined {
     const cell = this.cellAt(path)
     return cell === undefined ? undefined : refOf(cell)
@@ -133,16 +131,16 @@ export class Runtime {
     return audit(this.host, this.cells())
   }
 
-  /** Ends all roots kindly, the last started first, then everything else. */
+  /** Stops all roots gracefully in reverse start order, then the guardian. */
   async stop(): Promise<void> {
-    // From now on, also where the end has to wait for the code that asks for it.
+    // Reject new roots now, even if the stop itself is deferred.
     this.guardian.flags |= closed
     await new Promise<void>((resolve) => {
       afterCode(this.host, () => stopForGood(this.guardian, STOPPED, () => resolve()))
     })
   }
 
-  /** From now on no time comes for anybody: whoever has asked somebody elsewhere has to be answered before. */
+  /** Stops all timers. Settle remote asks first, because they can no longer time out. */
   close(): void {
     this.host.timers.close()
   }

@@ -1,34 +1,34 @@
-// The scheduler: whose turn it is. One run queue, short turns, and a way out to the event loop before anybody waits long.
+// Cooperative scheduler with one run queue, short turns and regular yields to the event loop.
 import { outsideOfActors } from './context.ts'
 import { CpuMeter } from './cpu-meter.ts'
 import type { Clock } from './clock.ts'
 import type { Metered } from './cpu-meter.ts'
 import type { Random } from './random.ts'
 
-/** Messages that an actor may handle before the next one has its turn; 8 to 64 measured alike. */
+/** Messages per actor turn; values from 8 to 64 performed equally. */
 export const turnMessagesMax = 32
-/** How long the pump runs before I/O and timers get their share, in milliseconds. */
+/** Time slice before the scheduler yields to I/O and timers, in milliseconds. */
 export const pumpMsMax = 0.25
-/** Messages between two looks at the clock while messages are cheap; one look costs as much as two messages. */
+/** Maximum messages between clock reads; a read costs about two messages. */
 const checkMessagesMax = 32
 
-/** The `readyMs` of who does not stand in the queue. */
+/** The `readyMs` of a runnable that is not queued. */
 export const notQueued = -1
 
-/** Who can stand in the run queue, once at a time. */
+/** An intrusive run queue entry. */
 export interface Runnable extends Metered {
   runNext: Runnable | undefined
   /** The coarse time at which it was queued, in whole milliseconds, or `notQueued`. */
   readyMs: number
 }
 
-/** Gives one runnable its turn of at most `budget` messages; returns how many it handled and leaves it wanting more or not. */
+/** Processes up to `budget` messages and returns the count. */
 export type Turn<R extends Runnable> = (runnable: R, budget: number) => number
 
 /**
- * Fair before fast. The pump starts by microtask and gives way with `clock.later` once it has run for `pumpMsMax`. How often it looks at
- * the clock follows what messages cost, down to each single one. The measure goes on across pumps, so that a chain of awaits cannot keep
- * the event loop waiting either.
+ * Favours fairness over throughput. The pump (the run loop) starts in a microtask and yields after `pumpMsMax`. The
+ * interval between clock reads adapts to message cost. The time slice spans pumps, so a chain of awaits cannot
+ * starve the event loop.
  */
 export class Scheduler<R extends Runnable> {
   readonly #clock: Clock
@@ -52,7 +52,7 @@ export class Scheduler<R extends Runnable> {
   #isRecordFresh = false
   #mayRun: (() => boolean) | undefined = undefined
   #isFrozen = false
-  /** How many turns began after a wait of under 1 ms, 2, 4, … 2^30 ms: the always-on picture of mailbox waits. */
+  /** Histogram of run queue waits: under 1, 2, 4, … 2^30 ms. */
   readonly waits: Uint32Array = new Uint32Array(32)
   readonly #pump: () => void = outsideOfActors(() => {
     this.#meter.begin(this.#checkEvery)
@@ -66,17 +66,17 @@ export class Scheduler<R extends Runnable> {
     try {
       this.#resumes?.(this.#checkedMs)
     } finally {
-      // The pump must go on whatever happens: nobody else would start it again.
+      // Run even after an exception, because nothing else would restart the pump.
       this.#run()
     }
   })
 
   /**
    * @param on.turn handles a runnable's messages
-   * @param on.wants says whether it must stand in the queue again
-   * @param on.carry takes over microseconds that a runnable's `cpu` has no more room for
-   * @param on.resumes hears the time whenever the pump goes on after it gave way; must not throw
-   * @param shuffle for tests: picks any runnable instead of the first; the seed then decides the order across actors
+   * @param on.wants whether to requeue it
+   * @param on.carry receives microseconds that overflow `cpu`
+   * @param on.resumes called with the time after each yield; must not throw
+   * @param shuffle for tests: randomizes the order across actors
    */
   constructor(
     clock: Clock,
@@ -98,8 +98,8 @@ export class Scheduler<R extends Runnable> {
   }
 
   /**
-   * Whole milliseconds for records, not for deadlines: a pump looks once for all records between two checks, elsewhere each is exact.
-   * Not the coarse time: that stands still while nobody has a turn, and a record may come first after an idle hour.
+   * An integer timestamp for diagnostics, not deadlines: cached between checks inside a pump, exact outside. The
+   * coarse time would be stale after an idle period.
    */
   get recordMs(): number {
     if (!this.#isRunning || !this.#isRecordFresh) {
@@ -109,20 +109,20 @@ export class Scheduler<R extends Runnable> {
     return this.#recordMs
   }
 
-  /** Whether nobody has a turn, because the guard has said no. */
+  /** Whether the guard has stopped scheduling. */
   get isFrozen(): boolean {
     return this.#isFrozen
   }
 
   /**
-   * Asks before each run of turns whether there may be one; once the answer was no, nobody has a turn until `thaw`. So a process that was
-   * stopped between two turns finds out before the next what it may no longer do.
+   * Checks `mayRun` before each pump; false freezes scheduling until `thaw`. A suspended process thus notices an
+   * expired lease before running actors again.
    */
   guard(mayRun: () => boolean): void {
     this.#mayRun = mayRun
   }
 
-  /** The guard says yes again, or is asked once more. */
+  /** Resumes scheduling, subject to the guard. */
   thaw(): void {
     if (!this.#isFrozen) return
     this.#isFrozen = false
@@ -130,7 +130,7 @@ export class Scheduler<R extends Runnable> {
     else this.#clock.later(this.#nextPump)
   }
 
-  /** Puts a runnable last in the queue unless it stands there. */
+  /** Enqueues a runnable unless it is already queued. */
   ready(runnable: R): void {
     if (runnable.readyMs !== notQueued) return
     runnable.readyMs = this.#coarseMs
@@ -148,7 +148,7 @@ export class Scheduler<R extends Runnable> {
 
   #run(): void {
     if (this.#mayRun?.() === false) {
-      // It stays armed, so that nothing starts it but a thaw.
+      // Stay armed, so only `thaw` restarts the pump.
       this.#isFrozen = true
       return
     }
@@ -165,7 +165,7 @@ export class Scheduler<R extends Runnable> {
       const bucket = waitedMs === 0 ? 0 : 32 - Math.clz32(waitedMs)
       this.waits[bucket] = (this.waits[bucket] ?? 0) + 1
       const budget = this.#untilCheck < turnMessagesMax ? this.#untilCheck : turnMessagesMax
-      // A turn that handled nothing still cost something: a queue of such turns must not keep the clock unread.
+      // Count an empty turn as one message, so the clock is still checked.
       const isTimed = ((runnable.cpu | this.#meter.timing) & 1) !== 0
       const handled = (isTimed ? this.#timed(runnable, budget) : this.#turn(runnable, budget)) || 1
       runnable.readyMs = notQueued
@@ -204,7 +204,7 @@ export class Scheduler<R extends Runnable> {
     return runnable
   }
 
-  /** Turns the queue by a random number of places. */
+  /** Rotates the queue by a random offset. */
   #rotate(random: Random): void {
     for (let places = random.integer(8); places > 0; places--) {
       const moved = this.#first

@@ -1,4 +1,4 @@
-// Self: what an actor's code is given of its cell, good for one life.
+// Implements `self`, an incarnation's view of its cell.
 import { awakened } from './asleep.ts'
 import { away, ended } from './cell-flags.ts'
 import { Fault } from './fault.ts'
@@ -17,7 +17,7 @@ import type { Log, Ref, SpawnOptions, StartOptions, TimerOptions } from './actor
 import type { Cell, LivingSelf } from './cell.ts'
 import type { TickMessage, TickTime } from './tick.ts'
 
-/** Each member asks for the cell first: after the end of its life a self is good for nothing. */
+/** Every member throws `self-expired` after the incarnation ends. */
 export class ActorSelf implements LivingSelf {
   #cell: Cell | undefined
 
@@ -102,7 +102,7 @@ export class ActorSelf implements LivingSelf {
     const target = local.cell ?? awakened(cell.host, local.path) ?? local.cellOrLast
     const { elsewhere } = cell.host
     if (elsewhere !== undefined && (target === undefined || (target.flags & (away | ended)) !== 0)) {
-      // Who has ended here may have a successor elsewhere.
+      // An actor that terminated here may have a remote successor.
       const last = target === undefined || (target.flags & away) !== 0 ? undefined : lastExit(target)
       watchFar(cell, { ref: local, last }, () => elsewhere.watch(local.path, { path: cell.path }))
     } else if (target === undefined)
@@ -193,7 +193,7 @@ export class ActorSelf implements LivingSelf {
 /** A private method would cost each self 8 bytes. */
 function alive(cell: Cell | undefined): Cell {
   if (cell !== undefined) return cell
-  throw new Fault('self-expired', 'Cannot use self: the life of the actor that it was given to is over', {
-    hint: 'Do not keep self beyond a handler; an abandoned handler has to end here.',
+  throw new Fault('self-expired', 'Cannot use self: its actor has stopped, restarted or moved', {
+    hint: 'Do not retain self outside a handler; an abandoned handler must return.',
   })
 }

@@ -1,6 +1,6 @@
-// A signal lane: what an actor has to hear before its messages, first in, first out.
+// FIFO queue of signals, which take priority over messages.
 
-/** Taking one out costs the same however many wait: a watcher may hear of a hundred thousand ends at once. */
+/** Dequeues in O(1), since a watcher can receive 100,000 exits at once. */
 export class SignalLane<S> {
   #signals: (S | undefined)[] = []
   #head = 0
@@ -21,12 +21,12 @@ export class SignalLane<S> {
     return signal
   }
 
-  /** Those that wait, in order; a copy. */
+  /** Returns a copy of the queued signals. */
   list(): S[] {
     return this.#signals.slice(this.#head).filter((signal) => signal !== undefined)
   }
 
-  /** Takes out all that `isUnwanted` says. */
+  /** Removes all matching signals. */
   remove(isUnwanted: (signal: S) => boolean): void {
     this.#signals = this.#signals.filter((signal) => signal !== undefined && !isUnwanted(signal))
     this.#head = 0

@@ -1,4 +1,4 @@
-// Signals: how an actor hears what comes before its messages, that somebody has ended or that it is to have a new life.
+// Processes `down` and restart signals.
 import { ranIdle } from './begin.ts'
 import { busy, committing, deaf, down, halting } from './cell-flags.ts'
 import { inContextOf } from './context.ts'
@@ -8,13 +8,13 @@ import { runHook } from './hook.ts'
 import { isThenable, whenSettled } from './thenable.ts'
 import type { Cell, Signal } from './cell.ts'
 
-/** Hears at most `budget` signals; returns how many. */
+/** Processes up to `budget` signals and returns the count. */
 export function takeSignals(cell: Cell, budget: number): number {
   let count = 0
   while (count < budget && cell.signals !== undefined && (cell.flags & deaf) === 0) {
     const { signals } = cell
     const signal = signals.shift()
-    // What ends the life takes the lane away, and a hook may fill a new one.
+    // Termination discards the queue, and a hook may create a new one.
     if (signals.isEmpty && cell.signals === signals) cell.signals = undefined
     if (signal === undefined) break
     count++
@@ -53,16 +53,16 @@ function hearDown(cell: Cell, signal: Signal & { type: 'down' }): void {
     awaitDown(cell, written(cell))
     return
   }
-  // `isThenable` has seen it.
+  // Checked by `isThenable`.
   if (isAsync) awaitDown(cell, result as PromiseLike<unknown>)
 }
 
-/** What a durable actor's hook sends comes from this actor. */
+/** Attributes a hook's sends to its durable actor. */
 function asOwn(cell: Cell, self: unknown, run: () => unknown): unknown {
   return inContextOf(new Envelope(cell, 'down', undefined, undefined, undefined), run, self)
 }
 
-/** A hook is over when all that it has written is safe. */
+/** A hook completes only when its writes are durable. */
 async function written(cell: Cell, failure?: { readonly error: unknown }): Promise<void> {
   await cell.rareIfAny?.durable?.settle(failure !== undefined)
   if (failure !== undefined) throw failure.error

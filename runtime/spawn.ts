@@ -1,4 +1,4 @@
-// A spawn: a new cell under its parent, named, counted and begun.
+// Creates, registers and starts actors.
 import { begin } from './begin.ts'
 import { Cell } from './cell.ts'
 import { away, closed, down, ended, halting, paused, restless } from './cell-flags.ts'
@@ -16,26 +16,28 @@ import type { ActorDefinition } from './definition.ts'
 import type { LocalRef } from './ref.ts'
 import type { SpawnOptions } from './actor.ts'
 
-/** Actors that may live in one runtime. */
+/** Maximum actors per runtime. */
 export const actorsMax = 10_000_000
-/** Steps from a root down to its deepest descendant. */
+/** Maximum depth of a supervision tree. */
 export const treeDepthMax = 256
 
-/** Shared by all who need none: an empty array of its own would cost each actor 32 bytes. */
+/** Sharing the empty array saves 32 bytes per actor. */
 const noArgs: readonly unknown[] = Object.freeze([])
 
-/** What a spawn is told. */
 export interface SpawnRequest {
   readonly definition: unknown
   readonly options: string | SpawnOptions | undefined
   readonly args: readonly unknown[]
-  /** The number in the name of a root that is given one by its node. */
+  /** Node-assigned number for a root's generated name. */
   readonly number?: number | undefined
-  /** Whether its name was given by a node, this one or another: such names have what others may not. */
+  /** A node generated the name, so it may contain reserved characters. */
   readonly isNamedByNode?: boolean
 }
 
-/** Starts a child at once. If its start fails before this returns, the child is gone and the fault is thrown; later, its supervisor decides. */
+/**
+ * Spawns without waiting. A synchronous start failure removes the child and throws; a later one goes to its
+ * supervisor.
+ */
 export function spawnNow(parent: Cell, request: SpawnRequest): LocalRef {
   const cell = place(parent, request)
   const fault = cell.definition.spec.started === undefined ? beginPlain(cell) : beginWithHook(cell)
@@ -46,7 +48,7 @@ export function spawnNow(parent: Cell, request: SpawnRequest): LocalRef {
 
 const seenTo = (): boolean => true
 
-/** Begins a life without a hook, whose start has ended when this returns; spares the spawn of most actors two closures. */
+/** Fast path that avoids two closures. */
 function beginPlain(cell: Cell): Fault | undefined {
   begin(cell, seenTo)
   return (cell.flags & down) === 0 ? undefined : cell.rare.lastFault
@@ -73,7 +75,7 @@ export function spawnAndWait(parent: Cell, request: SpawnRequest): Promise<Local
       if (result === 'begun') resolve(refOf(cell))
       else if (result === 'abandoned') reject(abandonedFault(cell))
       else {
-        // Whoever was told to stop meanwhile would have ended anyway: nobody is to try again.
+        // Report a start that was stopped meanwhile as abandoned, so the caller does not retry.
         const fault = (cell.flags & closed) === 0 ? result : abandonedFault(cell, result)
         halt(cell, failedExit(result), (exit) => {
           finish(cell, exit)
@@ -86,15 +88,15 @@ export function spawnAndWait(parent: Cell, request: SpawnRequest): Promise<Local
 }
 
 function abandonedFault(cell: Cell, cause?: Fault): Fault {
-  return new Fault('start-abandoned', `Cannot start "${cell.path}": it was ended before its start had`, {
-    hint: 'See who ended it with "why"; spawn it again if that was not meant.',
+  return new Fault('start-abandoned', `Cannot start "${cell.path}": it was terminated during startup`, {
+    hint: 'Find the cause with "why", and spawn it again if needed.',
     ...(cause === undefined ? {} : { cause }),
   })
 }
 
 /**
- * Gives a life to who was asleep; how its start goes is between it and its supervisor. In the middle of a hook the start waits for the end
- * of that, or a chain of actors that wake each other would need a deep stack.
+ * Activates an entity; its supervisor handles start failures. Inside a hook the start is deferred, so chained
+ * activations cannot overflow the stack.
  * @throws {Fault} `actor-stopped` `actors-full` `name-invalid` `name-taken`; nothing is left behind
  */
 export function activate(parent: Cell, request: SpawnRequest): Cell {
@@ -109,7 +111,7 @@ export function activate(parent: Cell, request: SpawnRequest): Cell {
   return cell
 }
 
-/** A cell with its place in the tree, not begun. */
+/** Creates and links a cell without starting it. */
 function place(parent: Cell, request: SpawnRequest, kind: EventKind = 'spawned'): Cell {
   const { host } = parent
   const definition = compiled(request.definition)
@@ -142,17 +144,17 @@ function claimName(cell: Cell, name: string, isChecked: boolean): void {
   else if (!isRoot) checkName(name)
   const { registry } = cell.host
   const { path } = cell
-  // Above it may stand a name that the runtime gave: only the length of the whole is left to check.
+  // An ancestor may have a generated name, so check only the total length.
   if (path.length > pathBytesMax) checkPath(path)
   if (registry.has(path)) {
-    throw new Fault('name-taken', `Cannot spawn "${path}": an actor lives there already`, {
-      hint: 'Choose another name, or stop the one that lives there and wait for its end.',
+    throw new Fault('name-taken', `Cannot spawn "${path}": an actor already exists at that path`, {
+      hint: 'Choose another name, or stop the existing actor and wait for it to terminate.',
     })
   }
   registry.set(path, cell)
 }
 
-/** The path is the name of its journal, so it has to be the same in each run of the program. */
+/** The path is the journal key, so it must be stable across runs. */
 function checkDurable(parent: Cell, name: string | undefined, { name: definition }: ActorDefinition): void {
   const { host } = parent
   if (host.durability === undefined) throw journalMissing(name ?? definition)
@@ -162,7 +164,7 @@ function checkDurable(parent: Cell, name: string | undefined, { name: definition
   throw new Fault(
     'durable-unnamed',
     `Cannot spawn "${name ?? definition}" under "${parent.path}": it is durable, and its path would not be the same after a restart`,
-    { hint: 'Give it a name, and a name to each actor above it.' },
+    { hint: 'Name the actor and all its ancestors.' },
   )
 }
 
@@ -170,7 +172,7 @@ function checkRoom(parent: Cell, name: string): void {
   const { actors } = parent.host.totals
   if ((parent.flags & (ended | down | halting | closed | away)) !== 0) {
     const where = parent.parent === undefined ? `on node "${parent.host.name}"` : `under "${parent.path}"`
-    throw new Fault('actor-stopped', `Cannot spawn "${name}" ${where}: it is ending`, {
+    throw new Fault('actor-stopped', `Cannot spawn "${name}" ${where}: it is stopping`, {
       hint: 'Spawn children before the actor is told to stop.',
     })
   }
@@ -184,7 +186,7 @@ function checkRoom(parent: Cell, name: string): void {
   if (depth >= treeDepthMax) {
     throw new Fault(
       'tree-too-deep',
-      `Cannot spawn "${name}": its parent is ${depth} of ${treeDepthMax} steps deep`,
+      `Cannot spawn "${name}": its parent is ${depth} of ${treeDepthMax} levels deep`,
       {
         hint: 'Spawn it from an actor further up.',
       },

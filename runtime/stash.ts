@@ -1,15 +1,16 @@
-// The stash: messages that an actor has put aside for later.
+// Holds messages that an actor has deferred.
 import { stashing } from './cell-flags.ts'
 import { Fault } from './fault.ts'
 import type { Cell } from './cell.ts'
 import type { Envelope } from './envelope.ts'
 
-/** Messages that one actor may put aside. */
+/** Stashed messages per actor. */
 export const stashMax = 10_000
 
 /**
- * Puts the message in hand aside, once its handler has ended. It is neither handled nor answered until it comes back; a handler that fails
- * after all has failed with it. @throws {Fault} `stash-full` `stash-misused`
+ * Marks the current message to be stashed, unanswered, when its handler completes. If the handler throws, the
+ * message fails instead.
+ * @throws {Fault} `stash-full` `stash-misused`
  */
 export function stashCurrent(cell: Cell): void {
   const current = cell.host.current
@@ -17,7 +18,7 @@ export function stashCurrent(cell: Cell): void {
   if (envelope === undefined || (cell.flags & stashing) !== 0) {
     throw new Fault(
       'stash-misused',
-      `Cannot stash in "${cell.path}": there is no message in hand that is not set aside already`,
+      `Cannot stash in "${cell.path}": there is no current message, or it is already stashed`,
       {
         hint: 'Call self.stash() once, in the handler of the message.',
       },
@@ -26,8 +27,8 @@ export function stashCurrent(cell: Cell): void {
   if (envelope.origin?.duty !== undefined) {
     throw new Fault(
       'stash-misused',
-      `Cannot stash in "${cell.path}": "${envelope.name}" is written down as handled when its handler ends`,
-      { hint: 'Keep what it says in the state until it can be used.' },
+      `Cannot stash in "${cell.path}": "${envelope.name}" is committed as handled when its handler completes`,
+      { hint: 'Store the payload in the state until it can be processed.' },
     )
   }
   const held = cell.rareIfAny?.stash?.length ?? 0
@@ -43,14 +44,13 @@ export function stashCurrent(cell: Cell): void {
   cell.flags |= stashing
 }
 
-/** Takes a message that was marked so by its handler. */
 export function putAside(cell: Cell, envelope: Envelope): void {
   const { rare } = cell
   rare.stash ??= []
   rare.stash.push(envelope)
 }
 
-/** Puts all back in front of the mailbox, the oldest first. */
+/** Prepends the stash to the mailbox, oldest first. */
 export function unstashAll(cell: Cell): void {
   const stash = cell.rareIfAny?.stash
   if (stash === undefined || stash.length === 0) return

@@ -1,9 +1,9 @@
-// The vocabulary of supervision: what a definition and a spawn may ask for, as plain data; who decides lives one floor up.
+// Supervision option types; the implementation is in supervisors/.
 
-/** When an ended actor is started again: always, after a failure or a kill, or never. */
+/** When to restart: always, after a failure or kill, or never. */
 export type RestartType = 'permanent' | 'transient' | 'temporary'
 
-/** Which siblings fall with a failed child. After Erlang's supervisor. */
+/** Which siblings restart with a failed child, as in Erlang/OTP. */
 export type Strategy = 'one-for-one' | 'one-for-all' | 'rest-for-one'
 
 /** Whether a supervisor ends when its significant children have ended by themselves. */
@@ -24,16 +24,16 @@ export interface Backoff {
   readonly minMs: number
   readonly maxMs: number
   readonly factor: number
-  /** The share of the delay that chance may add or take away, 0 to 1. */
+  /** Random variation in either direction, as a fraction of the delay from 0 to 1. */
   readonly jitter: number
   /** After this long without a failure the next delay is `minMs` again. */
   readonly resetAfterMs: number
 }
 
-/** How an actor looks after its children. */
+/** How an actor supervises its children. */
 export interface SupervisionSpec {
   readonly strategy: Strategy
-  /** Restarts allowed within `periodMs`; one more is too many. */
+  /** Maximum restarts within `periodMs`. */
   readonly intensity: number
   readonly periodMs: number
   /** One budget for all children, after OTP, or one for each. */
@@ -42,18 +42,18 @@ export interface SupervisionSpec {
   readonly directives: readonly DirectiveRule[]
 }
 
-/** How an actor wants to be looked after. */
+/** How an actor is supervised. */
 export interface ChildSpec {
   readonly restart: RestartType
   readonly significant: boolean
-  /** How long a kind stop may take before it becomes a kill; Infinity waits for ever. */
+  /** Time allowed for a graceful stop before a kill; Infinity disables the timeout. */
   readonly shutdownMs: number
   readonly backoff?: Backoff | undefined
-  /** Rules for its failures where its supervisor has none; by code alone, so that they can travel. */
+  /** Fallback rules after the supervisor's own. They match by code only, to be serializable. */
   readonly directives?: readonly DirectiveRule[] | undefined
 }
 
-/** What may be said of a child, as it is written: what is left out has its default, in a backoff too. */
+/** A partial child spec. Omitted fields, including backoff fields, take their defaults. */
 export interface ChildOptions extends Partial<Omit<ChildSpec, 'backoff'>> {
   readonly backoff?: Partial<Backoff> | undefined
 }

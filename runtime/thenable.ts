@@ -1,4 +1,4 @@
-// A thenable: what a handler may return to say that it has not ended yet.
+// Safely awaits promise-like handler results.
 
 /** Reading `then` can run the author's code: call this where a throw is expected. */
 export function isThenable(value: unknown): value is PromiseLike<unknown> {
@@ -10,8 +10,8 @@ export function isThenable(value: unknown): value is PromiseLike<unknown> {
 const { then } = Promise.prototype
 
 /**
- * Calls one of the two exactly once, never within this call, and never throws: whatever the author's object does in its `then`, and
- * however often. A promise as the language makes them costs no second one.
+ * Calls exactly one callback, once and asynchronously, even for a misbehaving thenable. Never throws. Native
+ * promises are not wrapped.
  */
 export function whenSettled(
   result: PromiseLike<unknown>,
@@ -24,7 +24,7 @@ export function whenSettled(
       return
     }
   } catch {
-    // A getter of the author's has thrown, before anybody was registered; below, a throw is a rejection.
+    // A getter threw before the callbacks were registered; the path below turns that into a rejection.
   }
   void then.call(new Promise((resolve) => resolve(result)), done, failed)
 }

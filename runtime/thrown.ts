@@ -1,4 +1,4 @@
-// A thrown value: whatever came out of somebody's code, named without trusting it.
+// Safely describes arbitrary thrown values.
 import { escapeText } from './escape.ts'
 
 /** Characters kept of a thrown value's message. */
@@ -6,15 +6,15 @@ export const thrownMessageMax = 1_000
 /** Characters kept of a thrown value's name. */
 export const thrownNameMax = 100
 
-/** A thrown value in two words; both are printable, and cut. */
+/** Both fields are escaped and truncated. */
 export interface Thrown {
   /** An error's name, or what kind of value it is: `TypeError`, `string`, `null`. */
   readonly name: string
-  /** Empty if the value says nothing. */
+  /** Empty if the value has no message. */
   readonly message: string
 }
 
-/** Describes any value. Reading an error's name and message can run its author's code: what that throws is swallowed. */
+/** Never throws, even if a `name` or `message` getter does. */
 export function describeThrown(value: unknown): Thrown {
   try {
     return isObject(value) ? describeObject(value) : describePrimitive(value)
@@ -39,7 +39,7 @@ function describePrimitive(value: unknown): Thrown {
     case 'string':
       return { name: 'string', message: escapeText(value, thrownMessageMax) }
     case 'bigint': {
-      // Writing one out takes time that grows with the square of its length.
+      // Formatting a bigint takes quadratic time.
       const isShort = BigInt.asIntN(64, value) === value
       return { name: 'bigint', message: isShort ? String(value) : 'beyond 64 bits' }
     }

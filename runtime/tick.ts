@@ -1,4 +1,4 @@
-// A tick: one timer of one actor, and the message that it sends.
+// In-memory actor timers for `self.after` and `self.every`.
 import { closed } from './cell-flags.ts'
 import { Envelope } from './envelope.ts'
 import { Fault } from './fault.ts'
@@ -7,19 +7,17 @@ import type { Cell } from './cell.ts'
 import type { Origin } from './envelope.ts'
 import type { TimerEntry } from './timer-queue.ts'
 
-/** Timers that one actor may have at once. */
+/** Active timers per actor. */
 export const timersMax = 100_000
 /** The longest delay: 2^31 - 1 ms, about 24.8 days. */
 const delayMsMax = 2_147_483_647
 
-/** What a timer sends, and the key under which it is known. */
 export interface TickMessage {
   readonly key: string
   readonly name: string
   readonly payload: unknown
 }
 
-/** When: once, or again each period. */
 export interface TickTime {
   readonly delayMs: number
   readonly periodMs?: number
@@ -28,7 +26,7 @@ export interface TickTime {
 /** A timer as plain data. */
 export interface CapturedTick extends TickMessage {
   readonly periodMs: number | undefined
-  /** Until it comes due, negative if it is late; undefined while its only beat waits to be handled. */
+  /** Negative if overdue; undefined if a one-shot timer has fired and its message is queued. */
   readonly remainingMs: number | undefined
 }
 
@@ -58,10 +56,10 @@ export class Tick implements Origin, TimerEntry {
 
   due(): void {
     const { host, flags } = this.#cell
-    // Who takes no more mail has no use for a beat, and each would be a dead letter of its own.
+    // A closed mailbox would turn every firing into a dead letter.
     if ((flags & closed) !== 0) return
     if (this.#periodMs !== undefined) {
-      // Beats keep to the grid of the first one; those that a busy thread missed are skipped, not made up for.
+      // Fixed rate: firings missed by a busy thread are skipped.
       const missed = Math.floor(Math.max(0, host.clock.now() - this.dueMs) / this.#periodMs)
       host.totals.timerBeatsSkipped += missed
       host.timers.add(this, this.dueMs + (missed + 1) * this.#periodMs)
@@ -82,7 +80,7 @@ export class Tick implements Origin, TimerEntry {
     this.#handled()
   }
 
-  /** Lets it go on, due in `remainingMs` and each period from then on. */
+  /** Resumes the timer, first firing after `remainingMs`. */
   resumeIn(remainingMs: number): void {
     const { timers, clock } = this.#cell.host
     timers.add(this, clock.now() + remainingMs)
@@ -110,7 +108,10 @@ export class Tick implements Origin, TimerEntry {
   }
 }
 
-/** Starts a timer under its key, in place of the one that had it. @throws {Fault} `timer-invalid` `timers-full` `message-unknown` */
+/**
+ * Starts a timer, replacing any with the same key.
+ * @throws {Fault} `timer-invalid` `timers-full` `message-unknown`
+ */
 export function startTick(cell: Cell, message: TickMessage, time: TickTime): void {
   checkTick(cell, message, time)
   const timers = (cell.rare.timers ??= new Map<string, Tick>())
@@ -120,7 +121,7 @@ export function startTick(cell: Cell, message: TickMessage, time: TickTime): voi
   cell.host.timers.add(tick, cell.host.clock.now() + time.delayMs)
 }
 
-/** Makes a timer anew that was captured; it does not run yet. */
+/** Recreates a captured timer without starting it. */
 export function restoreTick(cell: Cell, timer: CapturedTick, isUnhandled: boolean): Tick {
   const tick = new Tick(cell, timer, timer.periodMs, isUnhandled)
   const timers = (cell.rare.timers ??= new Map<string, Tick>())
@@ -128,13 +129,12 @@ export function restoreTick(cell: Cell, timer: CapturedTick, isUnhandled: boolea
   return tick
 }
 
-/** All timers of a cell. */
 export function ticksOf(cell: Cell): Tick[] {
-  // Only this file puts any in.
+  // Only this module adds entries.
   return [...(cell.rareIfAny?.timers?.values() ?? [])] as Tick[]
 }
 
-/** Stops the timer of that key; says whether there was one. */
+/** Returns whether the timer existed. */
 export function cancelTick(cell: Cell, key: string): boolean {
   const timers = cell.rareIfAny?.timers
   const tick = timers?.get(key)
@@ -144,7 +144,6 @@ export function cancelTick(cell: Cell, key: string): boolean {
   return true
 }
 
-/** Stops all timers of an actor, as at the end of each life. */
 export function cancelAllTicks(cell: Cell): void {
   const timers = cell.rareIfAny?.timers
   if (timers === undefined) return
@@ -173,7 +172,7 @@ function checkTick(cell: Cell, message: TickMessage, time: TickTime): void {
   const timers = cell.rareIfAny?.timers
   if (timers !== undefined && timers.size >= timersMax && !timers.has(message.key)) {
     throw new Fault('timers-full', `${attempt}: it has ${timers.size} of ${timersMax} timers`, {
-      hint: 'Use one key again, or one timer that looks after many things.',
+      hint: 'Reuse a key, or handle several tasks with one timer.',
     })
   }
 }

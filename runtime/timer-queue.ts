@@ -1,39 +1,39 @@
-// A timer queue: all timers of a runtime in one heap, and one alarm for the earliest.
+// Keeps a runtime's timers in one heap, with a single alarm for the earliest.
 import { invariant } from './invariant.ts'
 import type { Alarm, Clock } from './clock.ts'
 
-/** Timers that come due in one go; then I/O gets its share. 512 asks expire in well under a millisecond. */
+/** Timers fired before yielding to I/O. Expiring 512 asks takes well under a millisecond. */
 export const timerBatchMax = 512
-/** Places that an empty queue keeps; what a burst needed beyond them is given back. */
+/** The heap never shrinks below this capacity. */
 const placesMin = 1_024
 
-/** What can wait in a timer queue, in one at a time. The queue owns the three numbers while it does. */
+/** Belongs to at most one queue, which owns its numeric fields. */
 export interface TimerEntry {
   /** When it is due, by the clock's monotonic time. */
   dueMs: number
   /** Breaks ties: of two timers due at the same time the one added first comes first. */
   seq: number
-  /** Its place in the heap; -1 when it is in no queue. */
+  /** -1 when not queued. */
   heapIndex: number
-  /** Its time has come, and it is out of the queue. Must not throw; may add and remove timers, also itself. */
+  /** Called after removal from the queue. Must not throw; may add or remove any timer. */
   due(): void
 }
 
 /**
- * Timers in the exact order of (due, added). A heap with four branches that knows where each entry stands, so that adding and removing
- * take O(log n) and a removed entry leaves nothing behind. A timing wheel would round the times, and most timers here are the deadlines
- * of asks, which are added behind all others and removed soon: both are cheap in a heap.
+ * An indexed 4-ary heap ordered by (due time, insertion), with O(log n) add and remove. A timing wheel would round
+ * times. Most entries are ask timeouts, added last and removed soon, which is cheap in a heap.
  *
- * The alarm of a removed timer stays: it finds nothing due and is set to the next. So asks that end in time cost no alarms.
+ * Removal leaves the alarm set; it rearms when it finds nothing due. Asks answered in time therefore cost no
+ * alarms.
  */
 export class TimerQueue {
   readonly #clock: Clock
   readonly #entries: TimerEntry[] = []
-  /** When each entry is due, side by side: a comparison touches no entry unless two are due at the same time. */
+  /** Due times parallel to the entries, so comparisons read an entry only on ties. */
   #dues: Float64Array = new Float64Array(placesMin)
   #seq = 0
   #alarm: Alarm | undefined = undefined
-  /** When the alarm rings: Infinity without one, -Infinity while a batch is under way and will set it. */
+  /** Infinity if unarmed; -Infinity during a batch, which rearms afterwards. */
   #alarmMs = Infinity
   #isClosed = false
   readonly #ring: () => void = () => this.#fire()
@@ -42,12 +42,11 @@ export class TimerQueue {
     this.#clock = clock
   }
 
-  /** Timers that wait. */
   get count(): number {
     return this.#entries.length
   }
 
-  /** Puts an entry in. One due in the past comes due in the event loop's next turn or so, never within this call. */
+  /** An overdue entry fires asynchronously, never within this call. */
   add(entry: TimerEntry, dueMs: number): void {
     invariant(entry.heapIndex === -1, 'A timer was added that is in a queue already')
     invariant(dueMs <= Infinity, 'A timer was added whose time is not a number')
@@ -61,7 +60,7 @@ export class TimerQueue {
     if (dueMs < this.#alarmMs) this.#arm(dueMs)
   }
 
-  /** Takes an entry out; says whether it was in. */
+  /** Returns whether the entry was queued. */
   remove(entry: TimerEntry): boolean {
     const index = entry.heapIndex
     if (index < 0) return false
@@ -71,8 +70,8 @@ export class TimerQueue {
   }
 
   /**
-   * Runs what is due, for whoever has looked at the clock anyway. Alarms count whole milliseconds; a pump under load comes by four times
-   * in each, and spares its timers the rest of theirs.
+   * Fires due timers. A busy scheduler calls this four times per millisecond, improving on the alarm's 1 ms
+   * resolution.
    */
   runDue(nowMs: number): void {
     for (let left = timerBatchMax; left > 0; left--) {
@@ -83,7 +82,7 @@ export class TimerQueue {
     }
   }
 
-  /** Forgets all timers: none of them comes due, nor what is added from now on. */
+  /** Cancels all timers and ignores later additions. */
   close(): void {
     this.#isClosed = true
     this.#alarm?.cancel()
@@ -106,7 +105,7 @@ export class TimerQueue {
     try {
       this.runDue(nowMs)
     } finally {
-      // Also when an entry has thrown against its word: the others must not wait for ever.
+      // Rearm even if an entry throws, so the others still fire.
       this.#rearm(nowMs)
     }
   }
@@ -134,7 +133,6 @@ export class TimerQueue {
     else this.#sink(entry, dueMs, index)
   }
 
-  /** Moves the hole at `from` up until the entry may stand in it. */
   #rise(entry: TimerEntry, dueMs: number, from: number): void {
     let index = from
     while (index > 0) {
@@ -146,7 +144,6 @@ export class TimerQueue {
     this.#place(entry, dueMs, index)
   }
 
-  /** Moves the hole at `from` down until the entry may stand in it. */
   #sink(entry: TimerEntry, dueMs: number, from: number): void {
     const count = this.#entries.length
     let index = from
@@ -159,7 +156,7 @@ export class TimerQueue {
     this.#place(entry, dueMs, index)
   }
 
-  /** The earliest among neighbours. */
+  /** Index of the earliest sibling. */
   #firstOf(from: number, end: number): number {
     let first = from
     for (let index = from + 1; index < end; index++) {

@@ -1,4 +1,4 @@
-// A trace: what passes through chosen actors, for a bounded time and number of steps.
+// Traces an actor's messages for a bounded time and number of steps.
 import { traced } from './cell-flags.ts'
 import { Deadline } from './deadline.ts'
 import { Fault } from './fault.ts'
@@ -48,7 +48,7 @@ export class Traces {
   }
 
   /**
-   * Starts a trace; returns the way to end it early.
+   * Starts a trace and returns a function that stops it.
    * @throws {Fault} `traces-full` `trace-invalid`
    */
   start(cell: Cell, bounds: TraceBounds, on: Pick<Trace, 'onStep' | 'onEnd'>): () => void {

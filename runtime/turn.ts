@@ -1,4 +1,4 @@
-// A turn: what an actor does when it is its turn: signals first, then messages, one after the other, each to its end.
+// Runs one actor turn: signals first, then messages, each to completion.
 import { ranIdle } from './begin.ts'
 import { blocked, busy, closed, committing, down, halting, restless, stashing, traced } from './cell-flags.ts'
 import { inContextOf } from './context.ts'
@@ -13,7 +13,7 @@ import { isThenable, whenSettled } from './thenable.ts'
 import type { Cell } from './cell.ts'
 import type { Envelope, Origin, Outcome } from './envelope.ts'
 
-/** Hears and handles at most `budget` signals and messages; returns how many. */
+/** Processes up to `budget` signals and messages and returns the count. */
 export function takeTurn(cell: Cell, budget: number): number {
   let count = 0
   for (;;) {
@@ -21,7 +21,7 @@ export function takeTurn(cell: Cell, budget: number): number {
     if ((cell.flags & blocked) !== 0) break
     const envelope = count < budget ? cell.mailbox.shift() : undefined
     if (envelope === undefined) {
-      // With the budget spent as well: another turn, only to end, would keep it alive behind all that wait for theirs.
+      // Stop even if the budget is spent, rather than queueing another turn just to terminate.
       if ((cell.flags & (closed | halting)) === closed && cell.mailbox.isEmpty) endLife(cell)
       break
     }
@@ -48,7 +48,7 @@ function handle(cell: Cell, envelope: Envelope): void {
   let result: unknown
   host.current = envelope
   try {
-    // Called as a function: the table is not its `this`, and a stack names it as its author did.
+    // Call without a receiver, so `this` is unset and stack traces show the handler's own name.
     const { run } = handler
     result = handler.isAsync ? inContextOf(envelope, run, self) : run(self, envelope.payload)
     if ((typeof result === 'object' || typeof result === 'function') && isThenable(result)) {
@@ -74,7 +74,7 @@ function handle(cell: Cell, envelope: Envelope): void {
   if (origin !== undefined) settle(cell, envelope, origin, result)
 }
 
-/** What no handler knows may be a word of the runtime. */
+/** A message without a handler may be a system message. */
 function handleUnknown(cell: Cell, envelope: Envelope): void {
   if (cell.self !== undefined && envelope.origin?.duty !== undefined) {
     const error = deathFault(envelope, 'message-unknown')
@@ -119,7 +119,7 @@ function awaitHandler(cell: Cell, envelope: Envelope, result: PromiseLike<unknow
   )
 }
 
-/** A handler is over when all that it has written is safe. */
+/** A handler completes only when its writes are durable. */
 async function settled(cell: Cell, envelope: Envelope, outcome: Outcome): Promise<unknown> {
   const duty = envelope.origin?.duty
   if (duty !== undefined) return await duty.ends(outcome)
@@ -129,7 +129,7 @@ async function settled(cell: Cell, envelope: Envelope, outcome: Outcome): Promis
   return outcome.reply
 }
 
-/** A life that is spoilt ends with the fault at hand. */
+/** After a fatal persistence fault there is nothing left to wait for. */
 function isUnsettled(cell: Cell): boolean {
   return (cell.flags & committing) !== 0 && cell.rareIfAny?.durable?.spoilt === undefined
 }
@@ -168,7 +168,7 @@ function settle(cell: Cell, envelope: Envelope, origin: Origin, reply: unknown):
   }
 }
 
-/** A handler has thrown: the asker is told, the supervisor decides. */
+/** Reports a handler's exception to the caller and the supervisor. */
 function failed(cell: Cell, envelope: Envelope, error: unknown): void {
   const { host } = cell
   cell.flags &= ~stashing
@@ -177,7 +177,7 @@ function failed(cell: Cell, envelope: Envelope, error: unknown): void {
   const fault = Fault.wrap(error, 'handler-failed', `Cannot handle "${envelope.name}" in "${cell.path}"`)
   envelope.origin?.duty?.failed(error, directive)
   if (directive === 'resume' && envelope.origin?.isAsk === true) {
-    // An expected failure is an answer like any other.
+    // An expected failure counts as a reply.
     cell.handled++
     cell.rare.faults++
     if ((cell.flags & traced) !== 0) host.traces.handled(cell, envelope, fault.code)
@@ -188,7 +188,7 @@ function failed(cell: Cell, envelope: Envelope, error: unknown): void {
     drop(cell, envelope, 'handler-failed', fault)
     return
   }
-  // Down already: what came up from a child has been decided, and the halt follows or is under way.
+  // An escalation from a child may already have started the halt.
   const isEnding = (cell.flags & (down | halting)) !== 0
   cell.rare.lastFault = fault
   host.events.emit(isEnding ? 'failed-ending' : 'failed', cell, fault)
@@ -198,7 +198,7 @@ function failed(cell: Cell, envelope: Envelope, error: unknown): void {
   host.supervision.failed(cell, fault, directive)
 }
 
-/** A failing message is tried again in the next life as often as the definition says; then it is quarantined. */
+/** Requeues a failed message for the next incarnation up to `triesMax` attempts, then quarantines it. */
 function keepOrDrop(cell: Cell, envelope: Envelope, fault: Fault): void {
   const { triesMax } = cell.definition
   const duty = envelope.origin?.duty

@@ -1,15 +1,15 @@
-// Watches: who hears when an actor ends, exactly once.
+// Death watch: notifies each watcher exactly once when an actor terminates.
 import { away, ended } from './cell-flags.ts'
 import { STOPPED } from './exit.ts'
 import type { Ref } from './actor.ts'
 import type { Cell } from './cell.ts'
 import type { Exit } from './exit.ts'
 
-/** The token under which an actor watches another; any other token stands for a function of the program. */
+/** The token of an actor's watch. Any other token denotes an observer callback. */
 export class Watch {
   readonly watcher: Cell
   readonly ref: Ref
-  /** Takes it back where it is kept besides: the target is captured, and whoever moves it keeps the watch as well. */
+  /** Cancels the remote registration that exists while the target is captured. */
   takeBack: (() => void) | undefined = undefined
 
   constructor(watcher: Cell, ref: Ref) {
@@ -18,12 +18,12 @@ export class Watch {
   }
 }
 
-/** The actor that watches under a token; undefined if that is a function. */
+/** Undefined for an observer callback. */
 export function watcherOf(token: object): Cell | undefined {
   return token instanceof Watch ? token.watcher : undefined
 }
 
-/** Makes `watcher` hear the end of `target`; a second watch of the same actor changes nothing. */
+/** Watches a local actor. Idempotent. */
 export function watchCell(watcher: Cell, target: Cell, ref: Ref): void {
   const watching = (watcher.rare.watching ??= new Map())
   if (watching.has(target) || watcher.rare.watchingFar?.has(ref.path) === true) return
@@ -34,7 +34,7 @@ export function watchCell(watcher: Cell, target: Cell, ref: Ref): void {
   else observe(target, token, hear)
 }
 
-/** Ends a watch; a `down` that waits in the signal lane is taken out as well. */
+/** Removes a watch and any queued `down` for it. */
 export function unwatchCell(watcher: Cell, target: Cell): void {
   const token = watcher.rareIfAny?.watching?.get(target)
   if (token === undefined) return
@@ -44,9 +44,9 @@ export function unwatchCell(watcher: Cell, target: Cell): void {
 }
 
 /**
- * The same of somebody who lives elsewhere.
- * @param watched.last how the one ended who lived here before, if nobody has followed him
- * @param start sees to it that `hearFar` is called once, and gives the way to take that back
+ * Watches a remote actor.
+ * @param watched.last the exit to report if the last local actor has no successor
+ * @param start arranges one call to `notifyRemoteExit` and returns an unsubscribe function
  */
 export function watchFar(
   watcher: Cell,
@@ -55,14 +55,14 @@ export function watchFar(
 ): void {
   const watching = (watcher.rare.watchingFar ??= new Map())
   if (watching.has(ref.path)) return
-  // The end may be told at once, before there is a way to take the watch back.
+  // Register first: `start` may report the exit synchronously.
   const watch = { ref, last, takeBack: (): void => undefined }
   watching.set(ref.path, watch)
   const takeBack = start()
   if (watching.get(ref.path) === watch) watch.takeBack = takeBack
 }
 
-/** Somebody who lived elsewhere has ended. Whoever does not watch it any more hears nothing. */
+/** Queues a `down` for a remote actor, if it is still watched. */
 export function hearFar(watcher: Cell, path: string, exit: Exit): void {
   const watch = watcher.rareIfAny?.watchingFar?.get(path) ?? takeDeparted(watcher, path)
   if (watch === undefined) return
@@ -71,12 +71,12 @@ export function hearFar(watcher: Cell, path: string, exit: Exit): void {
   watcher.signal({ type: 'down', ref: watch.ref, exit: remembered(exit, last), watched: undefined })
 }
 
-/** Nobody lives there, and nobody elsewhere knows who did: then it ended as it is remembered here. */
+/** Replaces `never-existed` with the locally known exit, if any. */
 export function remembered(exit: Exit, last: Exit | undefined): Exit {
   return exit.cause === 'never-existed' && last !== undefined ? last : exit
 }
 
-/** The watch of somebody who has gone to live elsewhere, and ended there before it was known here that the move had succeeded. */
+/** Handles a target that terminated remotely before its move was confirmed here. */
 function takeDeparted(watcher: Cell, path: string): Watch | undefined {
   for (const [target, token] of watcher.rareIfAny?.watching ?? []) {
     if ((target.flags & away) === 0 || target.path !== path || !(token instanceof Watch)) continue
@@ -87,7 +87,7 @@ function takeDeparted(watcher: Cell, path: string): Watch | undefined {
   return undefined
 }
 
-/** Takes back the watch of somebody elsewhere, and a `down` that waits of somebody else at the path: of a predecessor, or of nobody. */
+/** Removes the remote watch and every queued `down` for a path, including a predecessor's. */
 export function unwatchPredecessor(watcher: Cell, path: string): void {
   watcher.rareIfAny?.watchingFar?.get(path)?.takeBack()
   watcher.rareIfAny?.watchingFar?.delete(path)
@@ -98,7 +98,7 @@ export function unwatchPredecessor(watcher: Cell, path: string): void {
   })
 }
 
-/** Ends all watches of an actor whose life is over. */
+/** Removes all watches held by an incarnation. */
 export function unwatchAll(watcher: Cell): void {
   const { watching, watchingFar } = watcher.rare
   for (const target of watching?.keys() ?? []) unwatchCell(watcher, target)
@@ -106,31 +106,29 @@ export function unwatchAll(watcher: Cell): void {
   watchingFar?.clear()
 }
 
-/** Calls `hear` when the cell has gone; `token` takes it back. */
+/** Registers a termination callback under `token`. */
 export function observe(target: Cell, token: object, hear: (exit: Exit) => void): void {
   const watchers = (target.rare.watchers ??= new Map())
   watchers.set(token, hear)
 }
 
-/** Takes back what `observe` was given. */
 export function unobserve(target: Cell, token: object): void {
   target.rareIfAny?.watchers?.delete(token)
   if (token instanceof Watch) token.takeBack?.()
 }
 
-/** How an actor that has gone ended; an end that needed no words left none. */
+/** A normal stop is not stored, so it is the default. */
 export function lastExit(target: Cell): Exit {
   return target.rareIfAny?.exit ?? STOPPED
 }
 
-/** Calls `hear` when the cell has gone, after all watchers. */
+/** Registers a termination callback that runs after all watchers. */
 export function whenEnded(cell: Cell, hear: (exit: Exit) => void): void {
   const { rare } = cell
   rare.whenEnded ??= []
   rare.whenEnded.push(hear)
 }
 
-/** Tells all watchers, each once. */
 export function announceEnd(cell: Cell, exit: Exit): void {
   const watchers = cell.rareIfAny?.watchers
   if (watchers === undefined) return

@@ -1,52 +1,53 @@
-// A wire: carries frames to one other runtime and back, each once and in order, until it is cut. A contract; transports/ has them.
+// Interface for ordered, exactly-once frame delivery between two runtimes until disconnection; implemented in
+// transports/.
 
-/** Signals are the runtime's own words and never wait behind messages. Each lane keeps its own order. */
+/** Signals are control traffic and never wait behind messages. Each lane is ordered independently. */
 export type Lane = 'signals' | 'messages'
 
-/** Words in front of each record of a frame; the route is readable without decoding a payload. */
+/** 32-bit header words per record, which allow routing without decoding the payload. */
 export const recordWords = 6
 
-/** A batch of records on one lane. Whoever is given one may look at it until the call returns. */
+/** A batch of records on one lane, valid only during the call that receives it. */
 export interface Frame {
   /** `recordWords` for each record, from the beginning. */
   readonly words: Int32Array
-  /** How many records there are; the words may be longer. */
+  /** Number of records; `words` may have spare capacity. */
   readonly count: number
   /** The payloads of all records, encoded as one. */
   readonly body: Uint8Array
-  /** Large bytes that travel beside the body. They are given away: the writer must not touch them again. */
+  /** Large out-of-band buffers. The writer gives up ownership. */
   readonly attachments: readonly ArrayBuffer[]
 }
 
-/** What one lane of a wire has carried. */
+/** Per-lane counters. */
 export interface WireCounts {
-  /** Records that `write` has taken. */
+  /** Records accepted by `write`. */
   readonly written: number
-  /** Of those, records that the other side's listener has been handed; known even after the other side has died. */
+  /** Records delivered to the remote listener; readable even after the peer has died. */
   readonly taken: number
-  /** About how many bytes the other side does not have yet; left out by wires within one process. */
+  /** Approximate undelivered bytes; omitted by in-process wires. */
   readonly bytesLeft?: number
 }
 
-/** Hears what a wire brings. Must not throw. */
+/** Callbacks must not throw. */
 export interface WireListener {
   frame(lane: Lane, frame: Frame): void
-  /** `write` had said no; it is worth trying again. Called once for each no. */
+  /** Capacity is available again. Called once per rejected `write`. */
   room(lane: Lane): void
-  /** Nothing more comes, and nothing more is taken. Called once, also if this side has closed it. */
+  /** Called once, even after a local close. */
   closed(why: 'closed' | 'cut'): void
 }
 
 /**
- * Carries frames with credit: a lane takes what it has room for, in records and in bytes, and gives the room back as the other side's
- * listener has been handed the frames. Signals keep a share of the room that messages cannot use up.
+ * Uses credit-based flow control in records and bytes. Credit returns on delivery to the remote listener, and a
+ * share is reserved for signals.
  */
 export interface Wire {
-  /** Takes a frame, copying all but the attachments, or says false and takes nothing. A closed wire says false for ever. */
+  /** Copies a frame, except its attachments. Returns false and writes nothing if full or closed. */
   write(lane: Lane, frame: Frame): boolean
-  /** Begins to hand over what has come; until then it waits. */
+  /** Starts delivery; earlier frames are buffered. */
   listen(listener: WireListener): void
-  /** Hands over what was written before, then closes both ends. Closing again does nothing. */
+  /** Flushes, then closes both ends. Idempotent. */
   close(): void
   /** Closes this end at once, as if the other side had died. */
   cut(): void

@@ -1,12 +1,12 @@
-// Backoff: how long a supervisor waits before the next try of a child that keeps failing.
+// Exponential restart backoff with jitter.
 import type { Backoff } from '../runtime/supervision.ts'
 import { knownKeys, numberField, recordField, refusal } from './spec-field.ts'
 import type { NumberRange } from './spec-field.ts'
 
-/** A Node.js timer fires at once when it is given more, so nothing here may wait longer: about 24.8 days. */
+/** The longest delay that Node.js timers support: about 24.8 days. */
 export const delayMsMax = 2_147_483_647
 
-/** The values that a backoff leaves out; `resetAfterMs` is half of `minMs + maxMs`, after Pekko. */
+/** `resetAfterMs` defaults to the mean of `minMs` and `maxMs`, as in Pekko. */
 export const backoffDefaults: Backoff = Object.freeze({
   minMs: 100,
   maxMs: 30_000,
@@ -24,15 +24,12 @@ const ranges: { readonly [K in keyof Backoff]: NumberRange } = {
 }
 
 /**
- * Says how long to wait before a try. Grows by `factor` with each attempt and never exceeds `maxMs`.
+ * Computes a restart delay. Growth is capped at `maxMs / (1 + jitter)`, so jitter still spreads restarts at the
+ * cap.
  *
- * Chance moves the delay by up to `jitter` of itself, up or down. Growth ends at `maxMs / (1 + jitter)`, not
- * at `maxMs`, so that children that failed together still come back spread out when all of them have reached
- * the ceiling.
- *
- * @param attempt 1 for the first try after a healthy time; anything lower counts as 1
- * @param chance from 0 up to 1, drawn by the caller
- * @returns milliseconds, from 0 to `maxMs`, not rounded
+ * @param attempt starts at 1; lower values count as 1
+ * @param random a random number in [0, 1)
+ * @returns unrounded milliseconds from 0 to `maxMs`
  */
 export function backoffDelay(policy: Backoff, attempt: number, chance: number): number {
   // The power may overflow to Infinity (factor 2: from attempt 1,025 on); 0 × Infinity would be NaN.
@@ -42,8 +39,7 @@ export function backoffDelay(policy: Backoff, attempt: number, chance: number): 
 }
 
 /**
- * Says which attempt the next try is: 1 after a healthy time, one more than the last otherwise.
- *
+ * Increments the attempt number, or resets it to 1 after enough uptime.
  * @param attempt the last attempt's number, 0 when there was none
  * @param upMs how long the child lived since it was started last
  */
@@ -52,8 +48,8 @@ export function nextAttempt(policy: Backoff, attempt: number, upMs: number): num
 }
 
 /**
- * Completes and checks a backoff.
- * @param given any part of a backoff; nothing gives `backoffDefaults` itself
+ * Validates a backoff and fills in defaults.
+ * @param given a partial backoff; omitting it returns `backoffDefaults` itself
  * @param field the name to be used in faults
  * @throws {Fault} `supervision-invalid` a field is unknown or out of range, or `minMs` exceeds `maxMs`
  */

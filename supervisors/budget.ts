@@ -1,4 +1,4 @@
-// A restart budget: how many restarts a sliding window allows before the supervisor gives up.
+// Limits restarts within a sliding window.
 
 /** After Erlang/OTP's `intensity` and `period`. */
 export interface BudgetLimits {
@@ -8,10 +8,10 @@ export interface BudgetLimits {
   readonly periodMs: number
 }
 
-/** The fourth restart within five seconds exhausts it: three tries heal a hiccup, more need the parent. */
+/** Three restarts in five seconds cover transient failures; a fourth escalates. */
 export const budgetDefaults: BudgetLimits = Object.freeze({ intensity: 3, periodMs: 5_000 })
 
-/** What one spent restart leaves behind. */
+/** The budget after one restart. */
 export interface Spent {
   /** The restarts to remember, oldest first, at most `intensity + 1`; a new list. */
   readonly restartsAt: number[]
@@ -20,11 +20,8 @@ export interface Spent {
 }
 
 /**
- * Spends one restart of the budget.
- *
- * Old restarts leave from the oldest end only, so a clock that jumps back forgets nothing. `RestartWindow`
- * gives the same answers without copying; this function is its definition.
- *
+ * Records a restart. Entries expire only from the oldest end, so a backward clock jump loses none. This is the
+ * reference implementation for `RestartWindow`.
  * @param restartsAt earlier restarts, oldest first, by the same clock as `nowMs`
  */
 export function spend(restartsAt: readonly number[], nowMs: number, limits: BudgetLimits): Spent {

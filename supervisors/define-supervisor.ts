@@ -1,4 +1,4 @@
-// A supervisor definition: an actor that does nothing but look after a fixed list of children.
+// Defines supervisors with a static list of children.
 import { compiled, defineActor } from '../runtime/definition.ts'
 import { Fault } from '../runtime/fault.ts'
 import { checkName } from '../runtime/path.ts'
@@ -7,30 +7,28 @@ import { admitChild, childSpec, listedDefaults, supervisionSpec } from './superv
 import type { ClusterPlace, Definition, Self } from '../runtime/actor.ts'
 import type { ChildOptions, SupervisionSpec } from '../runtime/supervision.ts'
 
-/** Children that one list may name. */
+/** Maximum children in a static list. */
 export const listedChildrenMax = 10_000
 
-/** One line of a supervisor's list. */
 export interface ListedChild extends ChildOptions {
   /** One path segment, unique in the list. */
   readonly name: string
   readonly actor: Definition
   /** For the actor's state factory. */
   readonly args?: readonly unknown[]
-  /** On which node of the cluster it lives; left out, with its supervisor. */
+  /** Cluster placement; defaults to the supervisor's location. */
   readonly place?: ClusterPlace
 }
 
-/** How to look after whom. */
 export interface SupervisorSpec extends Partial<SupervisionSpec> {
-  /** Started in this order, each after the one before has started; stopped in reverse. Permanent unless they say otherwise. */
+  /** Started sequentially and stopped in reverse. Permanent by default. */
   readonly children: readonly ListedChild[]
-  /** How the supervisor itself wants to be looked after; its shutdown has no deadline unless given, as in OTP. */
+  /** The supervisor's own child spec. As in OTP, its shutdown has no timeout by default. */
   readonly child?: ChildOptions
   readonly version?: number
 }
 
-/** What a supervisor tells of a child. */
+/** An entry of the `children` reply. */
 export interface ChildState {
   readonly name: string
   readonly definition: string
@@ -38,7 +36,7 @@ export interface ChildState {
   readonly isAlive: boolean
 }
 
-/** Named for whoever exports a supervisor and has declarations written: they have to name its types. */
+/** Exported so that users can emit declarations for their supervisors. */
 export interface SupervisorState {
   readonly listed: readonly ListedChild[]
 }
@@ -79,7 +77,7 @@ export function defineSupervisor(
   })
 }
 
-/** A line with everything that it leaves out; what could not be spawned is refused now, not at the start. */
+/** Applies defaults and validates at definition time rather than at spawn. */
 function complete(line: ListedChild, supervision: SupervisionSpec): ListedChild {
   const { name, actor, args, place, ...options } = line
   checkName(name)
@@ -130,7 +128,7 @@ function checkList(name: string, children: readonly ListedChild[]): void {
     const own = recordField('children', child)['name']
     if (names.has(own)) {
       throw new Fault('supervision-invalid', `${attempt}: two children are called "${String(own)}"`, {
-        hint: 'Give each child a name of its own.',
+        hint: 'Give each child a unique name.',
       })
     }
     names.add(own)

@@ -1,4 +1,4 @@
-// A directive: what a supervisor does about one thrown value, by the first rule that matches.
+// Maps thrown values to supervision directives.
 import { Fault } from '../runtime/fault.ts'
 import type { Directive, DirectiveRule } from '../runtime/supervision.ts'
 import { knownKeys, memberField, recordField, refusal } from './spec-field.ts'
@@ -6,7 +6,7 @@ import { knownKeys, memberField, recordField, refusal } from './spec-field.ts'
 /** Every directive, for validation and for the console's completion. */
 export const directives: readonly Directive[] = ['resume', 'restart', 'stop', 'escalate']
 
-/** Rules of one table; it is read from the top at every failure. */
+/** Maximum rules per table; each failure scans it linearly. */
 export const directiveRulesMax = 1_000
 
 const ruleKeys: readonly (keyof DirectiveRule)[] = ['code', 'error', 'directive']
@@ -29,7 +29,7 @@ function matches(rule: DirectiveRule, error: unknown): boolean {
   return rule.error === undefined || isInstance(error, rule.error)
 }
 
-// A thrown proxy, or a class with a test of its own, may throw while it is asked; that is no match.
+// A proxy trap or `Symbol.hasInstance` can throw; treat that as no match.
 function isInstance(error: unknown, kind: NonNullable<DirectiveRule['error']>): boolean {
   try {
     return error instanceof kind

@@ -1,4 +1,4 @@
-// A restart group: the children that come back together, halted in reverse and begun in order, one step at a time.
+// Restarts a group of siblings: halts them in reverse order, then starts them in order, one at a time.
 import { begin } from '../runtime/begin.ts'
 import { down, ended, halting, ordered } from '../runtime/cell-flags.ts'
 import { Deadline } from '../runtime/deadline.ts'
@@ -8,15 +8,15 @@ import { besideMessages } from '../runtime/hook.ts'
 import type { Cell, WhenBegun } from '../runtime/cell.ts'
 import type { Exit } from '../runtime/exit.ts'
 
-/** One life to be halted, and why. */
+/** An incarnation to halt, and the reason. */
 export interface Halting {
   readonly cell: Cell
   readonly exit: Exit
-  /** `failure` and `itself` have ended that life already, and it is only to be cleared away. */
+  /** For `failure` and `itself` it has already ended and only needs cleanup. */
   readonly by: 'failure' | 'itself' | 'sibling' | 'order'
 }
 
-/** Who comes back together, as a strategy has planned it. */
+/** The children affected by a restart strategy. */
 export interface GroupPlan {
   readonly cause: Halting
   readonly halt: readonly Cell[]
@@ -24,40 +24,39 @@ export interface GroupPlan {
   readonly drop: readonly Cell[]
 }
 
-/** A pause of a group as plain data. */
+/** A group's backoff, serialized for a move. */
 export interface CapturedGroup {
-  /** Who is to begin after it, by the place among the children. */
+  /** Indexes of the children to start afterwards. */
   readonly toBegin: readonly number[]
   readonly pauseMs: number
 }
 
-/** A pause that had just ended is still one: it ends at the next look at the clock. */
+/** Keeps a just-expired backoff pending until the next timer check. */
 const minPauseMs = 0.001
 
-/** What a restart group asks of its supervisor. */
 export interface GroupSupervisor {
-  /** A life is over. */
+  /** An incarnation has ended. */
   halted(halting: Halting, how: Exit): void
-  /** A new life is about to begin. */
+  /** An incarnation is about to start. */
   beginning(cell: Cell): void
 }
 
 /**
- * Takes on further children while it is at work: two failures at once become one restart of all whom either concerns. It waits for each
- * halt and each start. A failure is decided upon at once, also one of a start; what the decision calls for joins the queue.
+ * Merges overlapping failures into one restart and awaits each halt and start. Every failure, including a failed
+ * start, is decided immediately and its work is queued.
  */
 export class RestartGroup {
   readonly #parent: Cell
   readonly #supervisor: GroupSupervisor
   readonly #pause: Deadline
-  /** How long the pause is to be that has not begun. */
+  /** Backoff delay that is not yet scheduled. */
   #pauseMs = 0
   readonly #causes: Halting[] = []
-  /** Those to be halted with them, in the order of their start: the last one is the next. */
+  /** Siblings to halt, in start order; popped from the end. */
   #toHalt: Cell[] = []
   readonly #toDrop = new Set<Cell>()
   readonly #toBegin = new Set<Cell>()
-  /** Those to begin, the first one last; made when the last halt is over. */
+  /** Children to start, reversed; built after the last halt. */
   #line: Cell[] | undefined = undefined
   #isStepping = false
   #isAdvancing = false
@@ -68,7 +67,7 @@ export class RestartGroup {
     this.#pause = new Deadline(() => this.#advance())
   }
 
-  /** @param delayMs the pause between the last halt and the first begin, in place of one that is on */
+  /** @param delayMs backoff between the last halt and the first start; replaces any current backoff */
   restart(plan: GroupPlan, delayMs: number): void {
     this.#causes.push(plan.cause)
     const others = new Set([...this.#toHalt, ...plan.halt])
@@ -81,19 +80,18 @@ export class RestartGroup {
     this.#advance()
   }
 
-  /** Ends the pause. */
   hurry(): void {
     this.#parent.host.timers.remove(this.#pause)
     this.#pauseMs = 0
     this.#advance()
   }
 
-  /** Whether a halt or a start has to end before anything else can happen. */
+  /** Whether a halt or start is in progress. */
   get isStepping(): boolean {
     return this.#isStepping || this.#isAdvancing
   }
 
-  /** Stops the pause; whoever is to be begun after it, by the place among the children. */
+  /** Pauses the backoff and serializes the pending starts. */
   capture(): CapturedGroup | undefined {
     const { timers, clock } = this.#parent.host
     if (timers.remove(this.#pause)) this.#pauseMs = Math.max(minPauseMs, this.#pause.dueMs - clock.now())
@@ -104,7 +102,7 @@ export class RestartGroup {
     return { toBegin, pauseMs: this.#pauseMs }
   }
 
-  /** Takes up what `capture` gave; nothing happens before `resume`. */
+  /** Nothing starts before `resume`. */
   restore({ toBegin, pauseMs }: CapturedGroup): void {
     const children = this.#parent.children()
     for (const index of toBegin) {
@@ -114,12 +112,12 @@ export class RestartGroup {
     this.#pauseMs = pauseMs
   }
 
-  /** Goes on after `capture` or `restore`. */
+  /** Continues after `capture` or `restore`. */
   resume(): void {
     this.#advance()
   }
 
-  /** Forgets everything: there are no children any more. */
+  /** Resets the group when no children remain. */
   clear(): void {
     this.#parent.host.timers.remove(this.#pause)
     this.#pauseMs = 0
@@ -138,7 +136,7 @@ export class RestartGroup {
     if (!this.#isStepping) this.#parent.wake()
   }
 
-  /** Begins the next step; false if there is none to be done now. */
+  /** Runs the next step; false if none is ready. */
   #next(): boolean {
     const next = this.#nextToHalt()
     if (next !== undefined) {
@@ -152,7 +150,7 @@ export class RestartGroup {
     return true
   }
 
-  /** Begins the pause that is due, if any, and says whether one is on. */
+  /** Schedules any pending backoff and returns whether one is active. */
   #isPausing(): boolean {
     const { timers, clock } = this.#parent.host
     if (this.#pauseMs > 0) timers.add(this.#pause, clock.now() + this.#pauseMs)
@@ -171,7 +169,7 @@ export class RestartGroup {
     const isDown = (cell.flags & down) !== 0 && !isHalting
     if ((cell.flags & ended) !== 0 || (isDown && (by === 'sibling' || by === 'order'))) return
     this.#isStepping = true
-    // Whoever ends by itself at the same time is waited for; what follows its end is decided there.
+    // Wait for a halt already in progress; it makes its own restart decision.
     if (isHalting) cell.rareIfAny?.halt?.after(() => this.#stepped())
     else {
       halt(cell, exit, (how) => {
@@ -191,7 +189,7 @@ export class RestartGroup {
   #halted(next: Halting, how: Exit): void {
     const { cell } = next
     if (this.#toDrop.delete(cell)) {
-      // Collateral: it matters to nobody that it has ended.
+      // A dropped sibling must not trigger auto-shutdown.
       cell.flags |= ordered
       finish(cell, how)
     } else this.#supervisor.halted(next, how)
@@ -220,7 +218,7 @@ export class RestartGroup {
     const { host } = cell
     const whenBegun: WhenBegun = (result) => {
       if (result === 'begun') this.#stepped()
-      // Not before the decision, and never deeper into the stack: a child that fails at each start would otherwise fill it.
+      // Defer until the supervisor has decided, and so that repeated start failures cannot overflow the stack.
       else host.clock.later(() => this.#stepped())
     }
     besideMessages(host, () => begin(cell, whenBegun))

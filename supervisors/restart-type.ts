@@ -1,4 +1,4 @@
-// A restart type: which ends of a child make its supervisor start it again.
+// Decides which exits cause a restart.
 import type { Exit } from '../runtime/exit.ts'
 import type { RestartType } from '../runtime/supervision.ts'
 
@@ -6,11 +6,8 @@ import type { RestartType } from '../runtime/supervision.ts'
 export const restartTypes: readonly RestartType[] = ['permanent', 'transient', 'temporary']
 
 /**
- * Says whether a child of this type is started again after this end. After Erlang/OTP's `restart`.
- *
- * A superseded child is never started again, not even a permanent one: its identity lives on in a newer home,
- * and a second life here would break "at most one live incarnation". It does not ask who ended the child: a
- * stop or kill by the supervisor itself is no reason to come here.
+ * Follows Erlang/OTP's `restart`. A superseded child never restarts, even if permanent: it runs at a newer home,
+ * and at most one incarnation may be live. Do not call this for exits caused by the supervisor.
  */
 export function restarts(type: RestartType, exit: Exit): boolean {
   if (exit.cause === 'superseded') return false

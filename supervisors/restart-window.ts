@@ -1,15 +1,13 @@
-// A restart window: the restart budget of one supervisor as a ring; the answers of `spend` at constant cost.
+// A ring buffer implementation of the restart budget, equivalent to `spend` at constant cost.
 import type { BudgetLimits } from './budget.ts'
 
 /** Slots of the first ring; most supervisors never need more. */
 const slotsMin = 4
 
 /**
- * Remembers the restarts of one supervisor, or of one child when each has its own budget.
- *
- * `spend` copies its list; at 160,000 restarts a second and an intensity of thousands that is too dear, so
- * the running supervisor holds this ring. Memory grows with use, to `intensity + 1` numbers at most, and
- * nothing is allocated before the first restart.
+ * Restart times of a supervisor, or of one child with its own budget. `spend` copies its list, which is too slow at
+ * 160,000 restarts per second and an intensity in the thousands. The ring grows on demand to `intensity + 1`
+ * entries.
  */
 export class RestartWindow {
   readonly #limits: BudgetLimits
@@ -18,7 +16,7 @@ export class RestartWindow {
   #first = 0
   #count = 0
 
-  /** @param restartsAt restarts to go on with, oldest first, as `restartsAt()` gave them */
+  /** @param restartsAt earlier restart times, oldest first */
   constructor(limits: BudgetLimits, restartsAt: readonly number[] = []) {
     this.#limits = limits
     for (const atMs of restartsAt) this.#append(atMs)
@@ -41,7 +39,6 @@ export class RestartWindow {
     return times
   }
 
-  /** Forgets all restarts; the next one is the first. */
   clear(): void {
     this.#slots = []
     this.#first = 0

@@ -1,27 +1,26 @@
-// A spec field: one value of a supervision spec, taken as given or refused by name with what is allowed.
+// Validators for the fields of a supervision spec.
 import { escapeText } from '../runtime/escape.ts'
 import { Fault } from '../runtime/fault.ts'
 import { nearest } from '../runtime/nearest.ts'
 
-/** Characters of a refused value that are shown; it may be anything, and may come from outside. */
+/** Characters of an invalid, possibly untrusted value shown in a fault. */
 const shownCharactersMax = 60
 
-/** Numbers that a field takes, both ends included. */
+/** An inclusive range. */
 export interface NumberRange {
   readonly min: number
   readonly max: number
   readonly whole?: boolean
-  /** Infinity is taken too, beyond `max`. */
+  /** Also allows Infinity. */
   readonly endless?: boolean
   readonly unit?: string
 }
 
-/** Builds the fault for a field that cannot be taken; the caller throws it. */
 export function refusal(field: string, value: unknown, allowed: string, hint: string): Fault {
   const shown = show(value)
   return new Fault(
     'supervision-invalid',
-    `Cannot take ${field} for supervision: it is ${shown}, allowed is ${allowed}`,
+    `Cannot use supervision option ${field}: it is ${shown}, expected ${allowed}`,
     {
       hint,
       details: { field, value: shown, allowed },
@@ -29,7 +28,7 @@ export function refusal(field: string, value: unknown, allowed: string, hint: st
   )
 }
 
-/** Takes a number within its range; undefined counts as not given. */
+/** Validates a number; undefined selects the fallback. */
 export function numberField(field: string, value: unknown, range: NumberRange, fallback: number): number {
   if (value === undefined) return fallback
   if (typeof value === 'number' && isWithin(value, range)) return value
@@ -37,7 +36,7 @@ export function numberField(field: string, value: unknown, range: NumberRange, f
   throw refusal(field, value, allowed, `Set ${field} to ${allowed}, or leave it out for ${show(fallback)}.`)
 }
 
-/** Takes one member of a union of strings; undefined counts as not given. */
+/** Validates a string union member; undefined selects the fallback. */
 export function memberField<T extends string>(
   field: string,
   value: unknown,
@@ -57,7 +56,7 @@ export function memberField<T extends string>(
   )
 }
 
-/** Takes true or false; undefined counts as not given. */
+/** Validates a boolean; undefined selects the fallback. */
 export function flagField(field: string, value: unknown, fallback: boolean): boolean {
   if (value === undefined) return fallback
   if (typeof value === 'boolean') return value
@@ -69,9 +68,9 @@ export function flagField(field: string, value: unknown, fallback: boolean): boo
   )
 }
 
-/** Takes an object that is no list, to be read field by field. */
+/** Requires a non-array object. */
 export function recordField(field: string, value: unknown): Readonly<Record<string, unknown>> {
-  // The check leaves an object; what its fields hold is checked one by one.
+  // The caller validates its fields.
   if (isRecord(value)) return value
   throw refusal(
     field,
@@ -82,7 +81,7 @@ export function recordField(field: string, value: unknown): Readonly<Record<stri
 }
 
 /**
- * Takes the names of the fields that are given, or refuses the first that is not known and names the nearest.
+ * Returns the keys with defined values. Throws for an unknown key, suggesting the closest name.
  * @param prefix written before the name in the fault, such as `backoff.`
  */
 export function knownKeys(

@@ -1,10 +1,10 @@
-// A strategy: which siblings go down and come back with a child that is to be started again.
+// Restart strategies: selects the siblings that restart with a child.
 import type { RestartType, Strategy } from '../runtime/supervision.ts'
 
 /** Every strategy, for validation and for the console's completion. */
 export const strategies: readonly Strategy[] = ['one-for-one', 'one-for-all', 'rest-for-one']
 
-/** What a strategy has to know of a child; `alive` is false also while it waits for its next try. */
+/** `alive` is false during backoff. */
 export interface Sibling {
   readonly restart: RestartType
   readonly alive: boolean
@@ -16,19 +16,16 @@ export interface Affected {
   readonly halt: number[]
   /** To be started again in start order; always with the failed one. */
   readonly begin: number[]
-  /** Temporary collateral: forgotten once halted. */
+  /** Temporary siblings, removed once halted. */
   readonly drop: number[]
 }
 
 /**
- * Plans the restart of one child, after Erlang/OTP's `strategy`. Every sibling in the strategy's reach is
- * either begun or dropped.
+ * Plans a restart following Erlang/OTP's `strategy`. Every affected sibling is restarted or dropped.
  *
- * A sibling that is down, such as one that waits out its backoff, is begun with the rest, as in OTP: the group
- * comes back whole, and a waiting try is replaced by this one. Unlike in OTP, one that has ended for good is no
- * sibling any more and stays away. The failed child is begun whatever its type, because `restarts`, or an
- * operator, has already said so. One-for-one never reads `siblings`.
- *
+ * As in OTP, a sibling in backoff starts with the group instead of waiting. Unlike OTP, a terminated child is no
+ * longer a sibling and does not return. The failed child always restarts, because the caller has already decided
+ * that. One-for-one never reads `siblings`.
  * @param siblings all children in start order, the failed one included
  * @param failed index of the failed child in `siblings`
  */

@@ -1,4 +1,4 @@
-// A supervision spec: how an actor looks after its children and is to be looked after, completed and checked.
+// Validates supervision and child specs and applies their defaults.
 import type { ChildOptions, ChildSpec, RestartType, SupervisionSpec } from '../runtime/supervision.ts'
 import { backoff, delayMsMax } from './backoff.ts'
 import { budgetDefaults } from './budget.ts'
@@ -9,14 +9,13 @@ import { flagField, knownKeys, memberField, numberField, recordField, refusal } 
 import { strategies } from './strategy.ts'
 import type { NumberRange } from './spec-field.ts'
 
-/** A restart window holds this many numbers, 8 MB; who allows more restarts wants no budget but a backoff. */
+/** Bounds a restart window to 8 MB. Use backoff to allow more restarts. */
 export const intensityMax = 1_000_000
-/** A day: failures further apart have nothing to do with each other. */
+/** Longest restart window: one day. */
 export const periodMsMax = 86_400_000
-/** A kind stop that takes longer becomes a kill; after OTP's default for workers. */
+/** Default graceful stop timeout, as for OTP workers. */
 export const shutdownMsDefault = 5_000
 
-/** How an actor looks after its children unless it says otherwise. */
 export const supervisionDefaults: SupervisionSpec = Object.freeze({
   strategy: 'one-for-one',
   ...budgetDefaults,
@@ -25,9 +24,9 @@ export const supervisionDefaults: SupervisionSpec = Object.freeze({
   directives: Object.freeze([]),
 })
 
-/** A child of `spawn` unless it says otherwise: one that ended well is not started again. */
+/** Spawned children do not restart after a normal stop by default. */
 export const spawnedDefaults: ChildSpec = childDefaults('transient')
-/** A child in a supervisor's list unless it says otherwise: it is there to stay. */
+/** Statically listed children always restart by default. */
 export const listedDefaults: ChildSpec = childDefaults('permanent')
 
 const intensityRange: NumberRange = { min: 0, max: intensityMax, whole: true }
@@ -38,8 +37,8 @@ const supervisionKeys: readonly string[] = Object.keys(supervisionDefaults)
 const childKeys: readonly string[] = Object.keys(spawnedDefaults)
 
 /**
- * Completes and checks how an actor looks after its children.
- * @param given any part of a spec; nothing gives `supervisionDefaults` itself
+ * Validates a supervision spec and applies defaults.
+ * @param given a partial spec; omitting it returns `supervisionDefaults` itself
  * @returns a frozen spec
  * @throws {Fault} `supervision-invalid` a field is unknown or out of range, or two do not go together
  */
@@ -69,8 +68,8 @@ export function supervisionSpec(given?: Partial<SupervisionSpec>): SupervisionSp
 }
 
 /**
- * Completes and checks how a child wants to be looked after.
- * @param given any part of a spec; nothing gives `defaults` itself, without allocation
+ * Validates a child spec and applies defaults.
+ * @param given a partial spec; omitting it returns `defaults` itself, without allocation
  * @param defaults `spawnedDefaults`, `listedDefaults`, or what the child's definition said
  * @param passed names in `given` that belong to the caller, such as `name`; they are not read
  * @returns a frozen spec
@@ -101,8 +100,7 @@ export function childSpec(
 }
 
 /**
- * Checks that a supervisor can have this child, as OTP does: a significant one asks for an automatic
- * shutdown.
+ * As in OTP, a significant child requires a supervisor with auto-shutdown.
  * @throws {Fault} `supervision-invalid` the child is significant and its supervisor never shuts down by itself
  */
 export function admitChild(supervision: SupervisionSpec, child: ChildSpec): void {

@@ -1,4 +1,4 @@
-// A supervisor: looks after the children of one life of an actor; the strategies answer, this acts.
+// Applies restart decisions to the children of one incarnation.
 import { begin } from '../runtime/begin.ts'
 import { closed, down, ended, halting } from '../runtime/cell-flags.ts'
 import { Deadline } from '../runtime/deadline.ts'
@@ -18,36 +18,36 @@ import type { Halted } from '../runtime/event-log.ts'
 import type { SupervisionSpec } from '../runtime/supervision.ts'
 import type { CapturedGroup, Halting } from './restart-group.ts'
 
-/** What is remembered of a child that has been restarted. */
+/** A child's restart history. */
 interface ChildRecord {
   attempt: number
   begunMs: number
   readonly window: RestartWindow
 }
 
-/** Whether an end calls for another life. A stop that somebody has asked for stands, however the life ends. */
+/** After a stop request the exit counts as a stop, whatever its actual cause. */
 export function comesBack(cell: Cell, exit: Exit): boolean {
   const { flags, parent, spec } = cell
   if (cell.isOrdered || parent === undefined || (parent.flags & (down | halting | ended)) !== 0) return false
   return restarts(spec.restart, (flags & closed) === 0 ? exit : STOPPED)
 }
 
-/** What is remembered of one child as plain data; times are ages in milliseconds. */
+/** A child's serialized restart history, with relative times. */
 export interface CapturedChild {
   readonly attempt: number
-  /** Since it was begun last. */
+  /** Time since its last start. */
   readonly upMs: number
-  /** Of its restarts, the oldest first. */
+  /** Restart ages, oldest first. */
   readonly agesMs: readonly number[]
 }
 
-/** What a supervisor remembers of all its children together. */
+/** Serialized state shared by all children. */
 export interface CapturedSupervisor {
   readonly agesMs: readonly number[]
   readonly group: CapturedGroup | undefined
 }
 
-/** Passes on what is too much for a supervisor: `child` is ended with `exit`, and the failure is its parent's own. */
+/** Terminates `child` with `exit` and fails its parent. */
 export type Escalate = (child: Cell, exit: Exit, fault: Fault) => void
 
 export class Supervisor {
@@ -65,7 +65,7 @@ export class Supervisor {
     this.#window = new RestartWindow(spec)
   }
 
-  /** A child is down because it has failed: starts it again, with those whom the strategy takes along, or ends it for good. */
+  /** Restarts a failed child according to the strategy, or terminates it. */
   failed(cell: Cell, fault: Fault): void {
     const exit = failedExit(fault)
     if (!comesBack(cell, exit)) this.end(cell, exit)
@@ -73,20 +73,20 @@ export class Supervisor {
     else this.#restart({ cell, exit, by: 'failure' })
   }
 
-  /** A child that comes back has ended its life by itself or by a kill, and is cleared away. */
+  /** Restarts a child that stopped or was killed, if the budget allows. */
   ended(cell: Cell, exit: Exit): void {
     tellHalted(cell, { by: 'itself', exit })
     if (this.#isExhausted(cell)) this.#giveUp(cell, undefined)
     else this.#restart({ cell, exit, by: 'itself' })
   }
 
-  /** Ends a child for good. */
+  /** Terminates a child permanently. */
   end(cell: Cell, exit: Exit): void {
-    // A halt that is under way is an end already, or finds out that there is nobody to begin again.
+    // A halt in progress makes its own decision when it completes.
     if ((cell.flags & (halting | ended)) === 0) halt(cell, exit, (how) => finish(cell, how))
   }
 
-  /** A new life by order: counts for nothing and concerns nobody else. Who waits for a new life has it now. */
+  /** Restarts one child without using the budget or the strategy. Skips any pending backoff. */
   restartByOrder(cell: Cell): void {
     if ((cell.flags & (halting | ended)) !== 0) return
     if ((cell.flags & down) === 0) this.#restartAs({ cell, exit: STOPPED, by: 'order' }, [cell], 0)
@@ -94,7 +94,7 @@ export class Supervisor {
     else this.#group?.hurry()
   }
 
-  /** Somebody asks a child to stop that is between two lives: it has no further one, unless it comes back from each stop. */
+  /** Handles a stop between incarnations: terminates the child unless it is permanent. */
   stopDown(cell: Cell): void {
     if ((cell.flags & down) === 0) requestStop(cell)
     else if (!restarts(cell.spec.restart, STOPPED)) {
@@ -103,19 +103,19 @@ export class Supervisor {
     }
   }
 
-  /** What there is to know of a child's restarts: those in the window that counts for it, and its last attempt under backoff, from 1. */
+  /** The restart times in the child's budget window, and its last backoff attempt, counted from 1. */
   outlook(cell: Cell): { readonly restartsAt: readonly number[]; readonly attempt: number } {
     const record = this.#records.get(cell)
     const window = this.spec.budget === 'each' ? record?.window : this.#window
     return { restartsAt: window?.restartsAt() ?? [], attempt: record?.attempt ?? 0 }
   }
 
-  /** Whether a group is at a step that has to end before anything else can happen. */
+  /** Whether a group restart step is in progress. */
   get isActing(): boolean {
     return this.#group?.isStepping === true
   }
 
-  /** What concerns all children, with times as ages; undefined if nothing has happened. Stops the pause of a group. */
+  /** Serializes shared state, if any, and pauses the group's backoff. */
   capture(): CapturedSupervisor | undefined {
     const nowMs = this.#parent.host.clock.now()
     const agesMs = agesOf(this.#window, nowMs)
@@ -130,12 +130,11 @@ export class Supervisor {
     this.#group.restore(group)
   }
 
-  /** Goes on with the pause of a group after `capture` or `restore`. */
+  /** Resumes the group's backoff after `capture` or `restore`. */
   resume(): void {
     this.#group?.resume()
   }
 
-  /** What is remembered of one child, with times as ages. */
   captureChild(cell: Cell): CapturedChild | undefined {
     const record = this.#records.get(cell)
     if (record === undefined) return undefined
@@ -156,7 +155,7 @@ export class Supervisor {
     )
   }
 
-  /** A child has gone: the record goes with it, and a significant one may take its supervisor along. */
+  /** Drops the child's history and applies auto-shutdown. */
   gone(cell: Cell): void {
     const parent = this.#parent
     this.#records.delete(cell)
@@ -167,7 +166,7 @@ export class Supervisor {
     if (shutsDown(this.spec.autoShutdown, true, left === undefined ? 0 : 1)) requestStop(parent)
   }
 
-  /** Spends one restart. A backoff bounds the restarts of its child by itself, and without an end. */
+  /** Charges one restart to the budget. Children with backoff are exempt and retry indefinitely. */
   #isExhausted(cell: Cell): boolean {
     if (cell.spec.backoff !== undefined) return false
     const window = this.spec.budget === 'each' ? this.#record(cell).window : this.#window
@@ -180,7 +179,7 @@ export class Supervisor {
     this.#restartAs(cause, this.spec.strategy === 'one-for-one' ? [cell] : this.#parent.children(), delayMs)
   }
 
-  /** @param siblings whom the strategy may take along */
+  /** @param siblings the children that the strategy may affect */
   #restartAs(cause: Halting, siblings: readonly Cell[], delayMs: number): void {
     if (this.spec.strategy === 'one-for-one') {
       this.#restartOne(cause, delayMs)
@@ -188,7 +187,7 @@ export class Supervisor {
     }
     const facts = siblings.map(({ flags, spec }) => ({
       restart: spec.restart,
-      // Who ends just now has to be waited for.
+      // A halting sibling must still be awaited.
       alive: (flags & down) === 0 || (flags & halting) !== 0,
     }))
     const plan = affected(this.spec.strategy, facts, siblings.indexOf(cause.cell))
@@ -210,7 +209,7 @@ export class Supervisor {
 
   #restartOne(cause: Halting, delayMs: number): void {
     const { cell, exit } = cause
-    // A start that failed is tried again from the event loop, so that it can fail for ever without filling the stack.
+    // Retry a failed start from the event loop to avoid unbounded recursion.
     const hasNeverLived = cell.self === undefined
     halt(cell, exit, (how) => {
       if (this.#isGone(cause, how)) return
@@ -219,7 +218,7 @@ export class Supervisor {
     })
   }
 
-  /** Ends a child whose life is over if somebody has asked for that while it was halted. */
+  /** Terminates the child if a stop was requested during its halt. */
   #isGone({ cell, exit, by }: Halting, how: Exit): boolean {
     const isStopWanted = (cell.flags & closed) !== 0 && !restarts(cell.spec.restart, STOPPED)
     if (cell.isOrdered || isStopWanted) {
@@ -231,7 +230,7 @@ export class Supervisor {
     return false
   }
 
-  /** Begins the next life of a child after a while, at the earliest in the next turn of the event loop. */
+  /** Schedules a restart, no earlier than the next event-loop iteration. */
   beginLater(cell: Cell, delayMs: number): void {
     const { host, rare } = cell
     const deadline = new Deadline(() => this.#beginAgain(cell))
@@ -249,7 +248,7 @@ export class Supervisor {
   }
 
   #beginAgain(cell: Cell): void {
-    // Who waits for its own end begins nobody: that end takes the child along.
+    // A terminating parent will remove the child instead.
     if ((this.#parent.flags & (down | halting)) !== 0) return
     this.#beginning(cell)
     besideMessages(cell.host, () => begin(cell))
@@ -285,12 +284,12 @@ export class Supervisor {
       'restarts-exhausted',
       `Cannot restart "${cell.path}": more than ${intensity} restarts within ${periodMs} ms`,
       {
-        hint: 'Ask "why" for the failure behind it; mend that, or raise intensity or add a backoff.',
+        hint: 'Find the failure with "why" and fix it, or raise intensity or add a backoff.',
         details: { child: cell.path, intensity, periodMs },
         ...(cause === undefined ? {} : { cause }),
       },
     )
-    // Its watchers hear that it failed; what the parent's end takes along was only stopped.
+    // Watchers see this child as failed and its siblings as stopped.
     const exit = failedExit(fault)
     if (budget === 'shared') {
       this.#escalate(cell, exit, fault)

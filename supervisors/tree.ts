@@ -1,4 +1,4 @@
-// The tree: supervision for a whole runtime, with a supervisor for each actor that needs one.
+// Implements a runtime's supervision, creating a supervisor per parent on demand.
 import { down, ended, halting } from '../runtime/cell-flags.ts'
 import { finish } from '../runtime/ending.ts'
 import { failedExit } from '../runtime/exit.ts'
@@ -24,13 +24,13 @@ interface Specs {
   readonly child: ChildSpec
 }
 
-/** What is remembered of a cell's own restarts, and of those of its children. */
+/** Restart history of a cell and its children. */
 interface CapturedSupervision {
   readonly child: CapturedChild | undefined
   readonly children: CapturedSupervisor | undefined
 }
 
-/** Options of a spawn that are not the supervisor's. */
+/** Spawn options unrelated to supervision. */
 const spawnKeys = ['name'] as const
 
 export class Tree implements Supervision {
@@ -59,7 +59,7 @@ export class Tree implements Supervision {
   }
 
   ended(cell: Cell, exit: Exit): void {
-    // Most ends concern nobody, and spare their parent a supervisor.
+    // Most exits need no restart, so avoid allocating a supervisor.
     if (comesBack(cell, exit)) this.#supervisorOf(cell).ended(cell, exit)
     else finish(cell, exit)
   }
@@ -93,7 +93,7 @@ export class Tree implements Supervision {
 
   restore(cell: Cell, captured: unknown): void {
     if (captured === undefined) return
-    // What `capture` gave, of another runtime of the same version.
+    // Produced by `capture` in a runtime of the same version.
     const { child, children } = captured as CapturedSupervision
     if (child !== undefined) this.#supervisorOf(cell).restoreChild(cell, child)
     if (children !== undefined) this.#of(cell).restore(children)
@@ -121,7 +121,7 @@ export class Tree implements Supervision {
     return specs
   }
 
-  /** The supervisor that looks after a cell. The guardian has none above it, and is never asked for one. */
+  /** Never called for the guardian, which has no supervisor. */
   #supervisorOf(cell: Cell): Supervisor {
     return this.#of(cell.parent ?? cell)
   }
@@ -136,7 +136,7 @@ export class Tree implements Supervision {
     return made
   }
 
-  /** The child ends for good, and the failure is now its parent's own. */
+  /** Terminates the child and fails its parent. */
   #escalate(child: Cell, exit: Exit, fault: Fault): void {
     const parent = child.parent ?? child
     const supervisor = this.#of(parent)
@@ -149,10 +149,10 @@ export class Tree implements Supervision {
     events.emit('escalated', parent, fault)
     events.emit('failed', parent, fault)
     const directive = this.directive(parent, fault)
-    // Down before the child has gone: that it may have been significant is no reason to stop any more.
+    // Set `down` first, so removing a significant child does not trigger auto-shutdown.
     parent.flags |= down
     supervisor.end(child, exit)
-    // To go on as if nothing had happened is no answer to a fault that the parent could not handle.
+    // An escalated failure cannot be resumed.
     this.failed(parent, fault, directive === 'resume' ? 'restart' : directive)
   }
 }

@@ -1,4 +1,4 @@
-// Beats: the durable timers of one life, due by wall time, each beat a message of the actor to itself.
+// Schedules an incarnation's durable timers by wall time. Each firing is a message from the actor to itself.
 import { afterBeat, afterSleep } from './catch-up.ts'
 import { away, closed, down, ended } from '../cell-flags.ts'
 import { beatIn, beatName } from './reserved.ts'
@@ -12,12 +12,12 @@ import type { DurableTimer } from './duties.ts'
 import type { Mark } from './duty.ts'
 import type { TimerEntry } from '../timer-queue.ts'
 
-/** How long nobody looks at the wall clock, in milliseconds: it may be set, and the other one does not follow. */
+/** Longest interval between wall-clock checks, since the monotonic clock does not follow adjustments. */
 const lookMs = 60_000
-/** The pause after a beat that could not be written down, in milliseconds. */
+/** Retry delay after a firing could not be committed. */
 const retryMs = 1_000
 
-/** A beat that is in the mailbox, or was lost there. */
+/** A firing that is queued, or was dropped from the mailbox. */
 interface SentBeat {
   readonly dueMs: number
   readonly atMs: number
@@ -42,7 +42,7 @@ export class Beats implements TimerEntry, BeatBox {
     return this.#sent.size === 0
   }
 
-  /** A life begins: what `skip` leaves out is written with what its hooks write. */
+  /** Applies the `skip` policy at activation; the changes commit with the start hooks. */
   wake(): void {
     const nowMs = this.#cell.host.clock.wall()
     for (const timer of this.#durable.duties.timers.values()) {
@@ -55,7 +55,7 @@ export class Beats implements TimerEntry, BeatBox {
     }
   }
 
-  /** Waits for the next beat. */
+  /** Schedules the next check. */
   arm(): void {
     const { clock, timers } = this.#cell.host
     this.#prune()
@@ -86,7 +86,7 @@ export class Beats implements TimerEntry, BeatBox {
     this.arm()
   }
 
-  /** The message that a beat stands for, if its timer still has that beat. */
+  /** Unwraps a firing into its user message, unless it is stale. */
   take(outer: Envelope): Envelope | 'taken' | 'dropped' {
     const cell = this.#cell
     const beat = beatIn(outer.payload)
@@ -111,7 +111,7 @@ export class Beats implements TimerEntry, BeatBox {
     return afterBeat(timer, this.#cell.host.clock.wall())
   }
 
-  /** That beat is not under way any more. */
+  /** Removes a firing from the pending set. */
   forget(key: string, dueMs: number): void {
     if (this.#sent.get(key)?.dueMs === dueMs) this.#sent.delete(key)
   }
@@ -122,13 +122,13 @@ export class Beats implements TimerEntry, BeatBox {
     this.arm()
   }
 
-  /** A beat that its timer has no more is not waited for, wherever it is. */
+  /** Drops pending firings of timers that were replaced or cancelled. */
   #prune(): void {
     const { timers } = this.#durable.duties
     for (const [key, { dueMs }] of this.#sent) if (timers.get(key)?.dueMs !== dueMs) this.#sent.delete(key)
   }
 
-  /** When a timer has to be looked at; one whose beat waits in the mailbox only in case that it was lost there. */
+  /** A queued firing is rechecked only in case the mailbox dropped it. */
   #lookAt({ key, dueMs }: DurableTimer): number {
     const sent = this.#sent.get(key)
     return sent?.dueMs === dueMs ? sent.atMs + lookMs : dueMs

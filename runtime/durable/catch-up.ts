@@ -1,17 +1,16 @@
-// Catching up: what becomes of a durable timer after a beat, and of one whose beats nobody was awake for. Decisions.
+// Pure functions that compute a durable timer's next firing under its catch-up policy.
 import type { DurableTimer } from './duties.ts'
 
-/** Missed beats that a timer with `each` makes up for; those before them are skipped. */
+/** Missed firings delivered under `each`; older ones are skipped. */
 export const catchUpBeatsMax = 1_000
 
-/** The timer as it goes on; undefined if it has come to its end. */
+/** `timer` is undefined if the timer has finished. */
 export interface NextBeat {
   readonly timer: DurableTimer | undefined
-  /** Beats that are not made up for. */
   readonly skipped: number
 }
 
-/** After a beat was handled. Beats keep to the grid of the first one. */
+/** Advances at a fixed rate, aligned with the first firing. */
 export function afterBeat(timer: DurableTimer, nowMs: number): NextBeat {
   const { periodMs, dueMs } = timer
   if (periodMs === undefined) return { timer: undefined, skipped: 0 }
@@ -20,7 +19,7 @@ export function afterBeat(timer: DurableTimer, nowMs: number): NextBeat {
   return { timer: { ...timer, dueMs: dueMs + (skipped + 1) * periodMs }, skipped }
 }
 
-/** When a life begins. Only with `skip` anything changes: what has come due meanwhile is left out. */
+/** Drops overdue firings under `skip`; other policies are unaffected. */
 export function afterSleep(timer: DurableTimer, nowMs: number): NextBeat {
   const { periodMs, dueMs, catchUp } = timer
   if (catchUp !== 'skip' || dueMs > nowMs) return { timer, skipped: 0 }

@@ -1,14 +1,13 @@
-// A durable life: what the rest of the kernel knows of the durable part of an actor.
+// The kernel's interface to an incarnation's persistence.
 import type { Claim, Journal } from '../journal.ts'
 import type { Commit, CommitCodec, JournalEvent } from '../commit.ts'
 import type { Duties } from './duties.ts'
 import type { Envelope } from '../envelope.ts'
 import type { Fault } from '../fault.ts'
 
-/** Records since the last snapshot from which on an actor that is put to sleep has one written. */
+/** Minimum records since the last snapshot for passivation to write a new one. */
 export const snapshotOnSleepMin = 10
 
-/** What durable actors of a runtime need. */
 export interface Durability {
   readonly journal: Journal
   readonly codec: CommitCodec
@@ -19,84 +18,85 @@ export interface CapturedDurable extends Claim {
   readonly snapshotSeq: number
   readonly wakeMs: number
   readonly duties: Commit
-  /** Its records are those of newer code, and the state was made for older. */
+  /** The state was downgraded, but the journal still holds records of the newer version. */
   readonly isReshaped?: boolean
 }
 
-/** What waits to be written with the next commit. */
+/** Changes to include in the next commit. */
 export type Staged = {
   -readonly [K in 'timers' | 'sent' | 'arrived' | 'handled' | 'replies']?: NonNullable<Commit[K]>[number][]
 } & { sender?: string }
 
-/** Up to which number letters of a sender have been handled. */
+/** A sender's highest handled sequence number. */
 export type HandledLetters = NonNullable<Commit['handled']>[number]
 
-/** What an actor knows of the letters that others send it, over all its lives. */
+/** Receiver state for reliable messages; survives restarts. */
 export interface LetterBook {
-  /** Everybody knows what was handled. */
+  /** No acknowledgements are pending. */
   readonly isQuiet: boolean
-  /** What an actor without a journal knows, for a move. */
+  /** Captures a non-durable actor's deduplication marks for a move. */
   capture(): readonly HandledLetters[]
 }
 
-/** The letters of a durable actor that are under way. */
+/** Sender state for reliable messages. */
 export interface LetterBox {
-  /** Those that have not arrived, also those that are about to be written. */
+  /** Unacknowledged messages, including uncommitted ones. */
   readonly count: number
-  /** Writes a letter with the next commit; it leaves once that is safe. @throws {Fault} `outbox-full` `payload-unencodable` `payload-too-large` */
+  /**
+   * Stages a message, which is sent once its commit is durable.
+   * @throws {Fault} `outbox-full` `payload-unencodable` `payload-too-large`
+   */
   send(to: string, name: string, payload: unknown): void
-  /** An acknowledgement has come; false if it is none. */
+  /** Processes an acknowledgement; false if malformed. */
   take(payload: unknown): boolean
-  /** What has arrived is to be written down. */
+  /** Stages the received acknowledgements. */
   write(): void
 }
 
 /** The durable timers of an actor. */
 export interface BeatBox {
-  /** A beat has come; see take-reserved.ts. */
+  /** Handles a firing; see `dispatchSystemMessage`. */
   take(outer: Envelope): Envelope | 'taken' | 'dropped'
 }
 
 export interface DurableLife {
   readonly letters: LetterBox
   readonly beats: BeatBox
-  /** Nothing is under way of letters and beats. */
+  /** No reliable messages or timer firings are pending. */
   readonly isQuiet: boolean
-  /** The handler that runs has an end that is written, whatever it has written before. */
+  /** The running handler needs a final commit, regardless of earlier ones. */
   isHeld: boolean
-  /** Of the last record that is safe and applied. */
+  /** Sequence number of the last durable, applied record. */
   readonly seq: number
   readonly epoch: number
   readonly duties: Duties
-  /** Set if the life cannot go on: whether the last commit was kept is unknown, or it cannot be applied. */
+  /** Set if the actor must restart: a commit has an unknown outcome or cannot be applied. */
   readonly spoilt: Fault | undefined
-  /** What the next commit takes along. */
+  /** Returns the mutable changes for the next commit. */
   stage(): Staged
-  /** What is staged, if anything is. */
   readonly staged: Staged | undefined
-  /** What is under way of the duties, in order. */
+  /** Delivery-state changes in flight to the journal, in order. */
   readonly ahead: readonly Staged[]
-  /** Sends what is owed, and waits for what is due. */
+  /** Resends unacknowledged messages and schedules timers. */
   start(): void
   /** Appends events, with what is staged. Resolves once they are applied. */
   persist(events: readonly JournalEvent[]): Promise<void>
   /** Appends the state as it is now, with what is staged. */
   save(): Promise<void>
-  /** Forgets all that was appended; what is staged comes behind that. */
+  /** Deletes all appended records; staged changes are written afterwards. */
   forget(): Promise<void>
   /**
-   * The handler or hook has ended: what it has staged is appended, or dropped if it has failed. Resolves once nothing is under way.
-   * @throws {Fault} why the life cannot go on, or what was staged is not kept
+   * Completes a handler or hook: appends its staged changes, or drops them if it failed, and awaits all writes.
+   * @throws {Fault} the fatal fault, or the reason the staged changes were rejected
    */
   settle(hasFailed: boolean): Promise<void>
-  /** Writes the state down whole, behind what is safe, if so many records, 1 at least, have come since the last time; nobody waits for it. */
+  /** Snapshots the durable state in the background if at least `recordsMin` (default 1) records are new. */
   snapshot(recordsMin?: number): void
-  /** The life has ended; what is under way may still become safe, and the next life finds it. */
+  /** Releases the claim. Writes in flight may still become durable and be recovered. */
   release(): void
   capture(): CapturedDurable
 }
 
-/** Lets go of the durable part of a life that has ended. */
 export function endDurableLife({
   rareIfAny,
 }: {

@@ -1,4 +1,4 @@
-// A durable timer: started and cancelled with the next commit of its actor.
+// Starts and cancels durable timers as part of the actor's next commit.
 import { cancelTick } from '../tick.ts'
 import { checkRunning } from './running.ts'
 import { Fault } from '../fault.ts'
@@ -7,14 +7,17 @@ import type { Cell } from '../cell.ts'
 import type { DurableLife } from './durable-life.ts'
 import type { TickMessage, TickTime } from '../tick.ts'
 
-/** Durable timers of one actor: each commit looks at all of them. */
+/** Durable timers per actor; each commit scans them all. */
 export const durableTimersMax = 1_000
 /** The longest delay and period in milliseconds: 100 years. */
 export const durableDelayMsMax = 3_155_760_000_000
 
 const catchUps: ReadonlySet<unknown> = new Set(['skip', 'once', 'each'])
 
-/** Starts a timer under its key, in place of the one that had it. @throws {Fault} those of `Self.after` */
+/**
+ * Starts a timer, replacing any with the same key.
+ * @throws {Fault} those of `Self.after`
+ */
 export function startDurableTimer(
   cell: Cell,
   message: TickMessage,
@@ -36,7 +39,7 @@ export function startDurableTimer(
     throw new Fault(
       'timers-full',
       `${attempt}: it has ${duties.timers.size} of ${durableTimersMax} durable timers`,
-      { hint: 'Use one key again, or one timer that looks after many things.' },
+      { hint: 'Reuse a key, or handle several tasks with one timer.' },
     )
   }
   const { key, name, payload } = message
@@ -48,7 +51,7 @@ export function startDurableTimer(
   ;(staged.timers ??= []).push(timer)
 }
 
-/** Stops the timer of that key; says whether there was one. */
+/** Returns whether the timer existed. */
 export function cancelDurableTimer(cell: Cell, key: string): boolean {
   const durable = cell.rareIfAny?.durable
   if (durable === undefined || !hasTimer(durable, key)) return false
@@ -66,7 +69,9 @@ function hasTimer({ duties, ahead, staged }: DurableLife, key: string): boolean 
 
 function checkMessage(cell: Cell, attempt: string, { key, name }: TickMessage): void {
   if (typeof key !== 'string' || key === '') {
-    throw new Fault('timer-invalid', `${attempt}: its key is no text`, { hint: 'Give a text as key.' })
+    throw new Fault('timer-invalid', `${attempt}: its key is not a non-empty string`, {
+      hint: 'Pass a non-empty string as the key.',
+    })
   }
   if (cell.definition.understands(name)) return
   throw new Fault('message-unknown', `${attempt}: no behaviour has a message "${name}"`, {
@@ -86,6 +91,6 @@ function checkTime(attempt: string, { delayMs, periodMs }: TickTime, catchUp: un
   }
   if (catchUps.has(catchUp)) return
   throw new Fault('timer-invalid', `${attempt}: catchUp is ${String(catchUp)}, not skip, once or each`, {
-    hint: 'Say what becomes of beats that nobody was awake for.',
+    hint: 'Set catchUp to skip, once or each.',
   })
 }

@@ -1,4 +1,4 @@
-// The durable part of an actor's life: appends its commits in order, applies them once they are safe, and says when all are.
+// Appends an incarnation's commits in order and applies each once it is durable.
 import { appliedTo } from './replay.ts'
 import { Beats } from './beats.ts'
 import { committing, down, ended, halting, restless } from '../cell-flags.ts'
@@ -13,12 +13,12 @@ import type { Duties } from './duties.ts'
 import type { RecordKind } from '../journal.ts'
 import type { ReplayOf } from './replay.ts'
 
-/** What is under way. */
+/** An append in flight. */
 interface Appended {
   readonly seq: number
   readonly kind: RecordKind
   readonly commit: Commit
-  /** What of the commit changes the duties. */
+  /** The commit's delivery-state changes. */
   readonly staged: Staged | undefined
 }
 
@@ -29,7 +29,7 @@ export class Durable implements DurableLife {
   readonly #cell: Cell
   readonly #writer: RecordWriter
   readonly #of: ReplayOf
-  /** Of the last record that was appended. */
+  /** Sequence number of the last appended record. */
   #nextSeq: number
   #underWay = 0
   readonly #staging: Staging
@@ -37,14 +37,14 @@ export class Durable implements DurableLife {
   #beats: Beats | undefined = undefined
   #snapshotSeq: number
   #wakeMs: number
-  /** Why what was appended after it is not kept either, while some of that is under way. */
+  /** A rejected append; later ones fail with it until all in flight have completed. */
   #refused: Fault | undefined = undefined
-  /** Whether the last commit was kept is unknown, or it cannot be applied: only a new life tells. */
+  /** A commit has an unknown outcome or cannot be applied, so the actor must recover. */
   #spoilt: Fault | undefined = undefined
-  /** The handler has ended, and what it has not awaited is its fault. */
+  /** The handler has returned; a failed unawaited write now fails the handler. */
   #isSettling = false
   #unheard: Fault | undefined = undefined
-  /** Why the state of an actor that keeps it could not be written; it is not that of the journal any more. */
+  /** A failed save, after which the in-memory state differs from the journal. */
   #lostState: Fault | undefined = undefined
   #isOver = false
   readonly #waiting: (() => void)[] = []
@@ -124,7 +124,7 @@ export class Durable implements DurableLife {
     }
     if (this.#underWay > 0) await new Promise<void>((resolve) => this.#waiting.push(resolve))
     this.#isSettling = false
-    // A state that was changed and not kept would be kept later, without what was staged with it.
+    // Otherwise a later save would persist the changed state without the changes staged with it.
     if (hasFailed || this.#unheard !== undefined) this.#spoilt ??= this.#lostState
     this.#lostState = undefined
     const fault = this.#spoilt ?? this.#unheard
@@ -138,7 +138,7 @@ export class Durable implements DurableLife {
     const { definition } = this.#cell
     if (this.seq - this.#snapshotSeq < recordsMin || definition.keepsState) return
     if (this.#isOver || this.#spoilt !== undefined) return
-    // The snapshot before stays, with all since: should this one be damaged, recovery begins there.
+    // Retain the previous snapshot and later events as a fallback if this one is damaged.
     const keepFrom = definition.spec.snapshots?.deletesEvents === true ? this.#snapshotSeq : undefined
     const commit = { state: this.#state, ...this.duties.capture() }
     const { seq } = this
@@ -173,25 +173,25 @@ export class Durable implements DurableLife {
     return { version: this.#cell.definition.version, data: this.#cell.state }
   }
 
-  /** All there is, once `staged` is applied. */
+  /** The full state after applying `staged`. */
   #whole(staged: Staged | undefined): Commit {
     return { state: this.#state, ...this.#staging.dutiesAfter(staged) }
   }
 
   #takeStaged(): Staged | undefined {
-    // Nothing is appended before what was refused is known to be all.
+    // After a rejection, append nothing until the writes in flight have drained.
     if ((this.#spoilt ?? this.#refused) !== undefined) return undefined
     return this.#staging.take(this.#letters)
   }
 
-  /** @param staged what of the commit changes the duties */
+  /** @param staged the commit's delivery-state changes */
   #append(kind: RecordKind, commit: Commit, staged: Staged | undefined): Promise<void> {
     const refusal = this.#spoilt ?? this.#refused
     if (refusal !== undefined) return this.#refusal(refusal)
     const seq = this.#nextSeq + 1
     const wakeMs = this.#wakeMsAfter(staged)
     const changedWakeMs = wakeMs === this.#wakeMs ? undefined : wakeMs
-    // The events before a whole state stay, where there are any.
+    // An event-sourced actor retains the events before a full-state record.
     const isAll = kind === 'end' || (kind === 'whole' && this.#cell.definition.keepsState)
     const keepFrom = isAll ? seq : undefined
     const { promise, resolve, reject } = Promise.withResolvers<void>()
@@ -208,7 +208,7 @@ export class Durable implements DurableLife {
     } catch (error) {
       this.#staging.now = staged
       return this.#refusal(
-        Fault.wrap(error, 'payload-unencodable', `Cannot keep record ${seq} of "${this.#writer.id}"`),
+        Fault.wrap(error, 'payload-unencodable', `Cannot write record ${seq} of "${this.#writer.id}"`),
       )
     }
     if (staged !== undefined) this.#staging.ahead.push(staged)
@@ -220,19 +220,19 @@ export class Durable implements DurableLife {
   }
 
   #wakeMsAfter(staged: Staged | undefined): number {
-    // Nothing changes when the actor has to be awake, unless it is not known.
+    // Without staged changes a known wake time stays the same.
     if (staged === undefined && !Number.isNaN(this.#wakeMs)) return this.#wakeMs
     return this.#staging.wakeMsAfter(staged)
   }
 
-  /** Whoever does not await it hears of its fault as that of the handler. */
+  /** Returns a rejected promise that cannot cause an unhandled rejection. */
   #refusal(fault: Fault): Promise<void> {
     const refused = Promise.reject(this.#heard(fault))
     refused.catch(ignore)
     return refused
   }
 
-  /** Ends come in the order of the calls. @returns why it is not kept and applied */
+  /** Completes an append, in call order. Returns a fault unless it is durable and applied. */
   #ended(appended: Appended, failure: Fault | undefined): Fault | undefined {
     if (appended.staged !== undefined) this.#staging.ended(failure !== undefined)
     this.#done(appended, failure)
@@ -240,7 +240,7 @@ export class Durable implements DurableLife {
     return why === undefined ? undefined : this.#heard(why)
   }
 
-  /** With the handler over, nobody else hears of it. */
+  /** Saves a fault for `settle`, since a finished handler cannot observe it. */
   #heard(fault: Fault): Fault {
     if (this.#cell.definition.keepsState) this.#lostState ??= fault
     if (this.#isSettling) this.#unheard ??= fault
@@ -251,19 +251,19 @@ export class Durable implements DurableLife {
     this.#underWay--
     if (this.#isOver) return
     if (fault !== undefined) {
-      // What is written of it is not known to be so.
+      // The stored wake time is now unknown.
       this.#wakeMs = Number.NaN
-      // Numbers are given in order: a conflict that no refusal explains says that the records are not those of this life.
+      // Sequence numbers are consecutive, so a conflict without an earlier rejection means another writer.
       const isOthers = fault.code === 'journal-conflict' && this.#refused === undefined
       if (fault.outcome === 'unknown' || fault.code === 'journal-fenced' || isOthers) this.#spoilt ??= fault
       else this.#refused ??= fault
       return
     }
-    // What follows something that cannot be applied would be applied to the wrong state.
+    // After a record fails to apply, later ones would see the wrong state.
     if (this.#spoilt !== undefined) return
     if (kind === 'end') {
       this.duties.clear()
-      // The state still has what is forgotten: this life writes none down.
+      // The state still reflects deleted events, so this incarnation must not snapshot.
       this.#snapshotSeq = Infinity
     }
     this.#apply(seq, kind === 'commit' ? commit.events : undefined, staged)
@@ -306,7 +306,7 @@ export class Durable implements DurableLife {
     if ((cell.flags & restless) !== 0) cell.host.pauses?.stirred(cell)
   }
 
-  /** Nobody waits for what has gone wrong: the life ends all the same. */
+  /** Restarts the actor when no handler is waiting to observe the fault. */
   #failIfIdle(fault: Fault): void {
     const cell = this.#cell
     if (cell.isBusy || (cell.flags & (down | halting | ended)) !== 0) return

@@ -1,22 +1,22 @@
-// The duties of a durable actor: what it owes beside its state, made of its commits again in each life: timers, letters, what was handled.
+// Delivery state rebuilt from commits: durable timers, unacknowledged messages, deduplication marks and cached replies.
 import type { Commit, Letter, TimerChange } from '../commit.ts'
 
-/** Keys of asks that one actor remembers, with what they came to; the oldest is forgotten for a new one. */
+/** Idempotency keys retained per actor; the oldest is evicted first. */
 export const repliesMax = 1_000
 
-/** A durable timer that runs. */
+/** An active durable timer. */
 export type DurableTimer = Extract<TimerChange, { readonly name: string }>
 
-/** Up to which number the letters of a sender have been handled; `sender` tells apart those who had one path after each other. */
+/** A sender's highest handled sequence number. `sender` distinguishes successive actors at one path. */
 export interface Handled {
   readonly sender: string
   readonly upTo: number
 }
 
 export class Duties {
-  /** What this actor's letters are signed with; drawn with the first. */
+  /** This actor's sender id, chosen at its first reliable send. */
   sender: string | undefined = undefined
-  // Made with the first of each: most actors have none, and five empty maps would weigh more than all the rest of them.
+  // Allocated lazily: most actors need none, and five empty maps would dominate their memory.
   #timers: Map<string, DurableTimer> | undefined = undefined
   #letters: Map<string, Letter[]> | undefined = undefined
   #lastNumbers: Map<string, number> | undefined = undefined
@@ -28,12 +28,12 @@ export class Duties {
     return this.#timers ?? nothing
   }
 
-  /** Letters that have not arrived, by receiver, in the order of their numbers. */
+  /** Unacknowledged messages by receiver, in sequence order. */
   get letters(): ReadonlyMap<string, readonly Letter[]> {
     return this.#letters ?? nothing
   }
 
-  /** The number of the last letter to each receiver. */
+  /** The last sequence number per receiver. */
   get lastNumbers(): ReadonlyMap<string, number> {
     return this.#lastNumbers ?? nothing
   }
@@ -42,7 +42,7 @@ export class Duties {
     return this.#handled ?? nothing
   }
 
-  /** In the order in which they came; a reply that is missing here was not kept. */
+  /** In insertion order. `reply` is absent if it was not cached. */
   get replies(): ReadonlyMap<string, { readonly reply?: unknown }> {
     return this.#replies ?? nothing
   }
@@ -63,14 +63,13 @@ export class Duties {
     return copy
   }
 
-  /** Forgets them all. */
   clear(): void {
     this.sender = undefined
     this.#timers = this.#letters = this.#lastNumbers = this.#handled = this.#replies = undefined
     this.#lettersCount = 0
   }
 
-  /** When the actor has to be awake, in milliseconds since 1970, once the commits are applied: 0 for at once, Infinity for never. */
+  /** Unix time at which the actor must be active after these commits: 0 for now, Infinity for never. */
   wakeMsAfter(commits: readonly Commit[]): number {
     if (commits.length === 0 && this.timers.size === 0 && this.letters.size === 0) return Infinity
     if (commits.some(({ sent }) => sent !== undefined && sent.length > 0)) return 0
@@ -91,12 +90,10 @@ export class Duties {
     return wakeMs
   }
 
-  /** Letters that have not arrived, to anybody. */
   get lettersCount(): number {
     return this.#lettersCount
   }
 
-  /** Takes what one commit says. */
   apply(commit: Commit): void {
     for (const timer of commit.timers ?? []) {
       if (timer.name === undefined) this.#timers?.delete(timer.key)
@@ -109,7 +106,7 @@ export class Duties {
     for (const reply of commit.replies ?? []) this.#reply(reply)
   }
 
-  /** All of them as one commit, which gives the same when it is applied to none. */
+  /** Returns one commit that rebuilds this state from empty. */
   capture(): Commit {
     if (this.isEmpty) return {}
     return {
@@ -130,7 +127,7 @@ export class Duties {
 
   #reply([key, ...reply]: NonNullable<Commit['replies']>[number]): void {
     const replies = (this.#replies ??= new Map<string, { readonly reply?: unknown }>())
-    // Last again, so that the oldest are dropped first.
+    // Reinsert so that the oldest key is evicted first.
     replies.delete(key)
     replies.set(key, reply.length === 0 ? {} : { reply: reply[0] })
     const [oldest] = replies.keys()
@@ -155,7 +152,7 @@ export class Duties {
     if ((this.lastNumbers.get(to) ?? 0) < upTo) (this.#lastNumbers ??= new Map()).set(to, upTo)
   }
 
-  /** Up to which number each receiver has everything: the next letter is numbered after that even if all have arrived. */
+  /** Highest acknowledged number per receiver, so numbering continues when nothing is outstanding. */
   #arrivals(): (readonly [string, number])[] {
     return [...this.lastNumbers].map(([to, last]) => {
       const first = this.letters.get(to)?.[0]

@@ -1,31 +1,31 @@
-// A duty: what stands behind a message that is written down as handled in the record of its own handler, and sent again until then.
+// Marks a message as handled in its handler's own commit. Until then the message is redelivered.
 import { Fault } from '../fault.ts'
 import type { Cell } from '../cell.ts'
 import type { DutyOf, Origin, Outcome } from '../envelope.ts'
 import type { Directive } from '../supervision.ts'
 import type { DurableLife, Staged } from './durable-life.ts'
 
-/** How often such a message is tried unless the definition says it. */
+/** Default attempts for a reliable message or durable timer firing. */
 export const dutyTriesDefault = 3
-/** Messages whose tries one actor remembers; the one that failed longest ago is forgotten. */
+/** Attempt counters per actor; the least recently failed is evicted. */
 export const dutiesTriedMax = 1_000
 
-/** How a message is written down as handled. */
+/** Records that one message has been handled. */
 export interface Mark {
-  /** Among the tries of its receiver. */
+  /** Key of the receiver's attempt counter. */
   readonly key: string
-  /** Says so in the next record of a durable actor. */
+  /** Adds the mark to a durable actor's next commit. */
   stage(staged: Staged): void
-  /** Says so of an actor that forgets. */
+  /** Records the mark for a non-durable actor. */
   keep(): void
   readonly isKept: boolean
-  /** It is over: handled, or given up. */
+  /** The message was handled or quarantined. */
   done(): void
-  /** It is not over: whoever sent it sends it again. */
+  /** The message must be redelivered. */
   failed(): void
 }
 
-/** How often each message was tried that is not over; kept over the lives of its actor. */
+/** Attempt counts of unfinished messages; survives restarts. */
 export type Tries = Map<string, number>
 
 export class Duty implements Origin, DutyOf {
@@ -37,7 +37,7 @@ export class Duty implements Origin, DutyOf {
   readonly #tries: Tries
   readonly #life: number
   readonly #durable: DurableLife | undefined
-  /** It is marked although its handler has failed each time. */
+  /** Marked as handled because every attempt failed. */
   #isGivenUp = false
   #isCounted = false
 
@@ -102,7 +102,7 @@ export class Duty implements Origin, DutyOf {
     this.#mark.done()
   }
 
-  /** An expected failure is an answer; any other is tried again, as long as that has sense. */
+  /** An expected failure is final; others are retried up to the limit. */
   #isOverAfter(error: unknown, directive: Directive): boolean {
     if (this.#mark.isKept || this.#isCounted) return false
     this.#isCounted = true
@@ -115,7 +115,7 @@ export class Duty implements Origin, DutyOf {
 
   #countTry(key: string): number {
     const tries = (this.#tries.get(key) ?? 0) + 1
-    // The last to be forgotten.
+    // Reinsert to refresh the LRU position.
     this.#tries.delete(key)
     this.#tries.set(key, tries)
     const [oldest] = this.#tries.keys()
@@ -124,7 +124,7 @@ export class Duty implements Origin, DutyOf {
   }
 }
 
-/** Says nothing of the message. */
+/** Journal faults are not the message's fault and do not count as attempts. */
 function isOfJournal(error: unknown): boolean {
   return Fault.is(error) && error.code.startsWith('journal-')
 }

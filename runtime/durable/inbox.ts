@@ -1,4 +1,4 @@
-// An inbox: what an actor knows of the letters that others send it: up to which it has handled them, and who has not been told so yet.
+// Receives reliable messages: deduplication, ordering and batched acknowledgements.
 import { ackName, letterIn, letterName } from './reserved.ts'
 import { away, ended } from '../cell-flags.ts'
 import { Deadline } from '../deadline.ts'
@@ -13,20 +13,20 @@ import type { Handled } from './duties.ts'
 import type { Mark } from './duty.ts'
 import type { HandledLetters, LetterBook, Staged } from './durable-life.ts'
 
-/** Senders of letters that one actor remembers; to forget one could mean to handle a letter twice. */
+/** Reliable senders tracked per actor. None is evicted, since that could allow duplicates. */
 export const sendersMax = 100_000
-/** Letters that are acknowledged together, a quarter of what may be under way from one sender. */
+/** Messages per acknowledgement batch: a quarter of the send window. */
 const acksTogetherMax = 16
-/** How long an acknowledgement waits for others, in milliseconds. */
+/** Maximum batching delay for acknowledgements. */
 const ackDelayMs = 10
 
-/** Kept over all lives of an actor. An actor without a journal has its marks here, and they move with it. */
+/** Survives restarts. Also holds a non-durable actor's marks, which move with it. */
 export class Inbox implements LetterBook {
   readonly tries: Map<string, number> = new Map()
   readonly #cell: Cell
   readonly #marks = new Map<string, Handled>()
   #acks = new Map<string, AckMessage>()
-  /** Letters that were handled since somebody was told. */
+  /** Messages handled since the last flush. */
   #untold = 0
   #isDue = false
   readonly #tellLater: Deadline = new Deadline(() => this.#tell())
@@ -35,12 +35,12 @@ export class Inbox implements LetterBook {
     this.#cell = cell
   }
 
-  /** Up to which letter everything was handled, of whom. */
+  /** Highest handled sequence number per sender. */
   handled(): ReadonlyMap<string, Handled> {
     return this.#cell.rareIfAny?.durable?.duties.handled ?? this.#marks
   }
 
-  /** Of an actor without a journal. */
+  /** Records a mark for a non-durable actor. */
   keep([from, sender, upTo]: HandledLetters): void {
     this.#marks.set(from, { sender, upTo })
   }
@@ -50,12 +50,12 @@ export class Inbox implements LetterBook {
     return [...this.#marks].map(([from, { sender, upTo }]) => [from, sender, upTo])
   }
 
-  /** Whether somebody is to be told that letters were handled. */
+  /** Whether no acknowledgements are pending. */
   get isQuiet(): boolean {
     return this.#acks.size === 0
   }
 
-  /** Tells a sender: at once if nothing more waits, else with what is handled next. */
+  /** Acknowledges promptly if the mailbox is empty, otherwise in a batch. */
   acknowledge(from: string, sender: string, { upTo, hasGap }: Pick<AckMessage, 'upTo' | 'hasGap'>): void {
     const waiting = this.#acks.get(from)
     const isOlder = waiting?.sender === sender && waiting.upTo > upTo
@@ -79,7 +79,7 @@ export class Inbox implements LetterBook {
     this.#untold = 0
     this.#isDue = false
     cell.host.timers.remove(this.#tellLater)
-    // Who has gone may be asked where he is now.
+    // After a move, the sender's retry is acknowledged at the new location.
     if ((cell.flags & (away | ended)) !== 0) return
     for (const [from, ack] of acks) refAt(cell.host, from).tellFrom(cell, ackName, ack)
   }
@@ -88,11 +88,11 @@ export class Inbox implements LetterBook {
 export function inboxOf(cell: Cell): Inbox {
   const { rare } = cell
   rare.inbox ??= new Inbox(cell)
-  // Only this file makes one.
+  // Only this module assigns `inbox`.
   return rare.inbox as Inbox
 }
 
-/** The letter as the message that it is, if it is the next one of its sender; else it is over for this time. */
+/** Unwraps the message if it is next in sequence; discards duplicates and out-of-order messages. */
 export function takeLetter(cell: Cell, outer: Envelope): Envelope | 'taken' | 'dropped' {
   const letter = letterIn(outer.payload)
   if (letter === undefined) {
@@ -102,11 +102,11 @@ export function takeLetter(cell: Cell, outer: Envelope): Envelope | 'taken' | 'd
   const inbox = inboxOf(cell)
   const { from, sender, number, settled } = letter
   const known = inbox.handled().get(from)
-  // Who has forgotten was told by the sender what it has handled.
+  // `settled` lets a receiver that lost its marks resume at the right number.
   const upTo = Math.max(known?.sender === sender ? known.upTo : 0, settled)
   if (number <= upTo || number > upTo + 1) {
     const hasGap = number > upTo
-    // While the one before is tried again, what follows is to come when that has ended.
+    // Do not report a gap while the missing message is being retried.
     const isTried = inbox.tries.has(triesKey({ from, sender, number: upTo + 1 }))
     if (!hasGap || !isTried) inbox.acknowledge(from, sender, { upTo, hasGap })
     return 'taken'

@@ -1,4 +1,4 @@
-// A lane: the letters of one actor to one receiver that are under way, and when they are sent again.
+// The sliding window and retransmission timer for one reliable sender and receiver.
 import { away, ended } from '../cell-flags.ts'
 import { refAt } from '../ref.ts'
 import type { Cell } from '../cell.ts'
@@ -6,35 +6,35 @@ import type { Letter } from '../commit.ts'
 import type { LocalRef } from '../ref.ts'
 import type { TimerEntry } from '../timer-queue.ts'
 
-/** Letters to one receiver that are under way at once; the others wait here, where they take no room in a mailbox. */
+/** Reliable messages in flight per receiver; the rest wait at the sender. */
 export const lettersUnderWayMax = 64
-/** How long a letter has to be acknowledged before it is sent again, in milliseconds; each time twice as long. */
+/** Bounds of the retransmission timeout, which doubles per attempt. */
 export const letterRetryMsBounds = { min: 1_000, max: 30_000 } as const
 
 export interface LaneParts {
-  /** Those that are not known to have arrived by what is written; their numbers have no gap. */
+  /** Consecutively numbered messages without a committed acknowledgement. */
   letters(): readonly Letter[]
   isOver(): boolean
   send(ref: LocalRef, letter: Letter, settled: number): void
 }
 
 /**
- * After Go-Back-N: the receiver takes letters in the order of their numbers alone, so whatever follows a lost one is sent again. As long as
- * nobody answers only the first is tried: whoever does not live yet is not to be flooded.
+ * Go-Back-N: the receiver accepts only in order, so everything after a lost message is resent. While it does not
+ * respond, only the first message is retried, to avoid flooding an absent receiver.
  */
 export class Lane implements TimerEntry {
   dueMs = 0
   seq = 0
   heapIndex = -1
   readonly to: string
-  /** Up to this number all have arrived. */
+  /** Highest cumulative acknowledgement. */
   acked = 0
   readonly #cell: Cell
   readonly #parts: LaneParts
   readonly #ref: LocalRef
   #sent: number
   #attempt = 0
-  /** The receiver has told that it misses what follows this number, and was sent it. */
+  /** The last reported gap that triggered a retransmission. */
   #gapAt = -1
   #sinceMs: number
   #waitMs: number = letterRetryMsBounds.min
@@ -49,12 +49,12 @@ export class Lane implements TimerEntry {
     this.#sinceMs = cell.host.clock.now()
   }
 
-  /** How many have arrived of those that are written as if they had not. */
+  /** Acknowledgements not yet committed. */
   get unwritten(): number {
     return Math.max(0, this.acked - this.#written)
   }
 
-  /** Sends what may be under way. */
+  /** Sends as many messages as the window allows. */
   push(): void {
     const letters = this.#parts.letters()
     const last = Math.min(letters.at(-1)?.number ?? 0, this.acked + lettersUnderWayMax)
@@ -66,11 +66,11 @@ export class Lane implements TimerEntry {
 
   acknowledge(upTo: number, hasGap: boolean): void {
     const { timers, clock } = this.#cell.host
-    // Who says more than was ever sent means somebody else.
+    // An acknowledgement beyond the last message is meant for another sender.
     if (upTo > (this.#parts.letters().at(-1)?.number ?? 0)) return
     if (upTo > this.acked) {
       const nowMs = clock.now()
-      // Just the one that was sent again has arrived: what was sent with it was lost as well, and does not wait for its own turn.
+      // Only the retried message was acknowledged, so the rest of its window was lost: resend it now.
       const isAlone = this.#attempt > 0 && upTo === this.acked + 1
       this.acked = upTo
       this.#sent = isAlone ? upTo : Math.max(this.#sent, upTo)
@@ -87,13 +87,13 @@ export class Lane implements TimerEntry {
     this.push()
   }
 
-  /** No answer came: the first one once more, and the others as well if there has been none for long. */
+  /** Retransmits the first unacknowledged message on timeout. */
   due(): void {
     if (this.#isAway || this.#parts.isOver() || this.#parts.letters().length <= this.unwritten) return
     this.#attempt++
     this.#gapAt = -1
     this.#send(this.acked + 1)
-    // Nobody may have been there for any of them: then the answer to this one lets the rest go again.
+    // The whole window may be lost; resend it once this message is acknowledged.
     if (this.#attempt > 1) this.#sent = this.acked + 1
     this.#arm()
   }
@@ -122,7 +122,7 @@ export class Lane implements TimerEntry {
     const { timers, clock, random } = this.#cell.host
     timers.remove(this)
     const waitMs = bounded(this.#waitMs * 2 ** Math.min(this.#attempt, 16))
-    // Those who wait for the same one do not all come at once.
+    // Jitter spreads out senders that retry the same receiver.
     timers.add(this, clock.now() + waitMs * (1 + random.next() / 4))
   }
 }

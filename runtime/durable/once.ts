@@ -1,4 +1,4 @@
-// Once: an ask that is handled once for its key; whoever asks again gets the reply that was kept.
+// Handles an ask once per idempotency key and answers retries from the reply cache.
 import { drop } from '../router.ts'
 import { Envelope } from '../envelope.ts'
 import { Fault } from '../fault.ts'
@@ -7,13 +7,13 @@ import type { Cell } from '../cell.ts'
 import type { DurableLife } from './durable-life.ts'
 import type { DutyOf, Origin, Outcome } from '../envelope.ts'
 
-/** Bytes of a reply that is kept; of a larger one only that it was given. */
+/** Largest cached reply, in bytes. For a larger one only the key is stored. */
 export const replyBytesMax = 16_384
 
-/** What is kept of an answer: a fault that was thrown is told apart from one that was returned. */
+/** Distinguishes a thrown fault from a returned one. */
 type Kept = { readonly reply: unknown } | { readonly fault: Fault }
 
-/** The message that the ask stands for, unless it was handled before. */
+/** Unwraps the ask, or answers from the cache if its key is known. */
 export function takeOnce(cell: Cell, outer: Envelope): Envelope | 'taken' | 'dropped' {
   const once = onceIn(outer.payload)
   const { origin } = outer
@@ -49,7 +49,7 @@ interface OnceParts {
 
 class Once implements Origin, DutyOf {
   readonly isAsk = true
-  /** The asker sends it again if he wants to. */
+  /** Retrying is up to the caller. */
   readonly isSentAgain = false
   readonly isPoisoned = false
   readonly #cell: Cell
@@ -63,7 +63,7 @@ class Once implements Origin, DutyOf {
     this.#parts = parts
     this.#life = cell.life
     this.stage()
-    // Its end is written, whatever else is written before.
+    // The reply needs a final commit, regardless of earlier ones.
     durable.isHeld = true
   }
 
@@ -93,7 +93,7 @@ class Once implements Origin, DutyOf {
   }
 
   failed(): void {
-    // What is kept was decided at the end of the handler.
+    // `complete` has already decided what to cache.
   }
 
   async ends(outcome: Outcome): Promise<unknown> {
@@ -124,14 +124,14 @@ class Once implements Origin, DutyOf {
   #isKeepable(kept: Kept): boolean {
     const { codec } = this.#cell.host.durability ?? {}
     try {
-      const bytes = codec?.encode({ replies: [['', kept]] }, `keep the reply to "${this.#parts.name}"`)
+      const bytes = codec?.encode({ replies: [['', kept]] }, `cache the reply to "${this.#parts.name}"`)
       return (bytes?.byteLength ?? 0) <= replyBytesMax
     } catch {
       return false
     }
   }
 
-  /** An expected failure is an answer; that nothing could be written is none. */
+  /** Expected failures are cached as replies; journal faults are not. */
   #isAnswer(error: unknown): boolean {
     if (Fault.is(error) && error.code.startsWith('journal-')) return false
     return this.#cell.host.supervision.directive(this.#cell, error) === 'resume'
@@ -154,7 +154,7 @@ function volatile(cell: Cell, name: string): Fault {
 function replyLost(cell: Cell, name: string, key: string): Fault {
   return new Fault(
     'reply-lost',
-    `Cannot answer "${name}" from "${cell.path}" again: it was handled for key "${key}", and its reply was not kept`,
-    { hint: 'Ask the actor for what has come of it; do not send the message under another key.' },
+    `Cannot answer "${name}" from "${cell.path}" again: it was handled for key "${key}", but its reply was not cached`,
+    { hint: 'Query the actor for the result; do not retry with another key.' },
   )
 }

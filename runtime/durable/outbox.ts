@@ -1,4 +1,4 @@
-// An outbox: the letters of a durable actor that have not arrived, sent again until they have.
+// A transactional outbox: retries a durable actor's reliable messages until they are acknowledged.
 import { ackIn, arrivedName, letterName } from './reserved.ts'
 import { away, closed, down, ended } from '../cell-flags.ts'
 import { Deadline } from '../deadline.ts'
@@ -12,18 +12,18 @@ import type { Cell } from '../cell.ts'
 import type { Commit, Letter } from '../commit.ts'
 import type { DurableLife, LetterBox, Staged } from './durable-life.ts'
 
-/** Letters of one actor that have not arrived. */
+/** Unacknowledged reliable messages per actor. */
 export const outboxLettersMax = 10_000
-/** Letters that have arrived and may be unwritten; then they are written in a record of their own. */
+/** Uncommitted acknowledgements that trigger a dedicated record. */
 const arrivalsMax = 1_000
-/** The longest time that they may be so, in milliseconds; a crash costs no more than sending them once more. */
+/** Longest delay before acknowledgements are committed. A crash only causes retransmission. */
 const arrivalsMs = 1_000
 
 export class Outbox implements LetterBox {
   readonly #cell: Cell
   readonly #durable: DurableLife
   readonly #lanes = new Map<string, Lane>()
-  /** Those to whom more has arrived than is written. */
+  /** Windows with uncommitted acknowledgements. */
   readonly #dirty = new Set<Lane>()
   readonly #writeLater: Deadline
   #sender: string | undefined = undefined
@@ -35,7 +35,7 @@ export class Outbox implements LetterBox {
     this.#writeLater = new Deadline(() => this.#wantWrite())
   }
 
-  /** Letters that have not arrived, also those that are about to be written. */
+  /** Unacknowledged messages, including uncommitted ones. */
   get count(): number {
     const { duties, ahead, staged } = this.#durable
     let count = duties.lettersCount + (staged?.sent?.length ?? 0)
@@ -51,11 +51,11 @@ export class Outbox implements LetterBox {
     if (count >= outboxLettersMax) {
       throw new Fault(
         'outbox-full',
-        `Cannot tell "${to}" "${name}" reliably from "${path}": ${count} of ${outboxLettersMax} letters have not arrived`,
-        { hint: 'Look with "why" at who does not take them, or send less until they have arrived.' },
+        `Cannot tell "${to}" "${name}" reliably from "${path}": ${count} of ${outboxLettersMax} messages are unacknowledged`,
+        { hint: 'Inspect the receivers with "why", or reduce the send rate.' },
       )
     }
-    // The number is given when the record is made.
+    // The sequence number is assigned when the record is built.
     const letter: Letter = { to, number: 0, name, payload }
     host.durability?.codec.encode({ sent: [letter] }, `tell "${to}" "${name}" reliably`)
     const draft = this.#durable.stage()
@@ -64,7 +64,7 @@ export class Outbox implements LetterBox {
     if (this.#durable.duties.sender !== this.#sender) draft.sender = this.#sender
   }
 
-  /** All is forgotten, the numbers of the letters with it: who sends from now on is somebody else. */
+  /** `forget` resets the sequence numbers, so later sends need a new sender id. */
   renew(): void {
     this.#sender = undefined
   }
@@ -100,14 +100,14 @@ export class Outbox implements LetterBox {
     return true
   }
 
-  /** What has arrived goes with whatever is written. */
+  /** Piggybacks acknowledgements on a commit. */
   addTo(staged: Staged): void {
     if (this.#dirty.size === 0) return
     staged.arrived ??= []
     for (const { to, acked } of this.#dirty) staged.arrived.push([to, acked])
   }
 
-  /** In a record of its own. */
+  /** Forces a commit for pending acknowledgements. */
   write(): void {
     if (this.#dirty.size > 0) this.#durable.stage().arrived ??= []
   }
@@ -127,7 +127,7 @@ export class Outbox implements LetterBox {
     }
   }
 
-  /** In a turn of the actor's own, between two messages. */
+  /** Requests that commit through the mailbox, so it runs between messages. */
   #wantWrite(): void {
     const cell = this.#cell
     if (cell.rareIfAny?.durable !== this.#durable || this.#dirty.size === 0) return
@@ -148,12 +148,12 @@ export class Outbox implements LetterBox {
   }
 
   #message({ number, name, payload }: Letter, settled: number): LetterMessage {
-    // Who has letters has drawn it.
+    // The id is committed with the first message.
     const sender = this.#durable.duties.sender ?? ''
     return { from: this.#cell.path, sender, number, settled, name, payload }
   }
 
-  /** 104 bits of chance. */
+  /** 104 random bits. */
   #drawn(): string {
     const { random } = this.#cell.host
     return random.integer(2 ** 52).toString(36) + random.integer(2 ** 52).toString(36)

@@ -1,4 +1,4 @@
-// Persisting: what an actor's code may ask of its durable part, checked before anything is written.
+// Validates and performs `self.persist`, `self.save` and `self.forget`.
 import { checkPayload } from '../ref.ts'
 import { escapeText } from '../escape.ts'
 import { Fault } from '../fault.ts'
@@ -27,13 +27,13 @@ export function persistEvents(
       { hint: 'Give at least one event, and split many over several commits.' },
     )
   }
-  // By index, as wherever an event is looked at: an iterator for each costs more than the rest.
+  // Index instead of destructuring: an iterator per event would dominate the cost.
   return durable.persist(events.map((event) => checked(cell, event[0], event[1])))
 }
 
 function persisting(cell: Cell): DurableLife {
   const durable = durableOf(cell, 'persist')
-  if (cell.definition.keepsState) throw volatile(cell, 'persist', 'it keeps its state, and has no events')
+  if (cell.definition.keepsState) throw volatile(cell, 'persist', 'it uses durable state, not events')
   return durable
 }
 
@@ -47,8 +47,7 @@ function checked(cell: Cell, name: string, payload: unknown): JournalEvent {
 /** Writes the state as it is. @throws {Fault} those of `Self.save` */
 export function saveState(cell: Cell): Promise<void> {
   const durable = durableOf(cell, 'save the state')
-  if (!cell.definition.keepsState)
-    throw volatile(cell, 'save the state', 'it has events, and its state is made of them')
+  if (!cell.definition.keepsState) throw volatile(cell, 'save the state', 'it is event-sourced')
   if (cell.host.isStrict) {
     const flaw = cell.host.flawOf(cell.state)
     if (flaw !== undefined) {
@@ -62,21 +61,24 @@ export function saveState(cell: Cell): Promise<void> {
   return durable.save()
 }
 
-/** Deletes what the journal has of the actor. @throws {Fault} those of `Self.forget` */
+/**
+ * Deletes the actor's journal records.
+ * @throws {Fault} those of `Self.forget`
+ */
 export function forgetAll(cell: Cell): Promise<void> {
   const durable = durableOf(cell, 'forget')
   const { count } = durable.letters
   if (count > 0) {
     throw new Fault(
       'letters-waiting',
-      `Cannot forget in "${cell.path}": ${count} of its reliable messages have not arrived`,
+      `Cannot forget in "${cell.path}": ${count} of its reliable messages are unacknowledged`,
       {
-        hint: 'Forget once they have; look with "why" at who does not take them.',
+        hint: 'Wait for the acknowledgements; inspect the receivers with "why".',
       },
     )
   }
   const forgotten = durable.forget()
-  // What has brought it about must not come again.
+  // Restage the current message's mark so that it is not redelivered.
   const inHand = cell.host.current?.to === cell ? cell.host.current : cell.current
   inHand?.origin?.duty?.stage()
   return forgotten
@@ -90,7 +92,7 @@ function durableOf(cell: Cell, attempt: string): DurableLife {
 
 function volatile(cell: Cell, attempt: string, why: string): Fault {
   return new Fault('actor-volatile', `Cannot ${attempt} in "${cell.path}": ${why}`, {
-    hint: `Give the definition "${cell.definition.name}" what the call needs, or leave the call out.`,
+    hint: `In "${cell.definition.name}", declare events to use persist, or durable: 'state' to use save.`,
   })
 }
 

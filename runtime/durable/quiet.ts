@@ -1,10 +1,10 @@
-// Quiet: whether an actor may be put to sleep as far as its journal and its letters are concerned.
+// Checks whether persistence and reliable delivery allow passivation.
 import { committing } from '../cell-flags.ts'
 import type { Cell } from '../cell.ts'
 
 /**
- * Nothing is owed: no record is under way, all letters have arrived and that is written, everybody knows what was handled. Durable timers
- * keep nobody awake: whoever wakes actors looks at when they are due.
+ * True if no write is in flight and all acknowledgements are sent and committed. Future durable timers do not
+ * prevent passivation, because the actor is reactivated for them.
  */
 export function isQuiet(cell: Cell): boolean {
   if ((cell.flags & committing) !== 0) return false

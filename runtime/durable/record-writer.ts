@@ -1,11 +1,10 @@
-// A record writer: makes bytes of an actor's commits and appends them under its claim.
+// Encodes an actor's commits and appends them under its journal claim.
 import type { Cell } from '../cell.ts'
 import type { Commit, JournalEvent } from '../commit.ts'
 import type { Durability } from './durable-life.ts'
 import type { Fault } from '../fault.ts'
 import type { RecordKind } from '../journal.ts'
 
-/** One record. */
 export interface Written {
   readonly kind: RecordKind
   readonly seq: number
@@ -33,11 +32,11 @@ export class RecordWriter {
   write(record: Written, done: (fault: Fault | undefined) => void): void {
     const { journal, codec } = this.#durability
     const { kind, seq, commit, keepFrom, wakeMs } = record
-    const body = codec.encode(commit, `keep record ${seq} of "${this.id}"`)
+    const body = codec.encode(commit, `write record ${seq} of "${this.id}"`)
     const atMs = this.#cell.host.clock.wall()
     const tags = this.#tagsOf(commit.events)
     const { id, epoch } = this
-    // All fields, always: objects of one shape are made and read quickly.
+    // Always set every field to keep the object monomorphic.
     journal.append({ id, epoch, seq, kind, atMs, body, tags, keepFrom, wakeMs }, done)
   }
 

@@ -1,4 +1,4 @@
-// A recovery: what a durable actor is given back before its life begins.
+// Recovers a durable actor from its journal or from a capture.
 import { Durable } from './durable.ts'
 import { Duties } from './duties.ts'
 import { Fault } from '../fault.ts'
@@ -13,7 +13,7 @@ import type { Commit } from '../commit.ts'
 import type { JournalRecord } from '../journal.ts'
 
 /**
- * Makes an actor's state again from its journal, then runs the hooks that come before its mail.
+ * Replays the journal, then runs the `recovered` and `started` hooks.
  * @throws {Fault} those of `Journal.recover` and `Replay.take`; what the hooks throw
  */
 export async function recoverLife(cell: Cell): Promise<void> {
@@ -33,7 +33,7 @@ export async function recoverLife(cell: Cell): Promise<void> {
   cell.self = self
   const hooks = [() => spec.recovered?.(self, { seq: durable.seq }), () => spec.started?.(self)]
   for (const hook of hooks) {
-    // What it sends comes from this actor.
+    // Attribute the hook's sends to this actor.
     await runHook(host, () =>
       inContextOf(new Envelope(cell, 'started', undefined, undefined, undefined), hook, self),
     )
@@ -55,7 +55,7 @@ export function journalMissing(path: string): Fault {
   })
 }
 
-/** Takes up the durable part of an actor that has come from elsewhere. */
+/** Rebuilds the durable context of a moved actor. */
 export function restoreDurable(cell: Cell, captured: CapturedDurable): Durable {
   const duties = new Duties()
   duties.apply(captured.duties)
@@ -63,7 +63,7 @@ export function restoreDurable(cell: Cell, captured: CapturedDurable): Durable {
 }
 
 /**
- * Makes the records of an actor that has come from another node its own here, where copies of them are; whoever wrote them there does no more.
+ * Claims the replicated records of an actor that moved from another node, fencing the previous writer.
  * @throws {Fault} `journal-conflict` some are missing · those of `Journal.recover`
  */
 export async function takeRecordsOver(cell: Cell, captured: CapturedDurable): Promise<void> {
@@ -74,8 +74,8 @@ export async function takeRecordsOver(cell: Cell, captured: CapturedDurable): Pr
     journal.release(cell.path, claim.epoch)
     throw new Fault(
       'journal-conflict',
-      `Cannot take "${cell.path}" in: its last record is number ${captured.seq}, and here it is ${claim.seq}`,
-      { hint: 'Nothing has to be done: it goes on with the records that are here.' },
+      `Cannot claim the journal of "${cell.path}": its last record is number ${captured.seq}, but the local replica ends at ${claim.seq}`,
+      { hint: 'No action is needed: the actor recovers from the local records.' },
     )
   }
   const snapshotSeq = captured.snapshotSeq + shift
@@ -84,12 +84,12 @@ export async function takeRecordsOver(cell: Cell, captured: CapturedDurable): Pr
   if (captured.isReshaped === true) await writeDown(cell, durable)
 }
 
-/** The next life begins with this, and need not understand what newer code has written before. Where it fails that life may need newer code. */
+/** Saves the state so that recovery can skip records of newer code. If this fails, recovery may need that code. */
 async function writeDown(cell: Cell, durable: Durable): Promise<void> {
   try {
     await durable.save()
   } catch (error) {
-    const fault = Fault.wrap(error, 'snapshot-failed', `Cannot write down the state of "${cell.path}"`)
+    const fault = Fault.wrap(error, 'snapshot-failed', `Cannot save the state of "${cell.path}"`)
     cell.host.events.emit('snapshot-failed', cell, fault)
   }
 }
@@ -111,7 +111,7 @@ async function recovered(
   const claim = await journal.recover(path, undefined, (records) => {
     for (const record of records) {
       const commit = decode(record)
-      // What lies before the first one was forgotten: nothing is written down of it.
+      // Earlier records were deleted and do not count towards the next snapshot.
       snapshotSeq ??= record.seq - 1
       if (record.kind === 'snapshot' && commit.state !== undefined) {
         snapshotSeq = record.seq
@@ -122,7 +122,7 @@ async function recovered(
   })
   try {
     if (isUseless) {
-      // A snapshot only spares the way from the beginning.
+      // A snapshot is only an optimization: fall back to a full replay.
       replay = fresh()
       await replayAll(cell, replay, decode)
       snapshotSeq = 0

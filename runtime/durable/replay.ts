@@ -1,4 +1,4 @@
-// A replay: an actor's state and duties made of its commits, one after the other, and of nothing else.
+// Rebuilds an actor's state and delivery state from its commits.
 import { Duties } from './duties.ts'
 import { Fault } from '../fault.ts'
 import { escapeText } from '../escape.ts'
@@ -6,7 +6,7 @@ import type { ActorDefinition } from '../definition.ts'
 import type { Commit, JournalEvent } from '../commit.ts'
 import type { RecordKind } from '../journal.ts'
 
-/** Whose replay it is, for the messages of faults. */
+/** The actor being replayed. */
 export interface ReplayOf {
   readonly definition: ActorDefinition
   readonly id: string
@@ -17,14 +17,14 @@ export class Replay {
   readonly duties: Duties = new Duties()
   readonly #of: ReplayOf
 
-  /** @param state that of an actor to which nothing has happened yet */
+  /** @param state the initial state */
   constructor(of: ReplayOf, state: unknown) {
     this.#of = of
     this.state = state
   }
 
   /**
-   * Takes the next record.
+   * Applies the next record.
    * @throws {Fault} `event-unknown` the definition has no such event · `event-failed` its function threw
    * @throws {Fault} `definition-differs` `upgrade-failed` a state of another version
    */
@@ -39,7 +39,7 @@ export class Replay {
   }
 }
 
-/** Whether a written state of that version is of use to the definition. */
+/** Whether the definition can read or upgrade state of this version. */
 export function isUsable({ version, spec }: ActorDefinition, written: number): boolean {
   return version === written || (version > written && spec.upgrade !== undefined)
 }
@@ -97,7 +97,7 @@ function upToDate(
   event: JournalEvent,
 ): readonly [name: string, payload: unknown, ...rest: unknown[]] | undefined {
   const { spec } = definition
-  // By index: this is done for each event of each recovery.
+  // Index instead of destructuring: this runs for every replayed event.
   const name = event[0]
   const version = event[2]
   const isKnown = definition.events.has(name)

@@ -1,35 +1,34 @@
-// Reserved messages: those that the runtime sends for its actors, under names that no definition may have; read without trust.
+// Reserved system message names, and parsers for their untrusted payloads.
 
 /** A reliable message. */
 export const letterName = '$reliable'
-/** Up to which number letters were handled. */
+/** A cumulative acknowledgement. */
 export const ackName = '$ack'
-/** An ask that is handled once for its key. */
+/** An ask with an idempotency key. */
 export const onceName = '$once'
 /** A durable timer has come due. */
 export const beatName = '$beat'
-/** It is time to write down what has arrived. */
+/** Triggers a commit of received acknowledgements. */
 export const arrivedName = '$arrived'
 
-/** A letter on its way. */
 export interface LetterMessage {
   /** The sender's path. */
   readonly from: string
-  /** Tells apart those who had that path after each other. */
+  /** Distinguishes successive actors at that path. */
   readonly sender: string
   readonly number: number
-  /** Up to this number all letters to the receiver were acknowledged: it need not know them any more. */
+  /** Highest sequence number that the sender knows to be acknowledged. */
   readonly settled: number
   readonly name: string
   readonly payload: unknown
 }
 
 export interface AckMessage {
-  /** Who has handled them. */
+  /** The receiver's path. */
   readonly by: string
   readonly sender: string
   readonly upTo: number
-  /** Letters came that cannot be handled before others that did not come. */
+  /** The receiver saw an out-of-order message. */
   readonly hasGap: boolean
 }
 
@@ -41,7 +40,7 @@ export interface OnceMessage {
 
 export interface BeatMessage {
   readonly key: string
-  /** Which beat: one that the timer has no more is not handled. */
+  /** Identifies the firing, so that stale ones can be ignored. */
   readonly dueMs: number
 }
 
@@ -49,7 +48,7 @@ export function letterIn(payload: unknown): LetterMessage | undefined {
   const { from, sender, number, settled, name } = fieldsOf(payload)
   const isOne =
     isText(from) && isText(sender) && isCount(number) && isCount(settled) && number > settled && isFree(name)
-  // What was not looked at may be anything.
+  // The unchecked field has type `unknown`.
   return isOne ? (payload as LetterMessage) : undefined
 }
 

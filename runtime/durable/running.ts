@@ -1,4 +1,4 @@
-// Whether a handler or hook runs whose end writes down what is staged: outside of one nobody would.
+// Staged changes commit when a handler or hook completes, so staging is allowed only inside one.
 import { Fault } from '../fault.ts'
 import type { Cell } from '../cell.ts'
 
@@ -7,9 +7,9 @@ export function checkRunning(cell: Cell, attempt: string): void {
   if (cell.isBusy || cell.host.current?.to === cell || cell.host.hooks > 0) return
   throw new Fault(
     'handler-over',
-    `${attempt}: the handler that it comes from is over, and nothing writes it down`,
+    `${attempt}: the handler has already completed, so this cannot be committed`,
     {
-      hint: 'Await what the handler has begun, so that it is over when that is.',
+      hint: 'Await all asynchronous work in the handler.',
     },
   )
 }

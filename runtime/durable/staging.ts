@@ -1,15 +1,15 @@
-// A staging: what waits for the next record of an actor beside its events, and what of that is under way.
+// Tracks delivery-state changes that are staged or in flight to the journal.
 import type { Commit, Letter } from '../commit.ts'
 import type { Duties } from './duties.ts'
 import type { Outbox } from './outbox.ts'
 import type { Staged } from './durable-life.ts'
 
 export class Staging {
-  /** What the handler that runs has staged. */
+  /** Changes staged by the running handler. */
   now: Staged | undefined = undefined
-  /** What is under way, in order. */
+  /** Changes in flight, in order. */
   readonly ahead: Staged[] = []
-  /** What was staged for records that were refused: the next one takes it along. */
+  /** Changes from rejected records, to be retried with the next one. */
   #returned: Staged[] = []
   readonly #duties: Duties
 
@@ -21,9 +21,9 @@ export class Staging {
     return this.now === undefined && this.#returned.length === 0
   }
 
-  /** Takes all that waits into the next record, with what the letters have to say. */
+  /** Collects staged changes and pending acknowledgements for the next record. */
   take(letters: Outbox | undefined): Staged | undefined {
-    // As nearly always.
+    // Fast path.
     if (letters === undefined && this.isEmpty) return undefined
     const staged = merged(this.now === undefined ? this.#returned : [...this.#returned, this.now])
     this.clear()
@@ -33,7 +33,7 @@ export class Staging {
     return staged
   }
 
-  /** The oldest that is under way has come to its end. */
+  /** Completes the oldest write in flight. */
   ended(isRefused: boolean): void {
     const staged = this.ahead.shift()
     if (isRefused && staged !== undefined) this.#returned.push(staged)
@@ -44,7 +44,7 @@ export class Staging {
     this.#returned = []
   }
 
-  /** All duties there are, once what is under way and `staged` are applied; undefined if there are none. */
+  /** The delivery state after in-flight and `staged` changes; undefined if empty. */
   dutiesAfter(staged: Staged | undefined): Commit | undefined {
     if (this.#duties.isEmpty && this.ahead.length === 0 && staged === undefined) return undefined
     const after = this.#duties.copy()
@@ -53,12 +53,12 @@ export class Staging {
     return after.capture()
   }
 
-  /** When the actor has to be awake then. */
+  /** The wake time after in-flight and `staged` changes. */
   wakeMsAfter(staged: Staged | undefined): number {
     return this.#duties.wakeMsAfter(staged === undefined ? this.ahead : [...this.ahead, staged])
   }
 
-  /** Numbers are given when a record is made: what was refused leaves no gap. */
+  /** Assigns sequence numbers when a record is built, so rejected records leave no gaps. */
   #numbered(letters: readonly Letter[]): Letter[] {
     const last = new Map<string, number>()
     for (const { sent } of this.ahead) for (const { to, number } of sent ?? []) last.set(to, number)

@@ -1,4 +1,4 @@
-// Taking what the runtime has sent: letters, acknowledgements, beats; each either over at once or a message for a handler.
+// Dispatches system messages: reliable messages, idempotent asks, acknowledgements and reminders.
 import { ackName, arrivedName, beatName, letterName, onceName } from './reserved.ts'
 import { drop } from '../router.ts'
 import { takeLetter } from './inbox.ts'
@@ -6,7 +6,7 @@ import { takeOnce } from './once.ts'
 import type { Cell } from '../cell.ts'
 import type { Envelope } from '../envelope.ts'
 
-/** The message to be handled in its place; `taken` if there is none, and it counts as handled; `dropped` if it is a dead letter. */
+/** Returns the unwrapped user message, `taken` if it was handled here, or `dropped` for a dead letter. */
 export function takeReserved(cell: Cell, envelope: Envelope): Envelope | 'taken' | 'dropped' {
   const durable = cell.rareIfAny?.durable
   switch (envelope.name) {
@@ -17,7 +17,7 @@ export function takeReserved(cell: Cell, envelope: Envelope): Envelope | 'taken'
     case beatName:
       return durable === undefined ? 'taken' : durable.beats.take(envelope)
     case ackName:
-      // Who has become somebody else owes nothing.
+      // A non-durable successor at this path has nothing outstanding.
       if (durable === undefined || durable.letters.take(envelope.payload)) return 'taken'
       break
     case arrivedName:

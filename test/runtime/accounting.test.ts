@@ -1,4 +1,4 @@
-// Tests of the books: each message stands in one column at any moment, also in the middle of things, and none is forgotten with its actor.
+// Message accounting: each message is in exactly one counter at all times.
 import { expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -6,7 +6,7 @@ import { accountOf, isBalanced, tallyOf } from '../../runtime/accounting.ts'
 import type { Account, Ref } from 'troupe'
 import type { TestNode } from 'troupe/testing'
 
-/** Looks at the books from within each kind of code. */
+/** Audits from inside each kind of handler and hook. */
 function auditing(node: () => TestNode, seen: Account[]) {
   const look = (): void => void seen.push(node().audit())
   return defineActor('auditing', {
@@ -43,7 +43,7 @@ function auditing(node: () => TestNode, seen: Account[]) {
   })
 }
 
-test('the books balance whenever one looks, from within handlers and hooks too', async () => {
+test('counters reconcile at any time, including inside handlers and hooks', async () => {
   const seen: Account[] = []
   await using node: TestNode = await startTestNode()
   const ref: Ref = await node.spawn(auditing(() => node, seen))
@@ -56,7 +56,7 @@ test('the books balance whenever one looks, from within handlers and hooks too',
   expect(seen.some(({ inHand }) => inHand === 1)).toBe(true)
 })
 
-test('each column counts what its name says', async () => {
+test('each counter tracks its own category', async () => {
   await using node = await startTestNode()
   const gate = Promise.withResolvers<void>()
   const all = defineActor('all', {
@@ -80,7 +80,7 @@ test('each column counts what its name says', async () => {
   gate.resolve()
 })
 
-test('an actor that has gone leaves its sums to the node', async () => {
+test('node totals include terminated actors', async () => {
   await using node = await startTestNode()
   const brief = defineActor('brief', { on: { work() {} } })
   for (let i = 0; i < 10; i++) {
@@ -99,7 +99,7 @@ test('an actor that has gone leaves its sums to the node', async () => {
   })
 })
 
-test('the sums of a killed node are whole', async () => {
+test('totals reconcile after a node is killed', async () => {
   const node = await startTestNode()
   const busy = defineActor('busy', { on: { hang: () => new Promise<void>(() => undefined) } })
   const refs = await Promise.all(Array.from({ length: 5 }, () => node.spawn(busy)))
@@ -110,7 +110,7 @@ test('the sums of a killed node are whole', async () => {
   expect(node.audit()).toMatchObject({ actors: 0, accepted: 15, handled: 0, dead: 15, isBalanced: true })
 })
 
-test('an account balances only when nothing is missing and nothing is there twice', () => {
+test('detects missing and double-counted messages', () => {
   const account = { accepted: 15, handled: 1, waiting: 2, stashed: 3, inHand: 4, dead: 5, refused: 99 }
   expect(isBalanced(account)).toBe(true)
   for (const column of ['accepted', 'handled', 'waiting', 'stashed', 'inHand', 'dead'] as const) {
@@ -119,7 +119,7 @@ test('an account balances only when nothing is missing and nothing is there twic
   expect(isBalanced({ ...account, refused: 0 })).toBe(true)
 })
 
-test('a tally tells what went well from what failed, and keeps what children had counted that have gone', async () => {
+test('a tally separates successes from failures and includes terminated children', async () => {
   const worker = defineActor('worker', {
     on: {
       work() {},

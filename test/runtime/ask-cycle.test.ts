@@ -1,4 +1,4 @@
-// Tests of ask cycles: actors that wait for each other are told so at once, others never.
+// Ask cycle detection, including false positives.
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -6,7 +6,7 @@ import { askChainMax } from '../../runtime/ask-chain.ts'
 import type { Fault, Ref } from 'troupe'
 import type { TestNode } from 'troupe/testing'
 
-/** Asks along a road of refs, the last of which is answered by itself. `pause` is how often it awaits before. */
+/** Forwards an ask along a list of refs, awaiting `pause` times first. */
 const walker = defineActor('walker', {
   state: () => ({ later: [] as Promise<unknown>[] }),
   on: {
@@ -54,7 +54,7 @@ describe('a cycle', () => {
         expect(fault.code).toBe('ask-cycle')
         const last = road.at(-1)
         expect(fault.message).toContain(
-          `Cannot ask "${last}" for "walk": it waits for this reply itself, along "${last}" → `,
+          `Cannot ask "${last}" for "walk": it would deadlock, along "${last}" → `,
         )
         expect(node.clock.now()).toBe(0)
         expect(node.runtime.host.asks.expired).toBe(0)
@@ -69,7 +69,7 @@ describe('a cycle', () => {
     })
   }
 
-  test('it is found behind a tell that began it, too', async () => {
+  test('is detected in a chain started by a tell', async () => {
     await using node = await startTestNode()
     const { a, b } = await spawnMany(node, 'ab')
     a?.tell('walk', { road: [b, a], pause: 1 })
@@ -78,7 +78,7 @@ describe('a cycle', () => {
     expect(node.runtime.host.deadLetters.list().map(({ fault }) => fault?.code)).toEqual(['ask-cycle'])
   })
 
-  test('the actors of a refused cycle go on', async () => {
+  test('leaves its actors running', async () => {
     await using node = await startTestNode()
     const { a, b } = await spawnMany(node, 'ab')
     await faultOf((a as Ref).ask('walk', { road: [b, a], pause: 1 }))
@@ -86,7 +86,7 @@ describe('a cycle', () => {
     expect(node.runtime.host.totals.restarts).toBe(0)
   })
 
-  test('a chain too long to be looked through is refused as well', async () => {
+  test('an overlong chain is also rejected', async () => {
     await using node = await startTestNode()
     const names = Array.from({ length: askChainMax + 2 }, (_, i) => `w${i}`)
     const refs: Ref[] = await Promise.all(names.map((name) => node.spawn(walker, name)))
@@ -94,7 +94,7 @@ describe('a cycle', () => {
     expect(await first?.ask('walk', { road: rest.slice(0, askChainMax - 1), pause: 1 })).toBe('arrived')
     const fault = await faultOf((first as Ref).ask('walk', { road: rest, pause: 1 }))
     expect(fault.code).toBe('ask-cycle')
-    expect(fault.message).toContain(`${askChainMax} may`)
+    expect(fault.message).toContain(`the limit is ${askChainMax}`)
   })
 })
 
@@ -120,7 +120,7 @@ describe('no cycle', () => {
     expect(await (await node.spawn(twice)).ask('go', b as Ref)).toBe('arrived')
   })
 
-  test('a question back to one that has given its answer meanwhile', async () => {
+  test('an ask back to an actor that has already replied', async () => {
     await using node = await startTestNode()
     const { a, b } = await spawnMany(node, 'ab')
     expect(await a?.ask('forget', b)).toBe('gone')
@@ -128,7 +128,7 @@ describe('no cycle', () => {
     expect(await a?.ask('results')).toEqual(['arrived'])
   })
 
-  test('a question to oneself that nobody waits for is handled after the message in hand', async () => {
+  test('an unawaited ask to self runs after the current message', async () => {
     await using node = await startTestNode()
     const selfish = defineActor('selfish', {
       state: () => ({ log: [] as string[] }),
@@ -147,7 +147,7 @@ describe('no cycle', () => {
     expect(await ref.ask('log')).toEqual(['first', 'second'])
   })
 
-  test('a tell back to the one that waits, which asks in its own time', async () => {
+  test('a tell back to the waiting actor, which asks later', async () => {
     await using node = await startTestNode()
     const { a, b } = await spawnMany(node, 'ab')
     expect(await a?.ask('walk', { road: [b], pause: 1 })).toBe('arrived')
@@ -156,7 +156,7 @@ describe('no cycle', () => {
     expect(node.audit().dead).toBe(0)
   })
 
-  test('the awaits of one actor are not taken for those of another', async () => {
+  test('async contexts of different actors stay separate', async () => {
     await using node = await startTestNode()
     const { a, b, c } = await spawnMany(node, 'abc')
     const asks = Array.from({ length: 50 }, (_, i) =>
@@ -165,7 +165,7 @@ describe('no cycle', () => {
     expect(new Set(await Promise.all(asks))).toEqual(new Set(['arrived']))
   })
 
-  test('an ask from outside of all actors, while the actor that it asks waits for another', async () => {
+  test('an external ask to an actor that awaits another', async () => {
     await using node = await startTestNode()
     const { a, b } = await spawnMany(node, 'ab')
     const asks = [a?.ask('walk', { road: [b], pause: 3 }), b?.ask('walk', { road: [], pause: 3 })]

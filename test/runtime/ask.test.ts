@@ -1,4 +1,4 @@
-// Tests of the ask: one ending each, of the right kind, in time, and counted.
+// Ask results, timeouts and counters.
 import { describe, expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -51,7 +51,7 @@ const asksOf = (node: TestNode): object => {
   return { opened, replied, faulted, expired, late }
 }
 
-describe('endings', () => {
+describe('results', () => {
   test('a reply comes back from a synchronous and from an asynchronous handler', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(worker)
@@ -63,7 +63,7 @@ describe('endings', () => {
     expect(asksOf(node)).toEqual({ opened: 3, replied: 3, faulted: 0, expired: 0, late: 0 })
   })
 
-  test('a thrown fault comes back with code, hint and details, and the actor lives on', async () => {
+  test('a thrown fault reaches the caller with code, hint and details, without a restart', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(worker)
     await expect(ref.ask('refuse')).rejects.toMatchObject({
@@ -77,7 +77,7 @@ describe('endings', () => {
     expect(node.runtime.host.totals.restarts).toBe(0)
   })
 
-  test('a bug comes back as handler-failed with its cause, and the actor is started again', async () => {
+  test('an unexpected error becomes handler-failed with its cause and restarts the actor', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(worker)
     const fault = (await ref.ask('crash').catch((error: unknown) => error)) as Fault
@@ -88,16 +88,16 @@ describe('endings', () => {
     expect(node.runtime.host.totals.restarts).toBe(1)
   })
 
-  test('a message that no behaviour knows is refused', async () => {
+  test('rejects an unknown message', async () => {
     await using node = await startTestNode()
     const ref: Ref = await node.spawn(worker, 'w')
     await expect(ref.ask('tripple', 4)).rejects.toMatchObject({
       code: 'message-unknown',
-      message: 'Cannot have "w" handle "tripple": its behaviour has no such message',
+      message: 'Cannot deliver "tripple" to "w": its behaviour has no such message',
     })
   })
 
-  test('names that every object has are no messages', async () => {
+  test('Object.prototype members are not messages', async () => {
     await using node = await startTestNode()
     const ref: Ref = await node.spawn(worker)
     for (const name of ['constructor', 'toString', '__proto__', 'hasOwnProperty', '']) {
@@ -106,8 +106,8 @@ describe('endings', () => {
   })
 })
 
-describe('nobody there', () => {
-  test('an actor that has stopped is unknown; one that was never there has no ref', async () => {
+describe('unavailable receivers', () => {
+  test('a stopped actor is unknown, and a nonexistent one has no ref', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(worker, 'w')
     ref.stop()
@@ -117,7 +117,7 @@ describe('nobody there', () => {
     expect(node.audit()).toMatchObject({ refused: 1, deadLetters: { 'actor-unknown': 1 } })
   })
 
-  test('an ask that waits while its actor is stopped is still answered; one after that is refused', async () => {
+  test('a stop answers queued asks and rejects later ones', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(worker)
     const before = ref.ask('double', 1)
@@ -126,7 +126,7 @@ describe('nobody there', () => {
     expect([await before, await after]).toEqual([2, 'actor-stopped'])
   })
 
-  test('an ask that waits while its actor is killed hears so; the running one has an unknown outcome', async () => {
+  test('a kill rejects queued asks; the running one has an unknown outcome', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(worker, { restart: 'temporary' })
     makeGate(1)
@@ -138,7 +138,7 @@ describe('nobody there', () => {
     expect(await waiting).toBe('actor-killed')
   })
 
-  test('an ask that waits while its actor is restarted is answered by the next life', async () => {
+  test('a queued ask is answered after a restart', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(worker)
     const crashed = codeOf(ref.ask('crash'))
@@ -146,7 +146,7 @@ describe('nobody there', () => {
     expect([await crashed, await waiting]).toEqual(['handler-failed', 6])
   })
 
-  test('an ask of a failed actor that is given up hears so', async () => {
+  test('rejects an ask when the actor fails permanently', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(worker, { restart: 'temporary' })
     const crashed = codeOf(ref.ask('crash'))
@@ -154,7 +154,7 @@ describe('nobody there', () => {
     expect([await crashed, await waiting]).toEqual(['handler-failed', 'actor-failed'])
   })
 
-  test('an ask that its actor has put aside hears of the end of that actor', async () => {
+  test('rejects a stashed ask when the actor terminates', async () => {
     await using node = await startTestNode()
     const shy = defineActor('shy', { on: { ask: (self) => self.stash() } })
     const ref = await node.spawn(shy)
@@ -166,7 +166,7 @@ describe('nobody there', () => {
   })
 })
 
-describe('deadlines', () => {
+describe('timeouts', () => {
   test('an ask expires at its deadline and not before, with an unknown outcome', async () => {
     await using node = await startTestNode()
     makeGate(1)
@@ -184,7 +184,7 @@ describe('deadlines', () => {
     })
   })
 
-  test('without a deadline of its own an ask waits 5,000 ms', async () => {
+  test('the default timeout is 5,000 ms', async () => {
     await using node = await startTestNode()
     makeGate(1)
     const ask = codeOf((await node.spawn(worker)).ask('wait', 1))
@@ -237,7 +237,7 @@ describe('deadlines', () => {
   }
 })
 
-test('an exit of the asked actor and the end of the ask agree on the cause', async () => {
+test("the ask's fault matches the actor's exit cause", async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(worker, { restart: 'temporary' })
   const exits: Exit[] = []

@@ -1,4 +1,4 @@
-// Tests of asynchronous handlers: one message at a time, in order, each to its end, while others go on.
+// Async handlers run one at a time per actor without blocking other actors.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -32,7 +32,7 @@ function noting(gates: PromiseWithResolvers<void>[]) {
   })
 }
 
-test('a message waits until the one before has ended, whatever kind either is', async () => {
+test('sync and async handlers both wait for the previous one', async () => {
   await using node = await startTestNode()
   const gates = makeGates(3)
   const ref = await node.spawn(noting(gates))
@@ -47,7 +47,7 @@ test('a message waits until the one before has ended, whatever kind either is', 
   expect(await ref.ask('notes')).toEqual(['+0', '-0', '+1', '-1', '+2', '-2'])
 })
 
-test('other actors go on while one waits', async () => {
+test('other actors run while one awaits', async () => {
   await using node = await startTestNode()
   const gates = makeGates(1)
   const definition = noting(gates)
@@ -81,7 +81,7 @@ test('a thousand asynchronous messages keep their order', async () => {
   expect(notes).toEqual(Array.from({ length: 1_000 }, (_, i) => [`+${i}`, `-${i}`]).flat())
 })
 
-test('a down is not heard in the middle of a handler, but before the next message', async () => {
+test('a down is processed between the current and the next message', async () => {
   await using node = await startTestNode()
   const gates = makeGates(1)
   const watching = defineActor('watching', {
@@ -108,7 +108,7 @@ test('a down is not heard in the middle of a handler, but before the next messag
   expect(await notes).toEqual(['worked', 'victim killed'])
 })
 
-test('an asynchronous down hook holds the mail back until it has ended', async () => {
+test('an async down hook blocks messages until it completes', async () => {
   await using node = await startTestNode()
   const gates = makeGates(1)
   const slow = defineActor('slow', {
@@ -132,7 +132,7 @@ test('an asynchronous down hook holds the mail back until it has ended', async (
   expect(await notes).toEqual(['heard'])
 })
 
-test('a handler that never ends is cut off when its actor must stop, and its message is a dead letter', async () => {
+test('a stop abandons a hung handler and records a dead letter', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(noting(makeGates(1)), 'n')
   const probe = node.probe()
@@ -148,7 +148,7 @@ test('a handler that never ends is cut off when its actor must stop, and its mes
   expect(node.audit().deadLetters).toEqual({ 'handler-abandoned': 1 })
 })
 
-test('what an abandoned handler brings back is not taken, and its self is of no use to it', async () => {
+test("an abandoned handler's result is ignored and its self expires", async () => {
   await using node = await startTestNode()
   const gate = Promise.withResolvers<void>()
   const after: string[] = []
@@ -178,7 +178,7 @@ test('what an abandoned handler brings back is not taken, and its self is of no 
   expect(node.audit()).toMatchObject({ handled: 1, dead: 1, inHand: 0 })
 })
 
-test('what a handler sends after an await comes from its actor', async () => {
+test('sends after an await are attributed to the handling actor', async () => {
   await using node = await startTestNode()
   const probe = node.probe()
   const sender = defineActor('sender', {
@@ -202,7 +202,7 @@ test('what a handler sends after an await comes from its actor', async () => {
   expect(from).toEqual({ a: ['before', 'after', 'later'], b: ['before', 'after', 'later'] })
 })
 
-test('what a handler sends after an await is never ascribed to the actor that sent it its message', async () => {
+test('sends after an await are not attributed to the original sender', async () => {
   await using node = await startTestNode()
   const probe = node.probe()
   const relay = defineActor('relay', {
@@ -220,7 +220,7 @@ test('what a handler sends after an await is never ascribed to the actor that se
   expect((await probe.expectMessage('passed')).from).not.toBe('first')
 })
 
-test('what the world outside sends while a handler waits comes from nobody', async () => {
+test('external sends during an await have no sender', async () => {
   await using node = await startTestNode()
   const probe = node.probe()
   const gates = makeGates(1)

@@ -1,4 +1,4 @@
-// Tests of behaviours: which table answers, from which message on, and until when.
+// Switching handler tables with become.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -35,14 +35,14 @@ const door = defineActor('door', {
   },
 })
 
-test('the next message meets the new table, the one in hand the old', async () => {
+test('become takes effect from the next message', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(door)
   const asks = [ref.ask('which'), ref.ask('open'), ref.ask('which'), ref.ask('close'), ref.ask('which')]
   expect(await Promise.all(asks)).toEqual(['on', 'opened', 'opened', 'on', 'on'])
 })
 
-test('a message of another table is unknown while that is not in force', async () => {
+test('messages of an inactive behaviour are unknown', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(door)
   await expect(ref.ask('close')).rejects.toMatchObject({ code: 'message-unknown' })
@@ -53,14 +53,14 @@ test('a message of another table is unknown while that is not in force', async (
   expect(await ref.ask('close')).toBe('on')
 })
 
-test('an asynchronous handler that becomes another is ended in its own time', async () => {
+test('an async handler completes after calling become', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(door)
   const asks = [ref.ask('openSlowly'), ref.ask('close')]
   expect(await Promise.all(asks)).toEqual(['opened', 'on'])
 })
 
-test('there is no becoming what the definition does not have', async () => {
+test('rejects an unknown behaviour', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(door, 'd')
   await expect(ref.ask('vanish')).rejects.toMatchObject({
@@ -71,7 +71,7 @@ test('there is no becoming what the definition does not have', async () => {
   expect(await ref.ask('which')).toBe('on')
 })
 
-test('each life begins with the first table', async () => {
+test('each incarnation starts in the default behaviour', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(door)
   ref.tell('open')
@@ -79,7 +79,7 @@ test('each life begins with the first table', async () => {
   expect(await ref.ask('which')).toBe('on')
 })
 
-test('actors of one definition change their tables each for itself', async () => {
+test('behaviour is per actor, not per definition', async () => {
   await using node = await startTestNode()
   const [a, b] = await Promise.all([node.spawn(door), node.spawn(door)])
   a.tell('open')
@@ -87,7 +87,7 @@ test('actors of one definition change their tables each for itself', async () =>
   expect([await a.ask('which'), await b.ask('which'), await a.ask('close')]).toEqual(['opened', 'on', 'on'])
 })
 
-test('a message put aside meets the table that is in force when it comes back', async () => {
+test('an unstashed message uses the current behaviour', async () => {
   await using node = await startTestNode()
   const lazy = defineActor('lazy', {
     on: {

@@ -1,4 +1,4 @@
-// Tests of the CPU meter: time goes to whom it belongs, idle time to nobody, and a slow one in a crowd is found.
+// CPU time attribution, idle time and slow actor detection.
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -33,7 +33,7 @@ class Work implements Runnable {
   }
 }
 
-/** A thread whose time passes only as work costs it. */
+/** A simulated thread whose clock advances only with work. */
 class Bench implements Clock {
   nowMs = 0
   readonly #soons: (() => void)[] = []
@@ -105,7 +105,7 @@ describe('a span', () => {
     expect(work.cpuMs).toBeLessThanOrEqual(work.spentMs)
   })
 
-  test('of cheap messages is charged in the end as they were handled, also in a ring that goes in step', () => {
+  test('of cheap messages is attributed proportionally, even in a periodic ring', () => {
     for (const count of [2, 4, 7, 32, 64]) {
       const bench = new Bench()
       const ring = Array.from({ length: count }, () => new Work(0.001))
@@ -121,7 +121,7 @@ describe('a span', () => {
     }
   })
 
-  test('in which the thread was idle is charged to nobody', () => {
+  test('of idle time is not charged', () => {
     const bench = new Bench()
     const works = [new Work(0.01), new Work(0.4), new Work(20)] as const
     for (let i = 0; i < 4_000; i++) {
@@ -134,7 +134,7 @@ describe('a span', () => {
     expectAbout(works[2], 0.1)
   })
 
-  test('of one pump among cheap ones counts for those that were not looked at', () => {
+  test('of a sampled pump is weighted for the unsampled ones', () => {
     const bench = new Bench()
     const works = [new Work(0.0005), new Work(0.0015)] as const
     for (let i = 0; i < 200_000; i++) {
@@ -146,7 +146,7 @@ describe('a span', () => {
   })
 })
 
-test('a slow one in a fast crowd is charged, the crowd is not', () => {
+test('charges one slow actor among many fast ones', () => {
   const bench = new Bench()
   const hog = new Work((message) => (message % 3 === 0 ? 50 : 0.001))
   const crowd = Array.from({ length: 100 }, () => new Work(0.001))
@@ -159,7 +159,7 @@ test('a slow one in a fast crowd is charged, the crowd is not', () => {
   for (const work of crowd) expect(work.cpuMs).toBeLessThan(20)
 })
 
-test('more time than a small integer holds is carried on', () => {
+test('carries time that overflows a small integer', () => {
   const bench = new Bench()
   const work = new Work(400_000)
   bench.send(work, 10)
@@ -169,7 +169,7 @@ test('more time than a small integer holds is carried on', () => {
   expect(work.cpu).toBeLessThan(2 ** 31)
 })
 
-test('after a burst of slow strangers nobody is timed turn by turn for ever', () => {
+test('per-turn timing stops after a burst of slow actors', () => {
   const bench = new Bench()
   const strangers = Array.from({ length: 3_000 }, () => new Work((message) => (message === 0 ? 1 : 0)))
   for (const work of strangers) bench.send(work)
@@ -182,7 +182,7 @@ test('after a burst of slow strangers nobody is timed turn by turn for ever', ()
   expect(strangers.filter(({ cpu }) => (cpu & 1) === 1)).toEqual([])
 })
 
-test('a look at a node sorts by the part of the thread that an actor took', async () => {
+test('node inspection sorts actors by CPU share', async () => {
   await using node = await startTestNode()
   const quiet = defineActor('quiet', { on: { work: () => undefined } })
   for (const name of ['a', 'b', 'c']) await node.spawn(quiet, name)

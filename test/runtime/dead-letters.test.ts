@@ -1,4 +1,4 @@
-// Tests of dead letters: each is counted with its reason, the newest are kept, and any of those can be sent again.
+// Dead letter counting, retention and replay.
 import { describe, expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -41,7 +41,7 @@ describe('the collection', () => {
     expect(letters.counts()).toEqual({ 'mailbox-full': deadLettersKeptMax + 500 })
   })
 
-  test('keeps poison through a flood of others, and not without bound', () => {
+  test('retains poison messages in a separate bounded buffer', () => {
     const letters = new DeadLetters(() => 0)
     for (let i = 0; i < quarantineKeptMax + 5; i++)
       letters.add('message-poisoned', letter(`p${i}`), undefined)
@@ -51,7 +51,7 @@ describe('the collection', () => {
     expect([poison[0]?.envelope.name, letters.list()[0]?.envelope.name]).toEqual(['p5', 'p5'])
   })
 
-  test('gives a letter out once', () => {
+  test('take returns a dead letter only once', () => {
     const letters = new DeadLetters(() => 0)
     letters.add('mailbox-full', letter('a'), undefined)
     letters.add('message-poisoned', letter('b'), undefined)
@@ -83,7 +83,7 @@ const moody = defineActor('moody', {
 })
 
 describe('reasons', () => {
-  test('each way not to be handled has its own', async () => {
+  test('each kind of delivery failure has its own reason', async () => {
     await using node = await startTestNode()
     const ref: Ref = await node.spawn(moody, { name: 'm', restart: 'temporary' })
     for (const name of ['nonsense', 'refuse', 'hang', 'take', 'take']) ref.tell(name, 1)
@@ -101,7 +101,7 @@ describe('reasons', () => {
     expect(node.audit()).toMatchObject({ accepted: 5, handled: 0, dead: 5, refused: 1, isBalanced: true })
   })
 
-  test('the mail behind a failure for good says that the actor failed', async () => {
+  test('messages queued at a permanent failure get actor-failed', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(moody, { restart: 'temporary' })
     ref.tell('crash')
@@ -110,7 +110,7 @@ describe('reasons', () => {
     expect(node.audit().deadLetters).toEqual({ 'handler-failed': 1, 'actor-failed': 1 })
   })
 
-  test('a tell whose handler throws a fault carries it, with its own code', async () => {
+  test('a failed tell retains its fault and code', async () => {
     await using node = await startTestNode()
     ;(await node.spawn(moody)).tell('refuse')
     await node.settle()
@@ -118,7 +118,7 @@ describe('reasons', () => {
     expect(node.runtime.host.totals.restarts).toBe(0)
   })
 
-  test('a ref whose actor has gone keeps telling where it was', async () => {
+  test("a terminated actor's ref retains its path", async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(moody, 'deep/m')
     ref.stop()
@@ -129,7 +129,7 @@ describe('reasons', () => {
 })
 
 describe('replay', () => {
-  test('sends a letter again to who lives there now, as a new message', async () => {
+  test('sends a new message to the current actor at the path', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(moody, 'm')
     ref.stop()
@@ -144,7 +144,7 @@ describe('replay', () => {
     expect(node.audit()).toMatchObject({ handled: 2, refused: 1, deadLetters: { 'actor-stopped': 1 } })
   })
 
-  test('does not answer an ask that has had its ending', async () => {
+  test('does not settle an ask again', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(moody, { name: 'm', restart: 'temporary' })
     const hang = ref.ask('hang').catch((fault: Fault) => fault.code)

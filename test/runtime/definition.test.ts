@@ -1,4 +1,4 @@
-// Tests of definitions: what defineActor takes, what it refuses, and what it keeps.
+// Validation and defaults of defineActor.
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { compiled, mailboxMessagesDefault } from '../../runtime/definition.ts'
@@ -37,7 +37,7 @@ describe('refused', () => {
       { on, durable: 'state', durability: 'twice' },
       'durability is twice, not local',
     ],
-    'a durability of nothing': [{ on, durability: 'local' }, 'it has a durability, and neither events'],
+    'a durability of nothing': [{ on, durability: 'local' }, 'durability requires events or durable'],
     'no tries': [{ on, triesMax: 0 }, 'triesMax is 0'],
     'too many tries': [{ on, triesMax: 101 }, 'triesMax is 101, not a whole number from 1 to 100'],
   }

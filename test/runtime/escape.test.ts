@@ -1,8 +1,8 @@
-// Tests of escaping: what reaches a terminal from outside.
+// Escaping and truncation of untrusted text.
 import { describe, expect, test } from 'vitest'
 import { escapeText } from '../../runtime/escape.ts'
 
-describe('what stays as it is', () => {
+describe('unchanged text', () => {
   for (const text of [
     '',
     'bank/ada',
@@ -14,7 +14,7 @@ describe('what stays as it is', () => {
   }
 })
 
-describe('what is escaped', () => {
+describe('escaped text', () => {
   const cases: [kind: string, text: string, shown: string][] = [
     ['a line break', 'a\nb\r\n', String.raw`a\nb\r\n`],
     ['a tab', 'a\tb', String.raw`a\tb`],
@@ -32,7 +32,7 @@ describe('what is escaped', () => {
   for (const [kind, text, shown] of cases) test(kind, () => expect(escapeText(text, 100)).toBe(shown))
 })
 
-describe('what is cut', () => {
+describe('truncation', () => {
   test('text of the allowed length is whole, text of one more ends in an ellipsis', () => {
     expect(escapeText('abcde', 5)).toBe('abcde')
     expect(escapeText('abcdef', 5)).toBe('abcd…')
@@ -44,17 +44,17 @@ describe('what is cut', () => {
     expect(escapeText('\u202e'.repeat(10), 20)).toBe(String.raw`\u{202e}\u{202e}…`)
   })
 
-  test('a character of two units is never cut in two', () => {
+  test('never splits a surrogate pair', () => {
     expect(escapeText('🙂🙂🙂', 4)).toBe('🙂…')
     expect(escapeText('🙂🙂🙂', 5)).toBe('🙂🙂…')
     expect(escapeText('🙂🙂🙂', 6)).toBe('🙂🙂🙂')
   })
 
-  test('of a hundred million characters only the first are looked at', () => {
+  test('scans only a prefix of a hundred million characters', () => {
     expect(escapeText('\u0007'.repeat(100_000_000), 10)).toBe(String.raw`\u{0007}…`)
   })
 
-  test('room for one character shows no more than that something was there', () => {
+  test('a limit of one character leaves only an ellipsis', () => {
     expect(escapeText('abc', 1)).toBe('…')
     expect(escapeText('a', 1)).toBe('a')
   })

@@ -1,4 +1,4 @@
-// Tests of the event log: what it keeps, for how long, and who may follow; and what actors write into it.
+// Event retention, subscriptions and actor logging.
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -35,7 +35,7 @@ describe('the log', () => {
     expect(log.recent(0)).toEqual([])
   })
 
-  test('a follower sees each event from then on, until it leaves', () => {
+  test('a subscriber receives events until it unsubscribes', () => {
     const log = new EventLog(() => 0)
     const seen: unknown[] = []
     const follow = (event: LifecycleEvent): void => void seen.push(event.detail)
@@ -47,7 +47,7 @@ describe('the log', () => {
     expect(seen).toEqual([1, 2])
   })
 
-  test('a follower may leave while it is told', () => {
+  test('a subscriber can unsubscribe in its callback', () => {
     const log = new EventLog(() => 0)
     const seen: string[] = []
     const once = (): void => {
@@ -60,7 +60,7 @@ describe('the log', () => {
     expect(seen).toEqual(['once', 'always', 'always'])
   })
 
-  test('no more may follow than were allowed', () => {
+  test('enforces the subscriber limit', () => {
     const log = new EventLog(() => 0)
     const followers = Array.from({ length: followersMax }, () => () => undefined)
     expect(followers.every((follow) => log.follow(follow))).toBe(true)
@@ -85,7 +85,7 @@ const chatty = defineActor('chatty', {
   },
 })
 
-test('what an actor logs is an event of its node, with level, details, path and time', async () => {
+test('self.log emits an event with level, details, path and time', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(chatty, 'bank/ada')
   await node.advance(12.5)
@@ -103,7 +103,7 @@ test('what an actor logs is an event of its node, with level, details, path and 
   )
 })
 
-test('a life leaves its events in their order', async () => {
+test('emits lifecycle events in order', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(chatty, 'c')
   ref.tell('crash')

@@ -25,7 +25,7 @@ test('failed, killed and node-lost are abnormal, the others are not', () => {
   expect([STOPPED, NEVER_EXISTED, SUPERSEDED].map(isAbnormal)).toEqual([false, false, false])
 })
 
-test('exits are frozen: everybody who hears of one hears the same', () => {
+test('exits are frozen', () => {
   const exits = [
     STOPPED,
     KILLED,

@@ -1,4 +1,4 @@
-// Tests of fault details: whatever is put in, plain data comes out.
+// Sanitizing fault details.
 import { expect, test } from 'vitest'
 import { faultDetails } from '../../runtime/fault-details.ts'
 
@@ -17,7 +17,7 @@ test('plain data comes out as it went in, as a frozen copy', () => {
   expect([details, details['list'], details['deep']].every(Object.isFrozen)).toBe(true)
 })
 
-test('what is not plain data is named instead', () => {
+test('replaces other values with placeholders', () => {
   class Account {}
   const details = faultDetails({
     run: () => 1,
@@ -50,7 +50,7 @@ test('getters are not called, and no key reaches a prototype', () => {
   expect('isAdmin' in details).toBe(false)
 })
 
-test('cycles, depth, width and long texts end', () => {
+test('bounds cycles, depth, width and string length', () => {
   const cycle: Record<string, unknown> = {}
   cycle['self'] = cycle
   expect(JSON.stringify(faultDetails(cycle))).toContain('[object]')
@@ -69,7 +69,7 @@ test('text is made printable', () => {
   expect(faultDetails({ name: 'a\u202eb' })).toEqual({ name: String.raw`a\u{202e}b` })
 })
 
-test('details that are no record are kept under "value"', () => {
+test('wraps non-object details under "value"', () => {
   for (const [given, value] of [
     [[1], [1]],
     ['text', 'text'],

@@ -1,4 +1,4 @@
-// Tests of the fault: what it carries, how it crosses as a record, and what it makes of anything thrown.
+// Fault construction, serialization and wrapping.
 import { inspect } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { Fault } from '../../runtime/fault.ts'
@@ -29,11 +29,11 @@ describe('a fault', () => {
     expect([fault.outcome, fault.details, Object.hasOwn(fault, 'cause')]).toEqual(['known', undefined, false])
   })
 
-  test('made by hand knows where', () => {
+  test('has a stack when constructed directly', () => {
     expect(full.stack).toContain('fault.test.ts')
   })
 
-  test('is told apart without running any code of a value', () => {
+  test('is identified without running user code', () => {
     const proxy = new Proxy(full, {
       getPrototypeOf: () => expect.fail('asked'),
       get: () => expect.fail('asked'),
@@ -58,7 +58,7 @@ describe('the record', () => {
     })
   })
 
-  test('leaves out what there is not', () => {
+  test('omits absent fields', () => {
     const record = new Fault('a-b', 'm', { hint: 'h' }).toJSON()
     expect(Object.keys(record)).toEqual(['code', 'message', 'hint'])
   })
@@ -74,7 +74,7 @@ describe('the record', () => {
     })
   })
 
-  test('tells a cause of undefined from none', () => {
+  test('distinguishes an undefined cause from no cause', () => {
     const fault = new Fault('a-b', 'm', { hint: 'h', cause: undefined })
     expect(fault.toJSON().cause).toEqual({ name: 'undefined', message: '' })
   })
@@ -98,11 +98,11 @@ describe('wrap', () => {
     expect([fault.code, fault.cause]).toEqual(['handler-failed', error])
   })
 
-  test('leaves a fault the one it is', () => {
+  test('returns a fault unchanged', () => {
     expect(Fault.wrap(full, 'handler-failed', 'Cannot')).toBe(full)
   })
 
-  test('takes values that are no errors', () => {
+  test('accepts non-Error values', () => {
     const messages = ['oops', null, undefined, 42, { a: 1 }].map(
       (value) => Fault.wrap(value, 'a-b', 'Cannot').message,
     )
@@ -125,7 +125,7 @@ describe('wrap', () => {
     expect(message.length).toBeLessThan(1_100)
   })
 
-  test('puts the place of the failure where it is, in the stack of the cause', () => {
+  test("keeps the failure location in the cause's stack", () => {
     const fault = Fault.wrap(new Error('here'), 'a-b', 'Cannot')
     expect(fault.stack).not.toContain('fault.test.ts')
     expect((fault.cause as Error).stack).toContain('fault.test.ts')

@@ -1,4 +1,4 @@
-// Tests of hostile handlers: whatever they throw or return, the ask ends, the books balance and the actor goes on.
+// Whatever a handler throws or returns, the ask settles, counters reconcile and the actor survives.
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -7,7 +7,7 @@ import type { Fault, Ref } from 'troupe'
 const trap = (): never => {
   throw new Error('trapped')
 }
-/** Throws whatever one does with it. */
+/** Throws on every operation. */
 const mine: object = new Proxy({}, new Proxy({}, { get: () => trap }))
 const never = (): void => undefined
 
@@ -135,7 +135,7 @@ function text(value: unknown): string {
 
 describe.each(thrown.map(([name, , said], index) => ({ name, said, index })))('$name', ({ said, index }) => {
   for (const way of ['throwNow', 'throwLater', 'reject'] as const) {
-    test(`as what ${way} comes to is a bug that the asker hears of and the actor survives`, async () => {
+    test(`from ${way} is reported to the caller, and the actor survives`, async () => {
       await using node = await startTestNode()
       const ref = await node.spawn(hostile)
       const asked = ref.ask(way, index)
@@ -152,7 +152,7 @@ describe.each(thenables.map(([name, , ends], index) => ({ name, ends, index })))
   '$name',
   ({ ends, index }) => {
     for (const way of ['giveBack', 'giveBackLater'] as const) {
-      test(`from ${way} ends the ask once, and the actor goes on`, async () => {
+      test(`from ${way} settles the ask once, and the actor continues`, async () => {
         await using node = await startTestNode({ strict: false })
         const ref = await node.spawn(hostile, { restart: 'permanent' })
         const asked = endOf(ref.ask(way, index))
@@ -169,7 +169,7 @@ describe.each(thenables.map(([name, , ends], index) => ({ name, ends, index })))
   },
 )
 
-test('a strict node refuses a reply that could not travel, and names the place', async () => {
+test('strict mode rejects an unserializable reply and names the property', async () => {
   await using node = await startTestNode()
   const careless = defineActor('careless', { on: { give: () => ({ list: [1, { run: never }] }) } })
   const ref: Ref = await node.spawn(careless, 'c')

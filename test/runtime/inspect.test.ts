@@ -1,4 +1,4 @@
-// Tests of the inspection: each status is told for what it is, and looking changes nothing.
+// Actor status reporting.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -51,7 +51,7 @@ test('an actor is starting, running, busy, suspended, stopping, and failed while
   expect(describeCell(cell).status).toMatch(/failed|ended/)
 })
 
-test('a failed actor tells when it starts again', async () => {
+test("reports a failed actor's remaining backoff", async () => {
   await using node = await startTestNode()
   const quick = defineActor('quick', {
     child: { backoff: { minMs: 1_000, maxMs: 1_000, factor: 1, jitter: 0, resetAfterMs: 0 } },

@@ -9,7 +9,7 @@ test('a condition that holds passes and narrows the type', () => {
 })
 
 for (const condition of [false, 0, '', null, undefined, Number.NaN]) {
-  test(`${JSON.stringify(condition)} ends the running code with a Bug that says why`, () => {
+  test(`${JSON.stringify(condition)} throws a Bug with the message`, () => {
     const check = (): void => invariant(condition, 'the sums reconcile')
     expect(check).toThrow(Bug)
     expect(check).toThrow('the sums reconcile')

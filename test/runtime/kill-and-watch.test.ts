@@ -12,7 +12,7 @@ function startTestNode(): { node: Node; clock: ManualClock } {
   return { node: new Node({ name: 'test' }, { clock, random: seededRandom(1) }), clock }
 }
 
-test('a handler that kills its parent runs to its end with its self, and is accounted for', async () => {
+test('a handler that kills its parent completes with a valid self and is counted', async () => {
   const { node, clock } = startTestNode()
   const child = defineActor('child', {
     on: {
@@ -34,7 +34,7 @@ test('a handler that kills its parent runs to its end with its self, and is acco
   await node.stop()
 })
 
-test('a kill from another handler cuts an async handler off, after the handler that killed', async () => {
+test('a kill abandons an async handler after the calling handler returns', async () => {
   const { node, clock } = startTestNode()
   const sleeper = defineActor('sleeper', { on: { sleep: () => new Promise<void>(() => undefined) } })
   const killer = defineActor('killer', { on: { strike: (_self, victim: Ref) => victim.kill() } })
@@ -49,7 +49,7 @@ test('a kill from another handler cuts an async handler off, after the handler t
   await node.stop()
 })
 
-test('a handler that stops its node runs to its end with its self, and the books balance after it', async () => {
+test('a handler that stops its node completes with a valid self, and counters reconcile', async () => {
   const { node } = startTestNode()
   const stopper = defineActor('stopper', {
     on: {
@@ -65,7 +65,7 @@ test('a handler that stops its node runs to its end with its self, and the books
   expect(node.audit().differences).toEqual([])
 })
 
-test('who watches an actor that has stopped already hears stopped, not never-existed', async () => {
+test('watching a stopped actor reports stopped, not never-existed', async () => {
   const { node, clock } = startTestNode()
   const ref = await node.spawn(idle, 'gone')
   ref.stop()
@@ -82,7 +82,7 @@ test('who watches an actor that has stopped already hears stopped, not never-exi
   await node.stop()
 })
 
-test('no down comes after unwatch, also when a successor of the same name lives already', async () => {
+test('no down follows unwatch, even if a successor exists', async () => {
   const { node, clock } = startTestNode()
   const heard: string[] = []
   const watcher = defineActor('watcher', {
@@ -105,7 +105,7 @@ test('no down comes after unwatch, also when a successor of the same name lives 
   await node.stop()
 })
 
-test('an idle actor that is stopped from above has its shutdown time for all below it, then it is killed', async () => {
+test("an idle actor's shutdown timeout covers its subtree, then it is killed", async () => {
   const { node, clock } = startTestNode()
   const slow = defineActor('slow', { on: {}, stopping: () => new Promise<void>(() => undefined) })
   const parent = defineActor('parent', {

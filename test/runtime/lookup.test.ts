@@ -1,10 +1,10 @@
-// Lookup by path, where a name was given by the runtime.
+// Lookup of generated names.
 import { expect, test } from 'vitest'
 import { defineActor, Node } from 'troupe'
 import { seededRandom } from '../../runtime/random.ts'
 import { ManualClock } from '../../scenarios/testing/manual-clock.ts'
 
-test('an unnamed actor is found by its path, also under a root that is called like its node', async () => {
+test('finds an anonymous actor, even under a root named after its node', async () => {
   const node = new Node({ name: 'same' }, { clock: new ManualClock(), random: seededRandom(1) })
   const leaf = defineActor('leaf', { on: {} })
   const parent = defineActor('parent', { on: { branch: (self) => self.spawn(leaf).path } })

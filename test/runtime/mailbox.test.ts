@@ -1,4 +1,4 @@
-// Tests of the mailbox: order, the slot and the ring behind it, growth, and what is put back in front.
+// Mailbox order, growth, unshift and peek.
 import { describe, expect, test } from 'vitest'
 import { Envelope } from '../../runtime/envelope.ts'
 import { Mailbox } from '../../runtime/mailbox.ts'
@@ -31,14 +31,14 @@ describe('order', () => {
     })
   }
 
-  test('an emptied mailbox takes mail again, also after a burst that made it give its ring back', () => {
+  test('accepts messages after its ring was freed', () => {
     const mailbox = filled(3_000)
     drained(mailbox)
     for (let i = 0; i < 10; i++) mailbox.push(letter(i))
     expect(drained(mailbox)).toEqual(upTo(10))
   })
 
-  test('order holds while the ring turns round many times', () => {
+  test('preserves order across many wraparounds', () => {
     const mailbox = filled(3)
     const seen: number[] = []
     for (let i = 3; i < 10_000; i++) {
@@ -48,7 +48,7 @@ describe('order', () => {
     expect([...seen, ...drained(mailbox)]).toEqual(upTo(10_000))
   })
 
-  test('the ring keeps its order when it grows after it has turned round', () => {
+  test('preserves order when a wrapped ring grows', () => {
     const mailbox = filled(5)
     for (let i = 0; i < 3; i++) mailbox.shift()
     for (let i = 5; i < 40; i++) mailbox.push(letter(i))
@@ -56,9 +56,9 @@ describe('order', () => {
   })
 })
 
-describe('putting back', () => {
+describe('unshift', () => {
   for (const count of [0, 1, 2, 4, 5, 8, 9]) {
-    test(`the last put back comes first, in front of ${count} that wait`, () => {
+    test(`the last unshifted message comes first, ahead of ${count} queued`, () => {
       const mailbox = filled(count, 20)
       for (let i = 19; i >= 0; i--) mailbox.unshift(letter(i))
       expect(mailbox.count).toBe(count + 20)
@@ -66,14 +66,14 @@ describe('putting back', () => {
     })
   }
 
-  test('mail goes behind what was put back, also when only that is there', () => {
+  test('push appends after unshifted messages', () => {
     const mailbox = new Mailbox()
     mailbox.unshift(letter(0))
     mailbox.push(letter(1))
     expect(drained(mailbox)).toEqual([0, 1])
   })
 
-  test('mail goes behind the ring when the slot is free', () => {
+  test('push appends to a non-empty ring even if the slot is free', () => {
     const mailbox = filled(3)
     mailbox.shift()
     mailbox.push(letter(3))
@@ -81,8 +81,8 @@ describe('putting back', () => {
   })
 })
 
-describe('looking', () => {
-  test('a look shows the first messages in order and takes none', () => {
+describe('peek', () => {
+  test('returns the first messages without removing them', () => {
     const mailbox = filled(6)
     mailbox.shift()
     mailbox.unshift(letter(0))

@@ -1,4 +1,4 @@
-// Tests of names: what may be one, who has it, and from when on another may.
+// Actor name validation, uniqueness and reuse.
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -68,7 +68,7 @@ describe('refused, with nothing left behind', () => {
     expect(node.audit().actors).toBe(1)
   })
 
-  test('what is not a string at all', async () => {
+  test('a non-string name', async () => {
     await using node = await startTestNode()
     for (const name of [5, null, {}, ['a'], Symbol('a')]) {
       await expect(node.spawn(idle, { name: name as unknown as string })).rejects.toMatchObject({
@@ -79,12 +79,12 @@ describe('refused, with nothing left behind', () => {
 })
 
 describe('taken', () => {
-  test('a name in use is refused, and its owner lives on', async () => {
+  test('rejects a name in use without affecting its owner', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(idle, 'a')
     await expect(node.spawn(idle, 'a')).rejects.toMatchObject({
       code: 'name-taken',
-      message: 'Cannot spawn "a": an actor lives there already',
+      message: 'Cannot spawn "a": an actor already exists at that path',
     })
     expect(await ref.ask('ping')).toBe('pong')
     expect(node.audit().actors).toBe(1)

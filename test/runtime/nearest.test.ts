@@ -1,4 +1,4 @@
-// Tests of the nearest name: slips are recognised, other words are not.
+// Name suggestions for typos.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { nearest } from '../../runtime/nearest.ts'
@@ -20,7 +20,7 @@ test('letter case and punctuation do not count', () => {
   expect(nearest('auto_shutdown', known)).toBe('autoShutdown')
 })
 
-test('a missing unit and a slipped letter lead to the name that was meant', () => {
+test('corrects a missing unit or a mistyped letter', () => {
   expect(nearest('period', known)).toBe('periodMs')
   expect(nearest('stratgey', known)).toBe('strategy')
   expect(nearest('directive', known)).toBe('directives')
@@ -31,18 +31,18 @@ test('a long name may differ in up to a third of its letters', () => {
   expect(nearest('outaShotdawnen', known)).toBeUndefined()
 })
 
-test('of two names that are equally near the first known is meant', () => {
+test('breaks ties by list order', () => {
   expect(nearest('one-for', ['one-for-a', 'one-for-b'])).toBe('one-for-a')
 })
 
-test('a word that resembles none has no nearest name', () => {
+test('suggests nothing for an unrelated word', () => {
   expect(nearest('colour', known)).toBeUndefined()
   expect(nearest('', known)).toBeUndefined()
   expect(nearest('x', ['y'])).toBeUndefined()
   expect(nearest('strategy'.repeat(1_000), known)).toBeUndefined()
 })
 
-test('a known name is nearest to itself, and one letter off it is still found', () => {
+test('matches at an edit distance of zero or one', () => {
   fc.assert(
     fc.property(fc.constantFrom(...known), fc.nat(), (name, at) => {
       const cut = at % name.length

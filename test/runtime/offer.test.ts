@@ -1,4 +1,4 @@
-// Tests of the offer: it waits for room, in order, and tells its caller how that ended.
+// Offer ordering, timeouts and limits.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -74,7 +74,7 @@ test('an offer does not overtake one that waits, even when there is room', async
   expect(await ref.ask('seen')).toEqual(Array.from({ length: 100 }, (_, value) => value))
 })
 
-test('an offer from the handler that makes room stands behind those that wait for it', async () => {
+test("an offer from the receiver's own handler queues behind pending offers", async () => {
   await using node = await startTestNode()
   const pushy = defineActor('pushy', {
     state: () => ({ seen: [] as number[] }),
@@ -117,7 +117,7 @@ test('an offer in an empty mailbox is as quick as a tell', async () => {
   expect(node.audit().accepted).toBe(1)
 })
 
-test('offers that wait for an actor hear of its end, with how', async () => {
+test("rejects pending offers with the actor's exit cause", async () => {
   for (const [end, code] of [
     ['kill', 'actor-killed'],
     ['stop', 'actor-stopped'],
@@ -136,7 +136,7 @@ test('offers that wait for an actor hear of its end, with how', async () => {
   }
 })
 
-test('offers wait on through a restart', async () => {
+test('pending offers survive a restart', async () => {
   await using node = await startTestNode()
   const fragile = defineActor('fragile', {
     mailbox: { messagesMax: 1 },
@@ -153,7 +153,7 @@ test('offers wait on through a restart', async () => {
   expect(node.audit()).toMatchObject({ handled: 3, dead: 1 })
 })
 
-test('an offer to nobody, or to one that stops, fails at once', async () => {
+test('an offer to an unknown or stopping actor fails immediately', async () => {
   await using node = await startTestNode()
   const { definition } = gated()
   const ref = await node.spawn(definition)

@@ -60,7 +60,7 @@ describe.each(policies)('$overflow', ({ overflow, seen, outcomes, books }) => {
     expect(await ref.ask('seen')).toEqual(seen)
   })
 
-  test('of five asks with room for three, two hear at once that they were not handled', async () => {
+  test('of five asks with capacity three, two are rejected immediately', async () => {
     await using node = await startTestNode()
     const { definition, open } = gated(overflow)
     const ref = await node.spawn(definition)
@@ -74,7 +74,7 @@ describe.each(policies)('$overflow', ({ overflow, seen, outcomes, books }) => {
     expect(node.audit()).toMatchObject(books)
   })
 
-  test('there is room again for as many as were handled', async () => {
+  test('handling messages frees capacity', async () => {
     await using node = await startTestNode()
     const { definition, open } = gated(overflow)
     const ref = await node.spawn(definition)
@@ -90,14 +90,14 @@ describe.each(policies)('$overflow', ({ overflow, seen, outcomes, books }) => {
   })
 })
 
-test('the policy is reject unless said otherwise', async () => {
+test('the default policy is reject', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(gated().definition)
   for (let value = 1; value <= 5; value++) ref.tell('take', value)
   expect(node.audit().deadLetters).toEqual({ 'mailbox-full': 2 })
 })
 
-test('dead letters of an overflow keep what was sent and by whom', async () => {
+test('overflow dead letters retain the message and sender', async () => {
   await using node = await startTestNode()
   const sender = defineActor('sender', {
     on: { flood: (_self, to: typeof ref) => [1, 2, 3, 4].forEach((value) => to.tell('take', value)) },
@@ -120,7 +120,7 @@ test('a mailbox of the default size takes 100,000 and no more', async () => {
   expect(node.audit()).toMatchObject({ handled: 100_000, waiting: 0 })
 })
 
-test('messages put back do not count against the bound, and none of them is lost', async () => {
+test('requeued messages can exceed the capacity and are not lost', async () => {
   await using node = await startTestNode()
   const hoarder = defineActor('hoarder', {
     state: () => ({ seen: [] as number[], isOpen: false }),

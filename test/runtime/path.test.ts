@@ -1,4 +1,4 @@
-// Tests of the path: which names an actor may have, and how the others are refused.
+// Path validation.
 import { describe, expect, test } from 'vitest'
 import { Fault } from '../../runtime/fault.ts'
 import { checkName, checkPath, isPath, pathBytesMax, upwards } from '../../runtime/path.ts'
@@ -28,7 +28,7 @@ const names = [
 ]
 const paths = ['bank/ada', 'bank/ada/audit', '1/2/3', `${'a/'.repeat(255)}bc`]
 
-describe('names that are taken', () => {
+describe('valid names', () => {
   for (const name of names) {
     test(`"${name.slice(0, 20)}" (${name.length} characters) names a child or a root`, () => {
       expect(() => checkName(name)).not.toThrow()
@@ -45,7 +45,7 @@ describe('names that are taken', () => {
   }
 })
 
-describe('names that are refused', () => {
+describe('invalid names', () => {
   const cases: [kind: string, name: unknown, why: string][] = [
     ['empty', '', 'Cannot name an actor "": it is empty'],
     ['a dot', '.', 'character 1 is ".", a segment starts with a letter or digit'],
@@ -103,7 +103,7 @@ describe('names that are refused', () => {
   }
 })
 
-test('upwards of a path are the path itself and those above it, until one is found', () => {
+test('searches a path and then its ancestors until a match', () => {
   const seen: string[] = []
   const found = upwards('a/b/c', (path) => {
     seen.push(path)
@@ -114,7 +114,7 @@ test('upwards of a path are the path itself and those above it, until one is fou
   expect(upwards('', () => 1)).toBeUndefined()
 })
 
-test('a path with a given name in it can be looked up but not chosen', () => {
+test('a generated name can be looked up but not chosen', () => {
   expect(isPath('amsterdam/counter$7')).toBe(true)
   expect(isPath('$')).toBe(false)
   expect(refused(checkPath, 'amsterdam/counter$7').message).toContain('character 18 is "$"')

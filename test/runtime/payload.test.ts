@@ -1,4 +1,4 @@
-// Tests of the payload: what strict mode refuses, where it says the flaw is, and what it freezes.
+// Payload validation and freezing.
 import { inspect } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { Fault } from '../../runtime/fault.ts'
@@ -32,7 +32,7 @@ function trapped(trap: keyof ProxyHandler<object>): object {
   return new Proxy({ a: 1 }, handler)
 }
 
-describe('what survives the codec', () => {
+describe('serializable values', () => {
   const shared = { a: 1 }
   const values: unknown[] = [
     undefined,
@@ -80,7 +80,7 @@ describe('what survives the codec', () => {
   }
 })
 
-describe('what does not, and where', () => {
+describe('unserializable values and their paths', () => {
   class List extends Array<number> {}
   class Index extends Map<string, number> {}
   class Bytes extends Uint8Array {}
@@ -159,11 +159,11 @@ describe('what does not, and where', () => {
   ]
   for (const [value, flaw] of cases) test(flaw.slice(0, 90), () => expect(flawOf(value)).toBe(flaw))
 
-  test('of two flaws the first on the way is named', () => {
+  test('reports the first of two problems', () => {
     expect(flawOf({ a: [1, { b: () => 1 }], c: Symbol('x') })).toBe('$.a[1].b is a function')
   })
 
-  test('a class that hides or forges its name gets none that could harm', () => {
+  test('handles hidden or forged class names safely', () => {
     class Sneaky {}
     Object.defineProperty(Sneaky, 'name', { value: `\u001b[2J${'x'.repeat(1_000)}` })
     expect(flawOf(new Sneaky())).toMatch(/^\$ is an instance of \\u\{001b\}\[2Jx{40,60}…$/)
@@ -183,7 +183,7 @@ describe('hostile payloads', () => {
     'preventExtensions',
   ] as const
   for (const trap of traps) {
-    test(`a proxy whose ${trap} throws is a flaw, never an exception`, () => {
+    test(`reports a proxy whose ${trap} throws, without throwing`, () => {
       const value = { list: [trapped(trap)] }
       expect(payloadFlaw(value, () => false)).toEqual({ path: '$.list[0]', what: 'a proxy' })
       expect(payloadFlaw(value, isRef)?.path).toBe('$.list[0]')
@@ -191,7 +191,7 @@ describe('hostile payloads', () => {
     })
   }
 
-  test('a revoked proxy and a proxy of a function are flaws', () => {
+  test('rejects revoked proxies and function proxies', () => {
     const { proxy, revoke } = Proxy.revocable([], {})
     revoke()
     expect(payloadFlaw(proxy, () => false)?.what).toBe('a proxy')
@@ -199,19 +199,19 @@ describe('hostile payloads', () => {
     expect(payloadFlaw(new (class extends Account {})(), () => false)?.what).toMatch(/^an/)
   })
 
-  test('a prototype that is a hostile proxy is not asked', () => {
+  test('does not run the traps of a proxy prototype', () => {
     expect(payloadFlaw(Object.create(trapped('getOwnPropertyDescriptor')), () => false)?.what).toMatch(
       'prototype of its own',
     )
   })
 
-  test('a predicate that throws is a flaw', () => {
+  test('reports a throwing predicate as a problem', () => {
     const value = { a: {} }
     const throwing = (one: unknown): boolean => {
       if (one !== value) throw new Error('bug')
       return false
     }
-    expect(payloadFlaw(value, throwing)).toEqual({ path: '$.a', what: 'unreadable: looking at it threw' })
+    expect(payloadFlaw(value, throwing)).toEqual({ path: '$.a', what: 'unreadable: inspecting it threw' })
     expect(() => freezeDeep(value, throwing)).not.toThrow()
   })
 
@@ -242,7 +242,7 @@ describe('hostile payloads', () => {
 })
 
 describe('freezeDeep', () => {
-  test('plain objects and lists are frozen to the bottom, also inside maps and sets', () => {
+  test('recursively freezes objects and arrays, also inside maps and sets', () => {
     const inMap = { a: 1 }
     const asKey = { k: 1 }
     const inSet = [1]
@@ -272,13 +272,13 @@ describe('freezeDeep', () => {
     expect(left.map((one) => Object.isFrozen(one))).toEqual(left.map(() => false))
   })
 
-  test('what is frozen on the outside only is frozen inside too', () => {
+  test('descends into shallowly frozen objects', () => {
     const inner = { a: 1 }
     freezeDeep(Object.freeze([inner]), isRef)
     expect(Object.isFrozen(inner)).toBe(true)
   })
 
-  test('cycles, shared parts by the billion, and a depth of a million end', () => {
+  test('terminates on cycles, billions of shared references and a depth of a million', () => {
     const cycle: unknown[] = []
     cycle.push(cycle, { cycle })
     const bomb = Array.from({ length: 40 }).reduce((inner: unknown) => [inner, inner], [])
@@ -300,7 +300,7 @@ describe('freezeDeep', () => {
     ).not.toThrow()
   })
 
-  test('what is not an object passes', () => {
+  test('returns primitives unchanged', () => {
     for (const value of [1, 'a', null, undefined, 7n]) expect(freezeDeep(value, isRef)).toBe(value)
   })
 })

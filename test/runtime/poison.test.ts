@@ -1,10 +1,10 @@
-// Tests of poison: a message that fails is tried as often as the definition says, then kept apart; never more.
+// Retry limits and quarantine of poison messages.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import type { Fault } from 'troupe'
 
-/** Fails at odd numbers; `tries` outlives its lives. */
+/** Fails on odd numbers; `tries` survives restarts. */
 function picky(triesMax: number | undefined) {
   const tries: Record<string, number> = {}
   const definition = defineActor('picky', {
@@ -28,7 +28,7 @@ function picky(triesMax: number | undefined) {
   return { definition, tries }
 }
 
-test('a failing message is tried once unless the definition says more', async () => {
+test('a failing message is attempted once by default', async () => {
   await using node = await startTestNode()
   const { definition, tries } = picky(undefined)
   const ref = await node.spawn(definition)
@@ -39,7 +39,7 @@ test('a failing message is tried once unless the definition says more', async ()
 })
 
 for (const way of ['take', 'takeSlowly'] as const) {
-  test(`with triesMax 3, ${way} fails three lives and is quarantined; its order and the mail behind it stay`, async () => {
+  test(`with triesMax 3, ${way} fails three times and is quarantined, preserving later messages and order`, async () => {
     await using node = await startTestNode()
     const { definition, tries } = picky(3)
     const ref = await node.spawn(definition)
@@ -56,7 +56,7 @@ for (const way of ['take', 'takeSlowly'] as const) {
   })
 }
 
-test('quarantine keeps the message with its payload and its last fault, and gives it out again', async () => {
+test('quarantine retains the payload and last fault for replay', async () => {
   await using node = await startTestNode()
   const { definition, tries } = picky(2)
   const ref = await node.spawn(definition, 'p')
@@ -71,7 +71,7 @@ test('quarantine keeps the message with its payload and its last fault, and give
   expect(tries).toEqual({ 1: 4 })
 })
 
-test('the asker of a poisoned message hears once, when it is given up', async () => {
+test('a poison ask is rejected once, on quarantine', async () => {
   await using node = await startTestNode()
   const { definition, tries } = picky(3)
   const ref = await node.spawn(definition)
@@ -80,7 +80,7 @@ test('the asker of a poisoned message hears once, when it is given up', async ()
   expect([tries, node.runtime.host.asks.late]).toEqual([{ 1: 3, 2: 1 }, 0])
 })
 
-test('two poisons one after the other are each counted for themselves', async () => {
+test('counts attempts separately for consecutive poison messages', async () => {
   await using node = await startTestNode()
   const { definition, tries } = picky(2)
   const ref = await node.spawn(definition, { backoff: { minMs: 1, maxMs: 1, jitter: 0 } })
@@ -90,7 +90,7 @@ test('two poisons one after the other are each counted for themselves', async ()
   expect(node.audit().deadLetters).toEqual({ 'message-poisoned': 2 })
 })
 
-test('an actor that is given up before the last try leaves the message as any other mail', async () => {
+test('a permanent failure before the last attempt yields an ordinary dead letter', async () => {
   await using node = await startTestNode()
   const { definition, tries } = picky(100)
   const ref = await node.spawn(definition)

@@ -1,4 +1,4 @@
-// Tests of seeded chance: the numbers follow from the seed, for ever and on every machine.
+// Seeded random streams are stable across versions and machines.
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../runtime/random.ts'
 import { randomContract } from '../contracts/random.ts'
@@ -11,7 +11,7 @@ function words(random: Random, count: number): number[] {
 }
 
 describe('the stream of a seed', () => {
-  test('is what it was when this test was written', () => {
+  test('matches the recorded values', () => {
     expect(words(seededRandom('troupe'), 4)).toEqual([280_879_063, 3_533_998_048, 907_788_204, 2_907_427_392])
     expect(words(seededRandom(0), 4)).toEqual([2_136_329_861, 3_581_373_672, 2_291_893_285, 3_097_080_038])
     expect(words(seededRandom('troupe').fork('network'), 4)).toEqual([
@@ -38,7 +38,7 @@ describe('the stream of a seed', () => {
 })
 
 describe('a fork', () => {
-  test('does not move its source, and no draw from the source moves it', () => {
+  test('is independent of draws from its parent, and vice versa', () => {
     const plain = seededRandom('seed')
     const forked = seededRandom('seed')
     const early = words(forked.fork('disk'), 5)
@@ -46,14 +46,14 @@ describe('a fork', () => {
     expect(words(forked.fork('disk'), 5)).toEqual(early)
   })
 
-  test('of the same label is the same, of another label another', () => {
+  test('is determined by its label', () => {
     const random = seededRandom('seed')
     expect(words(random.fork('a'), 5)).toEqual(words(random.fork('a'), 5))
     const streams = ['', 'a', 'b', 'ab', 'ba'].map((label) => words(random.fork(label), 5).join())
     expect(new Set([...streams, words(random, 5).join()]).size).toBe(6)
   })
 
-  test('of a fork depends on the whole way, not on its labels put together', () => {
+  test('of a fork differs from a fork of the concatenated labels', () => {
     const random = seededRandom('seed')
     const ways = [
       random.fork('a').fork('b'),

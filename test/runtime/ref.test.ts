@@ -1,4 +1,4 @@
-// Tests of refs: what they are equal to, how they print, where they travel, and whom they find.
+// Ref equality, formatting, passing and resolution.
 import { inspect } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
@@ -43,7 +43,7 @@ describe('printing', () => {
     expect(inspect(ref)).toContain('bank/ada')
   })
 
-  test('an actor without a name prints with its definition, its number and the node of its birth', async () => {
+  test('an anonymous actor prints with its definition, number and original node', async () => {
     await using node = await startTestNode({ name: 'amsterdam' })
     const parent = defineActor('parent', {
       on: { grow: (self) => self.spawn(post).path, named: (self) => self.spawn(post, 'kid').path },
@@ -58,7 +58,7 @@ describe('printing', () => {
   })
 })
 
-describe('travelling', () => {
+describe('passing refs', () => {
   test('refs travel in payloads and replies, alone, in lists and in maps, and still reach their actors', async () => {
     await using node = await startTestNode()
     const [a, b, c] = await Promise.all(['a', 'b', 'c'].map((name) => node.spawn(post, name)))
@@ -70,7 +70,7 @@ describe('travelling', () => {
   })
 })
 
-describe('finding', () => {
+describe('resolution', () => {
   test('a ref outlives a restart of its actor', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(post, 'a')
@@ -100,7 +100,7 @@ describe('finding', () => {
     await expect(ref.ask('path')).rejects.toMatchObject({ code: 'actor-unknown' })
   })
 
-  test('nobody is found where nobody lives, nor any more after an end', async () => {
+  test('finds nothing for an unknown or terminated actor', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(post, 'a')
     expect([node.find('b'), node.find('a/b'), node.find(''), node.find('a/'), node.find('../a')]).toEqual([
@@ -115,7 +115,7 @@ describe('finding', () => {
     expect(node.find('a')).toBeUndefined()
   })
 
-  test('to stop or kill nobody does nothing', async () => {
+  test('stop and kill ignore a missing actor', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(post, 'a')
     ref.stop()

@@ -1,4 +1,4 @@
-// The guarded scheduler: nobody has a turn once the guard has said no, whatever waits, until it is thawed.
+// The scheduler guard freezes all turns until thaw.
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../scenarios/testing/manual-clock.ts'
 import { notQueued, Scheduler } from '../../runtime/scheduler.ts'
@@ -25,7 +25,7 @@ class Bench {
   }
 }
 
-test('a turn that is due after the moment waits for the thaw', async () => {
+test('a turn due after the guard expires waits for thaw', async () => {
   const bench = new Bench()
   bench.untilMs = 100
   await bench.clock.advance(100)
@@ -40,7 +40,7 @@ test('a turn that is due after the moment waits for the thaw', async () => {
   expect([bench.turns, bench.scheduler.isFrozen]).toEqual([[100, 100], false])
 })
 
-test('a thaw while the guard says no freezes again', async () => {
+test('thaw freezes again while the guard returns false', async () => {
   const bench = new Bench()
   bench.untilMs = 0
   bench.ready()
@@ -50,7 +50,7 @@ test('a thaw while the guard says no freezes again', async () => {
   expect([bench.turns, bench.scheduler.isFrozen]).toEqual([[], true])
 })
 
-test('a thaw of one that was never frozen changes nothing', async () => {
+test('thaw has no effect unless frozen', async () => {
   const bench = new Bench()
   bench.scheduler.thaw()
   bench.ready()

@@ -1,4 +1,4 @@
-// Tests of the scheduler: fair turns, a bounded pump, a way out to the event loop, and an order that a seed decides.
+// Scheduler fairness, yielding and seeded ordering.
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../runtime/random.ts'
 import { notQueued, pumpMsMax, Scheduler, turnMessagesMax } from '../../runtime/scheduler.ts'
@@ -6,7 +6,7 @@ import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { Random } from '../../runtime/random.ts'
 import type { Runnable } from '../../runtime/scheduler.ts'
 
-/** Work that stands in the queue, with so many messages to handle. */
+/** A runnable with a number of pending messages. */
 class Work implements Runnable {
   runNext: Runnable | undefined = undefined
   readyMs = notQueued
@@ -20,7 +20,7 @@ class Work implements Runnable {
   }
 }
 
-/** A clock whose time passes only as work costs it, and whose queues are emptied by hand. */
+/** A clock that advances only with work and whose queues are drained manually. */
 class CostClock implements Clock {
   nowMs = 1_000
   looks = 0
@@ -70,7 +70,7 @@ class Bench {
     )
   }
 
-  /** Runs what was asked for until nothing is left. */
+  /** Drains all queued callbacks. */
   run(): void {
     for (let next = this.#next(); next !== undefined; next = this.#next()) next()
   }
@@ -86,7 +86,7 @@ class Bench {
 }
 
 describe('fairness', () => {
-  test('a flood at one waits for the others after each of its turns', () => {
+  test('a flooded actor yields to the others after each turn', () => {
     const bench = new Bench()
     bench.scheduler.ready(new Work('F', 1_000))
     for (const name of ['a', 'b']) bench.scheduler.ready(new Work(name, 1))
@@ -96,7 +96,7 @@ describe('fairness', () => {
     expect(bench.turns.reduce((sum, { handled }) => sum + handled, 0)).toBe(1_002)
   })
 
-  test('who becomes ready during a turn stands before the one that has it', () => {
+  test('a runnable woken during a turn runs before the current one runs again', () => {
     const bench = new Bench()
     const late = new Work('l', 1)
     bench.onTurn = (work) => {
@@ -107,7 +107,7 @@ describe('fairness', () => {
     expect(bench.names.slice(0, 3)).toBe('FlF')
   })
 
-  test('who stands in the queue does not stand there twice', () => {
+  test('a runnable is never queued twice', () => {
     const bench = new Bench()
     const work = new Work('a', 1)
     for (let i = 0; i < 3; i++) bench.scheduler.ready(work)
@@ -116,7 +116,7 @@ describe('fairness', () => {
     expect(work.readyMs).toBe(notQueued)
   })
 
-  test('equals have the same share at any moment', () => {
+  test('equal loads get equal shares', () => {
     const bench = new Bench()
     const works = [...'abc'].map((name) => new Work(name, 500))
     for (const work of works) bench.scheduler.ready(work)
@@ -139,9 +139,9 @@ describe('the event loop', () => {
     expect([bench.names, bench.clock.soons.length, bench.clock.laters.length]).toEqual(['a', 0, 0])
   })
 
-  // Cheap, middling and dear messages, in milliseconds each.
+  // Message costs in milliseconds.
   for (const costMs of [0.001, 0.01, 0.1, 1, 20]) {
-    test(`with messages of ${costMs} ms the pump gives way in time`, () => {
+    test(`yields in time with messages of ${costMs} ms`, () => {
       const bench = new Bench()
       bench.costMs = costMs
       bench.scheduler.ready(new Work('F', 3_000))
@@ -158,7 +158,7 @@ describe('the event loop', () => {
     })
   }
 
-  test('the first dear message is noticed before a second turn is over', () => {
+  test('detects a slow message within two turns', () => {
     const bench = new Bench()
     bench.costMs = 5
     bench.scheduler.ready(new Work('F', 1_000))
@@ -167,7 +167,7 @@ describe('the event loop', () => {
     expect(bench.clock.laters).toHaveLength(1)
   })
 
-  test('cheap messages cost a look at the clock for 32 of them', () => {
+  test('reads the clock once per 32 cheap messages', () => {
     const bench = new Bench()
     bench.costMs = 0.0001
     const before = bench.clock.looks
@@ -176,7 +176,7 @@ describe('the event loop', () => {
     expect(bench.clock.looks - before).toBeLessThanOrEqual(3_200 / 29)
   })
 
-  test('each pump that comes from the event loop tells the time before its first turn', () => {
+  test('calls resumes before the first turn after a yield', () => {
     const bench = new Bench()
     bench.costMs = 0.1
     const told: { readonly nowMs: number; readonly turns: number }[] = []
@@ -189,7 +189,7 @@ describe('the event loop', () => {
     expect(told).toEqual([{ nowMs, turns }])
   })
 
-  test('the pump goes on though who hears the time throws', () => {
+  test('continues if resumes throws', () => {
     const bench = new Bench()
     bench.costMs = 1
     bench.onResume = () => {
@@ -203,7 +203,7 @@ describe('the event loop', () => {
     expect(bench.turns.reduce((sum, { handled }) => sum + handled, 0)).toBe(10)
   })
 
-  test('a chain of pumps, each with one message, gives way as a long one does', () => {
+  test('a chain of single-message pumps also yields', () => {
     const bench = new Bench()
     bench.costMs = 0.02
     const work = new Work('c', 1)
@@ -224,7 +224,7 @@ describe('the event loop', () => {
     expect(yields).toBeGreaterThan(1_000 / 32)
   })
 
-  test('turns that handle nothing do not keep the clock unread', () => {
+  test('empty turns still trigger clock checks', () => {
     const bench = new Bench()
     const idle = Array.from({ length: 100 }, (_, i) => new Work(String(i), 0))
     bench.onTurn = () => {
@@ -251,7 +251,7 @@ describe('a seed', () => {
     expect(new Set([1, 2, 3, 4, 5].map((seed) => shuffled(seed).names)).size).toBe(5)
   })
 
-  test('leaves nobody out and gives nobody too much', () => {
+  test('neither starves nor favours a runnable', () => {
     for (let seed = 0; seed < 50; seed++) {
       const handled = new Map<string, number>()
       for (const turn of shuffled(seed).turns)
@@ -261,8 +261,8 @@ describe('a seed', () => {
   })
 })
 
-describe('records', () => {
-  test('a record between pumps has the exact time, records within one share a look', () => {
+describe('diagnostics', () => {
+  test('timestamps are exact between pumps and cached within one', () => {
     const bench = new Bench()
     bench.clock.nowMs = 2_000.7
     expect(bench.scheduler.recordMs).toBe(2_000)
@@ -278,7 +278,7 @@ describe('records', () => {
     expect([...seen, bench.scheduler.recordMs]).toEqual([5_000, 5_000, 9_000])
   })
 
-  test('waits are counted by their length', () => {
+  test('records queue waits in a histogram', () => {
     const bench = new Bench()
     bench.costMs = 3
     for (const name of 'ab') bench.scheduler.ready(new Work(name, 40))

@@ -1,4 +1,4 @@
-// Tests of self: what an actor learns and does through it, and that it is good for one life only.
+// The self API and its expiry.
 import { describe, expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -28,7 +28,7 @@ test('an actor knows its path, its behaviour, its ref and its children in the or
   expect(await ref.ask('look')).toEqual(['f', 'on', 'f', 'f/c,f/a,f/b'])
 })
 
-test('state may be changed in place or put anew, and is each actor’s own', async () => {
+test('state is per actor and can be mutated or replaced', async () => {
   await using node = await startTestNode()
   const [a, b] = await Promise.all([node.spawn(family, 'a', 5), node.spawn(family, 'b')])
   a.tell('change', 2)
@@ -36,7 +36,7 @@ test('state may be changed in place or put anew, and is each actor’s own', asy
   expect([await a.ask('value'), await b.ask('value')]).toEqual([7, 9])
 })
 
-test('time and chance are the node’s', async () => {
+test('time and randomness come from the node', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(family)
   const first = (await ref.ask('now')) as number
@@ -46,7 +46,7 @@ test('time and chance are the node’s', async () => {
   expect(one).not.toBe(two)
 })
 
-test('an actor ends its own children only', async () => {
+test('an actor can stop only its own children', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(family, 'f')
   const [child, stranger] = [(await ref.ask('grow', 'c')) as Ref, await node.spawn(idle, 's')]
@@ -60,7 +60,7 @@ test('an actor ends its own children only', async () => {
   expect(await stranger.ask('ping')).toBe('pong')
 })
 
-test('to watch what is no ref is refused', async () => {
+test('watch rejects a value that is not a ref', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(family)
   for (const thing of [undefined, null, 'f', { path: 'f' }]) {
@@ -68,7 +68,7 @@ test('to watch what is no ref is refused', async () => {
   }
 })
 
-describe('after the end of its life', () => {
+describe('after an incarnation ends', () => {
   const kept: Self<{ n: number }>[] = []
   const leaky = defineActor('leaky', {
     state: () => ({ n: 0 }),
@@ -104,7 +104,7 @@ describe('after the end of its life', () => {
   }
 
   for (const end of ['restart', 'stop'] as const) {
-    test(`by ${end}, nothing of it can be used, and the next life does not notice`, async () => {
+    test(`by ${end}, its self is unusable and cannot affect the next one`, async () => {
       kept.length = 0
       await using node = await startTestNode({ strict: false })
       const ref = await node.spawn(leaky)
@@ -140,7 +140,7 @@ test('a hook and a handler have the same self', async () => {
   expect(selves.size).toBe(1)
 })
 
-test('a fault of a user’s own keeps its code through a restart of who threw it', async () => {
+test('a user-defined fault keeps its code across a restart', async () => {
   await using node = await startTestNode()
   const touchy = defineActor('touchy', {
     on: {

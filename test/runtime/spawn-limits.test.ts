@@ -1,4 +1,4 @@
-// The limits of a spawn: how many actors may live, and how deep below each other.
+// Limits on actor count and tree depth.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -13,7 +13,7 @@ const nest = defineActor('nest', {
   on: {},
 })
 
-test('a runtime that holds as many actors as it may refuses the next one', async () => {
+test('rejects a spawn at the actor limit', async () => {
   await using node = await startTestNode()
   const { totals } = node.runtime.host
   const before = totals.actors
@@ -23,7 +23,7 @@ test('a runtime that holds as many actors as it may refuses the next one', async
   await expect(node.spawn(leaf, 'one')).resolves.toMatchObject({ path: 'one' })
 })
 
-test('a tree grows as deep as it may, and no step deeper', async () => {
+test('allows exactly the maximum tree depth', async () => {
   await using node = await startTestNode()
   await expect(node.spawn(nest, 'deepest', treeDepthMax)).rejects.toMatchObject({ code: 'name-invalid' })
   const anonymous = defineActor('anonymous', {

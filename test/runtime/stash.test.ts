@@ -1,10 +1,10 @@
-// Tests of the stash: what is put aside comes back in order, once, in front, and counts all the while.
+// Stash ordering, accounting and limits.
 import { describe, expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { stashMax } from '../../runtime/stash.ts'
 
-/** Puts numbers aside until it is opened. */
+/** Stashes numbers until opened. */
 const shelf = defineActor('shelf', {
   state: () => ({ seen: [] as (number | string)[] }),
   on: {
@@ -43,7 +43,7 @@ const shelf = defineActor('shelf', {
   },
 })
 
-test('what was put aside is handled in its order, before what came after it', async () => {
+test('handles unstashed messages in order, before newer ones', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(shelf)
   for (const value of [1, 2, 3]) ref.tell('take', value)
@@ -53,7 +53,7 @@ test('what was put aside is handled in its order, before what came after it', as
   expect(await ref.ask('seen')).toEqual([1, 2, 3, 4, 5])
 })
 
-test('what was put aside is neither handled nor answered, until it comes back', async () => {
+test('a stashed message is neither handled nor answered until unstashed', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(shelf)
   const asks = [ref.ask('take', 1), ref.ask('takeSlowly', 2)]
@@ -64,7 +64,7 @@ test('what was put aside is neither handled nor answered, until it comes back', 
   expect(node.audit()).toMatchObject({ accepted: 3, handled: 3, stashed: 0 })
 })
 
-test('an asynchronous handler may put its message aside after an await', async () => {
+test('an async handler can stash after an await', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(shelf)
   for (const value of [1, 2]) ref.tell('takeSlowly', value)
@@ -75,7 +75,7 @@ test('an asynchronous handler may put its message aside after an await', async (
   expect(await ref.ask('seen')).toEqual([1, 2])
 })
 
-test('what is put aside again keeps its order', async () => {
+test('restashing preserves order', async () => {
   await using node = await startTestNode()
   const picky = defineActor('picky', {
     state: () => ({ wants: 0, seen: [] as number[] }),
@@ -99,8 +99,8 @@ test('what is put aside again keeps its order', async () => {
   expect(node.audit()).toMatchObject({ stashed: 0, isBalanced: true })
 })
 
-describe('the end of a life', () => {
-  test('a restart puts what was aside in front of the mail', async () => {
+describe('when an incarnation ends', () => {
+  test('a restart prepends the stash to the mailbox', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(shelf)
     for (const value of [1, 2]) ref.tell('take', value)
@@ -108,13 +108,13 @@ describe('the end of a life', () => {
     ref.tell('open')
     ref.tell('take', 3)
     await node.settle()
-    // The new life puts 1 and 2 aside again and opens then.
+    // The new incarnation stashes 1 and 2 again, then opens.
     expect(await ref.ask('seen')).toEqual([1, 2, 3])
     expect(node.runtime.host.totals.restarts).toBe(1)
     expect(node.audit()).toMatchObject({ dead: 1, stashed: 0 })
   })
 
-  test('the end for good makes dead letters of what was aside', async () => {
+  test('termination turns stashed messages into dead letters', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(shelf)
     for (const value of [1, 2]) ref.tell('take', value)
@@ -125,7 +125,7 @@ describe('the end of a life', () => {
     expect(node.runtime.host.deadLetters.list().map(({ envelope }) => envelope.payload)).toEqual([1, 2])
   })
 
-  test('a handler that puts its message aside and then fails has failed with it', async () => {
+  test('a message fails if its handler throws after stashing', async () => {
     await using node = await startTestNode()
     const undecided = defineActor('undecided', {
       on: {
@@ -148,7 +148,7 @@ describe('the end of a life', () => {
     expect(node.audit().deadLetters).toEqual({ 'handler-failed': 2 })
   })
 
-  test('a fault after putting aside is an answer, and the next message is not put aside for it', async () => {
+  test('a fault after stashing is the reply and does not stash the next message', async () => {
     await using node = await startTestNode()
     const hasty = defineActor('hasty', {
       on: {
@@ -165,7 +165,7 @@ describe('the end of a life', () => {
     expect(node.audit()).toMatchObject({ handled: 2, stashed: 0 })
   })
 
-  test('a kill while a handler runs that has put its message aside keeps the message', async () => {
+  test('a kill preserves a message stashed by the running handler', async () => {
     await using node = await startTestNode()
     let tries = 0
     const stuck = defineActor('stuck', {
@@ -188,7 +188,7 @@ describe('the end of a life', () => {
 })
 
 describe('bounds', () => {
-  test('a full stash fails the handler with a fault, and holds what it has', async () => {
+  test('a full stash throws a fault and keeps its contents', async () => {
     await using node = await startTestNode({ strict: false })
     const ref = await node.spawn(shelf)
     for (let value = 0; value < stashMax; value++) ref.tell('take', value)
@@ -199,7 +199,7 @@ describe('bounds', () => {
     expect([seen.length, seen[0], seen.at(-1)]).toEqual([stashMax, 0, stashMax - 1])
   })
 
-  test('to put one message aside twice, or none, is a misuse', async () => {
+  test('rejects stashing twice or without a current message', async () => {
     await using node = await startTestNode()
     const codes: string[] = []
     const misuser = defineActor('misuser', {
@@ -222,7 +222,7 @@ describe('bounds', () => {
     expect(codes).toEqual(['stash-misused'])
   })
 
-  test('what is put back between two messages is handled without a third', async () => {
+  test('unstashing between messages schedules the actor', async () => {
     await using node = await startTestNode({ strict: false })
     const selves: { unstash(): void }[] = []
     const keeper = defineActor('keeper', {
@@ -242,7 +242,7 @@ describe('bounds', () => {
     expect(node.audit()).toMatchObject({ handled: 1, stashed: 0, waiting: 0 })
   })
 
-  test('to unstash with nothing aside does nothing', async () => {
+  test('unstashing an empty stash does nothing', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(shelf)
     ref.tell('open')

@@ -1,4 +1,4 @@
-// Tests of strict mode: what could not travel is refused where it is sent, and what travels cannot be changed on the way.
+// Strict mode rejects unserializable payloads at the sender and freezes the rest.
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -63,7 +63,7 @@ describe.each(flaws)('the payload %o', (payload, said) => {
   })
 })
 
-test('an actor that sends what could not travel fails where it sends it', async () => {
+test('an unserializable send fails the sending actor', async () => {
   await using node = await startTestNode()
   const [sender, receiver] = await Promise.all([node.spawn(keeper, 'sender'), node.spawn(keeper, 'receiver')])
   await expect(sender.ask('sendOn', { to: receiver, times: 3 })).rejects.toMatchObject({
@@ -73,7 +73,7 @@ test('an actor that sends what could not travel fails where it sends it', async 
   expect(node.runtime.host.totals.restarts).toBe(0)
 })
 
-test('a payload is frozen to the bottom, for its receiver and for its sender', async () => {
+test('deeply freezes a payload for both sender and receiver', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(keeper)
   const payload = { list: [1, 2], deep: { map: new Map([['k', { n: 1 }]]) } }
@@ -91,7 +91,7 @@ test('a payload stays as it is where strict is off', async () => {
   expect(payload.list).toEqual([1, 9])
 })
 
-test('refs, faults, maps, sets, dates and bytes travel', async () => {
+test('accepts refs, faults, maps, sets, dates and bytes', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(keeper)
   const payload = {
@@ -106,7 +106,7 @@ test('refs, faults, maps, sets, dates and bytes travel', async () => {
   expect(await ref.ask('kept')).toBe(payload)
 })
 
-test('a refused message costs its sender no order: those around it arrive', async () => {
+test('a rejected message does not affect the order of the others', async () => {
   await using node = await startTestNode()
   const probe = node.probe()
   probe.ref.tell('first')

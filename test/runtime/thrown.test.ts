@@ -1,4 +1,4 @@
-// Tests of thrown values: whatever comes out of somebody's code gets a name.
+// Descriptions of arbitrary thrown values.
 import { describe, expect, test } from 'vitest'
 import { describeThrown, thrownMessageMax, thrownNameMax } from '../../runtime/thrown.ts'
 
@@ -13,7 +13,7 @@ function hostile(trap: string): object {
   )
 }
 
-describe('what a thrown value is called', () => {
+describe('descriptions', () => {
   class OrderError extends Error {
     override readonly name = 'OrderError'
   }
@@ -52,7 +52,7 @@ describe('what a thrown value is called', () => {
   }
 })
 
-describe('what cannot be read', () => {
+describe('unreadable values', () => {
   const getter = {
     get message(): string {
       throw new Error('getter')
@@ -65,18 +65,18 @@ describe('what cannot be read', () => {
     ['a proxy that throws when read', hostile('get')],
     ['a revoked proxy', revoked.proxy],
   ] as const) {
-    test(`${kind} is named so`, () => {
+    test(`reports ${kind} as unreadable`, () => {
       expect(describeThrown(value)).toEqual({ name: 'object', message: 'it cannot be read' })
     })
   }
 
-  test('a toString that throws is never asked', () => {
+  test('never calls toString', () => {
     const value = { toString: () => expect.fail('asked'), [Symbol.toPrimitive]: () => expect.fail('asked') }
     expect(describeThrown(value)).toEqual({ name: 'object', message: '' })
   })
 })
 
-test('names and messages are cut', () => {
+test('truncates names and messages', () => {
   const { name, message } = describeThrown({ name: 'N'.repeat(1e6), message: 'm'.repeat(1e6) })
   expect([name.length, message.length]).toEqual([thrownNameMax, thrownMessageMax])
   expect(describeThrown('s'.repeat(1e7)).message).toMatch(/^s+…$/)

@@ -1,4 +1,4 @@
-// Tests of what timers may be asked for: times, messages, payloads and numbers.
+// Timer validation and limits.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -29,7 +29,7 @@ for (const [what, order] of [
   })
 }
 
-test('a message of no behaviour is refused, one of another behaviour is not', async () => {
+test('rejects an unknown message but accepts one of another behaviour', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(clockmaker)
   await expect(ref.ask('after', { ms: 1, name: 'rnig' })).rejects.toMatchObject({
@@ -39,7 +39,7 @@ test('a message of no behaviour is refused, one of another behaviour is not', as
   expect(await ref.ask('after', { ms: 1, name: 'snore' })).toBeUndefined()
 })
 
-test('in strict mode a payload that could not move is refused', async () => {
+test('strict mode rejects an unserializable payload', async () => {
   await using node = await startTestNode()
   const careless = defineActor('careless', {
     on: { start: (self) => self.every(10, 'start', { run: () => 1 }) },
@@ -50,7 +50,7 @@ test('in strict mode a payload that could not move is refused', async () => {
   })
 })
 
-test('300,000 timers ring, each once and in time; one actor may have 100,000', async () => {
+test('300,000 timers each fire once and on time, with up to 100,000 per actor', async () => {
   await using node = await startTestNode({ strict: false })
   const many = defineActor('many', {
     state: () => ({ rung: 0, early: 0 }),

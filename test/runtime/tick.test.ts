@@ -1,4 +1,4 @@
-// Tests of an actor's timers: once and again, by key, replaced, cancelled, skipped, and gone with the life that started them.
+// One-shot and periodic actor timers, their keys and cancellation.
 import { describe, expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -67,7 +67,7 @@ describe('after', () => {
     expect(await ref.ask('seen')).toEqual(['before', 'ring'])
   })
 
-  test('timers of one actor ring in the order of their times, then of their start', async () => {
+  test('timers fire by due time, then by start order', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(clockmaker)
     for (const [ms, key] of [
@@ -114,7 +114,7 @@ describe('every', () => {
     expect(node.runtime.host.totals.timerBeatsSkipped).toBe(0)
   })
 
-  test('skips and counts beats while the last one is unhandled, then goes on with the next', async () => {
+  test('skips and counts firings while the previous one is unhandled', async () => {
     await using node = await startTestNode()
     const { promise, resolve } = Promise.withResolvers<void>()
     gates.push(promise)
@@ -129,7 +129,7 @@ describe('every', () => {
     expect(node.runtime.host.totals.timerBeatsSkipped).toBe(4)
   })
 
-  test('goes on after a beat whose handler has failed', async () => {
+  test('continues after a handler failure', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(clockmaker)
     ref.tell('every', { ms: 10, name: 'fail' })
@@ -138,7 +138,7 @@ describe('every', () => {
   })
 })
 
-test('a fault that a timer’s handler throws is a dead letter, for nobody waits for it', async () => {
+test("a fault in a timer's handler produces a dead letter", async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(clockmaker)
   ref.tell('after', { ms: 1, name: 'fail' })
@@ -149,7 +149,7 @@ test('a fault that a timer’s handler throws is a dead letter, for nobody waits
 })
 
 describe('keys', () => {
-  test('a timer is cancelled by its key, which is its message unless said otherwise', async () => {
+  test('cancels by key, which defaults to the message name', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(clockmaker)
     ref.tell('after', { ms: 10 })
@@ -163,7 +163,7 @@ describe('keys', () => {
     expect(node.runtime.host.timers.count).toBe(0)
   })
 
-  test('there is nothing to cancel twice, after the ring, or under another key', async () => {
+  test('cancel finds no cancelled, fired or unknown timer', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(clockmaker)
     ref.tell('after', { ms: 10 })
@@ -193,7 +193,7 @@ describe('keys', () => {
     expect(node.audit().deadLetters).toEqual({ 'message-unwanted': 2 })
   })
 
-  test('a timer started under a key in use takes its place, also when the old message waits', async () => {
+  test('reusing a key replaces the timer, even if its message is queued', async () => {
     await using node = await startTestNode()
     const { promise, resolve } = Promise.withResolvers<void>()
     gates.push(promise)
@@ -212,7 +212,7 @@ describe('keys', () => {
   })
 })
 
-describe('the end of a life', () => {
+describe('when an incarnation ends', () => {
   test('a restart cancels all timers, also the messages that wait', async () => {
     await using node = await startTestNode()
     const { promise } = Promise.withResolvers<void>()
@@ -231,7 +231,7 @@ describe('the end of a life', () => {
     expect(node.audit().deadLetters).toEqual({ 'handler-abandoned': 1, 'message-unwanted': 1 })
   })
 
-  test('an actor that is stopping hears no more beats, and they are no dead letters', async () => {
+  test("a stopping actor's timers neither fire nor produce dead letters", async () => {
     await using node = await startTestNode()
     const { promise, resolve } = Promise.withResolvers<void>()
     gates.push(promise)

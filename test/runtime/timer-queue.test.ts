@@ -41,7 +41,7 @@ describe('order', () => {
     expect(rung).toEqual(names.map((name) => `${name}@10`))
   })
 
-  test('a timer that was taken out and added again goes behind its equals', async () => {
+  test('a re-added timer fires after others with the same due time', async () => {
     const { clock, timers, rung, timer } = setUp()
     const again = timer('again')
     timers.add(timer('first'), 10)
@@ -150,7 +150,7 @@ describe('the alarm', () => {
 })
 
 describe('running what is due', () => {
-  test('it rings those that are due by the given time, and leaves the others to their alarm', async () => {
+  test('fires timers due by the given time and leaves the rest to the alarm', async () => {
     const { clock, timers, rung, timer } = setUp()
     for (const ms of [3, 1, 2]) timers.add(timer(`t${ms}`), ms)
     timers.runDue(2)
@@ -159,7 +159,7 @@ describe('running what is due', () => {
     expect(rung.slice(2)).toEqual(['t3@3'])
   })
 
-  test('a timer added by one that rings so is not forgotten', async () => {
+  test('schedules a timer added by a firing timer', async () => {
     const { clock, timers, rung, timer } = setUp()
     timers.add(new Timer(() => timers.add(timer('next'), 7)), 5)
     timers.runDue(5)
@@ -167,7 +167,7 @@ describe('running what is due', () => {
     expect(rung).toEqual(['next@7'])
   })
 
-  test('a flood is cut as an alarm would cut it, and the alarm brings the rest', async () => {
+  test('respects the batch limit and leaves the rest to the alarm', async () => {
     const { clock, timers, rung, timer } = setUp()
     for (let i = 0; i < timerBatchMax + 10; i++) timers.add(timer('t'), 1)
     timers.runDue(1)
@@ -178,7 +178,7 @@ describe('running what is due', () => {
 })
 
 describe('batches', () => {
-  test('after 512 due timers others get their share, then it goes on in order', async () => {
+  test('yields after 512 timers, then continues in order', async () => {
     const { clock, timers, rung, timer } = setUp()
     const count = timerBatchMax * 2 + 1
     timers.add(new Timer(() => clock.later(() => rung.push('io'))), 10)
@@ -190,7 +190,7 @@ describe('batches', () => {
     )
   })
 
-  test('a timer that adds itself for now again and again keeps nobody from the event loop', async () => {
+  test('a timer that keeps re-adding itself does not starve the event loop', async () => {
     const { clock, timers, rung } = setUp()
     let beats = 0
     const timer = new Timer(() => {
@@ -218,8 +218,8 @@ describe('batches', () => {
   })
 })
 
-describe('mistakes', () => {
-  test('a timer that throws against its word takes no other with it', async () => {
+describe('misuse', () => {
+  test('a throwing timer does not affect the others', async () => {
     const { clock, timers, rung, timer } = setUp()
     timers.add(timer('before'), 10)
     timers.add(
@@ -248,7 +248,7 @@ describe('mistakes', () => {
 })
 
 describe('close', () => {
-  test('it forgets all timers and the alarm, and what is added afterwards never comes due', async () => {
+  test('cancels all timers and the alarm, and ignores later additions', async () => {
     const { clock, timers, rung, timer } = setUp()
     const one = timer('one')
     timers.add(one, 10)
@@ -267,7 +267,7 @@ describe('close', () => {
     expect([rung, clock.pendingAlarms]).toEqual([[], 0])
   })
 
-  test('closed between two batches it does not go on', async () => {
+  test('closing between batches cancels the next batch', async () => {
     const { clock, timers, rung, timer } = setUp()
     timers.add(new Timer(() => clock.later(() => timers.close())), 10)
     for (let i = 0; i <= timerBatchMax; i++) timers.add(timer('t'), 10)

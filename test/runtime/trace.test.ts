@@ -1,4 +1,4 @@
-// Tests of traces: what passes through one actor, step by step, and never more than was asked for.
+// Message traces and their limits.
 import { describe, expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -48,7 +48,7 @@ const shown = (steps: TraceStep[]): string[] =>
     [kind, from === '' ? '-' : from, isAsk ? `${message}?` : message, outcome].join(' ').trim(),
   )
 
-test('each message is seen twice, with its sender and what became of it', async () => {
+test("records each message's send and outcome", async () => {
   await using node = await startTestNode()
   const ref: Ref = await node.spawn(worker, 'w')
   const other = await node.spawn(worker, 'o')
@@ -87,7 +87,7 @@ test('each message is seen twice, with its sender and what became of it', async 
   expect(steps.at(-1)).toMatchObject({ atMs: 7, to: 'w' })
 })
 
-test('what another actor gets is not seen', async () => {
+test("ignores other actors' messages", async () => {
   await using node = await startTestNode()
   const [, other] = await Promise.all([node.spawn(worker, 'w'), node.spawn(worker, 'o')])
   const { steps } = trace(node, 'w', many)
@@ -96,7 +96,7 @@ test('what another actor gets is not seen', async () => {
 })
 
 describe('bounds', () => {
-  test('a trace ends after its last step, and says so once', async () => {
+  test('ends once at the step limit', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(worker, 'w')
     const { steps, ends } = trace(node, 'w', { stepsMax: 3, forMs: 1_000 })
@@ -106,7 +106,7 @@ describe('bounds', () => {
     expect(node.runtime.host.timers.count).toBe(0)
   })
 
-  test('a trace ends with its time, and says so once', async () => {
+  test('ends once at the time limit', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(worker, 'w')
     const { steps, ends } = trace(node, 'w', { stepsMax: 100, forMs: 50 })
@@ -127,7 +127,7 @@ describe('bounds', () => {
     expect([steps, ends, node.runtime.host.timers.count]).toEqual([[], [0], 0])
   })
 
-  test('one of two traces of an actor goes on when the other ends', async () => {
+  test('two traces of one actor end independently', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(worker, 'w')
     const [short, long] = [trace(node, 'w', { stepsMax: 1, forMs: 100 }), trace(node, 'w', many)]
@@ -135,7 +135,7 @@ describe('bounds', () => {
     expect([short.steps.length, long.steps.length]).toEqual([1, 6])
   })
 
-  test('a trace goes on over a restart', async () => {
+  test('a trace survives a restart', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(worker, 'w')
     const { steps } = trace(node, 'w', many)

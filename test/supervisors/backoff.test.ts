@@ -24,7 +24,7 @@ describe('backoffDelay', () => {
     expect(delays).toEqual([100, 200, 400, 800, 1_600, 3_200, 6_400, 12_800, 25_600, 30_000, 30_000])
   })
 
-  test('it lies between 0 and maxMs for every policy, attempt and chance', () => {
+  test('stays between 0 and maxMs for every policy, attempt and random value', () => {
     fc.assert(
       fc.property(policies, attempts, chances, (policy, attempt, chance) => {
         const delayMs = backoffDelay(policy, attempt, chance)
@@ -33,7 +33,7 @@ describe('backoffDelay', () => {
     )
   })
 
-  test('it never shrinks from one attempt to the next while chance stays the same', () => {
+  test('never decreases across attempts for the same random value', () => {
     fc.assert(
       fc.property(policies, attempts, chances, (policy, attempt, chance) => {
         expect(backoffDelay(policy, attempt + 1, chance)).toBeGreaterThanOrEqual(
@@ -43,7 +43,7 @@ describe('backoffDelay', () => {
     )
   })
 
-  test('chance moves it by no more than jitter of its middle, up or down', () => {
+  test('varies by at most the jitter fraction', () => {
     fc.assert(
       fc.property(policies, attempts, chances, (policy, attempt, chance) => {
         const middleMs = backoffDelay(policy, attempt, 0.5)
@@ -53,7 +53,7 @@ describe('backoffDelay', () => {
     )
   })
 
-  test('at the ceiling chance still spreads it, from 20 s to 30 s by default', () => {
+  test('still applies jitter at the cap, from 20 s to 30 s by default', () => {
     expect(backoffDelay(backoffDefaults, 10_000, 0)).toBeCloseTo(20_000)
     expect(backoffDelay(backoffDefaults, 10_000, 0.5)).toBeCloseTo(25_000)
     expect(backoffDelay(backoffDefaults, 10_000, 1 - Number.EPSILON)).toBeCloseTo(30_000)
@@ -70,7 +70,7 @@ describe('backoffDelay', () => {
 })
 
 describe('nextAttempt', () => {
-  test('it is one more than the last until the child has lived for resetAfterMs, then 1', () => {
+  test('increments until uptime reaches resetAfterMs, then resets to 1', () => {
     fc.assert(
       fc.property(policies, attempts, fc.nat(), (policy, attempt, upMs) => {
         expect(nextAttempt(policy, attempt, upMs)).toBe(upMs < policy.resetAfterMs ? attempt + 1 : 1)
@@ -78,7 +78,7 @@ describe('nextAttempt', () => {
     )
   })
 
-  test('it is 1 after none, however short the life was', () => {
+  test('starts at 1 regardless of uptime', () => {
     expect(nextAttempt(backoffDefaults, 0, 0)).toBe(1)
   })
 
@@ -89,7 +89,7 @@ describe('nextAttempt', () => {
 })
 
 describe('backoff', () => {
-  test('nothing gives the shared defaults', () => {
+  test('returns the shared defaults without options', () => {
     expect(backoff()).toBe(backoffDefaults)
     expect(backoff({})).toBe(backoffDefaults)
   })

@@ -1,4 +1,4 @@
-// Tests of the restart budget: its definition, and the ring that must answer the same.
+// The restart budget's reference function and its equivalent ring buffer.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { budgetDefaults, spend } from '../../supervisors/budget.ts'
@@ -15,7 +15,7 @@ const risingTimes: fc.Arbitrary<number[]> = fc
   .array(fc.integer({ min: 0, max: 12 }), { maxLength: 80 })
   .map((steps) => steps.map((_, index) => steps.slice(0, index + 1).reduce((sum, step) => sum + step, 0)))
 
-/** Spends one restart at each of the times and tells each answer. */
+/** Records a restart at each time and returns the results. */
 function spendAll(times: readonly number[], budget: BudgetLimits): { kept: number[]; exhausted: boolean }[] {
   let kept: number[] = []
   return times.map((nowMs) => {
@@ -64,7 +64,7 @@ describe('spend', () => {
     )
   })
 
-  test('the list it was given is left as it was, whatever its length', () => {
+  test('does not mutate its input', () => {
     fc.assert(
       fc.property(anyTimes, limits, fc.integer({ min: 0, max: 200 }), (times, budget, nowMs) => {
         const given = Object.freeze([...times])
@@ -76,7 +76,7 @@ describe('spend', () => {
 })
 
 describe('RestartWindow', () => {
-  test('it answers each restart as spend does, and remembers the same', () => {
+  test('matches the results and history of spend', () => {
     fc.assert(
       fc.property(anyTimes, limits, (times, budget) => {
         const window = new RestartWindow(budget)
@@ -88,7 +88,7 @@ describe('RestartWindow', () => {
     )
   })
 
-  test('a window made from what another remembered answers as the other would have', () => {
+  test('a restored window behaves like the original', () => {
     fc.assert(
       fc.property(anyTimes, anyTimes, limits, (before, after, budget) => {
         const first = new RestartWindow(budget)
@@ -99,7 +99,7 @@ describe('RestartWindow', () => {
     )
   })
 
-  test('a cleared window answers as a new one', () => {
+  test('a cleared window behaves like a new one', () => {
     fc.assert(
       fc.property(anyTimes, anyTimes, limits, (before, after, budget) => {
         const window = new RestartWindow(budget)

@@ -1,4 +1,4 @@
-// Tests of the directives: which rule a thrown value meets.
+// Directive rule matching.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Fault } from '../../runtime/fault.ts'
@@ -14,7 +14,7 @@ function trap(): never {
   throw new Error('not to be looked at')
 }
 
-/** What a handler might throw, also what refuses to be looked at, and which criteria of a rule it meets. */
+/** Thrown values, including uninspectable ones, with the criteria they match. */
 const thrown: readonly { value: unknown; code?: string; classes: readonly unknown[] }[] = [
   { value: overdrawn, code: 'account-overdrawn', classes: [Error, Fault] },
   { value: saleClosed, code: 'sale-closed', classes: [Error, Fault, SaleFault] },
@@ -69,7 +69,7 @@ describe('directiveFor', () => {
     )
   })
 
-  test('a code matches whole, never as the beginning of another', () => {
+  test('a code matches exactly, not by prefix', () => {
     expect(directiveFor([{ code: 'account', directive: 'stop' }], overdrawn)).toBe('resume')
     expect(directiveFor([{ code: 'account-overdrawn', directive: 'stop' }], overdrawn)).toBe('stop')
   })
@@ -86,7 +86,7 @@ describe('directiveFor', () => {
     }
   })
 
-  test('a class whose own test throws is no match', () => {
+  test('a class whose instance check throws does not match', () => {
     class Grumpy extends Error {
       static override [Symbol.hasInstance](): boolean {
         throw new Error('do not ask')
@@ -96,12 +96,12 @@ describe('directiveFor', () => {
   })
 })
 
-test('Error itself is taken as a class, which stands for every error', () => {
+test('the Error class matches every error', () => {
   const checked = directiveRules([{ error: Error, directive: 'stop' }])
   expect(directiveFor(checked, overdrawn)).toBe('stop')
 })
 
-test('the rules that directiveRules returns are a frozen copy that directs as the given ones', () => {
+test('directiveRules returns an equivalent frozen copy', () => {
   const given: DirectiveRule[] = [
     { code: 'account-overdrawn', directive: 'escalate' },
     { error: TypeError, directive: 'stop' },

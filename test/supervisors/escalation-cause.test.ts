@@ -1,4 +1,4 @@
-// The cause that watchers hear when a failure is passed up: the child that failed has failed, its siblings were stopped.
+// On escalation, watchers see the child as failed and its siblings as stopped.
 import { expect, test } from 'vitest'
 import { defineActor, defineSupervisor, Node } from 'troupe'
 import { seededRandom } from '../../runtime/random.ts'

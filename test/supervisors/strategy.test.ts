@@ -1,4 +1,4 @@
-// Tests of the strategies, over every family of up to four siblings.
+// Exhaustive strategy tests with up to four siblings.
 import { expect, test } from 'vitest'
 import type { Strategy } from '../../runtime/supervision.ts'
 import { restartTypes } from '../../supervisors/restart-type.ts'
@@ -37,7 +37,7 @@ function reach(strategy: Strategy, siblings: Sibling[], failed: number): number[
 // Thousands of families: comparing text is much cheaper than one `expect` each.
 const text = (list: readonly number[]): string => list.join(' ')
 
-test('every sibling in reach is either begun or dropped, in start order, and none outside', () => {
+test('restarts or drops exactly the affected siblings, in start order', () => {
   enumerate((strategy, siblings, failed) => {
     const { begin, drop } = affected(strategy, siblings, failed)
     const expected = reach(strategy, siblings, failed)
@@ -50,7 +50,7 @@ test('every sibling in reach is either begun or dropped, in start order, and non
   })
 })
 
-test('what is halted is alive, in reach, not the failed child, and goes down last started first', () => {
+test('halts only live, affected siblings, in reverse order', () => {
   enumerate((strategy, siblings, failed) => {
     const { halt } = affected(strategy, siblings, failed)
     const expected = reach(strategy, siblings, failed).filter((i) => i !== failed && siblings[i]!.alive)
@@ -58,7 +58,7 @@ test('what is halted is alive, in reach, not the failed child, and goes down las
   })
 })
 
-test('no sibling that lives and is not halted is begun a second time', () => {
+test('never starts a live sibling without halting it', () => {
   enumerate((strategy, siblings, failed) => {
     const { halt, begin } = affected(strategy, siblings, failed)
     for (const index of begin) {
@@ -68,7 +68,7 @@ test('no sibling that lives and is not halted is begun a second time', () => {
   })
 })
 
-test('the first child of a rest-for-one takes down what a one-for-all takes down', () => {
+test('rest-for-one equals one-for-all for the first child', () => {
   for (const siblings of families()) {
     expect(affected('rest-for-one', siblings, 0)).toEqual(affected('one-for-all', siblings, 0))
   }

@@ -1,4 +1,4 @@
-// Tests of the supervision spec: what it completes, and every way in which it refuses.
+// Supervision spec defaults and validation.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Fault } from '../../runtime/fault.ts'
@@ -27,7 +27,7 @@ const refusedSpec = (given: unknown): Fault => refused(() => supervisionSpec(giv
 const refusedChild = (given: unknown): Fault => refused(() => childSpec(given as never))
 
 describe('supervisionSpec', () => {
-  test('nothing, or nothing but undefined, gives the one shared frozen spec', () => {
+  test('returns the shared frozen defaults for absent or undefined options', () => {
     expect(supervisionSpec()).toBe(supervisionDefaults)
     expect(supervisionSpec({})).toBe(supervisionDefaults)
     expect(supervisionSpec({ strategy: undefined } as never)).toBe(supervisionDefaults)
@@ -45,13 +45,13 @@ describe('supervisionSpec', () => {
     })
   })
 
-  test('what is given is taken, the rest is as usual, and the result is frozen', () => {
+  test('merges options with defaults and freezes the result', () => {
     const spec = supervisionSpec({ strategy: 'rest-for-one', intensity: 0 })
     expect(spec).toEqual({ ...supervisionDefaults, strategy: 'rest-for-one', intensity: 0 })
     expect(Object.isFrozen(spec)).toBe(true)
   })
 
-  test('a completed spec is completed to itself', () => {
+  test('is idempotent', () => {
     const rules = [{ error: TypeError, directive: 'stop' as const }]
     const spec = supervisionSpec({ budget: 'each', autoShutdown: 'any-significant', directives: rules })
     expect(supervisionSpec(spec)).toEqual(spec)
@@ -59,7 +59,7 @@ describe('supervisionSpec', () => {
 })
 
 describe('childSpec', () => {
-  test('nothing gives the very defaults it was called with', () => {
+  test('returns the same defaults object without options', () => {
     expect(childSpec()).toBe(spawnedDefaults)
     expect(childSpec({})).toBe(spawnedDefaults)
     expect(childSpec(undefined, listedDefaults)).toBe(listedDefaults)
@@ -76,7 +76,7 @@ describe('childSpec', () => {
     expect(listedDefaults).toEqual({ ...spawnedDefaults, restart: 'permanent' })
   })
 
-  test('the caller overrides the definition, which overrides the usual', () => {
+  test('spawn options override the definition, which overrides the defaults', () => {
     const said = childSpec({ restart: 'temporary', shutdownMs: 100, backoff: {} })
     expect(childSpec({ shutdownMs: Infinity }, said)).toEqual({
       restart: 'temporary',
@@ -86,11 +86,11 @@ describe('childSpec', () => {
     })
   })
 
-  test('names that belong to the caller are let through beside the fields', () => {
+  test("allows the caller's extra keys", () => {
     expect(childSpec({ name: 7, shutdownMs: 0 } as never, spawnedDefaults, ['name']).shutdownMs).toBe(0)
   })
 
-  test('a part of a backoff is completed', () => {
+  test('applies defaults to a partial backoff', () => {
     expect(childSpec({ backoff: { minMs: 50, maxMs: 150 } }).backoff).toEqual({
       ...backoffDefaults,
       minMs: 50,
@@ -159,20 +159,18 @@ describe('supervision-invalid', () => {
   function check(fault: Fault, field: string, hint: RegExp): void {
     expect(fault.code).toBe('supervision-invalid')
     expect(fault.details).toMatchObject({ field })
-    expect(fault.message).toContain(`Cannot take ${field} for supervision: it is `)
+    expect(fault.message).toContain(`Cannot use supervision option ${field}: it is `)
     expect(fault.hint).toMatch(hint)
   }
 
   for (const [field, given, hint] of wrongSpecs) {
-    test(`how children are looked after cannot be ${show(given)}`, () =>
-      check(refusedSpec(given), field, hint))
+    test(`rejects the supervision spec ${show(given)}`, () => check(refusedSpec(given), field, hint))
   }
   for (const [field, given, hint] of wrongChildren) {
-    test(`how a child is looked after cannot be ${show(given)}`, () =>
-      check(refusedChild(given), field, hint))
+    test(`rejects the child spec ${show(given)}`, () => check(refusedChild(given), field, hint))
   }
 
-  test('a significant child is refused by a supervisor that never shuts down by itself, and by no other', () => {
+  test('rejects a significant child only if autoShutdown is never', () => {
     const significant = childSpec({ significant: true })
     check(
       refused(() => admitChild(supervisionDefaults, significant)),
@@ -195,10 +193,10 @@ describe('supervision-invalid', () => {
 
   test('the message names field, value and what is allowed', () => {
     expect(refusedSpec({ periodMs: -5 }).message).toBe(
-      'Cannot take periodMs for supervision: it is -5, allowed is a number from 1 to 86400000 ms',
+      'Cannot use supervision option periodMs: it is -5, expected a number from 1 to 86400000 ms',
     )
     expect(refusedSpec({ strategy: 'all-for-one' }).message).toBe(
-      "Cannot take strategy for supervision: it is 'all-for-one', allowed is 'one-for-one' | 'one-for-all' | 'rest-for-one'",
+      "Cannot use supervision option strategy: it is 'all-for-one', expected 'one-for-one' | 'one-for-all' | 'rest-for-one'",
     )
   })
 
@@ -215,7 +213,7 @@ describe('supervision-invalid', () => {
     expect(refusedSpec({ ['\u202E\n'.repeat(50_000)]: 1 }).message).toMatch(/^[^\p{C}]{1,600}$/u)
   })
 
-  test('whatever is given, the answer is a spec or this fault', () => {
+  test('any input yields a spec or this fault', () => {
     const keys = [
       'strategy',
       'intensity',

@@ -1,4 +1,4 @@
-// Compile-time tests of events and projections: the state is known to the handlers, a payload only to whom names its type. Checked by tsc, never run.
+// Compile-time tests of projections: state is inferred, and payloads need an explicit type. Checked by tsc, never run.
 import { startTestNode } from 'troupe/testing'
 import { account } from './definition.test-d.ts'
 import type { Projection, RecordedEvent } from 'troupe'

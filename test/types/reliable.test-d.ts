@@ -1,4 +1,4 @@
-// The types of reliable messages: who is sent what, with which key, and when; wrong uses do not compile. Checked by tsc, never run.
+// Compile-time tests of reliable messages, idempotency keys and durable timers. Checked by tsc, never run.
 import { defineActor } from 'troupe'
 import type { RefOf } from 'troupe'
 

@@ -76,6 +76,6 @@ await teller.expectMessage('deposit', '5')
 // @ts-expect-error there is no such message
 await teller.expectMessage('withdraw')
 
-// Typed refs may be given to whoever takes any ref.
+// Typed refs are assignable to untyped refs.
 export const taker = defineActor('taker', { on: { take: (self, ref: Ref) => self.watch(ref) } })
 ;(await node.spawn(taker)).tell('take', teller.ref)

@@ -1,4 +1,4 @@
-// An account: the durable actor that the tests of durability work with.
+// A durable account actor for persistence tests.
 import { defineActor, Fault } from '../../../index.ts'
 
 export const account = defineActor('account', {
@@ -18,7 +18,7 @@ export const account = defineActor('account', {
       void self.persist('deposited', amount)
       return 'done'
     },
-    /** With the handler over, when nobody waits for it. */
+    /** Runs unawaited, after the handler has completed. */
     depositBehind(self, amount: number) {
       void Promise.resolve().then(() => self.persist('deposited', amount))
     },

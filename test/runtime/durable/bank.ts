@@ -1,4 +1,4 @@
-// A bank: the durable actors that the tests of reliable messages work with.
+// Actors for reliable messaging tests.
 import { defineActor, Fault } from '../../../index.ts'
 import type { Ref } from '../../../index.ts'
 
@@ -24,7 +24,7 @@ export interface Teller extends Record<string, (payload: never) => unknown> {
   credit(transfer: Transfer): void
 }
 
-/** How often each transfer was tried, over all lives. */
+/** Attempts per transfer, across restarts. */
 export const tried = new Map<string, number>()
 
 function attempt(id: string): number {
@@ -54,11 +54,11 @@ export const teller = defineActor('teller', {
       )
       await self.persist('sent', { id, amount })
     },
-    /** Nothing is persisted beside the letters. */
+    /** Sends without persisting an event. */
     notify(self, { to, ids }: { readonly to: Ref<Teller>; readonly ids: readonly string[] }) {
       for (const id of ids) to.tell('credit', { id, from: self.path, amount: 0 }, { reliable: true })
     },
-    /** Each with a record of its own, both on their way at once. */
+    /** Uses two concurrent commits. */
     async transferBoth(self, { to, ids }: { readonly to: Ref<Teller>; readonly ids: readonly string[] }) {
       const kept = ids.map((id) => {
         to.tell('credit', { id, from: self.path, amount: 1 }, { reliable: true })
@@ -83,7 +83,7 @@ export const teller = defineActor('teller', {
   },
 })
 
-/** Keeps its state. */
+/** Uses durable state. */
 export const saver = defineActor('saver', {
   state: () => ({ balance: 100, log: [] as string[] }),
   durable: 'state',
@@ -102,7 +102,7 @@ export const saver = defineActor('saver', {
   },
 })
 
-/** Forgets. */
+/** Not durable. */
 export const listener = defineActor('listener', {
   state: () => ({ log: [] as string[] }),
   on: {

@@ -1,4 +1,4 @@
-// A clockwork: the durable actor that the tests of durable timers work with.
+// An actor for durable timer tests.
 import { defineActor } from '../../../index.ts'
 import type { TimerOptions } from '../../../index.ts'
 
@@ -8,7 +8,7 @@ export interface Start {
   readonly options?: TimerOptions
 }
 
-/** How often its handler is still to fail. */
+/** Remaining handler failures. */
 export const trouble = { failures: 0 }
 
 export const clockwork = defineActor('clockwork', {

@@ -1,4 +1,4 @@
-// The durable part of a life: what it keeps when lives follow each other, move, forget, and change what they have persisted.
+// The durable context under forget and conflicting writers.
 import { describe, expect, test } from 'vitest'
 import { defineActor, Fault } from '../../../index.ts'
 import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
@@ -36,7 +36,7 @@ describe('forgetting', () => {
   })
 })
 
-test('a life whose records somebody else has gone on with is over, also if its handlers hear of that', async () => {
+test('a conflicting writer ends the incarnation even if the handler catches the fault', async () => {
   const journal = new MemoryJournal(new ManualClock())
   await using node = await startTestNode({ journal })
   const ada = await node.spawn(account, 'ada', 'Ada')

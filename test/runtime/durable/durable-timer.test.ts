@@ -1,4 +1,4 @@
-// Durable timers: due by wall time, over restarts of the actor and of the node, each beat once in effect.
+// Durable timers use wall time, survive restarts, and take effect once per firing.
 import { expect, test } from 'vitest'
 import { defineActor, Fault } from '../../../index.ts'
 import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
@@ -17,7 +17,7 @@ async function started(catchUp: CatchUp, how: 'after' | 'every', ms: number): Pr
   return journal
 }
 
-/** Time passes while nobody is awake: the actor is down. */
+/** Advances time while the actor is down. */
 async function asleep(catchUp: CatchUp, how: 'after' | 'every', ms: number, sleepMs: number) {
   trouble.failures = 0
   const node = await startTestNode()
@@ -43,7 +43,7 @@ test('a one-shot is due once, and its removal is in the record of its handler', 
   expect(await node.runtime.host.durability?.journal.read('c', 1, 10)).toHaveLength(2)
 })
 
-test('a periodic one keeps to its grid', async () => {
+test('a periodic timer fires at a fixed rate', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(clockwork, 'c')
   await ref.ask('every', { ms: 1_000 })
@@ -54,7 +54,7 @@ test('a periodic one keeps to its grid', async () => {
   expect(await ref.ask('beats')).toHaveLength(4)
 })
 
-test('one that was started by a handler that fails does not run', async () => {
+test('a timer started by a failing handler does not fire', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(clockwork, 'c')
   ref.tell('startAndFail', { ms: 10 })
@@ -62,7 +62,7 @@ test('one that was started by a handler that fails does not run', async () => {
   expect(await ref.ask('beats')).toEqual([])
 })
 
-test('a cancelled one does not run, also one that was started in the same handler', async () => {
+test('a cancelled timer does not fire, even if started in the same handler', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(clockwork, 'c')
   await ref.ask('after', { ms: 10 })
@@ -73,7 +73,7 @@ test('a cancelled one does not run, also one that was started in the same handle
   expect(await ref.ask('beats')).toEqual([])
 })
 
-test('a key belongs to one timer, whichever kind it is', async () => {
+test('durable and in-memory timers share their keys', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(clockwork, 'c')
   await ref.ask('after', { ms: 10 })
@@ -93,23 +93,26 @@ test.each([
   ['skip', 'every', 0],
   ['once', 'every', 1],
   ['each', 'every', 5],
-] as const)('with %s a timer by %s makes up for %i of 5 beats', async (catchUp, how, count) => {
-  const { node, ref } = await asleep(catchUp, how, 1_000, 5_500)
-  expect(await ref.ask('beats')).toHaveLength(count)
-  await node.advance(500)
-  expect(await ref.ask('beats')).toHaveLength(count + (how === 'every' ? 1 : 0))
-  const skipped = { skip: how === 'every' ? 5 : 1, once: how === 'every' ? 4 : 0, each: 0 }[catchUp]
-  expect(node.runtime.host.totals.timerBeatsSkipped).toBe(skipped)
-  await node[Symbol.asyncDispose]()
-})
+] as const)(
+  'with catchUp %s, a timer from %s delivers %i of 5 missed firings',
+  async (catchUp, how, count) => {
+    const { node, ref } = await asleep(catchUp, how, 1_000, 5_500)
+    expect(await ref.ask('beats')).toHaveLength(count)
+    await node.advance(500)
+    expect(await ref.ask('beats')).toHaveLength(count + (how === 'every' ? 1 : 0))
+    const skipped = { skip: how === 'every' ? 5 : 1, once: how === 'every' ? 4 : 0, each: 0 }[catchUp]
+    expect(node.runtime.host.totals.timerBeatsSkipped).toBe(skipped)
+    await node[Symbol.asyncDispose]()
+  },
+)
 
-test('what skip leaves out is written: the journal does not say that the actor has to wake', async () => {
+test('commits skipped firings and clears the wake time', async () => {
   const { node } = await asleep('skip', 'after', 1_000, 5_000)
   expect(await node.runtime.host.durability?.journal.wakes(Infinity, 10)).toEqual([])
   await node[Symbol.asyncDispose]()
 })
 
-test('it runs on in the next process', async () => {
+test('survives a process restart', async () => {
   const journal = await started('once', 'every', 1_000)
   await using node = await startTestNode({ journal })
   const ref = await node.spawn(clockwork, 'c')
@@ -117,7 +120,7 @@ test('it runs on in the next process', async () => {
   expect(await ref.ask('beats')).toEqual(['x'])
 })
 
-test('the journal knows when the actor has to be awake', async () => {
+test('stores the wake time in the journal', async () => {
   await using node = await startTestNode()
   const { journal } = node.runtime.host.durability!
   const ref = await node.spawn(clockwork, 'c')
@@ -132,7 +135,7 @@ test('the journal knows when the actor has to be awake', async () => {
   expect(await wakes()).toEqual([])
 })
 
-test('the journal knows it also if the first record that says so was refused', async () => {
+test('stores the wake time even if the first write was rejected', async () => {
   const journal = new MemoryJournal(new ManualClock())
   const stubborn = defineActor('stubborn', {
     events: { tried: () => undefined },
@@ -152,7 +155,7 @@ test('the journal knows it also if the first record that says so was refused', a
   expect(await journal.wakes(Infinity, 10)).toEqual([{ id: 's', wakeMs: node.clock.wall() + 500 }])
 })
 
-test('a beat whose handler fails comes again, and is given up in the end', async () => {
+test('retries a failing firing up to the limit', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(clockwork, 'c')
   trouble.failures = 2
@@ -169,7 +172,7 @@ test('a beat whose handler fails comes again, and is given up in the end', async
   expect(await ref.ask('beats')).toHaveLength(length + 1)
 })
 
-test('a beat that cannot be written comes again', async () => {
+test('retries a firing that cannot be committed', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(clockwork, 'c')
   trouble.failures = 0
@@ -182,7 +185,7 @@ test('a beat that cannot be written comes again', async () => {
   expect(await ref.ask('beats')).toEqual(['x'])
 })
 
-test('a time, a message, a policy or a number that cannot be is refused', async () => {
+test('rejects an invalid time, message, policy or timer count', async () => {
   const plain = defineActor('plain', {
     on: { go: (self) => self.after(1, 'go', 0, { durable: true }) },
   })
@@ -205,7 +208,7 @@ test('a time, a message, a policy or a number that cannot be is refused', async 
 
 const timer = { key: 'k', name: 'n', payload: 0, dueMs: 1_000, periodMs: 10 }
 
-test('each makes up for a bounded number of beats, and the rest is counted', () => {
+test('catchUp each is bounded and counts skipped firings', () => {
   const { timer: next, skipped } = afterBeat(
     { ...timer, catchUp: 'each' },
     1_000 + 10 * (catchUpBeatsMax + 5),

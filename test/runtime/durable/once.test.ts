@@ -1,4 +1,4 @@
-// Asks with an idempotency key: handled once for a key, and answered as often as somebody asks.
+// Idempotent asks: deduplication and reply caching.
 import { expect, test } from 'vitest'
 import { defineActor, Fault } from '../../../index.ts'
 import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
@@ -64,7 +64,7 @@ test('the reply outlives the process', async () => {
   expect(await ref.ask('count')).toBe(1)
 })
 
-test('who has persisted nothing has key and reply in one record', async () => {
+test('key and reply share one record if no event is persisted', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(desk, 'd')
   await ref.ask('look', 'tea', key('1'))
@@ -72,7 +72,7 @@ test('who has persisted nothing has key and reply in one record', async () => {
   expect(await journal.read('d', 1, 10)).toHaveLength(1)
 })
 
-test('after a crash between the two records it is known that the message was handled, and no more', async () => {
+test('a crash between the two records keeps the key but loses the reply', async () => {
   const journal = new MemoryJournal(new ManualClock())
   const half = defineActor('desk', {
     state: () => ({ count: 0 }),
@@ -98,7 +98,7 @@ test('after a crash between the two records it is known that the message was han
   expect(await ref.ask('count')).toBe(1)
 })
 
-test('a fault is an answer that is kept', async () => {
+test('caches a fault like a reply', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(desk, 'd')
   for (let i = 0; i < 2; i++)
@@ -115,14 +115,14 @@ test('an error before anything was persisted leaves no trace', async () => {
   expect(await ref.ask('order', 'tea', key('1'))).toBe('tea 1')
 })
 
-test('of a reply that is too large only is kept that it was given', async () => {
+test('stores only the key for an oversized reply', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(desk, 'd')
   expect(await ref.ask('long', undefined, key('1'))).toHaveLength(replyBytesMax)
   await expect(ref.ask('long', undefined, key('1'))).rejects.toMatchObject({ code: 'reply-lost' })
 })
 
-test('the oldest key is forgotten for a new one', async () => {
+test('evicts the oldest key', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(desk, 'd')
   for (let i = 0; i <= repliesMax; i++) await ref.ask('look', 'x', key(`${i}`))
@@ -131,7 +131,7 @@ test('the oldest key is forgotten for a new one', async () => {
   expect(await ref.ask('look', 'x', key('0'))).toBe('x 1')
 })
 
-test('an actor that forgets refuses a key', async () => {
+test('a non-durable actor rejects a key', async () => {
   const plain = defineActor('plain', { on: { hi: () => 'hi' } })
   await using node = await startTestNode()
   const ref = await node.spawn(plain, 'p')
@@ -144,14 +144,14 @@ test.each(['', 'ä', 'x'.repeat(129), 1 as never])('the key %j is refused', asyn
   await expect(ref.ask('look', 'x', key(one))).rejects.toMatchObject({ code: 'key-invalid' })
 })
 
-test('a message that nobody knows is no answer to be kept', async () => {
+test('does not cache an unknown message', async () => {
   await using node = await startTestNode()
   const ref = (await node.spawn(desk, 'd')) as unknown as Ref
   await expect(ref.ask('never', undefined, key('1'))).rejects.toMatchObject({ code: 'message-unknown' })
   expect(await ref.ask('look', 'x', key('1'))).toBe('x 0')
 })
 
-test('a reply that cannot be written is given, and the actor goes on', async () => {
+test('returns a reply that cannot be stored, and keeps running', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(desk, 'd')
   const journal = node.runtime.host.durability!.journal as MemoryJournal

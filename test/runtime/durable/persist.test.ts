@@ -1,4 +1,4 @@
-// Persisting: what an actor has written is what its next life begins with, and nothing else.
+// An actor recovers exactly what it persisted.
 import { expect, test } from 'vitest'
 import { account } from './account.ts'
 import { Fault } from '../../../index.ts'
@@ -11,7 +11,7 @@ const failed = new Fault('journal-failed', 'Cannot keep it: the disk has failed'
   outcome: 'unknown',
 })
 
-test('the next life begins with what was persisted', async () => {
+test('the next incarnation recovers persisted events', async () => {
   await using node = await startTestNode()
   const ada = await node.spawn(account, 'bank/ada', 'Ada')
   expect(await ada.ask('deposit', 5)).toBe(5)
@@ -40,7 +40,7 @@ test('another process finds what was acknowledged', async () => {
   expect(await again.ask('balance')).toBe(7)
 })
 
-test('messages wait, in order, until the state is there', async () => {
+test('messages queue in order during recovery', async () => {
   const journal = new MemoryJournal(new ManualClock())
   const first = await startTestNode({ journal })
   await (await first.spawn(account, 'bank/ada', 'Ada')).ask('deposit', 7)
@@ -55,7 +55,7 @@ test('messages wait, in order, until the state is there', async () => {
   expect(await answers).toEqual([8, 9, 9])
 })
 
-test('a handler is not over before what it has not awaited is safe', async () => {
+test('a handler completes only when unawaited writes are durable', async () => {
   await using node = await startTestNode()
   const journal = node.runtime.host.durability?.journal as MemoryJournal
   const ada = await node.spawn(account, 'bank/ada', 'Ada')
@@ -70,7 +70,7 @@ test('a handler is not over before what it has not awaited is safe', async () =>
   expect(answers).toEqual(['done', 1])
 })
 
-test('what the journal refuses has not happened, and the actor goes on', async () => {
+test('a rejected write has no effect and the actor continues', async () => {
   await using node = await startTestNode()
   const journal = node.runtime.host.durability?.journal as MemoryJournal
   const ada = await node.spawn(account, 'bank/ada', 'Ada')
@@ -84,21 +84,18 @@ test('what the journal refuses has not happened, and the actor goes on', async (
   expect(node.runtime.cellAt('bank/ada')?.rareIfAny?.restarts ?? 0).toBe(0)
 })
 
-test.each([true, false])(
-  'after an unknown end of a commit the journal says what has happened: kept %s',
-  async (isKept) => {
-    await using node = await startTestNode()
-    const journal = node.runtime.host.durability?.journal as MemoryJournal
-    const ada = await node.spawn(account, 'bank/ada', 'Ada')
-    journal.failNext(failed, isKept)
-    // Caught or not: the life is over.
-    expect(await ada.ask('careful', 1).catch((fault: Fault) => fault.code)).toBe('journal-failed')
-    expect(await ada.ask('balance')).toBe(isKept ? 1 : 0)
-    expect(await ada.ask('deposit', 1)).toBe(isKept ? 2 : 1)
-  },
-)
+test.each([true, false])('recovery resolves a commit with an unknown outcome: stored %s', async (isKept) => {
+  await using node = await startTestNode()
+  const journal = node.runtime.host.durability?.journal as MemoryJournal
+  const ada = await node.spawn(account, 'bank/ada', 'Ada')
+  journal.failNext(failed, isKept)
+  // The actor restarts even if the fault is caught.
+  expect(await ada.ask('careful', 1).catch((fault: Fault) => fault.code)).toBe('journal-failed')
+  expect(await ada.ask('balance')).toBe(isKept ? 1 : 0)
+  expect(await ada.ask('deposit', 1)).toBe(isKept ? 2 : 1)
+})
 
-test('who has forgotten begins anew', async () => {
+test('recovers the initial state after forget', async () => {
   await using node = await startTestNode()
   const ada = await node.spawn(account, 'bank/ada', 'Ada')
   await ada.ask('deposit', 5)

@@ -1,4 +1,4 @@
-// Recovery: what the journal holds is applied to today's code, and what cannot be is a fault that says so.
+// Recovery hooks, schema evolution and recovery faults.
 import { expect, test } from 'vitest'
 import { defineActor } from '../../../index.ts'
 import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
@@ -26,7 +26,7 @@ interface Counting extends Record<string, (payload?: unknown) => unknown> {
   sum(): number
 }
 
-/** Writes some records with one definition, then begins with another where they are. */
+/** Writes records with one definition and recovers them with another. */
 async function upgraded(write: (journal: MemoryJournal) => Promise<void>, next: unknown) {
   const journal = new MemoryJournal(new ManualClock())
   await write(journal)
@@ -44,7 +44,7 @@ async function added(journal: MemoryJournal, definition = count1, times = 3): Pr
   for (let i = 1; i <= times; i++) await ref.ask('add', i)
 }
 
-test('the hook hears how much was recovered, before the start and before the mail', async () => {
+test('recovered receives the sequence number before started and any message', async () => {
   const heard: unknown[] = []
   const next = defineActor('count', {
     state: () => ({ sum: 0 }),
@@ -63,7 +63,7 @@ test('the hook hears how much was recovered, before the start and before the mai
   await node.stop()
 })
 
-test('what a hook persists is there before the mail', async () => {
+test('events persisted by a hook are applied before any message', async () => {
   const eager = defineActor('eager', {
     state: () => ({ sum: 0 }),
     events: {
@@ -79,7 +79,7 @@ test('what a hook persists is there before the mail', async () => {
   expect(await ref.ask('sum')).toBe(1)
 })
 
-test('an upcast makes of old events those of today, and leaves out what is gone', async () => {
+test('upcast converts old events and skips removed ones', async () => {
   const next = defineActor('count', {
     state: () => ({ sum: 0 }),
     events: {
@@ -101,7 +101,7 @@ test('an upcast makes of old events those of today, and leaves out what is gone'
   await node.stop()
 })
 
-test('an event that nobody knows is a fault that names it', async () => {
+test('an unknown event is named in the fault', async () => {
   const next = defineActor('count', { state: () => ({}), events: {}, on: {} })
   const journal = new MemoryJournal(new ManualClock())
   await added(journal)
@@ -122,7 +122,7 @@ test('an event of another version without an upcast is a fault', async () => {
   await expect(node.spawn(next, 'c')).rejects.toMatchObject({ code: 'event-unknown' })
 })
 
-test('an event that cannot be applied ends the life, and each that follows, until the budget is spent', async () => {
+test('a failing reducer restarts the actor until the budget is exhausted', async () => {
   const broken = defineActor('broken', {
     state: () => ({}),
     events: {
@@ -185,7 +185,7 @@ test('a saved state of older code goes through its upgrade, and is refused witho
   expect(await (await next.spawn(defineActor('kept', { ...rest, upgrade }), 'k')).ask('sum')).toBe(21)
 })
 
-test('a durable actor without a name of its own is refused, and so is one below such', async () => {
+test('rejects a durable actor that is anonymous or has an anonymous ancestor', async () => {
   await using node = await startTestNode()
   await expect(node.spawn(kept)).rejects.toMatchObject({ code: 'durable-unnamed' })
   const parent = defineActor('parent', { on: { go: (self) => self.spawn(kept, 'k').path } })
@@ -195,7 +195,7 @@ test('a durable actor without a name of its own is refused, and so is one below 
   expect(await named.ask('go')).toBe('p/k')
 })
 
-test('persisting what a definition cannot is refused, and nothing is written', async () => {
+test('rejects unsupported writes without storing anything', async () => {
   const plain = defineActor('plain', {
     on: {
       persist: (self) => (self.persist as (name: string) => Promise<void>)('x'),

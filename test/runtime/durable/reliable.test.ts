@@ -1,4 +1,4 @@
-// Reliable tells: what was written with its sender's commit takes effect once, in order, whatever fails on the way.
+// Committed reliable messages take effect once and in order despite failures.
 import { beforeEach, describe, expect, test } from 'vitest'
 import { defineActor, Fault } from '../../../index.ts'
 import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
@@ -20,7 +20,7 @@ const failed = new Fault('journal-failed', 'Cannot keep it: the disk has failed'
 
 const journalOf = (node: TestNode): MemoryJournal => node.runtime.host.durability?.journal as MemoryJournal
 
-/** Two tellers; what one sends is for the other. */
+/** Two tellers that send to each other. */
 async function bank(journal = new MemoryJournal(new ManualClock())) {
   const node = await startTestNode({ journal })
   const ada = await node.spawn(teller, 'bank/ada')
@@ -30,7 +30,7 @@ async function bank(journal = new MemoryJournal(new ManualClock())) {
   return { node, journal, ada, bob, owes }
 }
 
-/** For a while nobody lives there. */
+/** The receiver is temporarily absent. */
 async function gone(node: TestNode, ref: { stop(): void }): Promise<void> {
   ref.stop()
   await node.settle()
@@ -38,7 +38,7 @@ async function gone(node: TestNode, ref: { stop(): void }): Promise<void> {
 
 beforeEach(() => tried.clear())
 
-test('a transfer takes effect once on both sides, and nothing is owed any more', async () => {
+test('a transfer takes effect once on both sides and empties the outbox', async () => {
   const { node, ada, bob, owes } = await bank()
   await ada.ask('transfer', { to: bob, id: 'a', amount: 5 })
   expect(owes('bank/ada')).toBe(1)
@@ -52,7 +52,7 @@ test('a transfer takes effect once on both sides, and nothing is owed any more',
   await node[Symbol.asyncDispose]()
 })
 
-test('nothing leaves before it is safe', async () => {
+test('sends nothing before it is durable', async () => {
   const { node, journal, ada, bob } = await bank()
   journal.hold()
   ada.tell('transfer', { to: bob, id: 'a', amount: 5 })
@@ -64,7 +64,7 @@ test('nothing leaves before it is safe', async () => {
   await node.stop()
 })
 
-test('what is being written does not leave with what is safe', async () => {
+test('does not send uncommitted messages along with committed ones', async () => {
   const second = Promise.withResolvers<void>()
   class SlowSecond extends MemoryJournal {
     override append(append: Append, done: (fault: Fault | undefined) => void): void {
@@ -85,7 +85,7 @@ test('what is being written does not leave with what is safe', async () => {
   await node.stop()
 })
 
-test('what a handler has written before it fails is not sent', async () => {
+test('discards messages staged by a failing handler', async () => {
   const { node, ada, bob } = await bank()
   ada.tell('transferAndFail', { to: bob, id: 'a', amount: 5 })
   await node.advance(100_000)
@@ -94,7 +94,7 @@ test('what a handler has written before it fails is not sent', async () => {
   await node.stop()
 })
 
-test('the letter, the mark and the change of the state are one record each', async () => {
+test('sender and receiver each commit delivery state and events in one record', async () => {
   const { node, journal, ada, bob } = await bank()
   await ada.ask('transfer', { to: bob, id: 'a', amount: 5 })
   await node.settle()
@@ -103,7 +103,7 @@ test('the letter, the mark and the change of the state are one record each', asy
   await node.stop()
 })
 
-test('letters arrive in the order in which they were sent, many more than may be under way', async () => {
+test('preserves order beyond the send window', async () => {
   const { node, ada, bob } = await bank()
   const ids = Array.from({ length: 3 * lettersUnderWayMax }, (_, index) => `n${index}`)
   await ada.ask('notify', { to: bob, ids })
@@ -115,7 +115,7 @@ test('letters arrive in the order in which they were sent, many more than may be
 
 const bobWaiting = (node: TestNode): number => node.runtime.cellAt('bank/bob')?.waiting ?? 0
 
-test('an actor that keeps its state has the mark in the same record', async () => {
+test('a durable-state actor commits the mark with its state', async () => {
   const journal = new MemoryJournal(new ManualClock())
   const first = await startTestNode({ journal })
   const ada = await first.spawn(saver, 'ada')
@@ -132,35 +132,32 @@ test('an actor that keeps its state has the mark in the same record', async () =
   await next[Symbol.asyncDispose]()
 })
 
-test.each(['sender first', 'receiver first'])(
-  'after a crash of the node the letter goes on: %s',
-  async (order) => {
-    const { journal, ada, bob } = await bank()
-    bob.stop()
-    await ada.ask('transfer', { to: bob, id: 'a', amount: 5 })
-    await using next = await startTestNode({ journal })
-    const paths = order === 'sender first' ? ['bank/ada', 'bank/bob'] : ['bank/bob', 'bank/ada']
-    for (const path of paths) await next.spawn(teller, path)
-    await next.advance(10_000)
-    expect(await next.find('bank/bob')?.ask('balance')).toBe(105)
-    await next.advance(100_000)
-    expect(await next.find('bank/bob')?.ask('log')).toEqual(['+a'])
-  },
-)
+test.each(['sender first', 'receiver first'])('resumes delivery after a node crash: %s', async (order) => {
+  const { journal, ada, bob } = await bank()
+  bob.stop()
+  await ada.ask('transfer', { to: bob, id: 'a', amount: 5 })
+  await using next = await startTestNode({ journal })
+  const paths = order === 'sender first' ? ['bank/ada', 'bank/bob'] : ['bank/bob', 'bank/ada']
+  for (const path of paths) await next.spawn(teller, path)
+  await next.advance(10_000)
+  expect(await next.find('bank/bob')?.ask('balance')).toBe(105)
+  await next.advance(100_000)
+  expect(await next.find('bank/bob')?.ask('log')).toEqual(['+a'])
+})
 
-test('what was lost together comes again together, not one after the other', async () => {
+test('retransmits a lost window as a batch', async () => {
   const { node, ada, bob } = await bank()
   await gone(node, bob)
   for (let i = 0; i < 20; i++) await ada.ask('transfer', { to: bob, id: `t${i}`, amount: 1 })
   await node.advance(500)
   const next = await node.spawn(teller, 'bank/bob')
-  // The first pause of a sender is a second and a quarter at most.
+  // The first retry takes at most 1.25 s.
   await node.advance(1_000)
   expect(await next.ask('balance')).toBe(120)
   await node[Symbol.asyncDispose]()
 })
 
-test('whoever is not there gets it when he comes', async () => {
+test('delivers to a receiver that is spawned later', async () => {
   await using node = await startTestNode()
   const ada = await node.spawn(teller, 'bank/ada')
   const bob = await node.spawn(teller, 'bank/bob')
@@ -177,7 +174,7 @@ test('whoever is not there gets it when he comes', async () => {
 })
 
 describe('a handler that fails', () => {
-  test('before its commit is tried again, and what follows waits for it', async () => {
+  test('before its commit is retried, blocking later messages', async () => {
     const { node, ada, bob } = await bank()
     await ada.ask('transfer', { to: bob, id: 'a', amount: 5, failures: 2, how: 'early' })
     await ada.ask('transfer', { to: bob, id: 'b', amount: 7 })
@@ -188,7 +185,7 @@ describe('a handler that fails', () => {
     await node[Symbol.asyncDispose]()
   })
 
-  test('behind its commit is not', async () => {
+  test('after its commit is not retried', async () => {
     const { node, ada, bob } = await bank()
     await ada.ask('transfer', { to: bob, id: 'a', amount: 5, failures: 9, how: 'late' })
     await ada.ask('transfer', { to: bob, id: 'b', amount: 7 })
@@ -199,7 +196,7 @@ describe('a handler that fails', () => {
     await node[Symbol.asyncDispose]()
   })
 
-  test('each time is given up, and what follows goes on', async () => {
+  test('on every attempt is quarantined, unblocking later messages', async () => {
     const { node, ada, bob, owes } = await bank()
     await ada.ask('transfer', { to: bob, id: 'a', amount: 5, failures: 99, how: 'early' })
     await ada.ask('transfer', { to: bob, id: 'b', amount: 7 })
@@ -211,7 +208,7 @@ describe('a handler that fails', () => {
     await node[Symbol.asyncDispose]()
   })
 
-  test('with an expected fault has answered', async () => {
+  test('with an expected fault counts as handled', async () => {
     const { node, ada, bob, owes } = await bank()
     await ada.ask('transfer', { to: bob, id: 'a', amount: 5, how: 'refused' })
     await ada.ask('transfer', { to: bob, id: 'b', amount: 7 })
@@ -223,7 +220,7 @@ describe('a handler that fails', () => {
     await node[Symbol.asyncDispose]()
   })
 
-  test('because nothing can be written is tried until it can', async () => {
+  test('on a journal fault is retried until the write succeeds', async () => {
     const { node, journal, ada, bob } = await bank()
     await gone(node, bob)
     await ada.ask('transfer', { to: bob, id: 'a', amount: 5 })
@@ -236,7 +233,7 @@ describe('a handler that fails', () => {
   })
 
   test.each([true, false])(
-    'without a word of its commit is judged by the journal: kept %s',
+    'with an unknown commit outcome is resolved by recovery: stored %s',
     async (isKept) => {
       const { node, journal, ada, bob } = await bank()
       await gone(node, bob)
@@ -282,7 +279,7 @@ test('a mark whose record was refused goes into the next one', async () => {
   expect(await odd.ask('log')).toEqual(['a'])
 })
 
-test('a letter whose record was refused goes with the next one, and no number is left out', async () => {
+test('a message from a rejected record joins the next one without a sequence gap', async () => {
   const stubborn = defineActor('stubborn', {
     state: () => 0,
     events: { was: (state: number) => state + 1 },
@@ -304,7 +301,7 @@ test('a letter whose record was refused goes with the next one, and no number is
   expect(await bob.ask('log')).toEqual(['+a', '+b'])
 })
 
-test('a handler must not set it aside, and is told so', async () => {
+test('rejects stashing a reliable message', async () => {
   const stasher = defineActor('stasher', {
     state: () => 0,
     events: {},
@@ -319,7 +316,7 @@ test('a handler must not set it aside, and is told so', async () => {
   await node[Symbol.asyncDispose]()
 })
 
-test('a message that the receiver does not know is a dead letter, and what follows goes on', async () => {
+test('an unknown message becomes a dead letter without blocking later ones', async () => {
   const { node, ada, bob, owes } = await bank()
   const deaf = defineActor('deaf', { state: () => 0, events: {}, on: { hi: () => 'hi' } })
   const odd = await node.spawn(deaf, 'odd')
@@ -332,8 +329,8 @@ test('a message that the receiver does not know is a dead letter, and what follo
   await node[Symbol.asyncDispose]()
 })
 
-describe('to an actor that forgets', () => {
-  test('each is handled once over its restarts', async () => {
+describe('to a non-durable actor', () => {
+  test('deduplicates across actor restarts', async () => {
     const { node, ada } = await bank()
     const ear = await node.spawn(listener, 'ear')
     await ada.ask('notify', { to: ear as never, ids: ['a', 'b'] })
@@ -351,7 +348,7 @@ describe('to an actor that forgets', () => {
     await node[Symbol.asyncDispose]()
   })
 
-  test('one that fails is tried again, and given up in the end', async () => {
+  test('retries a failing message up to the limit', async () => {
     const { node, ada, owes } = await bank()
     const ear = await node.spawn(listener, 'ear')
     await ada.ask('transfer', { to: ear as never, id: 'a', amount: 0, failures: 2 })
@@ -368,7 +365,7 @@ describe('to an actor that forgets', () => {
     await node[Symbol.asyncDispose]()
   })
 
-  test('one that comes after a restart of the node begins where the sender knows that it was', async () => {
+  test("resumes from the sender's acknowledged position after a node restart", async () => {
     const journal = new MemoryJournal(new ManualClock())
     const first = await startTestNode({ journal })
     const ada = await first.spawn(teller, 'bank/ada')
@@ -426,7 +423,7 @@ test('hooks can send them', async () => {
   expect(await bob.ask('log')).toEqual(['+recovered', '+started', '+down'])
 })
 
-test('a payload that cannot be kept is refused where it is sent', async () => {
+test('rejects an unserializable payload at the sender', async () => {
   const odd = defineActor('odd', {
     state: () => 0,
     events: {},
@@ -440,7 +437,7 @@ test('a payload that cannot be kept is refused where it is sent', async () => {
   await expect(ref.ask('go', bob)).rejects.toMatchObject({ code: 'payload-unencodable' })
 })
 
-test('an outbox that is full refuses more, and goes on when there is room', async () => {
+test('a full outbox rejects sends until it has capacity', async () => {
   await using node = await startTestNode()
   const ada = await node.spawn(teller, 'bank/ada')
   const bob = await node.spawn(teller, 'bank/bob')
@@ -458,7 +455,7 @@ test('an outbox that is full refuses more, and goes on when there is room', asyn
   await ada.ask('notify', { to: bob, ids: ['more'] })
 })
 
-test('a receiver that remembers too many senders refuses another one', async () => {
+test('a receiver at its sender limit rejects new senders', async () => {
   const { node, ada, bob } = await bank()
   const { duties } = node.runtime.cellAt('bank/bob')!.rare.durable!
   duties.apply({ handled: Array.from({ length: sendersMax }, (_, i) => [`s${i}`, 's', 1] as const) })
@@ -471,7 +468,7 @@ test('a receiver that remembers too many senders refuses another one', async () 
   await node.stop()
 })
 
-test('forged words of the runtime are dead letters', async () => {
+test('forged system messages become dead letters', async () => {
   const { node, bob } = await bank()
   const any = bob as unknown as { tell(name: string, payload?: unknown): void }
   for (const name of ['$reliable', '$ack', '$once', '$beat', '$other']) any.tell(name, { from: 1, key: '' })
@@ -481,13 +478,13 @@ test('forged words of the runtime are dead letters', async () => {
   await node[Symbol.asyncDispose]()
 })
 
-test('a definition cannot take a name of the runtime', () => {
+test('a definition cannot use a reserved message name', () => {
   expect(() => defineActor('odd', { on: { $ack: () => 0 } })).toThrow(
     expect.objectContaining({ code: 'definition-invalid' }),
   )
 })
 
-test('who owes letters cannot forget, and later can; who comes after is another sender', async () => {
+test('forget requires an empty outbox and resets the sender id', async () => {
   const forgetful = defineActor('forgetful', {
     state: () => 0,
     events: {},
@@ -509,7 +506,7 @@ test('who owes letters cannot forget, and later can; who comes after is another 
   expect(await bob.ask('log')).toEqual(['+a', '+b'])
 })
 
-test('behind its handler nobody sends or starts a timer: nothing would write it down', async () => {
+test('rejects reliable sends and durable timers after the handler completes', async () => {
   const codes: string[] = []
   const behind = defineActor('behind', {
     state: () => 0,

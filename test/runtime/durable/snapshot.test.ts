@@ -1,4 +1,4 @@
-// Snapshots: they spare a recovery the way from the beginning, and without them nothing else is different.
+// Snapshots shorten recovery without changing its result.
 import { expect, test } from 'vitest'
 import { defineActor } from '../../../index.ts'
 import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
@@ -20,7 +20,7 @@ function counting(snapshots: SnapshotOptions, applied: number[], version = 1) {
     },
     on: {
       add: (self, by: number) => self.persist('added', by),
-      /** Each in a record of its own, all on their way at once. */
+      /** Uses concurrent commits, one per event. */
       addEach: (self, all: readonly number[]) => Promise.all(all.map((by) => self.persist('added', by))),
       sum: (self) => self.state.sum,
     },
@@ -47,7 +47,7 @@ test('a recovery begins with the newest snapshot', async () => {
   expect(applied).toEqual([9, 10])
 })
 
-test('the next snapshot is counted from the last one, over a recovery', async () => {
+test('the snapshot interval continues across recovery', async () => {
   const journal = await filled({ every: 4 }, 5)
   await using node = await startTestNode({ journal })
   const ref = await node.spawn(counting({ every: 4 }, []), 'c')
@@ -57,7 +57,7 @@ test('the next snapshot is counted from the last one, over a recovery', async ()
   expect(all.filter((kind) => kind.startsWith('snapshot'))).toEqual(['snapshot 4', 'snapshot 8'])
 })
 
-test('a snapshot says nothing of what is under way when it is made', async () => {
+test('a snapshot excludes writes in flight', async () => {
   const journal = new MemoryJournal(new ManualClock())
   const node = await startTestNode({ journal })
   const first = await node.spawn(counting({ every: 2 }, []), 'c')
@@ -70,7 +70,7 @@ test('a snapshot says nothing of what is under way when it is made', async () =>
   expect(await ref.ask('sum')).toBe(7)
 })
 
-test('a snapshot of a version that nothing bridges is passed over while the events are there', async () => {
+test('an incompatible snapshot falls back to event replay', async () => {
   const journal = await filled({ every: 4 }, 10)
   await using node = await startTestNode({ journal })
   const applied: number[] = []
@@ -79,7 +79,7 @@ test('a snapshot of a version that nothing bridges is passed over while the even
   expect(applied).toHaveLength(10)
 })
 
-test('with the events deleted it is a fault', async () => {
+test('an incompatible snapshot is a fault if the events were deleted', async () => {
   const journal = await filled({ every: 2, deletesEvents: true }, 10)
   await using node = await startTestNode({ journal })
   expect(kinds(await journal.read('c', 1, 100)).at(0)).not.toBe('commit 1')
@@ -88,7 +88,7 @@ test('with the events deleted it is a fault', async () => {
   expect(await same.ask('sum')).toBe(55)
 })
 
-test('a snapshot has what the actor owes besides its state', async () => {
+test('a snapshot includes delivery state', async () => {
   const owing = defineActor('owing', {
     state: () => ({ rings: 0 }),
     snapshots: { every: 1, deletesEvents: true },
@@ -126,7 +126,7 @@ test('a snapshot has what the actor owes besides its state', async () => {
   expect(heard).toEqual(['from before'])
 })
 
-test('a state that cannot be written is reported and costs nothing else', async () => {
+test('a failed snapshot is reported and has no other effect', async () => {
   const odd = defineActor('odd', {
     state: () => ({ sum: 0, keep: () => 0 }),
     snapshots: { every: 1 },

@@ -1,4 +1,4 @@
-// Crowds: many children and deep trees begin, fail and end without a deep stack and without anything left.
+// Wide and deep trees start, fail and stop without stack overflow or leaks.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -36,7 +36,7 @@ for (const [kind, child] of Object.entries({ leaf, hooked, slowly })) {
   })
 }
 
-test('a hundred thousand children are killed with their parent, and made anew by its next life', async () => {
+test('a hundred thousand children are killed with their parent and respawned on restart', async () => {
   const { node } = startPatientNode()
   const ref = await node.spawn(parentOf(hooked), 'p')
   ref.kill()
@@ -45,7 +45,7 @@ test('a hundred thousand children are killed with their parent, and made anew by
   await node.stop()
 })
 
-test('a failure takes a hundred thousand children along, made anew by the next life', async () => {
+test('a hundred thousand children stop with their failed parent and are respawned', async () => {
   const { node } = startPatientNode()
   const ref = await node.spawn(parentOf(leaf), 'p')
   ref.tell('fail')
@@ -55,7 +55,7 @@ test('a failure takes a hundred thousand children along, made anew by the next l
 })
 
 for (const strategy of ['one-for-all', 'rest-for-one'] as const) {
-  test(`ten thousand siblings come back together (${strategy})`, async () => {
+  test(`ten thousand siblings restart together (${strategy})`, async () => {
     const { node, clock } = startPatientNode()
     let lives = 0
     const sibling = defineActor('sibling', {
@@ -99,14 +99,14 @@ const link = defineActor('link', {
 
 const deepest = Array.from({ length: treeDepthMax }, () => 'd').join('/')
 
-test(`a tree ${treeDepthMax} deep lives and ends, and goes no deeper`, async () => {
+test(`a tree ${treeDepthMax} deep starts and stops, and cannot grow deeper`, async () => {
   await using node = await startTestNode()
   await node.spawn(link, 'd', ...([treeDepthMax] as never))
   await expect(at(node, deepest).ask('grow')).rejects.toMatchObject({ code: 'tree-too-deep' })
   expect(node.audit().actors).toBe(treeDepthMax)
 })
 
-test(`a tree ${treeDepthMax} deep is killed from its deepest actor, after the code that says so`, async () => {
+test(`a tree ${treeDepthMax} deep is killed by its deepest actor once the handler returns`, async () => {
   await using node = await startTestNode()
   const family = new Family()
   const striker = defineActor('striker', {

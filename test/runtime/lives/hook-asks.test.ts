@@ -1,4 +1,4 @@
-// Hooks that ask: who only brought them about does not wait for them, and may be asked; who waits for them may not.
+// An ask from a hook is a cycle only if the target awaits that hook.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -35,7 +35,7 @@ const parent = defineActor('parent', {
 })
 
 for (const how of ['spawn', 'spawnLate'] as const) {
-  test(`a child whose parent went on (${how}) may ask it in its start`, async () => {
+  test(`a starting child can ask a parent that does not await it (${how})`, async () => {
     await using node = await startTestNode()
     asker = (path) => at(node, path)
     const ref = await node.spawn(parent, 'p')
@@ -44,7 +44,7 @@ for (const how of ['spawn', 'spawnLate'] as const) {
   })
 }
 
-test('a child whose parent waits for it in a handler may not: that is a cycle, not a timeout', async () => {
+test('asking a parent that awaits the start is a cycle, not a timeout', async () => {
   await using node = await startTestNode()
   asker = (path) => at(node, path)
   const ref = await node.spawn(parent, 'p')

@@ -1,4 +1,4 @@
-// Kills from inside a handler or a hook: after the code that runs now, also where they hit it itself.
+// A kill from a handler or hook is deferred until the running code returns.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -9,7 +9,7 @@ const codeOf = (fault: { code: string }): string => fault.code
 const never = (): Promise<never> => new Promise(() => undefined)
 const temporary = { restart: 'temporary' } as const
 
-test('a handler that kills its own actor runs to its end with its self; the next message is not handled', async () => {
+test('a handler that kills its own actor completes; the next message is not handled', async () => {
   await using node = await startTestNode()
   const seen: string[] = []
   const suicide = defineActor('suicide', {
@@ -31,7 +31,7 @@ test('a handler that kills its own actor runs to its end with its self; the next
   expect(node.audit()).toMatchObject({ actors: 0, deadLetters: { 'actor-killed': 1 }, differences: [] })
 })
 
-test('an async handler that kills its own actor is cut off at its next await', async () => {
+test('an async handler that kills its own actor is abandoned at its next await', async () => {
   await using node = await startTestNode()
   const seen: string[] = []
   const suicide = defineActor('suicide', {
@@ -49,7 +49,7 @@ test('an async handler that kills its own actor is cut off at its next await', a
   expect(node.find('s')).toBeUndefined()
 })
 
-test('an async handler that kills its own actor after an await has its self until it awaits again', async () => {
+test('after a self-kill that follows an await, self is valid until the next await', async () => {
   await using node = await startTestNode()
   const seen: string[] = []
   const suicide = defineActor('suicide', {
@@ -67,7 +67,7 @@ test('an async handler that kills its own actor after an await has its self unti
   expect(seen).toEqual(['s'])
 })
 
-test('a handler that kills a sibling whose strategy takes its own actor along runs to its end', async () => {
+test('a handler completes after killing a sibling in its restart group', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const killer = defineActor('killer', {
@@ -93,7 +93,7 @@ test('a handler that kills a sibling whose strategy takes its own actor along ru
   expect(family.news()).toBe('+p/victim +killer')
 })
 
-test('a hook that kills its parent runs to its end with its self', async () => {
+test('a hook that kills its parent completes with a valid self', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const strike = (self: { path: string }): void => {
@@ -118,7 +118,7 @@ test('a hook that kills its parent runs to its end with its self', async () => {
   expect(node.audit().actors).toBe(0)
 })
 
-test('a stopping hook that kills its parent while that ends runs to its end, and both are gone', async () => {
+test('a stopping hook that kills its stopping parent completes, and both terminate', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const child = family.member({
@@ -136,7 +136,7 @@ test('a stopping hook that kills its parent while that ends runs to its end, and
   expect(node.audit()).toMatchObject({ actors: 0, differences: [] })
 })
 
-test('a kill and a failure in one handler are one kill more, and the actor lives on', async () => {
+test('an actor restarts after both a kill and a failure in one handler', async () => {
   await using node = await startTestNode()
   const hasty = defineActor('hasty', {
     on: {

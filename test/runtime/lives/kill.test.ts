@@ -1,4 +1,4 @@
-// Kills from outside: at once, without a last word, whatever is under way.
+// External kills are immediate and skip hooks.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -9,7 +9,7 @@ const codeOf = (fault: { code: string }): string => fault.code
 const never = (): Promise<never> => new Promise(() => undefined)
 const temporary = { restart: 'temporary' } as const
 
-test('a kill from outside ends the actor at once, its mail is dead and no hook runs', async () => {
+test('a kill terminates immediately, without hooks, and drains the mailbox to dead letters', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const ref = await node.spawn(family.member({ child: temporary }), 'ada')
@@ -20,7 +20,7 @@ test('a kill from outside ends the actor at once, its mail is dead and no hook r
   expect(family.news()).toBe('+ada')
 })
 
-test('a kill ends an async handler that would never have ended, and its actor lives again', async () => {
+test('a kill abandons a hung handler and the actor restarts', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(new Family().member(), 'ada')
   const asked = ref.ask('hang').catch(codeOf)
@@ -30,7 +30,7 @@ test('a kill ends an async handler that would never have ended, and its actor li
   expect(await ref.ask('increment')).toBe(1)
 })
 
-test('a kill takes all below along, without hooks, the last started first, each before its parent', async () => {
+test('a kill terminates descendants first, in reverse order and without hooks', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const middle = family.member({ starts: (self) => void self.spawn(family.member(), 'leaf') })
@@ -43,7 +43,7 @@ test('a kill takes all below along, without hooks, the last started first, each 
   expect(family.news()).toBe('')
 })
 
-test('a kill during the stopping hook cuts it short, and nobody starts the actor again', async () => {
+test('a kill abandons the stopping hook without a restart', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(new Family().member({ stops: never }), { name: 'ada', shutdownMs: Infinity })
   const ends = endsOf(node, 'ada')
@@ -54,7 +54,7 @@ test('a kill during the stopping hook cuts it short, and nobody starts the actor
   expect(ends).toEqual({ ada: 'killed' })
 })
 
-test('a kill while children end cuts all of it short: they are killed, not stopped', async () => {
+test('a kill while children are stopping kills them too', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const child = family.member({ stops: (self) => (self.path === 't/c' ? never() : undefined) })
@@ -91,7 +91,7 @@ test('a kill during the halt before a restart only hastens it', async () => {
   expect([family.news(), ends]).toEqual(['+ada -ada failed +ada', {}])
 })
 
-test('a transient and a permanent actor come back from a kill with their mail, a temporary one does not', async () => {
+test('killed transient and permanent actors restart with their mailbox; temporary ones do not', async () => {
   await using node = await startTestNode()
   const outcome = async (restart: 'permanent' | 'transient' | 'temporary') => {
     const ref = await node.spawn(new Family().member(), { name: restart, restart })
@@ -106,7 +106,7 @@ test('a transient and a permanent actor come back from a kill with their mail, a
   ])
 })
 
-test('killing who has ended does nothing, killing twice is killing once', async () => {
+test('kill is idempotent and ignores terminated actors', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(new Family().member(), 'ada')
   const events = eventsOf(node)
@@ -127,7 +127,7 @@ test('killing who has ended does nothing, killing twice is killing once', async 
   expect(events.take()).toBe('stopped ada')
 })
 
-test('a suspended actor can be killed, and its next life is suspended as well', async () => {
+test('a killed suspended actor restarts suspended', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(new Family().member(), 'ada')
   const cell = node.runtime.cellAt('ada')!

@@ -1,4 +1,4 @@
-// The end of a node: whatever is in flight, everything ends, once, and nothing is left.
+// Node shutdown terminates everything once, without leaks.
 import { expect, test } from 'vitest'
 import { defineActor, defineSupervisor, Node } from 'troupe'
 import { seededRandom } from '../../../runtime/random.ts'
@@ -22,7 +22,7 @@ function remains(node: Node, clock: ManualClock): number[] {
   return [host.totals.actors, host.registry.count, host.timers.count, host.asks.waiting, clock.pendingAlarms]
 }
 
-test('roots end in reverse order of their spawning', async () => {
+test('roots stop in reverse spawn order', async () => {
   const { node } = start()
   const family = new Family()
   for (const name of ['a', 'b', 'c']) await node.spawn(family.member(), name)
@@ -30,7 +30,7 @@ test('roots end in reverse order of their spawning', async () => {
   expect(family.news()).toBe('+a +b +c -c stopped -b stopped -a stopped')
 })
 
-test('with everything in flight the node ends, every ask ends, and nothing is left', async () => {
+test('shutdown with work in flight settles every ask and leaks nothing', async () => {
   const { node, clock } = start()
   const family = new Family()
   const backoff = { minMs: 60_000, maxMs: 60_000 }
@@ -81,7 +81,7 @@ test('with everything in flight the node ends, every ask ends, and nothing is le
   expect(node.audit().differences).toEqual([])
 })
 
-test('no timer of the runtime is left at the moment the last actor has gone', async () => {
+test('no timer remains when the last actor terminates', async () => {
   const { node, clock } = start()
   const family = new Family()
   const supervision = { strategy: 'one-for-all' } as const
@@ -101,7 +101,7 @@ test('no timer of the runtime is left at the moment the last actor has gone', as
   expect(left).toBe(0)
 })
 
-test('after the stop nobody can be spawned or told, and stopping again is over at once', async () => {
+test('a stopped node rejects spawns and messages, and stop is idempotent', async () => {
   const { node } = start()
   const ref = await node.spawn(new Family().member(), 'ada')
   const stopping = node.stop()
@@ -142,7 +142,7 @@ test('a handler that waits for the end of its own node is abandoned at its deadl
   expect(await asked).toBe('handler-abandoned')
 })
 
-test('a supervisor that may take for ever to stop does not wait for ever for a child that never starts', async () => {
+test('a supervisor without a shutdown timeout does not hang on a child that never starts', async () => {
   const { node, clock } = start()
   const family = new Family()
   const children = [
@@ -160,7 +160,7 @@ test('a supervisor that may take for ever to stop does not wait for ever for a c
   expect(remains(node, clock)).toEqual([0, 0, 0, 0, 0])
 })
 
-test('a stop of the node ends a restart under way, and nobody begins again', async () => {
+test('shutdown cancels a restart in progress', async () => {
   const { node, clock } = start()
   const family = new Family()
   const member = family.member({ stops: () => Promise.resolve() })
@@ -180,7 +180,7 @@ test('a stop of the node ends a restart under way, and nobody begins again', asy
   expect(remains(node, clock)).toEqual([0, 0, 0, 0, 0])
 })
 
-test('who offers to an actor that ends is told so', async () => {
+test('rejects offers to a terminating actor', async () => {
   const { node } = start()
   const full = defineActor('full', {
     on: { hold: never, item: () => undefined },

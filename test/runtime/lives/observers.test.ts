@@ -1,12 +1,12 @@
-// Observers: who watches an actor from outside hears its end once, and whatever he does with it harms nobody inside.
+// External observers are notified once and cannot fail actors.
 import { describe, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { endsOf, Family } from '../../supervisors/tree/family.ts'
 
 const temporary = { restart: 'temporary' } as const
 
-describe('observers from outside', () => {
-  test('hear each end once, and not at all once they have stopped watching', async () => {
+describe('external observers', () => {
+  test('are notified once, and never after unsubscribing', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(new Family().member(), 'ada')
     const heard: string[] = []
@@ -23,7 +23,7 @@ describe('observers from outside', () => {
     expect(heard).toEqual(['first', 'third'])
   })
 
-  test('do not hear when they stop watching between the end and its notice', async () => {
+  test('can unsubscribe between the exit and its notification', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(new Family().member(), { name: 'ada', ...temporary })
     const heard: string[] = []
@@ -34,7 +34,7 @@ describe('observers from outside', () => {
     expect(heard).toEqual([])
   })
 
-  test('that throw harm nobody inside, nor the other observers', async () => {
+  test('that throw do not affect actors or other observers', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(new Family().member(), 'ada')
     const uncaught = process.listeners('uncaughtException')

@@ -1,11 +1,11 @@
-// Restarts: what a new life keeps of its actor and what it does not.
+// What a restart preserves and what it resets.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { at, endsOf, eventsOf, Family } from '../../supervisors/tree/family.ts'
 import type { Ref } from 'troupe'
 
-test('a ref, the path and the mail that waits outlive a restart, the state does not', async () => {
+test('a restart preserves ref, path and mailbox, and resets state', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(new Family().member(), 'ada')
   ref.tell('increment')
@@ -17,7 +17,7 @@ test('a ref, the path and the mail that waits outlive a restart, the state does 
   expect(node.audit().deadLetters).toEqual({ 'handler-failed': 1 })
 })
 
-test('a restart is not a down: neither watchers nor observers hear of it', async () => {
+test('a restart does not notify watchers or observers', async () => {
   await using node = await startTestNode()
   await node.spawn(new Family().member(), 'ada')
   const probe = node.probe()
@@ -33,7 +33,7 @@ test('a restart is not a down: neither watchers nor observers hear of it', async
   expect(ends).toEqual({ ada: 'stopped' })
 })
 
-test('each life gets a state of its own, made anew from the arguments of the spawn', async () => {
+test('each incarnation builds fresh state from the spawn arguments', async () => {
   await using node = await startTestNode()
   const made: unknown[] = []
   const keeper = defineActor('keeper', {
@@ -58,7 +58,7 @@ test('each life gets a state of its own, made anew from the arguments of the spa
   expect(made[0]).not.toBe(made[1])
 })
 
-test('timers of a life end with it, also one whose message waits in the mailbox', async () => {
+test('a restart cancels timers, including those already queued', async () => {
   await using node = await startTestNode()
   let beats = 0
   const beater = defineActor('beater', {
@@ -87,7 +87,7 @@ test('timers of a life end with it, also one whose message waits in the mailbox'
   expect(node.runtime.host.timers.count).toBe(0)
 })
 
-test('a timer message that waits when its life ends is not handled in the next', async () => {
+test('a queued timer message is not handled after a restart', async () => {
   await using node = await startTestNode()
   const handled: string[] = []
   let release: (() => void) | undefined
@@ -112,7 +112,7 @@ test('a timer message that waits when its life ends is not handled in the next',
   expect(node.audit().deadLetters).toEqual({ 'handler-failed': 1, 'message-unwanted': 1 })
 })
 
-test('watches of a life end with it', async () => {
+test("a restart removes the actor's watches", async () => {
   await using node = await startTestNode()
   const heard: string[] = []
   const watcher = defineActor('watcher', {
@@ -159,7 +159,7 @@ test('children end before their parent, the last one first, and `started` makes 
   expect((await probe.expectDown(at(node, 'top/b'))).cause).toBe('stopped')
 })
 
-test('what was set aside comes back in front of the mail, in order, and is handled in the next life', async () => {
+test('a restart prepends the stash to the mailbox in order', async () => {
   await using node = await startTestNode()
   const handled: number[] = []
   const stasher = defineActor('stasher', {
@@ -181,7 +181,7 @@ test('what was set aside comes back in front of the mail, in order, and is handl
   expect(handled).toEqual([0, 1, 3])
 })
 
-test('a new life begins in the behaviour `on`', async () => {
+test('a restart resets the behaviour to `on`', async () => {
   await using node = await startTestNode()
   const door = defineActor('door', {
     on: { which: (self) => self.behaviour, close: (self) => self.become('closed') },
@@ -201,7 +201,7 @@ test('a new life begins in the behaviour `on`', async () => {
   expect(await ref.ask('which')).toBe('on')
 })
 
-test('the self of an earlier life is good for nothing, in every member', async () => {
+test("every member of a previous incarnation's self throws", async () => {
   await using node = await startTestNode()
   const selves: { state: unknown; stop(): void; path: string; now(): number }[] = []
   const leaky = defineActor('leaky', {
@@ -222,7 +222,7 @@ test('the self of an earlier life is good for nothing, in every member', async (
   expect(present!.path).toBe('l')
 })
 
-test('an async handler that fails restarts its actor, and the mail behind it waits for the new life', async () => {
+test('a failing async handler restarts the actor and preserves queued messages', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(new Family().member(), 'ada')
   ref.tell('increment')
@@ -230,7 +230,7 @@ test('an async handler that fails restarts its actor, and the mail behind it wai
   expect(await (ref as unknown as Ref).ask('value')).toBe(0)
 })
 
-test('a message that fails is tried in each new life as often as the definition says, then it is quarantined', async () => {
+test('retries a failing message up to triesMax, then quarantines it', async () => {
   await using node = await startTestNode()
   const events = eventsOf(node)
   const ref = await node.spawn(new Family().member({ triesMax: 3 }), 'ada')

@@ -1,4 +1,4 @@
-// Starts: what happens before the first message, and what a start that fails or is abandoned leaves behind.
+// Successful, failed and abandoned starts.
 import { expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -7,7 +7,7 @@ import type { Ref } from 'troupe'
 
 const codeOf = (fault: { code: string }): string => fault.code
 
-test('no message is handled before an async start has ended, and none that came meanwhile is lost', async () => {
+test('messages queue until an async start completes', async () => {
   await using node = await startTestNode()
   const seen: string[] = []
   const open = Promise.withResolvers<void>()
@@ -78,7 +78,7 @@ for (const [what, hooks] of Object.entries(failures)) {
     await node.spawn(new Family().member(), 'faulty')
   })
 
-  test(`${what} is not tried again when it was the first one, whatever the restart type`, async () => {
+  test(`${what} is not retried on the first start, whatever the restart type`, async () => {
     await using node = await startTestNode()
     const events = eventsOf(node)
     const definition = defineActor('faulty', { on: {}, ...hooks })
@@ -99,7 +99,7 @@ test('a Fault thrown by a start reaches the spawner as it is', async () => {
   await expect(node.spawn(definition)).rejects.toMatchObject({ code: 'config-missing', hint: 'Write one.' })
 })
 
-test('a start that fails takes its children, timers and watches along, without the stopping hook', async () => {
+test('a failed start removes children, timers and watches without the stopping hook', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const other = await node.spawn(family.member(), 'other')
@@ -168,7 +168,7 @@ test('self.start waits for the child, and throws what its start threw', async ()
   expect(node.find('p/bad')).toBeUndefined()
 })
 
-test('an async start that fails after self.spawn has returned is its supervisor’s affair', async () => {
+test('the supervisor handles a start that fails after self.spawn returns', async () => {
   await using node = await startTestNode()
   let tries = 0
   const flaky = new Family().member({
@@ -210,7 +210,7 @@ test('a transient actor that is killed during its first start is started again, 
   expect(await at(node, 'ada').ask('value')).toBe(0)
 })
 
-test('a start that is under way when the actor is asked to stop ends first, then the mail, then the actor', async () => {
+test('a stop during startup waits for the start and queued messages', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const spawned = node.spawn(family.member({ starts: () => gate('stop-in-start').promise }), 'ada')
@@ -227,7 +227,7 @@ test('a start that is under way when the actor is asked to stop ends first, then
   expect(node.find('ada')).toBeUndefined()
 })
 
-test('a start that stops its own actor lets it handle nothing that comes later', async () => {
+test('an actor that stops itself during startup rejects later messages', async () => {
   await using node = await startTestNode()
   const family = new Family()
   await node.spawn(family.member({ starts: (self) => self.stop() }), 'ada')
@@ -236,7 +236,7 @@ test('a start that stops its own actor lets it handle nothing that comes later',
   expect(node.find('ada')).toBeUndefined()
 })
 
-test('a start that kills its own actor runs to its end with its self', async () => {
+test('a start that kills its own actor completes with a valid self', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const member = family.member({
@@ -251,7 +251,7 @@ test('a start that kills its own actor runs to its end with its self', async () 
   expect(node.find('ada')).toBeUndefined()
 })
 
-test('a start that kills its parent runs to its end, then both are gone and the books balance', async () => {
+test('a start that kills its parent completes, both terminate and counters reconcile', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const child = defineActor('child', {
@@ -276,7 +276,7 @@ test('a start that kills its parent runs to its end, then both are gone and the 
   expect(node.audit()).toMatchObject({ actors: 0, differences: [] })
 })
 
-test('the self that a failed start was given is good for nothing after it', async () => {
+test('self expires after a failed start', async () => {
   await using node = await startTestNode()
   let kept: { readonly path: string } | undefined
   const faulty = new Family().member({

@@ -1,4 +1,4 @@
-// Deadlines: how long a kind stop may take, and what is cut off then.
+// Shutdown timeouts.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -8,7 +8,7 @@ import type { Ref } from 'troupe'
 const codeOf = (fault: { code: string }): string => fault.code
 const never = (): Promise<never> => new Promise(() => undefined)
 
-test('a stopping hook that does not end is cut off at the deadline, and the actor has been killed', async () => {
+test('kills an actor whose stopping hook times out', async () => {
   await using node = await startTestNode()
   const member = new Family().member({ stops: never, child: { shutdownMs: 100 } })
   await node.spawn(member, 'ada')
@@ -20,7 +20,7 @@ test('a stopping hook that does not end is cut off at the deadline, and the acto
   expect(ends).toEqual({ ada: 'killed' })
 })
 
-test('an actor that was asked to stop and had to be cut off is not started again, though a killed one would be', async () => {
+test('a stop that times out does not restart the actor as a kill would', async () => {
   await using node = await startTestNode()
   const family = new Family()
   await node.spawn(family.member({ stops: never, child: { restart: 'transient', shutdownMs: 100 } }), 'ada')
@@ -51,7 +51,7 @@ test('every child has its own deadline, by default five seconds', async () => {
   expect(ends).toEqual({ 't/b': 'killed', 't/a': 'killed', t: 'stopped' })
 })
 
-test('a parent’s own deadline holds for all below it', async () => {
+test("a parent's timeout covers its descendants", async () => {
   await using node = await startTestNode()
   const family = new Family()
   const stuck = family.member({ stops: never })
@@ -68,7 +68,7 @@ test('a parent’s own deadline holds for all below it', async () => {
   expect(family.news()).toBe('-t/b stopped')
 })
 
-test('a busy handler is abandoned at the deadline, its ask is told so and its outcome is unknown', async () => {
+test('abandons a busy handler on timeout and rejects its ask with an unknown outcome', async () => {
   await using node = await startTestNode()
   const parent = defineActor('parent', {
     on: { end: (self, child: Ref) => self.stop(child) },
@@ -88,7 +88,7 @@ test('a busy handler is abandoned at the deadline, its ask is told so and its ou
   expect(node.audit().deadLetters).toEqual({ 'handler-abandoned': 1, 'actor-killed': 1 })
 })
 
-test('what an abandoned handler brings back late is taken by nobody', async () => {
+test("ignores an abandoned handler's late result", async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(new Family().member({ child: { restart: 'permanent' } }), 'ada')
   const asked = ref.ask('wait', 'late-reply').catch(codeOf)
@@ -101,7 +101,7 @@ test('what an abandoned handler brings back late is taken by nobody', async () =
   expect(node.audit()).toMatchObject({ handled: 1, dead: 1, differences: [] })
 })
 
-test('a stopping hook that fails after it was cut off is heard by nobody', async () => {
+test("ignores an abandoned stopping hook's late failure", async () => {
   await using node = await startTestNode()
   const failing = async (): Promise<never> => {
     await gate('fails-after-cut').promise

@@ -21,7 +21,7 @@ test('a stop overtaken by a failure is still a stop: a transient actor is not st
   expect(family.news()).toBe('+ada -ada failed')
 })
 
-test('a stop that comes while a failed life is being halted is heard when the halt is over', async () => {
+test("a stop during a failure's halt takes effect when the halt completes", async () => {
   await using node = await startTestNode()
   const family = new Family()
   const ref = await node.spawn(family.member({ stops: () => gate('halt-then-stop').promise }), 'ada')
@@ -35,7 +35,7 @@ test('a stop that comes while a failed life is being halted is heard when the ha
   expect(family.news()).toBe('+ada -ada failed')
 })
 
-test('a permanent actor that is asked to stop while it is being halted comes back as it would have', async () => {
+test('a permanent actor stopped during a halt still restarts', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const member = family.member({
@@ -73,7 +73,7 @@ test('a child that its parent stops while it is being halted for a restart ends 
   expect(family.news()).toBe('+p/c -p/c failed')
 })
 
-test('a stopping hook that throws or rejects is an event, and the end goes on', async () => {
+test('a failing stopping hook emits an event and termination continues', async () => {
   await using node = await startTestNode()
   const events = eventsOf(node)
   const throwing = () => {
@@ -93,7 +93,7 @@ test('a stopping hook that throws or rejects is an event, and the end goes on', 
   expect(events.take()).toBe('hook-failed m0, stopped m0, hook-failed m1, stopped m1')
 })
 
-test('a handler that fails while its life is being ended changes nothing more', async () => {
+test('a handler failure during a halt has no further effect', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const failing = defineActor('failing', {
@@ -137,7 +137,7 @@ test('a suspended actor that is asked to stop ends after it is resumed; its pare
   expect(node.find('a')).toBeUndefined()
 })
 
-test('timers, watches and the stash of an actor that fails for good are gone with it', async () => {
+test('a permanent failure clears timers, watches and the stash', async () => {
   await using node = await startTestNode()
   const family = new Family()
   await node.spawn(family.member(), 'other')
@@ -165,7 +165,7 @@ test('timers, watches and the stash of an actor that fails for good are gone wit
   expect(node.audit().differences).toEqual([])
 })
 
-test('a down hook that fails while its life is being ended changes nothing more', async () => {
+test('a down hook failure during a halt has no further effect', async () => {
   await using node = await startTestNode()
   const { promise, reject } = Promise.withResolvers<void>()
   const watcher = defineActor('watcher', {
@@ -186,7 +186,7 @@ test('a down hook that fails while its life is being ended changes nothing more'
   expect(events.take()).toBe('hook-failed w, halted w, restarted w')
 })
 
-test('a permanent child that fails on its way out by its parent’s order is gone', async () => {
+test('a permanent child that fails while its parent stops it does not restart', async () => {
   await using node = await startTestNode()
   const parent = defineActor('parent', {
     on: { end: (self, child: Ref) => self.stop(child) },

@@ -1,4 +1,4 @@
-// Stops: after the mail, children first, in reverse.
+// Graceful stops drain the mailbox, then stop children in reverse order.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -7,7 +7,7 @@ import type { Ref } from 'troupe'
 
 const codeOf = (fault: { code: string }): string => fault.code
 
-test('an actor that is asked to stop handles the mail it has, and refuses what comes after', async () => {
+test('a stop handles queued messages and rejects new ones', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(new Family().member(), 'ada')
   const before = [ref.ask('increment'), ref.ask('increment')]
@@ -18,7 +18,7 @@ test('an actor that is asked to stop handles the mail it has, and refuses what c
   expect(node.find('ada')).toBeUndefined()
 })
 
-test('self.stop lets the handler and the mail behind it end first', async () => {
+test('self.stop waits for the handler and queued messages', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const ref = await node.spawn(family.member(), 'ada')
@@ -28,7 +28,7 @@ test('self.stop lets the handler and the mail behind it end first', async () => 
   expect(family.news()).toBe('+ada -ada stopped')
 })
 
-test('a stop waits for the async handler that runs and for the mail behind it', async () => {
+test('a stop waits for the running async handler and queued messages', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(new Family().member(), 'ada')
   const asked = [ref.ask('wait', 'stop-waits'), ref.ask('increment')]
@@ -54,7 +54,7 @@ test('a second stop changes nothing', async () => {
   expect(family.news()).toBe('+ada -ada stopped')
 })
 
-test('children end in reverse, each with all below it before the next', async () => {
+test('children stop depth-first in reverse order', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const middle = family.member({
@@ -72,7 +72,7 @@ test('children end in reverse, each with all below it before the next', async ()
   )
 })
 
-test('a child whose hook is async is waited for before the one before it ends', async () => {
+test("awaits a child's async hook before stopping the previous sibling", async () => {
   await using node = await startTestNode()
   const family = new Family()
   const slow = family.member({ stops: () => gate('slow-child').promise })
@@ -91,7 +91,7 @@ test('a child whose hook is async is waited for before the one before it ends', 
   expect(family.news()).toBe('-t/c0 stopped -t stopped')
 })
 
-test('a permanent child comes back from its own stop, with the mail that it accepts then', async () => {
+test('a permanent child restarts after stopping itself and accepts messages again', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const ref = await node.spawn(family.member({ child: { restart: 'permanent' } }), 'ada')
@@ -102,7 +102,7 @@ test('a permanent child comes back from its own stop, with the mail that it acce
   expect(await ref.ask('value')).toBe(0)
 })
 
-test('a permanent child that its parent stops is gone for good', async () => {
+test('a permanent child stopped by its parent does not restart', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const parent = defineActor('parent', {
@@ -116,7 +116,7 @@ test('a permanent child that its parent stops is gone for good', async () => {
   expect(family.news()).toBe('+p/c -p/c stopped')
 })
 
-test('self.stop of somebody else’s child is refused', async () => {
+test("self.stop rejects another actor's child", async () => {
   await using node = await startTestNode()
   const stopper = defineActor('stopper', { on: { end: (self, ref: Ref) => self.stop(ref) } })
   await node.spawn(new Family().member(), 'ada')
@@ -125,7 +125,7 @@ test('self.stop of somebody else’s child is refused', async () => {
   })
 })
 
-test('nothing can be spawned under an actor that is ending, in its mail, its children’s end or its hook', async () => {
+test('rejects spawns under an actor in every phase of its stop', async () => {
   await using node = await startTestNode()
   const codes: string[] = []
   const child = new Family().member()

@@ -1,10 +1,10 @@
-// Watches by the thousand: as many downs as watches, and turns for everybody else between them.
+// Completeness and fairness with many watches.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { Family, startPatientNode } from '../../supervisors/tree/family.ts'
 import type { Ref } from 'troupe'
 
-test('a hundred thousand watches of one watcher end in as many downs, without holding everybody up', async () => {
+test('a hundred thousand watches produce as many downs without blocking other actors', async () => {
   const { node, clock } = startPatientNode()
   const count = 100_000
   let heard = 0
@@ -30,7 +30,7 @@ test('a hundred thousand watches of one watcher end in as many downs, without ho
   await node.stop()
 })
 
-test('between downs others have their turns', async () => {
+test('other actors run between downs', async () => {
   const { node, clock } = startPatientNode()
   let heard = 0
   const watcher = defineActor('watcher', {

@@ -1,4 +1,4 @@
-// Watches: exactly one down for each, with the cause, whatever happens to either side.
+// Each watch produces exactly one down, with its cause.
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -8,7 +8,7 @@ import type { Ref } from 'troupe'
 
 const temporary = { restart: 'temporary' } as const
 
-/** Watches whom it is told to and writes down what it hears. */
+/** Watches actors on request and records their exits. */
 function listener(heard: string[], hook: (path: string) => unknown = () => undefined) {
   return defineActor('listener', {
     on: {
@@ -16,7 +16,7 @@ function listener(heard: string[], hook: (path: string) => unknown = () => undef
       unwatch: (self, ref: Ref) => self.unwatch(ref),
       async stopThenUnwatch(self, ref: Ref) {
         ref.stop()
-        // The end has come when this is over, and its signal waits behind this handler.
+        // The target has terminated by then, and its signal is queued behind this handler.
         await gate(`unwatch ${ref.path}`).promise
         self.unwatch(ref)
       },
@@ -39,7 +39,7 @@ describe('one down with its cause', () => {
     failed: (ref) => ref.tell('fail', 'now'),
   }
   for (const [cause, end] of Object.entries(ways)) {
-    test(`of who has ${cause}`, async () => {
+    test(`for exit cause ${cause}`, async () => {
       await using node = await startTestNode()
       const heard: string[] = []
       await node.spawn(new Family().member(), { name: 'ada', ...temporary })
@@ -52,7 +52,7 @@ describe('one down with its cause', () => {
       expect(heard).toEqual([`ada ${cause}`])
     })
 
-    test(`of who had ${cause} long before`, async () => {
+    test(`for an earlier exit with cause ${cause}`, async () => {
       await using node = await startTestNode()
       const heard: string[] = []
       await node.spawn(new Family().member(), { name: 'ada', ...temporary })
@@ -68,7 +68,7 @@ describe('one down with its cause', () => {
     })
   }
 
-  test('of who never existed, at each watch', async () => {
+  test('for each watch of a nonexistent actor', async () => {
     await using node = await startTestNode()
     const heard: string[] = []
     const nobody = new LocalRef(node.runtime.host, undefined, 'nobody') as unknown as Ref
@@ -81,7 +81,7 @@ describe('one down with its cause', () => {
     expect([heard, outside]).toEqual([['nobody never-existed'], ['never-existed']])
   })
 
-  test('of each child that a killed parent takes along', async () => {
+  test('for each child of a killed parent', async () => {
     await using node = await startTestNode()
     const heard: string[] = []
     const family = new Family()
@@ -115,7 +115,7 @@ describe('no down', () => {
     expect(node.runtime.cellAt('ada')).toBeUndefined()
   })
 
-  test('after unwatch, also if the signal waits already', async () => {
+  test('after unwatch, even if already queued', async () => {
     await using node = await startTestNode()
     const heard: string[] = []
     await node.spawn(new Family().member(), 'ada')
@@ -133,7 +133,7 @@ describe('no down', () => {
     expect(heard).toEqual(['bob stopped'])
   })
 
-  test('after unwatch of who never existed, also if the signal waits already', async () => {
+  test('after unwatch of a nonexistent actor, even if already queued', async () => {
     await using node = await startTestNode()
     const heard: string[] = []
     const nobody = new LocalRef(node.runtime.host, undefined, 'nobody') as unknown as Ref
@@ -151,7 +151,7 @@ describe('no down', () => {
     expect(heard).toEqual([])
   })
 
-  test('in the next life of a watcher that was restarted before it heard', async () => {
+  test('after the watcher restarts', async () => {
     await using node = await startTestNode()
     const heard: string[] = []
     await node.spawn(new Family().member(), 'ada')
@@ -167,7 +167,7 @@ describe('no down', () => {
   })
 })
 
-test('a watch is of one actor: its successor of the same name has to be watched again', async () => {
+test('a watch does not carry over to a successor of the same name', async () => {
   await using node = await startTestNode()
   const heard: string[] = []
   const first = await node.spawn(new Family().member(), 'ada')
@@ -186,7 +186,7 @@ test('a watch is of one actor: its successor of the same name has to be watched 
   expect(heard).toEqual(['ada stopped', 'ada stopped'])
 })
 
-test('a down hook that throws is a failure of its actor, decided like any other', async () => {
+test('an error in a down hook is supervised like any failure', async () => {
   await using node = await startTestNode()
   const heard: string[] = []
   await node.spawn(new Family().member(), 'ada')
@@ -204,7 +204,7 @@ test('a down hook that throws is a failure of its actor, decided like any other'
   })
 })
 
-test('a down hook that throws a Fault is an event, and its actor lives on', async () => {
+test('a Fault in a down hook emits an event without a restart', async () => {
   await using node = await startTestNode()
   await node.spawn(new Family().member(), 'ada')
   const gentle = defineActor('gentle', {
@@ -224,7 +224,7 @@ test('a down hook that throws a Fault is an event, and its actor lives on', asyn
   expect(events.map((event) => event.kind)).toEqual(['spawned', 'hook-failed'])
 })
 
-test('while an async down hook runs neither mail nor the next down is handled', async () => {
+test('an async down hook blocks messages and further downs', async () => {
   await using node = await startTestNode()
   const heard: string[] = []
   for (const name of ['ada', 'bob']) await node.spawn(new Family().member(), name)
@@ -243,7 +243,7 @@ test('while an async down hook runs neither mail nor the next down is handled', 
   expect(await asked).toBe(2)
 })
 
-test('a suspended actor hears its downs, its mail waits', async () => {
+test('a suspended actor processes downs but not messages', async () => {
   await using node = await startTestNode()
   const heard: string[] = []
   await node.spawn(new Family().member(), 'ada')

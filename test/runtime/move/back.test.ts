@@ -1,4 +1,4 @@
-// Tests of moves that do not happen: refused before anything is paused, refused by the target, or given up with everything in its place.
+// Rejected and aborted moves.
 import { afterEach, describe, expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { captureFlaw } from '../../../runtime/capture-flaw.ts'
@@ -39,7 +39,7 @@ const keeper = defineActor('keeper', {
 class Socket {}
 
 describe('refused before anything is paused', () => {
-  test('state, arguments, mail, stash and timers that are not data are named', async () => {
+  test('names unserializable state, arguments, messages, stash and timers', async () => {
     carrier = new Carrier(1, false)
     const holder = defineActor('holder', {
       state: (socket?: unknown) => ({ socket }),
@@ -164,13 +164,13 @@ describe('refused by the target', () => {
     expect(carrier.cell('ada').state).toEqual({ seen: [1] })
   })
 
-  test('an older one', async () => {
+  test('an older version', async () => {
     await carrier.spawn(upgradable(2), 'ada')
     carrier.definitions.set('keeper', keeper as unknown as ActorDefinition)
     expect(await refusal()).toBe('definition-differs')
   })
 
-  test('a name that is taken, no room, or an end that is under way', async () => {
+  test('a name conflict, no capacity, or a stopping node', async () => {
     const ref = await carrier.spawn(keeper, 'ada')
     await ref.ask('spawn', 'kid')
     expect(await refusal(() => void carrier.b.spawn(keeper, 'ada/kid'))).toBe('name-taken')
@@ -178,14 +178,16 @@ describe('refused by the target', () => {
     const { actors } = totals
     const journey = await carrier.leave('ada')
     totals.actors = actorsMax
-    expect(() => carrier.arrive(journey)).toThrow(`${actorsMax} of ${actorsMax} actors live, 2 are to come`)
+    expect(() => carrier.arrive(journey)).toThrow(
+      `${actorsMax} of ${actorsMax} actors exist, and the move adds 2`,
+    )
     totals.actors = actors
     void carrier.b.stop()
-    expect(() => carrier.arrive(journey)).toThrow('the node is ending')
+    expect(() => carrier.arrive(journey)).toThrow('the node is stopping')
     carrier.abort(journey)
   })
 
-  test('but a newer one with an upgrade takes the state over', async () => {
+  test('but a newer version with an upgrade accepts the state', async () => {
     const ref = await carrier.spawn(keeper, 'ada')
     ref.tell('note', 1)
     await carrier.clock.settle()
@@ -199,9 +201,9 @@ describe('refused by the target', () => {
   })
 })
 
-describe('given up', () => {
+describe('aborted', () => {
   test.each(['before it has arrived', 'after it has arrived'])(
-    '%s, everything is in its place',
+    '%s, the source is fully restored',
     async (when) => {
       const [first, ref, last] = [
         await carrier.spawn(keeper, 'first'),
@@ -248,7 +250,7 @@ describe('given up', () => {
     },
   )
 
-  test('what waits between two lives begins at its time, or at once if that has passed', async () => {
+  test('a pending restart runs on schedule, or immediately if overdue', async () => {
     const ref = await carrier.spawn(keeper, { name: 'ada', backoff: { minMs: 100, maxMs: 100, jitter: 0 } })
     for (const awayMs of [50, 150]) {
       ref.kill()
@@ -265,7 +267,7 @@ describe('given up', () => {
     }
   })
 
-  test('after the node has begun to end, it ends as well', async () => {
+  test('during node shutdown, the subtree stops too', async () => {
     await carrier.spawn(keeper, 'ada')
     const journey = await carrier.leave('ada')
     const stopped = carrier.a.stop()
@@ -277,7 +279,7 @@ describe('given up', () => {
   })
 })
 
-test('what was given up for good leaves nothing behind: no timers, no names, and its self has expired', async () => {
+test('a discarded subtree leaves no timers or names, and its self expires', async () => {
   const ref = await carrier.spawn(keeper, 'ada')
   ref.tell('every', 100)
   await carrier.clock.settle()
@@ -287,7 +289,7 @@ test('what was given up for good leaves nothing behind: no timers, no names, and
   for (let i = 0; i < 4; i++) ref.tell('note', i)
   const waits = ref.offer('note', 4)
   await carrier.move('ada')
-  expect(() => self?.path).toThrow('the life of the actor that it was given to is over')
+  expect(() => self?.path).toThrow('its actor has stopped, restarted or moved')
   expect(carrier.a.runtime.host.timers.count).toBe(0)
   expect([old.waiting, old.state, carrier.a.runtime.guardian.childCount]).toEqual([0, undefined, 0])
   carrier.b.operator.resume(carrier.cell('ada'))
@@ -295,7 +297,7 @@ test('what was given up for good leaves nothing behind: no timers, no names, and
   expect(await ref.ask('seen')).toEqual([0, 1, 2, 3])
 })
 
-test('who was killed where it had come, before it began there, is gone once', async () => {
+test('an actor killed on the target before activation is removed once', async () => {
   const ref = await carrier.spawn(keeper, 'box')
   await ref.ask('spawn', 'lid')
   const journey = await carrier.leave('box')

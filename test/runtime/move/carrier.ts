@@ -1,4 +1,4 @@
-// A carrier: moves subtrees between two runtimes on one clock, as threads do, but by hand; it stands for roads and brokers.
+// Moves subtrees step by step between two runtimes on one clock, faking routing and the watch broker.
 import { expect } from 'vitest'
 import { Node } from 'troupe'
 import { ManualClock } from 'troupe/testing'
@@ -24,13 +24,13 @@ import type { Origin } from '../../../runtime/envelope.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { RestoreContext } from '../../../runtime/furnish.ts'
 
-/** Who is to hear of whose end. */
+/** A watch registration. */
 interface Brokered {
   readonly path: string
   readonly watcher: Watcher
 }
 
-/** A captured subtree on its way. */
+/** A captured subtree in transit. */
 export interface Journey {
   readonly departure: Departure
   readonly data: Captured
@@ -42,13 +42,13 @@ export class Carrier {
   readonly clock: ManualClock
   readonly a: Node
   readonly b: Node
-  /** What else the target knows, instead of what the source has loaded. */
+  /** Overrides the definitions loaded on the target. */
   readonly definitions = new Map<string, ActorDefinition | Fault>()
   readonly #known = new Map<string, ActorDefinition>()
   readonly #origins: Origin[] = []
   readonly #tails = new Map<string, Envelope[]>()
   readonly #watches = new Set<Brokered>()
-  /** Takes its reports for itself, as a broker does. */
+  /** Collects exit reports, as the watch broker does. */
   readonly #reports = new WeakSet<object>()
 
   constructor(seed = 1, strict = true) {
@@ -74,7 +74,7 @@ export class Carrier {
     )) as unknown as LocalRef
   }
 
-  /** Watches that are kept for somebody who lives elsewhere. */
+  /** Watches held for remote actors. */
   get brokered(): number {
     return this.#watches.size
   }
@@ -89,7 +89,7 @@ export class Carrier {
     return node === this.a ? this.b : this.a
   }
 
-  /** Captures a root that is at rest, or comes to rest while the clock moves. */
+  /** Quiesces and captures a root, advancing the clock if needed. */
   async leave(path: string, deadlineMs = 1_000): Promise<Journey> {
     const root = this.cell(path)
     const from = this.a.runtime.cellAt(path) === root ? this.a : this.b
@@ -127,7 +127,7 @@ export class Carrier {
     this.#flush(data.path, from)
   }
 
-  /** Moves a root all the way. */
+  /** Performs a complete move. */
   async move(path: string): Promise<void> {
     const journey = await this.leave(path)
     this.commit(journey, this.arrive(journey))
@@ -157,7 +157,7 @@ export class Carrier {
     await stopped
   }
 
-  /** Sends a message on to where its receiver lives, or keeps it while that is on its way. */
+  /** Forwards a message, or buffers it while its receiver is in transit. */
   #route(node: Node, path: string, envelope: Envelope): void {
     const root = [...this.#tails.keys()].find((one) => path === one || path.startsWith(`${one}/`))
     const tail = root === undefined ? undefined : this.#tails.get(root)
@@ -183,7 +183,7 @@ export class Carrier {
     return {
       origin: (origin) => this.#origins.push(origin) - 1,
       watchedBy: (cell, token, hear) => {
-        // Its own report is nobody's watch.
+        // The harness's own observer is not a user watch.
         if (this.#reports.has(token)) return () => undefined
         const watcher = watcherOf(token)
         return this.#watch(cell.path, watcher === undefined ? { hear } : { path: watcher.path })

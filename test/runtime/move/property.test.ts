@@ -1,4 +1,4 @@
-// Properties of moves: whatever mail random trees have at whatever moment, nothing of it is lost, repeated or put out of order.
+// Property test: moves never lose, duplicate or reorder messages.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
@@ -8,7 +8,7 @@ import { Carrier } from './carrier.ts'
 import type { Ref, Self } from 'troupe'
 import type { LocalRef } from '../../../runtime/ref.ts'
 
-/** How many random worlds are looked at; raise it to search. */
+/** Number of random cases; raise it for a longer search. */
 const runs = Number(process.env['TROUPE_RUNS'] ?? 300)
 
 type Doing = 'note' | 'slow' | 'aside' | 'back' | 'crash' | 'forward' | 'askDown' | 'tick' | 'dark' | 'light'
@@ -27,7 +27,7 @@ interface Letter {
   readonly kid: Ref | undefined
 }
 
-/** Each message by the actor that has ended handling it, in order; a failed one counts, a stashed one does when it is put back. */
+/** Handled messages per actor, in order. Failed ones count; stashed ones count once unstashed. */
 interface Ledger {
   readonly heard: Map<string, string[]>
   readonly clock: Carrier['clock']
@@ -81,7 +81,7 @@ function actor(ledger: Ledger) {
       mark(self, letter)
     },
     aside(self: Self, letter: Letter) {
-      // The first time it is put aside, then handled.
+      // Stash on the first delivery, handle on the second.
       const state = self.state as { aside: Set<number> }
       if (state.aside.delete(letter.id)) mark(self, letter, 's')
       else {
@@ -224,7 +224,7 @@ class World {
     const { carrier } = this
     for (const ref of this.refs) carrier.cell(ref.path).unblock(suspended)
     await carrier.clock.advance(5_000)
-    // What is still aside comes back.
+    // Unstash the remaining messages.
     for (const ref of this.refs) this.#send(ref, 'back', { step: 'back', target: 0, isAsk: true, ms: 0 })
     await carrier.clock.advance(5_000)
     await Promise.all(this.asks)
@@ -239,7 +239,7 @@ class World {
     await carrier.stop()
   }
 
-  /** Each message from outside once, and those that were not put aside in their order. */
+  /** Each external message is handled once, in order unless stashed. */
   #check(path: string): void {
     const heard = this.ledger.heard.get(path) ?? []
     const outside = heard.filter((entry) => !entry.includes('.'))
@@ -252,7 +252,7 @@ class World {
 }
 
 test(
-  'a random tree with random mail, moved or held back at random moments, handles each message once and in order',
+  'a random tree handles each message once and in order across random moves and aborts',
   { timeout: 300_000 },
   async () => {
     const moves = fc.asyncProperty(fc.nat(), plans, steps, async (seed, plan, todo) => {

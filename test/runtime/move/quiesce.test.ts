@@ -1,4 +1,4 @@
-// Tests of quiescence: who is waited for, who goes on meanwhile, and what happens when the time is up.
+// Quiescence of idle and busy subtrees, and its timeout.
 import { afterEach, describe, expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { paused, restless } from '../../../runtime/cell-flags.ts'
@@ -96,8 +96,8 @@ async function family(...children: string[]): Promise<Ref> {
   return ref
 }
 
-describe('who is at rest', () => {
-  test('is still at once, and its mail waits until somebody gives up', async () => {
+describe('an idle actor', () => {
+  test('quiesces immediately and queues messages until cancellation', async () => {
     const ref = await family('x')
     const { heard, giveUp } = quiet('p')
     expect(heard).toEqual(['still'])
@@ -108,7 +108,7 @@ describe('who is at rest', () => {
     expect(await ref.ask('done')).toEqual(['later'])
   })
 
-  test('with mail that waits is still as well: nothing of it is handled', async () => {
+  test('quiesces without handling its queued messages', async () => {
     const ref = await family('x')
     ref.tell('work', 'one')
     carrier.a.runtime.find('p/x')?.tell('work', 'two')
@@ -117,7 +117,7 @@ describe('who is at rest', () => {
     giveUp()
   })
 
-  test('is not still within a handler, and is as soon as that has ended', async () => {
+  test('quiesces only after the calling handler returns', async () => {
     const heard: unknown[] = []
     const asking = defineActor('asking', {
       on: {
@@ -140,8 +140,8 @@ describe('who is at rest', () => {
   })
 })
 
-describe('who is at work', () => {
-  test('is waited for; the others take no turn meanwhile', async () => {
+describe('a busy actor', () => {
+  test('is awaited while the others stay paused', async () => {
     const ref = await family('x', 'y')
     carrier.a.runtime.find('p/x')?.tell('wait', 'w')
     await carrier.clock.settle()
@@ -158,7 +158,7 @@ describe('who is at work', () => {
     expect(carrier.cell('p/x').state).toEqual({ done: ['w', 'next'] })
   })
 
-  test('gets an answer of a child that it asks after the pause', async () => {
+  test('gets a reply from a child asked after the pause', async () => {
     const ref = await family('x')
     ref.tell('askChild', 'x')
     await carrier.clock.settle()
@@ -173,7 +173,7 @@ describe('who is at work', () => {
     expect(await ref.ask('done')).toEqual(['hello from p/x'])
   })
 
-  test('gets an answer of a child that it asked before the pause, and that was busy', async () => {
+  test('gets a reply from a busy child asked before the pause', async () => {
     const ref = await family('x')
     carrier.a.runtime.find('p/x')?.tell('wait', 'w')
     ref.tell('askDirectly')
@@ -186,7 +186,7 @@ describe('who is at work', () => {
     expect(await ref.ask('done')).toEqual(['hello from p/x'])
   })
 
-  test('gets an answer that comes through somebody outside', async () => {
+  test('gets a reply routed through an actor outside the subtree', async () => {
     const ref = await family('x')
     const friend = await carrier.spawn(worker, 'friend')
     ref.tell('askThrough', friend)
@@ -199,7 +199,7 @@ describe('who is at work', () => {
     expect(await ref.ask('done')).toEqual(['hello from p/x'])
   })
 
-  test('may spawn children, which hold still as well', async () => {
+  test('can spawn children, which are paused too', async () => {
     const ref = await family()
     ref.tell('start', 'new')
     await carrier.clock.settle()
@@ -216,7 +216,7 @@ describe('who is at work', () => {
     expect(await carrier.a.runtime.find('p/new')?.ask('done')).toEqual(['outside'])
   })
 
-  test('may end a child, whose mail and hook are waited for', async () => {
+  test('can stop a child, whose messages and hook are awaited', async () => {
     const ref = await family('slow')
     ref.tell('endChild')
     await carrier.clock.settle()
@@ -234,7 +234,7 @@ describe('who is at work', () => {
     giveUp()
   })
 
-  test('may fail and be begun again', async () => {
+  test('can fail and restart', async () => {
     await family('x')
     const ref = carrier.a.runtime.find('p/x')
     ref?.tell('wait', 'w')
@@ -247,7 +247,7 @@ describe('who is at work', () => {
     giveUp()
   })
 
-  test('may have failed to start, and is tried again first', async () => {
+  test('retries a failed start first', async () => {
     let starts = 0
     const unlucky = defineActor('unlucky', {
       on: {
@@ -271,7 +271,7 @@ describe('who is at work', () => {
     giveUp()
   })
 
-  test('may fail to start, and waits for its next try', async () => {
+  test('can fail to start and enter backoff', async () => {
     const late = defineActor('late', { on: {}, started: () => gate('late').promise })
     await family('x')
     carrier.cell('p').self?.spawn(late, { name: 'late', backoff: { minMs: 100 } })
@@ -283,7 +283,7 @@ describe('who is at work', () => {
     giveUp()
   })
 
-  test('may have to be stopped by the code that runs, which comes first', async () => {
+  test('processes a deferred stop first', async () => {
     await family('x')
     const parent = carrier.cell('p')
     parent.self?.spawn(worker, { name: 'late', restart: 'transient', backoff: { minMs: 100 } })
@@ -317,7 +317,7 @@ describe('who is at work', () => {
     open('w')
   })
 
-  test('may halt with its group, which then pauses', async () => {
+  test('can halt with its group, which then enters backoff', async () => {
     const member = defineActor('member', {
       on: {
         crash() {
@@ -350,7 +350,7 @@ describe('who is at work', () => {
     gate('halt').resolve()
   })
 
-  test('may be killed, and the move has nobody to take then', async () => {
+  test('can be killed, which fails the move', async () => {
     const ref = await family('x')
     ref.tell('wait', 'w')
     await carrier.clock.settle()
@@ -362,7 +362,7 @@ describe('who is at work', () => {
     open('w')
   })
 
-  test('a start that is asynchronous is waited for, and a group that restarts', async () => {
+  test('waits for async starts and group restarts', async () => {
     const slow = defineActor('slow', {
       on: {
         crash() {
@@ -399,8 +399,8 @@ describe('who is at work', () => {
   })
 })
 
-describe('when the time is up', () => {
-  test('move-busy names who is busy and for how long, and all go on as if nothing had happened', async () => {
+describe('on timeout', () => {
+  test('move-busy reports the busy actor and duration, and the subtree resumes', async () => {
     const ref = await family('x', 'y')
     carrier.a.runtime.find('p/x')?.tell('wait', 'w')
     await carrier.clock.advance(500)
@@ -422,7 +422,7 @@ describe('when the time is up', () => {
     expect([heard.length, carrier.cell('p/x').state]).toEqual([1, { done: ['w'] }])
   })
 
-  test('a start and a hook are named as such', async () => {
+  test('the fault identifies a start or hook', async () => {
     const starting = defineActor('starting', { on: {}, started: () => gate('start').promise })
     const parent = defineActor('parent', { on: {}, started: (self) => void self.spawn(starting, 'x') })
     await carrier.spawn(parent, 'p')
@@ -432,7 +432,7 @@ describe('when the time is up', () => {
     open('start')
   })
 
-  test('who has given up hears nothing more', async () => {
+  test('a cancelled quiescence does not call back', async () => {
     const ref = await family()
     ref.tell('wait', 'w')
     await carrier.clock.settle()
@@ -445,7 +445,7 @@ describe('when the time is up', () => {
   })
 })
 
-test('two roots come to rest at the same time, each by itself', async () => {
+test('two roots quiesce concurrently and independently', async () => {
   const [p, q] = [await family('x'), await carrier.spawn(worker, 'q')]
   p.tell('wait', 'p')
   q.tell('wait', 'q')

@@ -1,4 +1,4 @@
-// Tests of a capture restored: each thing that an actor has goes along, and the books of both sides balance at each step.
+// Capture and restore preserve all actor data, and counters reconcile on both sides at each step.
 import { afterEach, describe, expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { paused, suspended } from '../../../runtime/cell-flags.ts'
@@ -52,8 +52,8 @@ afterEach(async () => {
 
 const where = (path: string): string => (carrier.a.runtime.cellAt(path) !== undefined ? 'a' : 'b')
 
-describe('what an actor has goes along', () => {
-  test('its state, arguments, behaviour and path; its ref finds it, and self is made anew', async () => {
+describe('a move preserves', () => {
+  test('state, arguments, behaviour, path and refs, with a new self', async () => {
     const ref = await carrier.spawn(keeper, 'bank/ada', 'first')
     ref.tell('note', new Map([[1, new Set(['x'])]]))
     ref.tell('note', ref)
@@ -67,7 +67,7 @@ describe('what an actor has goes along', () => {
     expect(carrier.cell('bank/ada').args).toEqual(['first'])
   })
 
-  test('the mail in its order, before what comes while it is on its way and after', async () => {
+  test('message order before, during and after the move', async () => {
     const ref = await carrier.spawn(keeper, 'ada')
     const before = carrier.books()
     for (let i = 0; i < 100; i++) ref.tell('note', i)
@@ -83,7 +83,7 @@ describe('what an actor has goes along', () => {
     expect(await ref.ask('seen')).toEqual(Array.from({ length: 103 }, (_, i) => i))
   })
 
-  test('asks that wait are answered from where it is, with replies and with faults', async () => {
+  test('queued asks, which receive replies and faults from the target', async () => {
     const ref = await carrier.spawn(keeper, 'ada')
     carrier.cell('ada').flags |= suspended
     const answers = [ref.ask('seen'), ref.ask('fault').catch((fault: Fault) => fault.code)]
@@ -93,7 +93,7 @@ describe('what an actor has goes along', () => {
     expect(carrier.a.runtime.host.asks.waiting).toBe(0)
   })
 
-  test('an ask that has expired before the capture is not handled after it', async () => {
+  test('the expiry of an ask, which is not handled', async () => {
     const ref = await carrier.spawn(keeper, 'ada')
     carrier.cell('ada').flags |= suspended
     const answer = ref.ask('note', 'late', { timeoutMs: 10 }).catch((fault: Fault) => fault.code)
@@ -105,7 +105,7 @@ describe('what an actor has goes along', () => {
     expect(carrier.b.audit().deadLetters).toEqual({ 'message-unwanted': 1 })
   })
 
-  test('what it has set aside, in order, and it comes back in front', async () => {
+  test('the stash and its order', async () => {
     const ref = await carrier.spawn(keeper, 'ada')
     for (const name of ['aside', 'aside']) ref.tell(name)
     await carrier.clock.settle()
@@ -118,7 +118,7 @@ describe('what an actor has goes along', () => {
     ])
   })
 
-  test('children and grandchildren, in order, also those without names, and no number is given twice', async () => {
+  test('descendants, their order and the uniqueness of generated names', async () => {
     const ref = await carrier.spawn(keeper, 'ada')
     await carrier.spawn(keeper)
     for (const name of ['x', undefined, 'y', undefined]) ref.tell('spawn', name)
@@ -139,7 +139,7 @@ describe('what an actor has goes along', () => {
     expect(where('ada')).toBe('a')
   })
 
-  test('that it is suspended: it stays so until it is resumed', async () => {
+  test('suspension', async () => {
     const ref = await carrier.spawn(keeper, 'ada')
     carrier.a.operator.suspend(carrier.cell('ada'))
     ref.tell('note', 1)
@@ -150,7 +150,7 @@ describe('what an actor has goes along', () => {
     expect(await ref.ask('seen')).toEqual([1])
   })
 
-  test('that it was told to stop: it ends there, after its mail', async () => {
+  test('a pending stop, which completes after the queued messages', async () => {
     const ref = await carrier.spawn(keeper, 'ada')
     const exits: Exit[] = []
     ref.watch((exit) => exits.push(exit))
@@ -162,7 +162,7 @@ describe('what an actor has goes along', () => {
     expect(carrier.books()).toMatchObject({ actors: 0, handled: 1, dead: 0 })
   })
 
-  test('its last fault, its restarts and its dead letters, of which each side has a part', async () => {
+  test('the last fault, restart count and dead-letter counts', async () => {
     const ref = await carrier.spawn(keeper, 'ada')
     for (const name of ['crash', 'nonsense', 'fault']) ref.tell(name)
     await carrier.clock.settle()
@@ -180,7 +180,7 @@ describe('what an actor has goes along', () => {
     carrier.books()
   })
 
-  test('moved-away and moved-here are all that is told of it', async () => {
+  test('the incarnation, emitting only moved-away and moved-here', async () => {
     const ref = await carrier.spawn(keeper, 'ada')
     const heard: string[] = []
     ref.watch(() => heard.push('down'))
@@ -193,7 +193,7 @@ describe('what an actor has goes along', () => {
 })
 
 describe('timers', () => {
-  test('go on with the time that was left, and keep to their grid', async () => {
+  test('keep their remaining delay and rate', async () => {
     const ref = await carrier.spawn(keeper, 'ada')
     ref.tell('every', 100)
     ref.tell('after', 250)
@@ -211,7 +211,7 @@ describe('timers', () => {
     expect(carrier.cell('ada').rare.timers?.size).toBe(1)
   })
 
-  test('stand still while the actor is neither here nor there', async () => {
+  test('are paused in transit', async () => {
     const ref = await carrier.spawn(keeper, 'ada')
     ref.tell('after', 100)
     await carrier.clock.advance(40)
@@ -224,7 +224,7 @@ describe('timers', () => {
     expect(await ref.ask('seen')).toEqual(['once'])
   })
 
-  test('whose beat waits do not send a second one, and their beat can still be cancelled', async () => {
+  test('with a queued message do not fire twice and remain cancellable', async () => {
     const ref = await carrier.spawn(keeper, 'ada')
     ref.tell('every', 100)
     ref.tell('after', 100)
@@ -261,7 +261,7 @@ describe('timers', () => {
 describe('watches', () => {
   const lives = { restart: 'temporary' } as const
 
-  test('inside the subtree go along', async () => {
+  test('inside the subtree move with it', async () => {
     const ref = await carrier.spawn(keeper, 'ada')
     const kid = (await ref.ask('spawn', 'kid')) as Ref
     ref.tell('watch', kid)
@@ -272,7 +272,7 @@ describe('watches', () => {
     expect(await ref.ask('seen')).toEqual(['ada/kid stopped'])
   })
 
-  test('of somebody who stays are heard of where the watcher is now, once', async () => {
+  test('on an actor that stays notify the moved watcher once', async () => {
     const [ada, ben] = [
       await carrier.spawn(keeper, 'ada'),
       await carrier.spawn(keeper, { name: 'ben', ...lives }),
@@ -286,7 +286,7 @@ describe('watches', () => {
     expect(await ada.ask('seen')).toEqual(['ben stopped'])
   })
 
-  test('of somebody who ends while the watcher is on its way are heard of', async () => {
+  test('report an exit that occurs while the watcher is in transit', async () => {
     const [ada, ben] = [
       await carrier.spawn(keeper, 'ada'),
       await carrier.spawn(keeper, { name: 'ben', ...lives }),
@@ -300,7 +300,7 @@ describe('watches', () => {
     expect(await ada.ask('seen')).toEqual(['ben killed'])
   })
 
-  test('of an actor that moves go on, by actors and by functions, and can be taken back', async () => {
+  test('on a moved actor continue for actors and observers, and can be removed', async () => {
     const [ada, ben] = [
       await carrier.spawn(keeper, { name: 'ada', ...lives }),
       await carrier.spawn(keeper, 'ben'),
@@ -323,7 +323,7 @@ describe('watches', () => {
     ])
   })
 
-  test('of one who moves by another who moves go on, whichever goes first, or comes back', async () => {
+  test('survive both actors moving, in either order or with an abort', async () => {
     for (const isGivenUp of [false, true]) {
       const [ada, ben] = [
         await carrier.spawn(keeper, 'ada'),
@@ -344,7 +344,7 @@ describe('watches', () => {
     }
   })
 
-  test('are kept elsewhere no longer once a move is given up, or taken back with the life of the watcher', async () => {
+  test('drop their remote registration on abort or when the watcher ends', async () => {
     const [ada, ben] = [await carrier.spawn(keeper, 'ada'), await carrier.spawn(keeper, 'ben')]
     ben.tell('watch', ada)
     await carrier.clock.settle()
@@ -362,7 +362,7 @@ describe('watches', () => {
     expect(carrier.brokered).toBe(0)
   })
 
-  test('begun while somebody is on its way or has gone hear of the end there, and only of that', async () => {
+  test('added during or after a move report only the exit on the target', async () => {
     const [ada, ben] = [
       await carrier.spawn(keeper, { name: 'ada', ...lives }),
       await carrier.spawn(keeper, 'ben'),
@@ -387,7 +387,7 @@ describe('watches', () => {
     expect(seen).toEqual([['ada stopped'], ['ada stopped'], ['ada stopped'], []])
   })
 
-  test('of one who ends there before it is known here that it has gone are heard of', async () => {
+  test('report an exit on the target before the source has confirmed the move', async () => {
     const [ada, ben] = [
       await carrier.spawn(keeper, { name: 'ada', ...lives }),
       await carrier.spawn(keeper, 'ben'),
@@ -402,14 +402,14 @@ describe('watches', () => {
     expect(await ben.ask('seen')).toEqual(['ada killed'])
   })
 
-  test('that have to be told already go along as a signal, before the mail', async () => {
+  test('with a queued down deliver it before messages', async () => {
     const [ada, ben] = [
       await carrier.spawn(keeper, 'ada'),
       await carrier.spawn(keeper, { name: 'ben', ...lives }),
     ]
     ada.tell('watch', ben)
     await carrier.clock.settle()
-    // What is paused hears nothing: the signal waits in its lane.
+    // A paused actor leaves the signal queued.
     carrier.cell('ada').flags |= paused
     ben.stop()
     ada.tell('note', 'after')
@@ -446,7 +446,7 @@ describe('supervision', () => {
     await carrier.clock.settle()
   }
 
-  test('the budget that is spent stays spent, and is free again when its time has come', async () => {
+  test('preserves the used restart budget and its expiry', async () => {
     await carrier.spawn(parent({ intensity: 2, periodMs: 1_000 }), { name: 'p', restart: 'temporary' })
     await crash('p/x')
     await carrier.clock.advance(600)
@@ -460,7 +460,7 @@ describe('supervision', () => {
     expect(carrier.b.runtime.cellAt('p')).toBe(undefined)
   })
 
-  test("a root's own budget goes along, and is forgotten where it was", async () => {
+  test("transfers a root's budget and removes it from the source", async () => {
     await carrier.spawn(fragile, 'p')
     for (let i = 0; i < 3; i++) await crash('p')
     const old = carrier.cell('p')
@@ -478,7 +478,7 @@ describe('supervision', () => {
     expect(carrier.a.operator.outlook(carrier.cell('p'))).toMatchObject({ spent: 0 })
   })
 
-  test.each(['p', 'p/x'])('%s between two lives is so there, and begins when it would have', async (path) => {
+  test.each(['p', 'p/x'])('%s in backoff restarts on schedule on the target', async (path) => {
     const backoff = { minMs: 100, maxMs: 1_000, jitter: 0 }
     await carrier.spawn(parent({}, { backoff }), { name: 'p', backoff })
     if (path === 'p') carrier.cell('p').self?.spawn(fragile, { name: 'z', backoff: { ...backoff } })
@@ -502,7 +502,7 @@ describe('supervision', () => {
     expect(carrier.a.runtime.host.timers.count).toBe(0)
   })
 
-  test('a group that pauses before it begins again does so there', async () => {
+  test('a group continues its backoff on the target', async () => {
     const backoff = { minMs: 100, maxMs: 1_000, jitter: 0 }
     await carrier.spawn(parent({ strategy: 'one-for-all' }, { backoff }), 'p')
     await crash('p/x')
@@ -516,7 +516,7 @@ describe('supervision', () => {
     expect(cells.map((cell) => cell.rare.restarts)).toEqual([1, 1])
   })
 
-  test('a group whose move is given up goes on with its pause', async () => {
+  test('a group resumes its backoff after an abort', async () => {
     const backoff = { minMs: 100, maxMs: 1_000, jitter: 0 }
     await carrier.spawn(parent({ strategy: 'one-for-all' }, { backoff }), 'p')
     await crash('p/x')
@@ -530,7 +530,7 @@ describe('supervision', () => {
     expect(carrier.b.runtime.host.timers.count).toBe(0)
   })
 
-  test('a message that is to be tried again has the tries that are left', async () => {
+  test("preserves a failing message's attempt count", async () => {
     const stubborn = defineActor('stubborn', {
       triesMax: 3,
       child: { backoff: { minMs: 100, maxMs: 100, jitter: 0 } },

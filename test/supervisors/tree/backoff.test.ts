@@ -1,4 +1,4 @@
-// Backoff in a running tree: the pause before a restart, and what can happen in it.
+// Restart backoff in a running tree.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
@@ -16,7 +16,7 @@ async function spawnFragile(node: TestNode, backoff: Partial<Backoff>): Promise<
   return family
 }
 
-/** Lets `r` fail and says after how many milliseconds it began again. */
+/** Fails `r` and returns its restart delay in milliseconds. */
 async function failAndMeasure(node: TestNode, family: Family): Promise<number> {
   at(node, 'r').tell('fail', 'now')
   await node.settle()
@@ -27,7 +27,7 @@ async function failAndMeasure(node: TestNode, family: Family): Promise<number> {
   return node.clock.now() - fromMs
 }
 
-describe('the pause', () => {
+describe('the delay', () => {
   test('grows by its factor with each failure in a row, up to the ceiling', async () => {
     await using node = await startTestNode()
     const family = await spawnFragile(node, steady)
@@ -36,7 +36,7 @@ describe('the pause', () => {
     expect(delays).toEqual([100, 200, 400, 800, 1_600, 3_200, 6_400, 10_000, 10_000])
   })
 
-  test('is the shortest again after a healthy time, and no sooner', async () => {
+  test('resets only after enough uptime', async () => {
     await using node = await startTestNode()
     const family = await spawnFragile(node, steady)
     for (let i = 0; i < 3; i++) await failAndMeasure(node, family)
@@ -46,7 +46,7 @@ describe('the pause', () => {
     expect(await failAndMeasure(node, family)).toBe(100)
   })
 
-  test('varies by chance, within its bounds and not always alike', async () => {
+  test('varies randomly within its bounds', async () => {
     await using node = await startTestNode()
     const policy = { ...steady, jitter: 0.5, minMs: 1_000, maxMs: 1_000_000, resetAfterMs: 0 }
     const family = await spawnFragile(node, policy)
@@ -57,7 +57,7 @@ describe('the pause', () => {
     expect(new Set(delays).size).toBeGreaterThan(40)
   })
 
-  test('keeps to what its policy says, whatever that is', async () => {
+  test('follows any policy', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.record({
@@ -83,7 +83,7 @@ describe('the pause', () => {
     )
   })
 
-  test('of a start that fails grows like any other', async () => {
+  test('also grows for failed starts', async () => {
     await using node = await startTestNode()
     const family = new Family()
     let lives = 0
@@ -105,7 +105,7 @@ describe('the pause', () => {
     expect(await at(node, 'r').ask('value')).toBe(0)
   })
 
-  test('is an event with the attempt and the delay, and can be seen', async () => {
+  test('is inspectable and emitted with its attempt number', async () => {
     await using node = await startTestNode()
     await spawnFragile(node, steady)
     at(node, 'r').tell('fail', 'now')
@@ -123,7 +123,7 @@ describe('the pause', () => {
     })
   })
 
-  test('follows a halt that takes its time', async () => {
+  test('starts after a slow halt completes', async () => {
     await using node = await startTestNode()
     const family = new Family()
     await node.spawn(family.member({ stops: () => gate('backoff-halt').promise }), {
@@ -140,8 +140,8 @@ describe('the pause', () => {
   })
 })
 
-describe('in the pause', () => {
-  test('mail is kept, in order, with what was set aside before it', async () => {
+describe('during backoff', () => {
+  test('messages are preserved in order, stashed ones first', async () => {
     await using node = await startTestNode()
     await spawnFragile(node, steady)
     at(node, 'r').tell('fail', 'now')
@@ -153,7 +153,7 @@ describe('in the pause', () => {
     expect(await Promise.all(asked)).toEqual([1, 2, 3])
   })
 
-  test('a stop ends the actor at once, its mail is dead and its timer gone', async () => {
+  test('a stop terminates immediately, drops messages and cancels the timer', async () => {
     await using node = await startTestNode()
     await spawnFragile(node, steady)
     const ends = endsOf(node, 'r')
@@ -169,7 +169,7 @@ describe('in the pause', () => {
     expect(await asked).toBe('actor-stopped')
   })
 
-  test('a stop of a permanent child changes nothing: it comes back at its time, and no restart is spent', async () => {
+  test("a stop does not affect a permanent child's schedule or budget", async () => {
     await using node = await startTestNode()
     const family = new Family()
     await node.spawn(family.member(), { name: 'r', restart: 'permanent', backoff: steady })
@@ -184,7 +184,7 @@ describe('in the pause', () => {
     expect(await at(node, 'r').ask('value')).toBe(1)
   })
 
-  test('a kill has no life to end: the restart comes at its time', async () => {
+  test('a kill does not affect the scheduled restart', async () => {
     await using node = await startTestNode()
     await spawnFragile(node, steady)
     at(node, 'r').tell('fail', 'now')
@@ -197,7 +197,7 @@ describe('in the pause', () => {
     expect(events.take()).toBe('')
   })
 
-  test('a kill for good ends it', async () => {
+  test('a permanent kill terminates the actor', async () => {
     await using node = await startTestNode()
     await spawnFragile(node, steady)
     at(node, 'r').tell('fail', 'now')
@@ -206,7 +206,7 @@ describe('in the pause', () => {
     expect([node.find('r'), node.runtime.host.timers.count]).toEqual([undefined, 0])
   })
 
-  test('an order to restart begins it now, and the timer does not begin it again', async () => {
+  test('a manual restart starts immediately and cancels the timer', async () => {
     await using node = await startTestNode()
     const family = await spawnFragile(node, steady)
     at(node, 'r').tell('fail', 'now')
@@ -219,7 +219,7 @@ describe('in the pause', () => {
     expect(family.news()).toBe('')
   })
 
-  test('a second failure after an order to restart waits its own time, not the rest of the first', async () => {
+  test('a failure after a manual restart gets its own full delay', async () => {
     await using node = await startTestNode()
     const family = await spawnFragile(node, steady)
     at(node, 'r').tell('fail', 'now')
@@ -234,7 +234,7 @@ describe('in the pause', () => {
     expect(family.news()).toBe('+r')
   })
 
-  test('the parent’s end takes the child along', async () => {
+  test('the child terminates with its parent', async () => {
     await using node = await startTestNode()
     const family = new Family()
     await node.spawn(
@@ -273,7 +273,7 @@ describe('in the pause', () => {
   })
 })
 
-test('what is remembered of a child goes with it', async () => {
+test('restart history is removed with the child', async () => {
   await using node = await startTestNode()
   await spawnFragile(node, steady)
   at(node, 'r').tell('fail', 'now')

@@ -108,7 +108,7 @@ test('a Fault by default answers the asker, and is a dead letter with its code f
   expect(node.audit()).toMatchObject({ handled: 1, dead: 1 })
 })
 
-test('the asker of a failure that restarts, stops or escalates is told of it', async () => {
+test('the caller receives the failure on restart, stop and escalate', async () => {
   for (const directive of ['restart', 'stop', 'escalate'] as const) {
     await using node = await startTestNode()
     const ref = await spawnThrower(node, [{ code: 'sale-closed', directive }])
@@ -132,7 +132,7 @@ test('directives are the parent’s: the guardian has none, and an escalation th
   )
 })
 
-test('an escalated failure meets the directives of the next level, as the fault it has become', async () => {
+test("an escalated fault is matched against the next level's rules", async () => {
   await using node = await startTestNode()
   const low = defineActor('low', {
     supervision: { directives: [{ code: 'sale-closed', directive: 'escalate' }] },

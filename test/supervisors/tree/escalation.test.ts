@@ -46,14 +46,14 @@ describe('the window', () => {
     expect(lives(node, 'p')).toBe(false)
   })
 
-  test('is shared by all children unless said otherwise', async () => {
+  test('is shared by all children by default', async () => {
     await using node = await startTestNode()
     await spawnPair(node, { intensity: 2 })
     for (const path of ['p/a', 'p/b', 'p/c']) await fail(node, path)
     expect(lives(node, 'p')).toBe(false)
   })
 
-  test('of each child is its own with `each`, and only the child that exhausts it is given up', async () => {
+  test('is per child with `each`, terminating only the child that exhausts it', async () => {
     await using node = await startTestNode()
     const family = await spawnPair(node, { intensity: 2, budget: 'each' })
     for (let i = 0; i < 2; i++) for (const path of ['p/a', 'p/b', 'p/c']) await fail(node, path)
@@ -73,7 +73,7 @@ describe('the window', () => {
     expect(lives(node, 'p')).toBe(false)
   })
 
-  test('counts the stops and kills of a permanent child as well, but no order', async () => {
+  test("counts a permanent child's stops and kills, but not manual restarts", async () => {
     await using node = await startTestNode()
     const family = new Family()
     const parent = family.member({
@@ -95,7 +95,7 @@ describe('the window', () => {
     expect(lives(node, 'p')).toBe(false)
   })
 
-  test('is empty for the next life of the supervisor', async () => {
+  test('resets when the supervisor restarts', async () => {
     await using node = await startTestNode()
     const family = new Family()
     const parent = family.member({
@@ -150,7 +150,7 @@ describe('an exhausted budget', () => {
     expect(family.news()).toBe('-p failed')
   })
 
-  test('restarts the supervisor by its own supervisor’s budget, level by level, up to the root that is given up', async () => {
+  test('escalates level by level until the root terminates', async () => {
     await using node = await startTestNode()
     const family = new Family()
     const one = { supervision: { intensity: 1 } }
@@ -165,7 +165,7 @@ describe('an exhausted budget', () => {
     await fail(node, 'middle/low/leaf')
     await fail(node, 'middle/low/leaf')
     expect(restarts('middle')).toBe(1)
-    // Two failures end a life of `low`, two of those one of `middle`, and the guardian has three restarts for that.
+    // Two failures fail `low`, two of those fail `middle`, and the guardian allows three restarts.
     for (let i = 0; i < 11; i++) await fail(node, 'middle/low/leaf')
     expect(lives(node, 'middle')).toBe(true)
     await fail(node, 'middle/low/leaf')
@@ -173,7 +173,7 @@ describe('an exhausted budget', () => {
     expect(await other.ask('value')).toBe(0)
   })
 
-  test('of the guardian gives up one root, with its fault, and no other', async () => {
+  test('of the guardian terminates only the failing root', async () => {
     await using node = await startTestNode()
     const refs = await Promise.all(['a', 'b'].map((name) => node.spawn(new Family().member(), name)))
     const ends = endsOf(node, 'a', 'b')
@@ -213,7 +213,7 @@ describe('an exhausted budget', () => {
     expect(family.news()).toBe('-p/a failed -p failed +p +p/a')
   })
 
-  test('while the supervisor itself still starts is its failure: the start ends first', async () => {
+  test("during the supervisor's start fails it after the start completes", async () => {
     await using node = await startTestNode()
     const family = new Family()
     const { promise, resolve } = Promise.withResolvers<void>()

@@ -1,4 +1,4 @@
-// Starts that fail in a restart: they are tried again and count, without blocking anybody and without a deep stack.
+// Failed starts during a restart are counted and retried without blocking or deep recursion.
 import { expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -55,7 +55,7 @@ for (const isAsync of [false, true]) {
     })
   }
 
-  test(`each ${kind} start that fails is spent from the budget`, async () => {
+  test(`each failed ${kind} start counts against the budget`, async () => {
     await using node = await startTestNode()
     const count = await spawnFlaky(node, { intensity: 5 }, { failures: many, isAsync })
     const ends = endsOf(node, 'p', 'p/c', 'p/sibling')
@@ -70,7 +70,7 @@ for (const isAsync of [false, true]) {
   })
 }
 
-test('between two tries the supervisor and everybody else are served', async () => {
+test('other actors run between attempts', async () => {
   await using node = await startTestNode()
   const order: string[] = []
   const child = defineActor('flaky', {
@@ -99,7 +99,7 @@ test('between two tries the supervisor and everybody else are served', async () 
   expect(order.lastIndexOf('try')).toBeGreaterThan(order.lastIndexOf('ping'))
 })
 
-test('mail that comes between the tries is kept for the start that succeeds', async () => {
+test('messages sent between attempts are preserved', async () => {
   await using node = await startTestNode()
   const count = await spawnFlaky(node, { intensity: 100 }, { failures: 20 })
   at(node, 'p/c').tell('fail')
@@ -120,7 +120,7 @@ test('a child can be stopped and killed between two tries', async () => {
   expect(node.find('p/c')).toBeUndefined()
 })
 
-test('an order to restart in between two tries is one try, and no second one follows from the first', async () => {
+test('a manual restart replaces the pending attempt', async () => {
   await using node = await startTestNode()
   const count = await spawnFlaky(node, { intensity: 100 }, { failures: 1 })
   const cell = node.runtime.cellAt('p/c')!
@@ -131,7 +131,7 @@ test('an order to restart in between two tries is one try, and no second one fol
   expect(count.lives).toBe(3)
 })
 
-test('directives hold for starts as well: one code is worth a stop, another one an escalation', async () => {
+test('stop and escalate directives apply to failed starts', async () => {
   const run = async (directive: 'stop' | 'escalate' | 'resume'): Promise<string> => {
     await using node = await startTestNode()
     const directives = [{ code: 'config-missing', directive }]

@@ -1,17 +1,17 @@
-// A family: members for tests of supervision, which fail, stop or hang as told and write into a diary when their lives begin and end.
+// Test actors that fail, stop or hang on request and log their starts and stops.
 import { defineActor, Fault, Node } from 'troupe'
 import { ManualClock } from 'troupe/testing'
 import { seededRandom } from '../../../runtime/random.ts'
 import type { ActorSpec, Definition, Ref } from 'troupe'
 
-/** What a test may want to be different about a member. */
+/** Options of a test actor. */
 export interface MemberOptions extends Pick<
   ActorSpec<[], MemberState, unknown, unknown>,
   'supervision' | 'child' | 'triesMax' | 'down'
 > {
-  /** Runs in `started`, once it is in the diary. */
+  /** Runs in `started`, after logging. */
   starts?(self: Parameters<NonNullable<ActorSpec<[], MemberState, unknown, unknown>['started']>>[0]): unknown
-  /** Runs in `stopping`, once it is in the diary. */
+  /** Runs in `stopping`, after logging. */
   stops?(self: Parameters<NonNullable<ActorSpec<[], MemberState, unknown, unknown>['stopping']>>[0]): unknown
 }
 
@@ -19,7 +19,7 @@ export interface MemberState {
   count: number
 }
 
-/** What a member can be told and asked. */
+/** The test actor's protocol. */
 export interface MemberTable {
   /** Throws an error, which is a bug. */
   readonly fail: (self: unknown, text: string) => void
@@ -40,10 +40,10 @@ export interface MemberTable {
 export type Member = Definition<[], MemberState, MemberTable, Record<string, never>>
 
 export class Family {
-  /** `+path` a life has begun, `-path cause` a life ends. */
+  /** `+path` for a start, `-path cause` for a stop. */
   readonly diary: string[] = []
 
-  /** What was written since the last look, as one line. */
+  /** Entries since the last call, as one line. */
   news(): string {
     return this.diary.splice(0).join(' ')
   }
@@ -88,7 +88,7 @@ export class Family {
   }
 }
 
-/** A node for crowds: its clock puts up with much more work between two moves than that of a test node. */
+/** A node for large trees, whose clock allows more work per advance. */
 export function startPatientNode(): { readonly node: Node; readonly clock: ManualClock } {
   const clock = new ManualClock({ stepsMax: 100_000_000 })
   return { node: new Node({}, { clock, random: seededRandom(1) }), clock }
@@ -96,14 +96,14 @@ export function startPatientNode(): { readonly node: Node; readonly clock: Manua
 
 const gates = new Map<string, PromiseWithResolvers<void>>()
 
-/** A gate that whoever knows its name can wait at and open; names are for one test. */
+/** A named gate, scoped to one test. */
 export function gate(name: string): PromiseWithResolvers<void> {
   let made = gates.get(name)
   if (made === undefined) gates.set(name, (made = Promise.withResolvers<void>()))
   return made
 }
 
-/** The ref of who lives there; a test that names nobody is wrong. */
+/** The ref at a path; the actor must exist. */
 export function at(node: Node, path: string): Ref {
   const ref = node.find(path)
   if (ref === undefined) throw new Error(`nobody lives at ${path}`)

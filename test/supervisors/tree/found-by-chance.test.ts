@@ -1,4 +1,4 @@
-// What random trees have found: the smallest case of each fault that the property of supervision has brought to light.
+// Minimal regressions found by the supervision property test.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -6,7 +6,7 @@ import { at, eventsOf, Family, gate } from './family.ts'
 
 const never = (): Promise<never> => new Promise(() => undefined)
 
-test('an order for one that the group halts anyway is no second halt', async () => {
+test('a manual restart during a group halt does not halt twice', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const parent = family.member({
@@ -28,7 +28,7 @@ test('an order for one that the group halts anyway is no second halt', async () 
   expect(events.take()).toBe('failed p/b, halted p/a, restarted p/a, started p/a, restarted p/b, started p/b')
 })
 
-test('a start that fails after a failure came up from below is not decided upon again', async () => {
+test('a start failure after an escalation is not supervised again', async () => {
   await using node = await startTestNode()
   const family = new Family()
   let lives = 0
@@ -61,7 +61,7 @@ test('a start that fails after a failure came up from below is not decided upon 
   expect(await at(node, 'p/m/leaf').ask('value')).toBe(0)
 })
 
-test('a kill begins nobody whom a halting sibling has kept waiting', async () => {
+test('a kill does not start children that were waiting for a halting sibling', async () => {
   await using node = await startTestNode()
   const family = new Family()
   let starts = 0
@@ -87,7 +87,7 @@ test('a kill begins nobody whom a halting sibling has kept waiting', async () =>
   expect(node.runtime.host.timers.count).toBe(0)
 })
 
-test('a child that would be passed up to a parent that is down already just ends', async () => {
+test('a child escalating to a parent that is already down just terminates', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const low = family.member({
@@ -115,7 +115,7 @@ test('a child that would be passed up to a parent that is down already just ends
   expect(await at(node, 'p/low/b').ask('value')).toBe(0)
 })
 
-test('of two failures in one group the siblings still go down in reverse, also one that came later', async () => {
+test('overlapping failures halt siblings in reverse order, including a newer sibling', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const slow = family.member({ stops: () => gate('chance-order-of-two').promise })
@@ -139,7 +139,7 @@ test('of two failures in one group the siblings still go down in reverse, also o
   expect(family.news()).toBe('-p/a failed -p/late stopped +p/a +p/b +p/late')
 })
 
-test('a handler that fails after a failure came up from below is not decided upon again', async () => {
+test('a handler failure after an escalation is not supervised again', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const { promise, reject } = Promise.withResolvers<void>()

@@ -1,11 +1,11 @@
-// Group restarts that are disturbed while siblings begin: by starts that fail, by failures and by stops.
+// Failures and stops during the start phase of a group restart.
 import { describe, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { at, endsOf, eventsOf, gate } from './family.ts'
 import { names, newsOf, onLife, spawnSiblings } from './siblings.ts'
 
-describe('while siblings begin', () => {
-  test('a start that fails is a failure: what has begun is halted again, and all begin anew', async () => {
+describe('while siblings start', () => {
+  test('a failed start halts the started siblings and restarts the group', async () => {
     await using node = await startTestNode()
     const failing = { starts: onLife(2, () => Promise.reject(new Error('not yet'))) }
     const family = await spawnSiblings(node, { strategy: 'one-for-all' }, { c: failing })
@@ -15,7 +15,7 @@ describe('while siblings begin', () => {
     expect(node.operator.outlook(node.runtime.cellAt('p/a')!)).toMatchObject({ spent: 2 })
   })
 
-  test('a synchronous start that fails lets nobody behind it begin before the decision', async () => {
+  test('a synchronous start failure blocks later siblings until the supervisor decides', async () => {
     await using node = await startTestNode()
     const throwing = onLife(2, () => {
       throw new Error('not yet')
@@ -26,7 +26,7 @@ describe('while siblings begin', () => {
     expect(newsOf(family)).toBe('-b! -d -c +b +c +c +d')
   })
 
-  test('one that is told to stop before its turn has come does not begin', async () => {
+  test('a sibling stopped before its turn does not start', async () => {
     await using node = await startTestNode()
     const slow = { starts: onLife(2, () => gate('begin-stop').promise) }
     const family = await spawnSiblings(node, { strategy: 'one-for-all' }, { a: slow })
@@ -40,7 +40,7 @@ describe('while siblings begin', () => {
     expect(node.find('p/b')).toBeUndefined()
   })
 
-  test('a failure of one that has begun already joins the restart', async () => {
+  test('a failure of a started sibling joins the restart', async () => {
     await using node = await startTestNode()
     const slow = { starts: onLife(2, () => gate('begin-member').promise) }
     const family = await spawnSiblings(node, { strategy: 'one-for-all' }, { c: slow })
@@ -55,7 +55,7 @@ describe('while siblings begin', () => {
     expect(newsOf(family)).toBe('-a! -c -b +a +b +c +d')
   })
 
-  test('the failure of an outsider takes all of it down again', async () => {
+  test('a failure outside the group halts it again', async () => {
     await using node = await startTestNode()
     const slow = { starts: onLife(2, () => gate('begin-outsider').promise) }
     const family = await spawnSiblings(node, { strategy: 'rest-for-one' }, { c: slow })
@@ -69,7 +69,7 @@ describe('while siblings begin', () => {
     expect(newsOf(family)).toBe('-a! -c -b +a +b +c +d')
   })
 
-  test('the budget can run out in it: all end in reverse, and the parent has failed', async () => {
+  test('exhausting the budget stops all in reverse and fails the parent', async () => {
     await using node = await startTestNode()
     let lives = 0
     const hopeless = {
@@ -90,7 +90,7 @@ describe('while siblings begin', () => {
     expect(family.news()).toContain('-p/b stopped -p/a stopped -p failed +p +p/a +p/b +p/c +p/d')
   })
 
-  test('a stop of the parent waits for the start and ends what has begun', async () => {
+  test("a parent's stop waits for the current start, then stops the started siblings", async () => {
     await using node = await startTestNode()
     const slow = { starts: onLife(2, () => gate('begin-parent').promise) }
     const family = await spawnSiblings(node, { strategy: 'one-for-all' }, { c: slow })
@@ -106,7 +106,7 @@ describe('while siblings begin', () => {
   })
 })
 
-test('an order to restart one concerns it alone, also in a group', async () => {
+test('a manual restart affects only one child', async () => {
   await using node = await startTestNode()
   const family = await spawnSiblings(node, { strategy: 'one-for-all' })
   node.operator.restart(node.runtime.cellAt('p/b')!)

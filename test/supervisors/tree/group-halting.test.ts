@@ -1,4 +1,4 @@
-// Group restarts that are disturbed while siblings are halted or wait out a pause: by failures, kills, stops and orders.
+// Failures, kills, stops and manual restarts during a group's halt and backoff.
 import { describe, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { at, endsOf, eventsOf, gate } from './family.ts'
@@ -10,7 +10,7 @@ describe('while siblings are halted', () => {
     c: { stops: onLife(1, () => gate(name).promise) },
   })
 
-  test('a further failure of one in the queue joins it, and all begin once', async () => {
+  test("a queued sibling's failure joins the restart, and each starts once", async () => {
     await using node = await startTestNode()
     const family = await spawnSiblings(node, { strategy: 'one-for-all' }, slowStop('halting-member'))
     at(node, 'p/d').tell('fail', 'first')
@@ -25,7 +25,7 @@ describe('while siblings are halted', () => {
     expect(node.operator.outlook(node.runtime.cellAt('p/a')!)).toMatchObject({ spent: 2 })
   })
 
-  test('the failure of an outsider widens the restart', async () => {
+  test('a failure outside the group widens the restart', async () => {
     await using node = await startTestNode()
     const family = await spawnSiblings(
       node,
@@ -44,7 +44,7 @@ describe('while siblings are halted', () => {
     expect(newsOf(family)).toBe('-a! -b +a +b +c +d')
   })
 
-  test('a further failure that concerns fewer leaves nobody out whom the first one concerns', async () => {
+  test('a narrower second failure does not shrink the group', async () => {
     await using node = await startTestNode()
     const family = await spawnSiblings(
       node,
@@ -60,7 +60,7 @@ describe('while siblings are halted', () => {
     expect(newsOf(family)).toBe('-a! -c! -d -b +a +b +c +d')
   })
 
-  test('one that is killed in the queue still comes back with the others, once', async () => {
+  test('a queued sibling that is killed restarts once with the group', async () => {
     await using node = await startTestNode()
     const family = await spawnSiblings(node, { strategy: 'one-for-all' }, slowStop('halting-kill'))
     at(node, 'p/d').tell('fail', 'first')
@@ -72,7 +72,7 @@ describe('while siblings are halted', () => {
     expect(newsOf(family)).toBe('-b +a +b +c +d')
   })
 
-  test('one that is asked to stop does not come back, one that its parent stops neither', async () => {
+  test('a sibling stopped by request or by its parent does not restart', async () => {
     await using node = await startTestNode()
     const family = await spawnSiblings(node, { strategy: 'one-for-all' }, slowStop('halting-stop'))
     const ends = endsOf(node, 'p/c', 'p/d')
@@ -87,7 +87,7 @@ describe('while siblings are halted', () => {
     expect(ends).toEqual({ 'p/c': 'stopped', 'p/d': 'stopped' })
   })
 
-  test('a handler that fails in a sibling that is being halted is no further failure', async () => {
+  test('a handler failure in a halting sibling is not counted again', async () => {
     await using node = await startTestNode()
     const family = await spawnSiblings(
       node,
@@ -111,7 +111,7 @@ describe('while siblings are halted', () => {
     expect(newsOf(family).endsWith('+a +b +c +d')).toBe(true)
   })
 
-  test('the parent can be stopped: those that are down end, nobody begins', async () => {
+  test("a parent's stop terminates the halted siblings and starts none", async () => {
     await using node = await startTestNode()
     const family = await spawnSiblings(node, { strategy: 'one-for-all' }, slowStop('halting-parent'))
     const ends = endsOf(node, 'p', 'p/a', 'p/b', 'p/c', 'p/d')
@@ -126,7 +126,7 @@ describe('while siblings are halted', () => {
     expect(Object.values(ends)).toEqual(['stopped', 'stopped', 'stopped', 'stopped', 'stopped'])
   })
 
-  test('the parent can fail: its next life has children of its own, and nothing of the old restart', async () => {
+  test("a parent's failure discards the restart and spawns new children", async () => {
     await using node = await startTestNode()
     const family = await spawnSiblings(node, { strategy: 'one-for-all' }, slowStop('halting-failure'))
     at(node, 'p/d').tell('fail', 'first')
@@ -143,11 +143,11 @@ describe('while siblings are halted', () => {
   })
 })
 
-describe('during the pause of a backoff', () => {
+describe('during backoff', () => {
   const backoff = { minMs: 1_000, maxMs: 1_000, jitter: 0 }
   const pausing: Record<string, MemberOptions> = { b: { child: { backoff } } }
 
-  test('mail is kept for all, and nobody begins before its end', async () => {
+  test('messages are preserved and no sibling starts early', async () => {
     await using node = await startTestNode()
     const family = await spawnSiblings(node, { strategy: 'one-for-all' }, pausing)
     at(node, 'p/b').tell('fail', 'first')
@@ -160,7 +160,7 @@ describe('during the pause of a backoff', () => {
     expect(newsOf(family)).toBe('+a +b +c +d')
   })
 
-  test('it begins when the last halt is over', async () => {
+  test('the delay starts after the last halt', async () => {
     await using node = await startTestNode()
     const family = await spawnSiblings(
       node,
@@ -176,7 +176,7 @@ describe('during the pause of a backoff', () => {
     expect(newsOf(family)).toBe('+a +b +c +d')
   })
 
-  test('an order while siblings are still halted means that there will be none', async () => {
+  test('a manual restart during the halts skips the delay', async () => {
     await using node = await startTestNode()
     const family = await spawnSiblings(
       node,
@@ -191,7 +191,7 @@ describe('during the pause of a backoff', () => {
     expect(newsOf(family)).toBe('-b! -d -c -a +a +b +c +d')
   })
 
-  test('the failure of an outsider ends it', async () => {
+  test('a failure outside the group cancels the delay', async () => {
     await using node = await startTestNode()
     const family = await spawnSiblings(node, { strategy: 'rest-for-one' }, pausing)
     at(node, 'p/b').tell('fail', 'first')
@@ -201,7 +201,7 @@ describe('during the pause of a backoff', () => {
     expect(newsOf(family)).toBe('-b! -d -c -a! +a +b +c +d')
   })
 
-  test('a kill of one that waits is no end of a life, a stop keeps it away', async () => {
+  test('a kill has no effect on a waiting sibling, and a stop terminates it', async () => {
     await using node = await startTestNode()
     const family = await spawnSiblings(node, { strategy: 'one-for-all' }, pausing)
     at(node, 'p/b').tell('fail', 'first')
@@ -215,7 +215,7 @@ describe('during the pause of a backoff', () => {
     expect(newsOf(family)).toBe('-b! -d -c -a +a +b +c')
   })
 
-  test('an order to restart one that waits begins all now', async () => {
+  test('a manual restart starts the whole group immediately', async () => {
     await using node = await startTestNode()
     const family = await spawnSiblings(node, { strategy: 'one-for-all' }, pausing)
     at(node, 'p/b').tell('fail', 'first')
@@ -227,7 +227,7 @@ describe('during the pause of a backoff', () => {
     expect(node.runtime.host.timers.count).toBe(0)
   })
 
-  test('a stop of the parent takes its timer along', async () => {
+  test("a parent's stop cancels the timer", async () => {
     await using node = await startTestNode()
     await spawnSiblings(node, { strategy: 'one-for-all' }, pausing)
     at(node, 'p/b').tell('fail', 'first')

@@ -1,4 +1,4 @@
-// Orders: new lives that an operator asks for, which count for nothing.
+// Manual restarts, which do not count against the budget.
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { at, endsOf, eventsOf, Family, gate } from './family.ts'
@@ -8,7 +8,7 @@ function restart(node: TestNode, path: string): void {
   node.operator.restart(node.runtime.cellAt(path)!)
 }
 
-test('an order gives an actor a new life and keeps its mail, its ref and its watchers', async () => {
+test('preserves the mailbox, ref and watchers', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const ref = await node.spawn(family.member(), 'ada')
@@ -22,7 +22,7 @@ test('an order gives an actor a new life and keeps its mail, its ref and its wat
   expect(ends).toEqual({})
 })
 
-test('any number of orders exhausts no budget, whatever the restart type', async () => {
+test('never exhausts the budget, whatever the restart type', async () => {
   await using node = await startTestNode()
   const ref = await node.spawn(new Family().member(), { name: 'ada', restart: 'temporary' })
   for (let i = 0; i < 50; i++) {
@@ -33,7 +33,7 @@ test('any number of orders exhausts no budget, whatever the restart type', async
   expect(node.runtime.cellAt('ada')?.rareIfAny?.restarts).toBe(50)
 })
 
-test('an order waits for the running handler, and comes before the mail', async () => {
+test('runs after the current handler and before queued messages', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const ref = await node.spawn(family.member(), 'ada')
@@ -48,7 +48,7 @@ test('an order waits for the running handler, and comes before the mail', async 
   expect(family.news()).toBe('-ada stopped +ada')
 })
 
-test('an order ends the children of the old life first', async () => {
+test('stops the old children first', async () => {
   await using node = await startTestNode()
   const family = new Family()
   await node.spawn(family.member({ starts: (self) => void self.spawn(family.member(), 'c') }), 'p')
@@ -58,7 +58,7 @@ test('an order ends the children of the old life first', async () => {
   expect(family.news()).toBe('-p/c stopped -p stopped +p +p/c')
 })
 
-test('a stop that comes while an order halts the actor is heard after it', async () => {
+test('a stop during the halt takes effect afterwards', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const ref = await node.spawn(family.member({ stops: () => gate('order-stop').promise }), 'ada')
@@ -72,7 +72,7 @@ test('a stop that comes while an order halts the actor is heard after it', async
   expect(family.news()).toBe('+ada -ada stopped')
 })
 
-test('two orders at once are one new life each, and an order to who has gone is none', async () => {
+test('two requests restart twice, and a terminated actor ignores them', async () => {
   await using node = await startTestNode()
   await node.spawn(new Family().member(), 'ada')
   const cell = node.runtime.cellAt('ada')!
@@ -91,7 +91,7 @@ test('two orders at once are one new life each, and an order to who has gone is 
   expect(events.take()).toBe('')
 })
 
-test('an order to a suspended actor gives it a new life that is suspended as well', async () => {
+test('a suspended actor restarts suspended', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const ref = await node.spawn(family.member(), 'ada')
@@ -106,7 +106,7 @@ test('an order to a suspended actor gives it a new life that is suspended as wel
   expect(await asked).toBe(1)
 })
 
-test('a start that fails after an order is a failure like any other', async () => {
+test('a failed start after a manual restart is supervised normally', async () => {
   await using node = await startTestNode()
   let lives = 0
   const member = new Family().member({

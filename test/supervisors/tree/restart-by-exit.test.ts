@@ -1,11 +1,11 @@
-// Restart types: which ends of a child are followed by another life, in a running tree.
+// Restart types against each exit cause, in a running tree.
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { restartTypes } from '../../../supervisors/restart-type.ts'
 import { at, endsOf, eventsOf, Family } from './family.ts'
 import type { Ref } from 'troupe'
 
-/** The ways a life can end, and what each is called. */
+/** Exit causes and their labels. */
 const ends: Record<string, (ref: Ref) => void> = {
   stopped: (ref) => ref.stop(),
   'stopped by itself': (ref) => ref.tell('end'),
@@ -20,7 +20,7 @@ for (const restart of restartTypes) {
     const isAbnormal = !how.startsWith('stopped')
     const comesBack = restart === 'permanent' || (restart === 'transient' && isAbnormal)
 
-    test(`a ${restart} child that has ${how} ${comesBack ? 'comes back' : 'is gone'}`, async () => {
+    test(`a ${restart} child that has ${how} ${comesBack ? 'restarts' : 'terminates'}`, async () => {
       await using node = await startTestNode()
       const parent = new Family().member({
         starts: (self) => void self.spawn(new Family().member(), { name: 'c', restart }),
@@ -34,7 +34,7 @@ for (const restart of restartTypes) {
       expect(heard).toEqual(comesBack ? {} : { 'p/c': cause === 'failed' ? 'failed handler-failed' : cause })
     })
 
-    test(`a ${restart} root that has ${how} ${comesBack ? 'comes back' : 'is gone'} alike`, async () => {
+    test(`a ${restart} root that has ${how} ${comesBack ? 'restarts' : 'terminates'}`, async () => {
       await using node = await startTestNode()
       await node.spawn(new Family().member(), { name: 'r', restart })
       end(at(node, 'r'))
@@ -44,7 +44,7 @@ for (const restart of restartTypes) {
   }
 }
 
-test('a child that is spawned is transient unless it or its definition says otherwise', async () => {
+test('a spawned child is transient by default', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const permanent = family.member({ child: { restart: 'permanent' } })
@@ -60,7 +60,7 @@ test('a child that is spawned is transient unless it or its definition says othe
   expect(restarts).toEqual(['transient', 'permanent', 'temporary'])
 })
 
-test('each end is followed by one decision, in the events', async () => {
+test('emits one decision per exit', async () => {
   await using node = await startTestNode()
   const family = new Family()
   await node.spawn(family.member(), { name: 'r', restart: 'permanent' })

@@ -1,4 +1,4 @@
-// Four siblings under one parent, for tests of group restarts, and their diary in short.
+// Four siblings with a compact lifecycle log, for group restart tests.
 import { Family } from './family.ts'
 import type { Node, SupervisionSpec } from 'troupe'
 import type { MemberOptions } from './family.ts'
@@ -21,12 +21,12 @@ export async function spawnSiblings(
   return family
 }
 
-/** What was written: `-a!` for a failed life that ends, `-b` for one that is stopped, `+c` for one that begins. */
+/** The log: `-a!` for a failure, `-b` for a stop, `+c` for a start. */
 export function newsOf(family: Family): string {
   return family.news().replaceAll('p/', '').replaceAll(' stopped', '').replaceAll(' failed', '!')
 }
 
-/** Runs `later` at the life of that number only, counted from 1. */
+/** Runs `later` only in the given incarnation, counted from 1. */
 export function onLife(number: number, later: () => unknown): () => unknown {
   let lives = 0
   return () => (++lives === number ? later() : undefined)

@@ -1,4 +1,4 @@
-// Significant children in a running tree: whose end takes the supervisor along.
+// Auto-shutdown in a running tree.
 import { describe, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { at, endsOf, Family, gate } from './family.ts'
@@ -34,7 +34,7 @@ async function stop(node: TestNode, path: string): Promise<void> {
 }
 
 describe('any-significant', () => {
-  test('the first significant child that ends well takes the supervisor along, after the others', async () => {
+  test('the first significant child to stop shuts down its siblings, then the supervisor', async () => {
     await using node = await startTestNode()
     const family = await spawnFamily(node, 'any-significant')
     const ends = endsOf(node, 'p')
@@ -76,7 +76,7 @@ describe('any-significant', () => {
     expect(node.find('p')).toBeDefined()
   })
 
-  test('a temporary one that goes with its group does not', async () => {
+  test('a temporary one dropped by a group restart does not', async () => {
     await using node = await startTestNode()
     const family = await spawnFamily(node, 'any-significant', {
       restart: 'temporary',
@@ -90,7 +90,7 @@ describe('any-significant', () => {
 })
 
 describe('all-significant', () => {
-  test('only the last one takes the supervisor along', async () => {
+  test('only the last one shuts down the supervisor', async () => {
     await using node = await startTestNode()
     await spawnFamily(node, 'all-significant')
     await stop(node, 'p/a')
@@ -99,7 +99,7 @@ describe('all-significant', () => {
     expect(node.find('p')).toBeUndefined()
   })
 
-  test('one that waits for its next try still counts', async () => {
+  test('a child in backoff still counts', async () => {
     await using node = await startTestNode()
     const family = new Family()
     const backoff = { minMs: 1_000 }
@@ -120,7 +120,7 @@ describe('all-significant', () => {
   })
 })
 
-test('the mail that the supervisor has is handled before it shuts down', async () => {
+test('the supervisor drains its mailbox before shutting down', async () => {
   await using node = await startTestNode()
   await spawnFamily(node, 'any-significant')
   const asked: Promise<unknown>[] = []
@@ -135,14 +135,14 @@ test('the mail that the supervisor has is handled before it shuts down', async (
   expect(node.find('p')).toBeUndefined()
 })
 
-test('a permanent supervisor comes back from its automatic shutdown, as in OTP', async () => {
+test('a permanent supervisor restarts after auto-shutdown, as in OTP', async () => {
   await using node = await startTestNode()
   const family = await spawnFamily(node, 'any-significant', { parent: 'permanent' })
   await stop(node, 'p/a')
   expect(family.news()).toBe('-p/a stopped -p/other stopped -p/b stopped -p stopped +p +p/a +p/b +p/other')
 })
 
-test('a significant child that ends while its parent’s life ends does not stop the next life', async () => {
+test("a significant child's exit during a parent's restart does not stop the new incarnation", async () => {
   await using node = await startTestNode()
   const family = new Family()
   const parent = family.member({
@@ -165,7 +165,7 @@ test('a significant child that ends while its parent’s life ends does not stop
   expect(node.find('p')).toBeDefined()
 })
 
-test('a significant child is refused by who never shuts down by itself, and by the guardian', async () => {
+test('the guardian and supervisors without auto-shutdown reject significant children', async () => {
   await using node = await startTestNode()
   const family = new Family()
   await expect(

@@ -42,7 +42,7 @@ describe('the start', () => {
     expect(node.audit().actors).toBe(0)
   })
 
-  test('of a next life that fails is tried again and counts', async () => {
+  test('that fails during a restart is retried and counted', async () => {
     await using node = await startTestNode()
     const family = new Family()
     let lives = 0
@@ -64,7 +64,7 @@ describe('the start', () => {
     expect(await at(node, 'shop/b').ask('value')).toBe(0)
   })
 
-  test('gives each child its arguments, options and definition’s own wishes', async () => {
+  test("applies each child's arguments, options and definition defaults", async () => {
     await using node = await startTestNode()
     const greeter = defineActor('greeter', {
       state: (greeting: string, times: number) => ({ greeting, times }),
@@ -84,7 +84,7 @@ describe('the start', () => {
   })
 })
 
-describe('the end', () => {
+describe('the stop', () => {
   test('is in reverse, with a deadline for each, and without one for the supervisor', async () => {
     await using node = await startTestNode()
     const family = new Family()
@@ -105,7 +105,7 @@ describe('the end', () => {
     expect(ends).toEqual({ 'shop/c': 'killed', 'shop/b': 'stopped', 'shop/a': 'killed', shop: 'stopped' })
   })
 
-  test('of a listed child by its own stop is followed by a new life: it is permanent', async () => {
+  test('of a listed child restarts it, because it is permanent', async () => {
     await using node = await startTestNode()
     const family = new Family()
     await node.spawn(defineSupervisor('shop', { children: [{ name: 'a', actor: family.member() }] }), 'shop')
@@ -114,7 +114,7 @@ describe('the end', () => {
     expect(family.news()).toBe('+shop/a -shop/a stopped +shop/a')
   })
 
-  test('can be told to the supervisor while it starts', async () => {
+  test('can be requested during startup', async () => {
     await using node = await startTestNode()
     const family = new Family()
     const slow = family.member({ starts: () => gate('static-stop').promise })
@@ -129,7 +129,7 @@ describe('the end', () => {
   })
 })
 
-test('a supervisor of supervisors heals level by level', async () => {
+test('nested supervisors recover level by level', async () => {
   await using node = await startTestNode()
   const family = new Family()
   const floor = defineSupervisor('floor', {
@@ -155,7 +155,7 @@ test('a supervisor of supervisors heals level by level', async () => {
   )
 })
 
-test('a supervisor tells of its children, also of one that has gone', async () => {
+test('lists its children, including terminated ones', async () => {
   await using node = await startTestNode()
   const children: ListedChild[] = [
     { name: 'a', actor: idle },
@@ -170,13 +170,13 @@ test('a supervisor tells of its children, also of one that has gone', async () =
   ])
 })
 
-test('a supervisor with nobody to look after starts and ends', async () => {
+test('a supervisor without children starts and stops', async () => {
   await using node = await startTestNode()
   const shop = await node.spawn(defineSupervisor('shop', { children: [] }), 'shop')
   expect(await shop.ask('children')).toEqual([])
 })
 
-describe('a bad spec is refused when it is written', () => {
+describe('rejects an invalid spec at definition time', () => {
   const bad: Record<string, [spec: unknown, code: string]> = {
     'no list': [{}, 'supervision-invalid'],
     'a list that is none': [{ children: 'all' }, 'supervision-invalid'],

@@ -1,4 +1,4 @@
-// Strategies in a running tree: who goes down and comes back with a child that has failed, and in which order.
+// Restart strategies in a running tree: affected siblings and their order.
 import { describe, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { strategies } from '../../../supervisors/strategy.ts'
@@ -29,7 +29,7 @@ async function spawnFamily(
   return family
 }
 
-/** The letters of the children in what was written, so that a whole restart is one short line. */
+/** Abbreviates the log to the children's letters. */
 const short = (news: string): string =>
   news.replaceAll('p/', '').replaceAll(' stopped', '').replaceAll(' failed', '!')
 
@@ -42,7 +42,7 @@ function expected(strategy: Strategy, count: number, failed: number): string {
   return [`-${letters[failed]}!`, ...halted, ...begun].join(' ')
 }
 
-/** Ways to make hooks take a while or none; what follows is the same. */
+/** Hook timing variants, which must give the same result. */
 const tempers: Record<string, MemberOptions> = {
   synchronous: {},
   'asynchronous starts': { starts: () => Promise.resolve() },
@@ -52,7 +52,7 @@ const tempers: Record<string, MemberOptions> = {
 
 for (const strategy of strategies) {
   for (const [kind, member] of Object.entries(tempers)) {
-    test(`${strategy} with ${kind} hooks takes down in reverse and brings back in order, one by one`, async () => {
+    test(`${strategy} with ${kind} hooks stops in reverse and starts in order, sequentially`, async () => {
       for (let count = 1; count <= 5; count++) {
         for (let failed = 0; failed < count; failed++) {
           await using node = await startTestNode({ seed: count * 10 + failed })
@@ -71,7 +71,7 @@ for (const strategy of strategies) {
   }
 }
 
-describe('one after the other', () => {
+describe('sequencing', () => {
   test('no sibling begins before the one before it has started', async () => {
     await using node = await startTestNode()
     let lives = 0
@@ -85,7 +85,7 @@ describe('one after the other', () => {
     expect(short(family.news())).toBe('+c')
   })
 
-  test('no sibling ends before the one behind it has', async () => {
+  test('no sibling stops before the next one has stopped', async () => {
     await using node = await startTestNode()
     const slow = { stops: () => gate('strategy-stop').promise }
     const family = await spawnFamily(node, 'one-for-all', [{}, {}, { member: slow }])
@@ -97,7 +97,7 @@ describe('one after the other', () => {
     expect(short(family.news())).toBe('-b +a +b +c')
   })
 
-  test('a sibling that is busy ends its handler first, and its mail waits for its next life', async () => {
+  test('a busy sibling completes its handler and keeps its mailbox', async () => {
     await using node = await startTestNode()
     const family = await spawnFamily(node, 'one-for-all', [{}, {}])
     const asked = [at(node, 'p/b').ask('wait', 'strategy-busy'), at(node, 'p/b').ask('increment')]
@@ -110,7 +110,7 @@ describe('one after the other', () => {
     expect(short(family.news())).toBe('-b +a +b')
   })
 
-  test('a busy sibling is cut off at its deadline', async () => {
+  test('abandons a busy sibling on timeout', async () => {
     await using node = await startTestNode()
     const family = await spawnFamily(node, 'one-for-all', [{}, { options: { shutdownMs: 100 } }])
     const asked = at(node, 'p/b')
@@ -126,8 +126,8 @@ describe('one after the other', () => {
   })
 })
 
-describe('siblings that are not simply alive', () => {
-  test('one that has ended stays away', async () => {
+describe('siblings in special states', () => {
+  test('a terminated sibling does not restart', async () => {
     await using node = await startTestNode()
     const family = await spawnFamily(node, 'one-for-all', [{}, {}, {}])
     at(node, 'p/b').stop()
@@ -138,7 +138,7 @@ describe('siblings that are not simply alive', () => {
     expect(short(family.news())).toBe('-c! -a +a +c')
   })
 
-  test('a temporary one goes for good, at its place in the order, and its watchers hear stopped', async () => {
+  test('a temporary sibling terminates in order, with cause stopped', async () => {
     await using node = await startTestNode()
     const family = await spawnFamily(node, 'one-for-all', [{}, { options: { restart: 'temporary' } }, {}])
     const ends = endsOf(node, 'p/b')
@@ -148,7 +148,7 @@ describe('siblings that are not simply alive', () => {
     expect(ends).toEqual({ 'p/b': 'stopped' })
   })
 
-  test('a temporary one that fails takes nobody along', async () => {
+  test("a temporary sibling's failure does not affect the others", async () => {
     await using node = await startTestNode()
     const family = await spawnFamily(node, 'one-for-all', [{}, { options: { restart: 'temporary' } }, {}])
     at(node, 'p/b').tell('fail', 'now')
@@ -156,7 +156,7 @@ describe('siblings that are not simply alive', () => {
     expect(short(family.news())).toBe('-b!')
   })
 
-  test('the pause of one with a backoff holds for all that went down with it', async () => {
+  test("one child's backoff delays the whole group", async () => {
     await using node = await startTestNode()
     const backoff = { minMs: 1_000, jitter: 0 }
     const family = await spawnFamily(node, 'rest-for-one', [{}, { options: { backoff } }, {}])
@@ -171,7 +171,7 @@ describe('siblings that are not simply alive', () => {
     expect(await asked).toBe(1)
   })
 
-  test('who waits out a pause is taken along by the failure of one before it, and begins with it', async () => {
+  test('a child in backoff restarts with an earlier sibling that fails', async () => {
     await using node = await startTestNode()
     const backoff = { minMs: 60_000, maxMs: 60_000 }
     const family = await spawnFamily(node, 'rest-for-one', [{}, {}, { options: { backoff } }])
@@ -184,7 +184,7 @@ describe('siblings that are not simply alive', () => {
     expect(node.runtime.host.timers.count).toBe(0)
   })
 
-  test('one that stops by itself at that moment is waited for, and stays away', async () => {
+  test('a sibling that is already stopping is awaited and not restarted', async () => {
     await using node = await startTestNode()
     const slow = { stops: () => gate('ends-by-itself').promise }
     const family = await spawnFamily(node, 'one-for-all', [{}, { member: slow }, {}])
@@ -198,7 +198,7 @@ describe('siblings that are not simply alive', () => {
     expect(short(family.news())).toBe('+a +c')
   })
 
-  test('one that is suspended goes down and comes back suspended', async () => {
+  test('a suspended sibling restarts suspended', async () => {
     await using node = await startTestNode()
     const family = await spawnFamily(node, 'one-for-all', [{}, {}])
     const cell = node.runtime.cellAt('p/b')!
@@ -214,7 +214,7 @@ describe('siblings that are not simply alive', () => {
   })
 })
 
-test('the events tell who was halted with a sibling, and that only one restart was spent', async () => {
+test('events identify the halted siblings and count one restart against the budget', async () => {
   await using node = await startTestNode()
   await spawnFamily(node, 'rest-for-one', [{}, {}, {}])
   const events = eventsOf(node)
