@@ -1,14 +1,14 @@
-// The bringing of copies: another node is to have all records of an actor, and is given up once its journal takes none of them any more.
+// Transfers an actor's records to another node, with a timeout on lack of progress.
 import { Fault } from '../../runtime/fault.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { Copier } from './copier.ts'
 
-/** How long the other node may take no record of an actor, in milliseconds: a full disk is so for longer, and roots that move may stand still. */
+/** How long a transfer may make no progress, as on a full disk. A moving root may be paused meanwhile. */
 export const bringStillMsMax = 5_000
 
 /**
- * Resolves once everything that is safe here now is safe there, however much that is.
- * @throws {Fault} `copies-refused` nothing of it has arrived for `bringStillMsMax` · `node-lost` and others of the copier
+ * Resolves once all locally durable records are durable on the target.
+ * @throws {Fault} `copies-refused` no progress for `transferStallMsMax` · `node-lost` and other replicator faults
  */
 export async function bringCopies(copier: Copier, id: string, clock: Clock): Promise<void> {
   let kept = copier.keptOf(id)
@@ -30,9 +30,9 @@ export async function bringCopies(copier: Copier, id: string, clock: Clock): Pro
 function refusing(id: string): Fault {
   return new Fault(
     'copies-refused',
-    `Cannot bring the records of "${id}" to another node: none has got there for ${bringStillMsMax} ms`,
+    `Cannot transfer the records of "${id}" to another node: no progress for ${bringStillMsMax} ms`,
     {
-      hint: 'Look whether its disk is full, or one of both is broken; or choose another node.',
+      hint: 'Check the target\'s free space and run "journal verify" on both nodes, or choose another node.',
       details: { id },
     },
   )

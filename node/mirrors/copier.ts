@@ -1,4 +1,4 @@
-// A copier: keeps one other node's copies of this node's records up to date, each actor's by itself and in order.
+// Replicates this node's records to one peer, in order per actor.
 import { Copy } from './copy.ts'
 import { CopyPost } from './copy-post.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -9,7 +9,7 @@ import type { CopyPostParts } from './copy-post.ts'
 
 export interface CopierParts extends CopyPostParts, Omit<CopyParts, 'post' | 'ended'> {}
 
-/** One who still waits for a record. */
+/** A pending acknowledgement. */
 export interface Left {
   readonly id: string
   readonly seq: number
@@ -28,12 +28,12 @@ export class Copier {
     this.#parts = { ...parts, post: this.post, ended: (id) => this.#copies.delete(id) }
   }
 
-  /** Since when the other node does not do what it is to do; Infinity while it does. */
+  /** Time of the oldest unanswered request or unresolved rejection, or Infinity. */
   get owesSinceMs(): number {
     return Math.min(this.#refusedSinceMs, this.post.waitingSinceMs ?? Infinity)
   }
 
-  /** Actors whose copies lack what somebody waits for. */
+  /** Number of actors whose replicas lag. */
   get behind(): number {
     let count = 0
     for (const { isBehind } of this.#copies.values()) if (isBehind) count++
@@ -41,19 +41,19 @@ export class Copier {
   }
 
   /**
-   * Sends a record that is being made safe here, so that both disks are at it together. Whoever waits for it comes once it is safe here.
-   * One that comes at the wrong time is sent then.
+   * Sends a record during its local sync, so both disks work in parallel. A record that cannot be sent yet is sent
+   * by the later call to `copy`.
    */
   announce(append: Append): void {
     this.#copies.get(append.id)?.announce(append)
   }
 
-  /** What was announced may not be here: where the copy stands is found out anew, and what is there alone is forgotten there. */
+  /** An announced record may have failed locally: reopen the replica and discard any divergent records. */
   recall(id: string): void {
     this.#copies.get(id)?.shut()
   }
 
-  /** Sends a record that is safe here, and calls once it is safe there, too, with all before it. */
+  /** Sends a locally durable record and settles once it and all earlier ones are durable on the peer. */
   copy({ id, seq }: Pick<Append, 'id' | 'seq'>, how: Keeping): void {
     if (this.#isClosed) {
       how.settle(nodeGone(id))
@@ -67,17 +67,17 @@ export class Copier {
     copy.keep(seq, how)
   }
 
-  /** Sends a snapshot, for which nobody waits; one that comes at the wrong time is left out. */
+  /** Sends a snapshot, best effort; skipped if the replica is not ready. */
   copySnapshot(append: Append): void {
     this.#copies.get(append.id)?.keepSnapshot(append)
   }
 
-  /** Whether everything up to a record is safe there. */
+  /** Whether all records up to `seq` are durable on the peer. */
   has(id: string, seq: number): boolean {
     return this.keptOf(id) >= seq
   }
 
-  /** Resolves once everything that is safe here now is safe there. @throws {Fault} why nobody will know */
+  /** Resolves once all locally durable records are durable on the peer. @throws {Fault} if the outcome is unknown */
   async catchUp(id: string): Promise<void> {
     const head = await this.#parts.journal.head(id)
     if (head === undefined) return
@@ -87,17 +87,17 @@ export class Copier {
     })
   }
 
-  /** The last record of an actor that is known to be safe there; 0 if none is. */
+  /** The actor's last acknowledged sequence number, or 0. */
   keptOf(id: string): number {
     return this.#copies.get(id)?.kept ?? 0
   }
 
-  /** Whoever waits for an actor's records to be there, and nowhere else, waits no more. @returns false if nobody does */
+  /** Fails the actor's waiters that are bound to this peer. @returns false if there are none */
   abandon(id: string, fault: Fault): boolean {
     return this.#copies.get(id)?.abandon(fault) === true
   }
 
-  /** Nothing more is expected of an actor; where it stands there is found out anew if something comes. */
+  /** Drops an idle actor's progress; its next record reopens the replica. */
   forget(id: string): void {
     const copy = this.#copies.get(id)
     if (copy?.isIdle === true) copy.end()
@@ -107,7 +107,7 @@ export class Copier {
     this.post.take(answer)
   }
 
-  /** Ends it. @returns those who wait, for whoever takes its place */
+  /** @returns the pending acknowledgements, for a replacement mirror */
   close(): Left[] {
     this.#isClosed = true
     this.post.close()
@@ -139,7 +139,7 @@ export class Copier {
 export function nodeGone(id: string): Fault {
   return new Fault(
     'node-lost',
-    `Cannot copy the records of "${id}": the other node is gone, or no mirror any more`,
+    `Cannot copy the records of "${id}": the target node is gone or no longer a mirror`,
     {
       hint: 'Try again with a node that is up.',
       outcome: 'unknown',

@@ -1,36 +1,36 @@
-// A copy desk: takes the records of other nodes into this node's journal, from nobody but who has the actor by the council's word.
+// Stores replicated records in the local journal, accepting them only from the actor's owner in the cluster state.
 import { checkFrame, frameHeadAt, readRecords } from '../journal/log/frame.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { HomeMark } from '../../actors/cluster/state/command.ts'
 import type { CopyAnswer, CopyQuestion, Found, Opening } from './copy-letter.ts'
 import type { Journal } from '../../runtime/journal.ts'
 
-/** Actors whose copies one node may have open here. */
+/** Open replicas per peer. */
 export const copiesOpenedMax = 1_000_000
 
 export interface CopyDeskParts {
   readonly journal: Journal
-  /** The root under which an actor of that member lives now; undefined if it has no such actor. */
+  /** The actor's root path; undefined if the member does not own it. */
   topOf(member: number, id: string): string | undefined
-  /** A member says that all records of a root are here. Says whether that is of use. */
+  /** A member reports that a root is fully replicated here. Returns whether the report is accepted. */
   holds(member: number, since: number, root: HomeMark): boolean
-  /** Counts letters that no honest node sends. */
+  /** Counts protocol violations. */
   refused(reason: string): void
 }
 
 export class CopyDesk {
   readonly #parts: CopyDeskParts
-  /** By member: the epoch with which each actor was opened, and those that were opened below a root. */
+  /** By member, the epoch at which each replica was opened. */
   readonly #open = new Map<number, Map<string, number>>()
   readonly #below = new Map<string, Set<string>>()
-  /** Records that were taken. */
+  /** Records stored. */
   records = 0
 
   constructor(parts: CopyDeskParts) {
     this.#parts = parts
   }
 
-  /** Must be called in the order in which the letters came. @returns undefined to what no honest node sends */
+  /** Must be called in arrival order. @returns undefined for a malformed request */
   async answer(from: number, question: CopyQuestion): Promise<CopyAnswer | undefined> {
     const { number } = question
     switch (question.type) {
@@ -51,14 +51,14 @@ export class CopyDesk {
     }
   }
 
-  /** A member is no more. */
+  /** Closes the replicas of a former member. */
   forget(member: number): void {
     const { journal } = this.#parts
     for (const [id, epoch] of this.#open.get(member) ?? []) journal.release(id, epoch)
     this.#open.delete(member)
   }
 
-  /** A root lives elsewhere now, or nowhere, and so do all below it. */
+  /** Closes the replicas of a root and its descendants after it moved or terminated. */
   release(member: number, top: string): void {
     const open = this.#open.get(member)
     for (const id of [top, ...(this.#below.get(top) ?? [])]) {
@@ -87,7 +87,7 @@ export class CopyDesk {
     }
   }
 
-  /** @returns the last record that is here; one of nobody's epoch if what is before it is damaged: then the copy is begun anew */
+  /** @returns the last local record; with epoch 0 if the replica is damaged, which forces a full resync */
   async #follow(id: string, epoch: number): Promise<Pick<Found, 'seq' | 'epoch'>> {
     const { journal } = this.#parts
     try {
@@ -101,7 +101,7 @@ export class CopyDesk {
     }
   }
 
-  /** @returns the places of those that were not kept */
+  /** @returns the indexes of rejected records */
   async #copy(from: number, bytes: Uint8Array): Promise<readonly number[] | undefined> {
     const frame = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     const head = frameHeadAt(frame, 0, 0, 0)
@@ -117,7 +117,7 @@ export class CopyDesk {
     return await new Promise<number[]>((resolve) => {
       for (const [place, record] of records.entries()) {
         const { position: _, isCopy: __, ...append } = record
-        // 0 is nobody's epoch.
+        // Epoch 0 is never valid, so the append fails unless the replica is open.
         this.#parts.journal.append({ ...append, owner: open?.get(record.id) ?? 0 }, (fault) => {
           if (fault === undefined) this.records++
           else refused.push(place)
@@ -132,7 +132,7 @@ function refusal(fence: number): Found {
   return { isOpen: false, seq: 0, epoch: 0, fence }
 }
 
-/** The epoch that has claimed an actor, in the fault of who was refused for it; 0 in any other. */
+/** The fencing epoch in a fault's details, or 0. */
 export function fenceIn(error: unknown): number {
   const { last } = Object(Fault.is(error) ? error.details : undefined) as { readonly last?: unknown }
   return typeof last === 'number' && Number.isSafeInteger(last) && last > 0 ? last : 0

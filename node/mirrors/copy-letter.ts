@@ -1,4 +1,4 @@
-// A copy letter: what two nodes say to each other about copies of records, as bytes. What comes in is checked before it is believed.
+// Messages of the replication protocol and their validating codec.
 import {
   bytes,
   flag,
@@ -16,25 +16,25 @@ import type { HomeMark } from '../../actors/cluster/state/command.ts'
 import type { Shape } from '../../actors/cluster/state/shape.ts'
 
 const format = 1
-/** No home has it: who holds a root of that epoch does not hold it any more. */
+/** No home has this epoch; a `hold` with it marks the root as out of sync. */
 export const noEpoch = 0
-/** Actors or roots in one letter. */
+/** Actors or roots per message. */
 export const namesInLetterMax = 1_024
 
-/** An actor whose records are going to be sent, and the epoch that owns it for as long as its home is where it is. */
+/** An actor to replicate, and its owner epoch for the current home. */
 export interface Opening {
   readonly id: string
   readonly epoch: number
 }
 
-/** What there is of it. */
+/** The state of a replica. */
 export interface Found {
-  /** Whether copies are taken. */
+  /** Whether it accepts records. */
   readonly isOpen: boolean
   /** Of the last numbered record, 0 if there is none. */
   readonly seq: number
   readonly epoch: number
-  /** Of one that is not open: the epoch that has claimed it since; 0 if it is refused for another reason. */
+  /** If not open, the epoch that fenced it; 0 if rejected for another reason. */
   readonly fence: number
 }
 
@@ -42,7 +42,7 @@ export type CopyQuestion =
   | { readonly type: 'open'; readonly number: number; readonly actors: readonly Opening[] }
   /** Records as a frame of the log, in order. */
   | { readonly type: 'copy'; readonly number: number; readonly frame: Uint8Array }
-  /** Of these roots, at the homes that they had when their records were brought, everything is there. @see Member.mirrorsSince */
+  /** Declares these roots fully replicated as of the given home epochs. @see Member.mirrorsSince */
   | {
       readonly type: 'hold'
       readonly number: number
@@ -52,7 +52,7 @@ export type CopyQuestion =
 
 export type CopyAnswer =
   | { readonly type: 'opened'; readonly number: number; readonly found: readonly Found[] }
-  /** Which of the records were not kept, by their places in the frame. */
+  /** Lists rejected records by their index in the frame. */
   | { readonly type: 'copied'; readonly number: number; readonly refused: readonly number[] }
   | { readonly type: 'held'; readonly number: number; readonly isMirror: boolean }
 
@@ -101,7 +101,7 @@ export function encodeCopyLetter(letter: CopyLetter): Uint8Array {
   return toBytes(letterShape, format, letter)
 }
 
-/** Never throws. @returns undefined of what is no letter */
+/** Never throws. @returns undefined if malformed */
 export function decodeCopyLetter(letter: Uint8Array): CopyLetter | undefined {
   try {
     return fromBytes(letterShape, format, letter)

@@ -1,4 +1,4 @@
-// A copy post: carries questions about copies to one other node and their answers back; few are open at once, and records wait together.
+// Sends replication requests to one peer, with batching and a bounded in-flight window.
 import { Fault } from '../../runtime/fault.ts'
 import { Group, recordLength, tagsLength } from '../journal/log/group.ts'
 import { encodeCopyLetter } from './copy-letter.ts'
@@ -7,25 +7,25 @@ import type { Append } from '../../runtime/journal.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { CopyAnswer, CopyQuestion, Found, Opening } from './copy-letter.ts'
 
-/** Letters with records that wait for an answer: the other node makes all of them safe by few syncs. */
+/** Record batches in flight; the peer can group-commit them. */
 export const copiesOpenMax = 8
-/** Bytes of records that wait to leave, from which on nobody adds more: what does not fit is read from the disk when there is room. */
+/** Backpressure threshold for queued bytes. Further records are read from disk later. */
 export const copiesWaitingBytesMax = 1_048_576
 
 export interface CopyPostParts {
   readonly clock: Clock
-  /** The number of the next question: no other one to the same node has it. */
+  /** The next request id, unique per peer. */
   nextNumber(): number
-  /** Hands bytes to the other node; false if there is no room, and then `room` is called once there is. */
+  /** Returns false under backpressure, and then calls `room` when writable. */
   send(bytes: Uint8Array, room: () => void): boolean
 }
 
 type Waiting = (answer: CopyAnswer | undefined) => void
 
-/** @typeParam M what is remembered of each record */
+/** @typeParam M the caller's metadata per record */
 export class CopyPost<M> {
   readonly #parts: CopyPostParts
-  /** Calls with what was sent together, and the places of those that were not kept; undefined if nobody knows. */
+  /** Called per batch with the indexes of rejected records, or undefined if the outcome is unknown. */
   readonly #answered: (marks: readonly M[], refused: readonly number[] | undefined) => void
   readonly #open = new Map<number, { readonly atMs: number; readonly run: Waiting }>()
   readonly #unsent: Uint8Array[] = []
@@ -44,7 +44,7 @@ export class CopyPost<M> {
     this.#answered = answered
   }
 
-  /** Since when the oldest question has waited; undefined if none does. */
+  /** Start time of the oldest pending request, if any. */
   get waitingSinceMs(): number | undefined {
     const [oldest] = this.#open.values()
     return oldest?.atMs
@@ -60,7 +60,7 @@ export class CopyPost<M> {
     return new Promise((resolve) => this.#whenRoom.push(resolve))
   }
 
-  /** Sends a record with all others of this turn. The body is copied. */
+  /** Adds a record to the current batch. The body is copied. */
   add(append: Append, mark: M): void {
     const tagBytes = append.tags.length === 0 ? 0 : tagsLength(append.tags)
     this.#group.add(append, this.#marks.length + 1, recordLength(append, tagBytes), tagBytes)
@@ -68,14 +68,20 @@ export class CopyPost<M> {
     this.#soon()
   }
 
-  /** Asks behind all records that were added before. @throws {Fault} `node-lost` */
+  /**
+   * Opens replicas, ordered after all records added so far.
+   * @throws {Fault} `node-lost`
+   */
   async open(actors: readonly Opening[]): Promise<readonly Found[]> {
     if (this.#marks.length > 0) await new Promise<void>((resolve) => this.#whenRoom.push(resolve))
     const answer = await this.#ask({ type: 'open', number: this.#parts.nextNumber(), actors })
     return answer.type === 'opened' ? answer.found : []
   }
 
-  /** Says whether this node is a mirror there. @throws {Fault} `node-lost` */
+  /**
+   * Declares roots in sync and returns whether the peer accepted that as a mirror.
+   * @throws {Fault} `node-lost`
+   */
   async hold(since: number, roots: readonly HomeMark[]): Promise<boolean> {
     const answer = await this.#ask({ type: 'hold', number: this.#parts.nextNumber(), since, roots })
     return answer.type === 'held' && answer.isMirror
@@ -87,7 +93,7 @@ export class CopyPost<M> {
     waiting?.run(answer)
   }
 
-  /** Nobody answers any more. */
+  /** Fails all pending requests. */
   close(): void {
     this.#isClosed = true
     for (const { run } of this.#open.values()) run(undefined)
@@ -136,7 +142,7 @@ export class CopyPost<M> {
       this.#answered(marks, answer?.type === 'copied' ? answer.refused : undefined)
       this.#copy()
     })
-    // The letter has a copy.
+    // Encoding copied the frame, so the buffer can be reused.
     if (this.#group.isThrifty) this.#group.clear()
     else this.#group = new Group()
     for (const run of this.#whenRoom.splice(0)) run()
@@ -144,12 +150,8 @@ export class CopyPost<M> {
 }
 
 function gone(): Fault {
-  return new Fault(
-    'node-lost',
-    'Cannot learn what a mirror has: its node is gone, or is no mirror any more',
-    {
-      hint: 'Nothing has to be done: another node takes its place.',
-      outcome: 'unknown',
-    },
-  )
+  return new Fault('node-lost', 'Cannot query a mirror: its node is gone or no longer a mirror', {
+    hint: 'No action is needed: another node replaces it.',
+    outcome: 'unknown',
+  })
 }

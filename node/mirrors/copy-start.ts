@@ -1,14 +1,14 @@
-// The start of a copy: from which record on an actor's records are sent to a node that may have some of them. A decision.
+// Decides where replication resumes, given the replica's last record.
 
 import { numberingSpan } from '../../runtime/journal.ts'
 
-/** A numbered record, as both sides know it: no two have the same of both. */
+/** Sequence number and epoch together identify a record. */
 export interface Mark {
   readonly seq: number
   readonly epoch: number
 }
 
-/** What the original has. */
+/** The primary's log. */
 export interface Original {
   /** Numbers of the first record that is kept and of the last; 0 if there is none. */
   readonly firstSeq: number
@@ -18,15 +18,15 @@ export interface Original {
 }
 
 export interface CopyStart {
-  /** What is added to a number of the original. */
+  /** Offset from primary to replica sequence numbers. */
   readonly shift: number
-  /** The last number of the original that is there. */
+  /** The last primary sequence number that the replica has. */
   readonly sent: number
-  /** Whether what is there has to be forgotten before. */
+  /** Whether the replica must be reset first. */
   readonly isAnew: boolean
 }
 
-/** @param there the last record of the copy; of number 0 if there is none */
+/** @param there the replica's last record; `seq` is 0 if it is empty */
 export async function copyStart(there: Mark, original: Original): Promise<CopyStart> {
   const { firstSeq, seq } = original
   if (there.seq === 0 && firstSeq <= 1) return { shift: 0, sent: 0, isAnew: false }
@@ -34,7 +34,7 @@ export async function copyStart(there: Mark, original: Original): Promise<CopySt
   if (same >= firstSeq && same <= seq && (await original.epochAt(same)) === there.epoch)
     return { shift: there.seq - same, sent: same, isAnew: false }
   const sent = Math.max(0, firstSeq - 1)
-  // Its end has the number before the first one, and has to be higher than all that is there.
+  // The `end` record precedes the first record sent, and must be numbered above all existing ones.
   const spans = Math.floor(Math.max(0, there.seq - sent) / numberingSpan) + (there.seq >= sent ? 1 : 0)
   return { shift: spans * numberingSpan, sent, isAnew: true }
 }

@@ -1,4 +1,4 @@
-// A copy: what another node has of one actor's records. It finds out how much that is, and sends what is missing in order.
+// Tracks one actor's replica on a peer and sends its missing records in order.
 import { copyStart } from './copy-start.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { Append, Journal, JournalHead, JournalRecord } from '../../runtime/journal.ts'
@@ -8,38 +8,37 @@ import type { Found } from './copy-letter.ts'
 
 /** Records of one actor that are read from the disk at once. */
 export const copyPageRecordsMax = 256
-/** Before what was refused is tried again, in milliseconds. */
+/** Retry delay after a rejection. */
 export const copyRetryMs = 100
 
-/** Calls once a record is safe there, or nobody will know. */
+/** Called once a record is durable on the peer, or with a fault if the outcome is unknown. */
 export type Settle = (fault: Fault | undefined) => void
 
 export interface CopyParts {
   readonly clock: Clock
   readonly journal: Journal
   readonly post: CopyPost<Sent>
-  /** The highest epoch of an actor's records while it lives where it does; undefined if it is not this node's any more. */
+  /** The highest epoch of the actor's current home; undefined if this node no longer owns it. */
   ownerOf(id: string): number | undefined
-  /** Called before all that is there of an actor is forgotten there. */
+  /** Called before the replica is reset. */
   beginsAnew?(id: string): void
-  /** Called once when a copy ends. */
+  /** Called once when replication of the actor ends. */
   ended(id: string): void
 }
 
-/** What was sent; a copy that was opened anew since does not learn from it. */
+/** An in-flight record. Its acknowledgement is ignored if the replica was reopened since. */
 export interface Sent {
   readonly copy: Copy
   readonly opening: number
-  /** 0 of what has no number of its own. */
+  /** 0 for snapshots. */
   readonly seq: number
 }
 
-/** How a record is to be kept there. */
 export interface Keeping {
-  /** As it was appended here, its body included, if that is at hand; what is not is read from the disk. */
+  /** The record, if still in memory; otherwise it is read from disk. */
   readonly append?: Append | undefined
   readonly settle: Settle
-  /** Whether it has to be there, and nowhere else. */
+  /** Whether the wait is bound to this peer and cannot pass to a replacement mirror. */
   readonly isBound?: boolean
 }
 
@@ -49,23 +48,23 @@ interface Waiting {
   readonly isBound: boolean
 }
 
-/** Its verbs are those of the copier, which has one for each actor. Numbers are those of the original. */
+/** The per-actor state of `Replicator`, which documents the methods. Sequence numbers are the primary's. */
 export class Copy {
   readonly id: string
   readonly #parts: CopyParts
   /** The epoch with which it was opened; 0 if it is not open. */
   #owner = 0
-  /** What the council said of the actor then: if that has changed somebody else may have written there meanwhile. */
+  /** The cluster's owner epoch when opened. If it changes, another node may have written to the replica. */
   #inCluster = 0
   /** How often it was opened. */
   #opening = 0
-  /** What is added to a number. */
+  /** Offset from primary to replica sequence numbers. */
   #shift = 0
-  /** The last record on its way, the last one that is known to be safe there, and the last one that has to be. */
+  /** The last sequence numbers sent, acknowledged and required. */
   #sent = 0
   kept = 0
   #wanted = 0
-  /** Whether all that is wanted has left, so that the next record can follow from memory. */
+  /** Whether catch-up is complete, so that the next record can be sent from memory. */
   #isLive = false
   #isFilling = false
   #isOver = false
@@ -76,7 +75,7 @@ export class Copy {
     this.#parts = parts
   }
 
-  /** Whether it lacks what somebody waits for. */
+  /** Whether required records are unacknowledged. */
   get isBehind(): boolean {
     return this.kept < this.#wanted
   }
@@ -106,30 +105,30 @@ export class Copy {
     if (this.#isLive && append.seq <= this.#sent && !this.#parts.post.isFull) this.#send(append)
   }
 
-  /** Nothing is known of it any more. */
+  /** Discards the known progress. */
   shut(): void {
     this.#owner = this.#sent = this.kept = 0
     this.#isLive = false
   }
 
-  /** Whether what was sent after that opening can still be learned from. */
+  /** Whether acknowledgements from that opening are still valid. */
   isOpenSince(opening: number): boolean {
     return this.#opening === opening && this.#owner !== 0
   }
 
-  /** What follows a refused record is refused as well: from where it stands now is found out anew. */
+  /** All records after a rejected one fail too, so reopen the replica. */
   refused(): void {
     this.#owner = 0
     this.#fillSoon(copyRetryMs)
   }
 
-  /** All up to a record is safe there. */
+  /** All records up to `seq` are durable on the peer. */
   arrived(seq: number): void {
     this.kept = seq
     while ((this.#waiting[0]?.seq ?? Infinity) <= seq) this.#waiting.shift()?.settle(undefined)
   }
 
-  /** Whoever waits for records to be there, and nowhere else, waits no more. @returns false if nobody does */
+  /** Fails the waiters that are bound to this peer. @returns false if there are none */
   abandon(fault: Fault): boolean {
     const { bound = [], others = [] } = Object.groupBy(this.#waiting, ({ isBound }) =>
       isBound ? 'bound' : 'others',
@@ -142,8 +141,8 @@ export class Copy {
   }
 
   /**
-   * Sends nothing more: another copy of the same actor may begin, and what both send would undo each other.
-   * @returns those who still wait
+   * Stops sending, so as not to interfere with a successor for the same actor.
+   * @returns the remaining waiters
    */
   end(): readonly Waiting[] {
     if (!this.#isOver) this.#parts.ended(this.id)
@@ -151,7 +150,7 @@ export class Copy {
     return this.#waiting.splice(0)
   }
 
-  /** Whether a record can follow from memory. */
+  /** Whether a record can be sent from memory. */
   #isNext(seq: number): boolean {
     return this.#isLive && seq === this.#sent + 1 && !this.#parts.post.isFull
   }
@@ -181,7 +180,7 @@ export class Copy {
     else clock.alarm(clock.now() + delayMs, begin)
   }
 
-  /** Sends from the disk what is missing, until the next record can follow from memory. */
+  /** Catches up from disk. */
   async #fill(): Promise<void> {
     if (this.#isOver) return
     try {
@@ -198,7 +197,7 @@ export class Copy {
     }
   }
 
-  /** Finds out what is there, and from where on it has to be sent. */
+  /** Opens the replica and determines where to resume. */
   async #open(): Promise<void> {
     const { id } = this
     const { journal } = this.#parts
@@ -207,7 +206,7 @@ export class Copy {
     if (head === undefined || inCluster === undefined) throw this.#lost()
     let owner = Math.max(inCluster, head.epoch)
     let found = await this.#ask(owner)
-    // It remembers a cluster that is no more: who owns the actor now is what the council says, and the other node has looked.
+    // The fence is from a previous cluster. The peer has verified current ownership, so adopt that epoch.
     if (!found.isOpen && found.fence > owner) {
       owner = found.fence
       found = await this.#ask(owner)
@@ -228,13 +227,13 @@ export class Copy {
     this.arrived(this.kept)
   }
 
-  /** Nothing is open to one that has ended meanwhile. */
+  /** Reports the replica as closed if replication ended meanwhile. */
   async #ask(epoch: number): Promise<Found> {
     const [found] = this.#isOver ? [] : await this.#parts.post.open([{ id: this.id, epoch }])
     return found !== undefined && !this.#isOver ? found : { isOpen: false, seq: 0, epoch: 0, fence: 0 }
   }
 
-  /** Has what is there forgotten. Where the first records are dropped here, a snapshot stands for them there. */
+  /** Resets the replica. If early records were compacted locally, it starts from a snapshot. */
   async #beginAnew(head: JournalHead): Promise<void> {
     const from = head.firstSeq <= 1 ? head.firstSeq : Math.max(head.firstSeq, head.snapshotSeq)
     const records = await this.#parts.journal.read(this.id, from, copyPageRecordsMax)
@@ -257,7 +256,7 @@ export class Copy {
     if (page.length === 0) throw this.#lost()
     for (const record of page) {
       if (record.kind !== 'snapshot' && record.seq !== this.#sent + 1) throw this.#lost()
-      // Records that are read do not say when the actor has to be awake: the last one does for all of them.
+      // Records read from disk lack the wake time, so attach it to the last one.
       const wakeMs = record === page.at(-1) ? head?.wakeMs : undefined
       if (record.kind !== 'snapshot' || record.seq <= this.#sent) this.#send({ ...appendOf(record), wakeMs })
     }
@@ -272,8 +271,8 @@ export class Copy {
     const { id } = this
     return new Fault(
       'journal-fenced',
-      `Cannot copy the records of "${id}" behind number ${this.#sent}: they are not there, or not this node's any more`,
-      { hint: 'Let this actor end: it goes on where its home is now.', outcome: 'unknown', details: { id } },
+      `Cannot copy the records of "${id}" after number ${this.#sent}: they are missing or no longer owned by this node`,
+      { hint: 'Let this actor stop: it continues at its new home.', outcome: 'unknown', details: { id } },
     )
   }
 }

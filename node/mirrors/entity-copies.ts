@@ -1,4 +1,4 @@
-// Entity copies: entities that sleep have nobody who brings their records along; this does, when their shards come and when they go.
+// Replicates the records of passivated entities when shards are acquired or handed off.
 import { bringCopies } from './bring-copies.ts'
 import { shardOf } from '../../actors/cluster/placement/shard-of.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -6,25 +6,25 @@ import type { ClusterFacts, Shard } from '../../actors/cluster/state/cluster-fac
 import type { Copier } from './copier.ts'
 import type { Journal } from '../../runtime/journal.ts'
 
-/** Actors that are looked up at once, and entities among them that are copied at once. */
+/** Page size for listing actors, and the limit on concurrent transfers. */
 const entitiesAtOnceMax = 256
 
 export interface EntityCopyParts {
   readonly clock: Clock
   readonly journal: Journal
   facts(): ClusterFacts
-  /** Whether an actor is an entity that this node has. */
+  /** Whether the actor is an entity owned by this node. */
   isOwn(id: string): boolean
   isClosed(): boolean
   /** @throws {Fault} `node-lost` */
   copierOf(member: number, id: string): Copier
-  /** Has the mirrors keep all of one that sleeps. */
+  /** Replicates a passivated entity to the mirrors. */
   renew(id: string): void
 }
 
 export class EntityCopies {
   readonly #parts: EntityCopyParts
-  /** Shards whose entities have to be brought to the mirrors, and whether that is under way. */
+  /** Acquired shards that still need replication. */
   readonly #came = new Set<number>()
   #isSecuring = false
 
@@ -32,7 +32,7 @@ export class EntityCopies {
     this.#parts = parts
   }
 
-  /** Has the next owners of shards keep the records of the entities in them. @returns the shards of which they have all */
+  /** Transfers entity records to the shards' next owners. @returns the fully transferred shards */
   async bring(shards: readonly Shard[]): Promise<readonly Shard[]> {
     const owners = new Map(shards.map(({ shard, owner }) => [shard, owner]))
     let under: Promise<void>[] = []
@@ -40,7 +40,7 @@ export class EntityCopies {
       try {
         await bringCopies(this.#parts.copierOf(member, id), id, this.#parts.clock)
       } catch {
-        // The owner is gone, or takes nothing: the shard stays, and the others need not wait for it.
+        // The new owner is gone or rejects records: keep this shard and continue with the others.
         owners.delete(shardOf(id))
       }
     }
@@ -57,8 +57,9 @@ export class EntityCopies {
   }
 
   /**
-   * Has the entities copied that sleep: who is awake comes with what it persists.
-   * @param own this node's number; @param which one shard, or all that it has
+   * Schedules replication of passivated entities; active ones replicate as they persist.
+   * @param own this node's member number
+   * @param which one shard; default all owned shards
    */
   came(own: number, which?: number): void {
     const { facts, clock } = this.#parts
@@ -66,7 +67,7 @@ export class EntityCopies {
       if (owner === own && shard === (which ?? shard)) this.#came.add(shard)
     if (this.#isSecuring) return
     this.#isSecuring = true
-    // Many come at once, and not while the change is being applied.
+    // Deferred to batch shards and to run outside the apply loop.
     clock.later(() => void this.#secure())
   }
 

@@ -1,4 +1,4 @@
-// An estate: the roots of other members for which this node speaks when their member is lost: it has every record, or knows who has.
+// Mirror promotion: when a primary is lost, rehomes its roots to a node that has all their records.
 import { batchMax } from '../../actors/cluster/state/command.ts'
 import { noEpoch } from './copy-letter.ts'
 import { pause } from '../../runtime/pause.ts'
@@ -9,7 +9,7 @@ import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { Command, HomeMark } from '../../actors/cluster/state/command.ts'
 import type { Home } from '../../actors/cluster/state/home.ts'
 
-/** Before roots are asked for again of which nobody knows whose they are, in milliseconds. */
+/** Retry delay for a rehome with an unknown outcome. */
 export const inheritRetryMs = 500
 
 export interface EstateParts {
@@ -20,20 +20,20 @@ export interface EstateParts {
   propose(command: Command): Promise<Answer>
 }
 
-/** What a member has entrusted to this one. */
+/** The state tracked for one mirrored member. */
 interface Ward {
-  /** The view in which its mirrors were last agreed on: what it said of an earlier time does not count. */
+  /** The view in which its mirrors were set; reports for other views are ignored. */
   since: number
-  /** With the epoch of their homes. */
+  /** In-sync roots and their home epochs. */
   readonly tops: Map<string, number>
   /**
-   * Roots that have moved to it, and the member that they have left. Until this node has all of one nothing of it is acknowledged there, so
-   * whoever had it before has all that ever was.
+   * Roots that moved to it, with their previous member. The primary acknowledges nothing until this mirror is in
+   * sync, so the previous member has every acknowledged record.
    */
   readonly came: Map<string, number>
 }
 
-/** A root that nobody has, and the member that is to have it. */
+/** An unassigned root and its failover target. */
 interface Due extends HomeMark {
   readonly to: number
 }
@@ -41,7 +41,7 @@ interface Due extends HomeMark {
 export class Estate {
   readonly #parts: EstateParts
   readonly #wards = new Map<number, Ward>()
-  /** The member that has just ended, while its homes are told. */
+  /** The member that just ended, kept while its home changes are delivered. */
   #late: (Ward & { readonly member: number }) | undefined = undefined
   readonly #due = new Map<string, Due>()
   #isAsking = false
@@ -51,7 +51,7 @@ export class Estate {
     this.#parts = parts
   }
 
-  /** Roots that are held, by member. */
+  /** Number of in-sync roots by member. */
   get counts(): ReadonlyMap<number, number> {
     return new Map([...this.#wards].map(([member, { tops }]) => [member, tops.size]))
   }
@@ -61,7 +61,7 @@ export class Estate {
     return this.#wards.get(member)?.tops.has(top) === true
   }
 
-  /** A member says that all records of a root are here that it had at that home, or not any more. Says whether that counts. */
+  /** Marks a root in sync at a home epoch, or out of sync for `noEpoch`. Returns whether it was accepted as in sync. */
   hold(member: number, since: number, { top, epoch }: HomeMark): boolean {
     const ward = this.#wards.get(member)
     if (epoch === noEpoch) ward?.tops.delete(top)
@@ -92,7 +92,7 @@ export class Estate {
     }
   }
 
-  /** Changes were skipped: what was said before them counts where mirrors and home are still those of then. */
+  /** After a snapshot skipped changes, keeps only the entries whose mirrors and home are unchanged. */
   renewed(): void {
     const facts = this.#parts.facts()
     const isMember = facts.member(this.#parts.member()) !== undefined
@@ -160,7 +160,7 @@ export class Estate {
       if (marks.length === 0) continue
       try {
         const answer = await this.#parts.propose({ type: 'rehome', homes: marks, to })
-        // One that stands in the way must not keep the others: it is asked for by itself, and then given up.
+        // Retry each root once on its own, so that one conflict does not block the batch.
         if (answer.type === 'refused' && marks.length > 1) await this.#askEach(marks, to)
         for (const { top } of marks) this.#due.delete(top)
       } catch {
@@ -177,7 +177,7 @@ export class Estate {
     }
   }
 
-  /** As many as go to one member in one command, none of them without its kin. Those that cannot go are due no more. */
+  /** The next batch for one member, keeping colocated roots together. Drops roots that cannot move. */
   #next(to: number): HomeMark[] {
     const marks = new Map<string, HomeMark>()
     for (const { top, to: heir } of this.#due.values()) {
@@ -193,7 +193,7 @@ export class Estate {
     return [...marks.values()]
   }
 
-  /** A root with all that share its path; nobody where one of them has to wait, has somebody by now, or has its records elsewhere. */
+  /** A root's colocated group; empty if any of them must wait, is assigned, or has its records elsewhere. */
   #clanOf(top: string, to: number): Home[] {
     const facts = this.#parts.facts()
     const home = facts.home(top)

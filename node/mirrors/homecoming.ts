@@ -1,5 +1,5 @@
-// A homecoming: a node that is back without its records, or some of them, leaves the roots that wait for it to whoever has copies of them.
-// Of those that nobody takes it has the records brought.
+// Recovery for a node that rejoins with missing records: lets mirrors take over its waiting roots, then fetches the
+// records of the rest.
 import { isOpen } from '../../actors/cluster/state/member.ts'
 import { regain } from './inheritance.ts'
 import type { ClusterParts } from '../cluster/cluster-parts.ts'
@@ -7,45 +7,48 @@ import type { Directory } from '../cluster/directory.ts'
 import type { Home } from '../../actors/cluster/state/home.ts'
 import type { InheritanceGround } from './inheritance.ts'
 
-/** How long it leaves them before it has their records brought, in milliseconds: whoever has copies takes them over at once, if it is there. */
+/** How long to wait for mirrors to take over; a live mirror does so at once. */
 export const heirsMsMax = 3_000
 
 export interface HomecomingParts extends Pick<ClusterParts, 'clock' | 'name' | 'runtime'> {
   readonly ground: InheritanceGround
   readonly directory: Pick<Directory, 'watch'>
-  /** Calls once everything that was decided before the call is known here. */
+  /** Read barrier: calls back once all earlier commits are applied locally. */
   catchUp(run: () => void): void
 }
 
 export class Homecoming {
   readonly #parts: HomecomingParts
-  /** Whether records may be missing that were here when this process began. */
+  /** Whether the journal was empty or possibly incomplete at startup. */
   readonly #hasLost: boolean
   /** Roots that have waited for this node, and whose records may be missing. */
   #lacking = new Set<string>()
   #over: Promise<void> | undefined = undefined
 
-  /** Has to be made before anything comes into the journal: that may be copies for others. */
+  /** Construct before any journal write: replicated records would hide that it was empty. */
   constructor(parts: HomecomingParts) {
     this.#parts = parts
     const journal = parts.runtime.host.durability?.journal
     this.#hasLost = journal?.tip === 1 || journal?.mayLack === true
   }
 
-  /** Resolves once the node may have the roots that wait for it. The cluster would give them to it otherwise, before anybody else has asked. */
+  /** Resolves once the node may accept its waiting roots. Any earlier, it would get them before a mirror could. */
   async over(): Promise<void> {
-    // When it joins again it has what it has kept since; also if that is in the middle of this.
+    // Runs once per process: a later rejoin, even during this wait, loses no more records.
     if (this.#hasLost) await (this.#over ??= this.#leaveToHeirs())
   }
 
-  /** Has what may be missing here of a root brought, which has to be done before it starts. @throws {Fault} `records-unreachable` */
+  /**
+   * Fetches a root's possibly missing records; must finish before the root starts.
+   * @throws {Fault} `records-unreachable`
+   */
   async regain({ top }: Pick<Home, 'top'>): Promise<void> {
     if (!this.#lacking.has(top)) return
     await regain(top, this.#parts.ground)
     this.#lacking.delete(top)
   }
 
-  /** Resolves once somebody has taken over all that this node lacks, or nobody did in time. */
+  /** Resolves once all affected roots are taken over, or on timeout. */
   async #leaveToHeirs(): Promise<void> {
     const { clock, catchUp, directory } = this.#parts
     await new Promise<void>((resolve) => catchUp(resolve))
@@ -68,7 +71,7 @@ export class Homecoming {
     unwatch()
   }
 
-  /** Who comes back together with this node has no copies open that it could take over. */
+  /** Nodes that restart together with this one have no open replicas to promote. */
   #isAnybodyThere(): boolean {
     const { facts, member } = this.#parts.ground
     return [...facts.members()].some((one) => one.number !== member && isOpen(one))

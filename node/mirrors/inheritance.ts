@@ -1,4 +1,4 @@
-// An inheritance: a durable root that begins in a node where it did not live last begins with its newest records, wherever they are.
+// Fetches a durable root's latest records before it starts on a different node.
 import { Fault } from '../../runtime/fault.ts'
 import { nameTaken } from '../threads/homes.ts'
 import { threadEpochs } from '../threads/beyond.ts'
@@ -8,10 +8,10 @@ import type { Definitions } from '../definitions.ts'
 import type { Mirrors } from './mirrors.ts'
 import type { SpawnOrder } from '../threads/spawn-order.ts'
 
-/** How often somebody else is looked for who has the records, when who was to bring them could not. */
+/** Attempts to find a source and fetch from it. */
 export const inheritTriesMax = 3
 
-/** The cluster, as far as it is about records. */
+/** The cluster services needed to fetch records. */
 export interface InheritanceGround {
   /** Undefined on a node without a journal. */
   readonly mirrors: Mirrors | undefined
@@ -24,16 +24,16 @@ export interface InheritanceGround {
 export interface InheritanceParts {
   readonly definitions: Definitions
   readonly claims: {
-    /** @returns the epoch of the home, as threads count */
+    /** @returns the home epoch, scaled to thread epochs */
     claim(order: Omit<SpawnOrder, 'epoch'>): Promise<number>
     release(top: string, epoch: number): void
   }
 }
 
 /**
- * Claims a root's name; of a durable one the records are brought then, and nobody is told before that this node has all of them.
- * @returns what the claim gave
- * @throws {Fault} `name-taken` and others of the claim · `records-unreachable` somebody has newer records, and cannot bring them
+ * Claims a root's name and, if it is durable, fetches its records. It is not reported as in sync before then.
+ * @returns the claimed epoch
+ * @throws {Fault} `name-taken` and other claim faults · `records-unreachable` newer records cannot be fetched
  */
 export async function inherit(
   order: Omit<SpawnOrder, 'epoch'>,
@@ -44,7 +44,7 @@ export async function inherit(
   const { path: top, definition } = order
   if (mirrors === undefined || definitions.find(definition)?.isDurable !== true)
     return await claims.claim(order)
-  // Somebody else is about to spawn it here.
+  // A concurrent local spawn is in progress.
   if (mirrors.legacies.isComing(top)) throw nameTaken(top)
   return await expecting(top, mirrors, async () => {
     const epoch = await claims.claim(order)
@@ -58,13 +58,16 @@ export async function inherit(
   })
 }
 
-/** Has the newest records brought of a root that is this node's already. @throws {Fault} `records-unreachable` */
+/**
+ * Fetches the latest records of a root that this node already owns.
+ * @throws {Fault} `records-unreachable`
+ */
 export async function regain(top: string, ground: InheritanceGround): Promise<void> {
   const { mirrors } = ground
   if (mirrors !== undefined) await expecting(top, mirrors, () => bringNewest(top, ground, mirrors))
 }
 
-/** Until it has run, this node says nobody that it has all records of the root. */
+/** Keeps the root from being reported as in sync until `run` finishes. */
 async function expecting<T>(top: string, mirrors: Mirrors, run: () => Promise<T>): Promise<T> {
   mirrors.legacies.expect(top)
   try {
@@ -93,9 +96,9 @@ async function bringNewest(top: string, ground: InheritanceGround, mirrors: Mirr
 function unreachable(top: string, node: string | undefined, cause: unknown): Fault {
   return new Fault(
     'records-unreachable',
-    `Cannot spawn "${top}": node "${node ?? 'that is gone'}" has its newest records, and could not bring them`,
+    `Cannot spawn "${top}": node "${node ?? 'that is gone'}" has its newest records, but the transfer failed`,
     {
-      hint: 'See with "mirrors" and its name who has them, and spawn it there.',
+      hint: 'Run "mirrors" with the root\'s name to find its records, and spawn it on that node.',
       cause,
     },
   )

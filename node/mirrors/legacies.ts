@@ -1,4 +1,4 @@
-// Legacies: what nodes have of roots that have ended, and that is brought to where they are begun again.
+// Tracks records retained from terminated roots, and their transfer to the node that respawns them.
 import { idsBelow } from './mirror.ts'
 import { NextNames } from './next-names.ts'
 import { numberingSpan } from '../../runtime/journal.ts'
@@ -7,7 +7,7 @@ import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { Home } from '../../actors/cluster/state/home.ts'
 import type { Journal } from '../../runtime/journal.ts'
 
-/** How new what a node has of a root is: the epoch of the last life that has written any of it, and all that is numbered. */
+/** How recent a node's records of a root are: the last writer's epoch and the record count. */
 export interface Trace {
   readonly epoch: number
   readonly records: number
@@ -20,21 +20,21 @@ export interface LegacyParts {
 
 export class Legacies {
   readonly #parts: LegacyParts
-  /** Roots whose records leave for their new home. */
+  /** Roots with an outbound transfer. */
   readonly #leaving = new Set<string>()
-  /** Roots that begin here, and who brings their records; 0 while that is not known. */
+  /** Roots with an inbound transfer, and the source member; 0 until known. */
   readonly #coming = new Map<string, number>()
 
   constructor(parts: LegacyParts) {
     this.#parts = parts
   }
 
-  /** Whether a root that is this node's waits for its records: nobody may take it for whole. */
+  /** Whether a local root still awaits its records and must not be treated as complete. */
   isComing(top: string): boolean {
     return this.#coming.has(top)
   }
 
-  /** @param from whose word counts about its records */
+  /** @param from the member allowed to send its records */
   expect(top: string, from = 0): void {
     this.#coming.set(top, from)
   }
@@ -43,19 +43,19 @@ export class Legacies {
     this.#coming.delete(top)
   }
 
-  /** The root with which an actor's records come from a member; undefined if they do not. */
+  /** The actor's root path, if its records are expected from that member. */
   comesWith(id: string, from: number): string | undefined {
     const home = this.#parts.facts().under(id)
     return home !== undefined && this.#coming.get(home.top) === from ? home.top : undefined
   }
 
-  /** The home for which an actor's records leave; undefined if they do not. */
+  /** The destination of the actor's records, if they are being sent. */
   leavesFor(id: string): Home | undefined {
     const home = this.#parts.facts().under(id)
     return home !== undefined && this.#leaving.has(home.top) ? home : undefined
   }
 
-  /** The highest epoch that they can have: below the first of their new home. */
+  /** The highest epoch of outbound records: just below the new home's first. */
   ownerOf(id: string, member: number): number | undefined {
     const home = this.leavesFor(id)
     return home?.member === member ? home.epoch * threadEpochs - 1 : undefined
@@ -70,7 +70,7 @@ export class Legacies {
     }
   }
 
-  /** What this node has of roots, and of all below each of them. */
+  /** The local version of each root, including its descendants. */
   async traces(tops: readonly string[]): Promise<Trace[]> {
     const next = new NextNames(this.#parts.journal)
     const traces = new Map<string, Trace>()
@@ -85,7 +85,7 @@ export class Legacies {
   async #trace(top: string, hasSomeBelow: boolean): Promise<Trace> {
     const { journal, facts } = this.#parts
     const trace = { epoch: 0, records: 0 }
-    // That it has begun elsewhere may not be known here yet.
+    // The root's new claim may not be applied here yet.
     const topOf = (id: string): string => facts().under(id)?.top ?? top
     for await (const id of hasSomeBelow ? idsBelow({ journal, topOf }, top) : [top]) {
       const { seq = 0 } = (await journal.head(id)) ?? {}
@@ -97,7 +97,7 @@ export class Legacies {
   }
 }
 
-/** Of what nobody has written. */
+/** The version of a root without records. */
 export const noTrace: Trace = Object.freeze({ epoch: 0, records: 0 })
 
 export function isNewer(one: Trace, other: Trace): boolean {

@@ -1,4 +1,4 @@
-// A mirror watch: looks again and again whether this node should have other mirrors, and has the council agree on them.
+// Periodically re-evaluates this node's mirrors and proposes replacements.
 import { nextMirrors } from '../../actors/cluster/placement/next-mirrors.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { Answer } from '../../actors/cluster/state/answer.ts'
@@ -6,16 +6,16 @@ import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { Command } from '../../actors/cluster/state/command.ts'
 import type { Mirror } from './mirror.ts'
 
-/** How long a mirror may owe an answer before another takes its place, in milliseconds. */
+/** How long a mirror may lag before it is replaced. */
 export const mirrorLateMs = 3_000
-/** Between two looks whether one does, in milliseconds. */
+/** Check interval. */
 export const mirrorsEveryMs = 500
 
 export interface MirrorWatchParts {
   readonly clock: Clock
-  /** Mirrors that there are to be. */
+  /** Desired number of mirrors. */
   readonly count: number
-  /** Those that there are. */
+  /** The current mirrors. */
   mirrors(): readonly Mirror[]
   facts(): ClusterFacts
   /** This node's number; 0 while it is no member. */
@@ -29,7 +29,7 @@ export class MirrorWatch {
   #alarm: Alarm | undefined = undefined
   #isClosed = false
 
-  /** Begins at once. */
+  /** Starts immediately. */
   constructor(parts: MirrorWatchParts) {
     this.#parts = parts
     this.#tick()

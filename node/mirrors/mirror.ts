@@ -1,4 +1,4 @@
-// A mirror: another node that has, by the council's word, a copy of all that this node's durable roots acknowledge.
+// The primary's handle on one mirror: a node that the council assigned to store all its acknowledged records.
 import { Copier } from './copier.ts'
 import { copyRetryMs } from './copy.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -7,9 +7,9 @@ import type { Append } from '../../runtime/journal.ts'
 import type { CopierParts, Left } from './copier.ts'
 import type { Settle } from './copy.ts'
 
-/** Roots whose records are brought at once while nobody waits for them. */
+/** Concurrent background syncs of roots. */
 export const rootsAtOnceMax = 64
-/** Actors below a root that are looked up at once: few first, for most roots have none. */
+/** Page size for listing descendants. It starts small, since most roots have none. */
 const idsAtOnceMax = 1_000
 const idsFirst = 8
 
@@ -19,20 +19,20 @@ export interface MirrorParts extends CopierParts {
   since(): number
   /** The root under which an actor lives. */
   topOf(id: string): string | undefined
-  /** Since when this node has a root; 0 of an entity. */
+  /** The root's home epoch; 0 for an entity. */
   epochOf(top: string): number
 }
 
 interface Root {
   readonly top: string
-  /** Of its home when its records were last brought: what is said of them is said of that home. */
+  /** The home epoch at the last sync; the in-sync report applies only to it. */
   epoch: number
-  /** Whether the other node knows that it has all of it. */
+  /** Whether the mirror knows that it is in sync. */
   isHeld: boolean
-  /** Whether nothing of it was forgotten there since it was last brought. */
+  /** Whether no replica was reset since the last sync began. */
   isWhole: boolean
   isStarted: boolean
-  /** Whether it is forgotten again once it is there: it sleeps. */
+  /** Passivated: tracking ends once it is in sync. */
   isAsleep: boolean
   readonly waiting: Settle[]
 }
@@ -53,7 +53,7 @@ export class Mirror {
     this.copier = new Copier({ ...parts, beginsAnew: (id) => this.#beginsAnew(id) })
   }
 
-  /** Roots that it has, and all that it is to have. */
+  /** Numbers of in-sync and tracked roots. */
   get counts(): { readonly held: number; readonly roots: number } {
     let held = 0
     for (const { isHeld } of this.#roots.values()) if (isHeld) held++
@@ -64,7 +64,7 @@ export class Mirror {
     return this.#roots.get(top)?.isHeld === true
   }
 
-  /** Calls once a record of an actor below a root is safe there, with everything else of that root. */
+  /** Settles once the record is durable on the mirror and its whole root is in sync. */
   keep(
     top: string,
     record: Pick<Append, 'id' | 'seq'>,
@@ -73,7 +73,7 @@ export class Mirror {
     const { append, settle } = how
     const then: Settle = (fault) => {
       const root = this.#root(top)
-      // Once it is closed, who calls is the mirror that has taken its place.
+      // After close, the callback comes from the replacement mirror.
       if (fault !== undefined || root.isHeld || this.#isClosed) settle(fault)
       else {
         root.isAsleep = false
@@ -84,7 +84,7 @@ export class Mirror {
     this.copier.copy(record, { append, settle: then })
   }
 
-  /** Brings all that there is of a root, when its turn comes. @param isAsleep whether nobody is awake who will persist more */
+  /** Queues a full sync of a root. @param isAsleep whether it is passivated */
   secure(top: string, isAsleep = false): void {
     const isNew = !this.#roots.has(top)
     const root = this.#root(top)
@@ -94,14 +94,14 @@ export class Mirror {
     this.#startSome()
   }
 
-  /** A root has come to this node: what was there of it when it was here before may not be all. */
+  /** Resyncs a root that arrived here; a replica from an earlier stay may be stale. */
   renew(top: string, isAsleep = false): void {
     const root = this.#roots.get(top)
     if (root?.isStarted === false) root.isHeld = false
     this.secure(top, isAsleep)
   }
 
-  /** A root is not this node's any more. */
+  /** Stops tracking a root that this node no longer owns. */
   forget(top: string): void {
     const root = this.#roots.get(top)
     if (root === undefined) return
@@ -111,7 +111,7 @@ export class Mirror {
     this.copier.forget(top)
   }
 
-  /** Ends it. @returns those who wait, for whoever takes its place; of some no record is missing any more, and the number is 0 */
+  /** @returns the pending acknowledgements for a replacement mirror; `seq` is 0 if only the root sync is awaited */
   close(): Left[] {
     this.#isClosed = true
     const whole = [...this.#roots.values()].flatMap(({ top, waiting }) =>
@@ -129,7 +129,7 @@ export class Mirror {
     return root
   }
 
-  /** Until the other node has all of a root again it must not take that over. */
+  /** The mirror must not take over the root until it is in sync again. */
   #beginsAnew(id: string): void {
     const top = this.#parts.topOf(id)
     if (top === undefined) return
@@ -192,7 +192,7 @@ export class Mirror {
   #told(root: Root, isMirror: boolean): void {
     root.isStarted = false
     root.isHeld = isMirror && root.isWhole
-    // It may not have heard yet that it is one.
+    // The peer may not know yet that it is a mirror.
     if (!root.isHeld) this.#again(root)
     else for (const settle of root.waiting.splice(0)) settle(undefined)
     if (root.isHeld && root.isAsleep) this.forget(root.top)
@@ -204,7 +204,7 @@ export class Mirror {
   }
 }
 
-/** Actors with records, from a root downwards; not those of other roots below it. */
+/** Yields the root and its descendants with records, excluding nested roots. */
 export async function* idsBelow(
   { journal, topOf }: Pick<MirrorParts, 'journal' | 'topOf'>,
   top: string,
@@ -224,8 +224,8 @@ export async function* idsBelow(
 }
 
 export function notOurs(top: string): Fault {
-  return new Fault('journal-fenced', `Cannot copy the records of "${top}": it is not this node's any more`, {
-    hint: 'Let this actor end: it goes on where its home is now.',
+  return new Fault('journal-fenced', `Cannot copy the records of "${top}": this node no longer owns it`, {
+    hint: 'Let this actor stop: it continues at its new home.',
     outcome: 'unknown',
     details: { id: top },
   })

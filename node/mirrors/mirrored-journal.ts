@@ -1,4 +1,4 @@
-// A mirrored journal: a node's journal in a cluster, where a record is acknowledged once the node's mirrors have it as well.
+// A journal wrapper that acknowledges a record only after the node's mirrors have stored it.
 import type {
   Append,
   Claim,
@@ -13,23 +13,23 @@ import type { Fault } from '../../runtime/fault.ts'
 type Done = (fault: Fault | undefined) => void
 type Take = (records: readonly JournalRecord[]) => void
 
-/** What is done about records besides keeping them here. */
+/** Replication hooks. */
 export interface Mirroring {
-  /** Whether others have to have what this actor persists. */
+  /** Whether the actor's records must be replicated. */
   isWanted(id: string): boolean
-  /** Gives others a record that is being made safe here. */
+  /** Sends a record while its local sync is in progress. */
   announce(append: Append): void
-  /** Calls once others have a record that is safe here. */
+  /** Settles once the mirrors have a locally durable record. */
   keep(append: Append, settle: Done): void
-  /** What was announced of an actor may not be here. */
+  /** An announced record may have failed locally. */
   recall(id: string): void
-  /** Makes this node the owner here, with an epoch that is higher than those of other nodes. */
+  /** Claims the actor at an epoch above those of other nodes. */
   recover(id: string, take: Take): Promise<Claim>
 }
 
-/** Until the node is in its cluster, and for actors that nobody mirrors, it is the journal behind it. */
+/** Delegates to the local journal before the node joins, and for unmirrored actors. */
 export class MirroredJournal implements Journal {
-  /** What is on this node's disk. */
+  /** The local journal. */
   readonly own: Journal
   mirroring: Mirroring | undefined = undefined
 
@@ -61,7 +61,7 @@ export class MirroredJournal implements Journal {
       this.own.append(append, done)
       return
     }
-    // The body is the appender's again once this returns.
+    // The caller may reuse the body after this returns.
     const kept = { ...append, body: append.body.slice() }
     let isAnnounced = false
     const answered = (fault: Fault | undefined): void => {

@@ -1,4 +1,4 @@
-// The mirrors of a node: who has copies of its records, whose records it has, and what an acknowledgement waits for.
+// Coordinates a node's journal replication, both as a primary and as a mirror.
 import { Copier, nodeGone } from './copier.ts'
 import { bringCopies } from './bring-copies.ts'
 import { claimNext } from './next-claim.ts'
@@ -20,17 +20,17 @@ import type { CopierParts } from './copier.ts'
 import type { MirrorWatchParts } from './mirror-watch.ts'
 import type { Settle } from './copy.ts'
 
-/** Other nodes that have a copy of each record, unless the node says otherwise. */
+/** Default number of mirrors per node. */
 export const mirrorsDefault = 1
 
 export interface MirrorsParts extends Omit<MirrorWatchParts, 'mirrors'> {
-  /** What is on this node's disk. */
+  /** The local journal. */
   readonly journal: Journal
-  /** Hands bytes to a member; false if there is no room, and then `room` is called once there is. */
+  /** Returns false under backpressure, and then calls `room` when writable. */
   send(member: number, bytes: Uint8Array, room: () => void): boolean
-  /** Calls once everything that was decided before the call is known here. */
+  /** Read barrier: calls back once all earlier commits are applied locally. */
   catchUp(run: () => void): void
-  /** Whether the path is one of an entity of this program. */
+  /** Whether the path belongs to a registered entity type. */
   isEntity(path: string): boolean
 }
 
@@ -43,10 +43,10 @@ export class Mirrors implements Mirroring {
   readonly #parts: MirrorsParts
   readonly #watch: MirrorWatch
   readonly #mirrors = new Map<number, Mirror>()
-  /** To nodes that are no mirrors, for roots that move there. */
+  /** Replicators to move targets that are not mirrors. */
   readonly #carriers = new Map<number, Copier>()
   #lastNumber = 0
-  /** Letters that no honest node sends. */
+  /** Malformed messages received. */
   malformed = 0
   #isClosed = false
 
@@ -67,7 +67,7 @@ export class Mirrors implements Mirroring {
     this.desk = new CopyDesk({
       journal: parts.journal,
       topOf: (member, id) => this.#spotOf(id, member)?.top ?? this.legacies.comesWith(id, member),
-      // An entity goes with its shard: whoever has its records need not ask for it.
+      // Entities fail over with their shard and need no promotion.
       holds: (member, since, root) =>
         this.#isEntityOf(member, root.top) || this.estate.hold(member, since, root),
       refused: () => this.malformed++,
@@ -75,7 +75,7 @@ export class Mirrors implements Mirroring {
     this.#watch = new MirrorWatch({ ...parts, mirrors: () => this.all })
   }
 
-  /** Those that the council has agreed on, as this node knows it. */
+  /** This node's mirrors according to the local cluster state. */
   get all(): readonly Mirror[] {
     return [...this.#mirrors.values()]
   }
@@ -101,7 +101,7 @@ export class Mirrors implements Mirroring {
 
   async recover(id: string, take: (records: readonly JournalRecord[]) => void): Promise<Claim> {
     const claim = await this.#claim(id, take)
-    // What was persisted and not acknowledged is found again: nobody may see it before the mirrors have it that would take over.
+    // Recovery may find unacknowledged records. Replicate them to promotable mirrors before they become visible.
     const spot = this.#spotOf(id)
     const holders =
       spot === undefined
@@ -116,7 +116,7 @@ export class Mirrors implements Mirroring {
     return claim
   }
 
-  /** What another node says about copies. */
+  /** Handles a replication message. */
   take(from: number, bytes: Uint8Array): void {
     const letter = decodeCopyLetter(bytes)
     if (letter === undefined) this.malformed++
@@ -145,25 +145,25 @@ export class Mirrors implements Mirroring {
       return
     if (change.type === 'member-ended') this.#ended(change.member.number)
     if (change.type === 'member-changed' && change.member.number === own) this.#renew()
-    // It was this one, and is known by no number now.
+    // This node is no longer a member.
     if (this.#parts.facts().member(own) === undefined) this.renewed()
     // Not while the change is being applied.
     this.#parts.clock.later(() => this.#watch.look())
   }
 
-  /** Changes were skipped. */
+  /** Called after a snapshot skipped changes. */
   renewed(): void {
     this.estate.renewed()
     this.#renew()
   }
 
   /**
-   * Has a member keep every record of a root of this node, and of all that ever lived below it, up to now.
-   * @throws {Fault} `node-lost` `journal-fenced` nobody knows what it has · `copies-refused` it takes nothing
+   * Transfers all current records of a local root and its past and present descendants to a member.
+   * @throws {Fault} `node-lost` `journal-fenced` the outcome is unknown · `copies-refused` no progress
    */
   async bring(top: string, member: number): Promise<void> {
     const { clock, journal } = this.#parts
-    // Most nodes keep nothing, and their roots are not to stand still for looking.
+    // Most journals are empty; do not pause the root for a lookup.
     if (journal.tip === 1) return
     const copier = this.#copierOf(member, top)
     const topOf = (id: string): string | undefined =>
@@ -171,12 +171,12 @@ export class Mirrors implements Mirroring {
     for await (const id of idsBelow({ journal, topOf }, top)) await bringCopies(copier, id, clock)
   }
 
-  /** Has a member that has begun a root again keep what this node has of it. @throws {Fault} those of `bring` */
+  /** Sends retained records to the member that respawned a root. @throws {Fault} as `transfer` */
   async bequeath(top: string, member: number): Promise<void> {
     await this.legacies.leave(top, () => this.bring(top, member))
   }
 
-  /** A root that has begun here has all its records. */
+  /** Called when the fetch of a root's records has finished. */
   inherited(top: string): void {
     this.legacies.arrived(top)
     if (this.#spotOf(top)?.isShared === true) this.#secure(top)
@@ -207,7 +207,7 @@ export class Mirrors implements Mirroring {
     return spotOf(this.#parts.facts(), id, { member, isEntity: this.#parts.isEntity })
   }
 
-  /** Calls once all mirrors have a record; at once if the council says that there need be none. */
+  /** Settles once all mirrors have the record; at once if none is assigned. */
   #share(record: Pick<Append, 'id' | 'seq'>, append: Append | undefined, settle: Settle): void {
     const top = this.#spotOf(record.id)?.top
     if (
@@ -233,7 +233,7 @@ export class Mirrors implements Mirroring {
       })
   }
 
-  /** Has those as mirrors that the council has agreed on. What was to be had by one that is none any more is to be had by who has come in its place. */
+  /** Reconciles the mirrors with the cluster state. Pending acknowledgements pass to the replacements. */
   #renew(): void {
     const self = this.#parts.facts().member(this.#parts.member())
     if (self === undefined) {
@@ -267,7 +267,7 @@ export class Mirrors implements Mirroring {
   #copierOf(member: number, id: string): Copier {
     const known = this.#mirrors.get(member)?.copier ?? this.#carriers.get(member)
     if (known !== undefined) return known
-    // Nobody would ever say that one who has gone has nothing.
+    // A request to a former member would never complete.
     if (this.#parts.facts().member(member) === undefined) throw nodeGone(id)
     const copier = new Copier(this.#copierParts(member))
     this.#carriers.set(member, copier)
@@ -294,7 +294,7 @@ export class Mirrors implements Mirroring {
     }
   }
 
-  /** This node is no member any more: nothing that waits is acknowledged. */
+  /** Fails all pending acknowledgements after this node's membership ends. */
   #drop(): void {
     const mirrors = this.all
     this.#mirrors.clear()
@@ -308,8 +308,8 @@ export class Mirrors implements Mirroring {
   }
 
   /**
-   * The council's epochs rise over all nodes, so the first life in a home begins with that of the home, and the next ones with the next. One
-   * that is higher already is that of a node that has taken over since, or of a cluster before this one: the council knows.
+   * Home epochs increase cluster-wide, and incarnations count up from their home's first epoch. A higher stored
+   * epoch comes from a takeover or a previous cluster; a read barrier tells which.
    */
   async #claim(id: string, take: (records: readonly JournalRecord[]) => void): Promise<Claim> {
     const { journal, catchUp } = this.#parts

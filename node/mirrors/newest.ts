@@ -1,11 +1,11 @@
-// The newest: finds out which node has the newest records of a root. Questions that come together are asked together.
+// Finds the node with a root's latest records. Concurrent queries are batched.
 import { isNewer, noTrace } from './legacies.ts'
 import { isTrusted } from '../../actors/cluster/state/member.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { Legacies, Trace } from './legacies.ts'
 
-/** Roots that one question is about. */
+/** Roots per query. */
 export const tracesAtOnceMax = 1_000
 
 export interface NewestParts {
@@ -16,7 +16,7 @@ export interface NewestParts {
   member(): number
 }
 
-/** Asks a member itself; rejects once it is none any more. */
+/** Calls a member directly; rejects if its membership ends. */
 export type Call = (member: number, verb: string, input: unknown) => Promise<unknown>
 
 interface Wanted {
@@ -32,7 +32,7 @@ export class Newest {
     this.#parts = parts
   }
 
-  /** The member that has newer records than this one; undefined if nobody has. Who does not answer and is removed has none. */
+  /** The member with the latest records, if newer than the local ones. A failed query counts as no records. */
   of(top: string, call: Call): Promise<number | undefined> {
     return new Promise((resolve) => {
       this.#wanted.push({ top, answer: resolve })
@@ -67,7 +67,7 @@ export class Newest {
   }
 }
 
-/** Nothing, of what is none. */
+/** Treats an invalid value as no records. */
 function traceFrom(value: unknown): Trace {
   const { epoch, records } = Object(value) as Partial<Record<keyof Trace, unknown>>
   return typeof epoch === 'number' && typeof records === 'number' ? { epoch, records } : noTrace

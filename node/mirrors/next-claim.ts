@@ -1,4 +1,4 @@
-// The next claim of an actor's records: with an epoch that follows from its home, or the one behind the last that is known of this actor.
+// Claims an actor's records at its home's first epoch, or just above the actor's last known epoch.
 import { fenceIn } from './copy-desk.ts'
 import type { Claim, Journal, JournalRecord } from '../../runtime/journal.ts'
 
@@ -7,13 +7,13 @@ export interface NextClaim {
   /** The lowest epoch that may be taken. */
   readonly first: number
   readonly take: (records: readonly JournalRecord[]) => void
-  /** Called with the last epoch where that is higher; throws if another one may have it by right. */
+  /** Called with the fencing epoch before a retry; throws if another node may be the rightful owner. */
   readonly passed?: (last: number) => Promise<void>
 }
 
 /**
- * Left to itself a journal gives an epoch above all that it has forgotten, of whomever: that could be one of the actor's next home, and two records of two
- * nodes would be taken for one.
+ * By default a journal picks an epoch above those of all evicted actors. That could fall in the range of this
+ * actor's next home, making records from two nodes indistinguishable.
  * @throws {Fault} those of `Journal.recover`
  */
 export async function claimNext(journal: Journal, { id, first, take, passed }: NextClaim): Promise<Claim> {

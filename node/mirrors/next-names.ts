@@ -1,7 +1,7 @@
-// Next names: which actor with records comes next behind a name, for names that are asked in their order; neighbours are looked up together.
+// A forward cursor over the journal's actor ids, with adaptive prefetching.
 import type { Journal } from '../../runtime/journal.ts'
 
-/** Names that are looked up at once: more, as long as they are used. */
+/** The page size grows while lookups are dense. */
 const namesAtOnceMin = 8
 const namesAtOnceMax = 1_000
 
@@ -16,7 +16,7 @@ export class NextNames {
     this.#journal = journal
   }
 
-  /** @param name not before the one that was asked last @returns undefined if nobody comes behind it */
+  /** The first id after `name`, if any. Calls must be in ascending order. */
   async behind(name: string): Promise<string | undefined> {
     this.#uses++
     while (this.#at < this.#names.length && (this.#names[this.#at] ?? '') <= name) this.#at++

@@ -1,4 +1,4 @@
-// The opening of a node's mirrors: what ties them to its journal, to the council and to the other nodes.
+// Connects a node's mirrors to its journal, the council and its peers.
 import { Fault } from '../../runtime/fault.ts'
 import { mirrorsMax } from '../../actors/cluster/state/member.ts'
 import { MirroredJournal } from './mirrored-journal.ts'
@@ -9,15 +9,15 @@ import type { Moves } from '../cluster/moves/moves.ts'
 import type { MirrorsParts } from './mirrors.ts'
 import type { PeerTalk } from '../cluster/peer-talk.ts'
 
-/** The cluster, as far as mirrors need it. */
+/** The cluster services that mirrors need. */
 export interface MirrorGround {
   readonly agreement: Agreement
   /** This node's number; 0 while it is no member. */
   readonly member: number
-  /** What is said with a member's process. */
+  /** The connection to a member. */
   talk(member: number): PeerTalk | undefined
   onClosed(run: () => Promise<void>): void
-  /** They take records along with the mirrors' help. */
+  /** Moves transfer records through the mirrors' replicators. */
   readonly moves: Moves
 }
 
@@ -59,7 +59,7 @@ export function openMirrors(
 function invalid(count: unknown): Fault {
   return new Fault(
     'mirrors-invalid',
-    `Cannot have ${String(count)} mirrors: it is no number from 0 to ${mirrorsMax}`,
+    `Cannot have ${String(count)} mirrors: expected an integer from 0 to ${mirrorsMax}`,
     {
       hint: 'Leave the option out for one mirror, or give 0 for none.',
     },

@@ -1,18 +1,18 @@
-// A spot: where the council says that an actor belongs, and which epochs its records have while it does.
+// Derives an actor's ownership and epoch range from the cluster state.
 import { shardOf } from '../../actors/cluster/placement/shard-of.ts'
 import { threadEpochs } from '../threads/beyond.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 
 export interface Spot {
-  /** The root or entity that it is, or lives below. */
+  /** Path of the enclosing root or entity. */
   readonly top: string
-  /** The highest epoch of its records while it belongs there. */
+  /** The highest record epoch under this ownership. */
   readonly owner: number
-  /** Whether others have to have what it persists. */
+  /** Whether its records must be replicated. */
   readonly isShared: boolean
 }
 
-/** @returns undefined of one that does not belong to that member */
+/** @returns undefined if the member does not own the actor */
 export function spotOf(
   facts: ClusterFacts,
   id: string,
@@ -25,7 +25,7 @@ export function spotOf(
   }
   const shard = isEntity(id) ? facts.shards()[shardOf(id)] : undefined
   if (shard === undefined || (shard.from === 0 ? shard.owner : shard.from) !== member) return undefined
-  // Whoever is to have it next begins with the epoch that it has been given.
+  // During a handoff, the shard's epoch already belongs to the next owner.
   const next = shard.from === 0 ? shard.epoch + 1 : shard.epoch
   return { top: id, owner: next * threadEpochs - 1, isShared: true }
 }

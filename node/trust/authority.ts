@@ -1,4 +1,4 @@
-// The authority: the key of a cluster that signs the certificates of its nodes, and how another one takes its place.
+// The cluster's certificate authority and its key rotation.
 import {
   certificateFromPem,
   pemOf,
@@ -17,21 +17,21 @@ import type { NodeKind, PeerId } from '../../runtime/transport.ts'
 import type { EndorsedRoots } from './endorsement.ts'
 import type { Fields } from './fields.ts'
 
-/** How long a node's certificate is good. */
+/** Lifetime of a node certificate. */
 export const leafLifeMsDefault = 86_400_000
 export const leafLifeMsBounds: readonly [number, number] = [300_000, 604_800_000]
-/** How long an authority's certificate is good; long before, the authority is rotated. */
+/** Lifetime of a root certificate; rotation is expected long before it expires. */
 export const authorityLifeMsDefault = 315_360_000_000
-/** How much earlier than now a certificate begins, for clocks that are behind. */
+/** Certificates are backdated by this much to allow for clock skew. */
 export const earlierMsDefault = 300_000
 
 /**
- * `steady` one root · `published` a second root is believed, the first still signs · `switched` the second signs, the first is believed until
- * the last certificate that it has signed is over.
+ * `steady` one root · `published` a second root is trusted, the first still signs · `switched` the second signs,
+ * the first is trusted until its last certificate expires.
  */
 export type AuthorityStage = 'steady' | 'published' | 'switched'
 
-/** What a node asks for; its proofs have been checked. */
+/** A certificate request with verified proofs. */
 export interface LeafWish {
   readonly peer: PeerId
   /** ML-DSA-65, in DER. */
@@ -53,12 +53,12 @@ interface State {
   readonly former?: {
     readonly root: string
     readonly untilMs: number
-    /** Its last word, for those who believe nobody else yet; not kept by earlier versions. */
+    /** Its endorsement of the new roots, for nodes that trust only it. Absent in older records. */
     readonly signature?: Uint8Array | undefined
   }
 }
 
-/** A value: what changes it returns another one. */
+/** Immutable: rotation returns a new instance. */
 export class Authority {
   readonly cluster: string
   readonly #state: State
@@ -74,9 +74,9 @@ export class Authority {
     if (!(lifeMs >= min && lifeMs <= max)) {
       throw new Fault(
         'life-invalid',
-        `Cannot let certificates live ${lifeMs} ms: ${min} to ${max} ms are possible`,
+        `Cannot use a certificate lifetime of ${lifeMs} ms: expected ${min} to ${max} ms`,
         {
-          hint: 'Choose a life within the bounds; a day is the default.',
+          hint: 'Choose a lifetime within the bounds; the default is one day.',
         },
       )
     }
@@ -88,14 +88,14 @@ export class Authority {
     return this.#state.former === undefined ? 'steady' : 'switched'
   }
 
-  /** All certificates to believe in PEM, that of the key that signs first. */
+  /** Trusted roots in PEM, the signing root first. */
   get roots(): readonly string[] {
     const { current, next, former } = this.#state
     const other = next?.root ?? former?.root
     return other === undefined ? [current.root] : [current.root, other]
   }
 
-  /** The same, with the word of the authority that all have believed for longest. */
+  /** The roots, endorsed by the oldest trusted authority. */
   get endorsed(): EndorsedRoots {
     const { cluster, roots } = this
     const { current, former } = this.#state
@@ -103,7 +103,7 @@ export class Authority {
     return endorse(cluster, roots, current.key)
   }
 
-  /** Of the certificate of the key that signs. */
+  /** Fingerprint of the signing root. */
   get fingerprint(): string {
     return fingerprintOf(this.#state.current.root)
   }
@@ -112,7 +112,7 @@ export class Authority {
     return this.#state.lifeMs
   }
 
-  /** Signs a node's certificate. @param kind what the node may be: nobody's wish, but what its token was made for @returns DER */
+  /** Signs a node certificate. @param kind set by the token, never by the requester @returns DER */
   issue({ peer, publicKey, proof }: LeafWish, kind: NodeKind, nowMs: number): Uint8Array {
     const { current, lifeMs } = this.#state
     const order = {
@@ -128,9 +128,9 @@ export class Authority {
   }
 
   /**
-   * Goes on to the next stage. Between `published` and `switched` all nodes have to hear of both roots; between `switched` and `steady` all
-   * certificates of the former root have to end.
-   * @throws {Fault} `rotation-early` they have not yet
+   * Advances the rotation. All nodes must learn both roots before `switched`, and all certificates of the former
+   * root must expire before `steady`.
+   * @throws {Fault} `rotation-early` they may still be valid
    */
   rotate(nowMs: number): Authority {
     const { lifeMs, current, next, former } = this.#state
@@ -146,7 +146,7 @@ export class Authority {
     return new Authority(this.cluster, { lifeMs, current })
   }
 
-  /** With the private keys. A secret. */
+  /** Serializes the authority, including its private keys. Secret. */
   record(): Uint8Array {
     const { lifeMs, current, next, former } = this.#state
     const fields = new Map([
@@ -186,7 +186,7 @@ function makeSigner(cluster: string, nowMs: number): Signer {
   return { key, root: pemOf(certificate, 'CERTIFICATE') }
 }
 
-/** Another name for another key: OpenSSL looks for issuers by their names. */
+/** Each key gets a distinct name, because OpenSSL finds issuers by name. */
 function nameOf(cluster: string, key: PrivateKey): string {
   return `troupe ${cluster} ${toHex(sha256(key.publicKey)).slice(0, 8)}`
 }
@@ -205,9 +205,9 @@ function early(untilMs: number): Fault {
   const until = new Date(untilMs).toISOString()
   return new Fault(
     'rotation-early',
-    `Cannot retire the former authority: its certificates are good until ${until}`,
+    `Cannot retire the former authority: its certificates are valid until ${until}`,
     {
-      hint: 'Try again after that time; until then both authorities are believed.',
+      hint: 'Retry after that time; until then both authorities are trusted.',
       details: { untilMs },
     },
   )

@@ -1,4 +1,4 @@
-// A cluster's id: 80 random bits in letters that are read out easily; the trust domain of its SPIFFE ids.
+// The cluster id: 80 random bits in base32, used as the SPIFFE trust domain.
 import { secretBytes } from '../../transports/libp2p/identity/keys.ts'
 
 const alphabet = 'abcdefghijklmnopqrstuvwxyz234567'

@@ -1,4 +1,4 @@
-// The verbs of an operator about trust: found a cluster, make a token, join, revoke, rotate; each on a folder, without a running node.
+// Operator commands on a trust folder: init, token, join, revoke and rotate. They need no running node.
 import { IdentityKey } from '../../transports/libp2p/identity/identity-key.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { Authority } from './authority.ts'
@@ -32,13 +32,13 @@ export interface TrustVerbOptions extends TrustFolderOptions {
 }
 
 export interface FoundOptions extends TrustVerbOptions {
-  /** 16 characters of base32 in lower case; drawn if left out. */
+  /** 16 lowercase base32 characters; random by default. */
   readonly cluster?: string | undefined
-  /** Of the certificates; default `leafLifeMsDefault`. */
+  /** Certificate lifetime; default `leafLifeMsDefault`. */
   readonly leafLifeMs?: number | undefined
 }
 
-/** Who a node is in a cluster. */
+/** A node's identity in a cluster. */
 export interface Founded {
   readonly cluster: string
   readonly peer: PeerId
@@ -62,17 +62,18 @@ export async function foundCluster(path: string, options: FoundOptions): Promise
 }
 
 export interface TokenVerbOptions extends TrustVerbOptions {
-  /** Where a node may ask: multiaddrs of nodes with the authority's key. */
+  /** Multiaddrs of nodes with the authority's key. */
   readonly addresses: readonly string[]
   /** Default `tokenLifeMsDefault`. */
   readonly lifeMs?: number | undefined
-  /** What the node may be. Default `trusted`. */
+  /** The node kind to grant. Default `trusted`. */
   readonly kind?: JoinKind | undefined
 }
 
 /**
- * Makes a token, also while the node runs. @returns its text, a secret
- * @throws {Fault} `authority-missing` · those of `TokenShelf.make` and `TrustFolder.open`
+ * Creates a token; also works while the node runs.
+ * @returns the token text, a secret
+ * @throws {Fault} `authority-missing` · those of `TokenStore.make` and `TrustFolder.open`
  */
 export async function makeToken(path: string, options: TokenVerbOptions): Promise<string> {
   const { clock, addresses, lifeMs, kind } = options
@@ -83,7 +84,7 @@ export async function makeToken(path: string, options: TokenVerbOptions): Promis
   return writeToken(await new TokenShelf(folder).make(order, clock.wall()))
 }
 
-/** Takes requests to the addresses of a token; the other end has to pass `verifyByFingerprint` first. */
+/** A channel to a token's join server, which must first pass `verifyByFingerprint`. */
 export interface DeskCall {
   /** See writeJoinRequest. */
   readonly binding: Uint8Array
@@ -115,7 +116,7 @@ async function joinWith(
   { clock, call }: JoinOptions,
 ): Promise<Founded> {
   if (folder.cluster !== token.cluster || (await folder.read('leaf')) !== undefined) throw joined(folder)
-  // Before anything is asked: should the answer be lost, the same node asks again.
+  // Persist the identity first, so that a retry after a lost response comes from the same peer.
   const identity = (await readIdentity(folder)) ?? IdentityKey.make()
   await keepIdentity(folder, identity)
   const { binding, ask } = await call(token)
@@ -124,7 +125,7 @@ async function joinWith(
 }
 
 /**
- * Revokes a node or a certificate. A node that runs hears of it with its next `reload`.
+ * Revokes a node or a certificate. A running node picks it up on its next `reload`.
  * @throws {Fault} those of `addRevocation` and `TrustFolder.open`
  */
 export async function revoke(
@@ -137,7 +138,7 @@ export async function revoke(
 }
 
 /**
- * Goes on to the next stage of a rotation of the authority, while no node runs on the folder; one that runs does it by `Trust.rotate`.
+ * Advances the authority's rotation offline. A running node uses `Trust.rotate`.
  * @throws {Fault} `folder-locked` · `authority-missing` · `rotation-early` · those of `TrustFolder.open`
  */
 export async function rotateAuthority(path: string, options: TrustVerbOptions): Promise<AuthorityStage> {
@@ -169,9 +170,9 @@ function joined({ path, cluster }: TrustFolder): Fault {
 function invalidCluster(cluster: string): Fault {
   return new Fault(
     'cluster-invalid',
-    `Cannot found a cluster: its id has ${cluster.length} characters that are not 16 of a to z and 2 to 7`,
+    `Cannot found a cluster: its id must be 16 characters from a-z and 2-7 (got ${cluster.length} characters)`,
     {
-      hint: 'Leave the id out: then it is drawn.',
+      hint: 'Omit the id to generate one.',
     },
   )
 }

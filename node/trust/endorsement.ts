@@ -1,9 +1,9 @@
-// An endorsement: by its signature one authority that is believed says which ones are to be believed from now on.
+// Endorsements: a trusted authority signs the next list of trusted roots.
 import { certificateFromPem, readCertificate } from '../../transports/libp2p/identity/certificate-reader.ts'
 import { isSignedBy } from '../../transports/libp2p/identity/keys.ts'
 import type { PrivateKey } from '../../transports/libp2p/identity/keys.ts'
 
-/** Authorities to believe, and the word of one that was believed before. */
+/** A root list signed by a previously trusted authority. */
 export interface EndorsedRoots {
   /** In PEM, that of the authority which signs certificates now first. */
   readonly roots: readonly string[]
@@ -14,7 +14,7 @@ export function endorse(cluster: string, roots: readonly string[], key: PrivateK
   return { roots, signature: key.sign(signedBytes(cluster, roots)) }
 }
 
-/** @param believed in PEM. What one has signed that is retired by now counts no more: an old list does not bring it back. */
+/** Verifies a list against the trusted roots (PEM). An old list cannot restore a retired authority. */
 export function isEndorsed(
   cluster: string,
   { roots, signature }: EndorsedRoots,
@@ -23,12 +23,12 @@ export function isEndorsed(
   const bytes = signedBytes(cluster, roots)
   const known = believed.map((pem) => ({ pem, ...readCertificate(certificateFromPem(pem)) }))
   const youngest = known.toSorted((a, b) => b.startsMs - a.startsMs)[0]
-  // A list without it is older than what is believed: somebody has kept it.
+  // A list without the newest trusted root is a replay.
   if (youngest === undefined || !roots.includes(youngest.pem)) return false
   return known.some(({ publicKey }) => isSignedBy('ml-dsa-65', publicKey, bytes, signature))
 }
 
-/** No certificate begins like this: what is signed here is good for nothing else. */
+/** Domain separation: no certificate starts with this prefix. */
 function signedBytes(cluster: string, roots: readonly string[]): Uint8Array {
   return new TextEncoder().encode(`troupe endorsement 1\n${JSON.stringify([cluster, ...roots])}`)
 }

@@ -1,7 +1,7 @@
-// Fields: a message or a record as numbered values, read strictly and bounded; there is nothing inside a value, so nothing can be deep.
+// A flat tag-length-value encoding with strict, bounded parsing.
 import { Fault } from '../../runtime/fault.ts'
 
-/** Values by their numbers, 1 to 255. */
+/** Values by tag, 1 to 255. */
 export type Fields = ReadonlyMap<number, Uint8Array>
 
 /** Fields of one message. */
@@ -9,7 +9,7 @@ export const fieldsMax: number = 32
 
 const headBytes = 3
 
-/** Number, length in two bytes (the higher first), value; in the order of the map. */
+/** Writes tag, big-endian 16-bit length and value, in map order. */
 export function writeFields(kind: string, fields: Fields): Uint8Array {
   const head = new TextEncoder().encode(kind)
   const length = [...fields.values()].reduce(
@@ -28,21 +28,21 @@ export function writeFields(kind: string, fields: Fields): Uint8Array {
 }
 
 /**
- * Reads what `writeFields` has written; numbers that nobody knows stay in the map and do no harm.
- * @param kind what it has to begin with
+ * Parses the output of `writeFields`. Unknown tags are preserved.
+ * @param kind the required prefix
  * @throws {Fault} `join-malformed`
  */
 export function readFields(kind: string, bytes: Uint8Array, bytesMax: number): Fields {
   if (bytes.byteLength > bytesMax)
-    throw malformed(`it has ${bytes.byteLength} bytes, and ${bytesMax} are the most`)
+    throw malformed(`it has ${bytes.byteLength} bytes, above the limit of ${bytesMax}`)
   const head = new TextEncoder().encode(kind)
   if (!head.every((byte, at) => bytes[at] === byte)) throw malformed(`it does not begin with "${kind}"`)
   const fields = new Map<number, Uint8Array>()
   for (let at = head.byteLength; at < bytes.byteLength;) {
     const [number = 0, high = 0, low] = bytes.subarray(at, at + headBytes)
     const end = at + headBytes + high * 256 + (low ?? 0)
-    if (low === undefined || end > bytes.byteLength) throw malformed('it is cut off')
-    if (number === 0 || fields.has(number)) throw malformed(`it has field ${number} twice, or at all`)
+    if (low === undefined || end > bytes.byteLength) throw malformed('it is truncated')
+    if (number === 0 || fields.has(number)) throw malformed(`field ${number} is duplicated or reserved`)
     if (fields.size === fieldsMax) throw malformed(`it has more than ${fieldsMax} fields`)
     fields.set(number, bytes.slice(at + headBytes, end))
     at = end
@@ -50,7 +50,10 @@ export function readFields(kind: string, bytes: Uint8Array, bytesMax: number): F
   return fields
 }
 
-/** A field that must be there, of a length within bounds. @throws {Fault} `join-malformed` */
+/**
+ * Reads a required field of bounded length.
+ * @throws {Fault} `join-malformed`
+ */
 export function field(fields: Fields, number: number, min: number, max: number = min): Uint8Array {
   const value = fields.get(number)
   if (value === undefined) throw malformed(`field ${number} is missing`)
@@ -60,7 +63,10 @@ export function field(fields: Fields, number: number, min: number, max: number =
   return value
 }
 
-/** The same of printable ASCII. @throws {Fault} `join-malformed` */
+/**
+ * Reads a required field of printable ASCII.
+ * @throws {Fault} `join-malformed`
+ */
 export function textField(fields: Fields, number: number, charactersMax: number): string {
   const bytes = field(fields, number, 0, charactersMax)
   if (bytes.some((byte) => byte < 0x20 || byte > 0x7e))
@@ -79,8 +85,9 @@ export function timeBytes(ms: number): Uint8Array {
 export function timeField(fields: Fields, number: number): number {
   const bytes = field(fields, number, 8)
   const ms = new DataView(bytes.buffer, bytes.byteOffset).getFloat64(0)
-  // The last moment that a Date knows.
-  if (!Number.isSafeInteger(ms) || ms < 0 || ms > 8.64e15) throw malformed(`field ${number} is no time`)
+  // The largest valid Date.
+  if (!Number.isSafeInteger(ms) || ms < 0 || ms > 8.64e15)
+    throw malformed(`field ${number} is not a timestamp`)
   return ms
 }
 
@@ -88,9 +95,8 @@ export function textBytes(text: string): Uint8Array {
   return new TextEncoder().encode(text)
 }
 
-/** @param reason how things stood */
 export function malformed(reason: string): Fault {
-  return new Fault('join-malformed', `Cannot read the message of a join: ${reason}`, {
+  return new Fault('join-malformed', `Cannot parse a join message: ${reason}`, {
     hint: 'Use the same version of Troupe on both ends, and copy tokens whole.',
   })
 }

@@ -1,4 +1,4 @@
-// A join answer: a certificate with the roots to believe, or the fault that stood against it.
+// The join response: a certificate with the trusted roots, or a rejection.
 import { certificateFromPem, pemOf } from '../../transports/libp2p/identity/certificate-reader.ts'
 import { certificateBytesMax } from '../../transports/libp2p/identity/der-reader.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -11,7 +11,7 @@ export type JoinAnswer =
       readonly kind: 'granted'
       /** In DER. */
       readonly certificate: Uint8Array
-      /** In PEM: that of the authority which has signed first, and the other one while there are two. */
+      /** In PEM: the signing root, then the other root during a rotation. */
       readonly roots: readonly string[]
     }
   | { readonly kind: 'refused'; readonly code: string; readonly message: string; readonly hint: string }
@@ -57,11 +57,11 @@ export function readJoinAnswer(bytes: Uint8Array): JoinAnswer {
   }
 }
 
-/** What the other side has refused, as a fault of this one. */
+/** Converts the server's rejection to a local fault. */
 export function refusal(answer: JoinAnswer & { readonly kind: 'refused' }): Fault {
   const { code, message, hint } = answer
   return new Fault('join-refused', `Cannot get a certificate: the cluster answers "${message}" (${code})`, {
-    hint: hint === '' ? 'Look at the log of the node that has answered.' : hint,
+    hint: hint === '' ? 'Check the log of the responding node.' : hint,
     details: { code },
   })
 }

@@ -1,4 +1,4 @@
-// The join desk: where a cluster's authority answers nodes that ask for a certificate, counts them, and refuses with a reason.
+// The join server: handles certificate requests for joins and renewals.
 import { Fault } from '../../runtime/fault.ts'
 import { readCertificate } from '../../transports/libp2p/identity/certificate-reader.ts'
 import { verifyLeaf } from '../../transports/libp2p/identity/verify-peer.ts'
@@ -12,27 +12,27 @@ import type { JoinAnswer } from './join-answer.ts'
 import type { ShownRequest } from './join-request.ts'
 import type { TokenShelf } from './token-shelf.ts'
 
-/** Requests that are worked on at once. */
+/** Limit on concurrent requests. */
 export const joinsAtOnceMax = 64
-/** How long after its end a certificate still gets its node a new one. */
+/** Grace period in which an expired certificate can still be renewed. */
 export const returnMsMax: number = 604_800_000
 
 export interface JoinDeskOptions {
   readonly clock: Clock
   readonly tokens: TokenShelf
-  /** As it is now. */
+  /** Returns the current authority. */
   readonly authority: () => Authority
   /** See CredentialSource. */
   readonly admits: (peer: PeerId, serial: string) => boolean
 }
 
-/** Who asks, as far as the channel knows. */
+/** The client as identified by the channel. */
 export interface Caller {
-  /** Where from, without the port: tries are counted by it. */
+  /** Source address without the port; the rate limit key. */
   readonly source: string
   /** See writeJoinRequest. */
   readonly binding: Uint8Array
-  /** On a channel between members: who is at the other end. */
+  /** The authenticated peer, on a channel between members. */
   readonly peer?: PeerId | undefined
 }
 
@@ -48,17 +48,17 @@ export class JoinDesk {
     this.#gate = new TryGate(options.clock)
   }
 
-  /** How many were `joined`, `renewed`, and refused by the codes of the faults. */
+  /** Request counts by outcome: `joined`, `renewed` or a fault code. */
   get counts(): ReadonlyMap<string, number> {
     return this.#counts
   }
 
-  /** Those that were refused, by the codes of the faults. */
+  /** Rejection counts by fault code. */
   get refused(): ReadonlyMap<string, number> {
     return new Map([...this.#counts].filter(([what]) => what !== 'joined' && what !== 'renewed'))
   }
 
-  /** Answers a request. Never throws; what the caller may not know is in `onTrouble` alone. */
+  /** Handles a request. Never throws; internal details go only to the error callback. */
   async answer(request: Uint8Array, caller: Caller, onTrouble?: (fault: Fault) => void): Promise<Uint8Array> {
     if (this.#gate.isCrowded(caller.source)) return this.#refuse(crowded(caller.source))
     if (this.#underWay >= joinsAtOnceMax) return this.#refuse(busy())
@@ -87,12 +87,12 @@ export class JoinDesk {
     const kind =
       shown.right.kind === 'renewal'
         ? this.#formerKind(shown.right.certificate, shown.peer, nowMs)
-        : // Safe on the disk before the certificate exists: a crash may cost the answer, but never gives the token to two.
+        : // Persist before issuing: a crash may lose the response, but never lets two nodes use one token.
           await tokens.spend(shown.right.token, shown.peer, nowMs)
     return { kind: 'granted', certificate: authority.issue(shown, kind, nowMs), roots: authority.roots }
   }
 
-  /** What the node was until now, and stays. Its certificate must be of an authority that is believed; it may have ended a while ago. */
+  /** Renewal keeps the node kind. The old certificate must have a trusted issuer, but may have expired recently. */
   #formerKind(certificate: Uint8Array, peer: PeerId, nowMs: number): NodeKind {
     const { cluster, roots } = this.#options.authority()
     const { endsMs } = readCertificate(certificate)
@@ -109,19 +109,19 @@ export class JoinDesk {
     return writeJoinAnswer({ kind: 'refused', code, message, hint })
   }
 
-  /** Codes come from the sources alone: there are few. */
+  /** The map is bounded: codes are constants, never client input. */
   #count(what: string): void {
     this.#counts.set(what, (this.#counts.get(what) ?? 0) + 1)
   }
 }
 
-/** Paths and causes are nobody's business who is not a member. */
+/** Hides paths and causes from non-members. */
 function ownTrouble(): Fault {
   return new Fault(
     'join-failed',
     'Cannot answer a request for a certificate: the node cannot use its trust folder',
     {
-      hint: 'Look at the log of the node that has answered, and ask again.',
+      hint: 'Check the log of the responding node, then retry.',
     },
   )
 }
@@ -131,7 +131,7 @@ function crowded(source: string): Fault {
     'join-crowded',
     `Cannot answer a request for a certificate: too many have come from ${source}`,
     {
-      hint: 'Wait a minute, and look which machine asks in a loop.',
+      hint: 'Wait a minute, and check for a machine that retries in a loop.',
     },
   )
 }
@@ -139,15 +139,15 @@ function crowded(source: string): Fault {
 function busy(): Fault {
   return new Fault(
     'join-crowded',
-    `Cannot answer a request for a certificate: ${joinsAtOnceMax} are under way`,
+    `Cannot answer a request for a certificate: ${joinsAtOnceMax} are in progress`,
     {
-      hint: 'Ask again in a second.',
+      hint: 'Retry in a second.',
     },
   )
 }
 
 function otherCluster(found: string, own: string): Fault {
-  return new Fault('cluster-foreign', `Cannot give a certificate for cluster ${found}: this is ${own}`, {
+  return new Fault('cluster-foreign', `Cannot issue a certificate for cluster ${found}: this is ${own}`, {
     hint: 'Check the addresses in the token, and make a new one on a node of that cluster.',
   })
 }
@@ -155,16 +155,16 @@ function otherCluster(found: string, own: string): Fault {
 function forAnother(peer: PeerId, wanted: PeerId): Fault {
   return new Fault(
     'renewal-foreign',
-    `Cannot give ${peer} a certificate for ${wanted}: a node asks for itself only`,
+    `Cannot issue ${peer} a certificate for ${wanted}: a node may only request its own`,
     {
-      hint: 'Look at what runs on the node that has asked.',
+      hint: 'Inspect the software on the requesting node.',
       details: { peer, wanted },
     },
   )
 }
 
 function revoked(peer: PeerId): Fault {
-  return new Fault('peer-revoked', `Cannot give ${peer} a certificate: it is revoked`, {
+  return new Fault('peer-revoked', `Cannot issue ${peer} a certificate: it is revoked`, {
     hint: 'Let the machine join as a new node, with a new identity key and a new token, if it is trusted again.',
     details: { peer },
   })

@@ -1,4 +1,5 @@
-// A join request: a node asks for a certificate, with a token the first time and with its former certificate later, and proves that it has the keys.
+// The join request: a certificate request with proof of key possession, authorized by a token or an earlier
+// certificate.
 import { certificateBytesMax } from '../../transports/libp2p/identity/der-reader.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { provenKey } from '../../transports/libp2p/identity/identity-proof.ts'
@@ -26,7 +27,7 @@ import type { ShownToken } from './token-shelf.ts'
 
 export const joinRequestBytesMax = 16_384
 
-/** By what right. */
+/** The credential that authorizes a request. */
 export type JoinRight =
   | { readonly kind: 'token'; readonly token: Pick<JoinToken, 'id' | 'secret'> }
   | { readonly kind: 'renewal'; readonly former: Leaf }
@@ -39,19 +40,19 @@ export interface JoinRequest {
   readonly right: JoinRight
 }
 
-/** The right as the other side sees it. */
+/** The credential as the server receives it. */
 export type ShownRight =
   | { readonly kind: 'token'; readonly token: ShownToken }
-  /** In DER. The request is signed with its key; whether it is good has to be looked at. */
+  /** In DER. Its key signed the request, but the certificate itself is not verified yet. */
   | { readonly kind: 'renewal'; readonly certificate: Uint8Array }
 
-/** A request whose signatures are good: it comes from who has the node's key and the leaf's, over this channel. */
+/** A request signed with both the node key and the leaf key, for this channel. */
 export interface ShownRequest extends LeafWish {
   readonly cluster: string
   readonly right: ShownRight
 }
 
-/** @param binding bytes that both ends of the channel have and no other channel has; empty where the channel has proven the peer */
+/** @param binding the channel binding; empty if the channel has authenticated the peer */
 export function writeJoinRequest(request: JoinRequest, binding: Uint8Array): Uint8Array {
   const { cluster, identity, leafKey, right } = request
   const unsigned = new Map<number, Uint8Array>([
@@ -71,7 +72,10 @@ export function writeJoinRequest(request: JoinRequest, binding: Uint8Array): Uin
   return writeFields(kind, signed)
 }
 
-/** @throws {Fault} `join-malformed` · `join-unproven` a signature is not good, or was made for another channel · `certificate-invalid` */
+/**
+ * @throws {Fault} `join-malformed` · `join-unproven` a signature is invalid for this channel ·
+ * `certificate-invalid`
+ */
 export function readJoinRequest(bytes: Uint8Array, binding: Uint8Array): ShownRequest {
   const fields = readFields(kind, bytes, joinRequestBytesMax)
   const cluster = textField(fields, at.cluster, 64)
@@ -89,7 +93,7 @@ export function readJoinRequest(bytes: Uint8Array, binding: Uint8Array): ShownRe
 
 const kind = 'troupe join request 1\n'
 
-/** Numbers of fields; from `nodeSignature` on they sign those before. */
+/** Field tags. Those from `nodeSignature` on sign the lower ones. */
 const at = {
   cluster: 1,
   tokenId: 2,
@@ -106,7 +110,7 @@ function shownRight(fields: Fields, text: Uint8Array): ShownRight {
   if (!fields.has(at.former)) {
     const id = toHex(field(fields, at.tokenId, tokenIdBytes))
     const shown = field(fields, at.tokenProof, 32)
-    // The secret stays where it is: whoever sits in between, be it a member of the cluster, learns nothing that is good for another channel.
+    // The secret is never sent, so an intermediary, even a member, learns nothing usable on another channel.
     return { kind: 'token', token: { id, isProvenBy: (hash) => isSameSecret(shown, tokenProof(hash, text)) } }
   }
   const certificate = field(fields, at.former, 1, certificateBytesMax)
@@ -126,7 +130,7 @@ function withoutSignatures(fields: Fields): Fields {
   return new Map([...fields].filter(([number]) => number < at.nodeSignature))
 }
 
-/** In the order of the numbers, so that it does not matter in which order the fields came. */
+/** Canonical form: fields sorted by tag. */
 function signedText(unsigned: Fields, binding: Uint8Array): Uint8Array {
   const sorted = [...unsigned].toSorted(([one], [other]) => one - other)
   return Uint8Array.from(Buffer.concat([writeFields(kind, new Map(sorted)), sha256(binding)]))
@@ -135,9 +139,9 @@ function signedText(unsigned: Fields, binding: Uint8Array): Uint8Array {
 function unproven(what: string): Fault {
   return new Fault(
     'join-unproven',
-    `Cannot give a certificate: ${what} has not signed the request for this channel`,
+    `Cannot issue a certificate: ${what} has not signed the request for this channel`,
     {
-      hint: 'Let the node itself ask, over a connection of its own.',
+      hint: 'Send the request from the node itself, over its own connection.',
     },
   )
 }

@@ -1,4 +1,4 @@
-// A join token: what an operator carries to a machine so that it may join a cluster, once, for a while.
+// Single-use, expiring tokens that let a machine join a cluster.
 import { fromBase64, fromHex, toBase64, toHex } from '../../transports/libp2p/identity/byte-text.ts'
 import { isClusterId } from './cluster-id.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -10,11 +10,11 @@ export interface JoinToken {
   readonly id: string
   /** 32 bytes. The cluster keeps their hash only, and they are never sent. */
   readonly secret: Uint8Array
-  /** SHA-256 of the authority's certificate, in hexadecimal digits: by it the node knows whom it asks. */
+  /** Hex SHA-256 of the root certificate, which authenticates the server. */
   readonly fingerprint: string
   /** Milliseconds since 1970. */
   readonly endsMs: number
-  /** Where to ask: multiaddrs. */
+  /** Multiaddrs of join servers. */
   readonly addresses: readonly string[]
 }
 
@@ -24,7 +24,7 @@ export const tokenAddressCharactersMax = 256
 export const tokenIdBytes = 8
 export const tokenSecretBytes = 32
 
-/** One word that a shell leaves alone. */
+/** Encodes a token as a shell-safe string. */
 export function writeToken(token: JoinToken): string {
   const fields = new Map([
     [1, textBytes(token.cluster)],
@@ -37,7 +37,7 @@ export function writeToken(token: JoinToken): string {
   return `${prefix}${toBase64(writeFields('', fields), 'base64url')}`
 }
 
-/** @throws {Fault} `token-invalid` it is cut off, or no token */
+/** @throws {Fault} `token-invalid` if truncated or malformed */
 export function readToken(text: string): JoinToken {
   const trimmed = text.length <= tokenCharactersMax ? text.trim() : ''
   const bytes = trimmed.startsWith(prefix) ? fromBase64(trimmed.slice(prefix.length), 'base64url') : undefined

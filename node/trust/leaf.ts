@@ -30,7 +30,7 @@ export interface LeafPlace {
 }
 
 /**
- * Puts a key and a certificate together.
+ * Verifies a certificate and pairs it with its key.
  * @throws {Fault} `leaf-foreign` the key is not that of the certificate · those of `verifyLeaf`
  */
 export function makeLeaf(key: PrivateKey, certificate: Uint8Array, place: LeafPlace): Leaf {
@@ -40,13 +40,13 @@ export function makeLeaf(key: PrivateKey, certificate: Uint8Array, place: LeafPl
   const probe = new TextEncoder().encode('troupe leaf')
   if (!isSignedBy('ml-dsa-65', publicKey, probe, key.sign(probe))) {
     throw new Fault('leaf-foreign', `Cannot use the certificate ${proven.serial}: it is for another key`, {
-      hint: 'Ask for a certificate again; the answer may have been that to an older question.',
+      hint: 'Request a new certificate; the response may belong to an earlier request.',
     })
   }
   return { ...proven, key, certificate, startsMs }
 }
 
-/** What the authority signs for itself, on the node that has its key. */
+/** Issues a certificate for the node that holds the authority's key. */
 export function issueOwnLeaf(authority: Authority, identity: IdentityKey, nowMs: number): Leaf {
   const key = PrivateKey.make('ml-dsa-65')
   const { peer } = identity
@@ -68,7 +68,10 @@ export function writeLeafRecord({ key, certificate }: Leaf): Uint8Array {
   )
 }
 
-/** A leaf as it was kept, whether or not it has ended since. @throws {Fault} `join-malformed` · `key-unreadable` · those of `makeLeaf` */
+/**
+ * Reads a stored leaf, even if expired.
+ * @throws {Fault} `join-malformed` · `key-unreadable` · those of `makeLeaf`
+ */
 export function readLeafRecord(bytes: Uint8Array, place: LeafPlace): Leaf {
   const fields = readFields(recordKind, bytes, leafRecordBytesMax)
   const certificate = field(fields, 2, 1, certificateBytesMax)

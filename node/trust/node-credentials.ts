@@ -1,4 +1,4 @@
-// A node's credentials: what it proves itself with and whom it believes, as its transports see them while they change.
+// A node's current certificate, trusted roots and revocations, observable by its transports.
 import { pemOf } from '../../transports/libp2p/identity/certificate-reader.ts'
 import { makeLeaf } from './leaf.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -18,7 +18,7 @@ export interface NodeCredentialsOptions {
   readonly revocations?: readonly Revocation[]
 }
 
-/** Only the last leaf and the last roots count; who is revoked stays so until another list says otherwise. */
+/** Each update replaces the previous leaf, roots or revocation list. */
 export class NodeCredentials implements CredentialSource {
   readonly peer: PeerId
   readonly identityKey: Uint8Array
@@ -42,7 +42,7 @@ export class NodeCredentials implements CredentialSource {
     this.#current = this.#made()
   }
 
-  /** Also of a leaf that has ended, which no peer believes: see `isOver`. */
+  /** May hold an expired certificate, which peers reject; see `isExpired`. */
   get current(): Credentials {
     return this.#current
   }
@@ -55,7 +55,7 @@ export class NodeCredentials implements CredentialSource {
     return this.#roots
   }
 
-  /** Whether the certificate has ended: this node has to ask for another one before it can speak to anybody. */
+  /** An expired certificate must be renewed before the node can connect. */
   get isOver(): boolean {
     return this.#clock.wall() >= this.#leaf.endsMs
   }
@@ -71,8 +71,8 @@ export class NodeCredentials implements CredentialSource {
   }
 
   /**
-   * Takes a new leaf, with the roots that came with it.
-   * @throws {Fault} `certificate-expired` it is over, or begins later · those of `makeLeaf`
+   * Installs a new leaf and its roots.
+   * @throws {Fault} `certificate-expired` expired or not yet valid · those of `makeLeaf`
    */
   install(leaf: Leaf, roots: readonly string[] = this.#roots): void {
     const nowMs = this.#clock.wall()
@@ -83,14 +83,17 @@ export class NodeCredentials implements CredentialSource {
     this.#tell()
   }
 
-  /** Believes these authorities from now on, as the cluster has agreed. @param roots in PEM */
+  /**
+   * Replaces the trusted roots.
+   * @param roots in PEM
+   */
   believe(roots: readonly string[]): void {
     this.#roots = roots
     this.#current = this.#made()
     this.#tell()
   }
 
-  /** Replaces the list of who is not spoken to. Whoever has connections looks at `admits` again. */
+  /** Replaces the revocation list. Watchers recheck their connections with `admits`. */
   revoke(revocations: readonly Revocation[]): void {
     this.#revoked = revokedNames(revocations)
     this.#tell()

@@ -1,8 +1,11 @@
-// A passphrase file: where a passphrase that was made is put, so that its owner alone can read it.
+// Writes a generated passphrase to an owner-only file.
 import { makePassphrase } from './passphrase.ts'
 import type { DurableDisk } from '../../runtime/disk.ts'
 
-/** Makes a passphrase and keeps it in a file that is not there yet, safe when it returns. @throws {Fault} `disk-failed` */
+/**
+ * Generates a passphrase and durably writes it to a new file.
+ * @throws {Fault} `disk-failed`
+ */
 export async function writePassphrase(path: string, disk: DurableDisk): Promise<string> {
   const passphrase = makePassphrase()
   const bytes = new TextEncoder().encode(`${passphrase}\n`)

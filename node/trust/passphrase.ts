@@ -1,15 +1,15 @@
-// A passphrase: what the key of a trust folder is derived from, given by a program or in a file of the operator.
+// Reads and validates the passphrase from which a trust folder's key is derived.
 import { Fault } from '../../runtime/fault.ts'
 import { toBase64 } from '../../transports/libp2p/identity/byte-text.ts'
 import { secretBytes } from '../../transports/libp2p/identity/keys.ts'
 import type { Disk } from '../../runtime/disk.ts'
 import type { PathGuard } from './path-guard.ts'
 
-/** Fewer characters are guessed. */
+/** Shorter passphrases are too easy to guess. */
 export const passphraseCharactersMin = 12
 export const passphraseCharactersMax = 1_024
 
-/** One of both. */
+/** Set exactly one. */
 export interface PassphraseOptions {
   readonly passphrase?: string | undefined
   /** Its first line is the passphrase; others must not be able to read it. It may be a link. */
@@ -24,7 +24,7 @@ export async function passphraseFrom(
 ): Promise<string> {
   const { passphrase, passphraseFile } = options
   if ((passphrase === undefined) === (passphraseFile === undefined)) {
-    throw invalid('it takes either the passphrase or a file with it')
+    throw invalid('give exactly one of a passphrase and a passphrase file')
   }
   const given = passphrase ?? (await readPassphrase(passphraseFile ?? '', disk, guard))
   checkPassphrase(given)
@@ -41,7 +41,7 @@ export function checkPassphrase(text: string): void {
   }
 }
 
-/** One that nobody can guess: 160 random bits. */
+/** Generates 160 random bits. */
 export function makePassphrase(): string {
   return toBase64(secretBytes(20), 'base64url')
 }

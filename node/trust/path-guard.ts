@@ -1,4 +1,4 @@
-// A path guard: says whether a path is its owner's alone. Secrets are read from and written to no other.
+// Checks that only the owner can access a path that holds secrets.
 import { lstat, stat } from 'node:fs/promises'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -6,19 +6,19 @@ import { codeOf } from '../disk-trouble.ts'
 
 export interface PathGuard {
   /**
-   * Passes if the file or folder is not there, or if nobody but its owner can get at it.
+   * Passes if the path is missing or accessible only to its owner.
    * @throws {Fault} `key-exposed`
    */
   check(path: string, kind: PathKind): Promise<void>
 }
 
-/** `secret`: a file that another program hands over, often as a link to where it changes it. */
+/** `secret`: a file managed by another program, which may be a symbolic link. */
 export type PathKind = 'file' | 'folder' | 'secret'
 
-/** What the system says of a path. */
+/** File system metadata. */
 export interface PathState {
   readonly kind: 'file' | 'folder' | 'link' | 'other'
-  /** The bits of the permissions. */
+  /** Permission bits. */
   readonly mode: number
   readonly owner: number
 }
@@ -26,23 +26,23 @@ export interface PathState {
 /** For a disk in memory: it has neither modes nor other users. */
 export const openGuard: PathGuard = { check: async () => {} }
 
-/** The real PathGuard. */
+/** Checks the real file system. */
 export class SystemPathGuard implements PathGuard {
   async check(path: string, kind: PathKind): Promise<void> {
     const state = await stateOf(path, kind)
-    // The superuser reads everything anyway, and often keeps what it gives to others.
+    // Allow root as owner: it can read everything anyway, and often owns mounted secrets.
     const user = process.getuid?.()
     const flaw = state === undefined ? undefined : flawOf(state, kind, user === undefined ? [] : [user, 0])
     if (flaw !== undefined) throw exposed(path, flaw, kind)
   }
 }
 
-/** What is wrong with it; undefined if nothing is. @param owners who may own it; nobody: the system has no owners */
+/** Describes the permission problem, if any. @param owners allowed user ids; empty on platforms without them */
 export function flawOf(state: PathState, kind: PathKind, owners: readonly number[]): string | undefined {
   const wanted = kind === 'folder' ? 'folder' : 'file'
   if (state.kind === 'link') return 'it is a symbolic link'
-  if (state.kind !== wanted) return `it is no ${wanted}`
-  // There are no owners where the modes are made up.
+  if (state.kind !== wanted) return `it is not a ${wanted}`
+  // Platforms without owners report synthetic modes.
   if (owners.length === 0) return undefined
   if (!owners.includes(state.owner)) return `it belongs to user ${state.owner}`
   const mode = (state.mode & 0o777).toString(8)
@@ -57,7 +57,7 @@ async function stateOf(path: string, kind: PathKind): Promise<PathState | undefi
     return { kind: isLink ? 'link' : plain, mode: state.mode, owner: state.uid }
   } catch (error) {
     if (codeOf(error) === 'ENOENT') return undefined
-    throw exposed(path, `the system says ${codeOf(error) ?? 'nothing'}`, kind)
+    throw exposed(path, `stat failed with ${codeOf(error) ?? 'an unknown error'}`, kind)
   }
 }
 

@@ -1,24 +1,24 @@
-// The renewal: asks for the next certificate when two thirds of the life of this one are over, and again until there is one.
+// Renews the certificate after two thirds of its lifetime, retrying with backoff.
 import { Fault } from '../../runtime/fault.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { Leaf } from './leaf.ts'
 
-/** Between two tries. */
+/** Bounds of the retry backoff. */
 export const renewalRetryMsBounds: readonly [number, number] = [1_000, 300_000]
-/** How often the time of day is looked at: it may jump, and alarms do not see that. */
+/** Wall clock polling interval; timers do not notice clock jumps. */
 export const renewalLookMsMax = 60_000
 
 export interface RenewalOptions {
   readonly clock: Clock
-  /** The leaf that there is. */
+  /** Returns the current leaf. */
   readonly leaf: () => Leaf
-  /** Gets another one and installs it. */
+  /** Obtains and installs a new leaf. */
   readonly renew: () => Promise<void>
-  /** A try has failed. The certificate is good for that many milliseconds more; none or fewer: it is over. */
+  /** An attempt failed. `leftMs` is the remaining validity; zero or less means expired. */
   readonly failed: (fault: Fault, leftMs: number) => void
 }
 
-/** When a leaf is to be followed by the next one, in milliseconds since 1970. */
+/** When renewal is due, in Unix milliseconds. */
 export function renewalDueMs({ startsMs, endsMs }: Pick<Leaf, 'startsMs' | 'endsMs'>): number {
   return endsMs - (endsMs - startsMs) / 3
 }
@@ -29,13 +29,13 @@ export class Renewal {
   #failures = 0
   #isStopped = false
 
-  /** Begins at once, also with a leaf that is over. */
+  /** Starts immediately, even with an expired leaf. */
   constructor(options: RenewalOptions) {
     this.#options = options
     this.#look()
   }
 
-  /** Nothing is asked for any more; what is under way is left alone. */
+  /** Stops scheduling renewals; one in progress continues. */
   stop(): void {
     this.#isStopped = true
     this.#alarm?.cancel()

@@ -1,4 +1,4 @@
-// Requesting to join: a node's side of the exchange, from its keys to a certificate that has been checked.
+// The client side of joining and renewal: requests a certificate and verifies the response.
 import { Fault } from '../../runtime/fault.ts'
 import { PrivateKey } from '../../transports/libp2p/identity/keys.ts'
 import { fingerprintOf } from '../../transports/libp2p/identity/verify-peer.ts'
@@ -10,7 +10,7 @@ import type { IdentityKey } from '../../transports/libp2p/identity/identity-key.
 import type { JoinToken } from './join-token.ts'
 import type { Leaf } from './leaf.ts'
 
-/** Takes a request to a join desk and brings its answer, over a channel whose other end has proven itself. */
+/** Sends a request to an authenticated join server and returns its response. */
 export type AskDesk = (request: Uint8Array) => Promise<Uint8Array>
 
 export interface Applicant {
@@ -20,10 +20,10 @@ export interface Applicant {
   readonly binding: Uint8Array
 }
 
-/** What a node has got. */
+/** An issued certificate with its roots. */
 export interface Grant {
   readonly leaf: Leaf
-  /** All authorities to believe, in PEM. */
+  /** Trusted roots in PEM. */
   readonly roots: readonly string[]
 }
 
@@ -40,9 +40,8 @@ export async function requestJoin(token: JoinToken, applicant: Applicant, ask: A
 }
 
 /**
- * Asks for the next certificate with the one that is there; see `returnMsMax` for one that is over.
- * @param roots that are believed
- * @throws {Fault} `join-refused` · `join-malformed` · `authority-foreign` the answer's authority is none of them · those of `makeLeaf`
+ * Renews using the current certificate; see `renewalGraceMsMax` for an expired one.
+ * @throws {Fault} `join-refused` · `join-malformed` · `authority-foreign` untrusted issuer · those of `makeLeaf`
  */
 export async function requestRenewal(
   former: { readonly leaf: Leaf; readonly cluster: string; readonly roots: readonly string[] },
@@ -57,7 +56,7 @@ export async function requestRenewal(
 interface Exchange {
   readonly cluster: string
   readonly right: Parameters<typeof writeJoinRequest>[0]['right']
-  /** Whether a root was believed before the answer came. */
+  /** Whether a root was trusted before the response. */
   readonly believes: (root: string) => boolean
 }
 
@@ -73,7 +72,8 @@ async function exchange(
   const { certificate, roots } = answer
   const believed = roots.filter(believes)
   if (believed.length === 0) throw foreignAuthority()
-  // By a root that was believed before: only its owner can have signed a key that was made a moment ago, and so the other root is its word too.
+  // Verify against already trusted roots. Only their owner can have signed the fresh key, which vouches for the other
+  // root too.
   const leaf = makeLeaf(leafKey, certificate, {
     cluster,
     peer: identity.peer,

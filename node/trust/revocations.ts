@@ -1,11 +1,11 @@
-// Revocations: the nodes and the certificates that are not spoken to any more, kept one file each so that nobody overwrites another's.
+// Revoked peers and certificates, stored one per file so that concurrent writers do not conflict.
 import { fromHex } from '../../transports/libp2p/identity/byte-text.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { readFields, textBytes, textField, timeBytes, timeField, writeFields } from './fields.ts'
 import type { TrustFolder } from './trust-folder.ts'
 
-/** `peer` for good, or one certificate by its serial number. */
+/** A whole peer, or one certificate by serial number. */
 export interface Revoked {
   readonly kind: 'peer' | 'serial'
   /** The peer id, or lower-case hexadecimal digits. */
@@ -32,18 +32,18 @@ export async function addRevocation(folder: TrustFolder, revocation: Revocation)
   await write(folder, revocation)
 }
 
-/** That the whole cluster has heard of a revocation that an operator has made here. */
+/** Marks a local revocation as committed by the council. */
 export async function markAgreed(folder: TrustFolder, revocation: Revocation): Promise<void> {
   const reason = `${agreed}: ${revocation.reason}`.slice(0, revocationReasonCharactersMax)
   await write(folder, { ...revocation, reason })
 }
 
-/** Whether the cluster has agreed on it, so that the cluster may take it back. */
+/** Whether the council committed it, and so may lift it. */
 export function isAgreed({ reason }: Revocation): boolean {
   return reason.startsWith(agreed)
 }
 
-/** How the council names it, among the peers that it keeps out: no peer id has a space. */
+/** Its key in the council's revocation set. Unambiguous, because peer ids have no spaces. */
 export function agreedName({ kind, value }: Revoked): string {
   return kind === 'peer' ? value : `${serialBegin}${value}`
 }
@@ -56,13 +56,13 @@ export function ofAgreedName(name: string): Revoked {
 
 const serialBegin = 'serial '
 
-/** A node, or a certificate, is good again. */
+/** Lifts a revocation. */
 export async function removeRevocation(folder: TrustFolder, { kind, value }: Revoked): Promise<void> {
   checkRevocation({ kind, value, atMs: 0, reason: '' })
   await folder.remove(`${place}/${kind}-${value}`)
 }
 
-/** Of what is kept; cheap, to see whether there is something new. */
+/** Lists the file names, as a cheap check for changes. */
 export function revocationNames(folder: TrustFolder): Promise<string[]> {
   return folder.names(place)
 }
@@ -77,7 +77,7 @@ async function write(folder: TrustFolder, { kind, value, atMs, reason }: Revocat
   await folder.write(`${place}/${kind}-${value}`, writeFields(recordKind, record))
 }
 
-/** All that are kept, in the order of their names. */
+/** Reads all revocations, sorted by name. */
 export async function readRevocations(folder: TrustFolder): Promise<Revocation[]> {
   const found: Revocation[] = []
   for (const name of await folder.names(place)) {
@@ -88,7 +88,7 @@ export async function readRevocations(folder: TrustFolder): Promise<Revocation[]
 }
 
 const place = 'revoked'
-/** How the reason of one begins that the cluster has agreed on: see shared-trust.ts. */
+/** Stored reason prefix that marks a committed revocation. */
 const agreed = 'by the council'
 const recordKind = 'troupe revocation 1\n'
 const revocationRecordBytesMax = 1_024
@@ -113,7 +113,7 @@ function checkRevocation({ kind, value, reason }: Revocation): void {
   if (isFit && isReason) return
   throw new Fault(
     'revocation-invalid',
-    `Cannot revoke "${escapeText(value, 130)}": ${isFit ? 'the reason is too long, or not printable ASCII' : `it is no ${kind}`}`,
+    `Cannot revoke "${escapeText(value, 130)}": ${isFit ? 'the reason is too long, or not printable ASCII' : `it is not a valid ${kind}`}`,
     {
       hint: 'Give a peer id as "nodes" shows it, or the serial number of a certificate in hexadecimal digits.',
     },
@@ -122,6 +122,6 @@ function checkRevocation({ kind, value, reason }: Revocation): void {
 
 function full(count: number): Fault {
   return new Fault('revocations-full', `Cannot revoke: ${count} of ${revocationsMax} revocations are kept`, {
-    hint: 'Rotate the authority: then those who are not given a new certificate are out, and old revocations can go.',
+    hint: 'Rotate the authority to exclude nodes without a new certificate, then remove old revocations.',
   })
 }

@@ -1,11 +1,11 @@
-// A seal: what stands in the trust folder is encrypted and bound to its name, under a key that comes from the passphrase.
+// Authenticated encryption of trust files, bound to the file name, with a passphrase-derived key.
 import { createCipheriv, createDecipheriv, hkdf, scrypt } from 'node:crypto'
 import { isSameSecret, secretBytes } from '../../transports/libp2p/identity/keys.ts'
 import { Fault } from '../../runtime/fault.ts'
 
-/** How dear one guess of a passphrase is: 2 to this power, times 1 KiB of memory. */
+/** The scrypt cost: 2 to this power, in KiB of memory. */
 export const scryptPowerDefault = 16
-/** What a folder may ask for. */
+/** Accepted range for a folder's stored cost. */
 export const scryptPowerBounds: readonly [number, number] = [12, 20]
 
 const keyBytes = 32
@@ -14,7 +14,7 @@ const tagBytes = 16
 export const saltBytes = 16
 export const checkBytes = 16
 
-/** What the key of a folder is made of, besides the passphrase. Stands in the open. */
+/** Key derivation parameters, stored in plaintext. */
 export interface SealRecipe {
   readonly cluster: string
   readonly salt: Uint8Array
@@ -25,7 +25,7 @@ export interface SealRecipe {
 /** Encrypts with AES-256-GCM. The key never leaves it. */
 export class Seal {
   readonly #key: Uint8Array
-  /** Tells a wrong passphrase from a damaged file; it says nothing about either. */
+  /** Key check value: distinguishes a wrong passphrase from a damaged file without revealing either. */
   readonly check: Uint8Array
 
   private constructor(key: Uint8Array, check: Uint8Array) {
@@ -47,7 +47,7 @@ export class Seal {
     return isSameSecret(this.check, check)
   }
 
-  /** @param name of the file: under another name it cannot be opened */
+  /** @param name the file name, authenticated as associated data */
   close(name: string, bytes: Uint8Array): Uint8Array {
     const nonce = secretBytes(nonceBytes)
     const cipher = createCipheriv('aes-256-gcm', this.#key, nonce)
@@ -56,7 +56,7 @@ export class Seal {
     return Uint8Array.from(Buffer.concat([nonce, ...hidden, cipher.getAuthTag()]))
   }
 
-  /** @throws {Fault} `trust-damaged` it is not what was closed under that name, to the last bit */
+  /** @throws {Fault} `trust-damaged` if authentication fails */
   open(name: string, sealed: Uint8Array): Uint8Array {
     if (sealed.byteLength < nonceBytes + tagBytes) throw damaged(name, 'it is too short')
     const end = sealed.byteLength - tagBytes
@@ -69,15 +69,14 @@ export class Seal {
       const shown = decipher.update(sealed.subarray(nonceBytes, end))
       return Uint8Array.from(Buffer.concat([shown, decipher.final()]))
     } catch {
-      throw damaged(name, 'its bytes are not those that were written under this name')
+      throw damaged(name, 'it was modified or renamed')
     }
   }
 }
 
-/** @param name of the file. @param reason how things stood */
 export function damaged(name: string, reason: string): Fault {
   return new Fault('trust-damaged', `Cannot use "${name}" of the trust folder: ${reason}`, {
-    hint: 'Put the folder back from a copy, or move it away and let the node join anew.',
+    hint: 'Restore the folder from a backup, or move it away and join again.',
     details: { name },
   })
 }

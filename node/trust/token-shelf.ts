@@ -1,4 +1,4 @@
-// A token shelf: the join tokens that a cluster has given out, kept as hashes, and by whom each was spent.
+// Stores the hashes of issued join tokens and which peer spent each.
 import { toHex } from '../../transports/libp2p/identity/byte-text.ts'
 import { secretBytes, sha256 } from '../../transports/libp2p/identity/keys.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -22,31 +22,31 @@ export const tokenLifeMsBounds: readonly [number, number] = [1_000, 604_800_000]
 /** Tokens that are kept at once, spent or not. */
 export const tokensMax = 1_000
 
-/** What a token may make of a node; who has founded the cluster is the only one of its kind. */
+/** Node kinds that a token can grant; only the founder is `initial`. */
 export type JoinKind = Exclude<NodeKind, 'initial'>
 export const joinKinds: readonly JoinKind[] = ['trusted', 'local', 'proxy']
 
 export interface TokenOrder {
-  /** What the node may be. Default `trusted`. */
+  /** The node kind to grant. Default `trusted`. */
   readonly kind?: JoinKind | undefined
-  /** Where a node may ask. */
+  /** Multiaddrs of join servers. */
   readonly addresses: readonly string[]
-  /** Of the authority that answers. */
+  /** Fingerprint of the signing root. */
   readonly fingerprint: string
   readonly lifeMs?: number | undefined
 }
 
-/** What a node shows: not the secret, but that it has it. */
+/** Proof of possession of a token's secret. */
 export interface ShownToken {
   readonly id: string
   /** @param hash of the secret */
   isProvenBy(hash: Uint8Array): boolean
 }
 
-/** Making tokens needs no lock; spending them is for the process that has the folder's lock. */
+/** Creating tokens needs no lock; spending them requires the folder's lock. */
 export class TokenShelf {
   readonly #folder: TrustFolder
-  /** Tokens are spent one after the other: of two that come at once one is first. */
+  /** Serializes concurrent calls to `spend`. */
   #last: Promise<unknown> = Promise.resolve()
 
   constructor(folder: TrustFolder) {
@@ -54,7 +54,7 @@ export class TokenShelf {
   }
 
   /**
-   * Makes a token, and forgets those that are over.
+   * Creates a token and deletes expired ones.
    * @throws {Fault} `life-invalid` · `address-invalid` · `tokens-full` · `disk-failed`
    */
   async make(order: TokenOrder, nowMs: number): Promise<JoinToken> {
@@ -76,8 +76,8 @@ export class TokenShelf {
   }
 
   /**
-   * Gives a token to a peer, safe on the disk when it returns. The same peer may have it again until it is over: an answer can be lost.
-   * @returns what the node may be
+   * Durably binds a token to a peer. That peer may reuse it until it expires, since a response can be lost.
+   * @returns the granted node kind
    * @throws {Fault} `token-unknown` · `token-expired` · `token-spent` · `disk-failed`
    */
   spend(token: ShownToken, peer: PeerId, nowMs: number): Promise<JoinKind> {
@@ -91,7 +91,7 @@ export class TokenShelf {
     const record = await this.#folder.read(name)
     if (record === undefined) throw unknown()
     const { hash, endsMs, kind } = readRecord(record)
-    // A wrong secret and an unknown token sound the same.
+    // A wrong secret must be indistinguishable from an unknown token.
     if (!token.isProvenBy(hash)) throw unknown()
     if (nowMs >= endsMs) throw expired(endsMs)
     const spent = await this.#folder.read(`${name}${spentEnding}`)
@@ -107,7 +107,10 @@ export class TokenShelf {
     return kind
   }
 
-  /** Forgets what is over. @returns how many are left */
+  /**
+   * Deletes expired tokens.
+   * @returns how many are left
+   */
   async #sweep(nowMs: number): Promise<number> {
     const names = await this.#folder.names(shelf)
     const ids = names.filter((name) => !name.endsWith(spentEnding))
@@ -120,7 +123,7 @@ export class TokenShelf {
     return left
   }
 
-  /** The token first: what says by whom it was spent must not go before it. */
+  /** Deletes the token before its spent marker, so that a crash cannot make it reusable. */
   async #forget(id: string): Promise<void> {
     await this.#folder.remove(`${shelf}/${id}`)
     await this.#folder.remove(`${shelf}/${id}${spentEnding}`)
@@ -143,7 +146,7 @@ function readRecord(record: Uint8Array): TokenRecord {
   const fields = readFields(tokenKind, record, tokenRecordBytesMax)
   const word = textField(fields, 3, 16)
   const kind = joinKinds.find((one) => one === word)
-  if (kind === undefined) throw malformed('a token is for a kind of node that there is not')
+  if (kind === undefined) throw malformed('a token has an unknown node kind')
   return { hash: field(fields, 1, 32), endsMs: timeField(fields, 2), kind }
 }
 
@@ -152,9 +155,9 @@ function checkLife(lifeMs: number): void {
   if (lifeMs >= min && lifeMs <= max) return
   throw new Fault(
     'life-invalid',
-    `Cannot make a token that lives ${lifeMs} ms: ${min} to ${max} ms are possible`,
+    `Cannot use a token lifetime of ${lifeMs} ms: expected ${min} to ${max} ms`,
     {
-      hint: 'Choose a life within the bounds; an hour is the default.',
+      hint: 'Choose a lifetime within the bounds; the default is one hour.',
     },
   )
 }
@@ -172,8 +175,8 @@ function checkAddresses(addresses: readonly string[]): void {
 }
 
 function full(count: number): Fault {
-  return new Fault('tokens-full', `Cannot make another token: ${count} of ${tokensMax} are not over yet`, {
-    hint: 'Use those that are there, or wait until they expire.',
+  return new Fault('tokens-full', `Cannot create another token: ${count} of ${tokensMax} are still valid`, {
+    hint: 'Use an existing token, or wait until some expire.',
   })
 }
 

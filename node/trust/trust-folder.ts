@@ -1,4 +1,4 @@
-// A trust folder: the files of a node's identity, each sealed, each replaced whole and safe on the disk when it is.
+// The trust folder: a node's encrypted identity files, written atomically and durably.
 import { Fault } from '../../runtime/fault.ts'
 import { troubleOf } from '../../runtime/disk-fault.ts'
 import { escapeText } from '../../runtime/escape.ts'
@@ -16,18 +16,18 @@ export interface TrustFolderOptions {
   readonly guard: PathGuard
   /** See `passphraseFrom` for one in a file. */
   readonly passphrase: string
-  /** Of a folder that is made: see `scryptPowerDefault`. */
+  /** For a new folder; see `scryptPowerDefault`. */
   readonly scryptPower?: number | undefined
-  /** The key of a folder that is opened is being made from the passphrase, on another thread. */
+  /** Called when `open` has started key derivation on another thread. */
   readonly deriving?: () => void
 }
 
-/** One file, sealed. */
+/** Size limit of an encrypted file. */
 export const trustFileBytesMax: number = 65_536
 
 /**
- * Its names stand in folders one deep; the folder must be its owner's alone. A file that is written replaces the old one whole or not at
- * all. Two processes may write different names at once; the same name is for who has the lock.
+ * An owner-only folder with one level of subfolders. Writes are atomic. Processes may write different files
+ * concurrently; writing the same file requires the lock.
  */
 export class TrustFolder {
   readonly path: string
@@ -80,7 +80,10 @@ export class TrustFolder {
     return new TrustFolder(path, recipe.cluster, seal, options)
   }
 
-  /** What is in a file; undefined if it is not there. @throws {Fault} `trust-damaged` · `key-exposed` · `disk-failed` */
+  /**
+   * Decrypts a file; undefined if it is missing.
+   * @throws {Fault} `trust-damaged` · `key-exposed` · `disk-failed`
+   */
   async read(name: string): Promise<Uint8Array | undefined> {
     const whole = `${this.path}/${name}${ending}`
     await this.#guard.check(whole, 'file')
@@ -88,7 +91,10 @@ export class TrustFolder {
     return sealed === undefined ? undefined : this.#seal.open(name, sealed)
   }
 
-  /** Safe on the disk when it returns. @throws {Fault} `key-exposed` · `disk-failed` */
+  /**
+   * Durable on return.
+   * @throws {Fault} `key-exposed` · `disk-failed`
+   */
   async write(name: string, bytes: Uint8Array): Promise<void> {
     const slash = name.lastIndexOf('/')
     const folder = slash === -1 ? this.path : `${this.path}/${name.slice(0, slash)}`
@@ -106,7 +112,7 @@ export class TrustFolder {
     }
   }
 
-  /** The names of the files in one of its folders, sorted, without what another process is about to write. */
+  /** Lists a subfolder's files, sorted, without temporary files. */
   async names(folder: string): Promise<string[]> {
     try {
       const names = await this.#disk.names(`${this.path}/${folder}`)
@@ -117,7 +123,10 @@ export class TrustFolder {
     }
   }
 
-  /** For who writes what others write too: a node while it runs, or while it joins. @throws {Fault} `folder-locked` */
+  /**
+   * Takes the exclusive lock, which a node holds while it runs or joins.
+   * @throws {Fault} `folder-locked`
+   */
   lock(): Promise<DiskLock> {
     return this.#disk.lock(this.path)
   }
@@ -158,7 +167,7 @@ function readHead(bytes: Uint8Array): { readonly recipe: SealRecipe; readonly ch
   }
 }
 
-/** Beside it, safe, then in its place, safe. */
+/** Atomic replace: write a temporary file, sync, rename, sync the folder. */
 async function put(disk: DurableDisk, folder: string, name: string, bytes: Uint8Array): Promise<void> {
   const beside = `${folder}/${name}.${Buffer.from(secretBytes(8)).toString('hex')}${temporary}`
   const file = await disk.open(beside, 'create')
@@ -197,7 +206,7 @@ async function get(disk: DurableDisk, path: string): Promise<Uint8Array | undefi
 function taken(path: string): Fault {
   return new Fault(
     'trust-taken',
-    `Cannot begin a trust folder in "${escapeText(path, 300)}": there is one already`,
+    `Cannot create a trust folder in "${escapeText(path, 300)}": one already exists`,
     {
       hint: 'Choose another folder, or move this one away if the node is to leave its cluster.',
       details: { path },
@@ -208,7 +217,7 @@ function taken(path: string): Fault {
 function missing(path: string): Fault {
   return new Fault(
     'trust-missing',
-    `Cannot open the trust folder "${escapeText(path, 300)}": there is none`,
+    `Cannot open the trust folder "${escapeText(path, 300)}": it does not exist`,
     {
       hint: 'Found a cluster with "cluster init", or join one with "cluster join TOKEN".',
       details: { path },
@@ -219,7 +228,7 @@ function missing(path: string): Fault {
 function wrongPassphrase(path: string): Fault {
   return new Fault(
     'passphrase-wrong',
-    `Cannot open the trust folder "${escapeText(path, 300)}": it has another passphrase`,
+    `Cannot open the trust folder "${escapeText(path, 300)}": wrong passphrase`,
     {
       hint: 'Give the passphrase it was made with; nothing can be read without it.',
       details: { path },

@@ -1,4 +1,4 @@
-// The trust of a node: its identity, its credentials and, where the cluster was founded, the authority; kept in its trust folder.
+// A node's identity, credentials and, on the founder, certificate authority, backed by its trust folder.
 import { IdentityKey } from '../../transports/libp2p/identity/identity-key.ts'
 import { certificateFromPem, pemOf } from '../../transports/libp2p/identity/certificate-reader.ts'
 import { certificateBytesMax } from '../../transports/libp2p/identity/der-reader.ts'
@@ -22,12 +22,12 @@ import type { Revocation, Revoked } from './revocations.ts'
 import type { NodeKind } from '../../runtime/transport.ts'
 import type { TrustFolder } from './trust-folder.ts'
 
-/** What a running node opens. It has the folder's lock until it is closed. */
+/** Holds the folder's lock until closed. */
 export class Trust {
   readonly folder: TrustFolder
   readonly identity: IdentityKey
   readonly credentials: NodeCredentials
-  /** Answers nodes that join or renew; undefined on a node without the authority's key. */
+  /** The join server; undefined on a node without the authority's key. */
   readonly desk: JoinDesk | undefined
   readonly #clock: Clock
   readonly #lock: DiskLock
@@ -49,8 +49,9 @@ export class Trust {
   }
 
   /**
-   * A node with the authority's key gives itself a certificate if it has none that is good.
-   * @throws {Fault} `folder-locked` · `trust-missing` the node has not got a certificate yet · `trust-damaged` · `key-exposed` · `disk-failed`
+   * A node with the authority's key issues itself a certificate if it has no valid one.
+   * @throws {Fault} `folder-locked` · `trust-missing` the node has not got a certificate yet · `trust-damaged` ·
+   * `key-exposed` · `disk-failed`
    */
   static async open(folder: TrustFolder, clock: Clock): Promise<Trust> {
     const lock = await folder.lock()
@@ -62,7 +63,7 @@ export class Trust {
     }
   }
 
-  /** Lets the folder go. */
+  /** Releases the folder's lock. */
   close(): Promise<void> {
     return this.#lock.release()
   }
@@ -75,7 +76,7 @@ export class Trust {
     return this.folder.cluster
   }
 
-  /** What the node may be in the cluster, as its certificate says. */
+  /** The node kind in the certificate. */
   get kind(): NodeKind {
     return this.credentials.leaf.kind
   }
@@ -85,7 +86,10 @@ export class Trust {
     return this.#authority
   }
 
-  /** Keeps what a node has got, then uses it. @throws {Fault} `disk-failed` · those of NodeCredentials.install */
+  /**
+   * Persists a grant, then installs it.
+   * @throws {Fault} `disk-failed` · those of NodeCredentials.install
+   */
   async take(grant: Grant): Promise<void> {
     await keepGrant(this.folder, grant)
     this.credentials.install(grant.leaf, grant.roots)
@@ -102,7 +106,7 @@ export class Trust {
     await this.take(await requestRenewal(former, { identity, clock: this.#clock, binding }, ask))
   }
 
-  /** On the founding node: its own desk, without a channel. */
+  /** Renews through the local join server, on the founder. */
   renewAlone(): Promise<void> {
     const { desk, identity } = this
     if (desk === undefined) return Promise.reject(noAuthority(this.folder.path))
@@ -111,8 +115,8 @@ export class Trust {
   }
 
   /**
-   * Believes other authorities, whoever has brought the list: one that is believed already has to have signed it.
-   * @throws {Fault} `authority-foreign` none has · `disk-failed`
+   * Accepts a new root list from any source if a trusted authority signed it.
+   * @throws {Fault} `authority-foreign` no trusted signature · `disk-failed`
    */
   async believe(endorsed: EndorsedRoots): Promise<void> {
     const { cluster, credentials } = this
@@ -126,18 +130,21 @@ export class Trust {
     this.credentials.believe(roots)
   }
 
-  /** Revokes and keeps it. @throws {Fault} those of `addRevocation` */
+  /**
+   * Persists and applies a revocation.
+   * @throws {Fault} those of `addRevocation`
+   */
   async revoke(revocation: Revocation): Promise<void> {
     await addRevocation(this.folder, revocation)
     await this.reload()
   }
 
-  /** The cluster has agreed on a revocation that was made here. */
+  /** Marks a local revocation as committed. */
   async agree(revocation: Revocation): Promise<void> {
     await markAgreed(this.folder, revocation)
   }
 
-  /** The cluster takes a revocation back. */
+  /** Lifts a revocation on behalf of the council. */
   async pardon(revoked: Revoked): Promise<void> {
     await removeRevocation(this.folder, revoked)
     await this.reload()
@@ -149,7 +156,7 @@ export class Trust {
   }
 
   /**
-   * Goes on to the next stage of a rotation, and believes what that means; the others have to hear of the roots.
+   * Advances the rotation and trusts the resulting roots. The caller must distribute them.
    * @throws {Fault} `authority-missing` · `rotation-early` · `disk-failed`
    */
   async rotate(): Promise<Authority> {
@@ -157,7 +164,7 @@ export class Trust {
     await this.folder.write(authorityName, next.record())
     this.#authority = next
     await this.#believe(next.roots)
-    // From now on the chain it shows to those who join ends at the key that signs.
+    // The chain presented to joining nodes must end at the signing root.
     if (next.stage === 'switched') await this.#issueOwn(next)
     return next
   }
@@ -176,8 +183,8 @@ export class Trust {
 function unendorsed(): Fault {
   return new Fault(
     'authority-foreign',
-    'Cannot believe other authorities: none that this node believes has signed their list',
-    { hint: 'Look who leads the council: somebody has told the cluster what only its founder says.' },
+    'Cannot update the trusted authorities: the list is not signed by a trusted authority',
+    { hint: 'Inspect the council leader: a node published a root list that only the founder may publish.' },
   )
 }
 
@@ -185,7 +192,7 @@ interface Parts extends Kept {
   readonly lock: DiskLock
 }
 
-/** What is in the folder. */
+/** The folder's contents. */
 interface Kept {
   readonly identity: IdentityKey
   readonly authority: Authority | undefined
@@ -211,7 +218,7 @@ async function readParts(folder: TrustFolder, nowMs: number): Promise<Kept> {
   return { identity, authority, roots, leaf: own, revocations }
 }
 
-/** Undefined also if no root that is believed has signed it: its authority has been retired. */
+/** Undefined if missing, or if its issuer has been retired. */
 export async function readLeaf(folder: TrustFolder, place: LeafPlace): Promise<Leaf | undefined> {
   const record = await folder.read(leafName)
   if (record === undefined) return undefined
@@ -252,7 +259,7 @@ export function keepAuthority(folder: TrustFolder, authority: Authority): Promis
   return folder.write(authorityName, authority.record())
 }
 
-/** The leaf last: it is what makes a node one of the cluster. */
+/** Writes the leaf last, because its presence marks the join as complete. */
 export async function keepGrant(folder: TrustFolder, { leaf, roots }: Grant): Promise<void> {
   await folder.write(rootsName, writeRoots(roots))
   await folder.write(leafName, writeLeafRecord(leaf))
@@ -266,7 +273,7 @@ export function noAuthority(path: string): Fault {
   })
 }
 
-/** The authorities that are believed; undefined on a node that has not joined yet. */
+/** The trusted roots; undefined before the node has joined. */
 export async function readRoots(folder: TrustFolder): Promise<readonly string[] | undefined> {
   const record = await folder.read(rootsName)
   if (record === undefined) return undefined
@@ -282,7 +289,7 @@ function writeRoots(roots: readonly string[]): Uint8Array {
   return writeFields(rootsKind, new Map(roots.map((root, index) => [index + 1, certificateFromPem(root)])))
 }
 
-/** What cannot be read although its seal is whole was written by another version, or does not fit the rest. */
+/** A file that decrypts but does not parse is from another version or inconsistent with the rest. */
 function within<T>(name: string, read: () => T): T {
   try {
     return read()

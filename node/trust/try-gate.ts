@@ -1,10 +1,10 @@
-// A try gate: how often somebody from outside may try within a while, with a bound on how many are remembered.
+// A fixed-window rate limiter for join attempts, per source.
 import type { Clock } from '../../runtime/clock.ts'
 
-/** Tries from one source in one window. */
+/** Attempts per source and window. */
 export const joinTriesMax = 240
 export const joinTryWindowMsDefault = 60_000
-/** Sources that are remembered; of more the one that came longest ago begins anew. */
+/** Tracked sources; the least recently seen is evicted. */
 export const joinSourcesMax = 1_000
 
 interface Window {
@@ -14,14 +14,14 @@ interface Window {
 
 export class TryGate {
   readonly #clock: Clock
-  /** The one that came last is last. */
+  /** In LRU order. */
   readonly #windows = new Map<string, Window>()
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
-  /** Counts a try, and says whether it is one too many. */
+  /** Counts an attempt and returns whether it exceeds the limit. */
   isCrowded(source: string): boolean {
     const now = this.#clock.now()
     const found = this.#windows.get(source)

@@ -1,4 +1,4 @@
-// A crowd: actors that do what messages tell them, and write down all that happens to them for the checkers.
+// A workload of scripted actors that record their history for the checkers.
 import { defineActor, Fault } from 'troupe'
 import { isThenable } from '../../runtime/thenable.ts'
 import type { Exit, Overflow, Ref, RestartType, Self, Strategy } from 'troupe'
@@ -30,7 +30,6 @@ export interface Send {
   readonly timeoutMs: number
 }
 
-/** How a crowd is made. */
 export interface CrowdOptions {
   readonly messagesMax: number
   readonly overflow: Overflow
@@ -44,7 +43,7 @@ interface Message {
   readonly job: Job
 }
 
-/** `aside` are the messages that came back, `watching` the open watches by path. */
+/** `aside` holds unstashed messages, `watching` the open watches by path. */
 interface State {
   readonly aside: Set<number>
   readonly watching: Map<string, number>
@@ -72,7 +71,7 @@ export class Crowd {
     })
   }
 
-  /** Spawns a root unless it lives. */
+  /** Spawns a root unless it exists. */
   async spawn(path: string): Promise<void> {
     if (this.#node.find(path) !== undefined) return
     const restart = this.#options.restarts[roots.indexOf(path)] ?? 'transient'
@@ -98,7 +97,7 @@ export class Crowd {
     if (ref === undefined) return
     const id = ++this.#lastId
     const message: Message = { id, isAsk: how === 'ask', job }
-    // An offer that waits is overtaken by what is told later, and by no other offer.
+    // Later tells may overtake a waiting offer, but other offers may not.
     const sender = how === 'offer' ? `${from} offering` : from
     this.history.push({ type: 'sent', id, from: sender, to: target, seq: id })
     if (how === 'tell') {
@@ -115,7 +114,7 @@ export class Crowd {
     )
   }
 
-  /** Adds what only the end shows: the dead letters, and the books. */
+  /** Adds the final dead letters and counters. */
   close(): void {
     const { deadLetters } = this.#node.runtime.host
     const kept = deadLetters.list()
@@ -123,7 +122,7 @@ export class Crowd {
       throw new Error(`${deadLetters.total} dead letters are too many to be kept`)
     for (const { reason, envelope } of kept) {
       const id = (envelope.payload as Message | undefined)?.id
-      // Of a handler that was cut off it is not known how far it came: it may just have ended.
+      // An interrupted handler's progress is unknown: it may have just finished.
       if (id === undefined || (reason === 'handler-abandoned' && this.#handled.has(id))) continue
       this.history.push({ type: 'dead', id, reason })
     }
@@ -136,13 +135,13 @@ export class Crowd {
     this.history.push({ type: 'answered', id, atMs, how, ...(echo === undefined ? {} : { echo }) })
   }
 
-  /** Passes the fault on: a handler that asks fails with the fault that it gets. */
+  /** Propagates the fault of a nested ask. */
   #refused({ id, isAsk }: Message, fault: Fault, target: string): never {
     const { code, message } = fault
-    // Seen before, it is about another message, that this one's handler has sent.
+    // A fault seen before belongs to a message that this handler sent.
     const isOwn = !this.#faults.has(fault)
     this.#faults.add(fault)
-    // What was never sent leaves no dead letter.
+    // An unsent message leaves no dead letter.
     if (!isAsk || (isOwn && code === 'ask-cycle')) this.history.push({ type: 'dead', id, reason: code })
     const isRefusal =
       isOwn && code !== 'handler-abandoned' && message.startsWith(`Cannot have "${target}" handle`)
@@ -178,17 +177,17 @@ export class Crowd {
     })
   }
 
-  /** Writes down the way of a message through its handler. */
+  /** Records a message's progress through its handler. */
   #take(self: Self<State>, message: Message): unknown {
     this.history.push({ type: 'received', id: message.id, by: self.path })
     const handled = (): number => {
-      // A life that is over has no path: what it does after that does not count.
+      // Ignore actions of a terminated incarnation.
       this.history.push({ type: 'handled', id: message.id, by: self.path })
       this.#handled.add(message.id)
       return message.id
     }
     const failed = (error: unknown): never => {
-      // To an ask a fault is an answer; to a tell it is the end.
+      // A fault is the reply to an ask, but fails the actor on a tell.
       if (Fault.is(error) && message.isAsk) handled()
       throw error
     }
@@ -271,7 +270,7 @@ export class Crowd {
   }
 }
 
-/** What `perform` returns of a message that was put aside. */
+/** The result of `perform` for a stashed message. */
 const aside = Symbol('aside')
 
 async function pause(times: number): Promise<void> {

@@ -9,7 +9,7 @@ const texts = fc.oneof(
   fc.string({ unit: fc.constantFrom('\n', '\ud83d', '🙂', 'a') }),
 )
 
-test('no text brings out a control, a format mark or half a character', () => {
+test('output has no control characters, format characters or lone surrogates', () => {
   fc.assert(
     fc.property(texts, fc.integer({ min: 1, max: 50 }), (text, max) => {
       expect(escapeText(text, max)).not.toMatch(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/u)
@@ -17,7 +17,7 @@ test('no text brings out a control, a format mark or half a character', () => {
   )
 })
 
-test('no text comes out longer than allowed', () => {
+test('output never exceeds the length limit', () => {
   fc.assert(
     fc.property(texts, fc.integer({ min: 1, max: 50 }), (text, max) => {
       expect(escapeText(text, max).length).toBeLessThanOrEqual(max)
@@ -25,7 +25,7 @@ test('no text comes out longer than allowed', () => {
   )
 })
 
-test('what was cut is the beginning of what is whole', () => {
+test('truncated output is a prefix of the full output', () => {
   fc.assert(
     fc.property(texts, fc.integer({ min: 1, max: 50 }), (text, max) => {
       const whole = escapeText(text, 1_000)

@@ -5,7 +5,7 @@ import { Fault } from '../../runtime/fault.ts'
 
 const traps = ['get', 'has', 'getPrototypeOf', 'ownKeys', 'getOwnPropertyDescriptor'] as const
 
-/** An object each look at which throws. Made within the property: fast-check looks at what it hands over. */
+/** An object that throws on any access. Created inside the property, because fast-check inspects its inputs. */
 function hostile(trap: (typeof traps)[number], thrown: unknown): object {
   const handler = {
     [trap]: () => {

@@ -1,4 +1,4 @@
-// Properties of the mailbox: whatever is done to it, it is a list with a front and an end.
+// Checks the mailbox against a list model.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Envelope } from '../../runtime/envelope.ts'
@@ -19,7 +19,7 @@ const steps = fc.array(
   { maxLength: 40 },
 )
 
-test('a mailbox does as a list does, for any sequence of pushes, shifts and unshifts', () => {
+test('a mailbox matches a list for any sequence of pushes, shifts and unshifts', () => {
   fc.assert(
     fc.property(steps, (script) => {
       const mailbox = new Mailbox()

@@ -1,4 +1,4 @@
-// Properties of messages: whatever a crowd of actors does to each other, the guarantees hold and the books balance.
+// Message guarantees and accounting under random workloads.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { checkAccount } from '../../scenarios/testing/checkers/check-account.ts'
@@ -18,25 +18,25 @@ const checkers: Record<string, (history: History) => Verdict> = {
   'C-WATCH': checkWatch,
 }
 
-test('each message is handled at most once, each ask ends once, order holds, each watch brings one down', async () => {
+test('messages are handled at most once and in order, and each ask and watch completes once', async () => {
   const judged: Record<string, number> = {}
   await fc.assert(
     fc.asyncProperty(programs, async (program) => {
       const history = await run(program)
       for (const [name, check] of Object.entries(checkers)) {
         const { holds, reason } = check(history)
-        // A history that has no case of a guarantee says nothing of it.
+        // A history that never exercises a guarantee proves nothing about it.
         expect(`${name} ${holds === false ? reason : 'kept'}`).toBe(`${name} kept`)
         judged[name] = (judged[name] ?? 0) + (holds === true ? 1 : 0)
       }
     }),
     { numRuns: 1_500 },
   )
-  // The programs are of no use unless most of them put each guarantee to the test.
+  // Most programs must exercise each guarantee.
   for (const name of Object.keys(checkers)) expect(judged[name], name).toBeGreaterThan(1_000)
 }, 60_000)
 
-test('the same program with the same seed takes the same course, to the last event', async () => {
+test('the same program and seed produce an identical history', async () => {
   await fc.assert(
     fc.asyncProperty(programs, async (program) => {
       expect(await run(program)).toEqual(await run(program))

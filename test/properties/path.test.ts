@@ -20,7 +20,7 @@ const texts = fc.oneof(
   fc.string({ unit: anyCharacter, maxLength: 12 }),
 )
 
-/** The rule once more, character by character. */
+/** Reference implementation of the rule. */
 function isAllowed(text: string): boolean {
   const parts = text.split('/')
   const isSegment = (part: string): boolean =>
@@ -40,7 +40,7 @@ function faultOf(run: () => void): Fault | undefined {
   }
 }
 
-test('a path is taken exactly if each segment follows the rule; else its fault is short, printable and says where', () => {
+test('accepts a path exactly if each segment is valid, and otherwise gives a short, printable fault with the position', () => {
   fc.assert(
     fc.property(texts, (text) => {
       const fault = faultOf(() => checkPath(text))
@@ -55,7 +55,7 @@ test('a path is taken exactly if each segment follows the rule; else its fault i
   )
 })
 
-test('a name is taken exactly if it is a path without a slash', () => {
+test('accepts a name exactly if it is a path without a slash', () => {
   fc.assert(
     fc.property(texts, (text) => {
       expect(faultOf(() => checkName(text)) === undefined).toBe(isAllowed(text) && !text.includes('/'))
@@ -64,7 +64,7 @@ test('a name is taken exactly if it is a path without a slash', () => {
   )
 })
 
-test('what can be chosen can be looked up', () => {
+test('every path valid for spawning is valid for lookup', () => {
   fc.assert(
     fc.property(texts, (text) => {
       expect(isPath(text) || !isAllowed(text)).toBe(true)

@@ -36,7 +36,7 @@ const anything = fc.anything({
   stringUnit: 'grapheme',
 })
 
-test('what is made of plain data alone has no flaw, and structured clone keeps it equal, before and after freezing', () => {
+test('plain data is valid and survives structured clone, before and after freezing', () => {
   fc.assert(
     fc.property(sound, (value) => {
       expect(payloadFlaw(value, noRefs)).toBeUndefined()
@@ -48,7 +48,7 @@ test('what is made of plain data alone has no flaw, and structured clone keeps i
   )
 })
 
-test('anything at all has a flaw with a path from $, or none; never an exception, and the same answer once frozen', () => {
+test('validation never throws, reports paths from $, and is unaffected by freezing', () => {
   fc.assert(
     fc.property(anything, (value) => {
       const flaw = payloadFlaw(value, noRefs)
@@ -60,7 +60,7 @@ test('anything at all has a flaw with a path from $, or none; never an exception
   )
 })
 
-test('a function hidden anywhere in sound data is found exactly there', () => {
+test('reports the exact path of a function nested in valid data', () => {
   fc.assert(
     fc.property(
       fc.array(fc.nat(5), { maxLength: 10 }),

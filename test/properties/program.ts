@@ -1,4 +1,4 @@
-// A program: what is done to a crowd from outside, step by step, made by chance; and the run of one.
+// Generates and runs random programs against the workload actors.
 import fc from 'fast-check'
 import { startTestNode } from 'troupe/testing'
 import { Crowd, paths, roots } from './crowd.ts'
@@ -17,7 +17,7 @@ export interface Program {
   readonly steps: readonly Step[]
 }
 
-/** Long enough for every deadline and delay of a program; what takes longer the end of the node cuts off. */
+/** Exceeds every deadline and delay in a program; node shutdown interrupts anything longer. */
 const lastMs = 1_000
 
 function only<const T>(...values: T[]): fc.Arbitrary<T> {
@@ -25,7 +25,7 @@ function only<const T>(...values: T[]): fc.Arbitrary<T> {
 }
 
 const target = only(...paths)
-// Times that meet: deadlines that fall together with replies and with each other.
+// Chosen so that deadlines coincide with replies and with each other.
 const ms = only(0, 1, 10, 50, 100)
 const timeoutMs = only(1, 10, 50, 100)
 
@@ -82,7 +82,10 @@ export const programs: fc.Arbitrary<Program> = fc.record({
   steps: fc.array(step, { minLength: 10, maxLength: 100, size: 'max' }),
 })
 
-/** Runs a program to the end of its node, and returns all that was seen. @throws {Fault} `books-unbalanced` */
+/**
+ * Runs a program until node shutdown and returns its history.
+ * @throws {Fault} `books-unbalanced`
+ */
 export async function run({ seed, options, steps }: Program): Promise<History> {
   const node = await startTestNode({ seed })
   const crowd = new Crowd(node, options)

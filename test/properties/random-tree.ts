@@ -1,4 +1,4 @@
-// A random tree: actors made from data, with hooks that take their time and fail by chance, for properties of supervision.
+// Random supervision trees with slow and failing hooks.
 import fc from 'fast-check'
 import { defineActor, Fault } from 'troupe'
 import type { ChildOptions, Self, SupervisionSpec } from 'troupe'
@@ -73,7 +73,7 @@ export const trees: fc.Arbitrary<readonly Plan[]> = fc.array(plan(2), {
   size: 'max',
 })
 
-/** What a world has of its own: nothing here reads a real clock. */
+/** The simulated environment; no real clock is used. */
 export interface World {
   readonly clock: Clock
   readonly random: Random

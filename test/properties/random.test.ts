@@ -1,4 +1,4 @@
-// Properties of seeded chance, for all seeds.
+// Properties of the seeded random generator.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../runtime/random.ts'
@@ -15,7 +15,7 @@ test('every integer lies from 0 up to its limit', () => {
   )
 })
 
-test('extra draws in one fork shift nothing in another', () => {
+test('extra draws in one fork do not affect another', () => {
   fc.assert(
     fc.property(fc.string(), fc.nat(50), fc.nat(50), (seed, extraA, extraRoot) => {
       const disturbed = seededRandom(seed)

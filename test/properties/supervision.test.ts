@@ -13,7 +13,7 @@ import type { LifeStory } from '../../scenarios/testing/checkers/life.ts'
 import type { Random } from '../../runtime/random.ts'
 import type { Plan } from './random-tree.ts'
 
-/** How many random worlds are looked at; raise it to search. */
+/** Number of runs; raise it to search further. */
 const runs = Number(process.env['TROUPE_RUNS'] ?? 1_000)
 
 const messages = [
@@ -59,7 +59,7 @@ const deeds: fc.Arbitrary<readonly Act[]> = fc.array(
   { maxLength: 40, size: 'max' },
 )
 
-/** A node with its clock, its story and the asks that wait. */
+/** A node with its clock, history and pending asks. */
 class World {
   readonly clock = new ManualClock()
   readonly node: Node
@@ -130,7 +130,7 @@ class World {
     expect(this.node.audit().differences).toEqual([])
   }
 
-  /** Stops the node; what is left of it must be nothing. */
+  /** Stops the node and checks for leaks. */
   async end(): Promise<void> {
     const { host, guardian } = this.node.runtime
     let timersLeft = -1
@@ -150,7 +150,7 @@ class World {
   }
 }
 
-/** The end of a story, to be read by whoever finds a broken one. */
+/** The tail of a history, for failure messages. */
 function told(story: LifeStory): string {
   const paths = new Map<number, string>()
   for (const event of story) if (event.type === 'spawned') paths.set(event.id, event.path)
@@ -167,7 +167,7 @@ test('whatever happens to a tree, each failure is decided once, budgets hold and
     fc.asyncProperty(trees, deeds, fc.nat(), async (plans, script, seed) => {
       const world = new World(seed)
       await world.build(plans)
-      // One after the other: each deed sees what the one before has brought about.
+      // Sequential, so that each action sees the effects of the previous one.
       for (const deed of script) await world.perform(deed)
       await world.end()
       const { story } = world.recorder

@@ -1,4 +1,4 @@
-// Properties of the timer queue: it does what a sorted list would.
+// Checks the timer queue against a sorted list model.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../runtime/random.ts'
@@ -9,7 +9,7 @@ import type { TimerEntry } from '../../runtime/timer-queue.ts'
 
 const actsEach = 10_000
 
-/** A timer queue beside a list that is searched from end to end. */
+/** A timer queue and its linear-scan model. */
 class Trial {
   readonly #clock = new ManualClock()
   readonly #timers = new TimerQueue(this.#clock)
@@ -66,7 +66,7 @@ class Trial {
   }
 }
 
-test('in ten runs of 10,000 random acts it rings what a sorted list would, in that order and at that time, with at most one alarm', async () => {
+test('matches the order and times of a sorted list in ten runs of 10,000 operations, with at most one alarm', async () => {
   await fc.assert(
     fc.asyncProperty(fc.integer(), async (seed) => {
       const trial = new Trial(seed)

@@ -1,4 +1,4 @@
-// Applying: how what is decided takes effect on this node, and a snapshot takes the place of a long log.
+// Applies committed entries to the local replica and compacts the log.
 import type { CouncilOptions } from './council.ts'
 import type { Proposer } from './proposer.ts'
 import type { Raft } from './raft.ts'
@@ -6,7 +6,7 @@ import type { Reader } from './reader.ts'
 import type { Replica } from './replica.ts'
 import type { Snapshot } from './snapshot.ts'
 
-/** Log bytes behind the last snapshot that make a new one, unless told otherwise. */
+/** Log growth since the last snapshot that triggers compaction. */
 export const compactBytesDefault = 4_194_304
 /** Entries that are applied in one turn of the event loop. */
 export const appliedAtOnceMax = 4_096
@@ -15,7 +15,7 @@ export interface ApplyingParts {
   readonly options: Pick<CouncilOptions, 'self' | 'compactBytes'>
   readonly raft: Raft
   readonly replica: Replica
-  /** They wait for it. */
+  /** Notified as entries are applied. */
   readonly proposer: Proposer
   readonly reader: Reader
 }
@@ -35,7 +35,7 @@ export class Applying {
     const last = Math.min(commit, replica.applied + appliedAtOnceMax)
     while (replica.applied < last) {
       const entry = log.entry(replica.applied + 1)
-      if (entry === undefined) throw new Error('An entry that is decided is not in the log')
+      if (entry === undefined) throw new Error('A committed entry is missing from the log')
       const outcome = replica.apply(entry)
       this.counts.applied++
       if (outcome.isDuplicate) this.counts.duplicates++
@@ -45,7 +45,7 @@ export class Applying {
     return this.#compact() || commit > last
   }
 
-  /** A leader's snapshot takes the place of what was applied. */
+  /** Replaces the applied state with a snapshot from the leader. */
   install(snapshot: Snapshot): void {
     const { options, replica, proposer } = this.#parts
     replica.restore(snapshot)

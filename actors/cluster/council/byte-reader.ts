@@ -1,11 +1,11 @@
-// A byte reader: takes numbers and bytes one after the other, within bounds; what does not fit is unreadable from then on.
+// Bounds-checked sequential reader for binary data.
 
-/** Bytes of the longest number: 2^53 - 1 has eight. */
+/** Longest varint: 2^53 - 1 takes eight bytes. */
 const numberBytesMax = 8
 
 /**
- * It never throws and never reads behind the end: after the first thing that does not fit everything is 0 or empty, and `isGood` is false.
- * So a parser reads to its end and asks once.
+ * Never throws or reads past the end. After the first error, reads return 0 or empty and `isGood` is false, so a
+ * parser checks once at the end.
  */
 export class ByteReader {
   readonly #bytes: Uint8Array
@@ -22,7 +22,7 @@ export class ByteReader {
     return this.#isGood
   }
 
-  /** Whether everything was read, and nothing was wrong. */
+  /** Whether all input was consumed without error. */
   get isDone(): boolean {
     return this.#isGood && this.#at === this.#bytes.length
   }
@@ -35,7 +35,7 @@ export class ByteReader {
     return this.#bytes.length - this.#at
   }
 
-  /** Says that what was read cannot be. */
+  /** Marks the input as invalid. */
   refuse(): void {
     this.#isGood = false
   }
@@ -60,7 +60,7 @@ export class ByteReader {
       value += (byte & 0x7f) * scale
       scale *= 0x80
       if (byte >= 0x80) continue
-      // One form for each number: what a writer would have written shorter it has not written.
+      // Reject non-canonical (overlong) varints.
       if (byte === 0 && i > 0) break
       if (value <= max && Number.isSafeInteger(value) && this.#isGood) return value
       break
@@ -85,7 +85,7 @@ export class ByteReader {
     return 0
   }
 
-  /** A view into what is read, not a copy. */
+  /** Returns a view of the input, not a copy. */
   raw(length: number): Uint8Array {
     if (!this.#has(length)) return new Uint8Array(0)
     this.#at += length
@@ -96,7 +96,7 @@ export class ByteReader {
     return this.raw(this.number(max))
   }
 
-  /** Each byte as a character; whoever asks checks that they are ASCII. */
+  /** Decodes as Latin-1; the caller validates that it is ASCII. */
   ascii(max: number): string {
     const { buffer, byteOffset, byteLength } = this.bytes(max)
     return Buffer.from(buffer, byteOffset, byteLength).toString('latin1')
@@ -109,7 +109,7 @@ export class ByteReader {
     return values
   }
 
-  /** What was read from a place up to here, as a view. */
+  /** A view of the input from `from` to the current offset. */
   since(from: number): Uint8Array {
     return this.#bytes.subarray(from, this.#at)
   }

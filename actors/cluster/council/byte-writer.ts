@@ -1,11 +1,11 @@
-// A byte writer: puts numbers and bytes one after the other into a buffer that grows.
+// Sequential writer for binary data, backed by a growing buffer.
 
 const startBytes = 256
 const twoTo32 = 2 ** 32
 
-/** Views of buffers that nobody writes into: most of what is written is short, and a new buffer costs more than a copy of it. */
+/** Buffer pool: most output is short, and allocating costs more than copying. */
 const spare: DataView<ArrayBuffer>[] = []
-/** More writers than these are never open at once. */
+/** Upper bound on concurrently open writers. */
 const spareMax = 8
 const nothing = new Uint8Array(0)
 
@@ -20,7 +20,7 @@ export class ByteWriter {
     return this
   }
 
-  /** A whole number from 0 to 2^53 - 1, seven bits a byte, the lowest first. */
+  /** Writes an integer from 0 to 2^53 - 1 as an LEB128 varint. */
   number(value: number): this {
     this.#room(8)
     let rest = value
@@ -39,7 +39,7 @@ export class ByteWriter {
     return this
   }
 
-  /** A time: any number, as it is. */
+  /** Writes a little-endian float64. */
   float(value: number): this {
     this.#room(8)
     this.#view.setFloat64(this.#length, value, true)
@@ -47,7 +47,7 @@ export class ByteWriter {
     return this
   }
 
-  /** Bytes as they are; the reader has to know how many. */
+  /** Writes bytes without a length prefix. */
   raw(bytes: Uint8Array): this {
     this.#room(bytes.length)
     this.#bytes.set(bytes, this.#length)
@@ -55,12 +55,12 @@ export class ByteWriter {
     return this
   }
 
-  /** Bytes behind their length. */
+  /** Writes length-prefixed bytes. */
   bytes(bytes: Uint8Array): this {
     return this.number(bytes.length).raw(bytes)
   }
 
-  /** ASCII characters behind their number. */
+  /** Writes a length-prefixed ASCII string. */
   ascii(text: string): this {
     this.number(text.length)
     this.#room(text.length)
@@ -68,19 +68,19 @@ export class ByteWriter {
     return this
   }
 
-  /** Whole numbers behind their count. */
+  /** Writes a count-prefixed list of varints. */
   numbers(values: readonly number[]): this {
     this.number(values.length)
     for (const value of values) this.number(value)
     return this
   }
 
-  /** What was written, as the caller's own; nothing more may be written. */
+  /** Returns the output, which the caller owns. The writer must not be used again. */
   done(): Uint8Array {
     const bytes = this.#bytes
     if (bytes.length > startBytes) return bytes.subarray(0, this.#length)
     if (spare.length < spareMax) spare.push(this.#view)
-    // What is written all the same must not get into what others write.
+    // A stray later write must not corrupt the pooled buffer.
     this.#bytes = nothing
     return bytes.slice(0, this.#length)
   }

@@ -1,29 +1,31 @@
-// The faults of the council: what was asked of it, and why nothing came of it.
+// Faults raised by the council.
 import { Fault } from '../../../runtime/fault.ts'
 import type { Refusal } from './message.ts'
 
-/** @param attempted the first half of the message: `Cannot decide on a command` */
+/** @param attempted the message prefix, such as `Cannot commit a command` */
 export function unreachable(attempted: string, timeoutMs: number, leader: number | undefined): Fault {
-  const who = leader === undefined ? 'nobody leads' : `member ${leader} leads and has not answered`
+  const who = leader === undefined ? 'there is no leader' : `the leader, member ${leader}, did not respond`
   return new Fault('council-unreachable', `${attempted}: no quorum within ${timeoutMs} ms, ${who}`, {
-    hint: 'Look whether more than half of the voters can be reached, then read what became of it and ask again.',
+    hint: 'Check that a majority of voters is reachable, then read the outcome before retrying.',
     details: { timeoutMs, leader: leader ?? null },
     outcome: 'unknown',
   })
 }
 
 export function full(attempted: string, waiting: number, isHere: boolean): Fault {
-  const where = isHere ? `${waiting} already wait here` : 'the leader has more than it can get decided'
+  const where = isHere
+    ? `${waiting} requests are pending on this node`
+    : 'the leader has too many uncommitted entries'
   return new Fault('council-full', `${attempted}: ${where}`, {
-    hint: 'Wait for what was asked before, then ask again.',
+    hint: 'Wait for pending requests, then retry.',
     details: { waiting },
     outcome: isHere ? 'known' : 'unknown',
   })
 }
 
 export function stopped(attempted: string, cause: unknown): Fault {
-  return new Fault('council-stopped', `${attempted}: this node's part in the council has ended`, {
-    hint: 'Look in the cause why it ended, and start the node again.',
+  return new Fault('council-stopped', `${attempted}: the council has stopped on this node`, {
+    hint: 'Check the cause, then restart the node.',
     outcome: 'unknown',
     ...(cause === undefined ? {} : { cause }),
   })
@@ -32,38 +34,38 @@ export function stopped(attempted: string, cause: unknown): Fault {
 export function commandTooLarge(bytes: number, bytesMax: number): Fault {
   return new Fault(
     'command-too-large',
-    `Cannot decide on a command: it has ${bytes} of 1 to ${bytesMax} bytes`,
+    `Cannot commit a command: it has ${bytes} bytes, expected 1 to ${bytesMax}`,
     {
-      hint: 'Keep what is large elsewhere, and let the council decide on its name.',
+      hint: 'Store large data elsewhere and propose a reference to it.',
       details: { bytes, bytesMax },
     },
   )
 }
 
-/** What was sent before to another leader may have been decided all the same. */
+/** The outcome is unknown: a previous leader may have committed the proposal. */
 export function forbidden(attempted: string): Fault {
-  return new Fault('proposal-forbidden', `${attempted}: the leader does not take that from this node`, {
+  return new Fault('proposal-forbidden', `${attempted}: this node is not authorized to propose it`, {
     hint: 'Use the console of an initial or trusted node.',
     outcome: 'unknown',
   })
 }
 
 const whyUnchanged: Readonly<Record<Refusal, string>> = {
-  full: 'the leader has more than it can get decided',
-  'change-under-way': 'another change is not decided yet',
-  'leader-too-new': 'the leader has not decided anything in its term yet',
+  full: 'the leader has too many uncommitted entries',
+  'change-under-way': 'another change is not committed yet',
+  'leader-too-new': 'the leader has not committed an entry in its term yet',
   'not-following': 'the member does not follow the leader',
   behind: 'the member has not caught up',
-  'not-durable': 'the member keeps nothing on disk',
-  'last-voter': 'it is the only one with a vote',
-  'voters-full': 'as many as may be have a vote',
-  'already-so': 'it is so already',
-  forbidden: 'this node may not ask for that',
+  'not-durable': 'the member has no durable storage',
+  'last-voter': 'the member is the last voter',
+  'voters-full': 'the voter limit is reached',
+  'already-so': 'the change is already in effect',
+  forbidden: 'this node is not authorized',
 }
 
 export function votersUnchanged(why: Refusal): Fault {
-  return new Fault('voters-unchanged', `Cannot change who votes: ${whyUnchanged[why]}`, {
-    hint: 'Look at the reason in the details, and ask again when it has gone.',
+  return new Fault('voters-unchanged', `Cannot change voters: ${whyUnchanged[why]}`, {
+    hint: 'Resolve the reason given in the details, then retry.',
     details: { why },
   })
 }
@@ -76,13 +78,9 @@ export function damaged(file: string, how: string): Fault {
 }
 
 export function ended(cause: unknown): Fault {
-  return new Fault(
-    'council-stopped',
-    'Cannot go on in the council: what must hold here did not, or the disk failed',
-    {
-      hint: 'Read the cause; keep the folder for those who look into it, and start the node again.',
-      cause,
-      outcome: 'unknown',
-    },
-  )
+  return new Fault('council-stopped', 'The council stopped after an invariant violation or a disk failure', {
+    hint: 'Check the cause, keep a copy of the folder for diagnosis, and restart the node.',
+    cause,
+    outcome: 'unknown',
+  })
 }

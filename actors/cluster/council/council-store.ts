@@ -1,4 +1,4 @@
-// A council store: the files in which a voter's promise and log outlive its process.
+// Durable storage for a voter's term, vote and log.
 import { Fault } from '../../../runtime/fault.ts'
 import { damaged } from './council-faults.ts'
 import {
@@ -24,9 +24,10 @@ function fileName(generation: number): string {
 }
 
 /**
- * One file at a time counts: a generation. Its first frame is everything there was when it was begun, so the generation before can go. Each
- * later frame is what was made safe by one sync; nothing is written before that sync has succeeded, so only the last frame can be torn.
- * Rule 37: the first write or sync that fails ends the store.
+ * Only the newest generation file is live. Its first frame holds the full state, so older generations can be
+ * deleted. Each later frame is one sync; no write starts before the previous sync succeeds, so only the last frame
+ * can be torn.
+ * Rule 37: the first failed write or sync disables the store.
  */
 export class CouncilStore {
   readonly #storage: CouncilStorage
@@ -46,8 +47,8 @@ export class CouncilStore {
   }
 
   /**
-   * Reads what is there and begins a new generation with it, so that nothing is ever written behind a torn frame.
-   * @param founded what a founder begins with where nothing is stored
+   * Loads the state into a new generation, so that no write ever follows a torn frame.
+   * @param founded the initial state if the folder is empty
    */
   static async open(
     storage: CouncilStorage,
@@ -69,7 +70,10 @@ export class CouncilStore {
     return { store, stored }
   }
 
-  /** Makes writes safe, all with one sync; one call at a time. @throws {Fault} and from then on always */
+  /**
+   * Persists writes with one sync. Calls must not overlap.
+   * @throws {Fault} `disk-failed`, also on every call after a failure
+   */
   async write(writes: readonly Write[]): Promise<void> {
     if (this.#broken !== undefined) throw this.#broken
     try {
@@ -105,7 +109,7 @@ export class CouncilStore {
     this.#offset += bytes.length
   }
 
-  /** Written under another name first: a file that has its own name is whole. */
+  /** Writes to a temporary file and renames it, so a generation file is always complete. */
   async #begin(stored: Stored): Promise<void> {
     const { disk, folder } = this.#storage
     const generation = this.#generation + 1
@@ -158,15 +162,15 @@ async function readGeneration(storage: CouncilStorage, generation: number, self:
 function readStored(bytes: Uint8Array, name: string, generation: number, self: number): Stored {
   const first = framePayload(bytes, { generation, offset: 0 })
   const stored = first === undefined ? undefined : decodeStored(first)
-  if (first === undefined || stored === undefined) throw damaged(name, 'does not begin as it was written')
+  if (first === undefined || stored === undefined) throw damaged(name, 'has a corrupt first frame')
   if (stored.self !== self) throw damaged(name, `belongs to member ${stored.self}, not to ${self}`)
   const replay = { ...stored, entries: [...stored.entries] }
   for (let offset = frameHeadBytes + first.length; offset < bytes.length;) {
     const payload = framePayload(bytes, { generation, offset })
-    // Torn by the machine's fall: it was never said to be safe. With something good behind it, it was.
+    // A torn last frame was never acknowledged. A bad frame followed by a valid one is corruption.
     if (payload === undefined && !hasFrameBehind(bytes, { generation, offset })) break
     if (payload === undefined || !replayWrites(replay, payload))
-      throw damaged(name, `is not what was written at byte ${offset}`)
+      throw damaged(name, `is corrupt at byte ${offset}`)
     offset += frameHeadBytes + payload.length
   }
   return replay

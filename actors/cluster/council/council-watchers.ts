@@ -1,4 +1,4 @@
-// The watchers of a council: they hear what has changed on this node since they were told last.
+// Notifies watchers of changes to the local council state.
 import type { Council, CouncilWatcher } from './council.ts'
 
 export class CouncilWatchers {
@@ -6,12 +6,12 @@ export class CouncilWatchers {
   #told = ''
   #toldApplied: number
 
-  /** @param applied what nobody needs to be told */
+  /** @param applied the initial index, which is not reported */
   constructor(applied: number) {
     this.#toldApplied = applied
   }
 
-  /** @returns what ends the watching */
+  /** @returns a function that unsubscribes */
   add(watcher: CouncilWatcher): () => void {
     this.#watchers.add(watcher)
     return () => void this.#watchers.delete(watcher)

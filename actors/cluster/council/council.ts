@@ -1,119 +1,123 @@
-// The council: the nodes of a cluster agree on one order of commands, and every node applies them in it. A contract; `startCouncil` makes it.
+// The council's interface: a replicated command log that every node applies in the same order. See `startCouncil`.
 import type { Clock } from '../../../runtime/clock.ts'
 import type { DurableDisk } from '../../../runtime/disk.ts'
 import type { Random } from '../../../runtime/random.ts'
 
-/** What the council decides about: it is changed by commands alone, so all copies of it are the same at the same index. */
+/** The replicated state machine. Only commands change it, so all replicas are equal at the same index. */
 export interface CouncilMachine {
   /**
-   * Applies a command; called once for each index, in order. The same commands must give the same state and answers everywhere: no clock,
-   * no chance. Must not throw. @returns the answer for whoever proposed it, at most `answerBytesMax`
+   * Applies a command; called once per index, in order. Must be deterministic and must not throw.
+   * @returns the response for the proposer, at most `answerBytesMax`
    */
   apply(index: number, command: Uint8Array): Uint8Array
-  /** The whole state as bytes that are not changed afterwards, at most `snapshotBytesMax`. */
+  /** Serializes the state to at most `snapshotBytesMax` bytes, which must not be modified afterwards. */
   snapshot(): Uint8Array
-  /** Puts a state in the place of this one. Commands between the two are never seen. @param index of the last command in it */
+  /**
+   * Replaces the state with a snapshot, skipping the commands in between.
+   * @param index of the last command in it
+   */
   restore(bytes: Uint8Array, index: number): void
 }
 
 export interface Decided {
-  /** Its place in the order. */
+  /** The log index. */
   readonly index: number
-  /** What `apply` of this node has said to it; empty if the answer was lost, see `isAnswerLost`. */
+  /** The result of the local `apply`; empty if `isAnswerLost`. */
   readonly answer: Uint8Array
-  /** It was applied, but this node has skipped it by a snapshot that no longer knew the answer. */
+  /** The command was applied, but this node skipped it by installing a snapshot. */
   readonly isAnswerLost: boolean
 }
 
-/** `follower` votes, `learner` does not: it has no vote, or does not know of one yet. */
+/** A `learner` is not a voter, or does not yet know that it is one. */
 export type CouncilRole = 'leader' | 'candidate' | 'follower' | 'learner' | 'stopped'
 
 export type VoterChange = { readonly add: number } | { readonly remove: number }
 
 export interface CouncilWatcher {
-  /** Leader, term, role or voters are others than before. Called in a turn of its own after the change, never within a call. */
+  /** Leader, term, role or voters changed. Always called asynchronously. */
   changed?(): void
   /** Everything up to this index has been applied here. */
   applied?(index: number): void
-  /** The council has ended; `fault` says why unless `stop` was called. */
+  /** The council stopped; `fault` is undefined after a call to `stop`. */
   stopped?(fault: Error | undefined): void
 }
 
 export interface ProposeOptions {
-  /** How long it may take. Default `proposeTimeoutMsDefault`. */
+  /** Default `proposeTimeoutMsDefault`. */
   readonly timeoutMs?: number
 }
 
-/** One node's part in the council. */
+/** One node's council instance. */
 export interface Council {
   /** This node's member number. */
   readonly self: number
   readonly role: CouncilRole
-  /** Who leads as far as this node knows; undefined while nobody does. */
+  /** The current leader, if known. */
   readonly leader: number | undefined
   readonly term: number
-  /** Sorted, as the log says that is here, committed or not. */
+  /** The latest voter list in the local log, committed or not; sorted. */
   readonly voters: readonly number[]
-  /** The last index that is decided, and the last one that is applied here. */
+  /** The commit index. */
   readonly committed: number
   readonly applied: number
   /**
-   * When this node last asked something, on its own clock, that a leader with a quorum behind it has answered. For the leader: when the
-   * quorum was last heard. Minus Infinity before. A node whose contact is older than its lease must not do what has to be unique.
+   * Local send time of the latest request answered by a leader with a quorum; on the leader, the last quorum
+   * contact. Initially -Infinity. A node whose contact is older than its lease must not do exclusive work.
    */
   readonly contactMs: number
-  /** On the leader: after this time of its clock no other leader was answered by a quorum. Infinity elsewhere. */
+  /** On the leader, the local time after which no other leader had a quorum. Infinity elsewhere. */
   readonly soleSinceMs: number
   readonly counts: CouncilCounts
 
   /**
-   * Puts a command into the order. It is applied at most once, also if it has to be sent again to another leader; when it resolves, it is
-   * safe on a quorum and applied here. Proposals of one node may change places.
+   * Appends a command to the log. It is applied at most once, even if resent to another leader. Resolves once it is
+   * durable on a quorum and applied locally. Concurrent proposals of one node may be reordered.
    * @param command 1 to `commandBytesMax` bytes, which are copied
-   * @throws {Fault} `council-full` too many wait · `command-too-large` · `council-unreachable` no quorum in time; the outcome is unknown if it
-   * may have been sent · `council-stopped`
+   * @throws {Fault} `council-full` · `command-too-large` · `council-unreachable` no quorum in time, outcome unknown
+   * · `council-stopped`
    */
   propose(command: Uint8Array, options?: ProposeOptions): Promise<Decided>
 
   /**
-   * Waits until this node has applied everything that was decided anywhere before the call.
-   * @returns the index up to which that is
+   * Read barrier: waits until this node has applied everything committed before the call.
+   * @returns the applied index
    * @throws {Fault} `council-full` · `council-unreachable` · `council-stopped`
    */
   read(options?: ProposeOptions): Promise<number>
 
   /**
-   * Gives a member a vote or takes it; nothing happens if it is so already. One who is to vote must follow and have caught up. One change at
-   * a time, and none before the leader has decided something in its term.
-   * @throws {Fault} `voters-unchanged` it is refused, the details say why · `council-full` · `council-unreachable` · `council-stopped`
+   * Adds or removes a voter; idempotent. A new voter must be a caught-up learner. Allows one change at a time, and
+   * only after the leader has committed an entry in its term.
+   * @throws {Fault} `voters-unchanged` it is refused, the details say why · `council-full` · `council-unreachable`
+   * · `council-stopped`
    */
   changeVoters(change: VoterChange, options?: ProposeOptions): Promise<void>
 
-  /** Lets another voter lead if it can; does nothing on a node that does not lead. It may fail silently: then the old one leads on. */
+  /** Transfers leadership, best effort: on failure this node stays leader. No-op on other nodes. */
   transfer(to: number): void
 
-  /** A message of another member's council. Never throws; what is no message is counted and dropped. Keeps nothing of the bytes. */
+  /** Handles a peer's message. Never throws or retains `bytes`; invalid messages are counted and dropped. */
   receive(from: number, bytes: Uint8Array): void
 
-  /** @returns what ends the watching */
+  /** @returns a function that unsubscribes */
   watch(watcher: CouncilWatcher): () => void
 
   /**
-   * Ends this node's part: what waits gets `council-stopped`. A leader hands over first, without waiting for it. Files are closed; also those of
-   * a council that has ended by itself.
+   * Stops this instance and rejects pending requests with `council-stopped`. A leader starts a transfer without
+   * awaiting it. Closes the files, even if the council has already failed.
    */
   stop(): Promise<void>
 }
 
-/** What has happened since the start; each only rises. */
+/** Monotonic counters since startup. */
 export interface CouncilCounts {
   readonly messagesIn: number
   readonly messagesOut: number
-  /** Bytes that were no message, messages of nobody, and what was none of its sender's business. */
+  /** Malformed or unauthorized messages. */
   readonly messagesBad: number
-  /** Times that something was made safe on disk. */
+  /** Disk syncs. */
   readonly syncs: number
-  /** Applied here, and among them those that had been applied before and were passed over. */
+  /** Applied entries, including skipped duplicates. */
   readonly applied: number
   readonly duplicates: number
   readonly elections: number
@@ -122,10 +126,10 @@ export interface CouncilCounts {
   readonly compactions: number
 }
 
-/** Where a voter's log, term and vote outlive its process. */
+/** Where a voter persists its log, term and vote. */
 export interface CouncilStorage {
   readonly disk: DurableDisk
-  /** Is made where it is missing; nobody else uses it. The owner holds the lock. */
+  /** Created if missing and used exclusively. The caller holds the lock. */
   readonly folder: string
 }
 
@@ -134,36 +138,37 @@ export interface CouncilOptions {
   readonly machine: CouncilMachine
   readonly clock: Clock
   readonly random: Random
-  /** Hands a message to a member, or loses it; must not throw. The bytes are the receiver's. */
+  /** Best-effort send; must not throw. Takes ownership of `bytes`. */
   readonly send: (to: number, bytes: Uint8Array) => void
   /**
-   * Whether another node may propose that, asked where this one leads. What it may not is counted, and `proposal-forbidden`; as what this node
-   * knows may be behind what is decided, who is in doubt is to be admitted only if the machine refuses it then. Default: all may.
+   * Authorizes a peer's proposal on the leader; rejections are counted and yield `proposal-forbidden`. Local state
+   * may lag the log, so admit an uncertain case only if the state machine would reject it when invalid. Default:
+   * allow all.
    */
   readonly admits?: (from: number, kind: 'command' | 'voters', data: Uint8Array) => boolean
-  /** Whether another node could ever have a vote: from any other one nothing is taken that only voters say. Default: each could. */
+  /** Whether a peer is eligible to vote; if not, its voter-only messages are dropped. Default: all are. */
   readonly couldVote?: (from: number) => boolean
-  /** Without it nothing is kept. */
+  /** If omitted, nothing is persisted. */
   readonly storage?: CouncilStorage | undefined
   /**
-   * Whether it may ever vote. Default: if it has a storage. A voter that keeps nothing must never come back under its number: it would have
-   * forgotten what it has promised, and two could lead.
+   * Whether this node may become a voter. Default: if it has storage. A voter without storage must never restart
+   * under the same number: it could vote twice in a term and elect two leaders.
    */
   readonly mayVote?: boolean
-  /** Begins a cluster of its own, with this node as the only voter, if the storage holds none. Exactly one node of a cluster does so, once. */
+  /** Bootstraps a cluster with this node as sole voter if the storage is empty. Set on exactly one node, once. */
   readonly found?: boolean
-  /** Members to ask who leads, beside those that vote as far as the log says; asked for each time. Default nobody. */
+  /** Members to ask for the leader besides the known voters; called on each attempt. Default none. */
   readonly contacts?: () => readonly number[]
   readonly timing?: Partial<CouncilTiming>
-  /** Log bytes behind the last snapshot that make a new one. Default `compactBytesDefault`. */
+  /** Log growth since the last snapshot that triggers compaction. Default `compactBytesDefault`. */
   readonly compactBytes?: number
 }
 
-/** Milliseconds. All voters must have the same ones. */
+/** Must be the same on all voters. */
 export interface CouncilTiming {
-  /** A leader is heard so often. */
+  /** The leader's heartbeat interval. */
   readonly heartbeatMs: number
-  /** A voter that has not heard a leader for a time between the two, drawn anew each time, stands for election; none votes before the first is over. */
+  /** Lower bound of the randomized election timeout. A voter grants no vote this soon after leader contact. */
   readonly electionMinMs: number
   readonly electionMaxMs: number
 }

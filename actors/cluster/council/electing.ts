@@ -1,14 +1,14 @@
-// Electing: how a voter stands for election and gives its vote.
+// Raft leader election, with pre-vote.
 import type { AskVote, Vote } from './message.ts'
 import type { RaftState } from './raft-state.ts'
 
-/** A call that comes so much later than it was due was held up by this node itself: messages that wait are heard first. */
+/** A tick later than this indicates a local stall, so queued messages are processed first. */
 const lagMsMax = 50
 
-/** A question to all voters, and who has said yes to it. */
+/** A round of vote requests. */
 interface Round {
   readonly granted: Set<number>
-  /** What has to be safe before the own vote counts. */
+  /** The write sequence that must be durable before this node's own vote counts. */
   readonly sequence: number
 }
 
@@ -18,12 +18,12 @@ interface Ballot extends Round {
 
 export class Electing {
   readonly #state: RaftState
-  /** Rule 7: whether it would be elected. */
+  /** Rule 7: the pre-vote round. */
   #pre: Round | undefined = undefined
-  /** For the term that stands; its votes count for as long as that does, also those that come when the next question has been asked. */
+  /** Votes of the current term. They count until the term ends, even during a later pre-vote. */
   #ballot: Ballot | undefined = undefined
   #isForgiven = false
-  /** Elections that were begun. */
+  /** Elections started. */
   count = 0
 
   constructor(state: RaftState) {
@@ -40,7 +40,7 @@ export class Electing {
     this.#isForgiven = false
   }
 
-  /** Rule 6. Rule 10: a node that was late itself gives the leader's messages another moment, once. */
+  /** Rule 6. Rule 10: after a local stall, postpone the election once. */
   tick(now: number): void {
     const state = this.#state
     if (!state.mayStand || now < state.electionAt) return
@@ -52,12 +52,12 @@ export class Electing {
     this.#ask(now)
   }
 
-  /** Rule 25: the leader has asked for it, so nobody needs to be asked before. */
+  /** Rule 25: a leadership transfer skips the pre-vote. */
   standAtOnce(now: number): void {
     if (this.#state.mayStand) this.#stand(now, true)
   }
 
-  /** Rule 7: first asks whether it would be elected, and only then gives up its term. */
+  /** Rule 7: win a pre-vote before incrementing the term. */
   #ask(now: number): void {
     const { term, out } = this.#state
     this.#pre = { granted: new Set(), sequence: out.sequence }
@@ -84,7 +84,7 @@ export class Electing {
     this.persisted(now)
   }
 
-  /** Rule 2: the own vote counts when it is safe. */
+  /** Rule 2: a candidate's own vote counts once it is durable. */
   persisted(now: number): void {
     const { self, out } = this.#state
     if (this.#ballot !== undefined && out.isSafeAt(this.#ballot.sequence)) this.#ballot.granted.add(self)
@@ -97,7 +97,7 @@ export class Electing {
     if (isPre && term === this.#state.term + 1) this.#preGranted(from, now)
   }
 
-  /** Whether the leader before has asked for this election. */
+  /** Whether the previous leader requested this election. */
   get isByOrder(): boolean {
     return this.#ballot?.isTransfer === true
   }
@@ -118,8 +118,8 @@ export class Electing {
   }
 
   /**
-   * Answers a candidate. A higher term has been taken over before, where rule 8 allows it.
-   * @param isQuiet rule 8: a leader may still count on this voter
+   * Handles a vote request. The caller has adopted a higher term where rule 8 allows.
+   * @param isQuiet rule 8: a leader's lease may still depend on this voter
    */
   asked(from: number, ask: AskVote, now: number, isQuiet: boolean): void {
     const state = this.#state
@@ -134,13 +134,13 @@ export class Electing {
     state.out.sendSafe(from, { type: 'vote', term, isPre: ask.isPre, isGranted, leader })
   }
 
-  /** Two who stand at once would each vote for themselves, and nobody would lead: of those who only ask, the one with the lower number goes on. */
+  /** Avoids split votes: of two pre-candidates, only the lower member number continues. */
   #giveWay(now: number): void {
     this.#pre = undefined
     this.#state.resetElection(now)
   }
 
-  /** Rule 5: whoever leads must have all that is decided. */
+  /** Rule 5: a leader must have every committed entry. */
   #isUpToDate({ lastTerm, lastIndex }: AskVote): boolean {
     const { log } = this.#state
     return lastTerm > log.lastTerm || (lastTerm === log.lastTerm && lastIndex >= log.lastIndex)

@@ -1,4 +1,4 @@
-// An entry: one place in the order that the council agrees on, and how it is written down.
+// Raft log entries and their encoding.
 import { ByteReader } from './byte-reader.ts'
 import { ByteWriter } from './byte-writer.ts'
 
@@ -7,17 +7,17 @@ export const commandBytesMax = 262_144
 /** Members that vote. */
 export const votersMax = 5
 
-/** `start`: a leader's first, which says nothing · `voters`: who votes from here on. */
+/** `start` is a new leader's no-op entry; `voters` is a configuration change. */
 export type EntryKind = 'command' | 'voters' | 'start'
 
-/** What somebody wants to have in the order: an entry before it has a place. Its number makes sure that it takes effect once. */
+/** An entry without index or term. Member and counter identify it for deduplication. */
 export interface Proposal {
   readonly kind: EntryKind
-  /** Who has proposed it; 0 for what a leader says itself. */
+  /** The proposer; 0 for entries that the leader generates. */
   readonly member: number
-  /** Which of its proposals: rises with each, also over restarts. */
+  /** Increases with each proposal, also across restarts. */
   readonly counter: number
-  /** All its proposals below this one have ended: nothing needs to be remembered of them, and none may take effect any more. */
+  /** The member's proposals below this counter are finished: they can be forgotten and must not be applied. */
   readonly settled: number
   readonly data: Uint8Array
 }
@@ -25,12 +25,12 @@ export interface Proposal {
 export interface Entry extends Proposal {
   readonly index: number
   readonly term: number
-  /** All but the index, written down: on disk and on the way it is the same. */
+  /** The encoded entry without its index; identical on disk and on the wire. */
   readonly written: Uint8Array
 }
 
 const kinds: readonly EntryKind[] = ['command', 'voters', 'start']
-/** Bytes that are counted for what is beside the data. */
+/** Estimated overhead per entry. */
 const headBytes = 64
 
 export function newEntry(index: number, term: number, proposal: Proposal): Entry {
@@ -49,7 +49,7 @@ export function writeProposal(writer: ByteWriter, proposal: Proposal): ByteWrite
     .bytes(proposal.data)
 }
 
-/** Reads an entry as it was written; views into what is read. The reader says whether it was one. */
+/** Decodes an entry as views of the input. Check the reader for errors. */
 export function readEntry(reader: ByteReader, index: number): Entry {
   const from = reader.at
   const term = reader.number()
@@ -65,7 +65,7 @@ export function readProposal(reader: ByteReader): Proposal {
   return { kind, member, counter, settled, data: reader.bytes(commandBytesMax) }
 }
 
-/** Bytes that an entry takes, or is taken to: what limits count. */
+/** The size that counts against limits. */
 export function entryBytes(entry: Proposal): number {
   return entry.data.length + headBytes
 }
@@ -74,7 +74,7 @@ export function encodeVoters(voters: readonly number[]): Uint8Array {
   return new ByteWriter().numbers(voters).done()
 }
 
-/** @returns undefined if the bytes are no list of voters */
+/** @returns undefined if malformed */
 export function decodeVoters(bytes: Uint8Array): readonly number[] | undefined {
   const reader = new ByteReader(bytes)
   const voters = reader.numbers(votersMax)

@@ -1,4 +1,4 @@
-// Following: how a node takes the log from a leader, entry by entry or as a snapshot.
+// The Raft follower: accepts entries and snapshots from the leader.
 import { crc32 } from 'node:zlib'
 import { invariant } from '../../../runtime/invariant.ts'
 import { decodeSnapshot } from './snapshot.ts'
@@ -11,7 +11,7 @@ interface Arriving {
   readonly term: number
   readonly size: number
   readonly crc: number
-  /** The pieces so far; put together when all are there, so that a size that is only said takes no memory. */
+  /** Joined only when complete, so a claimed size allocates no memory. */
   readonly pieces: Uint8Array[]
   received: number
 }
@@ -25,17 +25,14 @@ export class Following {
     this.#state = state
   }
 
-  /** Rules 19 to 23. The message is of the leader of this term. */
+  /** Rules 19 to 23. The sender must be the current term's leader. */
   append(from: number, message: Append, now: number): void {
     const { log } = this.#state
     const { prevIndex, prevTerm, entries } = message
     const isHere = log.term(prevIndex) === prevTerm
     const isDecided = prevIndex <= this.#state.commit
     if (!isHere && !isDecided) return this.#mismatch(from, message, now)
-    invariant(
-      isHere || prevIndex < log.base.index,
-      'A leader has another entry than the one that is decided here',
-    )
+    invariant(isHere || prevIndex < log.base.index, "The leader's log conflicts with a committed entry")
     const isChanged = this.#take(message)
     const last = prevIndex + entries.length
     this.#state.commitTo(Math.min(message.commit, last))
@@ -45,7 +42,7 @@ export class Following {
     else this.#state.out.send(from, answer)
   }
 
-  /** Rule 21: entries that are there stay; from the first other one on, the leader's take their place. */
+  /** Rule 21: keep matching entries and overwrite from the first conflict. */
   #take({ entries }: Append): boolean {
     const state = this.#state
     const { log } = state
@@ -80,13 +77,13 @@ export class Following {
     return { type: 'appended', term, round, sentAt, askedAt: now, prevIndex, canVote }
   }
 
-  /** Rule 32: pieces in order; another one is answered with how far this one is. */
+  /** Rule 32: accepts chunks in order; responds to any other with the current offset. */
   chunk(from: number, chunk: Chunk, now: number): void {
     const state = this.#state
     const isKnown = chunk.index <= state.commit
     const arriving = this.#arrivingOf(from, chunk)
     if (!isKnown && chunk.offset === arriving.received) {
-      // The message's bytes are the sender's: what is kept is a copy.
+      // Copy: the message buffer is borrowed.
       arriving.pieces.push(chunk.data.slice())
       arriving.received += chunk.data.length
     }
@@ -126,7 +123,7 @@ export class Following {
     const snapshot = crc32(bytes) === arriving.crc ? decodeSnapshot(bytes) : undefined
     if (snapshot === undefined) return
     const isSame = snapshot.index === arriving.index && snapshot.term === arriving.term
-    invariant(isSame, 'A snapshot is of another place than its leader has said')
+    invariant(isSame, "A snapshot's index or term differs from its chunk header")
     this.#state.install(snapshot)
     this.snapshotsTaken++
   }

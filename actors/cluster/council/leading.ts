@@ -1,4 +1,4 @@
-// Leading: what a leader does from its election until it leads no more.
+// The Raft leader's state and behaviour for one term.
 import { encodeVoters, entryBytes, newEntry } from './entry.ts'
 import { leaseEnd, quorumTime } from './lease.ts'
 import { Progress } from './progress.ts'
@@ -9,13 +9,13 @@ import type { Appended, Chunked, Follow, Refusal } from './message.ts'
 import type { Entry, Proposal } from './entry.ts'
 import type { RaftState } from './raft-state.ts'
 
-/** Bytes of entries that are not decided yet: what comes faster than a quorum takes it is refused. */
+/** Limit on uncommitted bytes; further proposals are rejected. */
 export const undecidedBytesMax = 16_777_216
-/** Members without a vote that one leader sends the log to. */
+/** Learners that one leader replicates to. */
 export const followersMax = 1_024
-/** Heartbeats of a voter for each one of a member without a vote. */
+/** Voter heartbeats per learner heartbeat. */
 const learnerBeats = 2
-/** Heartbeats after which a member without a vote that says nothing is forgotten. */
+/** Heartbeats after which an unresponsive learner is dropped. */
 const learnerPatience = 50
 
 export class Leading {
@@ -23,15 +23,15 @@ export class Leading {
   readonly #members = new Map<number, Progress>()
   readonly #replicating: Replicating
   readonly #reading = new Reading()
-  /** Of the entry that begins this leader's term. */
+  /** Index of this term's no-op entry. */
   readonly #startIndex: number
   #heartbeatAt: number
   #transfer: { readonly to: number; readonly until: number; isAsked: boolean } | undefined
-  /** Rule 26: whoever was asked to stand for election once may do so at any time after. */
+  /** Rule 26: a transfer target may campaign at any later time, which voids the lease. */
   #isLeaseGone = false
-  /** Followers that were turned away because there are too many. */
+  /** Learners rejected at `followersMax`. */
   turnedAway = 0
-  /** Rule 17 or 30: it must lead no more. */
+  /** Rule 17 or 30: the leader must step down. */
   isOver = false
 
   constructor(state: RaftState, now: number) {
@@ -59,7 +59,7 @@ export class Leading {
     return Math.min(this.#heartbeatAt, this.#transfer?.until ?? Infinity)
   }
 
-  /** When the quorum was last heard: messages sent then, or later, it has answered. */
+  /** The latest send time that a quorum has acknowledged. */
   quorumAt(now: number): number {
     const { log, self } = this.#state
     return quorumTime(log.voters, self, now, (voter) => this.#members.get(voter)?.answeredAt ?? -Infinity)
@@ -94,7 +94,7 @@ export class Leading {
     this.#replicating.heartbeat(progress, now)
   }
 
-  /** Rule 17: a leader that no quorum answers cannot decide anything, and another one may be there. */
+  /** Rule 17: without a quorum the leader cannot commit and may have been replaced. */
   #checkQuorum(now: number): void {
     const { log, self, timing } = this.#state
     const heardAt = quorumTime(log.voters, self, now, (voter) => this.#members.get(voter)?.heardAt ?? now)
@@ -103,7 +103,7 @@ export class Leading {
 
   propose(proposals: readonly Proposal[]): void {
     const { log, commit, term } = this.#state
-    // Rule 25: entries that come now would have to be sent before the other one may stand.
+    // Rule 25: new entries would delay the transfer.
     if (this.#transfer !== undefined) return
     const entries: Entry[] = []
     let bytes = log.bytesBehind(commit)
@@ -125,7 +125,7 @@ export class Leading {
     const { log, commit, term } = this.#state
     const change = proposal.kind === 'voters' ? decodeChange(proposal.data) : undefined
     if (change === undefined) return
-    // Its own, sent again: it is under way.
+    // A retry of the change in progress.
     const last = log.entry(log.votersIndex)
     if (last?.member === proposal.member && last.counter === proposal.counter) return
     const progress = 'add' in change ? this.#members.get(change.add) : undefined
@@ -166,13 +166,13 @@ export class Leading {
 
   #heard(from: number, answer: Appended | Chunked, now: number): Progress | undefined {
     const progress = this.#members.get(from)
-    // Rounds of the future, and of an earlier leader with the same number, do not exist.
+    // Ignore rounds that this leader has not sent.
     if (progress === undefined || answer.round > this.#replicating.round) return undefined
     progress.answered(now, answer)
     return progress
   }
 
-  /** Somebody without a vote, or who does not know of it, wants the log. */
+  /** Handles a learner's request for replication. */
   follow(from: number, ask: Follow, now: number): void {
     const next = Math.min(this.#state.log.lastIndex, ask.lastIndex) + 1
     const progress = this.#members.get(from) ?? this.#add(from, next, now)
@@ -224,14 +224,14 @@ export class Leading {
     for (const { to, id, index } of answers) out.send(to, { type: 'index-is', id, index })
   }
 
-  /** Sends everybody what there is for them; called once after everything that has come was taken in. */
+  /** Sends pending entries to all followers; called once per batch of input. */
   flush(now: number): void {
     const { log, commit } = this.#state
     this.#replicating.hasLease = this.hasLease(now)
     for (const progress of this.#members.values()) {
       const isVoter = this.#isVoter(progress.member)
       if (isVoter && this.#reading.needsRound) this.#replicating.heartbeat(progress, now)
-      // Rule 24: a member without a vote is sent what is decided, and so in one message all it needs.
+      // Rule 24: learners get only committed entries, so one message suffices.
       this.#replicating.send(progress, isVoter ? log.lastIndex : commit, now)
     }
     this.#reading.needsRound = false
@@ -239,7 +239,7 @@ export class Leading {
     if (isOut) this.#leave()
   }
 
-  /** Rule 30: a leader that has lost its vote by its own decision lets the best other one stand at once. */
+  /** Rule 30: a leader that removed itself transfers to the most up-to-date voter. */
   #leave(): void {
     this.isOver = true
     const { heir } = this
@@ -262,7 +262,7 @@ export class Leading {
     this.#state.out.send(transfer.to, { type: 'lead', term: this.#state.term })
   }
 
-  /** The voter, besides this one, that has most of the log. */
+  /** The other voter with the highest match index. */
   get heir(): number | undefined {
     const voters = [...this.#members.values()].filter(({ member }) => this.#isVoter(member))
     return voters.toSorted((a, b) => b.match - a.match)[0]?.member

@@ -1,11 +1,11 @@
-// A lease: how long a leader may be sure that nobody else leads.
+// The leader lease: the period in which no other leader can be elected.
 import { quorumOf } from './raft-state.ts'
 import type { CouncilTiming } from './council.ts'
 
-/** How much faster or slower one clock may run than another, as a part of the time; real ones differ by less than a thousandth. */
+/** Tolerated relative clock drift; real clocks drift by less than 0.001. */
 export const clockDriftMax = 0.1
 
-/** The latest time since which a quorum counts: the leader's own, and for each other voter the one that is given. */
+/** The latest time that a quorum has reached, using `now` for the leader. */
 export function quorumTime(
   voters: readonly number[],
   self: number,
@@ -17,8 +17,8 @@ export function quorumTime(
 }
 
 /**
- * Rule 14: voters that have answered a message give no vote for `electionMinMs` from when they had it, which is not before it was sent. So the
- * leader counts from the sending, and leaves a part off for the drift.
+ * Rule 14: a voter grants no vote for `electionMinMs` after receiving a message. Receipt cannot precede sending, so
+ * the lease runs from the send time, less an allowance for drift.
  */
 export function leaseEnd(quorumSentAt: number, timing: CouncilTiming): number {
   return quorumSentAt + timing.electionMinMs * (1 - clockDriftMax)

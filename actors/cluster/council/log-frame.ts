@@ -1,4 +1,4 @@
-// A frame of the council's file: what was made safe at once, with a checksum that no other place of any file has.
+// The council's file format: one frame per sync, with a checksum salted by position.
 import { crc32 } from 'node:zlib'
 import { ByteReader } from './byte-reader.ts'
 import { ByteWriter } from './byte-writer.ts'
@@ -12,10 +12,10 @@ export const frameHeadBytes = 16
 const magic = 0x6c_63_52_54
 const version = 1
 
-/** What a folder holds: whose it is, how often it was opened, the promise and the log. */
+/** A voter's persistent state. */
 export interface Stored {
   readonly self: number
-  /** How often it was opened: proposals of an earlier life are told apart by it. */
+  /** How often the store was opened; distinguishes proposals of different incarnations. */
   readonly lives: number
   readonly term: number
   readonly vote: number
@@ -24,7 +24,7 @@ export interface Stored {
   readonly entries: readonly Entry[]
 }
 
-/** Where a frame stands: its checksum begins with it. */
+/** A frame's position, which seeds its checksum. */
 export interface FramePlace {
   readonly generation: number
   readonly offset: number
@@ -40,7 +40,7 @@ function salt({ generation, offset }: FramePlace, length: number): number {
   return crc32(new ByteWriter().number(generation).number(offset).number(length).done())
 }
 
-/** @returns what the frame at a place holds, or undefined if there is no good one */
+/** @returns undefined if there is no valid frame at that position */
 export function framePayload(bytes: Uint8Array, place: FramePlace): Uint8Array | undefined {
   const reader = new ByteReader(bytes.subarray(place.offset))
   const isMagic = reader.uint32() === magic
@@ -52,7 +52,7 @@ export function framePayload(bytes: Uint8Array, place: FramePlace): Uint8Array |
   return isGood ? payload : undefined
 }
 
-/** Whether a good frame begins anywhere behind a place. */
+/** Whether a valid frame starts after the position. */
 export function hasFrameBehind(bytes: Uint8Array, { generation, offset }: FramePlace): boolean {
   const first = magic & 0xff
   for (let at = bytes.indexOf(first, offset + 1); at >= 0; at = bytes.indexOf(first, at + 1)) {
@@ -61,7 +61,7 @@ export function hasFrameBehind(bytes: Uint8Array, { generation, offset }: FrameP
   return false
 }
 
-/** The first frame of a file: all there was when it was begun. */
+/** Encodes a file's first frame: the full state. */
 export function encodeStored(stored: Stored): Uint8Array {
   const { self, lives, term, vote, snapshot, base, entries } = stored
   const writer = new ByteWriter().byte(version).number(self).number(lives).number(term).number(vote)
@@ -90,7 +90,7 @@ function readEntries(reader: ByteReader, first: number, max: number): Entry[] {
   return entries
 }
 
-/** The later frames: promises and entries, in the order in which they were made. */
+/** Encodes a later frame: votes and entries in write order. */
 export function encodeWrites(writes: readonly Write[]): Uint8Array {
   const writer = new ByteWriter().number(writes.length)
   for (const write of writes) {
@@ -105,7 +105,7 @@ export function encodeWrites(writes: readonly Write[]): Uint8Array {
   return writer.done()
 }
 
-/** What a file has come to, frame by frame. */
+/** State accumulated during replay. */
 export interface Replay {
   readonly base: { readonly index: number }
   term: number
@@ -113,7 +113,7 @@ export interface Replay {
   readonly entries: Entry[]
 }
 
-/** Adds the writes of a frame. @returns whether they are writes, and fit */
+/** Replays one frame. @returns whether it is well formed and consistent with the state */
 export function replayWrites(replay: Replay, payload: Uint8Array): boolean {
   const reader = new ByteReader(payload)
   const count = reader.number(payload.length)

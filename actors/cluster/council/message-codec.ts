@@ -1,4 +1,4 @@
-// A message as bytes: written compactly, and read within bounds.
+// Binary codec for Raft messages.
 import { ByteReader } from './byte-reader.ts'
 import { ByteWriter } from './byte-writer.ts'
 import { readEntry, readProposal, writeProposal } from './entry.ts'
@@ -125,7 +125,7 @@ function flags(first: boolean, second: boolean): number {
   return (first ? 1 : 0) + (second ? 2 : 0)
 }
 
-/** @returns undefined if it is no message: unknown, too long, cut off or with something behind it. Keeps views into the bytes. */
+/** @returns undefined if unknown, oversized, truncated or followed by extra bytes. Retains views of the input. */
 export function decodeMessage(bytes: Uint8Array): Message | undefined {
   if (bytes.length > messageBytesMax) return undefined
   const reader = new ByteReader(bytes)
@@ -212,7 +212,7 @@ function readAppend(from: ByteReader): Append {
   return { type: 'append', ...head, prevIndex, prevTerm, commit, entries }
 }
 
-/** The count is believed only as far as there are bytes: each of them takes more than one. */
+/** The remaining input bounds the count, since every item takes at least one byte. */
 function readMany<T>(from: ByteReader, read: (index: number) => T): T[] {
   const count = from.number(Math.min(entriesAtOnceMax, from.left))
   const values: T[] = []

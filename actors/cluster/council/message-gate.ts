@@ -1,12 +1,12 @@
-// A message's gate: whether a node may say that to this one. What no honest node says, or is none of its sender's business, is not taken in.
+// Filters out Raft messages that are implausible or that the sender is not authorized to send.
 import type { CouncilOptions } from './council.ts'
 import type { Message } from './message.ts'
 import type { RaftState } from './raft-state.ts'
 
-/** By how much a term may be ahead of this node's own: no cluster holds so many elections, and numbers end at 2^53. */
+/** Largest accepted term jump: above any real election count, and guards against overflow at 2^53. */
 export const termsAheadMax = 1_000_000
 
-/** What only those say who vote, or lead. */
+/** Message types that only voters and leaders send. */
 const votersWords: ReadonlySet<Message['type']> = new Set([
   'ask-vote',
   'vote',
@@ -17,15 +17,14 @@ const votersWords: ReadonlySet<Message['type']> = new Set([
   'lead',
 ])
 
-/** What the gate knows. */
 export interface GateParts {
   readonly state: RaftState
   readonly couldVote: CouncilOptions['couldVote']
 }
 
 /**
- * Who votes is believed when it speaks of a later term; of others only that they lead, and only while no leader is heard: the list of voters
- * here may be old.
+ * Accepts a higher term from any voter. The local voter list may be stale, so a non-voter may claim leadership, but
+ * only while there is no contact with a leader.
  */
 export function maySay(
   { state, couldVote }: GateParts,

@@ -1,31 +1,31 @@
-// A message between councils: what each kind says.
+// Raft message types.
 import { commandBytesMax } from './entry.ts'
 import type { Entry, Proposal } from './entry.ts'
 
-/** Bytes of a piece of a snapshot. */
+/** Size of a snapshot chunk. */
 export const chunkBytesMax = 131_072
 /** Entries or proposals in one message. */
 export const entriesAtOnceMax = 4_096
 /** Bytes of one message. */
 export const messageBytesMax = 1_048_576
 
-/** Bytes that may be put into one message, with room for its head and for one command that is as long as it may be. */
+/** Batch size that leaves room for the header and one command of maximum size. */
 export const batchBytesMax: number = messageBytesMax - commandBytesMax - 1_024
 
-/** What a leader sends with everything, so that the answer says what it answers. */
+/** Header of leader messages, used to correlate responses. */
 export interface FromLeader {
   readonly term: number
-  /** Rises with each message of the leader in its term. */
+  /** Increases with each message in the term. */
   readonly round: number
   /** When it was sent, on the leader's clock. */
   readonly sentAt: number
-  /** The `askedAt` that the leader heard last from the receiver. */
+  /** The receiver's latest `askedAt`. */
   readonly echo: number
   /** Whether the leader has a lease. */
   readonly hasLease: boolean
 }
 
-/** The answer to one: round and time as they came. */
+/** Header of responses; echoes `round` and `sentAt`. */
 export interface ToLeader {
   readonly term: number
   readonly round: number
@@ -37,7 +37,7 @@ export interface ToLeader {
 export interface AskVote {
   readonly type: 'ask-vote'
   readonly term: number
-  /** Asks whether it would be elected; nobody's term changes. */
+  /** A pre-vote, which changes no term. */
   readonly isPre: boolean
   /** The leader itself has asked for this election. */
   readonly isTransfer: boolean
@@ -50,7 +50,7 @@ export interface Vote {
   readonly term: number
   readonly isPre: boolean
   readonly isGranted: boolean
-  /** Who leads as far as the voter knows, or 0. */
+  /** The leader known to the voter, or 0. */
   readonly leader: number
 }
 
@@ -65,18 +65,18 @@ export interface Append extends FromLeader {
 export interface Appended extends ToLeader {
   readonly type: 'appended'
   readonly isMatch: boolean
-  /** If it matches: the last entry that is the leader's and safe here. Otherwise: where the two may still be the same, and its term. */
+  /** On a match, the last durable matching index. Otherwise the last index that may match, with `hintTerm`. */
   readonly index: number
   readonly hintTerm: number
-  /** The `prevIndex` that is answered. */
+  /** Echoed from the request. */
   readonly prevIndex: number
-  /** Whether what is here outlives the process. */
+  /** Whether the sender has durable storage. */
   readonly canVote: boolean
 }
 
 export interface Chunk extends FromLeader {
   readonly type: 'chunk'
-  /** Of the snapshot. */
+  /** The snapshot's last index. */
   readonly index: number
   readonly lastTerm: number
   readonly size: number
@@ -91,7 +91,7 @@ export interface Chunked extends ToLeader {
   readonly received: number
 }
 
-/** A node without a vote asks to be sent the log. */
+/** A learner's request for replication. */
 export interface Follow {
   readonly type: 'follow'
   readonly term: number
@@ -142,7 +142,7 @@ export interface IndexIs {
   readonly index: number
 }
 
-/** The leader wants the receiver to lead. */
+/** Leadership transfer (TimeoutNow). */
 export interface Lead {
   readonly type: 'lead'
   readonly term: number

@@ -1,10 +1,10 @@
-// An outbox: what the algorithm wants done, in order; what needs something to be safe first waits here until it is.
+// Queues the Raft core's messages and writes, and holds messages until the writes they depend on are durable.
 import type { Entry } from './entry.ts'
 import type { RaftLog } from './raft-log.ts'
 import type { Message } from './message.ts'
 import type { Snapshot } from './snapshot.ts'
 
-/** Something to be made safe, after all before it. `generation` is everything there is, in the place of what was. */
+/** Persisted in order. `generation` replaces the whole stored state. */
 export type Write =
   | { readonly kind: 'vote'; readonly term: number; readonly vote: number }
   | { readonly kind: 'entries'; readonly entries: readonly Entry[] }
@@ -25,9 +25,9 @@ export interface Outgoing {
 export interface Output {
   readonly messages: readonly Outgoing[]
   readonly writes: readonly Write[]
-  /** What `persisted` is told when all these writes are safe. */
+  /** Pass to `persisted` once these writes are durable. */
   readonly sequence: number
-  /** A snapshot that takes the place of what is applied, before anything else is. */
+  /** A snapshot to restore before applying further entries. */
   readonly install: Snapshot | undefined
 }
 
@@ -54,12 +54,11 @@ export class Outbox {
     return this.#written
   }
 
-  /** Whether all that was to be written is safe. */
+  /** Whether all writes are durable. */
   get isSafe(): boolean {
     return this.#safe === this.#written
   }
 
-  /** Whether what had been written at a sequence is safe. */
   isSafeAt(sequence: number): boolean {
     return this.#safe >= sequence
   }
@@ -72,10 +71,10 @@ export class Outbox {
     this.#messages.push({ to, message })
   }
 
-  /** Rule 3: sends it when all that was written before is safe. */
+  /** Rule 3: sends once all earlier writes are durable. */
   sendSafe(to: number, message: Message): void {
     if (this.isSafe) return this.send(to, message)
-    // The later answer says all that the earlier one would have said.
+    // A later acknowledgement supersedes an earlier one.
     this.#held = this.#held.filter((held) => held.to !== to || !isOutdone(held.message, message))
     this.#held.push({ to, message, sequence: this.#written })
   }
@@ -85,7 +84,7 @@ export class Outbox {
     this.#written++
   }
 
-  /** Notes that the log is safe up to its end once what was written now is. */
+  /** Records that the whole current log is stable once the pending writes are durable. */
   mark(log: RaftLog): void {
     this.#marks.push({ sequence: this.#written, index: log.lastIndex, term: log.lastTerm })
   }
@@ -95,7 +94,7 @@ export class Outbox {
     this.#marks = []
   }
 
-  /** Entries were cut off: marks behind the cut say nothing any more, also if the same entries come back. */
+  /** Truncation invalidates later marks, even if the same entries are appended again. */
   forgetMarks(from: number): void {
     this.#marks = this.#marks.filter(({ index }) => index < from)
   }

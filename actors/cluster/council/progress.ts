@@ -1,37 +1,37 @@
-// A progress: what a leader knows of one member that follows it, and what it has sent it.
+// The leader's replication state for one follower.
 import type { Snapshot } from './snapshot.ts'
 
-/** Bytes of entries on the way to one follower. */
+/** Bytes of entries in flight to one follower. */
 export const inflightBytesMax = 4_194_304
 
-/** A snapshot on its way, piece by piece. */
+/** A chunked snapshot transfer in progress. */
 export interface Shipment {
   readonly snapshot: Snapshot
   readonly bytes: Uint8Array
   readonly crc: number
   offset: number
-  /** When the piece at the offset was last sent. */
+  /** When the chunk at `offset` was last sent. */
   sentAt: number
 }
 
 export class Progress {
   readonly member: number
-  /** The last entry that is known to be safe there. */
+  /** The last index known to be durable on the follower. */
   match = 0
-  /** The next one to send. Behind `match + 1` while entries are under way. */
+  /** The next index to send; above `match + 1` while entries are in flight. */
   next: number
-  /** Rule 20: until one place is known where the logs are the same, one message at a time. */
+  /** Rule 20: send one message at a time until a matching index is found. */
   isProbing = true
-  /** Whether the probe is under way. */
+  /** Whether a probe is in flight. */
   isPaused = false
   shipment: Shipment | undefined
-  /** The last commit index that it was told. */
+  /** The last commit index sent. */
   commitSent = 0
   heardAt: number
-  /** Rule 14: when the youngest message was sent that it has answered, and its round. */
+  /** Rule 14: send time of the latest acknowledged message. */
   answeredAt: number = -Infinity
   answeredRound = 0
-  /** What it sent last, on its own clock. */
+  /** The follower's latest timestamp, on its own clock. */
   askedAt = -1
   canVote = false
   heartbeatAt = 0
@@ -42,20 +42,20 @@ export class Progress {
     this.heardAt = now
   }
 
-  /** Takes note of an answer. */
+  /** Records a response. */
   answered(
     now: number,
     answer: { readonly round: number; readonly sentAt: number; readonly askedAt: number },
   ): void {
     this.heardAt = now
     if (answer.round <= this.answeredRound) return
-    // Not the highest: with a restart the clock of the other side may begin anew.
+    // Not the maximum: the follower's clock may reset on restart.
     this.askedAt = answer.askedAt
     this.answeredRound = answer.round
     this.answeredAt = Math.min(now, answer.sentAt)
   }
 
-  /** Everything up to an index is there. */
+  /** The follower's log matches up to `index`. */
   matched(index: number): void {
     this.match = Math.max(this.match, index)
     this.next = Math.max(this.next, index + 1)
@@ -63,7 +63,7 @@ export class Progress {
     this.isPaused = false
   }
 
-  /** What was sent does not fit; from this index on it is sent again. */
+  /** The follower rejected an append; probe again from `next`. */
   mismatched(next: number): void {
     this.next = Math.max(this.match + 1, next)
     this.isProbing = true

@@ -1,4 +1,4 @@
-// A proposer: this node's proposals from the call until they are applied here, are refused or run out of time.
+// Tracks local proposals until they are applied, are rejected or time out.
 import { forbidden, full, stopped, unreachable, votersUnchanged } from './council-faults.ts'
 import { entryBytes } from './entry.ts'
 import { batchBytesMax, entriesAtOnceMax } from './message.ts'
@@ -8,17 +8,17 @@ import type { EntryKind, Proposal } from './entry.ts'
 import type { Outcome } from './replica.ts'
 import type { Refusal } from './message.ts'
 
-/** Proposals of this node that wait, and their bytes. */
+/** Limit on this node's pending proposals. */
 export const proposalsWaitingMax = 4_096
 export const proposalsWaitingBytesMax = 8_388_608
-/** Milliseconds after which a question to a leader that has not answered is sent again. */
+/** Retry interval for unanswered requests to the leader. */
 export const askAgainMs = 500
 
 interface Pending {
   readonly proposal: Proposal
   readonly timeoutMs: number
   readonly expiresAt: number
-  /** To which leadership it was sent last, and when. */
+  /** The leadership it was last sent to. */
   sentTo: number
   sentAt: number
   readonly resolve: (decided: Decided) => void
@@ -32,7 +32,7 @@ export class Proposer {
   #next: number
   #bytes = 0
 
-  /** @param first the first counter: no earlier life of this member has used it or a later one */
+  /** @param first the first counter, above all that earlier incarnations used */
   constructor(self: number, first: number) {
     this.#self = self
     this.#next = first
@@ -71,14 +71,14 @@ export class Proposer {
   }
 
   /**
-   * What is to be sent now: what this leadership has not had, and what it has not answered for long.
+   * Returns the proposals that are new to this leader or due for a retry.
    * @param leadership a number that differs from leader to leader and from term to term
    */
   due(leadership: number, now: number): Proposal[] {
     const due: Proposal[] = []
     let bytes = 0
     for (const pending of this.#pending.values()) {
-      // By the same sum as the deadline: the difference of two times can be less than what was added.
+      // Use the same sum as `deadline`: floating-point subtraction could round below the interval.
       if (pending.sentTo === leadership && now < pending.sentAt + askAgainMs) continue
       bytes += entryBytes(pending.proposal)
       if (due.length >= entriesAtOnceMax || (bytes > batchBytesMax && due.length > 0)) break
@@ -89,7 +89,7 @@ export class Proposer {
     return due
   }
 
-  /** When there is something to do again. */
+  /** Time of the next retry or timeout. */
   deadline(leadership: number): number {
     let at = Infinity
     for (const { expiresAt, sentAt, sentTo } of this.#pending.values()) {
@@ -100,11 +100,11 @@ export class Proposer {
   }
 
   applied(counter: number, { index, answer, isDuplicate }: Outcome): void {
-    // The first of two entries with one number has settled it.
+    // The first occurrence has already resolved the proposal.
     if (!isDuplicate) this.#end(counter)?.resolve({ index, answer, isAnswerLost: false })
   }
 
-  /** A snapshot has skipped entries: what is in it was applied without this node seeing how. */
+  /** Resolves proposals covered by an installed snapshot; their responses are lost. */
   skipped(index: number, hasTaken: (counter: number) => boolean): void {
     for (const counter of [...this.#pending.keys()].filter((one) => hasTaken(one)))
       this.#end(counter)?.resolve({ index, answer: new Uint8Array(0), isAnswerLost: true })
@@ -144,5 +144,5 @@ export class Proposer {
 }
 
 function attempted({ kind }: Proposal): string {
-  return kind === 'command' ? 'Cannot decide on a command' : 'Cannot change who votes'
+  return kind === 'command' ? 'Cannot commit a command' : 'Cannot change voters'
 }

@@ -1,15 +1,15 @@
-// A log: the entries that this node holds behind its last snapshot, who votes by them, and what of them is safe.
+// The in-memory Raft log, with its snapshot, voter configurations and stable index.
 import { invariant } from '../../../runtime/invariant.ts'
 import { decodeVoters, entryBytes } from './entry.ts'
 import type { Entry } from './entry.ts'
 import type { Snapshot } from './snapshot.ts'
 
-/** Entries before a snapshot that are kept, so that those who are a little behind need not be sent a snapshot. */
+/** Entries retained before a snapshot, so that slightly lagging followers do not need the snapshot. */
 export const trailingEntriesMax = 1_024
 
 export interface LogStart {
   readonly snapshot: Snapshot | undefined
-  /** The place before the first entry. */
+  /** The position before the first entry. */
   readonly base: { readonly index: number; readonly term: number }
   readonly entries: readonly Entry[]
 }
@@ -22,11 +22,11 @@ interface VotersAt {
 export class RaftLog {
   #base: { readonly index: number; readonly term: number }
   #entries: Entry[]
-  /** Bytes of all entries up to each one. */
+  /** Prefix sums of entry sizes. */
   #sums: number[] = []
   #voters: VotersAt[]
   #snapshot: Snapshot | undefined
-  /** Rule 4: the last entry that is safe on this node's disk. */
+  /** Rule 4: the last index that is durable locally. */
   stable: number
 
   constructor(start: LogStart) {
@@ -50,15 +50,15 @@ export class RaftLog {
   get lastTerm(): number {
     return this.#entries.at(-1)?.term ?? this.#base.term
   }
-  /** Rule 27: the last list in the log counts, decided or not. */
+  /** Rule 27: the latest configuration applies, committed or not. */
   get voters(): readonly number[] {
     return this.#voters.at(-1)?.voters ?? []
   }
-  /** Who voted by the entries up to an index that is not before the snapshot. */
+  /** The configuration at `index`, which must not precede the snapshot. */
   votersAt(index: number): readonly number[] {
     return this.#voters.findLast((list) => list.index <= index)?.voters ?? []
   }
-  /** Where that list stands. */
+  /** Index of the latest configuration. */
   get votersIndex(): number {
     return this.#voters.at(-1)?.index ?? 0
   }
@@ -66,7 +66,7 @@ export class RaftLog {
     return this.#entries
   }
 
-  /** @returns undefined where the log has nothing, or nothing any more */
+  /** @returns undefined if the index is compacted or past the end */
   term(index: number): number | undefined {
     if (index === this.#base.index) return this.#base.term
     return this.#entries[index - this.#base.index - 1]?.term
@@ -76,7 +76,7 @@ export class RaftLog {
     return this.#entries[index - this.#base.index - 1]
   }
 
-  /** Entries from an index on, up to another one and to a number of bytes, but one at least if there is one. */
+  /** Entries `from` to `to`, limited to `bytesMax` but at least one if any exists. */
   slice(from: number, to: number, bytesMax: number): Entry[] {
     const start = from - this.#base.index - 1
     const last = Math.min(to, this.lastIndex) - this.#base.index
@@ -86,13 +86,13 @@ export class RaftLog {
     return this.#entries.slice(start, end)
   }
 
-  /** Bytes of the entries behind an index. */
+  /** Total size of the entries after `index`. */
   bytesBehind(index: number): number {
     const all = this.#sums.at(-1) ?? 0
     return all - (this.#sums[index - this.#base.index - 1] ?? 0)
   }
 
-  /** The last index up to which an entry has no higher term than the one given, looking down from an index. */
+  /** The highest index up to `index` whose term is at most `term`. */
   lastNotAbove(index: number, term: number): number {
     let at = Math.min(index, this.lastIndex)
     while (at > this.#base.index && (this.term(at) ?? 0) > term) at--
@@ -100,40 +100,37 @@ export class RaftLog {
   }
 
   append(entry: Entry): void {
-    invariant(entry.index === this.lastIndex + 1, 'The log was given an entry that does not follow its last')
-    invariant(entry.term >= this.lastTerm, 'The log was given an entry of a lower term than its last')
+    invariant(entry.index === this.lastIndex + 1, 'An appended entry leaves a gap in the log')
+    invariant(entry.term >= this.lastTerm, 'An appended entry has a lower term than its predecessor')
     this.#entries.push(entry)
     this.#sums.push((this.#sums.at(-1) ?? 0) + entryBytes(entry))
     if (entry.kind !== 'voters' || entry.index <= (this.#snapshot?.index ?? 0)) return
     const voters = decodeVoters(entry.data)
-    invariant(voters !== undefined, 'An entry of the log says who votes in a way that cannot be read')
+    invariant(voters !== undefined, 'A voters entry is malformed')
     this.#voters.push({ index: entry.index, voters })
   }
 
-  /** Takes away the entries from an index on. The caller knows that none of them is decided. */
+  /** Removes entries from `from` on. They must be uncommitted. */
   truncate(from: number): void {
     const kept = from - this.#base.index - 1
-    invariant(kept >= 0, 'The log was cut before its first entry')
+    invariant(kept >= 0, 'The log was truncated before its first entry')
     this.#entries.length = Math.min(this.#entries.length, kept)
     this.#sums.length = this.#entries.length
     while (this.#voters.length > 1 && this.votersIndex >= from) this.#voters.pop()
     this.stable = Math.min(this.stable, from - 1)
   }
 
-  /** Puts a snapshot of what was applied here in the place of entries, but for the last ones before it. */
+  /** Replaces entries with a local snapshot, retaining `trailingEntriesMax`. */
   compact(snapshot: Snapshot): void {
-    invariant(
-      this.term(snapshot.index) === snapshot.term,
-      'A snapshot was made of another log than the one that is here',
-    )
+    invariant(this.term(snapshot.index) === snapshot.term, 'A snapshot does not match the local log')
     const base = Math.max(this.#base.index, snapshot.index - trailingEntriesMax)
     const term = this.term(base)
-    invariant(term !== undefined, 'The log does not know the term of an entry that it keeps')
+    invariant(term !== undefined, 'A retained entry has no term')
     this.#dropTo({ index: base, term })
     this.#setSnapshot(snapshot)
   }
 
-  /** Takes a leader's snapshot. Rule 33: entries behind it stay only if the log has the very entry that the snapshot ends with. */
+  /** Installs a leader's snapshot. Rule 33: later entries stay only if the log contains its last entry. */
   install(snapshot: Snapshot): void {
     const isSame = this.term(snapshot.index) === snapshot.term
     if (!isSame) {

@@ -1,4 +1,4 @@
-// A raft state: what one node knows and has promised, whatever its role; only here do term, vote, log and commit change.
+// Raft state shared by all roles. Term, vote, log and commit index change only here.
 import { invariant } from '../../../runtime/invariant.ts'
 import { Outbox } from './outbox.ts'
 import type { CouncilTiming } from './council.ts'
@@ -7,14 +7,14 @@ import type { Random } from '../../../runtime/random.ts'
 import type { RaftLog } from './raft-log.ts'
 import type { Snapshot } from './snapshot.ts'
 
-/** The promise and the log that a node begins with. */
+/** A node's initial state. */
 export interface RaftStart {
   readonly self: number
   readonly term: number
-  /** Whom it has voted for in the term; 0 for nobody. */
+  /** The candidate voted for in this term, or 0. */
   readonly vote: number
   readonly log: RaftLog
-  /** Whether what it writes outlives it. */
+  /** Whether the node has durable storage. */
   readonly canVote: boolean
   readonly timing: CouncilTiming
   readonly random: Random
@@ -34,9 +34,9 @@ export class RaftState {
   #vote: number
   #commit: number
   leader: number | undefined
-  /** When a leader of this term was last heard. */
+  /** Time of the last message from this term's leader. */
   heardAt: number = -Infinity
-  /** Rule 9: until then no vote is given, as before a restart a leader may have been heard that is forgotten. */
+  /** Rule 9: grant no vote until then, since a leader lease from before the restart may still be valid. */
   quietUntil: number
   readonly startedAt: number
   electionAt: number = Infinity
@@ -72,8 +72,8 @@ export class RaftState {
   }
 
   /**
-   * Rule 31: one whose vote is taken by an entry that is not decided may be the only one that has the entry, and so the only one that can be
-   * elected.
+   * Rule 31: a voter removed by an uncommitted entry may be the only node with that entry, and so the only
+   * electable one.
    */
   get mayStand(): boolean {
     const { log } = this
@@ -81,7 +81,7 @@ export class RaftState {
     return log.votersAt(log.votersIndex - 1).includes(this.self)
   }
 
-  /** Whether this node leads, or has heard its leader so lately that the leader may count on it. */
+  /** Whether this node is the leader, or a leader's lease may depend on it. */
   isLed(now: number): boolean {
     return this.leader === this.self || now - this.heardAt < this.timing.electionMinMs
   }
@@ -90,7 +90,7 @@ export class RaftState {
     return quorumOf(this.log.voters)
   }
 
-  /** Rule 1: a term never goes back, and a vote in it is given once. */
+  /** Rule 1: terms never decrease, and a node votes once per term. */
   promise(term: number, vote: number): void {
     invariant(term >= this.#term, 'A node was about to go back to an earlier term')
     const isKept = term > this.#term || this.#vote === 0 || this.#vote === vote
@@ -108,35 +108,35 @@ export class RaftState {
     this.out.mark(this.log)
   }
 
-  /** Rule 22: what is decided is never cut off. The write of the next entries cuts the file. */
+  /** Rule 22: committed entries are never truncated. The next append truncates the stored log. */
   truncate(from: number): void {
-    invariant(from > this.#commit, 'A leader wanted to replace an entry that is decided')
+    invariant(from > this.#commit, 'A leader tried to replace a committed entry')
     this.log.truncate(from)
     this.out.forgetMarks(from)
   }
 
   commitTo(index: number): void {
     if (index <= this.#commit) return
-    invariant(index <= this.log.lastIndex, 'An entry was decided that the log does not have')
+    invariant(index <= this.log.lastIndex, 'The commit index is past the end of the log')
     this.#commit = index
   }
 
   /** Rule 34. */
   compact(snapshot: Snapshot): void {
-    invariant(snapshot.index <= this.#commit, 'A snapshot was made of what is not decided')
+    invariant(snapshot.index <= this.#commit, 'A snapshot includes uncommitted entries')
     this.log.compact(snapshot)
     this.#writeAll()
   }
 
   install(snapshot: Snapshot): void {
-    invariant(snapshot.index > this.#commit, 'A snapshot came in the place of what is decided here')
+    invariant(snapshot.index > this.#commit, 'An installed snapshot is not ahead of the commit index')
     this.log.install(snapshot)
     this.#commit = snapshot.index
     this.out.install(snapshot)
     this.#writeAll()
   }
 
-  /** Rule 6: drawn anew each time, so that two seldom stand at once. */
+  /** Rule 6: randomized each time to make split votes rare. */
   resetElection(now: number): void {
     const { electionMinMs, electionMaxMs } = this.timing
     this.electionAt = now + electionMinMs + this.#random.next() * (electionMaxMs - electionMinMs)

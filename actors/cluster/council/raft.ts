@@ -1,4 +1,4 @@
-// Raft: the algorithm of the council as a pure core. What comes in changes its state; what is to be done comes out by `take`.
+// The Raft core: a deterministic state machine without I/O.
 import { invariant } from '../../../runtime/invariant.ts'
 import { Electing } from './electing.ts'
 import { Following } from './following.ts'
@@ -13,12 +13,12 @@ import type { Proposal } from './entry.ts'
 import type { RaftStart } from './raft-state.ts'
 import type { Snapshot } from './snapshot.ts'
 
-/** How often a leader gives up its term for a member without a vote that has seen a later one, in milliseconds: each time others are elected anew. */
+/** Minimum interval between step-downs for a learner's higher term; each one forces an election. */
 export const yieldEveryMs = 60_000
 
 /**
- * It reads no clock and does nothing itself: each call says what time it is, and `take` hands out the messages to send and the writes to
- * make safe; `persisted` says that they are. The rules that are cited stand in docs/council.md.
+ * Callers pass in the time, collect messages and writes with `take`, and report durable writes with `persisted`.
+ * Rule numbers refer to docs/council.md.
  */
 export class Raft {
   readonly #state: RaftState
@@ -36,7 +36,7 @@ export class Raft {
     this.#electing = new Electing(this.#state)
     this.#following = new Following(this.#state)
     this.#seeking = new Seeking(this.#state, start.now)
-    // A voter that is alone needs nobody's vote, and nobody has counted on its silence.
+    // A sole voter can campaign at once: no other leader's lease depends on it.
     if (this.#state.isVoter && this.#state.log.voters.length === 1) this.#state.electionAt = start.now
   }
 
@@ -72,7 +72,7 @@ export class Raft {
     return { elections: this.#electing.count, snapshotsSent, snapshotsTaken: this.#following.snapshotsTaken }
   }
 
-  /** Whether it leads, and nobody else can. */
+  /** Whether this node holds the leader lease. */
   hasLease(now: number): boolean {
     return this.#leading?.hasLease(now) === true
   }
@@ -84,8 +84,9 @@ export class Raft {
   }
 
   /**
-   * On a leader: after this no other was answered by a quorum. Whoever voted for it had heard none for `electionMinMs` before it was elected,
-   * nor led itself, and one of them is in every quorum. Unless the leader before has handed over: then it may have led to the end.
+   * On a leader, the time after which no other leader had a quorum. Its voters neither followed nor were a leader
+   * for `electionMinMs` before the election, and every quorum includes one of them. After a transfer, the previous
+   * leader may have led until the election.
    */
   get soleSince(): number {
     return this.#soleSince
@@ -144,12 +145,12 @@ export class Raft {
         return this.#checkElected(now)
       case 'refused':
       case 'index-is':
-        // These are for whoever has asked; the core has not.
+        // The driver handles these responses.
         return
     }
   }
 
-  /** Rule 8: while a leader may count on this voter, a candidate gets nothing from it, not even a higher term. */
+  /** Rule 8: while a leader's lease may depend on this voter, neither grant a vote nor adopt the term. */
   #askedVote(from: number, ask: AskVote, now: number): void {
     const state = this.#state
     const isQuiet = !ask.isTransfer && (state.isLed(now) || now < state.quietUntil)
@@ -165,7 +166,7 @@ export class Raft {
     this.#checkElected(now)
   }
 
-  /** @returns whether it is the leader's */
+  /** @returns whether the message is from the current leader */
   #hearLeader(from: number, message: FromLeader, now: number): boolean {
     const state = this.#state
     const { term } = message
@@ -174,30 +175,30 @@ export class Raft {
       return false
     }
     if (term > state.term) this.#rise(term, now)
-    // Who does not vote never led: it says so to end this node's part.
+    // A non-voter's false claim to lead must not trip the invariants below and stop this node.
     const isOther = this.#leading !== undefined || (state.leader !== undefined && state.leader !== from)
     if (term === state.term && isOther && !state.log.voters.includes(from)) return false
-    // Rule 11: two leaders of one term would be the end of all that follows.
-    invariant(this.#leading === undefined, 'A leader has heard of another leader of its own term')
+    // Rule 11: election safety.
+    invariant(this.#leading === undefined, 'A leader received a message from another leader of its own term')
     invariant(state.leader === undefined || state.leader === from, 'A term has two leaders')
     state.leader = from
     state.heardAt = now
     state.resetElection(now)
     this.#electing.end()
-    // An echo from before the start is of an earlier life, whose clock was another one.
+    // An echo older than startup comes from a previous incarnation's clock.
     const isOurs = message.echo >= state.startedAt && message.echo <= now
     if (message.hasLease && isOurs) state.contactAt = Math.max(state.contactAt, message.echo)
     return true
   }
 
-  /** Somebody leads, or thinks so, in a term that is over. */
+  /** Tells a stale leader the current term. */
   #tellTerm(to: number, { round, sentAt }: FromLeader, now: number): void {
     const { term, canVote, out } = this.#state
     const head = { type: 'appended', term, round, sentAt, askedAt: now } as const
     out.sendSafe(to, { ...head, isMatch: false, index: 0, hintTerm: 0, prevIndex: 0, canVote })
   }
 
-  /** Who voted once, and has no vote any more, may have promised a later term, and could follow nobody until there is one. */
+  /** A former voter may have a higher term, and cannot follow until the cluster reaches it. */
   #yield(term: number, now: number): void {
     this.#yieldsAt = now + yieldEveryMs
     this.#rise(term, now)
@@ -207,7 +208,7 @@ export class Raft {
     if (!this.#electing.isElected) return
     const { electionMinMs } = this.#state.timing
     const quietSince = this.#electing.isByOrder ? now : now - electionMinMs * (1 - clockDriftMax)
-    // Its own vote has waited for nobody: it may have led until just now, or until it started again.
+    // This node's own vote had no quiet period: it may have led until just now, or until its restart.
     this.#soleSince = Math.max(quietSince, this.#ledUntil, this.#state.startedAt)
     this.#electing.end()
     this.#state.leader = this.#state.self
@@ -228,7 +229,7 @@ export class Raft {
       this.#state.resetElection(now)
       this.#seeking.dueAt = now
       this.#ledUntil = now
-      // What it has acknowledged as leader counts as what a voter has heard of one: see `soleSince`.
+      // Having been leader counts as leader contact; see `soleSince`.
       this.#state.quietUntil = Math.max(this.#state.quietUntil, now + this.#state.timing.electionMinMs)
     }
     this.#soleSince = Infinity
@@ -249,7 +250,7 @@ export class Raft {
     this.#leading?.transfer(to, now)
   }
 
-  /** All writes up to the sequence are safe. */
+  /** Reports that all writes up to `sequence` are durable. */
   persisted(sequence: number, now: number): void {
     this.#state.out.persisted(sequence, this.#state.log)
     this.#electing.persisted(now)
@@ -257,12 +258,12 @@ export class Raft {
     this.#leading?.decide(now)
   }
 
-  /** The state that was applied up to an index has become a snapshot. */
+  /** Compacts the log with a snapshot of the applied state. */
   compact(snapshot: Snapshot): void {
     this.#state.compact(snapshot)
   }
 
-  /** What is to be done now, once everything that has come was taken in. */
+  /** Returns the pending output; call after each batch of input. */
   take(now: number): Output {
     this.#leading?.flush(now)
     if (this.#leading?.isOver === true) this.#stepDown(now)

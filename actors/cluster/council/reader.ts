@@ -1,8 +1,8 @@
-// A reader: this node's reads from the call until everything that was decided before is applied here.
+// Tracks local linearizable reads until their read index is applied.
 import { full, stopped, unreachable } from './council-faults.ts'
 import { askAgainMs } from './proposer.ts'
 
-/** Reads of this node that wait. */
+/** Limit on this node's pending reads. */
 export const readersWaitingMax = 10_000
 
 const attempted = 'Cannot read'
@@ -10,9 +10,9 @@ const attempted = 'Cannot read'
 interface PendingRead {
   readonly timeoutMs: number
   readonly expiresAt: number
-  /** Those that were asked in one turn share a question. */
+  /** Reads made in the same turn share one request id. */
   id: number
-  /** What the leader has said; undefined before. */
+  /** The read index, once the leader has responded. */
   index: number | undefined
   readonly resolve: (index: number) => void
   readonly reject: (fault: Error) => void
@@ -24,7 +24,7 @@ export class Reader {
   #sentTo = -1
   #sentAt = -Infinity
 
-  /** @param first the first question: answers to those of an earlier life of this member may still be under way */
+  /** @param first the first request id; responses to an earlier incarnation may still be in flight */
   constructor(first: number) {
     this.#id = first
   }
@@ -41,14 +41,14 @@ export class Reader {
     })
   }
 
-  /** @returns the question to ask now, if there is one; see `Proposer.due` */
+  /** @returns the id of the request to send now, if any; see `Proposer.due` */
   due(leadership: number, now: number): number | undefined {
     const open = this.#pending.filter(({ index }) => index === undefined)
     const isNew = open.some(({ id }) => id === 0)
     const isOld = this.#sentTo !== leadership || now >= this.#sentAt + askAgainMs
     if (open.length === 0 || !(isNew || isOld)) return undefined
     this.#id++
-    // Asked again, a question gets a new number: both answers are true, the first to come counts.
+    // A retry gets a new request id.
     for (const read of open) if (isOld || read.id === 0) read.id = this.#id
     this.#sentTo = leadership
     this.#sentAt = now

@@ -1,4 +1,4 @@
-// Reading: how a leader finds out that it still leads before it says up to where everything is decided.
+// ReadIndex: the leader confirms its leadership before reporting the commit index.
 
 /** Reads that wait for a quorum. */
 export const readsWaitingMax = 8_192
@@ -6,13 +6,13 @@ export const readsWaitingMax = 8_192
 interface WaitingRead {
   readonly from: number
   readonly id: number
-  /** Undefined until the leader has decided something in its term. */
+  /** Undefined until the leader has committed an entry in its term. */
   index: number | undefined
-  /** Answers to messages from this round on count. */
+  /** Only acknowledgements of this round or later confirm the read. */
   round: number
 }
 
-/** What the leader knows when it looks at them. */
+/** The leader state needed to confirm reads. */
 export interface ReadView {
   readonly commit: number
   readonly isStarted: boolean
@@ -31,9 +31,9 @@ export interface ReadAnswer {
 
 export class Reading {
   #waiting: WaitingRead[] = []
-  /** Whether a round has to be sent for those that wait. */
+  /** Whether pending reads need a heartbeat round. */
   needsRound = false
-  /** Asked when too many waited: the askers ask again. */
+  /** Reads dropped at the limit; their senders retry. */
   dropped = 0
 
   get count(): number {
@@ -46,7 +46,7 @@ export class Reading {
     else this.dropped++
   }
 
-  /** Rules 15 and 16. @returns those that are answered now */
+  /** Rules 15 and 16. @returns the newly confirmed reads */
   answers(view: ReadView): ReadAnswer[] {
     if (this.#waiting.length === 0 || !view.isStarted) return []
     for (const read of this.#waiting) {

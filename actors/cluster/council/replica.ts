@@ -1,4 +1,4 @@
-// A replica: what the decided entries have led to on this node. It is the same on all nodes at the same index.
+// The local replica: the state machine plus its deduplication sessions.
 import { invariant } from '../../../runtime/invariant.ts'
 import { ByteReader } from './byte-reader.ts'
 import { ByteWriter } from './byte-writer.ts'
@@ -8,13 +8,13 @@ import type { CouncilMachine } from './council.ts'
 import type { Entry } from './entry.ts'
 import type { Snapshot } from './snapshot.ts'
 
-/** Bytes of an answer. */
+/** Size limit of a response. */
 export const answerBytesMax = 65_536
 
 export interface Outcome {
   readonly index: number
   readonly answer: Uint8Array
-  /** It had been applied before, or was given up: nothing has changed. */
+  /** The proposal was already applied or abandoned, and had no effect. */
   readonly isDuplicate: boolean
 }
 
@@ -35,12 +35,12 @@ export class Replica {
 
   /** Rules 35 and 36: each index once, in order; each proposal once. */
   apply(entry: Entry): Outcome {
-    invariant(entry.index === this.#applied + 1, 'An entry was applied out of its order')
+    invariant(entry.index === this.#applied + 1, 'An entry was applied out of order')
     this.#applied = entry.index
     const isDuplicate = entry.member !== 0 && !this.#sessions.take(entry)
     if (isDuplicate || entry.kind !== 'command') return { index: entry.index, answer: nothing, isDuplicate }
     const answer = this.#machine.apply(entry.index, entry.data)
-    invariant(answer.length <= answerBytesMax, 'The state of the cluster gave an answer that is too long')
+    invariant(answer.length <= answerBytesMax, 'The state machine returned an oversized response')
     return { index: entry.index, answer, isDuplicate }
   }
 
@@ -58,7 +58,7 @@ export class Replica {
   }
 
   restore({ index, state }: Snapshot): void {
-    invariant(index >= this.#applied, 'A snapshot would have taken back what was applied')
+    invariant(index >= this.#applied, 'A snapshot is older than the applied state')
     const reader = new ByteReader(state)
     this.#sessions.read(reader)
     const machine = reader.bytes(snapshotBytesMax)

@@ -1,4 +1,4 @@
-// Replicating: what a leader sends to one follower, so that the follower's log becomes its own.
+// Replicates entries and snapshots from the leader to a follower.
 import { crc32 } from 'node:zlib'
 import { batchBytesMax, chunkBytesMax, entriesAtOnceMax } from './message.ts'
 import { inflightBytesMax } from './progress.ts'
@@ -7,12 +7,12 @@ import type { Appended, Chunked } from './message.ts'
 import type { Progress, Shipment } from './progress.ts'
 import type { RaftState } from './raft-state.ts'
 
-/** Heartbeats after which a piece of a snapshot that was not answered is sent again. */
+/** Heartbeats before an unacknowledged snapshot chunk is resent. */
 const shipmentPatience = 4
 
 export class Replicating {
   readonly #state: RaftState
-  /** Messages of this leader so far. */
+  /** Messages sent in this term. */
   round = 0
   hasLease = false
   snapshotsSent = 0
@@ -21,7 +21,7 @@ export class Replicating {
     this.#state = state
   }
 
-  /** Rules 18, 20 and 24. Sends what the follower lacks, as far as it may be under way. @param limit the last entry it is sent */
+  /** Rules 18, 20 and 24. Sends missing entries up to index `limit`, within the in-flight window. */
   send(progress: Progress, limit: number, now: number): void {
     if (progress.shipment !== undefined) return
     if (progress.next <= this.#state.log.base.index) return this.#ship(progress, now)
@@ -31,7 +31,7 @@ export class Replicating {
     if (progress.commitSent < Math.min(this.#state.commit, progress.match)) this.#append(progress, 0, now)
   }
 
-  /** Says that the leader is there, whatever is under way. */
+  /** Sends a heartbeat regardless of the in-flight window. */
   heartbeat(progress: Progress, now: number): void {
     const { shipment } = progress
     progress.isPaused = false
@@ -48,7 +48,7 @@ export class Replicating {
 
   #append(progress: Progress, limit: number, now: number): void {
     const { log, commit, term, out } = this.#state
-    // While a snapshot is under way the place before the next entry is unknown here: nothing is compared then.
+    // During a snapshot transfer the previous entry is compacted, so skip the consistency check.
     const prevIndex = log.term(progress.next - 1) === undefined ? 0 : progress.next - 1
     const bytesMax = progress.isProbing ? chunkBytesMax : batchBytesMax
     const entries =
@@ -61,17 +61,17 @@ export class Replicating {
     out.send(progress.member, { ...head, hasLease: this.hasLease, prevIndex, prevTerm, commit, entries })
   }
 
-  /** An answer to entries. */
+  /** Handles an append response. */
   appended(progress: Progress, answer: Appended): void {
     const { log } = this.#state
     if (answer.isMatch) {
       if (answer.index > log.lastIndex) return
-      // An answer with less than the place asked about has not yet made all safe.
+      // An index below `prevIndex` means that the follower is still syncing.
       if (answer.index >= answer.prevIndex) progress.matched(answer.index)
       else progress.match = Math.max(progress.match, answer.index)
       return
     }
-    // Rule 20: what it answers has been answered otherwise since then.
+    // Rule 20: ignore stale rejections.
     if (answer.prevIndex <= progress.match) return
     if (progress.isProbing && answer.prevIndex !== progress.next - 1) return
     progress.mismatched(log.lastNotAbove(Math.min(answer.index, answer.prevIndex - 1), answer.hintTerm) + 1)

@@ -1,4 +1,4 @@
-// A running council: brings the pure core to life with a clock, a store and the way to the others.
+// Drives the Raft core with a clock, a store and a transport, and applies committed entries.
 import { Applying } from './applying.ts'
 import { commandTooLarge, ended, stopped } from './council-faults.ts'
 import { CouncilWatchers } from './council-watchers.ts'
@@ -26,10 +26,10 @@ import type { Output, Write } from './outbox.ts'
 import type { Raft } from './raft.ts'
 import type { Replica } from './replica.ts'
 
-/** Milliseconds: two elections and some. */
+/** Leaves time for at least two elections. */
 export const proposeTimeoutMsDefault = 5_000
 
-/** Counters of one life of a member begin behind all that an earlier one may have used. */
+/** Each incarnation has its own range of counters, above all earlier ones. */
 const countersPerLife = 2 ** 32
 
 export interface CouncilParts {
@@ -37,7 +37,7 @@ export interface CouncilParts {
   readonly raft: Raft
   readonly replica: Replica
   readonly store: CouncilStore | undefined
-  /** Which life of this member it is, from 1. */
+  /** The incarnation number, from 1. */
   readonly life: number
 }
 
@@ -115,7 +115,7 @@ export class RunningCouncil implements Council {
   }
 
   #propose(kind: 'command' | 'voters', data: Uint8Array, options?: ProposeOptions): Promise<Decided> {
-    if (this.#isStopped) return Promise.reject(stopped('Cannot decide on a command', this.#cause))
+    if (this.#isStopped) return Promise.reject(stopped('Cannot commit a command', this.#cause))
     this.wake()
     return this.#proposer.add(kind, data, this.#now(), options?.timeoutMs ?? proposeTimeoutMsDefault)
   }
@@ -133,7 +133,7 @@ export class RunningCouncil implements Council {
 
   receive(from: number, bytes: Uint8Array): void {
     if (this.#isStopped) return
-    // What is read stays parts of the bytes, and these are good until the call returns.
+    // Copy: decoded messages are views, and `bytes` is valid only during this call.
     const message = from === this.self ? undefined : decodeMessage(bytes.slice())
     if (message === undefined || !maySay(this.#gate, from, message, this.#now())) {
       this.#counts.messagesBad++
@@ -144,7 +144,7 @@ export class RunningCouncil implements Council {
     this.wake()
   }
 
-  /** Without the proposals that are none of their proposer's business. */
+  /** Filters out unauthorized proposals. */
   #admitted(from: number, message: Message): Message {
     const { admits } = this.#options
     if (message.type !== 'propose' || admits === undefined) return message
@@ -156,7 +156,10 @@ export class RunningCouncil implements Council {
     return { type: 'propose', proposals: admitted }
   }
 
-  /** Only by who knows all that is decided; to others it is only dropped, and comes again. What was decided before is answered by the log. */
+  /**
+   * Only an up-to-date leader rejects; any other drops the proposal, which is retried. The log resolves a proposal
+   * that is already committed.
+   */
   #forbid(from: number, counter: number): void {
     const isSure = this.#raft.hasLease(this.#now()) && this.applied === this.committed
     if (isSure && !this.#replica.hasTaken(from, counter))
@@ -166,7 +169,7 @@ export class RunningCouncil implements Council {
   #take(from: number, message: Message): void {
     if (message.type !== 'refused' && message.type !== 'index-is')
       return this.#raft.receive(from, message, this.#now())
-    // Only the leader was asked; an earlier one's answer comes too late, and the question is asked again.
+    // Ignore responses from former leaders; the request is retried.
     if (from !== this.#raft.leader) return
     if (message.type === 'refused') this.#proposer.refused(message.counter, message.why, this.applied)
     else this.#reader.indexIs(message.id, message.index, this.applied)
@@ -191,7 +194,7 @@ export class RunningCouncil implements Council {
     if (!this.#isStopped) this.#turns.next()
   }
 
-  /** Rule 38: what must hold and does not ends this node's part, and nothing else. */
+  /** Rule 38: an invariant violation stops this council instance, not the process. */
   #do(run: () => void): void {
     if (this.#isStopped) return
     try {
@@ -208,7 +211,7 @@ export class RunningCouncil implements Council {
     this.#ask(now)
     let output = this.#raft.take(now)
     this.#perform(output)
-    // Without a store there is nothing to wait for, and what it frees is sent at once.
+    // Without a store, writes complete at once and release their messages.
     while (this.#store === undefined && output.sequence > this.#sequence) {
       this.#sequence = output.sequence
       this.#raft.persisted(output.sequence, now)
@@ -222,7 +225,7 @@ export class RunningCouncil implements Council {
     this.#watchers.tell(this)
   }
 
-  /** Sends what waits here to whoever leads. */
+  /** Sends pending proposals and reads to the leader. */
   #ask(now: number): void {
     const { leader } = this.#raft
     if (leader === undefined) return

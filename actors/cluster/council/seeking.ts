@@ -1,7 +1,7 @@
-// Seeking: how a node finds out who leads, and points others to it.
+// Leader discovery and redirection.
 import type { RaftState } from './raft-state.ts'
 
-/** Heartbeats without a leader after which a member without a vote asks who leads, and again so often. */
+/** Missed heartbeats after which a learner searches for the leader. */
 const seekPatience = 5
 const seekEvery = 3
 
@@ -16,7 +16,7 @@ export class Seeking {
     this.dueAt = now
   }
 
-  /** A member without a vote asks around. */
+  /** A learner without a leader polls voters and contacts in turn. */
   tick(now: number): void {
     if (now < this.dueAt) return
     const state = this.#state
@@ -30,7 +30,7 @@ export class Seeking {
     if (to !== undefined) this.#ask(to, now)
   }
 
-  /** One who votes hears its leader without asking, unless the leader knows that it has no vote any more. */
+  /** Follows a leader hint. A voter needs this only if it was removed without learning of it. */
   heardOf(leader: number, now: number): void {
     if (this.#state.leader === undefined && leader !== this.#state.self) this.#ask(leader, now)
   }
@@ -40,7 +40,7 @@ export class Seeking {
     out.send(to, { type: 'follow', term, askedAt: now, lastIndex: log.lastIndex, canVote })
   }
 
-  /** Answers one who took this node for the leader. */
+  /** Redirects a peer to the leader. */
   pointOut(to: number): void {
     const { leader, term, out } = this.#state
     if (leader !== undefined && leader !== to) out.send(to, { type: 'leader-is', term, leader })

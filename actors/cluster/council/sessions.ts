@@ -1,4 +1,4 @@
-// Sessions: what is remembered of each member's proposals so that none takes effect twice; part of what all nodes agree on.
+// Replicated client sessions that deduplicate each member's proposals.
 import type { ByteReader } from './byte-reader.ts'
 import type { ByteWriter } from './byte-writer.ts'
 import type { Proposal } from './entry.ts'
@@ -9,14 +9,14 @@ export const sessionsMax = 4_096
 export const sessionWindowMax = 8_192
 
 interface Session {
-  /** Everything below has ended. */
+  /** All proposals below this counter are finished. */
   floor: number
   /** Applied, and not below the floor. */
   readonly applied: Set<number>
 }
 
 export class Sessions {
-  /** The one that was used longest ago comes first; all nodes have the same order, as they use them in the same order. */
+  /** In LRU order, which is the same on all nodes because they apply the same log. */
   readonly #sessions = new Map<number, Session>()
 
   get size(): number {
@@ -28,7 +28,7 @@ export class Sessions {
     return session !== undefined && (counter < session.floor || session.applied.has(counter))
   }
 
-  /** Rule 36. @returns false if it was taken before, or its proposer has given it up */
+  /** Rule 36. @returns false if the proposal is a duplicate or was abandoned */
   take({ member, counter, settled }: Proposal): boolean {
     const session = this.#used(member)
     const isNew = counter >= session.floor && !session.applied.has(counter)
@@ -46,7 +46,7 @@ export class Sessions {
     }
   }
 
-  /** Puts what was written in the place of all that is here. */
+  /** Replaces all sessions with serialized ones. */
   read(from: ByteReader): void {
     this.#sessions.clear()
     const count = from.number(sessionsMax)

@@ -1,4 +1,4 @@
-// A snapshot: everything that the entries up to an index have led to, as bytes, in place of those entries.
+// Raft snapshots and their encoding.
 import { ByteReader } from './byte-reader.ts'
 import { ByteWriter } from './byte-writer.ts'
 import { votersMax } from './entry.ts'
@@ -7,12 +7,12 @@ import { votersMax } from './entry.ts'
 export const snapshotBytesMax = 268_435_456
 
 export interface Snapshot {
-  /** Of the last entry in it. Rule 33: without the term the log behind it could not be matched. */
+  /** The last included entry. Rule 33: log matching also needs its term. */
   readonly index: number
   readonly term: number
-  /** Who votes there. */
+  /** The configuration at `index`. */
   readonly voters: readonly number[]
-  /** What the replica needs to go on from there. */
+  /** The serialized replica. */
   readonly state: Uint8Array
 }
 
@@ -25,7 +25,7 @@ export function encodeSnapshot(snapshot: Snapshot): Uint8Array {
     .done()
 }
 
-/** @returns undefined if it is none. A view into the bytes. */
+/** @returns undefined if malformed. Retains a view of the input. */
 export function decodeSnapshot(bytes: Uint8Array): Snapshot | undefined {
   const reader = new ByteReader(bytes)
   const index = reader.number()

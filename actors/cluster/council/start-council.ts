@@ -1,4 +1,4 @@
-// Starts a node's part in the council: opens what the storage holds and brings it to life.
+// Loads the stored state and starts a council instance.
 import { CouncilStore } from './council-store.ts'
 import { encodeVoters, newEntry } from './entry.ts'
 import { Raft } from './raft.ts'
@@ -21,8 +21,8 @@ const usualTiming: CouncilTiming = {
 }
 
 /**
- * Starts this node's part in the council. A founder, and a voter that is alone, lead soon after it returns.
- * @throws {Fault} `council-damaged` what the storage holds is not what was written · `disk-failed`
+ * Starts the council on this node. A founder or sole voter becomes leader shortly afterwards.
+ * @throws {Fault} `council-damaged` the storage is corrupt · `disk-failed`
  */
 export async function startCouncil(options: CouncilOptions): Promise<Council> {
   const council = new RunningCouncil(await openCouncil(options))
@@ -30,7 +30,7 @@ export async function startCouncil(options: CouncilOptions): Promise<Council> {
   return council
 }
 
-/** The parts of a council that does not run yet. */
+/** Builds a council's components without starting it. */
 export async function openCouncil(options: CouncilOptions): Promise<CouncilParts> {
   const { self, storage, clock } = options
   const empty = options.found === true ? foundation(self) : { term: 0, vote: 0, entries: [] }
@@ -54,7 +54,7 @@ export async function openCouncil(options: CouncilOptions): Promise<CouncilParts
   return { options, raft, replica, store: opened?.store, life: stored.lives }
 }
 
-/** The first entry of a cluster: its founder votes. */
+/** The bootstrap entry, with the founder as sole voter. */
 function foundation(self: number): Pick<Stored, 'term' | 'vote' | 'entries'> {
   const voters = { kind: 'voters', member: 0, counter: 0, settled: 0, data: encodeVoters([self]) } as const
   return { term: 1, vote: self, entries: [newEntry(1, 1, voters)] }

@@ -1,4 +1,4 @@
-// The turns of a council: when it looks at everything next, because something has come or a time is over.
+// Schedules the council's next turn, on input or at a deadline.
 import type { Alarm, Clock } from '../../../runtime/clock.ts'
 
 export class Turns {
@@ -13,7 +13,7 @@ export class Turns {
     this.#turn = turn
   }
 
-  /** Everything that comes within one turn of the event loop is answered together: one message for each other, one sync. */
+  /** Batches the input of one event loop turn into one message per peer and one sync. */
   next(): void {
     if (this.#isNext) return
     this.#isNext = true
@@ -23,7 +23,7 @@ export class Turns {
     })
   }
 
-  /** Makes sure of one at that time; an earlier one that was asked for stays. */
+  /** Schedules a turn at `atMs` unless an earlier one is scheduled. */
   by(atMs: number): void {
     if (atMs >= this.#alarmAt && this.#alarm !== undefined) return
     this.#alarm?.cancel()

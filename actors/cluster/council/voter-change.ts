@@ -1,25 +1,25 @@
-// A change of voters: whether the leader may write it down, and who votes then.
+// Validates and encodes single-server configuration changes.
 import { ByteReader } from './byte-reader.ts'
 import { ByteWriter } from './byte-writer.ts'
 import { votersMax } from './entry.ts'
 import type { Refusal } from './message.ts'
 import type { VoterChange } from './council.ts'
 
-/** Entries that a member may be behind when it is given a vote: with more, a decision could have to wait for it. */
+/** Entries that a learner may lag when promoted; more could delay commits. */
 export const voterLagEntriesMax = 1_024
 
-/** What a leader knows when it is asked. */
+/** The leader state needed to validate a change. */
 export interface ChangeView {
   readonly voters: readonly number[]
-  /** Whether the last list of voters is decided. */
+  /** Whether the latest configuration is committed. */
   readonly isDecided: boolean
-  /** Whether an entry of this leader's term is. */
+  /** Whether an entry of this term is committed. */
   readonly isStarted: boolean
-  /** Of the one who is to vote; undefined if it does not follow this leader. */
+  /** Progress of the member to add; undefined if it does not follow this leader. */
   readonly follower: { readonly behind: number; readonly canVote: boolean } | undefined
 }
 
-/** Rules 28 to 30. @returns who votes then, or why not */
+/** Rules 28 to 30. @returns the new voters, or the reason for rejection */
 export function changedVoters(change: VoterChange, view: ChangeView): readonly number[] | Refusal {
   const { voters } = view
   const member = 'add' in change ? change.add : change.remove

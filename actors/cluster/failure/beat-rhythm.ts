@@ -1,15 +1,15 @@
-// A beat rhythm: how regularly the heartbeats of one peer come, and how unlikely a silence is after it.
+// Phi accrual estimator for one peer's heartbeats.
 import { phiMax } from './opinion.ts'
 import { beatEveryMs, deviationMsMin, windowBeatsMax } from './timing.ts'
 
-/** Keeps the last `windowBeatsMax` gaps. Begins as if the peer had kept time. */
+/** Keeps the last `windowBeatsMax` intervals. Initially assumes the nominal interval. */
 export class BeatRhythm {
   readonly #gaps: number[] = []
   #next = 0
   #sum = 0
   #squares = 0
 
-  /** Gaps shorter than half a beat come from a queue that was jammed, and say nothing of the rhythm. */
+  /** Clamps intervals below half a heartbeat, which come from a draining backlog. */
   record(gapMs: number): void {
     const gap = Math.max(gapMs, beatEveryMs / 2)
     const old = this.#gaps[this.#next]
@@ -33,13 +33,16 @@ export class BeatRhythm {
     return Math.max(deviationMsMin, Math.sqrt(Math.max(0, variance)))
   }
 
-  /** @param pauseMs what is borne beyond the rhythm */
+  /** @param pauseMs acceptable pause beyond the mean interval */
   phi(silentMs: number, pauseMs: number): number {
     return phi(silentMs, this.meanMs + pauseMs, this.deviationMs)
   }
 }
 
-/** After Hayashibara and others: minus the decimal logarithm of the chance that a gap is longer still, if gaps are normal; 0 to `phiMax`. */
+/**
+ * Hayashibara et al.: -log10 of the probability of a longer interval, assuming a normal distribution; 0 to
+ * `phiMax`.
+ */
 export function phi(silentMs: number, meanMs: number, deviationMs: number): number {
   const y = (silentMs - meanMs) / deviationMs
   // The logistic approximation of the normal distribution that Akka uses; its error is below 0.00014.

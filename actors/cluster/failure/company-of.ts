@@ -1,9 +1,9 @@
-// Who keeps whom company: the members that exchange heartbeats, and so hear each other's silence.
+// Chooses which members exchange heartbeats.
 import type { MemberNumber } from './opinion.ts'
 
-/** Up to so many members everybody hears everybody. */
+/** Up to this cluster size, heartbeats form a full mesh. */
 export const everybodyMax = 16
-/** In larger clusters a member that does not vote hears the voters, and so many on either side of it in the order of their numbers. */
+/** In larger clusters a non-voter monitors the voters and this many ring neighbours on each side. */
 export const neighboursMax = 4
 
 interface Seated {
@@ -12,8 +12,8 @@ interface Seated {
 }
 
 /**
- * The others whose heartbeats a member gets, and which get its own. To hear all would cost each node as much as there are members, and all together
- * the square of it; a majority of those who hear one is enough to know that it is silent.
+ * A member's heartbeat peers; the relation is symmetric. A full mesh has quadratic cost, and a majority of a
+ * member's observers suffices to detect its failure.
  * @param members one view; the member itself is among them
  */
 export function companyOf(members: readonly Seated[], own: MemberNumber): ReadonlySet<MemberNumber> {

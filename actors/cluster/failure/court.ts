@@ -1,4 +1,4 @@
-// A court: the leader's part in failure. It collects what members say of each other, acknowledges heartbeats, and decides who is removed.
+// The leader's side of failure detection: collects suspicions, grants leases and decides removals.
 import { Grants } from './grants.ts'
 import { decide, firstRemoval } from './judge.ts'
 import { reportFreshMs } from './timing.ts'
@@ -14,7 +14,7 @@ export interface WatchedMember {
   readonly isVoter: boolean
 }
 
-/** The members of one view; those that have left or were removed are none. */
+/** The current members of one view. */
 export interface WatchedView {
   readonly view: number
   readonly members: readonly WatchedMember[]
@@ -38,11 +38,11 @@ export class Court {
   readonly #options: CourtOptions
   readonly #grants: Grants
   readonly #reports = new Map<MemberNumber, Report>()
-  /** The last decision about each member that somebody speaks against. */
+  /** The latest decision for each suspected member. */
   readonly #decisions = new Map<MemberNumber, FailureDecision>()
   #view: WatchedView
   #confirmedMs: number | undefined = undefined
-  /** Its removal was decided, and the council has not said yet what came of it. */
+  /** The member whose removal is proposed and not yet resolved. */
   #pending: MemberNumber | undefined = undefined
 
   constructor(options: CourtOptions, view: WatchedView) {
@@ -55,7 +55,7 @@ export class Court {
     return [...this.#decisions.values()]
   }
 
-  /** When a decision that waits is due; Infinity without one. */
+  /** When the earliest deferred removal is due, or Infinity. */
   get dueMs(): number {
     const waits = this.decisions.map(({ judgement }) =>
       judgement.act === 'wait' ? judgement.untilMs : Infinity,
@@ -80,11 +80,11 @@ export class Court {
     if (this.#pending !== undefined && !living.has(this.#pending)) this.#pending = undefined
   }
 
-  /** A member has said what it thinks of the others; `sequence` is of the heartbeat that said it. */
+  /** Records the report carried by a member's heartbeat `sequence`. */
   report(member: MemberNumber, sequence: number, report: Report): void {
     if (!this.#view.members.some((one) => one.member === member)) return
     this.#reports.set(member, report)
-    // Who does not hear this leader cannot hear an acknowledgement either, and one that is lost would only put off its removal.
+    // A member that cannot hear the leader would miss the grant, which would only delay its removal.
     if ((report.leaderHeardMs ?? 0) <= reportFreshMs) this.#grants.heard(member, sequence, report.receivedMs)
   }
 
@@ -94,12 +94,15 @@ export class Court {
     this.#grants.confirmed(beganMs)
   }
 
-  /** The council will certainly not remove it, as was decided. Whoever does not know calls nothing: the next view, or term, will tell. */
+  /** The removal definitely failed. Do not call on an unknown outcome: the next view or term resolves that. */
   refused(member: MemberNumber): void {
     if (this.#pending === member) this.#pending = undefined
   }
 
-  /** Judges everybody. @returns the removal that is to be proposed now, if any */
+  /**
+   * Evaluates all suspects.
+   * @returns the removal that is to be proposed now, if any
+   */
   judge(own: Report): FailureDecision | undefined {
     this.#reports.set(this.#options.self, own)
     const subjects = this.#subjects()
@@ -119,7 +122,7 @@ export class Court {
     return first
   }
 
-  /** Whom anybody speaks against, and who speaks against somebody. */
+  /** Members that are suspected or report a suspicion. */
   #subjects(): MemberNumber[] {
     const subjects = new Set<MemberNumber>()
     for (const [observer, { opinions }] of this.#reports) {

@@ -1,4 +1,4 @@
-// A decision about a member: kept, waited for or removed, with all it rests on; plain data that is stored and explained.
+// Removal decisions and their inputs, as plain data that can be stored and explained.
 import type { MemberNumber, Opinion } from './opinion.ts'
 import type { LeaseTiming } from './timing.ts'
 
@@ -8,26 +8,25 @@ export interface MemberFacts {
   readonly isVoter: boolean
   /** When the leader received the last heartbeat that it acknowledged; -Infinity is written as undefined. */
   readonly grantedMs: number | undefined
-  /** What it has said last; undefined before it has said anything. Of the leader: what it thinks itself. */
+  /** The member's latest report, if any; for the leader, its local one. */
   readonly report: Report | undefined
 }
 
-/** What one member has said in its last heartbeat. */
+/** The contents of a member's latest heartbeat. */
 export interface Report {
   readonly receivedMs: number
-  /** The longest stall of its event loop lately. */
+  /** Its longest recent event loop stall. */
   readonly lagMs: number
-  /** Whether its own lease was valid when it said so: to one that is cut off itself everybody is silent. */
+  /** Whether it held a lease. An isolated member suspects all others. */
   readonly isActing: boolean
-  /** How long ago it had heard the leader when it said so; undefined if never. */
+  /** Time since its last leader contact; undefined if none. */
   readonly leaderHeardMs: number | undefined
   readonly opinions: readonly Opinion[]
 }
 
-/** All that the leader of the council knows when it judges, on its own clock. */
+/** Input of the removal policy. Times are on the leader's clock. */
 export interface Facts {
   readonly atMs: number
-  /** The council's view and term in which it judges. */
   readonly view: number
   readonly term: number
   readonly leader: MemberNumber
@@ -42,33 +41,34 @@ export interface Facts {
 }
 
 /**
- * `gone` its address refuses connections · `silent` most of those that listen do not hear it · `deaf` it is heard, and hears neither the leader nor
- * most others · `cut-off` it and the leader do not hear each other · `link-broken` it and another do not, and it is the one to go.
+ * `gone` its address refuses connections · `silent` most observers receive nothing from it · `deaf` it sends, but
+ * receives from neither the leader nor most peers · `cut-off` its link to the leader is broken · `link-broken` its
+ * link to a peer is broken and it lost the tie-break.
  */
 export type RemovalReason = 'gone' | 'silent' | 'deaf' | 'cut-off' | 'link-broken'
 
 /**
- * `trusted` no reason to remove it · `outvoted` too few agree · `too-soon` it has not been silent long enough · `leader` it judges itself ·
- * `leader-unsure` the leader may be the one that is cut off · `leader-stalled` the leader itself stalled a moment ago.
+ * `trusted` not suspected · `outvoted` too few observers agree · `too-soon` not silent long enough · `leader` it is
+ * the leader · `leader-unsure` the leader may be isolated · `leader-stalled` the leader stalled recently.
  */
 export type KeepReason = 'trusted' | 'outvoted' | 'too-soon' | 'leader' | 'leader-unsure' | 'leader-stalled'
 
-/** What is to be done. `wait`: it is to be removed, is given no more lease, and may hold one until then. */
+/** `wait`: stop renewing the member's lease, and remove it once the lease has expired. */
 export type Judgement =
   | { readonly act: 'keep'; readonly why: KeepReason }
   | { readonly act: 'wait'; readonly why: RemovalReason; readonly untilMs: number }
   | { readonly act: 'remove'; readonly why: RemovalReason }
 
-/** One voice that counted. */
+/** One observer's suspicion. */
 export interface Voice extends Opinion {
   readonly observer: MemberNumber
-  /** Whether it counts: the observer held a lease when it said so. */
+  /** It counts only if the observer held a lease. */
   readonly isActing: boolean
   /** How old it was when it was counted. */
   readonly ageMs: number
 }
 
-/** A judgement with its inputs. Times are of the leader's monotonic clock; `wallMs` is for people. */
+/** A verdict with its inputs. Times are on the leader's monotonic clock; `wallMs` is for display. */
 export interface FailureDecision {
   readonly subject: MemberNumber
   readonly name: string
@@ -78,16 +78,16 @@ export interface FailureDecision {
   readonly view: number
   readonly term: number
   readonly leader: MemberNumber
-  /** Who was listened to: those whose last word was fresh enough and who had not stalled. */
+  /** Observers with a fresh report and no recent stall. */
   readonly listened: readonly MemberNumber[]
-  /** Who spoke against it. */
+  /** Suspicions against the subject. */
   readonly against: readonly Voice[]
-  /** Of the voters, who was heard; and how many make a quorum. */
+  /** Voters in contact with the leader. */
   readonly votersHeard: readonly MemberNumber[]
   readonly quorum: number
   /** How long ago the round began that a quorum answered last; undefined if none has. */
   readonly confirmedAgoMs: number | undefined
-  /** When its lease can have been valid last, on the leader's clock. */
+  /** The latest possible expiry of the subject's lease. */
   readonly leaseOverMs: number
   readonly grantedMs: number | undefined
   readonly timing: LeaseTiming

@@ -1,4 +1,4 @@
-// A detector: listens to all members and says whom it does not trust, and why.
+// The local failure detector: tracks peer health and produces suspicions.
 import { companyOf } from './company-of.ts'
 import { OwnLag } from './own-lag.ts'
 import { PeerHealth } from './peer-health.ts'
@@ -28,7 +28,7 @@ export class Detector {
     this.#probes = new Probes(random, send)
   }
 
-  /** Those that exchange heartbeats with this node. */
+  /** Peers that exchange heartbeats with this node. */
   get company(): PeerHealth[] {
     return [...this.#peers.values()].filter(({ isNear }) => isNear)
   }
@@ -56,7 +56,7 @@ export class Detector {
     this.#peers.get(member)?.heard(this.lag.awakeMs(nowMs))
   }
 
-  /** A message of a member; whatever it says, the member lives. */
+  /** Handles a message. Any message proves that its sender is alive. */
   receive(from: MemberNumber, message: FailureMessage, nowMs: number): void {
     const peer = this.#peers.get(from)
     if (peer === undefined) return
@@ -79,12 +79,15 @@ export class Detector {
     }
   }
 
-  /** This node was cut off itself: that it did not hear the others says nothing of them. */
+  /** Resets silence timers after this node was isolated. */
   pardon(nowMs: number): void {
     for (const peer of this.#peers.values()) peer.pardon(this.lag.awakeMs(nowMs))
   }
 
-  /** Looks at all that it should hear. @returns whether a suspicion has begun or ended */
+  /**
+   * Checks all heartbeat peers.
+   * @returns whether a suspicion has begun or ended
+   */
   look(nowMs: number): boolean {
     const awakeMs = this.lag.awakeMs(nowMs)
     let hasChanged = false
@@ -95,7 +98,6 @@ export class Detector {
     return hasChanged
   }
 
-  /** Whom this node does not trust. */
   opinions(nowMs: number): Opinion[] {
     const awakeMs = this.lag.awakeMs(nowMs)
     const opinions: Opinion[] = []

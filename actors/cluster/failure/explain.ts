@@ -1,7 +1,7 @@
-// An explanation: a decision about a member in a line and facts that are stored with it, and in the lines that `why` prints.
+// Formats removal decisions for storage and for the `why` command.
 import type { FailureDecision, Judgement, KeepReason, RemovalReason, Voice } from './decision.ts'
 
-/** One thing that was known when it was decided; the form in which the council keeps it. */
+/** One input of a decision, as the council stores it. */
 export interface ExplainedFact {
   readonly name: string
   readonly value: number | string
@@ -18,10 +18,10 @@ export interface Explained {
   readonly facts: readonly ExplainedFact[]
 }
 
-/** Voices that are told one by one; the others are counted. */
+/** Suspicions listed individually; the rest are counted. */
 export const voicesToldMax = 64
 
-/** What the council stores. */
+/** Converts a decision to its stored form. */
 export function explained(decision: FailureDecision): Explained {
   return {
     why: `${decision.name} ${verdictOf(decision.judgement)}`,
@@ -40,17 +40,17 @@ export function explain(decision: FailureDecision | Explained): string[] {
 
 const removals: Readonly<Record<RemovalReason, string>> = {
   gone: 'its process is gone, its address refuses connections',
-  silent: 'a majority of those that listen hear nothing of it',
-  deaf: 'it is heard, and hears neither the leader nor most others',
-  'cut-off': 'it and the leader do not hear each other, and it would never act again',
-  'link-broken': 'it and another member cannot hear each other, and it is the one to go',
+  silent: 'a majority of its observers receive nothing from it',
+  deaf: 'it sends, but receives from neither the leader nor most peers',
+  'cut-off': 'its link to the leader is broken, so it cannot renew its lease',
+  'link-broken': 'its link to another member is broken, and it lost the tie-break',
 }
 
 const keeps: Readonly<Record<KeepReason, string>> = {
-  trusted: 'nobody speaks against it',
-  outvoted: 'no majority of those that listen suspects it',
-  'too-soon': 'its silence is shorter than what is borne',
-  leader: 'it leads, and judges',
+  trusted: 'no member suspects it',
+  outvoted: 'no majority of its observers suspects it',
+  'too-soon': 'it has not been silent long enough',
+  leader: 'it is the leader',
   'leader-unsure': 'the leader cannot tell whether it is the one that is cut off',
   'leader-stalled': 'the leader itself stalled a moment ago',
 }
@@ -60,7 +60,7 @@ function verdictOf(judgement: Judgement): string {
     case 'keep':
       return `is kept: ${keeps[judgement.why]}`
     case 'wait':
-      return `is to be removed when its lease is over: ${removals[judgement.why]}`
+      return `will be removed when its lease expires: ${removals[judgement.why]}`
     case 'remove':
       return `is removed: ${removals[judgement.why]}`
   }
@@ -84,7 +84,7 @@ function voiceFacts({ against }: FailureDecision): ExplainedFact[] {
     .slice(0, voicesToldMax)
     .map((voice) => ({ name: `${voice.observer} says`, value: said(voice) }))
   const left = against.length - told.length
-  return left === 0 ? told : [...told, { name: 'others', value: `${left} more say so` }]
+  return left === 0 ? told : [...told, { name: 'others', value: `${left} more suspect it` }]
 }
 
 function said(voice: Voice): string {
@@ -93,7 +93,7 @@ function said(voice: Voice): string {
     `${says}: ${evidence}, silent for ${ms(silentMs)}, phi ${phi}, for ${ms(forMs)}, said ${ms(ageMs)} ago`,
   ]
   if (heardBy.length > 0) words.push(`heard by ${list(heardBy)}`)
-  if (flaps > 0) words.push(`lifted ${flaps} times lately`)
+  if (flaps > 0) words.push(`cleared ${flaps} times recently`)
   if (!isActing) words.push('does not count, it held no lease')
   if (!hadConnection) words.push('never had a connection')
   return words.join('; ')

@@ -1,10 +1,10 @@
-// A failure message: what the sentinels of two members say to each other, on the signal lane of their link.
+// Messages between failure monitors, sent on the link's signal lane.
 import type { MemberNumber, Opinion } from './opinion.ts'
 
 /** Sent to each member every `beatEveryMs`. */
 export interface Beat {
   readonly type: 'beat'
-  /** The sender; a member is one life of a node, so it is its incarnation too. */
+  /** The sender's member number, which also identifies its incarnation. */
   readonly member: MemberNumber
   /** Rises by one with each round of heartbeats. */
   readonly sequence: number
@@ -12,12 +12,12 @@ export interface Beat {
   readonly view: number
   /** The longest stall of the sender's event loop lately. */
   readonly lagMs: number
-  /** Whether the sender holds a lease: to one that is cut off itself everybody is silent. */
+  /** Whether the sender holds a lease. An isolated member suspects all others. */
   readonly isActing: boolean
-  /** The last heartbeat of the receiver that has come here, 0 before the first, and how long ago. */
+  /** Sequence of the last heartbeat from the receiver, or 0. */
   readonly heard: number
   readonly heardMs: number
-  /** Whom the sender does not trust. */
+  /** The sender's suspicions. */
   readonly opinions: readonly Opinion[]
 }
 
@@ -27,7 +27,7 @@ export interface Grant {
   readonly sequence: number
 }
 
-/** "Do you hear this member?" The receiver pings it and answers with `alive` when it has answered. */
+/** Indirect probe: the receiver pings `subject` and replies `alive` if it responds. */
 export interface Probe {
   readonly type: 'probe'
   readonly subject: MemberNumber
@@ -44,7 +44,7 @@ export interface Pong {
   readonly nonce: number
 }
 
-/** "It has answered me." */
+/** The subject of a probe responded. */
 export interface Alive {
   readonly type: 'alive'
   readonly subject: MemberNumber

@@ -1,9 +1,9 @@
-// Grants: the leader's book of heartbeats that it has acknowledged, and of when their senders' leases are over for certain.
+// The leader's record of lease grants and their latest possible expiry.
 import { leaseBoundMs } from './timing.ts'
 import type { MemberNumber } from './opinion.ts'
 import type { LeaseTiming } from './timing.ts'
 
-/** Heartbeats of one member that wait for the quorum; the oldest goes, a later one is worth more. */
+/** Heartbeats per member awaiting quorum confirmation; the oldest is dropped first. */
 export const heldBeatsMax = 16
 
 interface Held {
@@ -22,9 +22,9 @@ export interface GrantsOptions {
 }
 
 /**
- * A heartbeat is acknowledged only when a round of the council that began after it was received has been answered by a quorum: then nobody
- * else led at that time, and whoever leads next begins to reckon after it. That needs no assumption about elections, and of clocks only that
- * they drift less than `drift`.
+ * A heartbeat is acknowledged only after a quorum confirms a round that began after its receipt. No other leader
+ * existed then, and any successor counts from a later time. This assumes nothing about elections, only that clock
+ * drift is below `drift`.
  */
 export class Grants {
   readonly #options: GrantsOptions
@@ -44,7 +44,7 @@ export class Grants {
     this.#held.set(member, held)
   }
 
-  /** A quorum has answered a round that began then. */
+  /** A quorum confirmed the round that started at `beganMs`. */
   confirmed(beganMs: number): void {
     for (const [member, held] of this.#held) {
       let last: Held | undefined
@@ -55,7 +55,7 @@ export class Grants {
     }
   }
 
-  /** Acknowledges nothing of these any more, and of all others again. */
+  /** Withholds grants from exactly these members. */
   withhold(members: ReadonlySet<MemberNumber>): void {
     for (const member of this.#withheld) if (!members.has(member)) this.#withheld.delete(member)
     for (const member of members) {
@@ -70,7 +70,7 @@ export class Grants {
     this.#withheld.delete(member)
   }
 
-  /** When the last heartbeat that was acknowledged had been received. */
+  /** Receive time of the last acknowledged heartbeat. */
   grantedMs(member: MemberNumber): number | undefined {
     return this.#granted.get(member)
   }
@@ -80,7 +80,7 @@ export class Grants {
   }
 }
 
-/** From when on a member cannot hold a lease, on the leader's clock, if it is given no more. */
+/** The latest expiry of a member's lease without further grants, on the leader's clock. */
 export function leaseOverMs(
   grantedMs: number | undefined,
   grantsBeforeMs: number,

@@ -1,4 +1,4 @@
-// The rule of broken links: of two members that cannot hear each other while others hear both, which one goes, and when.
+// Decides which member to remove when the link between two otherwise reachable members is broken.
 import { linkBrokenMsMax } from './timing.ts'
 import type { Facts, MemberFacts } from './decision.ts'
 import type { MemberNumber } from './opinion.ts'
@@ -7,11 +7,11 @@ import type { MemberNumber } from './opinion.ts'
 export interface BrokenLink {
   readonly one: MemberNumber
   readonly other: MemberNumber
-  /** Which of the two complain, for however long. */
+  /** The ends that report the failure, for any duration. */
   readonly sayers: readonly MemberNumber[]
 }
 
-/** The links that have been broken for longer than is borne, as either end says. */
+/** Links that either end reports as broken for at least `linkBrokenMsMax`. */
 export function brokenLinks(listened: readonly MemberFacts[]): BrokenLink[] {
   const links = new Map<string, BrokenLink>()
   for (const { member, report } of listened) {
@@ -31,13 +31,13 @@ export function brokenLinks(listened: readonly MemberFacts[]): BrokenLink[] {
 }
 
 /**
- * Whether a member is the one to go of a pair it belongs to. Where only one of them complains it is that one: it may lie, and it would be heard
- * as well without the other. Else the one with more broken links goes; between equals whoever does not lead, then whoever does not vote, then
- * the younger.
+ * Whether the subject loses the tie-break for one of its broken links. The leader never loses. A sole reporter
+ * loses, since its report may be false. Otherwise the member with more broken links loses, then a non-voter, then
+ * the newer member.
  */
 export function isLinkLoser(facts: Facts, subject: MemberNumber, listened: readonly MemberFacts[]): boolean {
   const own = facts.members.find(({ member }) => member === subject)
-  // What it says itself counts too: it may be the only one that notices.
+  // Include the subject's report: it may be the only end that notices.
   const links = brokenLinks(own === undefined ? listened : [...listened, own])
   return links.some((link) => {
     const { one, other } = link
@@ -47,8 +47,8 @@ export function isLinkLoser(facts: Facts, subject: MemberNumber, listened: reado
 }
 
 /**
- * Whether a way between the leader and the member has been broken for longer than is borne, whoever else hears it: it is given no lease, so it
- * could do nothing for the rest of its life.
+ * Whether the link to the leader has been broken too long in either direction. Such a member cannot renew its
+ * lease, even if others reach it.
  */
 export function isCutFromLeader({ leader, members }: Facts, { member, report }: MemberFacts): boolean {
   if ((report?.leaderHeardMs ?? 0) >= linkBrokenMsMax) return true

@@ -1,4 +1,4 @@
-// The judge: who is to be removed, kept or waited for, as a pure function of what the leader knows.
+// The removal policy: a pure function from the leader's observations to keep, wait or remove.
 import { companyOf } from './company-of.ts'
 import { leaseOverMs } from './grants.ts'
 import { isCutFromLeader, isLinkLoser } from './judge-link.ts'
@@ -12,8 +12,8 @@ export function quorumOf(voterCount: number): number {
 }
 
 /**
- * Judges one member. Nobody is removed unless the leader has a quorum behind it and has not stalled, a majority of those that listen agree,
- * the silence is longer than what is published as borne, and the member's lease is over.
+ * Removes a member only if the leader has a quorum and has not stalled, a majority of observers agree, the silence
+ * exceeds the threshold, and the member's lease has expired.
  */
 export function judge(facts: Facts, subject: MemberNumber): Judgement {
   if (subject === facts.leader) return { act: 'keep', why: 'leader' }
@@ -28,7 +28,7 @@ export function judge(facts: Facts, subject: MemberNumber): Judgement {
   return { act: 'remove', why: found }
 }
 
-/** The judgement with its inputs, as it is stored. */
+/** The verdict with its inputs, for storage. */
 export function decide(facts: Facts, subject: MemberNumber, wallMs: number): FailureDecision {
   const listened = listeners(facts, subject)
   const own = factsOf(facts, subject)
@@ -52,13 +52,10 @@ export function decide(facts: Facts, subject: MemberNumber, wallMs: number): Fai
   }
 }
 
-/** Whoever does not follow the leader any more goes first: to remove one that does may cost the quorum while the others count. */
+/** Remove unreachable members first: removing a reachable one while they still count could lose the quorum. */
 const order: readonly RemovalReason[] = ['gone', 'silent', 'deaf', 'cut-off', 'link-broken']
 
-/**
- * The one to be removed now, if any. One for each view: a removal changes who votes and what a quorum is, so the next is judged by what is
- * known after it.
- */
+/** The next removal, if any. Only one per view, because a removal changes the voters and the quorum. */
 export function firstRemoval(judged: readonly FailureDecision[]): FailureDecision | undefined {
   return judged
     .filter(({ judgement }) => judgement.act === 'remove')
@@ -69,7 +66,7 @@ function rank({ judgement: { act, why } }: FailureDecision): number {
   return act === 'remove' ? order.indexOf(why) : order.length
 }
 
-/** Whoever should hear the one that is judged, has spoken lately and did not stall. */
+/** The subject's heartbeat peers that have a fresh report and no recent stall. */
 function listeners(facts: Facts, subject: MemberNumber): MemberFacts[] {
   const company = companyOf(facts.members, subject)
   return facts.members.filter(
@@ -112,7 +109,7 @@ function removalReason(
   return isAgreed ? 'too-soon' : 'outvoted'
 }
 
-/** Its address refused a majority of those that had a connection to it. Who trusts it has one. */
+/** Whether a majority of once-connected observers were refused. Those without a suspicion count as connected. */
 function isGone(voices: readonly Voice[], suspecting: readonly Voice[], listenerCount: number): boolean {
   const unable = voices.filter(({ hadConnection }) => !hadConnection).length
   const refused = suspecting.filter(
@@ -122,13 +119,13 @@ function isGone(voices: readonly Voice[], suspecting: readonly Voice[], listener
   return refused.length > (listenerCount - unable) / 2
 }
 
-/** A member that keeps falling silent and coming back is borne longer each time: each removal would cost more than it. */
+/** Each flap extends the tolerated silence, because a removal costs more than waiting. */
 function silenceBorneMs(voices: readonly Voice[]): number {
   const flaps = Math.max(0, ...voices.map((voice) => voice.flaps))
   return silenceMsMin + flapExtraMs * Math.min(flaps, flapsMax)
 }
 
-/** It is heard, and says that it hears neither the leader nor most of the others: what it says arrives, what is said to it does not. */
+/** One-way failure: the member's reports arrive, but it receives from neither the leader nor most peers. */
 function isDeaf(facts: Facts, subject: MemberNumber): boolean {
   const own = factsOf(facts, subject)
   if (own?.report === undefined || !isFresh(facts, own) || own.report.leaderHeardMs === undefined)
@@ -139,7 +136,7 @@ function isDeaf(facts: Facts, subject: MemberNumber): boolean {
   return unheard.length > company.size / 2 && unheard.some(({ member }) => member === facts.leader)
 }
 
-/** Whether it is certain that this leader is not the one that is cut off, and would not be without the member. */
+/** Whether the leader has a quorum both with and without the subject. */
 function isSure(facts: Facts, subject: MemberNumber): boolean {
   const { confirmedMs, atMs, timing } = facts
   if (confirmedMs === undefined || atMs - confirmedMs >= timing.leaseMs) return false
@@ -150,7 +147,7 @@ function isSure(facts: Facts, subject: MemberNumber): boolean {
   return heard.length >= quorumOf(voters.length) && othersHeard.length >= quorumOf(others.length)
 }
 
-/** Voters that are heard and hear the leader. */
+/** Voters in two-way contact with the leader. */
 function votersHeard(facts: Facts): MemberNumber[] {
   return facts.members
     .filter((member) => member.isVoter && isFresh(facts, member))

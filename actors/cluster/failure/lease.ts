@@ -1,15 +1,15 @@
-// A lease: one member's right to do what must be unique, for as long as the leader cannot have given it to another.
+// A member's lease: its right to do exclusive work while the leader cannot have reassigned that work.
 import { leaseMsDefault } from './timing.ts'
 import type { Alarm, Clock } from '../../../runtime/clock.ts'
 
-/** Heartbeats whose time of sending is remembered; an acknowledgement of an older one is worth nothing any more. */
+/** Heartbeat send times retained; grants for older heartbeats are ignored. */
 export const sentBeatsMax = 256
 
 export interface LeaseOptions {
   readonly clock: Clock
-  /** Default `leaseMsDefault`. The leader must reckon with the same. */
+  /** Default `leaseMsDefault`. Must match the leader's value. */
   readonly leaseMs?: number | undefined
-  /** The right has ended: what must be unique stops now. Comes late if the node stalls, so acts ask `isValid` themselves. */
+  /** The lease expired and exclusive work must stop. Late after a stall, so operations must also check `isValid`. */
   readonly onFrozen: () => void
   readonly onThawed: () => void
 }
@@ -21,8 +21,8 @@ interface Sent {
 }
 
 /**
- * Runs from the sending of a heartbeat, not from its acknowledgement: whatever the way there and back takes shortens it. By this node's own
- * monotonic clock; since that stands still while a machine sleeps, the wall clock must agree, and a wall clock set forward freezes for a beat.
+ * Runs from a heartbeat's send time, so the round trip shortens it. The monotonic clock stops during system
+ * suspend, so the wall clock is checked too; a forward jump freezes the node for one heartbeat.
  */
 export class Lease {
   readonly #clock: Clock
@@ -40,24 +40,24 @@ export class Lease {
     this.#leaseMs = options.leaseMs ?? leaseMsDefault
   }
 
-  /** Whether this node may do what must be unique, at this moment. */
+  /** Whether this node may do exclusive work now. */
   get isValid(): boolean {
     const base = this.#base
     if (base === undefined) return false
     return this.#clock.now() < this.untilMs && this.#clock.wall() - base.wallMs < this.#leaseMs
   }
 
-  /** There was none yet: the leader has still to hear of this node. */
+  /** Whether the first grant is still pending. */
   get isAwaited(): boolean {
     return this.#isAwaited
   }
 
-  /** When it ends on this node's clock; -Infinity before the first. */
+  /** Local expiry time; -Infinity before the first grant. */
   get untilMs(): number {
     return this.#base === undefined ? -Infinity : this.#base.atMs + this.#leaseMs
   }
 
-  /** A heartbeat leaves now. Called before it is sent. */
+  /** Call just before sending a heartbeat. */
   sent(sequence: number): void {
     this.#sent.push({ sequence, atMs: this.#clock.now(), wallMs: this.#clock.wall() })
     if (this.#sent.length > sentBeatsMax) this.#sent.shift()
@@ -97,7 +97,7 @@ export class Lease {
     this.#options.onThawed()
   }
 
-  /** One alarm for many extensions: it looks again when the lease that it was set for is over. */
+  /** One timer serves many renewals: it is rescheduled if the lease was extended. */
   #expired(): void {
     this.#alarm = undefined
     if (this.isValid) {

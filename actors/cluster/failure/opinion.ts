@@ -1,36 +1,36 @@
-// An opinion: what one member says of another, with what it rests on; plain data, so that it can be voted with and explained.
+// One member's suspicion of another, with its evidence.
 
-/** The number of a member: one life of one node. */
+/** Identifies one incarnation of a node. */
 export type MemberNumber = number
 
 /**
- * `silence` nothing was heard for longer than its rhythm explains · `unreachable` the connection died and nobody answered a new one ·
- * `refused` the connection died and its own address refused a new one: the process is gone.
+ * `silence` phi exceeded the threshold · `unreachable` a reconnect got no response · `refused` the member's own
+ * address refused a reconnect, so its process is gone.
  */
 export type Evidence = 'silence' | 'unreachable' | 'refused'
 
 export interface Opinion {
-  /** Whom it is about. */
+  /** The suspected member. */
   readonly member: MemberNumber
-  /** `link-broken`: it is not heard here, and others hear it. Whoever has no opinion of a member trusts it. */
+  /** `link-broken`: unreachable from here, but reachable by others. */
   readonly says: 'suspects' | 'link-broken'
   readonly evidence: Evidence
-  /** How long it has been silent here, without the time in which the observer itself stalled. */
+  /** Duration of the silence, excluding the observer's stalls. */
   readonly silentMs: number
   /** How unlikely the silence is, as a negative power of ten; at most `phiMax`. */
   readonly phi: number
-  /** For how long this has been said. */
+  /** Age of the suspicion. */
   readonly forMs: number
-  /** Whether the observer has ever had a connection to it. Who had none cannot tell a death from a way that never was. */
+  /** An observer that never connected cannot tell a crash from a missing route. */
   readonly hadConnection: boolean
-  /** Suspicions of it that were lifted here lately. */
+  /** Recently cleared suspicions of this member. */
   readonly flaps: number
-  /** Who has heard it, if its link is broken. */
+  /** For `link-broken`, the members that reached it. */
   readonly heardBy: readonly MemberNumber[]
 }
 
-/** Beyond it a silence is as unlikely as it gets, and Infinity is no plain datum. */
+/** Caps phi, because Infinity is not plain data. */
 export const phiMax = 1_000
 
-/** Opinions in one heartbeat: who suspects more is cut off itself. */
+/** Suspicions per heartbeat; a member with more is itself isolated. */
 export const opinionsMax = 1_000

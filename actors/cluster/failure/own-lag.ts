@@ -1,12 +1,12 @@
-// Own lag: how long this node's event loop has stood still, so that it does not take its own stall for the silence of others.
+// Measures local event loop stalls so that they are not mistaken for peer silence.
 import { stallKeptMs } from './timing.ts'
 
-/** Later than this by less is what timers do. */
+/** Normal timer jitter, which is ignored. */
 const jitterMs = 20
 
 export class OwnLag {
   #stalledMs = 0
-  /** Stalls of the last while, the longest first; a longer one makes those before it irrelevant. */
+  /** Recent stalls, longest first; a longer stall supersedes earlier ones. */
   #recent: { readonly atMs: number; readonly lagMs: number }[] = []
 
   /** A timer has fired. @param expectedMs when it was due */
@@ -18,7 +18,7 @@ export class OwnLag {
     this.#recent.push({ atMs: nowMs, lagMs })
   }
 
-  /** The time without the stalls: silence is measured in it. */
+  /** The current time minus all stalls; silence is measured on this clock. */
   awakeMs(nowMs: number): number {
     return nowMs - this.#stalledMs
   }

@@ -1,10 +1,10 @@
-// Links with cuts: who hears whom when some are cut, and what a leader would know after they have been for long.
+// Models cut links and the steady-state observations that they give the leader.
 import { companyOf } from './company-of.ts'
 import { leaseTimingDefault } from './timing.ts'
 import type { Facts, MemberFacts } from './decision.ts'
 import type { MemberNumber, Opinion } from './opinion.ts'
 
-/** Longer than anything that is borne. */
+/** Exceeds every failure threshold. */
 const longMs = 60_000
 
 interface Named {
@@ -20,7 +20,7 @@ export class Links {
     this.#cut = new Set(cut.map(([from, to]) => `${from} ${to}`))
   }
 
-  /** Whether what the one sends reaches the other. */
+  /** Whether the directed link works. */
   carries(from: MemberNumber, to: MemberNumber): boolean {
     return from === to || !this.#cut.has(`${from} ${to}`)
   }
@@ -30,7 +30,7 @@ export class Links {
   }
 }
 
-/** What the leader knows in the end. It is taken to have its quorum; whoever asks has seen to that. */
+/** The leader's steady-state observations. The caller ensures that it has a quorum. */
 export function factsAfterCut(members: readonly Named[], leader: MemberNumber, links: Links): Facts {
   return {
     atMs: 0,
@@ -38,7 +38,7 @@ export function factsAfterCut(members: readonly Named[], leader: MemberNumber, l
     term: 0,
     leader,
     confirmedMs: 0,
-    // Whoever is to go is given no more lease, and goes when it is over.
+    // Leases of members to be removed have expired by now.
     grantsBeforeMs: -longMs,
     lagMs: 0,
     timing: leaseTimingDefault,

@@ -1,4 +1,4 @@
-// A partition, thought through: who would keep the quorum, who would freeze and be removed, and where roots would go, if links were cut.
+// Predicts a partition's outcome: the leader, frozen and removed members, and root failover.
 import { decide, firstRemoval, quorumOf } from './judge.ts'
 import { factsAfterCut, Links } from './partition-links.ts'
 import type { MemberNumber } from './opinion.ts'
@@ -7,25 +7,25 @@ export interface PartitionMember {
   readonly member: MemberNumber
   readonly name: string
   readonly isVoter: boolean
-  /** Roots that live there, by what becomes of them when it is lost. */
+  /** Root counts by loss policy. */
   readonly roots: Readonly<Record<'rehome' | 'wait' | 'stop', number>>
-  /** Whether roots of others may come to it. */
+  /** Whether it can take over roots. */
   readonly canHost: boolean
 }
 
 export interface PartitionFacts {
   readonly members: readonly PartitionMember[]
-  /** Who leads now; if it keeps a quorum, it goes on. */
+  /** The current leader, which stays if it keeps a quorum. */
   readonly leader: MemberNumber | undefined
   /** Directed: what the first sends does not reach the second. */
   readonly cut: readonly (readonly [from: MemberNumber, to: MemberNumber])[]
 }
 
-/** What one member would come to. `frozen`: it may not do what is unique, and nobody removes it. */
+/** `frozen`: the member has no lease but is not removed. */
 export type PartitionFate = 'acts' | 'removed' | 'frozen'
 
 export interface PartitionOutcome {
-  /** Who would lead; undefined if nobody can. */
+  /** The resulting leader, if any. */
   readonly leader: MemberNumber | undefined
   readonly quorum: number
   readonly fates: ReadonlyMap<MemberNumber, PartitionFate>
@@ -33,9 +33,9 @@ export interface PartitionOutcome {
   readonly rehomed: ReadonlyMap<MemberNumber, number>
   readonly waiting: number
   readonly stopped: number
-  /** Roots that nobody can take. */
+  /** Roots that no member can host. */
   readonly homeless: number
-  /** The same for people. */
+  /** Human-readable summary. */
   readonly lines: readonly string[]
 }
 
@@ -48,8 +48,8 @@ export function cutBetween(
 }
 
 /**
- * Says how it ends, not how it gets there: judges as a leader would whose members have been cut off for long, removes, and judges again. In the
- * end a member acts if it holds a lease: that takes both ways between it and a leader which has both ways to a quorum.
+ * Computes the final state by applying the removal policy repeatedly. A member stays active if it can renew its
+ * lease, which needs a two-way link to a leader with two-way links to a quorum.
  */
 export function simulatePartition(facts: PartitionFacts): PartitionOutcome {
   const links = new Links(facts.cut)
@@ -67,7 +67,7 @@ export function simulatePartition(facts: PartitionFacts): PartitionOutcome {
   return { ...outcome, lines: linesOf(facts, outcome) }
 }
 
-/** Who is left when the leader has removed all that it would remove, one after the other. */
+/** The members left after all removals. */
 function survivors(
   members: readonly PartitionMember[],
   leader: MemberNumber,
@@ -83,8 +83,8 @@ function survivors(
 }
 
 /**
- * The one that leads stays if it can; else of those that can, who reaches most of the voters, then the lowest number: who wins an election in truth
- * is a matter of chance, but not that there is only one.
+ * Prefers the current leader, then the voter that reaches most voters, then the lowest number. A real election may
+ * pick another winner, but only one.
  */
 function leaderOf({ members, leader }: PartitionFacts, links: Links): MemberNumber | undefined {
   const voters = members.filter(({ isVoter }) => isVoter).map(({ member }) => member)
@@ -126,11 +126,11 @@ function linesOf(facts: PartitionFacts, outcome: Omit<PartitionOutcome, 'lines'>
   const voterCount = facts.members.filter(({ isVoter }) => isVoter).length
   if (leader === undefined) {
     return [
-      `nobody reaches ${quorum} of ${voterCount} voters: nobody leads, and nobody is removed`,
+      `no node reaches ${quorum} of ${voterCount} voters: there is no leader, and no member is removed`,
       `freezes: ${names('frozen').join(', ')}`,
     ]
   }
-  const kept = leader === facts.leader ? 'goes on to lead' : 'would lead'
+  const kept = leader === facts.leader ? 'remains leader' : 'would lead'
   const lines = [`${nameOf(leader)} ${kept}: it reaches ${quorum} or more of ${voterCount} voters`]
   lines.push(`acts: ${names('acts').join(', ')}`)
   const frozen = names('frozen')
@@ -142,7 +142,7 @@ function linesOf(facts: PartitionFacts, outcome: Omit<PartitionOutcome, 'lines'>
   for (const [member, count] of rehomed) {
     if (count > 0) lines.push(`${nameOf(member)} takes over ${rootsOf(count)}`)
   }
-  if (homeless > 0) lines.push(`${rootsOf(homeless)} found nobody who may host them`)
+  if (homeless > 0) lines.push(`${rootsOf(homeless)} would have no eligible host`)
   if (waiting > 0) lines.push(`${rootsOf(waiting)} would wait for their node`)
   if (stopped > 0) lines.push(`${rootsOf(stopped)} would stop`)
   return lines

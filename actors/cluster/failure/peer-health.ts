@@ -1,4 +1,4 @@
-// Peer health: what one node knows of the life of one other, and its opinion of it.
+// Tracks the liveness of one peer.
 import { BeatRhythm } from './beat-rhythm.ts'
 import {
   attendGraceMs,
@@ -12,11 +12,11 @@ import {
 } from './timing.ts'
 import type { Evidence, MemberNumber, Opinion } from './opinion.ts'
 
-/** All times are of the awake clock: without the stalls of this node. */
+/** All times exclude local stalls; see `EventLoopLag`. */
 export class PeerHealth {
   readonly member: MemberNumber
   readonly #rhythm = new BeatRhythm()
-  /** Members that have heard it, and when they said so. */
+  /** Successful indirect probes: the time by helper. */
   readonly #aliveBy = new Map<MemberNumber, number>()
   #heardMs: number
   #beatMs: number | undefined = undefined
@@ -25,13 +25,13 @@ export class PeerHealth {
   #hadConnection = false
   #suspectedMs: number | undefined = undefined
   #brokenMs: number | undefined = undefined
-  /** When suspicions were lifted. */
+  /** When suspicions were cleared. */
   readonly #lifted: number[] = []
   /** The last heartbeat that came; 0 before the first. */
   sequence = 0
-  /** It sends heartbeats here; of others silence says nothing. */
+  /** Whether it is a heartbeat peer; only then is silence meaningful. */
   isNear = false
-  /** When it was last asked about. */
+  /** When it was last probed. */
   probedMs: number = -Infinity
 
   constructor(member: MemberNumber, atMs: number) {
@@ -43,18 +43,18 @@ export class PeerHealth {
     return this.#suspectedMs !== undefined
   }
 
-  /** When anything of it came last; of a member that is new a while in the future, the time it has to be heard at all. */
+  /** Time of last contact; in the future during a new member's grace period. */
   get heardMs(): number {
     return this.#heardMs
   }
 
-  /** Whether it sends heartbeats here from now on; it has a while to begin. */
+  /** Starts or stops expecting heartbeats. Starting allows a grace period. */
   attend(isNear: boolean, atMs: number): void {
     if (isNear && !this.isNear) this.#heardMs = Math.max(this.#heardMs, atMs + attendGraceMs)
     this.isNear = isNear
   }
 
-  /** Anything has come from it. */
+  /** Records any traffic from the peer. */
   heard(atMs: number): void {
     this.#heardMs = atMs
     this.#hadConnection = true
@@ -69,13 +69,13 @@ export class PeerHealth {
     this.sequence = Math.max(this.sequence, sequence)
   }
 
-  /** The connection died, and a new one was not to be had. */
+  /** Records a failed reconnect. */
   redialFailed(how: 'refused' | 'unreachable'): void {
-    // That a process is gone is known once; that it later does not answer at all takes nothing from it.
+    // A refusal proves that the process is gone; a later timeout does not weaken that.
     if (this.#evidence !== 'refused') this.#evidence = how
   }
 
-  /** Begins to count its silence anew; that its process is gone stays known. */
+  /** Resets the silence timer, but keeps `refused` evidence. */
   pardon(atMs: number): void {
     this.#heardMs = Math.max(this.#heardMs, atMs)
     if (this.#evidence === 'unreachable') this.#evidence = 'silence'
@@ -85,7 +85,10 @@ export class PeerHealth {
     this.#aliveBy.set(helper, atMs)
   }
 
-  /** Looks again. @returns whether a suspicion has begun, or ended */
+  /**
+   * Re-evaluates the peer.
+   * @returns whether a suspicion has begun, or ended
+   */
   look(atMs: number): 'begun' | 'lifted' | 'unchanged' {
     const isSuspected = this.#evidence !== 'silence' || this.#phi(atMs) >= phiDefault
     if (isSuspected === this.isSuspected) return 'unchanged'
@@ -101,7 +104,7 @@ export class PeerHealth {
     return 'lifted'
   }
 
-  /** Undefined while it is trusted. */
+  /** Undefined unless suspected. */
   opinion(atMs: number): Opinion | undefined {
     if (this.#suspectedMs === undefined) return undefined
     const heardBy = this.#heardBy(atMs)
@@ -120,7 +123,7 @@ export class PeerHealth {
     }
   }
 
-  /** Forgets what a member has said that is none any more. */
+  /** Discards probe results from a former member. */
   forget(member: MemberNumber): void {
     this.#aliveBy.delete(member)
   }

@@ -1,10 +1,10 @@
-// Probes: asks others whether they hear a member that is silent here, and answers when others ask.
+// Indirect probing: asks peers to ping a suspected member, and serves their probes.
 import { probeHelpersMax } from './timing.ts'
 import type { Random } from '../../../runtime/random.ts'
 import type { Alive, FailureMessage, Probe } from './failure-message.ts'
 import type { MemberNumber } from './opinion.ts'
 
-/** Questions of others that wait for an answer at once; the oldest is dropped, and will be asked again. */
+/** Pending probes on behalf of peers; the oldest is dropped, and its sender retries. */
 export const pingsMax = 256
 
 interface Asked {
@@ -19,7 +19,7 @@ export class Probes {
   /** Pings that were sent for others, by the nonce of the ping. */
   readonly #asked = new Map<number, Asked>()
   #nonce = 0
-  /** Questions of others that were dropped. */
+  /** Probes dropped at the limit. */
   dropped = 0
 
   constructor(random: Random, send: (to: MemberNumber, message: FailureMessage) => void) {
@@ -27,7 +27,7 @@ export class Probes {
     this.#send = send
   }
 
-  /** Asks some of the helpers, drawn by chance: who is asked must not depend on who is suspected. */
+  /** Probes through random helpers; the choice must not depend on the subject. */
   ask(subject: MemberNumber, helpers: readonly MemberNumber[]): void {
     const left = helpers.filter((helper) => helper !== subject)
     for (let count = 0; count < probeHelpersMax && left.length > 0; count++) {

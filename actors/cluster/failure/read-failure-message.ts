@@ -1,11 +1,11 @@
-// Reads a failure message: what came from another node is believed only if it has the shape and the size of one.
+// Validates failure detection messages from peers.
 import { opinionsMax, phiMax } from './opinion.ts'
 import type { Beat, FailureMessage } from './failure-message.ts'
 import type { Opinion } from './opinion.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** @returns undefined if it is no failure message; what it does not know of a message is left out */
+/** @returns undefined if invalid; unknown fields are dropped */
 export function readFailureMessage(value: unknown): FailureMessage | undefined {
   if (!isFields(value)) return undefined
   const { type, nonce, subject, sequence } = value

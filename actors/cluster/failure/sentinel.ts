@@ -1,4 +1,4 @@
-// A sentinel: one node's part in noticing failure. It beats, listens, holds its own right to act and, where it leads, decides who is removed.
+// A node's failure monitor: exchanges heartbeats, holds the lease and, on the leader, decides removals.
 import { everybodyMax } from './company-of.ts'
 import { Court } from './court.ts'
 import { Detector } from './detector.ts'
@@ -20,17 +20,17 @@ export interface SentinelOptions {
   readonly random: Random
   /** The same on all nodes. */
   readonly timing?: LeaseTiming | undefined
-  /** Hands a message to a member on the signal lane, or loses it; must not throw. */
+  /** Best-effort send on the signal lane; must not throw. */
   readonly send: (to: MemberNumber, message: FailureMessage) => void
-  /** This node may no longer do what must be unique, or may again. It begins frozen. */
+  /** The lease expired. A node starts frozen. */
   readonly onFrozen: () => void
   readonly onThawed: () => void
   /**
-   * On the leader: this removal is to be proposed to the council, now. No other is decided until a view without the member, or `refused`. The
-   * proposal must not be repeated in a later term: what was known then may not hold.
+   * On the leader: propose this removal now. No other follows until a view without the member, or `refused`. Never
+   * retry it in a later term, when its evidence may be stale.
    */
   readonly onDecision: (decision: FailureDecision) => void
-  /** Whom this node does not trust has changed. */
+  /** The set of suspected members changed. */
   readonly onOpinions?: ((opinions: readonly Opinion[]) => void) | undefined
 }
 
@@ -46,7 +46,7 @@ export class Sentinel {
   #beatMs = -Infinity
   /** Something has changed since the last heartbeat. */
   #isNews = false
-  /** While it was frozen it heard less than a quorum. */
+  /** The node lacked contact with a quorum while frozen. */
   #wasCutOff = false
   #tick: Alarm | undefined = undefined
   #due: Alarm | undefined = undefined
@@ -64,17 +64,17 @@ export class Sentinel {
     })
   }
 
-  /** Whom this node does not trust now. */
+  /** This node's current suspicions. */
   get opinions(): readonly Opinion[] {
     return this.#detector.opinions(this.#options.clock.now())
   }
 
-  /** What the leader thinks of those that somebody speaks against; empty elsewhere. */
+  /** On the leader, the decisions about suspected members; empty elsewhere. */
   get decisions(): readonly FailureDecision[] {
     return this.#court?.decisions ?? []
   }
 
-  /** Begins to beat and to listen. */
+  /** Starts heartbeats and monitoring. */
   start(): void {
     this.#tick ??= this.#next()
   }
@@ -86,7 +86,7 @@ export class Sentinel {
     this.lease.close()
   }
 
-  /** The members have changed; called with this node among them as soon as it is one. */
+  /** Updates the membership, which includes this node once it has joined. */
   view(view: WatchedView): void {
     this.#view = view
     this.#detector.members(view.members, this.#options.clock.now())
@@ -94,9 +94,7 @@ export class Sentinel {
     if (this.#court !== undefined) this.#judge()
   }
 
-  /**
-   * This node leads, and has applied an entry of its own term: before that it does not know all that was decided. Called once for each term.
-   */
+  /** Call once per term, after this leader has applied an entry of its term and so knows all committed state. */
   leads(leadership: Leadership): void {
     const { self, clock, send } = this.#options
     this.#leader = self
@@ -105,7 +103,7 @@ export class Sentinel {
     this.#confirmAlone()
   }
 
-  /** Another leads, or nobody. */
+  /** Another node is the leader, or there is none. */
   follows(leader: MemberNumber | undefined): void {
     this.#leader = leader
     this.#court = undefined
@@ -113,35 +111,35 @@ export class Sentinel {
     this.#due = undefined
   }
 
-  /** On the leader: a quorum has answered a round of the council that began at this time of the node's clock. Where only this node votes nobody has to call it. */
+  /** On the leader: a quorum confirmed the round that started at `beganMs`. Not needed for a sole voter. */
   confirmed(beganMs: number): void {
     this.#court?.confirmed(beganMs)
     if (this.#court !== undefined) this.lease.confirmed(beganMs)
   }
 
-  /** On the leader: the council will certainly not remove it. */
+  /** On the leader: the proposed removal definitely failed. */
   refused(member: MemberNumber): void {
     this.#court?.refused(member)
   }
 
-  /** A connection to the member stands. */
+  /** A connection to the member was established. */
   connected(member: MemberNumber): void {
     this.#detector.heard(member, this.#options.clock.now())
-    // Good news waits for the next tick: where a hundred connections come at a time, a heartbeat to each for each would hold up all else.
+    // Report recoveries on the next tick: a heartbeat round per connection would be quadratic in a burst.
     if (this.#notices()) this.#isNews = true
     this.#weigh()
   }
 
   /**
-   * The connection died and a new one was not to be had. @param how `refused` only if an address of its own refused it, not a relay's; the
-   * new one is tried at once, not after a backoff
+   * An immediate reconnect, without backoff, failed.
+   * @param how `refused` only if the member's own address refused it, not a relay
    */
   redialFailed(member: MemberNumber, how: 'refused' | 'unreachable'): void {
     this.#detector.peer(member)?.redialFailed(how)
     this.#look()
   }
 
-  /** Anything else has come from the member, a message for example. */
+  /** Records other traffic from the member. */
   traffic(member: MemberNumber): void {
     this.#detector.heard(member, this.#options.clock.now())
   }
@@ -162,7 +160,7 @@ export class Sentinel {
     if (message.opinions.length > 0) this.#judge()
   }
 
-  /** Who hears no quorum is cut off itself; who only waits for a new leader goes on counting the silence of the old one. */
+  /** Resets silence only after isolation. A node that merely awaited an election keeps suspecting the old leader. */
   #thawed(): void {
     if (this.#wasCutOff) this.#detector.pardon(this.#options.clock.now())
     this.#wasCutOff = false
@@ -182,13 +180,13 @@ export class Sentinel {
       this.#detector.lag.fired(clock.now(), dueMs)
       this.#tick = this.#next()
       if (this.#court !== undefined) this.#confirmAlone()
-      // A timer may come early by a hair of its clock's grain.
+      // Timers can fire slightly early.
       if (this.#isNews || clock.now() - this.#beatMs >= beatEveryMs - tickEveryMs / 2) this.#beat()
       this.#look()
     })
   }
 
-  /** Where nobody else votes there are no rounds to be answered. */
+  /** A sole voter has no rounds to confirm. */
   #confirmAlone(): void {
     const { self, clock } = this.#options
     const voters = this.#view.members.filter(({ isVoter }) => isVoter)
@@ -196,8 +194,8 @@ export class Sentinel {
   }
 
   /**
-   * Says at once what has changed: the others should not wait for the next heartbeat. In a large cluster they wait for the next tick if there was one
-   * just now: where many connections fail at a time, a heartbeat to each for each would hold up all else.
+   * Reports changed suspicions immediately. Large clusters send at most one round per tick, because a round per
+   * failed connection would be quadratic.
    */
   #look(): void {
     if (this.#notices()) {
@@ -208,7 +206,7 @@ export class Sentinel {
     this.#weigh()
   }
 
-  /** Looks at everybody; says whether there is somebody else now whom this node does not trust, or trusts again. */
+  /** Checks all peers and returns whether the suspicions changed. */
   #notices(): boolean {
     const hasChanged = this.#detector.look(this.#options.clock.now())
     if (hasChanged) this.#options.onOpinions?.(this.opinions)
@@ -237,7 +235,7 @@ export class Sentinel {
       opinions: this.opinions.slice(0, opinionsMax),
     }
     const leader = this.#detector.peer(this.#leader ?? self)
-    // Whoever leads may not be known as a voter here yet.
+    // The leader may not be known as a voter here yet.
     for (const peer of new Set([...this.#detector.company, ...(leader === undefined ? [] : [leader])])) {
       const heardMs = Math.max(0, Math.round(awakeMs - peer.heardMs))
       send(peer.member, { ...round, heard: peer.sequence, heardMs })

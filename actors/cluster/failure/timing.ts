@@ -1,55 +1,55 @@
-// The timing of failure: how often nodes speak, how long silence is borne, and how long a right to act lasts.
+// Intervals and thresholds for failure detection and leases.
 
-/** Between two heartbeats to each member. */
+/** Heartbeat interval. */
 export const beatEveryMs = 200
-/** Between two looks at who has been silent; also the grain in which a node measures its own stalls. */
+/** Interval of health checks, and the resolution of stall measurement. */
 export const tickEveryMs = 100
-/** Heartbeats over which the rhythm of a peer is learnt. */
+/** Sample window of the phi estimator. */
 export const windowBeatsMax = 100
-/** A rhythm is never taken for steadier than this: a calm network would make the first hiccup a suspicion. */
+/** Floor on the standard deviation, so that the first delay on a steady network raises no suspicion. */
 export const deviationMsMin = 50
-/** Silence that is borne beyond what the rhythm explains. */
+/** Acceptable heartbeat pause beyond the mean interval. */
 export const pauseMsDefault = 300
-/** Suspicion: the silence would be this unlikely, as a negative power of ten. */
+/** Phi threshold for suspicion. */
 export const phiDefault = 8
-/** Lag that a peer has told of itself is borne too, up to this. */
+/** Cap on the extra pause allowed for a peer's self-reported lag. */
 export const lagBorneMsMax = 1_000
-/** A member that is new has this long before its silence counts. */
+/** Grace period for a new member. */
 export const joinGraceMs = 5_000
-/** A member that begins to send heartbeats here, because others have come or gone, has this long. */
+/** Grace period for a member that becomes a heartbeat peer after a view change. */
 export const attendGraceMs = 1_000
-/** Members that are asked whether they hear one that is suspected. */
+/** Helpers per indirect probe. */
 export const probeHelpersMax = 3
-/** Between two rounds of such questions while the suspicion lasts. */
+/** Probe interval during a suspicion. */
 export const probeEveryMs = 500
-/** How long an answer that it lives counts. */
+/** How long a probe result stays valid. */
 export const probeFreshMs = 1_200
-/** How long what a member has said of others counts at the leader. */
+/** How long a report stays valid at the leader. */
 export const reportFreshMs = 700
-/** Nobody is removed for less silence, towards a majority of those that listen. */
+/** Silence that a majority of observers must report before a removal. */
 export const silenceMsMin = 1_800
 /** The same if its address refuses connections: the process is gone. */
 export const goneMsMin = 300
-/** A pair of members that cannot hear each other, while others hear both, is borne this long. */
+/** How long a broken link between two otherwise reachable members is tolerated. */
 export const linkBrokenMsMax = 10_000
-/** A node that stalled longer than this a moment ago neither votes nor judges. */
+/** A node with a longer recent stall neither counts as an observer nor decides removals. */
 export const stallMsMax = 250
 /** How long such a stall is remembered. */
 export const stallKeptMs = 1_000
-/** Suspicions that were lifted within this time count as flapping. */
+/** Suspicions cleared within this window count as flaps. */
 export const flapKeptMs = 60_000
-/** Each of them adds so much to the silence that is borne … */
+/** Extra silence tolerated per flap. */
 export const flapExtraMs = 500
-/** … and so many count at most. */
+/** Flaps that count at most. */
 export const flapsMax = 3
 /** A member may act this long after it sent the last heartbeat that the leader acknowledged. */
 export const leaseMsDefault = 1_200
-/** How far two clocks may run apart, as a part of the time that passes; a quartz is off by less than a thousandth. */
+/** Tolerated relative clock drift; quartz drifts by less than 0.001. */
 export const driftMax = 0.01
 /** Added to a lease before its holder may be removed. */
 export const leaseMarginMs = 50
 
-/** What a cluster may set; all its nodes must agree on it. */
+/** Must be the same on all nodes. */
 export interface LeaseTiming {
   readonly leaseMs: number
   /** From 0; see `driftMax`. */

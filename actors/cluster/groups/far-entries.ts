@@ -1,8 +1,8 @@
-// Another node's entries, as far as it has told: news comes twice, late or not at all, and the end is the same.
+// Replica of one peer's group entries. Converges despite duplicated, delayed and lost deltas.
 import { keyOf, entriesMax } from './own-entries.ts'
 import type { GroupChange, News, Want } from './group-message.ts'
 
-/** What has become of it: `news` what others may hear of, `want` what to ask for next. */
+/** The effective changes of a delta, and the next request to send. */
 export interface Learned {
   readonly changes: readonly Omit<GroupChange, 'version'>[]
   readonly want: Want | undefined
@@ -11,8 +11,8 @@ export interface Learned {
 interface Known {
   version: number
   /**
-   * All that the other had changed when the first of it was told: what has left after that is told later. What it said earlier does not belong to
-   * it: that may name somebody who has left since, and whom the other has forgotten.
+   * The peer's version when this sync began; later removals arrive as deltas. Older messages are ignored, since
+   * they could restore an entry whose tombstone is gone.
    */
   since: number
   readonly entries: Map<string, GroupChange>
@@ -20,14 +20,14 @@ interface Known {
 
 export class FarEntries {
   #known: Known = { version: 0, since: 0, entries: new Map() }
-  /** Everything anew, until it is whole: the old counts until then. */
+  /** A full resync in progress; the old entries apply until it completes. */
   #anew: Known | undefined = undefined
 
   entries(): Iterable<GroupChange> {
     return this.#known.entries.values()
   }
 
-  /** What is missing, if the other has made so many changes. */
+  /** The request needed to reach the peer's `version`, if any. */
   want(version: number): Want | undefined {
     if (version <= this.#known.version) return undefined
     return wantOf(this.#anew ?? this.#known, this.#anew !== undefined)
@@ -40,7 +40,7 @@ export class FarEntries {
   #learnMore({ from, to, version, changes }: News): Learned {
     const known = this.#known
     if (to <= known.version || version < known.since) return { changes: [], want: undefined }
-    // Who is told everything from the beginning is not told who has left in between.
+    // A delta from version 0 may omit removals, so it applies only to an empty replica.
     const isNext = from <= known.version && (from > 0 || known.version === 0)
     if (!isNext) return { changes: [], want: this.want(version) }
     if (known.version === 0) known.since = version
@@ -67,7 +67,7 @@ function wantOf({ version, since }: Known, isReset: boolean): Want {
   return { type: 'want', from: version, since: Math.max(since, version), isReset }
 }
 
-/** An honest node has never more entries than it may: what goes beyond is not kept. @returns what is not as it was */
+/** Drops entries beyond `entriesMax`, which a correct peer never exceeds. @returns the effective changes */
 function enter(known: Known, changes: readonly GroupChange[], version: number): GroupChange[] {
   known.version = version
   return changes.filter((change) => {

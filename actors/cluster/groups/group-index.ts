@@ -1,14 +1,14 @@
-// An index of groups: who is in which, as all nodes say, and who wants to hear of it.
+// Group membership merged from all nodes, and its watchers.
 import { Fault } from '../../../runtime/fault.ts'
 
-/** Those that watch groups on one node. */
+/** Group watchers per node. */
 export const groupWatchersMax = 10_000
 
-/** Hears who has come into a group or has left it. Must not throw. */
+/** Called when an actor joins or leaves a group. Must not throw. */
 export type GroupListener = (change: { readonly path: string; readonly isIn: boolean }) => void
 
 export class GroupIndex {
-  /** The paths of a group, each with the nodes that say so: there are two while one takes over from another, and between them it never leaves. */
+  /** Group → path → reporting nodes. Two nodes report a path during a takeover, so membership has no gap. */
   readonly #groups = new Map<string, Map<string, Set<number>>>()
   readonly #watchers = new Map<string, Set<GroupListener>>()
   #watcherCount = 0
@@ -26,15 +26,15 @@ export class GroupIndex {
     else this.#remove(node, group, path)
   }
 
-  /** @returns what ends it @throws {Fault} `groups-full` */
+  /** @returns a function that unsubscribes @throws {Fault} `groups-full` */
   watch(group: string, listener: GroupListener): () => void {
     if (this.#watcherCount >= groupWatchersMax)
       throw new Fault(
         'groups-full',
         `Cannot watch the group "${group}": this node has ${this.#watcherCount} of ${groupWatchersMax} watchers`,
-        { hint: 'End the watches that nobody needs, or watch once and tell the others.' },
+        { hint: 'Cancel unused watches, or watch once and forward the changes.' },
       )
-    // Each watch is one of its own, also of the same listener.
+    // Wrap the listener so that it can be registered more than once.
     const own: GroupListener = (change) => listener(change)
     this.#watcherCount++
     this.#watchers.set(group, (this.#watchers.get(group) ?? new Set()).add(own))

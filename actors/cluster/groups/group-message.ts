@@ -1,16 +1,16 @@
-// Messages of groups: what one node tells another of its own entries; nobody speaks for anybody else.
+// The group gossip protocol. Each node reports only its own entries.
 import { fromBytes, flag, list, record, toBytes, variants, whole, always } from '../state/shape.ts'
 import * as field from '../state/field.ts'
 import type { Shape } from '../state/shape.ts'
 
 /** Changes in one message. */
 export const newsChangesMax = 1_024
-/** Bytes of one message; signals wait behind no larger one. */
+/** Message size limit, which bounds the delay for signals queued behind it. */
 export const newsBytesMax = 65_536
 
 const format = 1
 
-/** What a node has said last about one path in one group. */
+/** A node's latest change for one path in one group. */
 export interface GroupChange {
   readonly version: number
   readonly isIn: boolean
@@ -18,30 +18,30 @@ export interface GroupChange {
   readonly path: string
 }
 
-/** The sender has made so many changes. */
+/** Advertises the sender's version. */
 export interface Have {
   readonly type: 'have'
   readonly version: number
 }
 
-/** The sender knows the receiver's changes up to `from`. */
+/** Requests the changes after version `from`. */
 export interface Want {
   readonly type: 'want'
   readonly from: number
-  /** Whoever was in and has left since this version is not known to have left; it is not below `from`. */
+  /** The sender needs tombstones after this version; at least `from`. */
   readonly since: number
-  /** It is learning everything anew, and has come so far. */
+  /** Continues a full resync. */
   readonly isReset: boolean
 }
 
-/** What has become of all that the sender changed after `from`, up to `to`. */
+/** The sender's changes in the version range (`from`, `to`]. */
 export interface News {
   readonly type: 'news'
   readonly from: number
   readonly to: number
-  /** All changes that there are. */
+  /** The sender's current version. */
   readonly version: number
-  /** What the receiver knew no longer counts: some that have left are forgotten. */
+  /** Part of a full resync, needed because tombstones were pruned. */
   readonly isReset: boolean
   readonly changes: readonly GroupChange[]
 }
@@ -52,7 +52,7 @@ export function encodeGroupMessage(message: GroupMessage): Uint8Array {
   return toBytes(messageShape, format, message)
 }
 
-/** Never throws. @returns undefined of what is no message */
+/** Never throws. @returns undefined if malformed */
 export function decodeGroupMessage(bytes: Uint8Array): GroupMessage | undefined {
   try {
     const message = fromBytes(messageShape, format, bytes)
@@ -62,7 +62,7 @@ export function decodeGroupMessage(bytes: Uint8Array): GroupMessage | undefined 
   }
 }
 
-/** Whether the changes are what it says: in order, and between its bounds. */
+/** Whether the changes are ordered and within the declared range. */
 function isSound({ from, to, version, changes }: News): boolean {
   let last = from
   for (const change of changes) {

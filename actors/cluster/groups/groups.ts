@@ -1,4 +1,4 @@
-// Groups: named sets of actors all over the cluster, known to every node, by gossip: each node tells of its own actors alone.
+// Cluster-wide named sets of actors, replicated to every node by gossip.
 import { Fault } from '../../../runtime/fault.ts'
 import { checkPath, isPath } from '../../../runtime/path.ts'
 import { FarEntries } from './far-entries.ts'
@@ -10,11 +10,11 @@ import type { Random } from '../../../runtime/random.ts'
 import type { GroupListener } from './group-index.ts'
 import type { GroupChange, GroupMessage } from './group-message.ts'
 
-/** Between two rounds in which a node says how far it is, so that others find what they have missed. */
+/** Interval of anti-entropy rounds. */
 export const gossipMs = 1_000
-/** Nodes that hear it in each round. */
+/** Fan-out per round. */
 const gossipPeers = 8
-/** Whoever lives on is in its groups for so long after the node that had put it there is gone: by then the one that has it now has told all. */
+/** How long a failed-over actor stays in its groups after its node is lost, so that the new node can announce it. */
 export const heirMsMax: number = 2 * gossipMs
 
 export interface GroupsParts {
@@ -22,14 +22,13 @@ export interface GroupsParts {
   readonly self: number
   readonly clock: Clock
   readonly random: Random
-  /** Hands a message to a member, or loses it; must not throw. The bytes are the receiver's. */
+  /** Best-effort send; must not throw. Takes ownership of `bytes`. */
   readonly send: (to: number, bytes: Uint8Array) => void
 }
 
-/** Who is in which group. */
 export type GroupEntry = Pick<GroupChange, 'group' | 'path'>
 
-/** Eventually all nodes that can speak with each other know the same; no order is promised between nodes. */
+/** Eventually consistent among connected nodes, with no ordering across nodes. */
 export class Groups {
   readonly #parts: GroupsParts
   readonly #own = new OwnEntries()
@@ -39,7 +38,7 @@ export class Groups {
   #isTelling = false
   #isClosed = false
   #round: Alarm
-  /** Messages that were none, or of nobody. */
+  /** Messages that were malformed or from non-members. */
   #refused = 0
 
   constructor(parts: GroupsParts) {
@@ -47,7 +46,6 @@ export class Groups {
     this.#round = this.#nextRound()
   }
 
-  /** Whether it takes part no more. */
   get isClosed(): boolean {
     return this.#isClosed
   }
@@ -73,7 +71,7 @@ export class Groups {
     this.#put(group, path, false)
   }
 
-  /** An actor has ended that this node had put into groups. */
+  /** Removes a terminated actor from all groups that it joined on this node. */
   leaveAll(path: string): void {
     for (const group of this.#own.groupsOf(path)) this.#put(group, path, false)
   }
@@ -83,7 +81,7 @@ export class Groups {
     return this.#own.groupsOf(path)
   }
 
-  /** The paths of those that are in a group now, as far as this node knows. */
+  /** The group's actor paths as currently known here. */
   members(group: string): readonly string[] {
     return this.#index.members(group)
   }
@@ -93,15 +91,15 @@ export class Groups {
   }
 
   /**
-   * Hears of each that comes into a group or leaves it, from now on.
-   * @returns what ends it
+   * Subscribes to future joins and leaves.
+   * @returns a function that unsubscribes
    * @throws {Fault} `groups-full`
    */
   watch(group: string, listener: GroupListener): () => void {
     return this.#index.watch(group, listener)
   }
 
-  /** Another node is a member. */
+  /** Starts gossiping with a new member. */
   addPeer(number: number): void {
     if (number === this.#parts.self || this.#peers.has(number)) return
     this.#peers.set(number, new FarEntries())
@@ -109,9 +107,9 @@ export class Groups {
   }
 
   /**
-   * A node is no member any more: what it has said does not count, but of those who live on. They are in for `heirMsMax`, and longer if somebody
-   * else says so by then.
-   * @returns these
+   * Drops a former member's entries. Surviving actors stay for `failoverGraceMsMax`, or longer if another node
+   * announces them.
+   * @returns the retained entries
    */
   removePeer(number: number, livesOn: (path: string) => boolean = () => false): readonly GroupEntry[] {
     const peer = this.#peers.get(number)
@@ -119,7 +117,7 @@ export class Groups {
     this.#peers.delete(number)
     const entries = [...peer.entries()]
     const kept = entries.filter(({ path }) => livesOn(path))
-    // No member has a number below zero.
+    // Retain them under a negative number, which no member has.
     this.#putAll(-number, kept, true)
     this.#putAll(number, entries, false)
     const { clock } = this.#parts
@@ -130,7 +128,7 @@ export class Groups {
     return kept
   }
 
-  /** A message of another node. Never throws; what is no message, or of no member, is counted and dropped. */
+  /** Handles a peer's message. Never throws; malformed and non-member messages are counted and dropped. */
   receive(from: number, bytes: Uint8Array): void {
     const peer = this.#peers.get(from)
     const message = decodeGroupMessage(bytes)
@@ -161,7 +159,7 @@ export class Groups {
     this.#parts.clock.soon(() => this.#tell())
   }
 
-  /** Tells all others what is new; who misses it asks later. */
+  /** Broadcasts new changes; anti-entropy repairs losses. */
   #tell(): void {
     this.#isTelling = false
     while (this.#told < this.#own.version && !this.#isClosed) {
@@ -174,7 +172,7 @@ export class Groups {
 
   #nextRound(): Alarm {
     const { clock, random } = this.#parts
-    // A little before or after, so that the nodes do not all speak at once.
+    // Jitter keeps the nodes from gossiping in step.
     return clock.alarm(clock.now() + gossipMs * (0.75 + random.next() / 2), () => {
       const peers = [...this.#peers.keys()]
       for (let count = Math.min(gossipPeers, peers.length); count > 0; count--) {
@@ -198,6 +196,6 @@ function groupsFull(group: string, path: string): Fault {
   return new Fault(
     'groups-full',
     `Cannot put "${path}" into the group "${group}": this node has ${entriesMax} of ${entriesMax} entries`,
-    { hint: 'Let one actor stand for many, or find entities by their keys instead of by groups.' },
+    { hint: 'Register one actor on behalf of many, or look up entities by key.' },
   )
 }

@@ -1,30 +1,30 @@
-// A node's own entries: which of its actors are in which groups, with a version for each change, so that others can ask for what they missed.
+// This node's group entries, versioned so that peers can request missed changes.
 import { newsBytesMax, newsChangesMax } from './group-message.ts'
 import type { GroupChange, News, Want } from './group-message.ts'
 
 /** Entries of one node; all others keep them too. */
 export const entriesMax = 100_000
-/** Those that have left and are remembered. Who has missed more of them learns all entries anew. */
+/** Tombstones retained. A peer that missed more needs a full resync. */
 export const leftKeptMax = 10_000
-/** Bytes of a message beside its changes, and of a change beside its group and path, at most. */
+/** Upper bounds on the encoding overhead per message and per change. */
 const newsHeadBytes = 32
 const changeHeadBytes = 16
 
 export class OwnEntries {
-  /** By group and path; also those that have left, as long as they are remembered. */
+  /** The latest change by group and path, including tombstones. */
   readonly #last = new Map<string, GroupChange>()
   /** The groups of a path. */
   readonly #groups = new Map<string, Set<string>>()
-  /** By version. Some are overtaken by a later change of the same entry. */
+  /** In version order; includes superseded changes. */
   #log: GroupChange[] = []
   #version = 0
   #count = 0
-  /** The highest version of those that have left and are not remembered. */
+  /** The highest version of a pruned tombstone. */
   #forgotten = 0
   readonly #leftKept: number
   readonly #changes: number
 
-  /** @param limits lower ones, under which what is rare happens often */
+  /** @param limits lower limits, for testing rare paths */
   constructor(limits?: { readonly leftKept: number; readonly changes: number }) {
     this.#leftKept = limits?.leftKept ?? leftKeptMax
     this.#changes = limits?.changes ?? newsChangesMax
@@ -34,7 +34,7 @@ export class OwnEntries {
     return this.#version
   }
 
-  /** Those that are in. */
+  /** Live entries. */
   get count(): number {
     return this.#count
   }
@@ -57,12 +57,12 @@ export class OwnEntries {
     const groups = this.#groups.get(path) ?? new Set()
     if (isIn) this.#groups.set(path, groups.add(group))
     else if (groups.delete(group) && groups.size === 0) this.#groups.delete(path)
-    // Twice what is needed, so that each change pays for its part of the tidying.
+    // Compact at twice the needed size to amortize the cost.
     if (this.#log.length > 2 * (this.#count + this.#leftKept)) this.#tidy()
     return true
   }
 
-  /** What has become of the changes after `from`, as far as one message reaches. */
+  /** The changes after `from` that fit in one message. */
   news({ from, since, isReset }: Omit<Want, 'type'>): News {
     const isLost = from > 0 && since < this.#forgotten
     const begin = isLost || from > this.#version ? 0 : from
@@ -100,7 +100,7 @@ export class OwnEntries {
     return this.#last.get(keyOf(change.group, change.path)) === change
   }
 
-  /** The place in the log of the first change after a version. */
+  /** Log index of the first change after `version`. */
   #after(version: number): number {
     let low = 0
     let high = this.#log.length

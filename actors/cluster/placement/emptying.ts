@@ -1,4 +1,4 @@
-// An emptying: which member each root of a node goes to when that node is to have none. A decision; whoever moves them acts on it.
+// Plans a target for each root of a draining node.
 import { hosting } from './hosting.ts'
 import { isOpen } from '../state/member.ts'
 import { Spread } from './spread.ts'
@@ -12,15 +12,15 @@ export interface Leaving {
   readonly to: string | undefined
 }
 
-/** A root without a name, which the cluster does not know before it moves. */
+/** An anonymous root, which is not registered with the cluster until it moves. */
 export type Nameless = Pick<Home, 'top' | 'definition' | 'onLoss'>
 
 export interface EmptyingOptions {
-  /** Which of its named roots are to go; default all. */
+  /** Selects the named roots to move; default all. */
   readonly isWanted?: (home: Home) => boolean
-  /** Those without a name that are to go, too. */
+  /** Anonymous roots to move as well. */
   readonly nameless?: readonly Nameless[]
-  /** What else has to be hosted where a root goes, by its path: definitions of those below it, which the cluster does not know. */
+  /** By root path, the definitions of its descendants, which the target must also host. */
   readonly needs?: ReadonlyMap<string, readonly string[]>
 }
 
@@ -34,7 +34,7 @@ export function emptying(
   const spread = new Spread(open.map((member) => ({ ...member, roots: cluster.homeCountOf(member.number) })))
   return [...[...cluster.homesOf(from)].filter(isWanted), ...nameless].map(({ top, definition, onLoss }) => {
     const wanted = [definition, ...(needs?.get(top) ?? [])]
-    // Where its records are it need not wait for them.
+    // Prefer a mirror: it already has the records.
     const mirror =
       onLoss === 'follow'
         ? mirrors.find(({ hosts }) => wanted.every((one) => hosting(hosts, one) === 'same'))

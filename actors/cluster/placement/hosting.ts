@@ -1,9 +1,9 @@
-// Hosting: whether a member can run a definition of a version.
+// Checks whether a member can run a given version of a definition.
 
-/** `newer`: it has a higher version alone, which may upgrade what an older one has left. A lower one cannot. */
+/** `newer`: only a higher version is hosted, which can upgrade older state. A lower version cannot. */
 export type Hosting = 'same' | 'newer' | 'none'
 
-/** Of `name@version`. */
+/** Extracts the name from `name@version`. */
 export function definitionName(definition: string): string {
   return definition.slice(0, definition.lastIndexOf('@'))
 }
@@ -14,7 +14,7 @@ export function versionIn(hosts: readonly string[], name: string): number {
   return found === undefined ? 0 : Number(found.slice(name.length + 1))
 }
 
-/** @param hosts what it can run, as `name@version`; @param definition the same */
+/** Both arguments use the form `name@version`. */
 export function hosting(hosts: readonly string[], definition: string): Hosting {
   if (hosts.includes(definition)) return 'same'
   const at = definition.lastIndexOf('@')

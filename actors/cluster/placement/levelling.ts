@@ -1,4 +1,4 @@
-// A levelling: which named roots should go to which node, so that all have about as much to do. A decision; whoever moves them acts on it.
+// Plans moves of named roots that even out load across nodes.
 import { hosting } from './hosting.ts'
 import { isOpen } from '../state/member.ts'
 import type { ClusterFacts } from '../state/cluster-facts.ts'
@@ -10,13 +10,13 @@ export interface NodeMove {
   /** Names of nodes. */
   readonly from: string
   readonly to: string
-  /** One line for people. */
+  /** Human-readable reason. */
   readonly why: string
 }
 
-/** What a member that is busy all the time counts beside one that has as many roots as the others have; as placement reckons. */
+/** Weight of full load relative to an average root count; the same as in `Spread`. */
 const busyWeight = 2
-/** Difference that is left alone: a fifth of what a node has on average. */
+/** Tolerated imbalance, as a fraction of the average node. */
 const tolerance = 0.2
 
 interface Side {
@@ -24,12 +24,12 @@ interface Side {
   readonly name: string
   readonly hosts: readonly string[]
   roots: number
-  /** Goes along with its roots, each the same part of it. */
+  /** Assumed to be divided equally among its roots. */
   load: number
   readonly homes: IteratorObject<Home, undefined>
 }
 
-/** Plans moves from the fullest node to the emptiest, until they are about level. Each root moves once at most; kin stay, for they share a node. */
+/** Plans moves from the most to the least loaded node. Each root moves at most once; colocated roots stay. */
 export function levelling(cluster: ClusterFacts, movesMax: number): NodeMove[] {
   const sides = [...cluster.members()].filter(isOpen).map((member): Side => {
     const { number, name, hosts, load } = member
@@ -46,7 +46,7 @@ export function levelling(cluster: ClusterFacts, movesMax: number): NodeMove[] {
     if (to === undefined || from === undefined) break
     const part = from.load / Math.max(1, from.roots)
     const gap = scoreOf(from) - scoreOf(to)
-    // A move that only turns the two round is none.
+    // Skip a move that would only reverse the imbalance.
     if (gap <= tolerance || gap < 2 * (share + part * busyWeight) - Number.EPSILON) break
     const home = nextFor(cluster, from, to)
     if (home === undefined) break

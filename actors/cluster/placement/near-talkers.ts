@@ -1,4 +1,4 @@
-// Near the talkers: which roots should go to the node that sends them most of their messages. A decision; whoever moves them acts on it.
+// Plans moves of roots to the node that sends them the most messages.
 import { hosting } from './hosting.ts'
 import { isOpen } from '../state/member.ts'
 import type { ClusterFacts } from '../state/cluster-facts.ts'
@@ -6,20 +6,20 @@ import type { Home } from '../state/home.ts'
 import type { Member } from '../state/member.ts'
 import type { NodeMove } from './levelling.ts'
 
-/** Messages a second, by the root that they were for. */
+/** Messages per second by target root. */
 export type Rates = readonly (readonly [top: string, rate: number])[]
 
-/** What one node has counted for a while. */
+/** One node's traffic sample. */
 export interface Talk {
-  /** What it sent to roots that live elsewhere; not who of those that live there. */
+  /** Messages sent to remote roots. */
   readonly sent: Rates
-  /** What its own roots handled, whoever had sent it. */
+  /** Messages handled by local roots, from any sender. */
   readonly handled: Rates
 }
 
-/** Messages a second that a move must keep within a node to be worth it. */
+/** Remote messages per second that a move must save. */
 const gainRateMin = 20
-/** How much busier than its node another one may be that a root goes to. */
+/** How far the target's load may exceed the source's. */
 const busierMax = 0.2
 
 interface Candidate {
@@ -27,14 +27,14 @@ interface Candidate {
   readonly from: Member
   readonly to: Member
   readonly rate: number
-  /** What comes from its own node. */
+  /** Rate from the root's own node. */
   readonly nearRate: number
   readonly gain: number
 }
 
 /**
- * Plans moves, the best first. Each root moves once at most, and of two nodes one alone gives: two roots that talk to each other would only change
- * places.
+ * Plans moves, best first. Each root moves at most once. Moves between two nodes go one way only, or two
+ * communicating roots would swap places.
  * @param talks by the numbers of the members
  */
 export function nearTalkers(
@@ -57,7 +57,7 @@ export function nearTalkers(
   return moves
 }
 
-/** What other nodes than its own send to each root. */
+/** Remote message rates by root and sending member. */
 function sendersOf(
   cluster: ClusterFacts,
   talks: ReadonlyMap<number, Talk>,
@@ -86,7 +86,7 @@ function candidateOf(
   const isFree = (home.onLoss === 'rehome' || home.onLoss === 'follow') && cluster.kinOf(top).length === 0
   if (!isFree || hosting(to.hosts, home.definition) !== 'same') return undefined
   const allRate = handled.get(from.number)?.get(top)
-  // Of one whose node has said nothing it is not known whether it is better off elsewhere.
+  // The gain is unknown without a sample from the root's node.
   if (allRate === undefined) return undefined
   const farRate = [...senders.values()].reduce((sum, rate) => sum + rate, 0)
   const nearRate = Math.max(0, allRate - farRate)

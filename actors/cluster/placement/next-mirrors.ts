@@ -1,9 +1,9 @@
-// The next mirrors of a member: who is to have copies of what its durable actors persist. A decision.
+// Selects the mirrors that replicate a member's journal.
 import { isOpen, keepsJournal } from '../state/member.ts'
 import { textHash } from './text-hash.ts'
 import type { Member } from '../state/member.ts'
 
-/** Trusted members from which on there are mirrors, with a journal or without: of two, none could take over from the other. */
+/** Trusted members, with or without a journal, needed for mirroring: two nodes cannot fail over. */
 export const mirroredFrom = 3
 
 export type MirrorMember = Pick<
@@ -12,19 +12,19 @@ export type MirrorMember = Pick<
 >
 
 export interface MirrorWish {
-  /** Whose mirrors they are. */
+  /** The primary. */
   readonly of: MirrorMember
-  /** How many there are to be. */
+  /** Desired number of mirrors. */
   readonly count: number
-  /** Members that do not keep up with what they are sent. */
+  /** Members whose replication lags. */
   readonly late: ReadonlySet<number>
 }
 
 /**
- * Who is one stays it, as long as it is up and keeps up: a new one has to be sent everything. In its place comes who hosts the same definitions
- * and is the mirror of the fewest; of equals, chance by name, which is the same after a restart and finds the copies of before (rendezvous
- * hashing, after Thaler and Ravishankar).
- * @returns none while the cluster is too small to begin with; later as many as can be had
+ * Keeps healthy mirrors, since a new one needs a full copy. Replacements preferably host the same definitions and
+ * mirror the fewest members. Rendezvous hashing by name (Thaler and Ravishankar) breaks ties, so a restarted node
+ * reuses its replicas.
+ * @returns none until the cluster is first large enough; then as many as available, up to `count`
  */
 export function nextMirrors(
   members: readonly MirrorMember[],
@@ -32,7 +32,7 @@ export function nextMirrors(
 ): readonly number[] {
   const others = members.filter((one) => one.number !== of.number && isOpen(one))
   if (count === 0 || (of.mirrors.length === 0 && others.length + 1 < mirroredFrom)) return []
-  // Who has no journal would never answer.
+  // A node without a journal would never acknowledge.
   const fit = others.filter(keepsJournal)
   const ranked = fit.toSorted((a, b) => costOf(a) - costOf(b) || chanceOf(b) - chanceOf(a))
   const kept = of.mirrors.filter((number) => fit.some((one) => one.number === number) && !late.has(number))

@@ -1,19 +1,18 @@
-// The next change of voters: who of the members gets a vote in the council, or loses it. A decision, one step at a time.
+// Chooses the next single change to the council's voters.
 import { isTrusted } from '../state/member.ts'
 import type { VoterChange } from '../council/council.ts'
 import type { Member } from '../state/member.ts'
 
-/** Five go on without two of them; each further one makes every decision slower and hardly any safer. */
+/** Five voters tolerate two failures; more slow every commit for little gain. */
 export const votersMax = 5
 
 export type VoterMember = Pick<Member, 'number' | 'kind' | 'status'>
 
 /**
- * Decides who gets or loses a vote next, until an odd number of members that are up and trusted has one. Odd, because an even number needs
- * one vote more for a quorum, and so goes on without no more of them than the odd number below it: two stop when either is lost, one only when
- * that one is. The price of one among two nodes: the log stands on one disk.
- * @param leader keeps its vote as long as another can go
- * @returns undefined if all is as it should be, or nothing can be done
+ * Converges on an odd number of trusted voters that are up. An even count enlarges the quorum without tolerating
+ * more failures. As a result, a two-node cluster has one voter and its log depends on one disk.
+ * @param leader removed last
+ * @returns undefined if no change is needed or possible
  */
 export function nextVoterChange(
   members: readonly VoterMember[],
@@ -23,7 +22,7 @@ export function nextVoterChange(
   const byNumber = new Map(members.map((member) => [member.number, member]))
   const voting = voters.toSorted((a, b) => a - b)
   const gone = voting.find((number) => !byNumber.has(number))
-  // They count in every quorum and never answer: they go before anybody comes, but for the last one.
+  // Former members count towards the quorum but never respond, so remove them first.
   if (gone !== undefined && voting.length > 1) return { remove: gone }
   const fit = members.filter((member) => isFit(member, voting)).map(({ number }) => number)
   if (fit.length === 0) return undefined
@@ -31,7 +30,7 @@ export function nextVoterChange(
   const kept = voting.filter((number) => fit.includes(number))
   const unfit = voting.find((number) => !fit.includes(number))
   const next = fit.filter((number) => !voting.includes(number)).toSorted((a, b) => a - b)[0]
-  // One that drains votes until another has taken its place, unless there is no room for both.
+  // A draining voter stays until it is replaced, unless the voter limit is reached.
   if (kept.length < wanted && next !== undefined && voting.length < votersMax) return { add: next }
   if (unfit !== undefined) return removal(unfit, voting)
   if (kept.length > wanted)
@@ -42,13 +41,13 @@ export function nextVoterChange(
   return undefined
 }
 
-/** Whoever joins has a vote only if it has founded the cluster. */
+/** The founder is the only member that votes while joining. */
 function isFit(member: VoterMember, voting: readonly number[]): boolean {
   if (!isTrusted(member) || member.status === 'draining') return false
   return member.status === 'up' || voting.includes(member.number)
 }
 
-/** The last vote is never taken: without it nothing could be decided any more. */
+/** Never removes the last voter. */
 function removal(number: number | undefined, voting: readonly number[]): VoterChange | undefined {
   return number === undefined || voting.length < 2 ? undefined : { remove: number }
 }

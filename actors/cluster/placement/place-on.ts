@@ -1,4 +1,4 @@
-// A place in the cluster: on which node a new root goes to live. A decision; whoever spawns acts on it.
+// Chooses the node for a new root.
 import { Fault } from '../../../runtime/fault.ts'
 import { hosting } from './hosting.ts'
 import { Spread } from './spread.ts'
@@ -7,12 +7,12 @@ import type { ClusterFacts } from '../state/cluster-facts.ts'
 import type { Member } from '../state/member.ts'
 import type { NodeKind } from '../../../runtime/transport.ts'
 
-/** Nodes that a fault names. */
+/** Nodes listed in a fault. */
 const namedMax = 8
 
 /**
- * On which node a root goes to live: `anywhere` where there is most room · `node` the one of that name · `near` where another actor lives now
- * · `kind` or `label` the one with most room among those that are of it or have it.
+ * `anywhere` the least loaded node · `node` a node by name · `near` the node of another actor · `kind` or `label`
+ * the least loaded matching node.
  */
 export type ClusterWish =
   | 'anywhere'
@@ -26,7 +26,7 @@ export interface PlaceMember extends Pick<
   Member,
   'number' | 'name' | 'kind' | 'status' | 'labels' | 'hosts' | 'load'
 > {
-  /** Named roots that live there. */
+  /** Number of named roots. */
   readonly roots: number
 }
 
@@ -41,37 +41,39 @@ export interface PlaceOnFacts {
   /** `name@version`. */
   readonly definition: string
   readonly members: readonly PlaceMember[]
-  /** Living roots with whose paths the new one's begins, or the other way round; 0 is a member that is lost. */
+  /** Roots whose paths are ancestors or descendants of the new one; member 0 means unassigned. */
   readonly kin: readonly Kin[]
-  /** Where the actor lives that the wish names: 0 while nobody has it, undefined if nobody lives there. */
+  /** The member hosting the `near` actor: 0 if unassigned, undefined if the actor does not exist. */
   readonly near?: number | undefined
 }
 
-/** `why` is one line for people, without a full stop. */
+/** `why` is one human-readable line without a full stop. */
 export interface PlacedOn {
   readonly member: number
   readonly why: string
 }
 
 /**
- * Decides on which node a root goes to live. A wish is never overruled in silence; kin share a node, and a wish that would part them is refused.
- * @returns a fault instead of a place: `place-split` `node-unknown` `node-draining` `definition-unhosted` `actor-unknown`
+ * Places a root. Never silently overrides the request: one that would split colocated roots is rejected.
+ * @returns a fault instead of a place: `place-split` `node-unknown` `node-draining` `definition-unhosted`
+ * `actor-unknown`
  */
 export function placeOn(wish: ClusterWish, facts: PlaceOnFacts): PlacedOn | Fault {
   const kin = facts.kin[0]
-  // Where kin live there is no choice, and so nothing to be missing.
+  // Colocation determines the node, so no candidate search is needed.
   if (wish === 'anywhere' && kin !== undefined) return besideKin(kin, facts)
   const wished = wishedMembers(wish, facts)
   if (Fault.is(wished)) return wished
   return kin === undefined ? roomiest(wished, facts) : besideKin(kin, facts, wished)
 }
 
-/** @param wished left out if anywhere will do */
+/** @param wished omitted if any node is acceptable */
 function besideKin(kin: Kin, facts: PlaceOnFacts, wished?: Wished): PlacedOn | Fault {
   const apart = facts.kin.find(({ member }) => member !== kin.member)
-  if (apart !== undefined) return parted(facts, `"${kin.top}" and "${apart.top}", which live apart`)
+  if (apart !== undefined)
+    return parted(facts, `"${kin.top}" and "${apart.top}", which are on different nodes`)
   const beside = facts.members.find(({ number }) => number === kin.member)
-  if (beside === undefined) return parted(facts, `"${kin.top}", which nobody has now`)
+  if (beside === undefined) return parted(facts, `"${kin.top}", which is unassigned`)
   const closed = openFault(beside, facts)
   if (closed !== undefined) return parted(facts, `"${kin.top}" on "${beside.name}": ${closed.message}`)
   if (wished?.members.includes(beside) === false)
@@ -79,7 +81,7 @@ function besideKin(kin: Kin, facts: PlaceOnFacts, wished?: Wished): PlacedOn | F
   return { member: beside.number, why: `it shares a path with "${kin.top}" on "${beside.name}"` }
 }
 
-/** What placement has to know, taken from the state of the cluster. @param root.near the member that has the actor that the wish names; 0 while nobody has it */
+/** Collects placement inputs from the cluster state; see `PlaceOnFacts.near`. */
 export function placeOnFacts(
   cluster: ClusterFacts,
   root: { readonly path: string; readonly definition: string; readonly near?: number | undefined },
@@ -97,7 +99,7 @@ export function placeOnFacts(
   return { ...root, members, kin: cluster.kinOf(root.path) }
 }
 
-/** Those among which the wish lets choose, all of them open to the root. */
+/** Members that match the request and can accept the root. */
 interface Wished {
   readonly members: readonly PlaceMember[]
   readonly why: string
@@ -125,17 +127,17 @@ function near(path: string, facts: PlaceOnFacts): Wished | Fault {
   const member = facts.members.find(({ number }) => number === facts.near)
   if (member !== undefined)
     return open([member], `"${path}" lives on "${member.name}", and near it was asked for`, facts)
-  const how = facts.near === undefined ? 'nobody lives there' : 'its node is lost, and nobody has it now'
+  const how = facts.near === undefined ? 'no such actor' : 'its node was lost and it is unassigned'
   return new Fault('actor-unknown', `Cannot place "${facts.path}" near "${path}": ${how}`, {
-    hint: 'Spawn that one first, wait until it is back, or place it elsewhere.',
+    hint: 'Spawn that actor first, wait for its recovery, or choose another placement.',
   })
 }
 
-/** Those that may take it; if there are none, why. */
+/** The eligible members, or a fault if there are none. */
 function open(members: readonly PlaceMember[], why: string, facts: PlaceOnFacts): Wished | Fault {
   const able = members.filter((member) => openFault(member, facts) === undefined)
   if (able.length > 0) return { members: able, why }
-  // Whoever is up says more of what is missing than whoever is not.
+  // A member that is up gives the more useful fault.
   const first = members.find(({ status }) => status === 'up') ?? members[0]
   const fault = first === undefined ? undefined : openFault(first, facts)
   return fault ?? nodeUnknown(why, facts)
@@ -167,12 +169,12 @@ function roomiest({ members, why }: Wished, { definition }: PlaceOnFacts): Place
   if (members.length === 1) return { member: number, why }
   const { name, roots, load } = found
   const room = `${roots} root${roots === 1 ? '' : 's'}, ${Math.round(load * 100)} % busy`
-  return { member: number, why: `"${name}" has most room of ${members.length}: ${room}; ${why}` }
+  return { member: number, why: `"${name}" is the least loaded of ${members.length}: ${room}; ${why}` }
 }
 
 function parted({ path, kin }: PlaceOnFacts, how: string): Fault {
   return new Fault('place-split', `Cannot place "${path}": it shares a path, and so a node, with ${how}`, {
-    hint: 'Place it where its kin live, or give it a path that does not begin like theirs.',
+    hint: 'Place it on the same node as those roots, or use a path that is not nested with theirs.',
     details: { kin: kin.slice(0, namedMax).map(({ top, member }) => ({ path: top, member })) },
   })
 }

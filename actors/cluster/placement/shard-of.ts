@@ -1,7 +1,6 @@
-// The shard of a path: which part of all keys an entity belongs to. The same for good and to all: a change would wake entities twice.
+// Maps an entity path to its shard. Must never change, or entities would be activated twice.
 import { textHash } from './text-hash.ts'
 
-/** Parts of all keys. */
 export const shardCount = 256
 
 export function shardOf(path: string): number {

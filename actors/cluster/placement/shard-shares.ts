@@ -1,10 +1,10 @@
-// Shares of shards: who has which part of all keys. A decision: as even as can be, with as few shards moved as that allows.
+// Allocates shards evenly with the fewest possible moves.
 
 /**
- * Gives each shard an owner.
- * @param owners by shard; 0 is nobody
- * @param members who may own, each once
- * @returns the owners, by shard; 0 only if nobody may
+ * Assigns each shard an owner.
+ * @param owners current owner by shard; 0 if unassigned
+ * @param members distinct eligible members
+ * @returns owner by shard; 0 only if no member is eligible
  */
 export function shareShards(owners: readonly number[], members: readonly number[]): number[] {
   if (members.length === 0) return owners.map(() => 0)
@@ -26,7 +26,7 @@ export function shareShards(owners: readonly number[], members: readonly number[
   })
 }
 
-/** How many each may have. Who has most now may have the one more that some must have, so that it need not give it away. */
+/** Shard quota per member. The remainder goes to the largest current owners, to avoid moves. */
 function quotasOf(owners: readonly number[], members: readonly number[]): Map<number, number> {
   const counts = new Map(members.map((member) => [member, 0]))
   for (const owner of owners) {

@@ -1,10 +1,9 @@
-// A spread: gives many roots to members, one after the other, so that none of them gets more than it should. Decisions; nothing acts here.
+// Greedily assigns roots to the least loaded members.
 import { hosting } from './hosting.ts'
 
-/** What a member that is busy all the time counts beside one that has as many roots as the others have. */
+/** Weight of full load relative to an average root count. */
 const busyWeight = 2
 
-/** A member as the spread sees it. */
 export interface SpreadMember {
   readonly number: number
   readonly hosts: readonly string[]
@@ -16,15 +15,15 @@ export interface SpreadMember {
 interface Candidate {
   readonly number: number
   readonly hosts: readonly string[]
-  /** What its load counts. */
+  /** Weighted load. */
   readonly busy: number
   roots: number
 }
 
-/** The same members and the same wishes in the same order give the same places, on every machine. */
+/** Deterministic: the same members and requests give the same assignments on every node. */
 export class Spread {
   readonly #members: readonly Candidate[]
-  /** Those that host definitions, by these. */
+  /** Cache of eligible members by definition list. */
   readonly #able = new Map<string, readonly Candidate[]>()
   #roots = 0
 
@@ -36,9 +35,8 @@ export class Spread {
   }
 
   /**
-   * Gives roots that have to stay together a member that hosts all their definitions, and counts them there. One with the very same versions
-   * goes before one with newer ones.
-   * @returns undefined if nobody hosts all of them
+   * Assigns colocated roots to a member that hosts all their definitions, preferring exact versions to newer ones.
+   * @returns undefined if no member hosts them all
    */
   give(definitions: readonly string[]): number | undefined {
     const share = this.#members.length / (this.#roots + this.#members.length)
@@ -46,7 +44,7 @@ export class Spread {
     let lowest = Infinity
     for (const candidate of this.#candidates(definitions)) {
       const score = candidate.roots * share + candidate.busy
-      // Of two that have as much room the lower number comes first, and stays.
+      // Ties go to the lower member number.
       if (score >= lowest) continue
       best = candidate
       lowest = score
@@ -74,7 +72,7 @@ export class Spread {
   }
 }
 
-/** A member that cannot be measured may as well be full. */
+/** Treats unknown load as full. */
 function partOf(load: number): number {
   return Number.isNaN(load) ? 1 : Math.min(1, Math.max(0, load))
 }

@@ -1,6 +1,6 @@
-// A hash of a text: the same for good and to all, for decisions that each node has to make alike.
+// A stable string hash for decisions on which all nodes must agree. Must never change.
 
-/** After Fowler, Noll and Vo (FNV-1a), with the stirring of MurmurHash3 behind it: the low bits alone would follow the last letters. */
+/** FNV-1a with the MurmurHash3 finalizer, which mixes the otherwise weak low bits. */
 export function textHash(text: string): number {
   let hash = 0x811c9dc5
   for (let index = 0; index < text.length; index++)

@@ -1,4 +1,4 @@
-// An upgrading: which roots should go to nodes with newer code, a share at a time, or back to those with older. A decision; whoever moves them acts on it.
+// Plans a gradual upgrade or rollback by moving roots to nodes with the target version.
 import { definitionName, versionIn } from './hosting.ts'
 import { isOpen } from '../state/member.ts'
 import { Spread } from './spread.ts'
@@ -10,12 +10,12 @@ import type { NodeMove } from './levelling.ts'
 export interface UpgradeWish {
   /** The name of one definition; undefined stands for all. */
   readonly definition: string | undefined
-  /** Wanted is what runs on nodes with this label, whatever its version; undefined: the newest version, or the oldest. */
+  /** Targets nodes with this label regardless of version; if undefined, `towards` applies. */
   readonly label: string | undefined
   readonly towards: 'newest' | 'oldest'
-  /** Of the roots of each definition, how many are to run the wanted code, from 0 to 1. */
+  /** Fraction of each definition's roots that should run the target version, from 0 to 1. */
   readonly share: number
-  /** Roots without a name, by the number of the member that has them; default none. */
+  /** Anonymous roots by member number; default none. */
   readonly nameless?: ReadonlyMap<number, readonly Nameless[]>
 }
 
@@ -24,14 +24,14 @@ interface Running {
   readonly member: Member
 }
 
-/** The roots of one definition, and who may have them. */
+/** The roots of one definition and their candidate hosts. */
 interface Kind {
   readonly name: string
   readonly running: readonly Running[]
   readonly members: readonly Member[]
 }
 
-/** Plans moves to the wanted code, until the share runs it. The same roots are the first each time, whatever the share. */
+/** Plans moves until `share` is reached. Roots are always picked in the same order. */
 export function upgrading(cluster: ClusterFacts, wish: UpgradeWish): NodeMove[] {
   const members = [...cluster.members()].filter(isOpen)
   const byName = new Map<string, Running[]>()
@@ -66,7 +66,7 @@ function planFor(
     .toSorted((a, b) => (a.home.top < b.home.top ? -1 : 1))
     .slice(0, Math.max(0, wanted))
     .flatMap(({ home, member }) => {
-      // A root that goes back finds nobody who hosts what it is now.
+      // In a rollback no target hosts the root's current version.
       const number = spread.give([`${name}@${Math.min(lowest, versionIn(member.hosts, name))}`])
       const to = able.find((one) => one.number === number)
       if (to === undefined) return []

@@ -1,4 +1,4 @@
-// Verbs of what else the cluster agrees on: leases, settings and shards that were let go of.
+// Command handlers for named leases, settings and shard handoff.
 import { entityNameIn } from './entity-setting.ts'
 import { noteShards, shareAgain } from './member-end.ts'
 import { memberUnknown, refused } from './refused.ts'
@@ -6,7 +6,7 @@ import type { Answer } from './answer.ts'
 import type { EndLease, SetSetting, Shed, TakeLease } from './command.ts'
 import type { Ledger } from './ledger.ts'
 
-/** Leases at once: each is a thing of which a cluster has one, not one of many. */
+/** Limit on named leases, which are meant for cluster-wide singletons. */
 export const leasesMax = 1_024
 /** Settings of a cluster. */
 export const settingsMax = 1_024

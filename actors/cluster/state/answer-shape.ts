@@ -1,4 +1,4 @@
-// The shape of answers: how they travel to whoever has proposed a command through another node.
+// Binary schema of command results.
 import { refusalCodes } from './answer.ts'
 import { batchMax } from './command.ts'
 import * as field from './field.ts'
@@ -6,7 +6,7 @@ import { always, list, maybe, record, text, variants, whole, word } from './shap
 import type * as answers from './answer.ts'
 import type { Shape } from './shape.ts'
 
-/** Bytes of what a refusal says. */
+/** Size limit of a rejection's reason. */
 const whyBytesMax = 256
 
 const refusal = record<answers.Refusal>({

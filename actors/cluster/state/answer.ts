@@ -1,10 +1,11 @@
-// An answer: what became of a command. Plain data; a refusal changes nothing.
+// Results of cluster commands. A rejected command changes nothing.
 import type { HomeSite } from './home.ts'
 
 /**
- * Why a command was refused. `member-unknown` there is no such member, or not any more · `member-revoked` its keys are kept out ·
- * `member-ended` a process joins whose member is no more · `member-draining` it takes no new roots · `member-outdated` it does not understand what the log says · `name-taken` a living member has that
- * name · `home-stale` the root has another epoch, or is gone · `place-split` kin would be parted. The order is that of their numbers in an answer.
+ * Rejection codes; their order defines the encoding. `member-unknown` no such member · `member-revoked` its keys
+ * are revoked · `member-ended` the joining process was already removed · `member-draining` it accepts no new roots
+ * · `member-outdated` it does not support the cluster version · `name-taken` another member has the name ·
+ * `home-stale` the root has another epoch or is gone · `place-split` colocated roots would be split.
  */
 export const refusalCodes = [
   'member-unknown',
@@ -29,9 +30,9 @@ export type RefusalCode = (typeof refusalCodes)[number]
 export interface Refusal {
   readonly type: 'refused'
   readonly code: RefusalCode
-  /** How things stood, for people, without a full stop. */
+  /** Human-readable reason without a full stop. */
   readonly why: string
-  /** The home that is in the way; of `home-stale` the one that there is, if there is one. */
+  /** The conflicting home; for `home-stale`, the current one, if any. */
   readonly home?: HomeSite
 }
 
@@ -40,13 +41,12 @@ export interface Claimed {
   readonly epoch: number
 }
 
-/** Somebody has it. */
+/** The name is already claimed. */
 export interface Taken {
   readonly type: 'taken'
   readonly home: HomeSite
 }
 
-/** What became of one claim. */
 export type ClaimResult = Claimed | Taken | Refusal
 
 export interface Joined {
@@ -61,7 +61,7 @@ export interface Claims {
   readonly results: readonly ClaimResult[]
 }
 
-/** So many homes were let go or settled, shards shed, leases ended; the others were not as said. */
+/** How many homes, shards or leases were affected; the others did not match. */
 export interface Counted {
   readonly type: 'counted'
   readonly count: number

@@ -1,25 +1,25 @@
-// A change: what a command has changed, in the order in which it happened; nodes act on it.
+// Change events emitted, in order, when a command is applied.
 import type { Ended, MemberEnd } from './decision.ts'
 import type { Home } from './home.ts'
 import type { Member } from './member.ts'
 
 /**
- * Why a root has another home. `claimed` · `released` it has ended · `moved` by compare and swap · `lost` its member is no more, and `to`
- * takes it over, or nobody does yet · `found` it had nobody, and now somebody can have it · `taken` it had
- * nobody, and `to` has asked for it · `stopped` its member is no more, and its name free.
+ * `claimed` · `released` the root terminated · `moved` by compare-and-swap · `lost` its member ended and `to`, if
+ * any, takes over · `found` an unassigned root got an eligible host · `taken` an unassigned root was requested for
+ * `to` · `stopped` its member ended and the name is free.
  */
 export type HomeCause = 'claimed' | 'released' | 'moved' | 'lost' | 'found' | 'taken' | 'stopped'
 
 export type ClusterChange =
   | { readonly type: 'member-joined'; readonly member: Member; readonly view: number }
-  /** Its status, or what it says of itself. */
+  /** Its status or metadata changed. */
   | {
       readonly type: 'member-changed'
       readonly member: Member
       readonly before: Member
       readonly view: number
     }
-  /** Its load and nothing else: it is looked up where somebody is placed, and nobody need act because of it. */
+  /** Only its load changed, which matters only to placement. */
   | { readonly type: 'load-changed'; readonly member: Member; readonly before: Member }
   /** `member` as it was last. */
   | {
@@ -30,8 +30,8 @@ export type ClusterChange =
       readonly ended: Ended
     }
   /**
-   * `from` and `to` are member numbers, 0 nobody. Of `released` and `stopped` the home is as it was last. All that happens to the homes of a
-   * member that has ended comes before the next member's end, and after its own.
+   * `from` and `to` are member numbers, or 0. For `released` and `stopped`, `home` is the last value. Changes
+   * caused by a member's end follow its `member-ended` and precede the next one.
    */
   | {
       readonly type: 'home-changed'
@@ -43,7 +43,7 @@ export type ClusterChange =
       readonly home: Home
     }
   | { readonly type: 'home-settled'; readonly home: Home }
-  /** `from` still has it, and has to shed it, before `to` may begin; 0 if nobody has. */
+  /** `from` must hand off the shard before `to` may start; 0 if no handoff is pending. */
   | {
       readonly type: 'shard-changed'
       readonly shard: number

@@ -1,32 +1,32 @@
-// The cluster's facts: what any node may look up in the state of the cluster. Nothing that was handed out changes later.
+// Read-only view of the cluster state. Returned values are immutable.
 import type { Ended } from './decision.ts'
 import type { Home } from './home.ts'
 import type { Member } from './member.ts'
 
-/** Who holds a named lease. */
+/** A named lease and its holder. */
 export interface Lease {
   readonly name: string
   readonly member: number
   readonly epoch: number
 }
 
-/** One part of all keys, and who has the entities in it. */
+/** A partition of the entity key space. */
 export interface Shard {
   readonly shard: number
-  /** 0 if nobody can have it. */
+  /** 0 if no member is eligible. */
   readonly owner: number
   /** Rises with each owner. */
   readonly epoch: number
-  /** Who has to shed it before the owner may begin; 0 if the owner may. */
+  /** The member that must hand it off before the owner may start, or 0. */
   readonly from: number
 }
 
 export interface ClusterFacts {
-  /** Rises with each change of a member but its load. */
+  /** Increases with every member change except load. */
   readonly view: number
-  /** In which commands may be said: what all members understand, and more once all do. */
+  /** The cluster version: the command set that all members support. */
   readonly language: number
-  /** The highest that was given, for any name. */
+  /** The highest epoch issued for any name. */
   readonly lastEpoch: number
   readonly memberCount: number
   /** The highest number that a member has been given. */
@@ -39,12 +39,12 @@ export interface ClusterFacts {
   /** By number, the lowest first. */
   members(): Iterable<Member>
   home(top: string): Home | undefined
-  /** The root under which a path lies: the longest one that begins it. */
+  /** The root that is the longest prefix of the path. */
   under(path: string): Home | undefined
-  /** The roots whose paths begin with this path, and those with whose paths it begins; all of them share a node. */
+  /** Roots that are ancestors or descendants of the path; they are colocated. */
   kinOf(path: string): Home[]
   homes(): Iterable<Home>
-  /** 0: those that nobody has. */
+  /** Member 0 selects unassigned roots. */
   homesOf(member: number): Iterable<Home>
   homeCountOf(member: number): number
   setting(key: string): string | undefined
@@ -55,6 +55,6 @@ export interface ClusterFacts {
   shards(): readonly Shard[]
   isRevoked(peer: string): boolean
   revoked(): Iterable<string>
-  /** Why members are no more: the last ones, the oldest first. */
+  /** Recently ended members, oldest first. */
   ended(): readonly Ended[]
 }

@@ -1,4 +1,4 @@
-// The cluster's state: what all nodes know in common, changed by commands alone. The same commands give the same state everywhere.
+// The replicated cluster state: a deterministic state machine over commands.
 import { endLease, setSetting, shed, takeLease } from './agreement-verbs.ts'
 import { claimHomes, rehomeHomes, releaseHomes, settleHomes } from './home-verbs.ts'
 import { Ledger } from './ledger.ts'
@@ -25,12 +25,12 @@ export class ClusterState implements ClusterFacts {
     this.#ledger = ledger
   }
 
-  /** What a snapshot writes down; it is for reading. */
+  /** For snapshots; do not modify. */
   get ledger(): Ledger {
     return this.#ledger
   }
 
-  /** Applies a command that is as its shape says: one that was decoded. */
+  /** Applies a command that decoding has validated. */
   apply(command: Command): Applied {
     const answer = perform(this.#ledger, command)
     return { answer, changes: this.#ledger.takeChanges() }
@@ -161,7 +161,7 @@ function perform(ledger: Ledger, command: Command): Answer {
       return claimHomes(ledger, command)
     case 'release': {
       const answer = releaseHomes(ledger, command)
-      // Who has waited for the sake of kin that are let go need not wait any more.
+      // Roots that waited only because of the released colocated roots can be assigned now.
       if (command.member === 0) findHomes(ledger)
       return answer
     }

@@ -1,4 +1,4 @@
-// A codec of commands and answers: what goes into the council's log, and what comes back to whoever proposed it.
+// Encodes and decodes cluster commands and their results.
 import { describeThrown } from '../../../runtime/thrown.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { commandBytesMax } from '../council/entry.ts'
@@ -11,32 +11,32 @@ import { fromBytes, toBytes } from './shape.ts'
 import type { Answer, Refusal } from './answer.ts'
 import type { Claim, Command } from './command.ts'
 
-/** Of answers: only who has proposed a command reads them, and it has said the command. */
+/** Format of results. Only the proposer reads a result, and it supports the command. */
 const format = 1
-/** Bytes of a claim beside its path, definition and spec; and of a command beside its claims. */
+/** Encoding overhead per claim and per command. */
 const claimHeadBytes = 32
 
-/** The answer to bytes that are no command: they are in the log, so all have to say the same. */
+/** The result of a malformed log entry; must be the same on all nodes. */
 export const refusedCommand: Refusal = {
   type: 'refused',
   code: 'command-malformed',
   why: 'it is broken, hostile, or of another version',
 }
 
-/** @throws {Fault} `command-invalid` a part of it is too long, or not what it should be */
+/** @throws {Fault} `command-invalid` a field is too long or invalid */
 export function encodeCommand(command: Command): Uint8Array {
   try {
     return toBytes(commandShape, languageOf(command), command)
   } catch (error) {
     const { message } = describeThrown(error)
     throw new Fault('command-invalid', `Cannot propose a "${command.type}" to the cluster: ${message}`, {
-      hint: 'Mend the part that is named; docs/limits.md lists how large each may be.',
+      hint: 'Correct the named field; docs/limits.md lists the size limits.',
       cause: error,
     })
   }
 }
 
-/** Never throws. @returns undefined of what is no command, or one of a newer language */
+/** Never throws. @returns undefined if malformed or from a newer cluster version */
 export function decodeCommand(bytes: Uint8Array): Command | undefined {
   try {
     const language = languageIn(bytes)
@@ -47,7 +47,7 @@ export function decodeCommand(bytes: Uint8Array): Command | undefined {
   }
 }
 
-/** In which language a command is said, as it says itself; 0 of what does not even say that. */
+/** The cluster version that an encoded command declares; 0 if unreadable. */
 export function languageIn(bytes: Uint8Array): number {
   return new ByteReader(bytes).number()
 }
@@ -70,7 +70,7 @@ export function decodeAnswer(bytes: Uint8Array): Answer {
   }
 }
 
-/** How many claims from the first on go into one command; at least one, if there is one. */
+/** How many leading claims fit in one command; at least one unless empty. */
 export function claimsThatFit(claims: readonly Claim[]): number {
   let left = commandBytesMax - claimHeadBytes
   const end = claims.findIndex(({ top, definition, spec }, index) => {

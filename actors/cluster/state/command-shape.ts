@@ -1,4 +1,4 @@
-// The shape of commands: how they stand in the council's log, for good. A number or a field that was ever used keeps its meaning.
+// Binary schema of commands in the council's log. Never change the meaning of an existing tag or field.
 import { batchMax } from './command.ts'
 import * as field from './field.ts'
 import { always, flag, list, maybe, record, variants, whole } from './shape.ts'

@@ -1,4 +1,4 @@
-// A command: what a member asks of the cluster's state, through the council's log. Plain data; times are facts of whoever proposes it.
+// Commands that change the cluster state through the council's log. The proposer supplies all timestamps.
 import type { NodeKind, PeerId } from '../../../runtime/transport.ts'
 import type { Decision } from './decision.ts'
 import type { OnLoss } from './home.ts'
@@ -7,7 +7,7 @@ import type { Member } from './member.ts'
 /** Claims, releases or moves in one command; also as many as fit, see `claimsThatFit`. */
 export const batchMax = 96
 
-/** A name that is wanted. */
+/** A request for a root name. */
 export interface Claim {
   readonly top: string
   readonly onLoss: OnLoss
@@ -15,26 +15,23 @@ export interface Claim {
   readonly definition: string
   readonly spec: Uint8Array
   readonly isSingleton: boolean
-  /** Drawn by the claimer, for each claim another: a claim that is sent again after its answer was lost is answered as before. */
+  /** Idempotency key chosen by the claimer: a retried claim gets the same result. */
   readonly ticket: number
 }
 
-/** A root as somebody last knew it. */
+/** A root and its expected epoch. */
 export interface HomeMark {
   readonly top: string
   readonly epoch: number
 }
 
-/** A shard as somebody last knew it. */
+/** A shard and its expected epoch. */
 export interface ShardMark {
   readonly shard: number
   readonly epoch: number
 }
 
-/**
- * A process wants to be a member. The same `uid` again gets the same number; another `uid` of the same peer ends the member that it was
- * before, in the same command.
- */
+/** Adds a member; idempotent per `uid`. A new `uid` of the same peer atomically ends its previous member. */
 export interface Join {
   readonly type: 'join'
   readonly peer: PeerId
@@ -45,98 +42,98 @@ export interface Join {
   readonly labels: readonly string[]
   readonly hosts: readonly string[]
   readonly atMs: number
-  /** The newest language that it understands; 1 if left out. */
+  /** The highest cluster version it supports; default 1. */
   readonly speaks?: number
 }
 
-/** What a member says of itself has changed; what is left out stays. */
+/** Updates member metadata; omitted fields are unchanged. */
 export interface Update extends Partial<Pick<Member, 'addresses' | 'labels' | 'hosts' | 'load' | 'door'>> {
   readonly type: 'update'
   readonly number: number
 }
 
-/** It is ready for roots; also ends a drain. */
+/** Marks a member ready for roots; also cancels a drain. */
 export interface Up {
   readonly type: 'up'
   readonly number: number
 }
 
-/** It takes no new roots, and gives its shards away. */
+/** Stops placing roots on a member and reassigns its shards. */
 export interface Drain {
   readonly type: 'drain'
   readonly number: number
 }
 
-/** From now on these members have to keep what its durable actors persist, before anybody hears that it is safe. */
+/** Sets the mirrors that must store a member's records before they are acknowledged. */
 export interface Mirror {
   readonly type: 'mirror'
   readonly number: number
   readonly mirrors: readonly number[]
 }
 
-/** It ends in order. What it still has is lost as if it had been removed. */
+/** Graceful departure. Remaining roots are treated as in a removal. */
 export interface Leave {
   readonly type: 'leave'
   readonly number: number
   readonly atMs: number
 }
 
-/** The others have decided that it is gone. */
+/** Removes a failed member. */
 export interface Remove {
   readonly type: 'remove'
   readonly number: number
   readonly decision: Decision
 }
 
-/** No process with these keys may be a member any more; the one that is, is removed. */
+/** Bans a peer's keys and removes its current member. */
 export interface Revoke {
   readonly type: 'revoke'
   readonly peer: PeerId
   readonly decision: Decision
 }
 
-/** Takes a revocation back. */
+/** Lifts a revocation. */
 export interface Pardon {
   readonly type: 'pardon'
   readonly peer: PeerId
 }
 
-/** Each claim stands or falls for itself. */
+/** Each claim succeeds or fails independently. */
 export interface ClaimHomes {
   readonly type: 'claim'
   readonly member: number
   readonly claims: readonly Claim[]
 }
 
-/** Roots have ended; each that `member` still has at that epoch is let go. With member 0 those that nobody has any more: an operator's word. */
+/** Releases each root that `member` still owns at that epoch. Operators use member 0 for unassigned roots. */
 export interface ReleaseHomes {
   readonly type: 'release'
   readonly member: number
   readonly homes: readonly HomeMark[]
 }
 
-/** Compare and swap, all or nothing: if each has still that epoch, all go to `to`. Whoever shares a path has to go along. */
+/** Atomic compare-and-swap: moves all roots to `to` if every epoch matches. Must include colocated roots. */
 export interface RehomeHomes {
   readonly type: 'rehome'
   readonly homes: readonly HomeMark[]
   readonly to: number
 }
 
-/** Roots that `member` took over from a lost one run again. */
+/** Confirms that failed-over roots are running on `member`. */
 export interface SettleHomes {
   readonly type: 'settle'
   readonly member: number
   readonly homes: readonly HomeMark[]
 }
 
-/** Shards that were given to another member are empty here: the other may begin. */
+/** Completes the handoff of shards, so that their new owners may start. */
 export interface Shed {
   readonly type: 'shed'
   readonly member: number
   readonly shards: readonly ShardMark[]
 }
 
-/** Takes a named lease, until it is given back or its holder is no member any more. Its holder may ask again. */
+/** Acquires a named lease until it is released or its holder ends. Idempotent for the holder. */
 export interface TakeLease {
   readonly type: 'lease'
   readonly name: string

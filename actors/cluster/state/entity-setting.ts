@@ -1,4 +1,4 @@
-// The settings that name the entity definitions of a cluster: shards go to members that have loaded all of them, if there are any.
+// Settings that register entity definitions, and the shard eligibility that follows from them.
 import { nodeNameMax } from './field.ts'
 import { isOpen, keepsJournal } from './member.ts'
 import type { Member } from './member.ts'
@@ -17,8 +17,8 @@ export function entityNameIn(key: string): string | undefined {
 }
 
 /**
- * Who may have shards: those that are up, trusted and have loaded all entity definitions. If nobody has all, all that are up, trusted and have a
- * journal, for what is in a shard may be durable; if nobody has one either, all that are up and trusted.
+ * Eligible shard owners among trusted members that are up: those with all entity definitions; failing that, those
+ * with a journal, since entities may be durable; failing that, all.
  */
 export function shardOwners(members: Iterable<Member>, settings: Iterable<string>): number[] {
   const open = [...members].filter(isOpen)

@@ -1,4 +1,4 @@
-// Fields: the shapes of what commands, answers and snapshots have in common.
+// Field schemas shared by commands, results and snapshots.
 import { isPath, pathBytesMax } from '../../../runtime/path.ts'
 import { decisionFactsMax } from './decision.ts'
 import { specBytesMax, topSegmentsMax } from './home.ts'
@@ -63,8 +63,8 @@ export const top: Shape<string> = ascii(
   (value) => isPath(value) && value.split('/', topSegmentsMax + 1).length <= topSegmentsMax,
   `a path of at most ${topSegmentsMax} segments`,
 )
-export const load: Shape<number> = number((value) => value >= 0 && value <= 1, 'a part from 0 to 1')
-export const wallMs: Shape<number> = number((value) => value >= 0 && value < Infinity, 'a time since 1970')
+export const load: Shape<number> = number((value) => value >= 0 && value <= 1, 'a fraction from 0 to 1')
+export const wallMs: Shape<number> = number((value) => value >= 0 && value < Infinity, 'a Unix timestamp')
 
 export const kind: Shape<NodeKind> = word<NodeKind>('initial', 'trusted', 'local', 'proxy')
 export const status: Shape<MemberStatus> = word<MemberStatus>('joining', 'up', 'draining')
@@ -80,7 +80,7 @@ export const spec: Shape<Uint8Array> = bytes(specBytesMax)
 const reason = text(reasonBytesMax)
 const factNumber = number((value) => Number.isFinite(value), 'a finite number')
 
-/** A number or a text, told apart by a flag. */
+/** A number or a string, tagged by a flag. */
 const factValue: Shape<number | string> = {
   write(out, value) {
     flag.write(out, typeof value === 'number')

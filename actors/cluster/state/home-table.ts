@@ -1,4 +1,4 @@
-// A table of homes: where each named root lives, found by path, by kinship and by member.
+// The homes of named roots, indexed by path, path prefix and member.
 import { invariant } from '../../../runtime/invariant.ts'
 import { upwards } from '../../../runtime/path.ts'
 import { homeBytes } from './home.ts'
@@ -6,9 +6,9 @@ import type { Home } from './home.ts'
 
 export class HomeTable {
   readonly #homes = new Map<string, Home>()
-  /** The tops of each member, and of nobody, which is 0. */
+  /** Root paths by member; 0 holds unassigned roots. */
   readonly #byMember = new Map<number, Set<string>>()
-  /** The roots whose paths go on after a beginning, by that beginning: `bank` has `bank/ada`. */
+  /** Root paths by prefix: `bank` has `bank/ada`. */
   readonly #below = new Map<string, Set<string>>()
   #lastEpoch = 0
   #bytes = 0
@@ -21,7 +21,7 @@ export class HomeTable {
     return this.#homes.size
   }
 
-  /** Bytes of all of them in a snapshot, or a few more. */
+  /** Upper bound on the table's size in a snapshot. */
   get bytes(): number {
     return this.#bytes
   }
@@ -51,7 +51,7 @@ export class HomeTable {
     return [...above, ...this.below(path)]
   }
 
-  /** The nearest root above, which lives where all others above do. */
+  /** The nearest ancestor root; all ancestors are colocated. */
   above(path: string): Home | undefined {
     return this.under(path.slice(0, Math.max(0, path.lastIndexOf('/'))))
   }
@@ -60,19 +60,19 @@ export class HomeTable {
     for (const top of this.#below.get(path) ?? []) yield this.#at(top)
   }
 
-  /** Higher than all before, for any name: no name's epoch can go back, whatever is forgotten of it. */
+  /** One global counter, so a name's epoch never decreases even after the name is released. */
   nextEpoch(): number {
     this.#lastEpoch++
-    invariant(Number.isSafeInteger(this.#lastEpoch), 'The epochs are used up')
+    invariant(Number.isSafeInteger(this.#lastEpoch), 'The epoch counter overflowed')
     return this.#lastEpoch
   }
 
-  /** Adds a root, or puts it where it lives now; it keeps its place in the order of all. */
+  /** Adds or updates a home, preserving insertion order. */
   put(home: Home): void {
     const { top, member } = home
     const before = this.#homes.get(top)
-    invariant(home.epoch <= this.#lastEpoch, 'A home has an epoch that was not given')
-    invariant(before === undefined || before.epoch <= home.epoch, 'The epoch of a home went back')
+    invariant(home.epoch <= this.#lastEpoch, 'A home has an epoch that was never issued')
+    invariant(before === undefined || before.epoch <= home.epoch, 'The epoch of a home decreased')
     this.#bytes += homeBytes(home) - (before === undefined ? 0 : homeBytes(before))
     this.#homes.set(top, home)
     if (before === undefined) for (const beginning of beginningsOf(top)) add(this.#below, beginning, top)
@@ -83,13 +83,13 @@ export class HomeTable {
 
   remove(home: Home): void {
     const { top } = home
-    invariant(this.#homes.delete(top), 'A home was let go that is not there')
+    invariant(this.#homes.delete(top), 'An unknown home was removed')
     this.#bytes -= homeBytes(home)
     drop(this.#byMember, home.member, top)
     for (const beginning of beginningsOf(top)) drop(this.#below, beginning, top)
   }
 
-  /** Makes an empty table the one that was written down. */
+  /** Restores an empty table from a snapshot. */
   fill(homes: readonly Home[], lastEpoch: number): void {
     this.#lastEpoch = lastEpoch
     for (const home of homes) {
@@ -100,7 +100,7 @@ export class HomeTable {
 
   #at(top: string): Home {
     const home = this.#homes.get(top)
-    invariant(home !== undefined, 'An index of homes names one that is not there')
+    invariant(home !== undefined, 'An index refers to an unknown home')
     return home
   }
 }

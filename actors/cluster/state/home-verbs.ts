@@ -1,4 +1,4 @@
-// Verbs of homes: how claims, releases and moves change the ledger. Each checks all before it changes anything.
+// Command handlers for claiming, releasing and moving roots. Each validates before it mutates.
 import { homeBytes, homesBytesMax, homesMax } from './home.ts'
 import { memberUnknown, refused, siteOf } from './refused.ts'
 import type { Answer, ClaimResult, Refusal } from './answer.ts'
@@ -11,7 +11,7 @@ import type { Member } from './member.ts'
 export function claimHomes(ledger: Ledger, { member: number, claims }: ClaimHomes): Answer {
   const member = ledger.roster.get(number)
   if (member === undefined) return memberUnknown(number)
-  // What was born there without a name has to be claimed before it can leave.
+  // A draining member may claim its anonymous roots, which it must do to move them.
   const isNew = claims.some(({ top }) => !top.includes('$') || !top.startsWith(`${member.name}/`))
   if (member.status === 'draining' && isNew) return draining(member)
   return { type: 'claims', results: claims.map((claim) => claimHome(ledger, member, claim)) }
@@ -45,7 +45,7 @@ export function settleHomes(ledger: Ledger, { member, homes }: SettleHomes): Ans
 export function rehomeHomes(ledger: Ledger, { homes: marks, to }: RehomeHomes): Answer {
   const target = ledger.roster.get(to)
   if (target === undefined) return memberUnknown(to)
-  // What nobody has is better off there than nowhere.
+  // A draining member may still take unassigned roots.
   const isTakenBack = marks.every((mark) => marked(ledger, mark)?.member === 0)
   if (target.status === 'draining' && !isTakenBack) return draining(target)
   const tops = new Set(marks.map(({ top }) => top))
@@ -57,7 +57,7 @@ export function rehomeHomes(ledger: Ledger, { homes: marks, to }: RehomeHomes): 
     if (apart !== undefined) return apart
     homes.push(home)
   }
-  // With one that nobody has nothing comes along: whoever takes it over has to start it.
+  // An unassigned root carries no state, so its new member must start it.
   const moved = homes.map((home) =>
     giveHome(ledger, home, { to: target, cause: home.member === 0 ? 'taken' : 'moved' }),
   )
@@ -65,8 +65,8 @@ export function rehomeHomes(ledger: Ledger, { homes: marks, to }: RehomeHomes): 
 }
 
 /**
- * Gives a root another member, or nobody, at the next epoch. Who takes over from one that is lost has it settled only when it says so.
- * @param given.to undefined is nobody
+ * Assigns a root at the next epoch, or unassigns it if `to` is undefined. After a failover the home is unsettled
+ * until the new member confirms it.
  */
 export function giveHome(
   ledger: Ledger,
@@ -112,7 +112,10 @@ function claimHome(ledger: Ledger, member: Member, claim: Claim): ClaimResult {
   return { type: 'claimed', epoch }
 }
 
-/** Kin share a node, because a child of one could have the other's name. @param along those that go the same way */
+/**
+ * Roots with nested paths are colocated, because a child of one could have the other's name.
+ * @param along roots that move together with this one
+ */
 function partedBy(
   { homes }: Ledger,
   { top, member }: { top: string; member: number },
@@ -120,16 +123,16 @@ function partedBy(
 ): Refusal | undefined {
   const isApart = (kin: Home): boolean => kin.member !== member && !along.has(kin.top)
   const above = homes.above(top)
-  // All that are above live together, and so does whoever is below one of them; the way they go they go together too.
+  // All ancestors are colocated and move together, so checking the nearest is enough.
   const apart = above !== undefined && isApart(above) ? above : homes.below(top).find((kin) => isApart(kin))
   if (apart === undefined) return undefined
-  const where = apart.member === 0 ? 'nobody has it now' : `member ${apart.member} has it`
+  const where = apart.member === 0 ? 'it is unassigned' : `member ${apart.member} has it`
   return refused('place-split', `it shares a path, and so a node, with another root: ${where}`, apart)
 }
 
 function stale(ledger: Ledger, { top, epoch }: HomeMark): Refusal {
   const home = ledger.homes.get(top)
-  const now = home === undefined ? 'nobody has it' : `it has epoch ${home.epoch}`
+  const now = home === undefined ? 'it has no home' : `it has epoch ${home.epoch}`
   return refused('home-stale', `${now}, not epoch ${epoch}, or it is named twice`, home)
 }
 

@@ -1,24 +1,24 @@
-// The cluster's language: which commands, and which meanings of them, all members understand. What stands in the log must mean the same everywhere.
+// The cluster version: the command set and semantics that all members support.
 import type { Command } from './command.ts'
 import type { Ledger } from './ledger.ts'
 
 /**
- * What this build understands. One higher with each new kind of command, and with each change of what a kind does: that one then looks at
- * `ledger.language` and does as before below it.
+ * The highest version this build supports. Increment it for each new command or change in semantics; a changed
+ * handler must keep its old behaviour while `StateTables.language` is lower.
  */
 export const languageKnown = 1
 
-/** Since which language there is a kind of command; the first ones since 1. */
+/** The version that introduced each command; default 1. */
 const since: Readonly<Partial<Record<Command['type'], number>>> = {}
 
-/** The lowest language in which a command can be said. */
+/** The lowest version that supports a command. */
 export function languageOf({ type }: Pick<Command, 'type'>): number {
   return since[type] ?? 1
 }
 
 /**
- * Somebody has joined. Once all understand more the cluster speaks it, and for good: who understands less cannot join any more. Not when somebody
- * has gone: it may be about to come back as it was.
+ * After a join, raises the version to the highest that all members support; older builds can then never join. Not
+ * called on departures, since the node may return with its old build.
  */
 export function raiseLanguage(ledger: Ledger): void {
   const spoken = [...ledger.roster.all()].map(({ speaks }) => speaks)

@@ -1,4 +1,4 @@
-// A ledger: all that the cluster agrees on, and what the command that is being applied has changed of it.
+// The mutable tables of the cluster state, and the changes made by the current command.
 import { HomeTable } from './home-table.ts'
 import { Roster } from './roster.ts'
 import { ShardTable } from './shard-table.ts'
@@ -13,18 +13,18 @@ export class Ledger {
   readonly leases: Map<string, Lease> = new Map()
   readonly settings: Map<string, string> = new Map()
   readonly revoked: Set<string> = new Set()
-  /** In which commands may be said; see `languageKnown`. */
+  /** The cluster version; see `supportedClusterVersion`. */
   language = 1
   /** The last members that have ended, the oldest first. */
   ended: readonly Ended[] = []
   #changes: ClusterChange[] = []
 
-  /** Notes what has changed, in the order in which it did. */
+  /** Records a change event. */
   note(change: ClusterChange): void {
     this.#changes.push(change)
   }
 
-  /** What has changed since this was asked last. */
+  /** Returns and clears the recorded changes. */
   takeChanges(): readonly ClusterChange[] {
     const changes = this.#changes
     this.#changes = []

@@ -1,18 +1,17 @@
-// Lost clans: what becomes of roots that have lost their member, or have waited for one. Decisions; roots that share a path share a fate.
+// Plans failover for roots that lost their member. Colocated roots are assigned together.
 import { beginningsOf } from './home-table.ts'
 import type { Spread } from '../placement/spread.ts'
 import type { Home } from './home.ts'
 
 export interface Fate {
   readonly home: Home
-  /** The member that takes it over; 0 if nobody can now. Of `stopped` the name becomes free. */
+  /** The new member, 0 if none is eligible, or `stopped` to free the name. */
   readonly to: number | 'stopped'
 }
 
 /**
- * Decides for roots whose member is no more. Those that `stop` are let go, and keep nobody together; of the rest of a clan all wait if one
- * does, for they cannot part.
- * @param homes all that lived there
+ * Plans for all roots of an ended member. `stop` roots are released and impose no colocation. If one root of a
+ * colocated group waits, the whole group does.
  */
 export function fatesOf(homes: Iterable<Home>, spread: Spread): readonly Fate[] {
   const { stopped = [], kept = [] } = Object.groupBy(homes, ({ onLoss }) =>
@@ -27,10 +26,10 @@ export function fatesOf(homes: Iterable<Home>, spread: Spread): readonly Fate[] 
 }
 
 /**
- * Finds members for roots that nobody has.
- * @param homes all of them
- * @param ways.named the member that has a node name now, if it can take roots and hosts all of the definitions
- * @returns those that have found one
+ * Finds members for unassigned roots. `named` resolves a node name to a member that is up and hosts the
+ * definitions.
+ * @param homes all unassigned roots
+ * @returns the roots that can be assigned
  */
 export function foundHomes(homes: Iterable<Home>, ways: FindWays): readonly FoundHome[] {
   return clans(homes).flatMap((clan) => {
@@ -63,7 +62,7 @@ function definitionsOf(clan: readonly Home[]): string[] {
   return clan.map(({ definition }) => definition)
 }
 
-/** Those that have to share a node. All that could be of a clan are among the homes, because they have lived together. */
+/** Groups roots that must be colocated. Groups are complete because they shared a member. */
 function clans(homes: Iterable<Home>): Home[][] {
   const ordered = inOrder(homes)
   const tops = new Set(ordered.map(({ top }) => top))
@@ -71,7 +70,7 @@ function clans(homes: Iterable<Home>): Home[][] {
   return [...Map.groupBy(ordered, ({ top }) => highest(top)).values()]
 }
 
-/** By epoch, which no two homes share: in whatever order an index holds them, the decisions are the same. */
+/** Epochs are unique, so the plan does not depend on index order. */
 function inOrder(homes: Iterable<Home>): Home[] {
   return [...homes].toSorted((a, b) => a.epoch - b.epoch)
 }

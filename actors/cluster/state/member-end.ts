@@ -1,4 +1,4 @@
-// A member's end: it leaves the roster, and all that it had goes to others, waits, or is let go, in one step.
+// Atomically removes a member and reassigns or releases its roots, leases and shards.
 import { isOpen } from './member.ts'
 import { hosting } from '../placement/hosting.ts'
 import { Spread } from '../placement/spread.ts'
@@ -42,13 +42,13 @@ export function endMember(
   }
   endLeases(ledger, number)
   const heir = member.mirrors.find((one) => roster.get(one)?.status === 'up')
-  // From there they are spread, with their records.
+  // The mirror has the records; shards are rebalanced from there.
   if (heir !== undefined) noteShards(ledger, ledger.shards.inherit(number, heir))
   shareAgain(ledger)
   return ended
 }
 
-/** Gives the roots that nobody has to whoever can have them now. */
+/** Assigns unassigned roots that now have an eligible member. */
 export function findHomes(ledger: Ledger): void {
   const { roster, homes } = ledger
   const named = (node: string, definitions: readonly string[]): number | undefined => {
@@ -60,7 +60,7 @@ export function findHomes(ledger: Ledger): void {
   for (const { home, to } of found) giveHome(ledger, home, { to: roster.get(to), cause: 'found' })
 }
 
-/** Spreads the shards over those that may have them. */
+/** Rebalances shards across eligible members. */
 export function shareAgain(ledger: Ledger): void {
   const { roster, shards, settings } = ledger
   const owners = shardOwners(roster.all(), settings.keys())
@@ -81,7 +81,7 @@ function endLeases(ledger: Ledger, number: number): void {
   }
 }
 
-/** Who takes in roots that nobody has placed there. */
+/** An allocator over the members eligible for automatic placement. */
 function spreadOf({ roster, homes }: Ledger): Spread {
   const open = [...roster.all()].filter(isOpen)
   return new Spread(

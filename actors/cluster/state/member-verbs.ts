@@ -1,4 +1,4 @@
-// Verbs of members: how joining, changing and ending change the ledger. Each checks all before it changes anything.
+// Command handlers for membership. Each validates before it mutates.
 import { endMember, findHomes, shareAgain } from './member-end.ts'
 import { membersMax } from './member.ts'
 import { raiseLanguage } from './language.ts'
@@ -9,7 +9,7 @@ import type { Decision } from './decision.ts'
 import type { Ledger } from './ledger.ts'
 import type { Member, MemberStatus } from './member.ts'
 
-/** Peers that are kept out. A revocation may be taken back once its certificates have expired. */
+/** Limit on revoked peers. A revocation can be lifted once its certificates have expired. */
 export const revokedPeersMax = 10_000
 
 export function join(ledger: Ledger, command: Join): Answer {
@@ -78,7 +78,7 @@ export function drain(ledger: Ledger, { number }: Drain): Answer {
   return enter(ledger, number, 'draining')
 }
 
-/** Whoever is named has to be a member now, and another one. */
+/** Every mirror must be another current member. */
 export function mirror(ledger: Ledger, { number, mirrors }: Mirror): Answer {
   const { roster } = ledger
   const before = roster.get(number)
@@ -105,7 +105,7 @@ export function revoke(ledger: Ledger, { peer, decision }: Revoke): Answer {
   const count = revoked.size
   if (!revoked.has(peer)) {
     if (count >= revokedPeersMax)
-      return refused('revocations-full', `${count} of ${revokedPeersMax} peers are kept out`)
+      return refused('revocations-full', `${count} of ${revokedPeersMax} peers are revoked`)
     revoked.add(peer)
     ledger.note({ type: 'peer-revoked', peer })
   }
@@ -144,13 +144,16 @@ function joinRefusal(
   older: Member | undefined,
 ): Refusal | undefined {
   const { roster, revoked, ended, language } = ledger
-  if (revoked.has(peer)) return refused('member-revoked', `peer ${peer} is kept out`)
+  if (revoked.has(peer)) return refused('member-revoked', `peer ${peer} is revoked`)
   if (speaks < language)
-    return refused('member-outdated', `it understands language ${speaks}, and the cluster speaks ${language}`)
-  // A join that comes so late that its process was removed since would end the one that has come after it.
+    return refused(
+      'member-outdated',
+      `it supports cluster version ${speaks}, but the cluster uses ${language}`,
+    )
+  // A delayed join from a removed process must not supersede its successor.
   const past = ended.find((one) => one.uid === uid)
   if (past !== undefined)
-    return refused('member-ended', `this process was member ${past.number}, which is no more`)
+    return refused('member-ended', `this process was member ${past.number}, which has ended`)
   const same = roster.byUid(uid)
   if (same !== undefined) return refused('member-ended', `member ${same.number} has the same uid`)
   const named = roster.byName(name)
@@ -161,7 +164,6 @@ function joinRefusal(
   return undefined
 }
 
-/** In one order whoever says them in whichever, and each once. */
 function inOrder(words: readonly string[]): readonly string[] {
   return [...new Set(words)].toSorted()
 }

@@ -1,7 +1,7 @@
-// A member: one life of a node in the cluster, as the council knows it.
+// A member: one incarnation of a node in the cluster.
 import type { NodeKind, PeerId } from '../../../runtime/transport.ts'
 
-/** Members that live at once. Each follows the log, and each has wires to the others it speaks with. */
+/** Cluster size limit. Each member replicates the log and connects to the peers it talks to. */
 export const membersMax = 1_000
 /** Addresses of one member. */
 export const addressesMax = 32
@@ -9,20 +9,20 @@ export const addressesMax = 32
 export const labelsMax = 64
 /** Definitions that one member says it hosts. */
 export const hostsMax = 1_024
-/** Members that have copies of what one keeps in its journal. */
+/** Mirrors per member. */
 export const mirrorsMax = 3
 
-/** `joining` may claim, but nothing is placed there · `up` · `draining` takes no new roots. Who has left or was removed is no member. */
+/** `joining` may claim roots but is not a placement target · `up` · `draining` accepts no new roots. */
 export type MemberStatus = 'joining' | 'up' | 'draining'
 
 /** A member is an incarnation: a process that starts again joins as another one. */
 export interface Member {
-  /** From 1 up, given by the council and never again. */
+  /** Assigned by the council from 1; never reused. */
   readonly number: number
   readonly peer: PeerId
   /** Random for each process. */
   readonly uid: string
-  /** Unique among the living; what people call it, and what outlives a restart. */
+  /** Unique among current members and stable across restarts. */
   readonly name: string
   readonly kind: NodeKind
   readonly status: MemberStatus
@@ -32,38 +32,38 @@ export interface Member {
   readonly labels: readonly string[]
   /** Definitions that it can run, as `name@version`; sorted, each once. */
   readonly hosts: readonly string[]
-  /** The part of the last while that it was busy, from 0 to 1. */
+  /** Recent utilization, from 0 to 1. */
   readonly load: number
-  /** Kept for the address of a console that others may use; none has one so far, and it is empty. */
+  /** Reserved for a remote console address; always empty. */
   readonly door: string
-  /** Who has a copy of whatever its durable actors acknowledge; empty if nobody has to. One that has ended is named until another takes its place. */
+  /** Members that replicate its acknowledged records. An ended mirror stays listed until replaced. */
   readonly mirrors: readonly number[]
-  /** The view since which those are they. */
+  /** The view in which `mirrors` was set. */
   readonly mirrorsSince: number
-  /** The newest language that it understands; see `languageKnown`. */
+  /** The highest cluster version it supports. */
   readonly speaks: number
 }
 
 /**
- * The label that a node without a journal gives itself. A label, because each version can read it; and this way round, so that who says nothing
- * is taken to have one, as most have.
+ * Marks a node without a journal. Every version can read labels, and an unlabelled node is assumed to have a
+ * journal.
  */
 export const journalless = 'no-journal'
 
-/** Whether it can keep records of durable actors: its own, and copies for others. */
+/** Whether it can store durable records, its own or replicated. */
 export function keepsJournal({ labels }: Pick<Member, 'labels'>): boolean {
   return !labels.includes(journalless)
 }
 
-/** What a refusal adds where a definition is not hosted by a node without one. */
+/** Message suffix for an unhosted definition on a node without a journal. */
 export const journalMissing = ', and nothing durable, because it has no journal'
 
-/** Whether it may take in what nobody has placed, hold shards and vote. */
+/** Whether it is eligible for automatic placement, shards and voting. */
 export function isTrusted({ kind }: Pick<Member, 'kind'>): boolean {
   return kind === 'initial' || kind === 'trusted'
 }
 
-/** Whether what nobody has placed may go there now. */
+/** Whether it currently accepts automatic placement. */
 export function isOpen(member: Pick<Member, 'kind' | 'status'>): boolean {
   return member.status === 'up' && isTrusted(member)
 }

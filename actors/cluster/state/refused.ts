@@ -1,4 +1,4 @@
-// A refusal as an answer: nothing has changed, and this is why.
+// Constructors for rejections.
 import type { Refusal, RefusalCode } from './answer.ts'
 import type { Home, HomeSite } from './home.ts'
 
@@ -10,7 +10,7 @@ export function memberUnknown(number: number): Refusal {
   return refused('member-unknown', `no member has the number ${number}`)
 }
 
-/** A home without what is only needed to start the root again. */
+/** Strips the restart data from a home. */
 export function siteOf({ top, member, epoch }: Home): HomeSite {
   return { top, member, epoch }
 }

@@ -1,4 +1,4 @@
-// A roster: the living members, found by number, peer, name or uid.
+// Current members, indexed by number, peer, name and uid.
 import { invariant } from '../../../runtime/invariant.ts'
 import type { Member } from './member.ts'
 
@@ -10,7 +10,7 @@ export class Roster {
   #lastNumber = 0
   #view = 0
 
-  /** Rises with each change of a member but its load. */
+  /** Increases with every member change except load. */
   get view(): number {
     return this.#view
   }
@@ -23,7 +23,7 @@ export class Roster {
     return this.#members.size
   }
 
-  /** By number, since numbers only rise and a member never changes its place. */
+  /** In number order, which equals insertion order. */
   all(): IterableIterator<Member> {
     return this.#members.values()
   }
@@ -44,7 +44,7 @@ export class Roster {
     return this.#found(this.#byUid.get(uid))
   }
 
-  /** Gives the next number. What is unique must be free. */
+  /** Assigns the next number. Peer, name and uid must be unused. */
   add(member: Omit<Member, 'number'>): Member {
     const added = { ...member, number: this.#lastNumber + 1 }
     this.#view++
@@ -52,25 +52,28 @@ export class Roster {
     return added
   }
 
-  /** Puts what is known now in the place of what was known. */
+  /** Replaces a member's record. */
   change(member: Member, isNewView: boolean): void {
-    invariant(this.#members.has(member.number), 'A member changed that is not in the roster')
+    invariant(this.#members.has(member.number), 'An unknown member was updated')
     this.#members.set(member.number, member)
     if (isNewView) this.#view++
   }
 
   remove(member: Member): void {
-    invariant(this.#members.delete(member.number), 'A member ended that is not in the roster')
+    invariant(this.#members.delete(member.number), 'An unknown member was removed')
     this.#byPeer.delete(member.peer)
     this.#byName.delete(member.name)
     this.#byUid.delete(member.uid)
     this.#view++
   }
 
-  /** Makes an empty roster the one that was written down. @param members by number */
+  /**
+   * Restores an empty table from a snapshot.
+   * @param members by number
+   */
   fill(members: readonly Member[], lastNumber: number, view: number): void {
     for (const member of members) this.#keep(member)
-    invariant(lastNumber >= this.#lastNumber, 'A member has a number that was not given')
+    invariant(lastNumber >= this.#lastNumber, 'A member has a number that was never issued')
     this.#lastNumber = lastNumber
     this.#view = view
   }
@@ -82,7 +85,7 @@ export class Roster {
         !this.#byPeer.has(peer) &&
         !this.#byName.has(name) &&
         !this.#byUid.has(uid),
-      'Two members of the roster are one',
+      'Two members share a number, peer, name or uid',
     )
     this.#lastNumber = number
     this.#members.set(number, member)

@@ -1,17 +1,20 @@
-// A shape: what a value looks like, and how it is written and read. The same checks on both ways, so that what was written can be read.
+// Binary schema combinators. Encoding and decoding apply the same validation, so every encoded value can be decoded.
 import { ByteReader } from '../council/byte-reader.ts'
 import { ByteWriter } from '../council/byte-writer.ts'
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 export interface Shape<T> {
-  /** @throws {Error} the value has not the shape */
+  /** @throws {Error} if the value is invalid */
   write(out: ByteWriter, value: T): void
-  /** @throws {Error} the bytes have not the shape; where they end too soon the reader says so, and what is read is none */
+  /**
+   * @throws {Error} if the bytes are invalid. Truncation is flagged on the reader, and the result is then
+   * meaningless.
+   */
   read(from: ByteReader): T
 }
 
-/** Bytes of a value, with the version of the format before it. @throws {Error} it has not the shape */
+/** Encodes a value with a format version prefix. @throws {Error} if it is invalid */
 export function toBytes<T>(shape: Shape<T>, version: number, value: T): Uint8Array {
   const out = new ByteWriter()
   out.number(version)
@@ -19,22 +22,22 @@ export function toBytes<T>(shape: Shape<T>, version: number, value: T): Uint8Arr
   return out.done()
 }
 
-/** @throws {Error} the bytes are not such a value, the whole of them */
+/** @throws {Error} unless the bytes are exactly one valid value */
 export function fromBytes<T>(shape: Shape<T>, version: number, body: Uint8Array): T {
   const reader = new ByteReader(body)
   const theirs = reader.number()
   if (theirs !== version) throw new Error(`it has format ${theirs}, not ${version}`)
   const value = shape.read(reader)
-  if (!reader.isGood) throw new Error('it ends too soon, or a number in it is none')
-  if (reader.left > 0) throw new Error(`${reader.left} bytes follow its end`)
+  if (!reader.isGood) throw new Error('it is truncated or has an invalid number')
+  if (reader.left > 0) throw new Error(`it has ${reader.left} trailing bytes`)
   return value
 }
 
-/** A whole number from 0 to `max`. */
+/** An integer from 0 to `max`. */
 export function whole(max: number = Number.MAX_SAFE_INTEGER): Shape<number> {
   const checked = (value: number): number => {
     if (!Number.isSafeInteger(value) || value < 0 || value > max)
-      throw new Error(`${value} is no whole number from 0 to ${max}`)
+      throw new Error(`${value} is not an integer from 0 to ${max}`)
     return value
   }
   return {
@@ -43,7 +46,7 @@ export function whole(max: number = Number.MAX_SAFE_INTEGER): Shape<number> {
   }
 }
 
-/** A number of which a statement holds. */
+/** A float that satisfies a predicate. */
 export function number(isSo: (value: number) => boolean, what: string): Shape<number> {
   const checked = (value: number): number => {
     if (!isSo(value) || Object.is(value, -0)) throw new Error(`${value} is not ${what}`)
@@ -55,7 +58,7 @@ export function number(isSo: (value: number) => boolean, what: string): Shape<nu
   }
 }
 
-/** A text of ASCII characters of which a statement holds. */
+/** An ASCII string that satisfies a predicate. */
 export function ascii(bytesMax: number, isSo: (value: string) => boolean, what: string): Shape<string> {
   const checked = (value: string): string => {
     if (value.length > bytesMax || !isSo(value)) throw new Error(`it is not ${what}`)
@@ -67,13 +70,13 @@ export function ascii(bytesMax: number, isSo: (value: string) => boolean, what: 
   }
 }
 
-/** Any text that is well formed. */
+/** A well-formed UTF-8 string. */
 export function text(bytesMax: number): Shape<string> {
   return {
     write(out, value) {
       const encoded = new TextEncoder().encode(value)
       if (encoded.byteLength > bytesMax || !value.isWellFormed())
-        throw new Error(`it is not a text of at most ${bytesMax} bytes`)
+        throw new Error(`it is not a string of at most ${bytesMax} bytes`)
       out.bytes(encoded)
     },
     read: (from) => utf8.decode(from.bytes(bytesMax)),
@@ -87,12 +90,12 @@ export function bytes(bytesMax: number): Shape<Uint8Array> {
         throw new Error(`${value.byteLength} bytes where ${bytesMax} are allowed`)
       out.bytes(value)
     },
-    // What is read may be good until the call returns, and longer is wanted.
+    // Copy: the input may be valid only during this call.
     read: (from) => from.bytes(bytesMax).slice(),
   }
 }
 
-/** One of a few words, as its place among them. */
+/** A string enum, encoded by index. */
 export function word<W extends string>(...words: readonly W[]): Shape<W> {
   return {
     write(out, value) {
@@ -112,17 +115,17 @@ export const flag: Shape<boolean> = {
   write: (out, value) => void out.number(value ? 1 : 0),
   read(from) {
     const value = from.number()
-    if (value > 1) throw new Error(`${value} is neither yes nor no`)
+    if (value > 1) throw new Error(`${value} is not a boolean`)
     return value === 1
   },
 }
 
-/** What is always the same takes no bytes. */
+/** A constant, which takes no bytes. */
 export function always<T>(value: T): Shape<T> {
   return { write: () => undefined, read: () => value }
 }
 
-/** A value that may be left out. */
+/** An optional value. */
 export function maybe<T>(shape: Shape<T>): Shape<T | undefined> {
   return {
     write(out, value) {
@@ -133,7 +136,7 @@ export function maybe<T>(shape: Shape<T>): Shape<T | undefined> {
   }
 }
 
-/** @param max how many there may be */
+/** @param max the maximum length */
 export function list<T>(shape: Shape<T>, max: number): Shape<readonly T[]> {
   const checked = (length: number): number => {
     if (length > max) throw new Error(`${length} where ${max} are allowed`)
@@ -147,20 +150,20 @@ export function list<T>(shape: Shape<T>, max: number): Shape<readonly T[]> {
     read(from) {
       const length = checked(from.number())
       const values: T[] = []
-      // Never made as long as they say: what they say may be a lie, and the bytes end it.
+      // Do not preallocate: the length is untrusted.
       for (let index = 0; index < length && from.isGood; index++) values.push(shape.read(from))
       return values
     },
   }
 }
 
-/** The shape of each property; of one that may be left out, with `undefined` for that. */
+/** A schema per property; those of optional properties accept `undefined`. */
 export type Fields<T> = {
   readonly [K in keyof T]-?: {} extends Pick<T, K> ? Shape<T[K] | undefined> : Shape<T[K]>
 }
 
 export function record<T extends object>(fields: Fields<T>): Shape<T> {
-  // Each shape is the one of the property by its name: the type says so, property by property.
+  // `Fields<T>` guarantees that each schema matches its property.
   const shapes = Object.entries(fields) as [keyof T & string, Shape<unknown>][]
   return {
     write(out, value) {
@@ -186,13 +189,13 @@ export function record<T extends object>(fields: Fields<T>): Shape<T> {
       } catch (error) {
         throw under(at, error)
       }
-      // Each property was read by its own shape.
+      // Each property was validated by its schema.
       return value as T
     },
   }
 }
 
-/** One of several records, told apart by their `type`, each with a number of its own that is never given to another. */
+/** A union discriminated by `type`. Numeric tags must never be reused. */
 export function variants<T extends { readonly type: string }>(table: {
   readonly [K in T['type']]: readonly [number: number, shape: Shape<Extract<T, { readonly type: K }>>]
 }): Shape<T> {
@@ -201,7 +204,7 @@ export function variants<T extends { readonly type: string }>(table: {
   return {
     write(out, value) {
       const entry = byType.get(value.type)
-      if (entry === undefined) throw new Error(`there is no "${value.type}"`)
+      if (entry === undefined) throw new Error(`type "${value.type}" is unknown`)
       out.number(entry[0])
       entry[1].write(out, value)
     },

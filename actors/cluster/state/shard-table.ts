@@ -1,4 +1,4 @@
-// A table of shards: which member has which part of all keys, and who has to let go of it first.
+// Shard ownership and pending handoffs.
 import { shardCount } from '../placement/shard-of.ts'
 import { shareShards } from '../placement/shard-shares.ts'
 import type { Shard } from './cluster-facts.ts'
@@ -17,9 +17,10 @@ export class ShardTable {
   }
 
   /**
-   * Spreads the shards anew.
-   * @param members who may own · @param isLiving whether a member could still have what it had
-   * @returns the shards that are not as they were
+   * Rebalances the shards.
+   * @param members eligible owners
+   * @param isLiving whether a member could still hold its shards
+   * @returns the changed shards
    */
   share(members: readonly number[], isLiving: (member: number) => boolean): Shard[] {
     const owners = shareShards(
@@ -28,7 +29,7 @@ export class ShardTable {
     )
     return this.#replace((shard) => {
       const owner = owners[shard.shard] ?? 0
-      // Who has not let go of it yet has it, also if it was promised to somebody in between.
+      // A member holds a shard until it hands it off, even across reassignments.
       const holder = shard.from === 0 ? shard.owner : shard.from
       const isOwn = holder === owner || !isLiving(holder)
       const from = owner === shard.owner && isLiving(shard.from) ? shard.from : isOwn ? 0 : holder
@@ -37,7 +38,7 @@ export class ShardTable {
     })
   }
 
-  /** What a lost member had is with its heir, who has the records of the entities in it. @returns the shards that are not as they were */
+  /** Gives a lost member's shards to the mirror that has their records. @returns the changed shards */
   inherit(member: number, heir: number): Shard[] {
     return this.#replace((shard) => {
       const holder = shard.from === 0 ? shard.owner : shard.from
@@ -45,7 +46,7 @@ export class ShardTable {
     })
   }
 
-  /** A member has let go of shards: their owners may begin. @returns the shards that are not as they were */
+  /** Completes handoffs, so that the new owners may start. @returns the changed shards */
   shed(member: number, marks: readonly ShardMark[]): Shard[] {
     const epochs = new Map(marks.map(({ shard, epoch }) => [shard, epoch]))
     return this.#replace((shard) =>

@@ -1,4 +1,4 @@
-// A snapshot of the state: all of it as bytes, the same bytes wherever the same commands were applied.
+// Deterministic serialization of the cluster state.
 import { describeThrown } from '../../../runtime/thrown.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { invariant } from '../../../runtime/invariant.ts'
@@ -78,12 +78,12 @@ function ledgerOf(snapshot: Snapshot): Ledger {
   homes.fill(snapshot.homes, snapshot.lastEpoch)
   const isMember = (number: number): boolean => number === 0 || roster.get(number) !== undefined
   for (const { top, member } of homes.all()) {
-    invariant(isMember(member), 'A home has a member that is not in the roster')
-    invariant((homes.above(top)?.member ?? member) === member, 'Kin are parted')
+    invariant(isMember(member), 'A home refers to an unknown member')
+    invariant((homes.above(top)?.member ?? member) === member, 'Colocated roots are on different members')
   }
   const isTable =
     snapshot.shards.length === shardCount && snapshot.shards.every(({ shard }, at) => shard === at)
-  invariant(isTable, 'The shards are not all there')
+  invariant(isTable, 'The shard table is incomplete')
   shards.fill(snapshot.shards)
   for (const lease of snapshot.leases) leases.set(lease.name, lease)
   for (const { key, value } of snapshot.settings) settings.set(key, value)

@@ -1,4 +1,4 @@
-// An account whose deposits are kept: what tests of mirrors let survive its node.
+// A durable account for mirror failover tests.
 import { defineActor } from 'troupe'
 import type { Ref } from 'troupe'
 
@@ -18,7 +18,7 @@ export const account = defineActor('account', {
   },
 })
 
-/** One that pays others by reliable messages. */
+/** Pays others with reliable messages. */
 export const purse = defineActor('purse', {
   state: (balance: number) => ({ balance }),
   events: {
@@ -36,7 +36,7 @@ export const purse = defineActor('purse', {
   },
 })
 
-/** One that has an account below it. */
+/** Has an account as its child. */
 export const branch = defineActor('branch', {
   state: () => ({}),
   events: {},

@@ -1,4 +1,4 @@
-// Tests of a copier whose copies are given up while they are under way: who comes after is not disturbed by them.
+// An abandoned replication must not interfere with its successor.
 import { beforeEach, expect, test } from 'vitest'
 import { checkFrame, frameHeadAt, readRecords } from '../../../node/journal/log/frame.ts'
 import { Copier } from '../../../node/mirrors/copier.ts'
@@ -12,15 +12,15 @@ import type { CopyQuestion, Found } from '../../../node/mirrors/copy-letter.ts'
 
 const refused = new Fault('copies-refused', 'Cannot bring it', { hint: 'Try again.' })
 const notOpen: Found = { isOpen: false, seq: 0, epoch: 0, fence: 0 }
-/** Records of somebody else, which have to be forgotten there. */
+/** Divergent records that the replica must discard. */
 const strange: Found = { isOpen: true, seq: 2, epoch: 77, fence: 0 }
 
-/** The copier, and another node that keeps all records and says what it has of an actor when the test wants it to. */
+/** A replicator and a fake peer that accepts all records and answers open requests on demand. */
 class Road {
   readonly clock = new ManualClock()
   readonly journal = new MemoryJournal(this.clock)
   readonly copier: Copier
-  /** Numbers of the questions what there is. */
+  /** Ids of the open requests. */
   readonly openings: number[] = []
   readonly kept: string[] = []
   owner: number | undefined = 7
@@ -63,7 +63,7 @@ beforeEach(async () => {
   await written
 })
 
-/** Somebody wants all records of ada there. */
+/** Requests a full catch-up of ada. */
 async function bring(): Promise<{ readonly end: Promise<unknown> }> {
   const end = road.copier.catchUp('ada').then(
     () => 'brought',
@@ -73,7 +73,7 @@ async function bring(): Promise<{ readonly end: Promise<unknown> }> {
   return { end }
 }
 
-test('a copy that was given up while it asked what is there does not undo what its successor sends', async () => {
+test('a replication abandoned while opening does not undo its successor', async () => {
   const first = await bring()
   const [asked] = road.openings
   expect(road.copier.abandon('ada', refused)).toBe(true)
@@ -86,14 +86,14 @@ test('a copy that was given up while it asked what is there does not undo what i
   expect(road.kept).toEqual(['end', 'commit', 'commit', 'commit'])
 })
 
-test('a copy that was given up before it tries again does not take its successor along', async () => {
+test('a replication abandoned before a retry does not end its successor', async () => {
   const first = await bring()
   await road.say(notOpen)
   road.copier.abandon('ada', refused)
   expect(await first.end).toBe(refused)
   const second = await bring()
   expect(road.openings).toHaveLength(2)
-  // For a moment nobody knows whose it is.
+  // The owner is briefly unknown.
   road.owner = undefined
   await road.clock.advance(copyRetryMs)
   road.owner = 7
@@ -104,7 +104,7 @@ test('a copy that was given up before it tries again does not take its successor
   expect(await second.end).toBe('brought')
 })
 
-test('who comes to a copier that has ended hears so at once', async () => {
+test('a closed replicator fails requests at once', async () => {
   road.copier.close()
   const ended = new Promise((settle) => road.copier.copy({ id: 'ada', seq: 3 }, { settle }))
   expect(await ended).toMatchObject({ code: 'node-lost' })

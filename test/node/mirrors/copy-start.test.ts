@@ -1,4 +1,4 @@
-// Where a copy goes on: behind what both have, or anew, with numbers that still say which record is which.
+// Where replication resumes or resets, and how sequence numbers are mapped.
 import { describe, expect, test } from 'vitest'
 import fc from 'fast-check'
 import { copyStart } from '../../../node/mirrors/copy-start.ts'
@@ -11,8 +11,8 @@ function original(firstSeq: number, epochs: readonly number[]): Original {
   return { firstSeq: epochs.length === 0 ? 0 : firstSeq, seq, epochAt: async (at) => epochs[at - firstSeq] }
 }
 
-describe('a copy', () => {
-  test('of which nothing is there begins with the first record', async () => {
+describe('a replica', () => {
+  test('that is empty starts at the first record', async () => {
     expect(await copyStart({ seq: 0, epoch: 0 }, original(1, [5, 5]))).toEqual({
       shift: 0,
       sent: 0,
@@ -20,7 +20,7 @@ describe('a copy', () => {
     })
   })
 
-  test('goes on behind the last record that both have', async () => {
+  test('resumes after the last common record', async () => {
     expect(await copyStart({ seq: 2, epoch: 5 }, original(1, [5, 5, 6]))).toEqual({
       shift: 0,
       sent: 2,
@@ -31,11 +31,11 @@ describe('a copy', () => {
   test.each([
     ['has another record with that number', { seq: 2, epoch: 4 }, original(1, [5, 5, 6])],
     ['has more than the original', { seq: 9, epoch: 5 }, original(1, [5, 5, 6])],
-  ] as const)('that %s begins anew behind the next span', async (_, there, of) => {
+  ] as const)('that %s resets into the next span', async (_, there, of) => {
     expect(await copyStart(there, of)).toEqual({ shift: numberingSpan, sent: 0, isAnew: true })
   })
 
-  test('that lacks what the original has dropped begins anew where that begins', async () => {
+  test('that lacks compacted records resets to the first retained one', async () => {
     expect(await copyStart({ seq: 3, epoch: 5 }, original(100, [5, 5]))).toEqual({
       shift: 0,
       sent: 99,
@@ -48,7 +48,7 @@ describe('a copy', () => {
     })
   })
 
-  test('that has begun anew is known by its numbers, also where it has become the original', async () => {
+  test('that was reset still matches by sequence number, even after promotion', async () => {
     const there = { seq: numberingSpan + 2, epoch: 5 }
     const here = { seq: 2, epoch: 5 }
     expect(await copyStart(there, original(1, [5, 5, 6]))).toEqual({
@@ -64,7 +64,7 @@ describe('a copy', () => {
     })
   })
 
-  test('that begins anew does so behind all that is there', async () => {
+  test('that resets is numbered above all its existing records', async () => {
     const numbers = fc.tuple(fc.nat(3), fc.nat(40)).map(([spans, seq]) => spans * numberingSpan + seq)
     await fc.assert(
       fc.asyncProperty(numbers, numbers, fc.nat(5), async (seq, firstSeq, count) => {

@@ -1,4 +1,4 @@
-// Tests of copies on a damaged disk: whoever has the original can begin them anew.
+// The primary can reset a damaged replica.
 import { expect, test } from 'vitest'
 import { CopyDesk } from '../../../node/mirrors/copy-desk.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
@@ -14,13 +14,13 @@ async function during<T>(work: Promise<T>): Promise<T> {
   return await work
 }
 
-/** @returns whether it was kept */
+/** @returns whether it was stored */
 function keep(journal: Journal, record: Pick<Append, 'seq' | 'epoch' | 'kind'>): Promise<boolean> {
   const append = { ...record, id: 'ada', owner: 9, atMs: 1, tags: [], body: new Uint8Array(900) }
   return during(new Promise((resolve) => journal.append(append, (fault) => resolve(fault === undefined))))
 }
 
-/** A journal with twelve copies, of which a bit has turned over. */
+/** A journal with twelve replicated records and one flipped bit. */
 async function rotten(seed: number): Promise<Journal> {
   const remains = new Remains('a', 'disk')
   const before = await during(remains.begin(clock))
@@ -31,7 +31,7 @@ async function rotten(seed: number): Promise<Journal> {
   return await during(remains.begin(clock))
 }
 
-test('a copy that was damaged is offered as one of nobody, and can be ended and begun anew', async () => {
+test('a damaged replica reports epoch 0 and can be reset', async () => {
   let damaged = 0
   for (let seed = 1; seed <= 12; seed++) {
     const journal = await rotten(seed)

@@ -1,11 +1,11 @@
-// A hall: forgets what it knows itself, and has an account below it that does not.
+// A volatile actor with a durable account as its child.
 import { account } from './account.ts'
 import { defineActor } from 'troupe'
 
 export const hall = defineActor('hall', {
   state: () => ({}),
   on: {
-    /** Has one more account, with 5 in it beside what it had. */
+    /** Spawns another account and deposits 5. */
     async open(self, name: string) {
       const opened = await self.spawn(account, name, name)
       return await opened.ask('deposit', 5)

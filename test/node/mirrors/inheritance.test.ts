@@ -1,4 +1,4 @@
-// Inheritances that fail: nobody begins without records that somebody has.
+// A root must not start if its latest records cannot be fetched.
 import { expect, test } from 'vitest'
 import { account } from './account.ts'
 import { Definitions } from '../../../node/definitions.ts'
@@ -20,7 +20,7 @@ async function definitions(): Promise<Definitions> {
   return loaded
 }
 
-test('who has newer records and cannot bring them is named, and the name is free again', async () => {
+test('a failed fetch names the source node and releases the claim', async () => {
   const town = new MirroredTown()
   const asked: string[] = []
   const released: unknown[] = []

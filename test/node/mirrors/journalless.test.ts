@@ -1,4 +1,4 @@
-// A node without a journal among others: it is nobody's mirror, nothing durable goes there, and nobody waits for it.
+// A node without a journal is never a mirror or a target for durable actors.
 import { expect, test } from 'vitest'
 import { account, branch } from './account.ts'
 import { evacuate } from '../../../node/cluster/moves/evacuation.ts'
@@ -9,7 +9,7 @@ import type { MoveEnd } from '../../../node/cluster/moves/moves.ts'
 
 const load = ['account.ts', 'hall.ts'].map((file) => new URL(file, import.meta.url).pathname)
 
-/** Those of some names have a journal, and all of them a mirror if there is one for them. */
+/** Only the named nodes have a journal; each node gets a mirror if one is available. */
 async function town(
   cluster: TestCluster,
   names: readonly string[],
@@ -22,7 +22,7 @@ async function town(
   return nodes
 }
 
-test('who has lost its only mirror goes on, though a node without a journal is there', async () => {
+test('a node continues after losing its only mirror when the other node has no journal', async () => {
   await using cluster = new TestCluster()
   const [a, b] = await town(cluster, ['a', 'b', 'desk'], ['a', 'b'])
   const ada = await cluster.through(a!.node.spawn(account, 'bank/ada', 'Ada'))
@@ -32,7 +32,7 @@ test('who has lost its only mirror goes on, though a node without a journal is t
   expect(await cluster.through(ada.ask('deposit', 1, { timeoutMs: 10_000 }))).toBe(11)
 })
 
-test('the only one of three that has a journal has no mirror, and need not have one', async () => {
+test('the only node of three with a journal runs without a mirror', async () => {
   await using cluster = new TestCluster()
   const [a] = await town(cluster, ['a', 'b', 'c'], ['a'])
   const ada = await cluster.through(a!.node.spawn(account, 'bank/ada', 'Ada'))
@@ -40,7 +40,7 @@ test('the only one of three that has a journal has no mirror, and need not have 
   expect(a!.cluster.facts.member(a!.cluster.member)?.mirrors).toEqual([])
 })
 
-test('what is durable, or has somebody durable below it, leaves a node for one that has a journal', async () => {
+test('a root that is durable or has a durable descendant moves to a node with a journal', async () => {
   await using cluster = new TestCluster()
   const [a, , , d] = await town(cluster, ['a', 'b', 'c', 'd'], ['a', 'd'])
   await cluster.through(a!.node.spawn(branch, 'north'))
@@ -55,7 +55,7 @@ test('what is durable, or has somebody durable below it, leaves a node for one t
   expect(await cluster.through(d!.node.find('south/till')!.ask('deposit', 5))).toBe(10)
 })
 
-test('who is born durable while its root is about to go to a node without a journal keeps it where it is', async () => {
+test('a durable child spawned during a move to a node without a journal aborts the move', async () => {
   await using cluster = new TestCluster()
   const failpoint = (step: string): void => {
     if (step === 'booked') south.tell('open', 'late')
@@ -70,7 +70,7 @@ test('who is born durable while its root is about to go to a node without a jour
   expect(await cluster.through(a.node.find('south/late')!.ask('balance'))).toBe(5)
 })
 
-test('durable entities stay where there are journals, also if nobody hosts all entities of the cluster', async () => {
+test('durable entities stay on nodes with journals even if no node hosts all entity types', async () => {
   await using cluster = new TestCluster()
   const [a, b] = await town(cluster, ['a', 'b'], ['a', 'b'])
   for (const { node } of [a!, b!]) node.entities(account)

@@ -1,4 +1,4 @@
-// A node of a real cluster is killed for good while money goes round: its mirror goes on with every payment that was acknowledged.
+// Permanent node loss in a real cluster under payment load.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { LocalWorld } from '../../../scenarios/stage/local-world.ts'
@@ -9,10 +9,10 @@ import type { Ref } from 'troupe'
 const startBalance = 1_000
 /** Of each wallet. */
 const paymentsEach = 40
-/** Acknowledged payments of all, after which the node is killed. */
+/** Total acknowledged payments after which the node is killed. */
 const killedAfter = 60
 
-/** Knows which payments have arrived, and resolves once some have. */
+/** Tracks received payments and resolves at a given count. */
 class Arrivals {
   readonly #ids = new Set<number>()
   #heard: () => void = () => undefined
@@ -35,7 +35,7 @@ class Arrivals {
 }
 
 test(
-  'all acknowledged payments outlive a node that is killed and never comes back, and the sum is the same',
+  'acknowledged payments and the total balance survive permanent node loss',
   { timeout: 60_000 },
   async () => {
     await using world = await LocalWorld.open({

@@ -1,4 +1,4 @@
-// Mirrors in a cluster of whole nodes: what was acknowledged outlives the node that had it.
+// Mirrors in a full cluster: acknowledged records survive node loss.
 import { expect, test } from 'vitest'
 import { account, branch, purse } from './account.ts'
 import { heirMsMax } from '../../../actors/cluster/groups/groups.ts'
@@ -25,7 +25,7 @@ test.each([4, -1, 1.5])('a node cannot have %s mirrors', async (mirrors) => {
   await expect(cluster.start('a', { mirrors })).rejects.toMatchObject({ code: 'mirrors-invalid' })
 })
 
-test('the deposits of a killed node are all there on another one', async () => {
+test('recovers all deposits of a killed node on another node', async () => {
   await using cluster = new TestCluster()
   const [a, b, c] = await town(cluster)
   const ada = await cluster.through(c!.node.spawn(account, 'bank/ada', 'Ada'))
@@ -39,7 +39,7 @@ test('the deposits of a killed node are all there on another one', async () => {
   expect(cluster.clock.now() - killedMs).toBeLessThan(5_000)
 })
 
-test('a durable root never leaves its groups while its mirror takes it over, and leaves them when it ends there', async () => {
+test('a durable root stays in its groups during failover and leaves them when it stops', async () => {
   await using cluster = new TestCluster()
   const [a, b, c] = await town(cluster)
   const ada = await cluster.through(c!.node.spawn(account, 'bank/ada', 'Ada'))
@@ -58,7 +58,7 @@ test('a durable root never leaves its groups while its mirror takes it over, and
   expect(heard.toSorted()).toEqual(['a -bank/ada', 'b -bank/ada'])
 })
 
-test('a durable root of which nobody has copies leaves its groups two seconds after its node', async () => {
+test('an unreplicated durable root leaves its groups two seconds after node loss', async () => {
   await using cluster = new TestCluster()
   const [a, b, c] = await town(cluster, { mirrors: 0 })
   c!.cluster.groups.join('banks', await cluster.through(c!.node.spawn(account, 'bank/ada', 'Ada')))
@@ -72,7 +72,7 @@ test('a durable root of which nobody has copies leaves its groups two seconds af
 })
 
 test.each([1, 2, 3, 4, 5, 6])(
-  'a node that is back at once with an empty journal takes nothing from those who have its records (%s)',
+  'a quick restart with an empty journal does not displace the replicas (%s)',
   async (seed) => {
     await using cluster = new TestCluster({ seed, shape: { latencyMs: 1, jitterMs: 5 } })
     const [a, , c] = await town(cluster)
@@ -86,7 +86,7 @@ test.each([1, 2, 3, 4, 5, 6])(
 )
 
 test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 20, 40, 60, 80])(
-  'a node that is back at once with a damaged byte %s before the end of its log lacks nothing that was acknowledged',
+  'a quick restart with a damaged byte %s before the end of the log loses no acknowledged record',
   async (place) => {
     await using cluster = new TestCluster({
       seed: place,
@@ -106,7 +106,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 20, 40, 60, 80])(
   },
 )
 
-test('an entity wakes with all it has persisted, whoever has its shard next', async () => {
+test('an entity recovers all its records on the next shard owner', async () => {
   await using cluster = new TestCluster()
   const nodes = await town(cluster)
   const keys = Array.from({ length: 12 }, (_, index) => `k${index}`)
@@ -117,7 +117,7 @@ test('an entity wakes with all it has persisted, whoever has its shard next', as
   await cluster.until(() => a!.cluster.facts.member(c!.cluster.member) === undefined)
   for (const key of keys)
     expect(await cluster.through(a!.node.entity(account, key).ask('deposit', 1))).toBe(8)
-  // Another node gets its part of the shards, with what is in them.
+  // A new node receives its share of the shards with their records.
   const d = await cluster.start('d', { load })
   d.node.entities(account)
   await cluster.until(() =>
@@ -127,7 +127,7 @@ test('an entity wakes with all it has persisted, whoever has its shard next', as
   for (const key of keys) expect(await cluster.through(d.node.entity(account, key).ask('deposit', 1))).toBe(9)
 })
 
-test('a durable root moves to another node with its records, and from there it goes on when that is lost', async () => {
+test('a durable root moves with its records and survives the loss of the target', async () => {
   await using cluster = new TestCluster()
   const [a, b, c] = await town(cluster)
   const ada = await cluster.through(c!.node.spawn(account, 'bank/ada', 'Ada'))
@@ -142,12 +142,12 @@ test('a durable root moves to another node with its records, and from there it g
   expect(await cluster.through(a!.node.find('bank/ada')!.ask('balance'))).toBe(7)
 })
 
-test('a durable root that was lost with its journal where it had just come begins there with what the node before has', async () => {
+test('a root whose new node loses its journal recovers from the previous node', async () => {
   await using cluster = new TestCluster()
   const failpoint = (step: string): void => {
     if (step === 'activated') void Promise.resolve().then(() => cluster.kill('b'))
   }
-  // Without mirrors nobody can tell that nothing was acknowledged since, and give it back.
+  // Without mirrors it is unknown whether records were acknowledged since, so the root cannot move back.
   const [a, , c] = await town(cluster, { failpoint, mirrors: 0 })
   const ada = await cluster.through(c!.node.spawn(account, 'bank/ada', 'Ada'))
   expect(await cluster.through(ada.ask('deposit', 50))).toBe(50)
@@ -182,7 +182,7 @@ test.each(['b', 'c'])(
 test.each([
   ['c', 'b'],
   ['c', 'a'],
-])('a root that has ended on %s begins on %s with its records', async (first, next) => {
+])('a root stopped on %s respawns on %s with its records', async (first, next) => {
   await using cluster = new TestCluster()
   const [a] = await town(cluster)
   const begin = (node: string): Promise<Ref> =>
@@ -199,7 +199,7 @@ test.each([
   }
 })
 
-test('a root that has ended on a node that is lost begins elsewhere with what its mirror has', async () => {
+test('a root stopped on a lost node respawns from the records of the mirror', async () => {
   await using cluster = new TestCluster()
   const [a, b, c] = await town(cluster)
   const ada = await cluster.through(c!.node.spawn(account, 'bank/ada', 'Ada'))
@@ -218,7 +218,7 @@ test('a root that has ended on a node that is lost begins elsewhere with what it
   }
 })
 
-test('those below a root that begins elsewhere have their records there, and with the next mirror', async () => {
+test('records of descendants follow a respawned root and reach its new mirror', async () => {
   await using cluster = new TestCluster()
   const [a, b, c] = await town(cluster)
   const till = async (by: ClusterNode): Promise<Ref> => {
@@ -227,7 +227,7 @@ test('those below a root that begins elsewhere have their records there, and wit
   }
   const mirrors = c!.cluster.facts.member(c!.cluster.member)!.mirrors
   const isMirror = (one: ClusterNode): boolean => mirrors.includes(one.cluster.member)
-  // The one that has none of it yet.
+  // The node without any of the records.
   const [next, last] = (isMirror(a!) ? [b, a] : [a, b]) as [ClusterNode, ClusterNode]
   const north = await cluster.through(c!.node.spawn(branch, 'north'))
   expect(await cluster.through((await till(c!)).ask('deposit', 10))).toBe(10)

@@ -1,4 +1,4 @@
-// A mirrored town: the mirrors of a few nodes without the rest of them, on one clock; the test is their council.
+// The mirror components of several nodes on one clock, with the test acting as the council.
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { MirroredJournal } from '../../../node/mirrors/mirrored-journal.ts'
@@ -8,7 +8,7 @@ import type { Answer } from '../../../actors/cluster/state/answer.ts'
 import type { Claim } from '../../../runtime/journal.ts'
 import type { Command } from '../../../actors/cluster/state/command.ts'
 
-/** Longer than anything takes here that nothing stands in the way of. */
+/** Longer than any unblocked operation. */
 const calmMs = 50
 
 export interface TownNode {
@@ -31,7 +31,7 @@ export class MirroredTown {
     return this.#nodes.get(number)!
   }
 
-  /** Decides something, which all nodes hear of at once, but for one that is behind. */
+  /** Commits a command and notifies all nodes except a lagging one. */
   decide(command: Command, behind = 0): Answer {
     const answer = this.town.do(command)
     for (const change of this.town.changes)
@@ -51,14 +51,14 @@ export class MirroredTown {
     await this.clock.advance(calmMs)
   }
 
-  /** Begins a new life of an actor. */
+  /** Starts a new incarnation of an actor. */
   async claim(member: number, id: string): Promise<Claim> {
     const recovered = this.node(member).journal.recover(id, undefined, () => undefined)
     await this.calm()
     return await recovered
   }
 
-  /** Appends the next record. @returns what says whether it is acknowledged by now */
+  /** Appends the next record. @returns a check for its acknowledgement */
   append(member: number, id: string, { epoch, seq }: Claim): () => boolean {
     let isAcked = false
     const next = {
@@ -76,7 +76,7 @@ export class MirroredTown {
     return () => isAcked
   }
 
-  /** A new life of an actor persists something, and is given time for it. */
+  /** Persists from a new incarnation and advances the clock. */
   async persist(member: number, id: string): Promise<() => boolean> {
     const isAcked = this.append(member, id, await this.claim(member, id))
     await this.calm()
@@ -93,7 +93,7 @@ export class MirroredTown {
       count: 1,
       facts: () => town.state,
       member: () => number,
-      // Who mirrors whom is for the test to say.
+      // The test assigns the mirrors.
       propose: async (command) =>
         command.type === 'mirror' ? { type: 'done', view: town.state.view } : this.decide(command),
       send: (to, bytes) => {

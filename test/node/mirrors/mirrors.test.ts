@@ -1,4 +1,4 @@
-// What mirrors promise each other, step by step: who answers when, who may take over, and with which epochs.
+// Step-by-step tests of replication: acknowledgement, promotion and epochs.
 import { expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
 import { MirroredTown } from './mirrored-town.ts'
@@ -18,7 +18,7 @@ async function begin(): Promise<MirroredTown> {
   return nodes
 }
 
-test('a mirror answers once its own disk has the record', async () => {
+test('a mirror acknowledges once the record is on its disk', async () => {
   const nodes = await begin()
   expect((await nodes.persist(a, ada))()).toBe(true)
   nodes.node(b).disk.hold()
@@ -29,7 +29,7 @@ test('a mirror answers once its own disk has the record', async () => {
   expect(isAcked()).toBe(true)
 })
 
-test('what an owner has lost is forgotten by the mirror that has it, before the next life begins', async () => {
+test('a mirror discards records that the primary lost before the next incarnation starts', async () => {
   const nodes = await begin()
   await nodes.persist(a, ada)
   const [owner, mirror] = [nodes.node(a), nodes.node(b)]
@@ -59,7 +59,7 @@ test('what an owner has lost is forgotten by the mirror that has it, before the 
 test.each([
   ['b', 'has all of it again'],
   ['nobody', 'has only begun to copy it anew'],
-])('what a mirror had to forget goes to %s if it %s', async (heir, how) => {
+])('a root whose replica was reset goes to %s if it %s', async (heir, how) => {
   const nodes = await begin()
   for (let count = 0; count < 3; count++) await nodes.persist(a, ada)
   const [owner, mirror] = [nodes.node(a), nodes.node(b)]
@@ -75,7 +75,7 @@ test.each([
   expect([nodes.town.at(ada), how]).toEqual([heir, how])
 })
 
-test('a mirror takes over what it holds, and not once the council has put another one in its place', async () => {
+test('a mirror takes over in-sync roots unless it has been replaced', async () => {
   const kept = await begin()
   await kept.persist(a, ada)
   await kept.lose(a)
@@ -89,7 +89,7 @@ test('a mirror takes over what it holds, and not once the council has put anothe
   expect(replaced.town.at(ada)).toBe('nobody')
 })
 
-test('who has gone is brought nothing, and whoever wants that hears so at once', async () => {
+test('a transfer to a former member fails at once', async () => {
   const nodes = await begin()
   await nodes.persist(a, ada)
   await nodes.lose(c)
@@ -119,7 +119,7 @@ test.each([
   expect(nodes.town.at(ada)).toBe(heir)
 })
 
-test('what was said to a mirror before it was replaced does not count when it is one again', async () => {
+test('a reassigned mirror ignores in-sync reports from before its replacement', async () => {
   const nodes = await begin()
   const { estate } = nodes.node(b).mirrors
   const since = (): number => nodes.town.state.member(a)!.mirrorsSince
@@ -129,7 +129,7 @@ test('what was said to a mirror before it was replaced does not count when it is
   expect([estate.hold(a, before, home), estate.hold(a, since(), home)]).toEqual([false, true])
 })
 
-test('what was said of an earlier home of a root does not count', async () => {
+test('ignores in-sync reports for an earlier home', async () => {
   const nodes = await begin()
   const { estate } = nodes.node(b).mirrors
   const { epoch } = nodes.town.state.home(ada)!
@@ -143,7 +143,7 @@ test('what was said of an earlier home of a root does not count', async () => {
 test.each([
   ['b', 'it has stayed one', []],
   ['nobody', 'it was replaced meanwhile', [c, b]],
-])('to a mirror that has skipped changes goes what it held: to %s if %s', async (heir, _, between) => {
+])('after a mirror skips changes, its in-sync roots go to %s if %s', async (heir, _, between) => {
   const nodes = await begin()
   await nodes.persist(a, ada)
   for (const mirror of between) nodes.decide({ type: 'mirror', number: a, mirrors: [mirror] }, b)
@@ -152,7 +152,7 @@ test.each([
   expect(nodes.town.at(ada)).toBe(heir)
 })
 
-test('a mirror that has skipped the end of another one keeps what it is sent', async () => {
+test('a mirror that skipped the end of another still stores records', async () => {
   const nodes = await begin()
   nodes.decide({ type: 'mirror', number: a, mirrors: [b, c] })
   nodes.decide({ type: 'mirror', number: a, mirrors: [b] }, b)
@@ -165,7 +165,7 @@ test.each(['is held', 'is acknowledged'])(
   async (what) => {
     const nodes = new MirroredTown()
     nodes.town.claim(a, ada, { onLoss: 'follow' })
-    // One after the other is brought.
+    // Actors are synced one at a time.
     const kids = ['x', 'y', 'z'].map((name) => `${ada}/${name}`)
     for (const kid of kids) await nodes.persist(a, kid)
     const claim = await nodes.claim(a, ada)
@@ -179,7 +179,7 @@ test.each(['is held', 'is acknowledged'])(
   },
 )
 
-test('what waits for a mirror that is replaced is acknowledged once the next one has it', async () => {
+test('a pending record is acknowledged once the replacement mirror has it', async () => {
   const nodes = await begin()
   await nodes.persist(a, ada)
   nodes.node(b).disk.hold()

@@ -1,4 +1,4 @@
-// The next claim: epochs of an actor stay within those of its home, whatever the journal has seen of others.
+// An actor's epochs stay within the range of its home, regardless of other actors.
 import { expect, test } from 'vitest'
 import { claimNext } from '../../../node/mirrors/next-claim.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
@@ -6,7 +6,7 @@ import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 
 const take = (): void => undefined
 
-test('the lives of an actor are numbered from the first epoch of its home, also behind others that were forgotten', async () => {
+test('incarnations count from the first epoch of the home, even after other actors were evicted', async () => {
   const clock = new ManualClock()
   const journal = new MemoryJournal(clock)
   const settled = async <T>(work: Promise<T>): Promise<T> => {
@@ -19,7 +19,7 @@ test('the lives of an actor are numbered from the first epoch of its home, also 
     expect(await settled(claimNext(journal, { id: 'ada', first: 10, take }))).toEqual({ epoch, seq: 0 })
 })
 
-test('whoever finds a higher epoch than he may have is asked what to think of it', async () => {
+test('consults the caller on finding a higher epoch', async () => {
   const clock = new ManualClock()
   const journal = new MemoryJournal(clock)
   const claimed = journal.follow('ada', 50)

@@ -1,4 +1,4 @@
-// Names in their order: what is found by looking at few is what looking at all would find.
+// Paged id lookups match a full scan.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Firsts } from '../../../node/journal/firsts.ts'
@@ -12,7 +12,7 @@ const names = fc.uniqueArray(
   },
 )
 
-test('the next name behind each of many is the lowest that is higher', async () => {
+test('finds the successor of each id', async () => {
   await fc.assert(
     fc.asyncProperty(names, names, async (known, asked) => {
       const sorted = known.toSorted()
@@ -31,7 +31,7 @@ test('the next name behind each of many is the lowest that is higher', async () 
   )
 })
 
-test('the first few of many names are those of all names sorted', () => {
+test('partial selection matches a full sort', () => {
   fc.assert(
     fc.property(names, names, fc.nat(30), (some, others, most) => {
       const firsts = new Firsts(most, some)

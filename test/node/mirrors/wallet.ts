@@ -1,4 +1,4 @@
-// A wallet: a durable actor that pays others, and says of each payment that it has taken.
+// A durable actor that pays others and reports each payment it receives.
 import { defineActor } from 'troupe'
 import type { Ref } from 'troupe'
 
@@ -9,7 +9,7 @@ export interface Payment {
 }
 
 export const wallet = defineActor('wallet', {
-  /** @param clerk hears of each payment that has arrived */
+  /** @param clerk notified of each received payment */
   state: (balance: number, clerk: Ref) => ({ balance, clerk, given: [] as number[] }),
   events: {
     gave(state, { id, amount }: Omit<Payment, 'to'>) {

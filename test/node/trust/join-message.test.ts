@@ -1,4 +1,4 @@
-// The messages of a join: whatever bytes come, the desk answers with a fault and stays as it was.
+// Join message parsing: malformed input gives a fault and leaves the server unchanged.
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
@@ -31,7 +31,7 @@ function request(): Uint8Array {
   return writeJoinRequest(wish, binding)
 }
 
-test('fields come back as they were, those that nobody knows too', () => {
+test('round-trips fields, including unknown ones', () => {
   const numbers = fc.integer({ min: 1, max: 255 })
   const entries = fc.uniqueArray(fc.tuple(numbers, fc.uint8Array({ maxLength: 300 })), {
     selector: ([number]) => number,
@@ -57,7 +57,7 @@ test.each([
   expect(() => readFields(kind, bytes, 1e6)).toThrow(code('join-malformed'))
 })
 
-test('a field that is missing, too long, not text or no time is refused', () => {
+test('rejects missing, oversized, non-text and invalid timestamp fields', () => {
   const fields = new Map([
     [1, Uint8Array.of(1, 2, 3)],
     [2, new Uint8Array(8).fill(0xff)],
@@ -68,7 +68,7 @@ test('a field that is missing, too long, not text or no time is refused', () => 
   expect(() => timeField(fields, 2)).toThrow(code('join-malformed'))
 })
 
-test('a request is read by who has the channel it was made for', () => {
+test('accepts a request with the matching channel binding', () => {
   const bytes = request()
   expect(bytes.byteLength).toBeLessThan(joinRequestBytesMax)
   expect(readJoinRequest(bytes, binding)).toMatchObject({
@@ -91,14 +91,14 @@ test('a request with any byte changed is refused', () => {
   )
 })
 
-test('more bytes than a request or an answer may have are not looked at', () => {
+test('rejects oversized requests and responses', () => {
   expect(() => readJoinRequest(new Uint8Array(joinRequestBytesMax + 1), binding)).toThrow(
     code('join-malformed'),
   )
   expect(() => readJoinAnswer(new Uint8Array(joinAnswerBytesMax + 1))).toThrow(code('join-malformed'))
 })
 
-test('mutated requests, answers and tokens end in a fault or are read', { timeout: 60_000 }, () => {
+test('mutated requests, responses and tokens either parse or raise a fault', { timeout: 60_000 }, () => {
   const refusal = writeJoinAnswer({ kind: 'refused', code: 'a-b', message: 'c\n\u{1F3AD}', hint: '' })
   expect(readJoinAnswer(refusal)).toEqual({ kind: 'refused', code: 'a-b', message: 'c???', hint: '' })
   const seeds = [request(), refusal]
@@ -126,7 +126,7 @@ test('mutated requests, answers and tokens end in a fault or are read', { timeou
   )
 })
 
-test('a desk that is sent anything answers each time, and still lets the right one in', async () => {
+test('the server responds to arbitrary input and still admits a valid node', async () => {
   const room = new TrustRoom()
   await room.found('/a')
   await using founder = await room.open('/a')
@@ -153,7 +153,7 @@ test('a desk that is sent anything answers each time, and still lets the right o
   expect(await room.join('/b', await room.token('/a'), founder)).toMatchObject({ cluster: founder.cluster })
 })
 
-/** Whether all its signatures are good, and it proves the token. */
+/** Whether all signatures and the token proof are valid. */
 function isWhole(bytes: Uint8Array): boolean {
   try {
     const { right } = readJoinRequest(bytes, binding)
@@ -164,7 +164,7 @@ function isWhole(bytes: Uint8Array): boolean {
   }
 }
 
-/** `none` if nothing was thrown; what is no fault goes on. */
+/** `none` if nothing was thrown; other errors than faults are rethrown. */
 function codeOf(act: () => unknown): string {
   try {
     act()

@@ -1,4 +1,4 @@
-// Joining over a real TLS channel: from a token to a member that others believe, and somebody in between who gets nothing.
+// Joining over real TLS, including channel binding.
 import { once } from 'node:events'
 import { connect, createSecureContext, createServer } from 'node:tls'
 import { afterEach, expect, test } from 'vitest'
@@ -33,7 +33,7 @@ function bindingOf(socket: TLSSocket): Uint8Array {
   return socket.exportKeyingMaterial(channelBindingBytes, channelBindingLabel, Buffer.alloc(0))
 }
 
-/** All that the other side writes until it ends. */
+/** Reads the stream to its end. */
 async function received(socket: TLSSocket): Promise<Uint8Array> {
   const pieces: Buffer[] = []
   socket.on('data', (bytes: Buffer) => pieces.push(bytes))
@@ -41,7 +41,7 @@ async function received(socket: TLSSocket): Promise<Uint8Array> {
   return Buffer.concat(pieces)
 }
 
-/** A member that takes joiners in; with `answer` what it does with their requests. */
+/** A member that accepts joins; `answer` handles the requests. */
 async function open(
   founder: Trust,
   answer: (request: Uint8Array, socket: TLSSocket) => Promise<Uint8Array>,
@@ -95,7 +95,7 @@ async function founded(path = '/a'): Promise<{ room: TrustRoom; founder: Trust }
   return { room, founder: await room.open(path) }
 }
 
-test('a node joins over the wire, and is believed by its new certificate', async () => {
+test('a node joins over TLS and authenticates with its new certificate', async () => {
   const { room, founder } = await founded()
   const port = await open(founder, desk(founder))
   const { peer } = await joinCluster('/b', await room.token('/a'), { ...room.options, call: callTo(port) })
@@ -124,7 +124,7 @@ test('a token is not shown to a server of another authority', async () => {
   expect(founder.desk?.counts.size).toBe(0)
 })
 
-test('a member that passes a request on as its own gets no certificate for it', async () => {
+test('a member that relays a request gets no certificate', async () => {
   const { room, founder } = await founded()
   const port = await open(founder, desk(founder))
   const token = await room.token('/a')

@@ -1,4 +1,4 @@
-// Joining: one token lets in one node, once, for a while, and a crash at any moment gives it to nobody else.
+// Join tokens are single-use and expire, even across crashes.
 import { expect, test } from 'vitest'
 import { sha256 } from '../../../transports/libp2p/identity/keys.ts'
 import { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts'
@@ -22,7 +22,7 @@ import type { Trust } from '../../../node/trust/trust.ts'
 import type { Founded } from '../../../node/trust/cluster-verbs.ts'
 
 const code = (name: string): unknown => expect.objectContaining({ code: name })
-/** What the cluster has refused, as the node hears it. */
+/** The rejection as the client sees it. */
 const refused = (name: string): unknown =>
   expect.objectContaining({ code: 'join-refused', details: { code: name } })
 
@@ -32,7 +32,7 @@ async function founded(): Promise<{ room: TrustRoom; founder: Trust }> {
   return { room, founder: await room.open('/a') }
 }
 
-test('a node that joins with a token is one of the cluster after it', async () => {
+test('a node joins the cluster with a token', async () => {
   const { room, founder } = await founded()
   const joined = await room.join('/b', await room.token('/a'), founder)
   await using trust = await room.open('/b')
@@ -46,7 +46,7 @@ test('a node that joins with a token is one of the cluster after it', async () =
   expect(founder.desk?.counts).toEqual(new Map([['joined', 1]]))
 })
 
-test('a token says where to ask and whom to trust, and is one word', async () => {
+test('a token is one word with the addresses and the root fingerprint', async () => {
   const { room, founder } = await founded()
   const text = await room.token('/a')
   expect(text).toMatch(/^troupe-join-1\.[\w-]{100,400}$/)
@@ -74,7 +74,7 @@ test('the secret of a token is never sent', async () => {
   expect(sent.includes(Buffer.from(sha256(token.secret)))).toBe(false)
 })
 
-test('the secret of a token stands in no file', async () => {
+test('the secret of a token is never stored', async () => {
   const { room } = await founded()
   const { secret, id } = readToken(await room.token('/a'))
   const folder = await room.folder('/a')
@@ -85,7 +85,7 @@ test('the secret of a token stands in no file', async () => {
   }
 })
 
-test('a node is of the kind that its token was made for, also after it has renewed', async () => {
+test('a node has the kind of its token, also after renewal', async () => {
   const { room, founder } = await founded()
   expect(founder.kind).toBe('initial')
   for (const kind of ['trusted', 'local', 'proxy'] as const) {
@@ -101,7 +101,7 @@ test('a node is of the kind that its token was made for, also after it has renew
   }
 })
 
-test('a second node gets nothing for a token that is spent', async () => {
+test('rejects a spent token from a second node', async () => {
   const { room, founder } = await founded()
   const token = await room.token('/a')
   await room.join('/b', token, founder)
@@ -109,7 +109,7 @@ test('a second node gets nothing for a token that is spent', async () => {
   expect(founder.desk?.counts.get('token-spent')).toBe(1)
 })
 
-test('of two nodes that come with one token at once exactly one joins', async () => {
+test('exactly one of two concurrent nodes joins with the same token', async () => {
   const { room, founder } = await founded()
   const token = await room.token('/a')
   const paths = ['/b', '/c', '/d', '/e']
@@ -123,7 +123,7 @@ test('of two nodes that come with one token at once exactly one joins', async ()
   )
 })
 
-test('the node that has spent a token may ask again until it expires, and nobody else', async () => {
+test('only the node that spent a token may reuse it until it expires', async () => {
   const { room, founder } = await founded()
   const token = await room.token('/a')
   const lossy = { ...room.options, call: async () => ({ binding, ask: lostAnswer(founder) }) }
@@ -147,7 +147,7 @@ function lostAnswer(founder: Trust): (request: Uint8Array) => Promise<Uint8Array
   }
 }
 
-test('a token that is over is neither sent nor taken', async () => {
+test('an expired token is neither sent nor accepted', async () => {
   const { room, founder } = await founded()
   const token = await room.token('/a', 60_000)
   await room.clock.advance(60_000)
@@ -155,7 +155,7 @@ test('a token that is over is neither sent nor taken', async () => {
   expect(founder.desk?.counts.size).toBe(0)
 })
 
-test('a token with another secret, and one that was never made, are unknown alike', async () => {
+test('a wrong secret is indistinguishable from an unknown token', async () => {
   const { room, founder } = await founded()
   const token = readToken(await room.token('/a'))
   const guessed = writeToken({ ...token, secret: new Uint8Array(32) })
@@ -166,18 +166,18 @@ test('a token with another secret, and one that was never made, are unknown alik
   expect(await room.join('/d', writeToken(token), founder)).toMatchObject({ cluster: founder.cluster })
 })
 
-test('a token of another cluster gets nothing here, and its answer is not believed there', async () => {
+test('rejects tokens and responses of another cluster', async () => {
   const { room, founder } = await founded()
   await room.found('/other')
   await using other = await room.open('/other')
   const token = await room.token('/other')
   await expect(room.join('/b', token, founder)).rejects.toThrow(refused('cluster-foreign'))
-  // A foreign authority that says it is that cluster.
+  // A foreign authority with the same cluster id.
   const lying = { ...readToken(token), fingerprint: founder.authority?.fingerprint ?? '' }
   await expect(room.join('/c', writeToken(lying), other)).rejects.toThrow(code('authority-foreign'))
 })
 
-test('an answer that shows the right authority beside another one which has signed it is not believed', async () => {
+test('rejects a response that lists the trusted root but is signed by another', async () => {
   const { room, founder } = await founded()
   const impostor = Authority.make(founder.cluster, room.clock.wall())
   const applicant = { identity: IdentityKey.make(), clock: room.clock, binding }
@@ -204,7 +204,7 @@ test('a folder belongs to one node of one cluster', async () => {
   await expect(room.join('/a', elsewhere, founder)).rejects.toThrow(code('folder-locked'))
 })
 
-test('a request that was made for another channel proves nothing on this one', async () => {
+test('rejects a request bound to another channel', async () => {
   const { room, founder } = await founded()
   const stolen = founder.desk
   const token = await room.token('/a')
@@ -220,7 +220,7 @@ test('a request that was made for another channel proves nothing on this one', a
   expect(await room.join('/c', token, founder)).toBeDefined()
 })
 
-test('an answer to another question is not taken for the answer', async () => {
+test('rejects the response to another request', async () => {
   const { room, founder } = await founded()
   const identity = IdentityKey.make()
   const token = readToken(await room.token('/a'))
@@ -242,7 +242,7 @@ test('a revoked node gets no certificate, with whatever token', async () => {
   await expect(requestJoin(token, applicant, askOf(founder))).rejects.toThrow(refused('peer-revoked'))
 })
 
-test('on a node without the key of the authority no token is made', async () => {
+test('creating a token requires the authority key', async () => {
   const { room, founder } = await founded()
   await room.join('/b', await room.token('/a'), founder)
   await expect(room.token('/b')).rejects.toThrow(code('authority-missing'))
@@ -251,45 +251,41 @@ test('on a node without the key of the authority no token is made', async () => 
   await expect(trust.renewAlone()).rejects.toThrow(code('authority-missing'))
 })
 
-test(
-  'tokens live within bounds, have addresses that fit, and are not endless',
-  { timeout: 30_000 },
-  async () => {
-    const { room, founder } = await founded()
-    await expect(room.token('/a', 10)).rejects.toThrow(code('life-invalid'))
-    for (const addresses of [
-      ['has a space'],
-      [''],
-      ['x'.repeat(257)],
-      Array.from({ length: 9 }, () => address),
-    ]) {
-      await expect(makeToken('/a', { ...room.options, addresses })).rejects.toThrow(code('address-invalid'))
-    }
-    const shelf = new TokenShelf(founder.folder)
-    const order = { addresses: [address], fingerprint: founder.authority?.fingerprint ?? '', lifeMs: 60_000 }
-    for (let count = 0; count < tokensMax; count += 100) await shelf.make(order, room.clock.wall())
-    const names = (await founder.folder.names('tokens')).length
-    expect(names).toBe(tokensMax / 100)
-    // The rest of the shelf, as copies of one record under other names, is as good as made.
-    const [one = ''] = await founder.folder.names('tokens')
-    const record = (await founder.folder.read(`tokens/${one}`)) ?? new Uint8Array(0)
-    for (let count = names; count < tokensMax; count++) {
-      await founder.folder.write(`tokens/${count.toString(16).padStart(16, '0')}`, record)
-    }
-    await expect(shelf.make(order, room.clock.wall())).rejects.toThrow(code('tokens-full'))
-    await room.clock.advance(60_000)
-    await shelf.make(order, room.clock.wall())
-    expect(await founder.folder.names('tokens')).toHaveLength(1)
-  },
-)
+test('limits token lifetime, addresses and count', { timeout: 30_000 }, async () => {
+  const { room, founder } = await founded()
+  await expect(room.token('/a', 10)).rejects.toThrow(code('life-invalid'))
+  for (const addresses of [
+    ['has a space'],
+    [''],
+    ['x'.repeat(257)],
+    Array.from({ length: 9 }, () => address),
+  ]) {
+    await expect(makeToken('/a', { ...room.options, addresses })).rejects.toThrow(code('address-invalid'))
+  }
+  const shelf = new TokenShelf(founder.folder)
+  const order = { addresses: [address], fingerprint: founder.authority?.fingerprint ?? '', lifeMs: 60_000 }
+  for (let count = 0; count < tokensMax; count += 100) await shelf.make(order, room.clock.wall())
+  const names = (await founder.folder.names('tokens')).length
+  expect(names).toBe(tokensMax / 100)
+  // Fill the store with copies of one record.
+  const [one = ''] = await founder.folder.names('tokens')
+  const record = (await founder.folder.read(`tokens/${one}`)) ?? new Uint8Array(0)
+  for (let count = names; count < tokensMax; count++) {
+    await founder.folder.write(`tokens/${count.toString(16).padStart(16, '0')}`, record)
+  }
+  await expect(shelf.make(order, room.clock.wall())).rejects.toThrow(code('tokens-full'))
+  await room.clock.advance(60_000)
+  await shelf.make(order, room.clock.wall())
+  expect(await founder.folder.names('tokens')).toHaveLength(1)
+})
 
-test('a text that is no token says so', () => {
+test('rejects a malformed token', () => {
   for (const text of ['', 'troupe-join-1.', 'troupe-join-1.AAAA', 'troupe-join-2.AAAA', 'x'.repeat(10_000)]) {
     expect(() => readToken(text)).toThrow(code('token-invalid'))
   }
 })
 
-test('whoever asks too often from one address is refused for a while, and others are not', async () => {
+test('rate limits each source address separately', async () => {
   const { room, founder } = await founded()
   const ask = (source: string): Promise<Uint8Array> => askOf(founder, { source })(new Uint8Array(3))
   const codes = async (source: string): Promise<string> => {
@@ -303,7 +299,7 @@ test('whoever asks too often from one address is refused for a while, and others
   expect(await codes('10.0.0.1')).toBe('join-malformed')
 })
 
-test('only so many addresses are remembered', async () => {
+test('bounds the number of tracked addresses', async () => {
   const room = new TrustRoom()
   const gate = new TryGate(room.clock)
   for (let count = 0; count <= joinTriesMax; count++) gate.isCrowded('first')
@@ -331,7 +327,7 @@ test('more requests at once than allowed are refused, not queued', async () => {
   expect(founder.desk?.counts.get('joined')).toBe(1)
 })
 
-test('trouble with the disk is told to the operator and not to who asks', async () => {
+test('reports disk errors to the operator, not the client', async () => {
   const { room, founder } = await founded()
   const token = readToken(await room.token('/a'))
   room.disk.hook = ({ op }) => (op === 'sync' ? { fail: 'full' } : undefined)
@@ -387,7 +383,7 @@ test(
 )
 
 test(
-  'a crash of the node that joins leaves it where the same token helps, or joined',
+  'after a crash the joining node has joined or can retry with the same token',
   { timeout: 60_000 },
   async () => {
     const { room, founder } = await founded()

@@ -1,4 +1,4 @@
-// Renewal: a node gets its next certificate by the former one, for itself alone, and in time.
+// Certificate renewal and its scheduling.
 import { expect, test } from 'vitest'
 import { leafLifeMsDefault, earlierMsDefault } from '../../../node/trust/authority.ts'
 import { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts'
@@ -29,7 +29,7 @@ async function pair(): Promise<{ room: TrustRoom; founder: Trust; node: Trust }>
   return { room, founder, node: await room.open('/b') }
 }
 
-test('a node renews with a new key, tells who watches, and keeps it', async () => {
+test('a node renews with a new key, notifies watchers and persists the result', async () => {
   const { room, founder, node } = await pair()
   const former = node.credentials.current
   let changes = 0
@@ -61,7 +61,7 @@ test('a member cannot renew for another', async () => {
   await expect(node.renew(ask, none)).rejects.toThrow(refused('renewal-foreign'))
 })
 
-test('a node with the former certificate of another, but not its key, gets nothing', async () => {
+test('rejects a renewal without the key of the former certificate', async () => {
   const { room, founder, node } = await pair()
   const thief = IdentityKey.make()
   const stolen = { ...node.credentials.leaf, key: PrivateKey.make('ml-dsa-65') }
@@ -74,7 +74,7 @@ test('a node with the former certificate of another, but not its key, gets nothi
   )
 })
 
-test('a node that was off for days comes back with its old certificate, after weeks it does not', async () => {
+test('a certificate expired for days can be renewed, but not one expired for weeks', async () => {
   const { room, founder, node } = await pair()
   await room.clock.advance(leafLifeMsDefault + 2 * leafLifeMsDefault)
   expect(node.credentials.isOver).toBe(true)
@@ -92,7 +92,7 @@ test('a founding node that was off for weeks gives itself a new certificate', as
   expect(again.credentials.isOver).toBe(false)
 })
 
-test('a revoked node does not renew, a revoked certificate neither, and others do not speak to them', async () => {
+test('revoked nodes and certificates can neither renew nor connect', async () => {
   const { room, founder, node } = await pair()
   const { serial } = node.credentials.leaf
   const { peer } = node.identity
@@ -114,7 +114,7 @@ test('a revoked node does not renew, a revoked certificate neither, and others d
   expect(again.credentials.admits(peer, 'ab')).toBe(false)
 })
 
-test('what is no peer and no serial number is not revoked, and no more than fit', async () => {
+test('rejects invalid and excess revocations', async () => {
   const { founder } = await pair()
   const value = founder.identity.peer
   for (const wrong of [
@@ -132,7 +132,7 @@ test('what is no peer and no serial number is not revoked, and no more than fit'
   )
 })
 
-test('a leaf that is over, or of another node, is not installed', async () => {
+test('does not install an expired or foreign leaf', async () => {
   const { room, founder, node } = await pair()
   const { leaf } = node.credentials
   expect(() => founder.credentials.install(leaf)).toThrow(code('peer-unexpected'))
@@ -140,12 +140,12 @@ test('a leaf that is over, or of another node, is not installed', async () => {
   expect(() => node.credentials.install(leaf)).toThrow(code('certificate-expired'))
 })
 
-test('two thirds of the life of a certificate are over when it is renewed', () => {
+test('renewal is due after two thirds of the lifetime', () => {
   const startsMs = 1_000
   expect(renewalDueMs({ startsMs, endsMs: startsMs + 90 })).toBe(startsMs + 60)
 })
 
-test('a renewal comes when it is due, and again for the next certificate', async () => {
+test('renews each certificate when due', async () => {
   const { room, founder } = await pair()
   const { clock } = room
   const dueInMs = (leafLifeMsDefault * 2) / 3 - earlierMsDefault / 3
@@ -176,7 +176,7 @@ test('a renewal comes when it is due, and again for the next certificate', async
   expect(clock.pendingAlarms).toBe(0)
 })
 
-test('a renewal that fails is told with the time that is left, and tried again at growing distances', async () => {
+test('reports a failed renewal with the remaining validity and retries with backoff', async () => {
   const { room, node } = await pair()
   const clock = new ManualClock({ wallMs: node.credentials.leaf.endsMs - 10_000 })
   const heard: { readonly fault: Fault; readonly leftMs: number }[] = []
@@ -200,13 +200,13 @@ test('a renewal that fails is told with the time that is left, and tried again a
   expect(room.clock.pendingAlarms).toBe(0)
 })
 
-test('a node that claims a right it does not show gets nothing', async () => {
+test('rejects a request without a credential', async () => {
   const { founder, node } = await pair()
   const leafKey = PrivateKey.make('ml-dsa-65')
   const { identity, cluster } = node
   const right = { kind: 'renewal', former: node.credentials.leaf } as const
   const request = writeJoinRequest({ cluster, identity, leafKey, right }, binding)
-  // Field 6 holds the certificate; as field 60 nobody looks at it.
+  // Field 6 holds the certificate; field 60 is ignored.
   const at = Buffer.from(request).indexOf(Buffer.from(node.credentials.leaf.certificate)) - 3
   expect(request[at]).toBe(6)
   request[at] = 60

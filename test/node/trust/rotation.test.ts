@@ -1,4 +1,4 @@
-// Rotation of the authority: two are believed while one takes the other's place, and nobody falls out meanwhile.
+// Authority rotation: both roots are trusted during the overlap, so no node is locked out.
 import { expect, test } from 'vitest'
 import { Authority, leafLifeMsDefault } from '../../../node/trust/authority.ts'
 import { rotateAuthority } from '../../../node/trust/cluster-verbs.ts'
@@ -16,7 +16,7 @@ async function pair(): Promise<{ room: TrustRoom; founder: Trust; node: Trust }>
   return { room, founder, node: await room.open('/b') }
 }
 
-/** Whether each of both believes the other, by what they know now. */
+/** Whether the two nodes currently trust each other. */
 function know(one: Trust, other: Trust, nowMs: number): boolean {
   for (const [seen, by] of [[one, other] as const, [other, one] as const]) {
     const { roots, leaf } = { roots: by.credentials.roots, leaf: seen.credentials.leaf }
@@ -26,14 +26,14 @@ function know(one: Trust, other: Trust, nowMs: number): boolean {
   return true
 }
 
-test('nodes know each other in every stage of a rotation', async () => {
+test('nodes trust each other in every stage of a rotation', async () => {
   const { room, founder, node } = await pair()
   const { clock } = room
   const first = founder.authority?.fingerprint
   expect((await founder.rotate()).stage).toBe('published')
   expect(founder.credentials.roots).toHaveLength(2)
   expect(know(founder, node, clock.wall())).toBe(true)
-  // What the council tells all nodes.
+  // Distribute the roots as the council would.
   await node.believe(founder.authority!.endorsed)
   expect((await founder.rotate()).stage).toBe('switched')
   expect(founder.authority?.fingerprint).not.toBe(first)
@@ -51,7 +51,7 @@ test('nodes know each other in every stage of a rotation', async () => {
   expect(know(founder, node, clock.wall())).toBe(true)
 })
 
-test('a node that heard of the second root too late is out until it gets a new token', async () => {
+test('a node that learns the second root too late needs a new token', async () => {
   const { room, founder, node } = await pair()
   await founder.rotate()
   await founder.rotate()
@@ -60,7 +60,7 @@ test('a node that heard of the second root too late is out until it gets a new t
   expect(await room.join('/c', late, founder)).toBeDefined()
 })
 
-test('other authorities are believed by the word of one that is believed already, in every stage, and by no other', async () => {
+test('accepts new roots only when a trusted authority endorses them, in every stage', async () => {
   const { room, founder, node } = await pair()
   const told = [founder.authority!.endorsed]
   const strange = Authority.make(node.cluster, room.clock.wall())
@@ -70,7 +70,7 @@ test('other authorities are believed by the word of one that is believed already
   ])
     await expect(node.believe(endorsed)).rejects.toThrow(code('authority-foreign'))
   expect(node.credentials.roots).toEqual(founder.authority!.roots)
-  // It has slept through the first step, and believes the former authority alone.
+  // This node missed the first stage and trusts only the former authority.
   await founder.rotate()
   told.push(founder.authority!.endorsed)
   await founder.rotate()
@@ -81,11 +81,11 @@ test('other authorities are believed by the word of one that is believed already
   await founder.rotate()
   await node.believe(founder.authority!.endorsed)
   expect(node.credentials.roots).toEqual(founder.authority!.roots)
-  // Whoever has kept them cannot bring the retired one back.
+  // Replaying old lists cannot restore the retired authority.
   for (const old of told) await expect(node.believe(old)).rejects.toThrow(code('authority-foreign'))
 })
 
-test('a token from before the switch names an authority that signs no more', async () => {
+test('a token from before the switch names the former authority', async () => {
   const { room, founder } = await pair()
   const early = await room.token('/a')
   await founder.rotate()
@@ -95,7 +95,7 @@ test('a token from before the switch names an authority that signs no more', asy
   await expect(room.join('/d', middle, founder)).rejects.toThrow(code('certificate-invalid'))
 })
 
-test('each stage is there after a start, and an offline rotation goes on from it', async () => {
+test('each stage survives a restart, and an offline rotation continues from it', async () => {
   const { room, founder } = await pair()
   await expect(rotateAuthority('/a', room.options)).rejects.toThrow(code('folder-locked'))
   await founder.rotate()
@@ -106,7 +106,7 @@ test('each stage is there after a start, and an offline rotation goes on from it
   expect(know(again, again, room.clock.wall())).toBe(true)
 })
 
-test('a founding node that slept through the end of a rotation starts all the same', async () => {
+test('a founder that was offline at the end of a rotation still starts', async () => {
   const { room, founder } = await pair()
   await founder.rotate()
   await founder.rotate()

@@ -1,4 +1,4 @@
-// The trust folder: what is in it is hidden, whole, its owner's alone, and there after a crash.
+// The trust folder: encryption, integrity, permissions and crash safety.
 import { chmod, mkdir, mkdtemp, readFile, rename, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -31,7 +31,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(place, { recursive: true, force: true }))
 
-test('a founded cluster is there when it is opened again', async () => {
+test('reopens a founded cluster', async () => {
   const founded = await foundCluster(path, options)
   expect(isClusterId(founded.cluster)).toBe(true)
   await using trust = await Trust.open(await TrustFolder.open(path, options), options.clock)
@@ -40,7 +40,7 @@ test('a founded cluster is there when it is opened again', async () => {
   expect(trust.credentials.isOver).toBe(false)
 })
 
-test('files can be read by their owner alone, and no private key stands in them', async () => {
+test('files are owner-only and contain no plaintext private key', async () => {
   await foundCluster(path, options)
   await using trust = await Trust.open(await TrustFolder.open(path, options), options.clock)
   expect((await stat(path)).mode & 0o777).toBe(0o700)
@@ -53,13 +53,13 @@ test('files can be read by their owner alone, and no private key stands in them'
   }
 })
 
-test('another passphrase opens nothing', async () => {
+test('rejects a wrong passphrase', async () => {
   await foundCluster(path, options)
   const wrong = { ...options, passphrase: `${passphrase}!` }
   await expect(TrustFolder.open(path, wrong)).rejects.toThrow(code('passphrase-wrong'))
 })
 
-test('a changed byte, a cut, or a file under another name is damage', async () => {
+test('detects modified, truncated and renamed files', async () => {
   await foundCluster(path, options)
   const folder = await TrustFolder.open(path, options)
   const file = join(path, 'leaf.sealed')
@@ -80,7 +80,7 @@ test('a changed byte, a cut, or a file under another name is damage', async () =
   await expect(folder.read('leaf')).rejects.toThrow(code('trust-damaged'))
 })
 
-test('a damaged head, or one that asks for too dear a passphrase, is damage', async () => {
+test('rejects a damaged header or an excessive scrypt cost', async () => {
   await foundCluster(path, options)
   const head = await readFile(join(path, 'cluster'))
   const powerAt = head.indexOf(Buffer.from([3, 0, 1, 12])) + 3
@@ -92,7 +92,7 @@ test('a damaged head, or one that asks for too dear a passphrase, is damage', as
   }
 })
 
-test('the file of another cluster with the same passphrase is damage', async () => {
+test('rejects a file of another cluster with the same passphrase', async () => {
   const other = join(place, 'other')
   await foundCluster(path, options)
   await foundCluster(other, options)
@@ -131,7 +131,7 @@ test('tokens are not written into a folder that others may enter', async () => {
   await expect(makeToken(path, { ...options, addresses: [] })).rejects.toThrow(code('key-exposed'))
 })
 
-test('what belongs to another user, or is no file, is refused by the decision alone', () => {
+test('the permission check rejects a foreign owner and special files', () => {
   const mine = { kind: 'file', mode: 0o600, owner: 1000 } as const
   expect(flawOf(mine, 'file', [1000, 0])).toBeUndefined()
   expect(flawOf({ ...mine, owner: 0 }, 'file', [1000, 0])).toBeUndefined()
@@ -141,7 +141,7 @@ test('what belongs to another user, or is no file, is refused by the decision al
   expect(flawOf({ ...mine, mode: 0o666 }, 'file', [])).toBeUndefined()
 })
 
-test('a second cluster is not founded over the first, and none is opened where there is none', async () => {
+test('refuses to overwrite an existing cluster or open a missing one', async () => {
   await expect(TrustFolder.open(path, options)).rejects.toThrow(code('trust-missing'))
   const first = await foundCluster(path, options)
   await expect(foundCluster(path, options)).rejects.toThrow(code('trust-taken'))
@@ -160,7 +160,7 @@ test('two processes do not use one folder at once', async () => {
   expect(first.cluster).toBe(folder.cluster)
 })
 
-test('a cluster is founded with lives and ids within bounds alone', async () => {
+test('validates the certificate lifetime and cluster id', async () => {
   await expect(foundCluster(path, { ...options, leafLifeMs: 1_000 })).rejects.toThrow(code('life-invalid'))
   await expect(foundCluster(path, { ...options, cluster: 'Amsterdam' })).rejects.toThrow(
     code('cluster-invalid'),
@@ -218,7 +218,7 @@ test('a file that is replaced is the old one or the new one after any crash', as
   }
 })
 
-test('a node that has not joined yet has nothing to prove itself with', async () => {
+test('a node has no credentials before it joins', async () => {
   const room = new TrustRoom()
   await TrustFolder.make('/n', makeClusterId(), room.options)
   await expect(room.open('/n')).rejects.toThrow(code('trust-missing'))

@@ -1,4 +1,4 @@
-// A room for tests of trust: a disk that can crash, a clock that is moved by hand, and the short way to nodes of a cluster.
+// Trust test fixture: a crashable disk, a manual clock and cluster helpers.
 import { CrashDisk } from '../../../scenarios/testing/crash-disk.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { foundCluster, joinCluster, makeToken } from '../../../node/trust/cluster-verbs.ts'
@@ -25,7 +25,7 @@ export class TrustRoom {
     return { clock: this.clock, disk: this.disk, guard: openGuard, passphrase, scryptPower: 12 }
   }
 
-  /** The same room after a fall, with another disk. */
+  /** The same fixture with a post-crash disk. */
   after(disk: CrashDisk): TrustRoom {
     return new TrustRoom(this.clock, disk)
   }
@@ -46,7 +46,7 @@ export class TrustRoom {
     return makeToken(path, { ...this.options, addresses: [address], lifeMs })
   }
 
-  /** Joins at the desk of an open trust, over a channel of its own. */
+  /** Joins through a node's join server over a dedicated channel. */
   join(path: string, token: string, founder: Trust, more: Partial<Caller> = {}): Promise<Founded> {
     return joinCluster(path, token, {
       ...this.options,

@@ -1,7 +1,6 @@
-// What clients of an ordeal have done from outside of all actors, and what came of it.
+// Records of external client operations and their outcomes.
 import type { ClusterNode } from '../../../scenarios/testing/test-cluster.ts'
 
-/** One question of a client. */
 export interface Question {
   readonly id: string
   readonly by: ClusterNode
@@ -10,14 +9,13 @@ export interface Question {
   readonly ends: { readonly how: string; readonly atMs: number; readonly isRefused: boolean }[]
 }
 
-/** One watch of a client. */
 export interface Lookout {
   readonly path: string
   readonly by: ClusterNode
   readonly causes: string[]
 }
 
-/** One move, from the order to the answer: the root stood still for no longer than that. */
+/** One move from request to response, which bounds how long the root was paused. */
 export interface Trip {
   readonly path: string
   readonly fromMs: number

@@ -1,13 +1,13 @@
-// Properties of a cluster: whatever its clients do, and whatever dies, freezes or is cut off, the guarantees hold, and it is well again.
+// Cluster guarantees and recovery under random crashes, pauses and partitions.
 import { expect, test } from 'vitest'
 import { judge } from './judge.ts'
 import { Ordeal } from './ordeal.ts'
 
-/** How many seeds are looked at, and from which on: raise the one and change the other to search. */
+/** Number of seeds and the first seed; change them to search further. */
 const runs = Number(process.env['TROUPE_RUNS'] ?? 12)
 const from = Number(process.env['TROUPE_SEED'] ?? 1)
 
-test('by any seed a name has one life at a time, nothing happens twice or out of order, and all is well in the end', async () => {
+test('each name has one incarnation at a time, messages are neither duplicated nor reordered, and the cluster recovers', async () => {
   const flawed: string[] = []
   let spawned = 0
   for (let seed = from; seed < from + runs; seed++) {

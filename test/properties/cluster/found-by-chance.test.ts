@@ -1,4 +1,4 @@
-// Ordeals that were once not passed: each seed stands for one way in which a guarantee was broken.
+// Regression seeds, each of which once violated a guarantee.
 import { expect, test } from 'vitest'
 import { judge } from './judge.ts'
 import { Ordeal } from './ordeal.ts'

@@ -1,4 +1,4 @@
-// A judge of ordeals: what was seen must be what was promised.
+// Checks a cluster simulation's history against the guarantees.
 import { isUnder } from '../../../node/verbs/actor-at.ts'
 import type { Ordeal } from './ordeal.ts'
 
@@ -18,7 +18,7 @@ export function judge(ordeal: Ordeal): string[] {
   ]
 }
 
-/** M2, where nobody is stopped, fails or dies: what was told was handled, each name has had one life, and its timers have come in time. */
+/** M2, without failures: every message is handled, each name has one incarnation, and timers fire on time. */
 export function lost(ordeal: Ordeal): string[] {
   const { told, ledger } = ordeal
   const handled = new Set(ledger.acts.map(({ id }) => id))
@@ -32,7 +32,7 @@ export function lost(ordeal: Ordeal): string[] {
   ]
 }
 
-/** A timer stands still while its actor does, and no longer. */
+/** A timer is delayed only while its actor is paused. */
 function lateTimers({ ledger, trips }: Ordeal): string[] {
   return [...ledger.timings.values()].flatMap(({ id, path, setMs, dueMs, rings: [ring] }) => {
     if (ring === undefined) return [`timer ${id} of "${path}" never came`]
@@ -46,7 +46,7 @@ function lateTimers({ ledger, trips }: Ordeal): string[] {
   })
 }
 
-/** M1: once a later life of a name has acted, no earlier one does. */
+/** M1: once a later incarnation has acted, no earlier one does. */
 function singleLives({ ledger }: Ordeal): string[] {
   const flaws: string[] = []
   const latest = new Map<string, { life: number; atMs: number }>()
@@ -61,7 +61,7 @@ function singleLives({ ledger }: Ordeal): string[] {
   return flaws
 }
 
-/** M2: a life has all that it had before, wherever it is now. */
+/** M2: an incarnation keeps its state across moves. */
 function remembering({ ledger }: Ordeal): string[] {
   const counts = new Map<number, number>()
   return ledger.acts.flatMap(({ path, life, count, id }) => {
@@ -82,12 +82,12 @@ function once({ ledger }: Ordeal): string[] {
   })
 }
 
-/** O1: by each process of a sender. */
+/** O1: per sending process. */
 function inOrder({ ledger }: Ordeal): string[] {
   const last = new Map<string, number>()
   return ledger.acts.flatMap(({ path, id }) => {
     const [number, sender, to] = id.split(' ')
-    // What another has passed on is from that one.
+    // A forwarded message counts as sent by the forwarder.
     if (to !== path) return []
     const key = `${sender} ${path}`
     const before = last.get(key) ?? 0
@@ -113,7 +113,7 @@ function asks({ questions, cluster, ledger }: Ordeal): string[] {
   })
 }
 
-/** S2: at the end everybody that was watched has ended. */
+/** S2: by the end, every watched actor has terminated. */
 function watches({ lookouts, cluster }: Ordeal): string[] {
   return lookouts.flatMap(({ path, by, causes }) => {
     const isAlive = cluster.running.includes(by)
@@ -123,7 +123,7 @@ function watches({ lookouts, cluster }: Ordeal): string[] {
   })
 }
 
-/** A timer comes once at most, to the life that has set it, and never before its time. */
+/** A timer fires at most once, never early, and only in the incarnation that set it. */
 function timers({ ledger }: Ordeal): string[] {
   return [...ledger.timings.values()].flatMap(({ id, path, life, dueMs, rings }) => {
     const [ring] = rings

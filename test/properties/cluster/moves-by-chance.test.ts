@@ -1,10 +1,10 @@
-// Properties of moves between nodes: while all roots wander and all nodes send, ask and watch, nothing is lost, repeated or out of order.
+// Random moves between nodes under load must not lose, duplicate or reorder messages.
 import { expect, test } from 'vitest'
 import { judge, lost } from './judge.ts'
 import { Ordeal } from './ordeal.ts'
 import type { OrdealOptions } from './ordeal.ts'
 
-/** How many seeds are looked at, and from which on: raise the one and change the other to search. */
+/** Number of seeds and the first seed; change them to search further. */
 const runs = Number(process.env['TROUPE_RUNS'] ?? 6)
 const from = Number(process.env['TROUPE_SEED'] ?? 1)
 
@@ -30,10 +30,10 @@ async function search(options: Omit<OrdealOptions, 'seed'>): Promise<void> {
   expect(moved).toBeGreaterThan(runs)
 }
 
-test('while nothing fails every message is handled once, in order, wherever its receiver goes', async () => {
+test('without faults, every message is handled once and in order across moves', async () => {
   await search({ kinds: [], isCalm: true })
 }, 3_600_000)
 
-test('whatever dies, freezes or is cut off, a root has one home and one life at a time', async () => {
+test('a root has one home and one incarnation at a time under crashes, pauses and partitions', async () => {
   await search({})
 }, 3_600_000)

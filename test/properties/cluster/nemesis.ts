@@ -1,9 +1,9 @@
-// A nemesis: does to a cluster what a seed says: kills, freezes, cuts, breaks; and heals it all at the end.
+// Injects seeded crashes, pauses and network faults, and heals them at the end.
 import { seatOf } from '../../../node/cluster/seat.ts'
 import type { Random } from '../../../runtime/random.ts'
 import type { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
-/** Faults at once. */
+/** Limit on concurrent faults. */
 const faultsMax = 2
 
 export type Trouble = 'kill' | 'freeze' | 'split' | 'isolate leader' | 'ring' | 'one-way' | 'break'
@@ -22,7 +22,7 @@ export interface NemesisParts {
   readonly random: Random
   readonly names: readonly string[]
   readonly kinds: readonly Trouble[]
-  /** Starts a node again; it may take as long as it takes. */
+  /** Restarts a node, without a deadline. */
   restart(name: string): void
   /** The process of a node is gone. */
   killed(name: string): void
@@ -39,7 +39,7 @@ export class Nemesis {
     this.#parts = parts
   }
 
-  /** Heals what is due, and begins something new by chance. */
+  /** Heals expired faults and randomly starts a new one. */
   step(chance: number): void {
     const { cluster, random, kinds } = this.#parts
     const nowMs = cluster.clock.now()

@@ -1,4 +1,4 @@
-// An ordeal: one random program of a cluster, its clients and its faults, by one seed; then everything heals, and has to be well again.
+// One seeded cluster simulation with random clients and faults, followed by recovery.
 import { Fault } from '../../../runtime/fault.ts'
 import { Ledger, parent, soul, sprite } from './soul.ts'
 import { Nemesis, troubles } from './nemesis.ts'
@@ -17,9 +17,9 @@ import type { Trouble } from './nemesis.ts'
 const load = [new URL('soul.ts', import.meta.url).pathname]
 const losses: readonly LossWish[] = ['rehome', 'rehome', 'wait', 'stop']
 const roots = ['red', 'green', 'blue', 'house/one', 'house/two', 'sea']
-/** How long the cluster may take to be well again. */
+/** Recovery timeout. */
 const healMs = 12_000
-/** What says that a message was not handled. */
+/** Outcomes that mean a message was not handled. */
 const refusals: ReadonlySet<string> = new Set(['actor-unknown', 'mailbox-full', 'wire-full'])
 const told: ReadonlySet<string> = new Set([
   'node-joined',
@@ -35,9 +35,9 @@ export interface OrdealOptions {
   readonly seed: number
   readonly steps?: number
   readonly kinds?: readonly Trouble[]
-  /** Roots move between nodes and their threads, by the order of any node. */
+  /** Any node may request moves between nodes and threads. */
   readonly isMoving?: boolean
-  /** Nobody is stopped or fails: then every message must be handled. */
+  /** No actor stops or fails, so every message must be handled. */
   readonly isCalm?: boolean
 }
 
@@ -49,13 +49,13 @@ export class Ordeal {
   readonly notes: string[] = []
   /** Processes that were killed. */
   readonly dead = new Set<ClusterNode>()
-  /** What each process knew at each index of the council's log, by the index. */
+  /** Each process's state by council log index. */
   readonly views = new Map<number, string>()
   readonly flaws: string[] = []
   readonly trips: Trip[] = []
   spawned = 0
   moved = 0
-  /** What was told to roots, by its id. */
+  /** Messages told to roots, by id. */
   readonly told: string[] = []
   readonly #open = new Set<string>()
   readonly #random: Random
@@ -109,7 +109,7 @@ export class Ordeal {
     await this.#end()
   }
 
-  /** Roots that move have somebody who goes along. */
+  /** Moving roots have a child that moves with them. */
   get #kind(): typeof soul {
     return this.#options.isMoving === true ? parent : soul
   }
@@ -165,7 +165,7 @@ export class Ordeal {
     this.#quietly(() => ref.tell('note', id))
   }
 
-  /** Tells one so many things, some at once and some within a millisecond. */
+  /** Sends a burst of messages, some at once and some within a millisecond. */
   #tellOn(by: ClusterNode, ref: LocalRef, left: number): void {
     for (let count = Math.min(left, 1 + this.#random.integer(8)); count > 0; count--) {
       const id = this.#id(by, ref.path)
@@ -175,7 +175,7 @@ export class Ordeal {
     if (left > 0) by.clock.alarm(by.clock.now() + this.#random.next(), () => this.#tellOn(by, ref, left - 1))
   }
 
-  /** Has one do something when others and itself may be elsewhere. */
+  /** Schedules an action for a time when actors may have moved. */
   #tellLater(by: ClusterNode, ref: LocalRef): void {
     const id = this.#id(by, ref.path)
     const inMs = this.#random.integer(2_000)
@@ -295,7 +295,7 @@ export class Ordeal {
   async #heal(): Promise<void> {
     this.#note('heal')
     this.#nemesis.healAll()
-    // Who was cut off may lose its lease after that, and be removed: nobody knows at once that all is healed.
+    // A partitioned node may still lose its lease and be removed shortly after healing.
     await this.cluster.advance(healMs)
     await this.#until('the cluster is well', () => this.#isWell())
     await this.cluster.advance(3_000)
@@ -303,7 +303,7 @@ export class Ordeal {
     if (!this.#isWell()) this.flaws.push('the cluster was well, and then not')
   }
 
-  /** Nobody was stopped and none has failed: whoever heard of an end has heard of a move. */
+  /** Without stops or failures, any termination notice was wrongly caused by a move. */
   #nobodyEnded(): void {
     for (const { path, by, causes } of this.lookouts)
       if (causes.length > 0) this.flaws.push(`${by.name} heard that "${path}" has ended: ${causes.join()}`)
@@ -311,7 +311,7 @@ export class Ordeal {
       this.flaws.push(`"${watcher}" heard that "${path}" has ended`)
   }
 
-  /** Whoever is there answers everybody; and all ends that anybody waits for come. */
+  /** Every live actor responds to every client, and all awaited terminations are reported. */
   async #end(): Promise<void> {
     const [first] = this.cluster.running
     if (first === undefined) return
@@ -391,7 +391,7 @@ export class Ordeal {
     return refAt(by.node.runtime.host, `sprite/${key}`)
   }
 
-  /** Rises with each message; says who sent it, and to whom. */
+  /** An increasing id that encodes sender and receiver. */
   #id(by: ClusterNode, path: string): string {
     return `${++this.#sent} ${by.name}.${by.cluster.member} ${path}`
   }

@@ -1,8 +1,8 @@
-// A picture: what the nodes of a cluster know of it, each for itself, and whether all is well.
+// Health checks and diagnostics from each node's view of the cluster.
 import { shardOf } from '../../../actors/cluster/placement/shard-of.ts'
 import type { ClusterNode } from '../../../scenarios/testing/test-cluster.ts'
 
-/** All may act, know the same, and every root has a home. */
+/** All nodes hold a lease and agree, and every root has a home. */
 export function isWell(running: readonly ClusterNode[]): boolean {
   const [first] = running
   return running.every(({ cluster: own }) => {
@@ -18,7 +18,7 @@ export function isWell(running: readonly ClusterNode[]): boolean {
   })
 }
 
-/** Who should have it, and who has. */
+/** The expected and actual owners. */
 export function whereabouts(running: readonly ClusterNode[], path: string): string {
   const homes = running.map(({ name, node, cluster: own }) => {
     const entry = node.fleet?.office.homes.under(path)

@@ -1,30 +1,30 @@
-// A soul: an actor that writes down what it lives through, so that two lives of one name at a time are seen.
+// An actor that records its activity, to detect concurrent incarnations of one name.
 import { defineActor } from 'troupe'
 import type { Exit, Ref, Self } from 'troupe'
 
-/** Something that a soul did. */
+/** One recorded action. */
 export interface Act {
   readonly path: string
-  /** Counts through all lives of all souls. */
+  /** Unique across all incarnations of all actors. */
   readonly life: number
-  /** How many acts this life remembers, with this one. */
+  /** Actions in this incarnation's state, including this one. */
   readonly count: number
   readonly atMs: number
   readonly id: string
 }
 
-/** Something that a soul has set itself a time for. */
+/** A timer set by an actor. */
 export interface Timing {
   readonly id: string
   readonly path: string
   readonly life: number
   readonly setMs: number
   readonly dueMs: number
-  /** Each time it came, and to which life. */
+  /** Each firing and the incarnation that received it. */
   readonly rings: { readonly life: number; readonly atMs: number }[]
 }
 
-/** What souls and their clients have seen; modules of actors find it in the one place that all share. */
+/** Observations of actors and clients, shared globally between actor modules. */
 export class Ledger {
   readonly acts: Act[] = []
   readonly downs: { readonly watcher: string; readonly life: number; readonly path: string }[] = []
@@ -80,7 +80,7 @@ const handlers = {
     act(self, id)
     return id
   },
-  /** Asks another in its own name. */
+  /** Asks another actor. */
   async pass(self: Self<State>, [ref, id]: readonly [Ref, string]): Promise<unknown> {
     act(self, id)
     return await ref.ask('echo', id, { timeoutMs: 1_000 })
@@ -88,7 +88,7 @@ const handlers = {
   watch(self: Self<State>, ref: Ref) {
     self.watch(ref)
   },
-  /** Sets itself a time. */
+  /** Sets a timer. */
   later(self: Self<State>, [id, inMs]: readonly [string, number]) {
     act(self, id)
     ledger().isDue({ id, path: self.path, life: self.state.life }, inMs)

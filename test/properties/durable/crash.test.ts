@@ -1,4 +1,4 @@
-// Falls of the machine, by chance: whatever each leaves on the disk and in the index, actors recover what was acknowledged, and nothing else.
+// Recovery from every disk and index state that a random crash can leave.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { CrashDisk } from '../../../scenarios/testing/crash-disk.ts'
@@ -13,7 +13,7 @@ import type { TestNode } from '../../../scenarios/testing/index.ts'
 
 const runs = Number(process.env['TROUPE_RUNS'] ?? 100)
 const seed = process.env['TROUPE_SEED']
-/** States of the disk that are looked at after each fall. */
+/** Disk states checked per crash. */
 const statesPerFall = 6
 const names = ['a', 'b', 'c'] as const
 
@@ -34,7 +34,7 @@ function journalOn({ disk, tables }: Machine): Promise<DiskJournal> {
 }
 
 const round = fc.record({
-  /** How many messages, and to whom and of what kind by chance. */
+  /** A number of messages with random targets and kinds. */
   messages: fc.integer({ min: 1, max: 20 }),
   settles: fc.boolean(),
   lostBatches: fc.integer({ min: 0, max: 5 }),
@@ -68,7 +68,7 @@ class Diarists {
     )
   }
 
-  /** What each has, in a node that begins with a journal. */
+  /** Each actor's recovered state on a node started from the journal. */
   async read(journal: DiskJournal): Promise<ReadonlyMap<string, readonly number[]>> {
     await using node = await startTestNode({ journal })
     const found = new Map<string, readonly number[]>()
@@ -93,7 +93,7 @@ function isSubsequence(of: readonly number[], part: readonly number[]): boolean 
   return at === part.length
 }
 
-test('after each fall every state of the disk gives what was acknowledged, in order, and nothing else', async () => {
+test('every post-crash disk state recovers acknowledged records in order, and nothing else', async () => {
   let states = 0
   await fc.assert(
     fc.asyncProperty(program, async ({ rounds, every, seed: own }) => {
@@ -133,7 +133,7 @@ test('after each fall every state of the disk gives what was acknowledged, in or
         }
         machine.tables.crash((unsafe) => Math.min(unsafe, lostBatches))
         machine = { disk: next ?? machine.disk.clone(), tables: machine.tables }
-        // Whoever goes on from this state knows of no other.
+        // The chosen state is the baseline for the next round.
         const found = await diarists.read(
           await journalOn({ disk: machine.disk.clone(), tables: new MemoryTables() }),
         )

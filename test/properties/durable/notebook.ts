@@ -1,8 +1,8 @@
-// A notebook: durable actors that note numbers in every way there is, and what they say of it.
+// Durable actors that record numbers with each persistence method.
 import { defineActor, Fault } from '../../../index.ts'
 import type { SnapshotOptions } from '../../../runtime/actor.ts'
 
-/** What was persisted and known to be, by the actor's own code, in that order; over all lives. */
+/** Writes acknowledged to the actor, in order, across incarnations. */
 export interface Said {
   readonly attempted: number[]
   readonly acknowledged: number[]
@@ -13,7 +13,7 @@ function heard(said: Said, numbers: readonly number[], written: Promise<void>): 
   return written.then(() => void said.acknowledged.push(...numbers))
 }
 
-/** Notes by events. */
+/** Persists events. */
 export const notebook = (said: Said, snapshots: SnapshotOptions) =>
   defineActor('notebook', {
     state: () => ({ numbers: [] as number[] }),
@@ -45,7 +45,7 @@ export const notebook = (said: Said, snapshots: SnapshotOptions) =>
     },
   })
 
-/** Notes by keeping its state. */
+/** Persists its whole state. */
 export const keeper = (said: Said) =>
   defineActor('keeper', {
     durable: 'state',

@@ -1,4 +1,4 @@
-// Persisting, by chance: whatever fails and whoever dies, what was acknowledged is recovered, in order, and nothing that was not attempted.
+// Persistence under random failures and crashes.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Fault } from '../../../index.ts'
@@ -93,7 +93,7 @@ class Stage {
     }
   }
 
-  /** What an actor that begins now has recovered. */
+  /** The state that a fresh actor recovers. */
   async recovered(): Promise<readonly number[]> {
     this.journal.letGo()
     await this.#node?.settle()
@@ -120,7 +120,7 @@ function isSubsequence(of: readonly number[], part: readonly number[]): boolean 
   return at === part.length
 }
 
-test('what was acknowledged is recovered, in order, and nothing that was not attempted', async () => {
+test('recovers all acknowledged writes in order, and only attempted writes', async () => {
   await fc.assert(
     fc.asyncProperty(program, async (chosen) => {
       const stage = new Stage(chosen)

@@ -6,7 +6,7 @@ import { checkQueue } from '../../../scenarios/testing/checkers/check-queue.ts'
 import { programs, sumAtStart, World } from './world.ts'
 import { tries } from './vault.ts'
 
-/** How many random programs are looked at, and which: raise the one and change the other to search. */
+/** Number of programs and the seed; change them to search further. */
 const runs = Number(process.env['TROUPE_RUNS'] ?? 150)
 const seed = Number(process.env['TROUPE_SEED'] ?? 1)
 
@@ -28,7 +28,7 @@ test.each([
         expect(checkQueue(story).reason).toMatch(/^kept|^there were no/)
         expect(story.sum).toBe(sumAtStart)
         expect(story.owed).toBe(0)
-        // Twice would be two messages with one id.
+        // A duplicate would be two messages with one id.
         const ids = new Set(story.accepted.map(({ id }) => id))
         expect(story.answered.filter((id) => !ids.has(id))).toEqual([])
         counts.set('answered', (counts.get('answered') ?? 0) + story.answered.length)
@@ -37,7 +37,7 @@ test.each([
       }),
       { numRuns, seed },
     )
-    // The programs are of no use unless they do what they are for.
+    // Check that the programs exercise the intended cases.
     expect(counts.get('answered')).toBeGreaterThan(numRuns)
     expect(counts.get('effects')).toBeGreaterThan(numRuns * 3)
     for (const act of ['kill', 'refuse', 'fail', 'crash'])

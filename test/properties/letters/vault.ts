@@ -1,4 +1,4 @@
-// A vault: a durable actor that sends parts of its balance to others, writes down what it does, and fails now and then.
+// A durable actor that transfers money, records its actions and sometimes fails.
 import { defineActor } from '../../../index.ts'
 import type { Ref } from '../../../index.ts'
 
@@ -6,7 +6,7 @@ export interface Payment {
   readonly id: string
   readonly from: string
   readonly amount: number
-  /** How often its handler fails: before it has written anything, and behind that. */
+  /** How often its handler fails before and after persisting. */
   readonly early: number
   readonly late: number
 }
@@ -21,7 +21,7 @@ export interface Order {
 
 export interface Entry {
   readonly id: string
-  /** To whom, or from whom. */
+  /** The counterparty. */
   readonly other: string
   readonly amount: number
 }
@@ -32,7 +32,7 @@ export interface VaultState {
   received: Entry[]
 }
 
-/** How often each payment was tried, in the one process of a test. */
+/** Attempts per payment in the test process. */
 export const tries: Map<string, number> = new Map()
 
 function attempt(id: string): number {
@@ -59,7 +59,7 @@ function send(path: string, { to, id, amount, early, late }: Order): void {
   to.tell('credit', { id, from: path, amount, early, late }, { reliable: true })
 }
 
-/** Has events. */
+/** Persists events. */
 export const vault = defineActor('vault', {
   state,
   events: {
@@ -74,7 +74,7 @@ export const vault = defineActor('vault', {
       for (const order of orders) {
         send(self.path, order)
         const entry = { id: order.id, other: order.to.path, amount: order.amount }
-        // One that does not give up at once.
+        // Tolerate repeated failures.
         await self.persist('paid', entry).catch(() => self.persist('paid', entry))
       }
     },
@@ -88,7 +88,7 @@ export const vault = defineActor('vault', {
   },
 })
 
-/** Keeps its state. */
+/** Persists its whole state. */
 export const chest = defineActor('chest', {
   state,
   durable: 'state',

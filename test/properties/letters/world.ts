@@ -1,4 +1,4 @@
-// A world of vaults: some durable actors that pay each other, in one process after the other, and all that can go wrong.
+// Simulates payments between durable actors across process restarts and injected faults.
 import fc from 'fast-check'
 import { chest, vault } from './vault.ts'
 import { Fault } from '../../../index.ts'
@@ -16,7 +16,7 @@ export type Step =
       readonly to: readonly number[]
       readonly early: number
       readonly late: number
-      /** Asked with a key, and once more in the end. */
+      /** Asked with an idempotency key, and retried at the end. */
       readonly isKeyed: boolean
     }
   | { readonly act: 'kill' | 'restart' | 'move'; readonly who: number; readonly thread: number }
@@ -83,7 +83,7 @@ export class World {
   #node: TestNode | undefined = undefined
   #payments = 0
   readonly #keyed: { readonly from: string; readonly key: string; readonly orders: readonly Order[] }[] = []
-  /** How often each thing has happened. */
+  /** Event counts. */
   readonly counts: Map<string, number> = new Map()
 
   constructor(program: Program) {
@@ -154,7 +154,7 @@ export class World {
         if (this.#program.threads > 0 && step.thread > 0) node.killThread(step.thread)
         break
       case 'crash':
-        // The old one goes on for itself; its journal takes nothing from it.
+        // The old process keeps running, but its journal accepts no writes.
         await this.#begin()
         break
       case 'settle':
@@ -197,13 +197,13 @@ export class World {
     sender.ask('order', orders, { idempotencyKey: key, timeoutMs: 10_000 }).catch(() => undefined)
   }
 
-  /** Nothing fails any more, and all is given its time. */
+  /** Stops injecting faults and lets the system settle. */
   async #heal(): Promise<
     LettersStory & { readonly sum: number; readonly owed: number; readonly answered: readonly string[] }
   > {
     this.#journal.letGo()
     await this.#here.advance(100_000)
-    // What was still to fail does not: this is another process.
+    // Pending injected failures do not carry over to a new process.
     await this.#begin()
     await this.#rest()
     const answered = await this.#askAgain()
@@ -226,7 +226,7 @@ export class World {
     }
   }
 
-  /** Who was given up, because he has failed too often, comes back. */
+  /** Respawns actors that exhausted their restart budget. */
   async #rest(): Promise<void> {
     for (let round = 0; round < 5; round++) {
       await this.#here.advance(60_000)
@@ -234,7 +234,7 @@ export class World {
     }
   }
 
-  /** Whoever has a key asks until he is answered; what that was about has happened. */
+  /** Retries each keyed ask until it is answered, which confirms its effect. */
   async #askAgain(): Promise<string[]> {
     const answered: string[] = []
     for (const { from, key, orders } of this.#keyed) {

@@ -1,4 +1,4 @@
-// A diary: a durable list of what was written into it, for runs in which nodes die; and one that has snapshots and drops its events.
+// Durable list actors for crash tests; one variant snapshots and drops its events.
 import { defineActor } from 'troupe'
 
 export const diary = defineActor('diary', {

@@ -1,4 +1,4 @@
-// C-ACKED of entities over nodes: what they have acknowledged is there after every loss, wherever their shards go, as long as there is time between two losses.
+// C-ACKED for entities: acknowledged records survive node loss and shard moves, given time to resync between losses.
 import { expect, test } from 'vitest'
 import { diary } from './diary.ts'
 import { seededRandom } from '../../../runtime/random.ts'
@@ -11,7 +11,7 @@ const keys = Array.from({ length: 10 }, (_, index) => `k${index}`)
 const runs = Number(process.env['TROUPE_RUNS'] ?? 4)
 const from = Number(process.env['TROUPE_SEED'] ?? 1)
 
-/** Each node has a mirror that lives, and no shard is on its way. */
+/** Each node has a live mirror and no shard handoff is pending. */
 function isCalm(cluster: TestCluster): boolean {
   return cluster.running.every(({ cluster: own }) => {
     const mirrors = own.facts.member(own.member)?.mirrors ?? []
@@ -39,7 +39,7 @@ async function story(seed: number): Promise<string[]> {
     await cluster.advance(random.integer(12))
     const away = names[random.integer(names.length)]!
     cluster.kill(away)
-    // Whoever asked on the node that is gone hears nothing any more.
+    // Asks from the lost node never complete.
     await cluster.advance(2_500)
     await cluster.until(() => isCalm(cluster))
     begin((await cluster.start(away, { load })).node)
@@ -54,7 +54,7 @@ async function story(seed: number): Promise<string[]> {
   return flaws
 }
 
-test('by any seed an entity has what it has acknowledged', async () => {
+test('an entity keeps its acknowledged records for any seed', async () => {
   const flaws: string[] = []
   for (let seed = from; seed < from + runs; seed++)
     flaws.push(...(await story(seed).catch((error: unknown) => [`seed ${seed}: ${String(error)}`])))

@@ -1,13 +1,13 @@
-// C-ACKED over nodes: whatever dies, freezes or is cut off, what was acknowledged is there in the end, in order, and nobody takes back what he has shown.
+// C-ACKED across nodes: acknowledged and observed records survive crashes, pauses and partitions, in order.
 import { expect, test } from 'vitest'
 import { troubles } from '../cluster/nemesis.ts'
 import { Writers } from './writers.ts'
 
-/** How many seeds are looked at, and from which on: raise the one and change the other to search. */
+/** Number of seeds and the first seed; change them to search further. */
 const runs = Number(process.env['TROUPE_RUNS'] ?? 10)
 const from = Number(process.env['TROUPE_SEED'] ?? 1)
 
-test('by any seed acknowledged ⊆ recovered ⊆ attempted, on whichever node a durable root lives next', async () => {
+test('acknowledged ⊆ recovered ⊆ attempted after any failover', async () => {
   const flawed: string[] = []
   let [acked, moved] = [0, 0]
   for (let seed = from; seed < from + runs; seed++) {

@@ -1,4 +1,4 @@
-// Writers: they write into durable diaries from all nodes of a cluster while its nodes die, freeze and are cut off, and note what was acknowledged and seen.
+// Clients that write to durable actors from all nodes during faults, and record acknowledgements and reads.
 import { diary, digest } from './diary.ts'
 import { Nemesis } from '../cluster/nemesis.ts'
 import { refAt } from '../../../runtime/ref.ts'
@@ -81,7 +81,7 @@ export class Writers {
     else this.#crash(path, ref)
   }
 
-  /** Not so often that its budget is used up: then it ends. */
+  /** Rarely enough to stay within the restart budget. */
   #crash(path: string, ref: LocalRef): void {
     const nowMs = this.cluster.clock.now()
     if (nowMs - (this.#crashedMs.get(path) ?? -Infinity) < 2_500) return
@@ -97,7 +97,7 @@ export class Writers {
       this.#acked.get(path)!.add(line)
       this.acked++
     } catch {
-      // Nobody knows, or it was not.
+      // The write failed or its outcome is unknown.
     }
   }
 
@@ -106,7 +106,7 @@ export class Writers {
       const lines = (await ref.ask('lines', undefined, { timeoutMs: 3_000 })) as string[]
       this.#seen.push({ path, lines, by: by.name })
     } catch {
-      // Who has no answer has seen nothing.
+      // A failed read observes nothing.
     }
   }
 
@@ -149,10 +149,10 @@ export class Writers {
     }
   }
 
-  /** What a diary says in the end; undefined if nobody answers in time. */
+  /** A diary's final contents; undefined on timeout. */
   async #final(path: string): Promise<readonly string[] | undefined> {
     const { cluster } = this
-    // A node that finds no council tries for a minute, and then anew.
+    // A node that cannot reach the council times out after a minute and retries.
     await cluster.until(() => cluster.running.length === this.#names.length)
     const lastMs = cluster.clock.now() + healMs
     while (cluster.clock.now() < lastMs) {

@@ -1,4 +1,4 @@
-// Tests of programs that were found by chance and once broke a promise between threads.
+// Runs the regression programs for cross-thread guarantees.
 import { expect, test } from 'vitest'
 import { found } from './found.ts'
 import { judge } from './judge.ts'
@@ -10,7 +10,7 @@ function jobOf(words: readonly string[]): Job {
   const [act = '', more = ''] = words
   if (act === 'tell' || act === 'ask' || act === 'offer') return sendOf(words)
   const plain = { act, behaviour: more, times: Number(more), ms: Number(more), target: more }
-  // The words are those of this file.
+  // The input comes from the regression fixtures.
   return plain as unknown as Job
 }
 

@@ -1,7 +1,6 @@
-// The programs that were found: by chance, shrunk, each of which once broke a promise between threads.
+// Shrunk random programs that once violated a cross-thread guarantee.
 import type { Program } from './program.ts'
 
-/** One of them. */
 export interface Found {
   readonly name: string
   readonly world: Omit<Program, 'steps' | 'dooms'>

@@ -1,4 +1,4 @@
-// The judgement of a tour: every guarantee held against its history, and what must be left of it when nothing goes on any more.
+// Checks a thread simulation's history against every guarantee, and its final state for leaks.
 import { checkAsk } from '../../../scenarios/testing/checkers/check-ask.ts'
 import { checkFifo } from '../../../scenarios/testing/checkers/check-fifo.ts'
 import { checkOnce } from '../../../scenarios/testing/checkers/check-once.ts'
@@ -9,7 +9,7 @@ import type { HistoryEvent } from '../../../scenarios/testing/checkers/history.t
 import type { Sending, Stage } from './stage.ts'
 import type { Tour } from './tour.ts'
 
-/** Ends the node, and says what was wrong. */
+/** Stops the node and returns the violations. */
 export async function judge(tour: Tour): Promise<string[]> {
   const { stage, node } = tour
   const kept = gatherLetters(stage)
@@ -54,7 +54,7 @@ function gatherLetters(stage: Stage): string[] {
     for (const { reason, envelope } of kept) {
       stage.count(`dead ${reason}`)
       const id = (envelope.payload as { readonly id?: number } | undefined)?.id
-      // Of a handler that was cut off it is not known how far it came: it may just have ended.
+      // An interrupted handler's progress is unknown: it may have just finished.
       if (id === undefined || (reason === 'handler-abandoned' && stage.handled.has(id))) continue
       stage.history.push({ type: 'dead', id, reason })
     }
@@ -62,12 +62,12 @@ function gatherLetters(stage: Stage): string[] {
   return flaws
 }
 
-/** An ask of somebody whose thread was lost, which has had no ending there. */
+/** An ask that never completed because its thread was lost. */
 function isCutOff({ stage, lost }: Tour, event: HistoryEvent): boolean {
   return event.type === 'asked' && lost.has(stage.waiting.get(Number(event.id)) ?? -1)
 }
 
-/** Messages that were neither handled nor refused, and that lie nowhere. */
+/** Messages that were neither handled nor refused, and are unaccounted for. */
 function lostMessages(tour: Tour): string[] {
   const { stage } = tour
   const open = new Map<unknown, Sending>(stage.sendings)
@@ -82,7 +82,7 @@ function lostMessages(tour: Tour): string[] {
   const missing = [...open.values()].filter(
     (sending) => !tour.mayHaveDied(sending) && !stage.unknown.has(sending.id),
   )
-  // An ask that closed a cycle elsewhere is no dead letter; if it has expired before, the word comes late and is counted.
+  // An ask that closed a remote cycle is not a dead letter; if it had expired, the reply is counted as late.
   const expired = new Set(
     stage.history.flatMap((event) =>
       event.type === 'answered' && event.how === 'expired' ? [event.id] : [],
@@ -99,7 +99,7 @@ function lostMessages(tour: Tour): string[] {
     )
 }
 
-/** Timers that the same life still waits for, long after. */
+/** Overdue timers of live incarnations. */
 function lateTimers(stage: Stage): string[] {
   const lives = new Set(
     paths.flatMap((path) =>
@@ -111,7 +111,7 @@ function lateTimers(stage: Stage): string[] {
     .map(({ key, path }) => `timer ${key} of "${path}" never came`)
 }
 
-/** What must not be left when nothing goes on any more. */
+/** Leaks in the idle state. */
 function leftovers({ stage, node, moving }: Tour): string[] {
   const flaws: string[] = []
   for (const key of moving.keys()) flaws.push(`move ${key} never ended`)

@@ -1,4 +1,4 @@
-// A mobile: an actor that does what messages tell it, wherever it lives, and writes down all that happens to it.
+// A scripted, movable actor that records its history.
 import { defineActor, Fault } from 'troupe'
 import { isThenable } from '../../../runtime/thenable.ts'
 import { stage } from './stage.ts'
@@ -33,7 +33,7 @@ interface Message {
 interface State {
   readonly life: number
   readonly peers: ReadonlyMap<string, Ref>
-  /** Messages that came back. */
+  /** Unstashed messages. */
   readonly aside: Set<number>
   /** The open watches by path. */
   readonly watching: Map<string, number>
@@ -63,7 +63,7 @@ export async function send(from: { path: string; thread: number }, ref: Ref, wha
     if (how === 'ask')
       on.history.push({ type: 'answered', id, atMs: on.nowMs, how: 'reply', echo: echo as number })
   } catch (error) {
-    // What a promise of a thread that is lost comes to is nothing that happens.
+    // Ignore promises that settle on a lost thread.
     if (!on.isAlive(from.thread)) return
     on.waiting.delete(id)
     refused(message, error as Fault, target)
@@ -71,12 +71,12 @@ export async function send(from: { path: string; thread: number }, ref: Ref, wha
   }
 }
 
-/** What an ask or offer that failed says of its message. */
+/** The message outcome implied by a failed ask or offer. */
 function refused({ id, isAsk }: Message, fault: Fault, target: string): void {
   const on = stage()
   const { code, message } = fault
   on.count(`refused ${code}`)
-  // What was never sent leaves no dead letter.
+  // An unsent message leaves no dead letter.
   if (!isAsk && fault.outcome === 'unknown') on.unknown.add(id)
   else if (!isAsk || code === 'ask-cycle') on.history.push({ type: 'dead', id, reason: code })
   if (!isAsk) return
@@ -87,7 +87,7 @@ function refused({ id, isAsk }: Message, fault: Fault, target: string): void {
   on.history.push({ type: 'answered', id, atMs: on.nowMs, how })
 }
 
-/** What `perform` returns of a message that was put aside. */
+/** The result of `perform` for a stashed message. */
 const aside = Symbol('aside')
 
 async function pause(times: number): Promise<void> {
@@ -95,7 +95,7 @@ async function pause(times: number): Promise<void> {
 }
 
 function cellOf(self: Me): Cell {
-  // A ref of an actor that runs is that of a cell here.
+  // A running actor's ref points to a local cell.
   return (self.ref as unknown as LocalRef).cellOrLast as Cell
 }
 
@@ -110,13 +110,13 @@ function take(self: Me, message: Message): unknown {
   on.checkSingle([path])
   const handled = (): number => {
     if (!isThere()) return message.id
-    // A life that is over has no path: what it does after that does not count.
+    // Ignore actions of a terminated incarnation.
     on.history.push({ type: 'handled', id: message.id, by: self.path })
     on.handled.add(message.id)
     return message.id
   }
   const failed = (error: unknown): never => {
-    // To an ask a fault is an answer; to a tell it is the end.
+    // A fault is the reply to an ask, but fails the actor on a tell.
     if (Fault.is(error) && message.isAsk) handled()
     throw error
   }
@@ -177,7 +177,7 @@ function perform(self: Me, { id, job }: Message, thread: number): unknown {
   }
 }
 
-/** What became of a message that a handler has sent is not to be taken for what became of its own. */
+/** Keeps the outcome of a nested send apart from that of the handled message. */
 function relay(error: unknown): never {
   const { code, message } = error as Fault
   throw new Fault('crowd-relayed', `Cannot go on: ${code}, ${message}`, { hint: 'Ask another.' })

@@ -1,4 +1,4 @@
-// Properties of moves between threads: whatever actors do to each other while they move, and whatever dies, the guarantees hold.
+// Guarantees under random moves between threads and thread crashes.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { moveSteps } from '../../../node/threads/mover.ts'
@@ -7,11 +7,11 @@ import { losing, moving } from './program.ts'
 import { Tour } from './tour.ts'
 import type { Program } from './program.ts'
 
-/** How many random programs are looked at, and which: raise the one and change the other to search. */
+/** Number of programs and the seed; change them to search further. */
 const runs = Number(process.env['TROUPE_RUNS'] ?? 1_500)
 const seed = Number(process.env['TROUPE_SEED'] ?? 1)
 
-/** Runs programs, and says how often each thing happened in them. */
+/** Runs programs and returns their event counts. */
 async function tourAll(programs: fc.Arbitrary<Program>, numRuns: number): Promise<Map<string, number>> {
   const counts = new Map<string, number>()
   await fc.assert(
@@ -28,12 +28,12 @@ async function tourAll(programs: fc.Arbitrary<Program>, numRuns: number): Promis
 
 test('actors that move between threads lose nothing, repeat nothing and keep order', async () => {
   const counts = await tourAll(moving, runs)
-  // The programs are of no use unless they do what they are for.
+  // Check that the programs exercise the intended cases.
   for (const step of moveSteps) expect(counts.get(`step ${step}`), step).toBeGreaterThan(runs)
   expect(counts.get('moved-here')).toBe(counts.get('step activated'))
 }, 300_000)
 
-test('when threads die at any step of a move or at any other moment, one of each remains, and all others go on', async () => {
+test('a thread crash at any point leaves one instance of each actor, and other threads continue', async () => {
   const counts = await tourAll(losing, runs)
   for (const step of moveSteps)
     for (const whom of ['source', 'target', 'both'])
@@ -42,7 +42,7 @@ test('when threads die at any step of a move or at any other moment, one of each
   expect(counts.get('frozen')).toBeGreaterThan(runs / 10)
 }, 300_000)
 
-test('the same program with the same seed takes the same course, to the last event', async () => {
+test('the same program and seed produce an identical history', async () => {
   const courseOf = async (program: Program): Promise<unknown> => {
     const tour = new Tour(program)
     await tour.run()

@@ -1,4 +1,4 @@
-// A program for threads: what is done to roots that live in several threads, step by step, made by chance.
+// Generates random programs for roots on several threads.
 import fc from 'fast-check'
 import { moveSteps } from '../../../node/threads/mover.ts'
 import type { Job, Send } from './mobile.ts'
@@ -17,17 +17,17 @@ export type Step =
   | { readonly act: 'lose' | 'freeze'; readonly slot: number }
   | { readonly act: 'doze'; readonly slot: number; readonly ms: number }
 
-/** A thread that is ended in the middle of a move: at a step of it, its source, its target, or both. */
+/** Crashes the source thread, the target or both at one step of a move. */
 export interface Doom {
   readonly step: MoveStep
   readonly whom: 'source' | 'target' | 'both'
-  /** Moves that come to that step before. */
+  /** Moves that pass the step before the crash. */
   readonly after: number
 }
 
 export interface Program {
   readonly seed: number
-  /** How long frames are on their way, in turn. */
+  /** Frame latencies, used in rotation. */
   readonly delaysMs: readonly number[]
   readonly restarts: readonly ('permanent' | 'transient' | 'temporary')[]
   readonly slots: readonly number[]

@@ -1,4 +1,4 @@
-// A stage: what all simulated threads of one run write their history on, and where it is looked up who lives where.
+// Records the history of all simulated threads and locates actors.
 import { absent, away, ended, settling } from '../../../runtime/cell-flags.ts'
 import type { TestNode } from 'troupe/testing'
 import type { Exit } from 'troupe'
@@ -31,19 +31,19 @@ export class Stage {
   readonly history: HistoryEvent[] = []
   readonly sendings: Map<number, Sending> = new Map()
   readonly handled: Set<number> = new Set()
-  /** Offers of which nobody knows whether they were taken. */
+  /** Offers with an unknown outcome. */
   readonly unknown: Set<number> = new Set()
   readonly timings: Map<string, Timing> = new Map()
-  /** What broke a rule at the very moment when it did. */
+  /** Violations detected during the run. */
   readonly breaches: string[] = []
   /** Asks and offers that have not ended, with the thread in which they wait. */
   readonly waiting: Map<number, number> = new Map()
-  /** How often each thing happened, for the tests of the tests. */
+  /** Event counts, for coverage checks. */
   readonly counts: Map<string, number> = new Map()
   #node: TestNode | undefined = undefined
   #last = 0
 
-  /** Begins to follow a node. */
+  /** Starts observing a node. */
   open(node: TestNode): void {
     this.#node = node
     this.follow(node.runtime)
@@ -76,7 +76,7 @@ export class Stage {
     return [[0, node.runtime], ...alive]
   }
 
-  /** Whoever lives at a path, in whatever thread; of each move there is one at most. */
+  /** The actors at a path on all threads; at most one per move. */
   living(path: string): (readonly [thread: number, cell: Cell])[] {
     return this.runtimes().flatMap(([thread, runtime]) => {
       const cell = runtime.cellAt(path)
@@ -84,7 +84,7 @@ export class Stage {
     })
   }
 
-  /** The thread in which an actor lives, -1 for none: then its thread is lost, and its code only seems to run. */
+  /** An actor's thread; -1 if that thread is lost and the actor's code should be ignored. */
   threadOf(cell: Cell | undefined): number {
     const found = this.runtimes().find(([, runtime]) => runtime.host === cell?.host)
     return found === undefined ? -1 : found[0]
@@ -94,7 +94,7 @@ export class Stage {
     return this.runtimes().some(([alive]) => alive === thread)
   }
 
-  /** Looks that nobody lives in two places. */
+  /** Checks that no actor runs on two threads. */
   checkSingle(paths: readonly string[]): void {
     for (const path of paths) {
       const homes = this.living(path)
@@ -106,7 +106,7 @@ export class Stage {
   sent(sending: Omit<Sending, 'index'>, offers: boolean): void {
     const { id, from, to } = sending
     this.sendings.set(id, { ...sending, index: this.history.length })
-    // An offer that waits is overtaken by what is told later, and by no other offer.
+    // Later tells may overtake a waiting offer, but other offers may not.
     this.history.push({ type: 'sent', id, from: offers ? `${from} offering` : from, to, seq: id })
   }
 
@@ -118,14 +118,14 @@ export class Stage {
   }
 }
 
-/** Whether a cell stands for somebody who can act. */
+/** Whether a cell's actor can run. */
 export function canAct(cell: Cell): boolean {
   return (cell.flags & (away | ended)) === 0
 }
 
 const current: { stage: Stage } = { stage: new Stage() }
 
-/** The stage of the run that is under way; definitions write on it. */
+/** The current run's recorder, shared with the actor definitions. */
 export function stage(): Stage {
   return current.stage
 }

@@ -1,4 +1,4 @@
-// A tour: the run of one program, from the start of its node to its end, with what has to be so after each step.
+// Runs one program on a multithreaded node and checks invariants after each step.
 import { startTestNode } from 'troupe/testing'
 import { refAt } from '../../../runtime/ref.ts'
 import { mobile, send } from './mobile.ts'
@@ -25,10 +25,10 @@ export class Tour {
   readonly #refs = new Map<string, Ref>()
   #node: TestNode | undefined = undefined
   #delays = 0
-  /** The moves that are under way. */
+  /** Moves in progress. */
   readonly moving: Map<string, number> = new Map()
   readonly lost: Set<number> = new Set()
-  /** How long threads have stood still: so much later asks in them may end. */
+  /** Total thread pause time, by which asks may complete late. */
   dozedMs = 0
   /** The threads in which each root has lived. */
   readonly #homes = new Map<string, Set<number>>()
@@ -63,7 +63,7 @@ export class Tour {
     }
     await this.node.advance(restMs)
     this.#look()
-    // Who watches them is to hear of it, wherever they have been.
+    // Watchers must be notified wherever the actors have moved.
     for (const path of ['c', 'd']) this.ref(path).stop()
     await this.node.advance(restMs)
     this.#look()
@@ -88,7 +88,7 @@ export class Tour {
     }
   }
 
-  /** A root gets to live in a slot, unless it lives. */
+  /** Spawns a root in a slot unless it exists. */
   async #spawn(path: string, slot: number): Promise<void> {
     const restart = this.#program.restarts[roots.indexOf(path)] ?? 'transient'
     const peers = [...this.#refs.values()]
@@ -177,7 +177,7 @@ export class Tour {
     this.node.threads.thaw(id)
   }
 
-  /** Its stall is found, and it is replaced. */
+  /** The stall is detected and the thread is replaced. */
   #freeze(id: number | undefined): void {
     if (id === undefined || id === 0 || this.lost.has(id)) return
     this.lost.add(id)
@@ -189,7 +189,7 @@ export class Tour {
     this.stage.count(`step ${step}`)
     this.#look()
     const move = this.node.fleet?.office.homes.get(top)?.move
-    // Decided, and not yet known to the table of homes.
+    // Committed, but not yet in the home table.
     if (move !== undefined && moveSteps.indexOf(step) >= moveSteps.indexOf('committed'))
       this.#homes.get(top)?.add(move.target)
     const doom = this.#dooms.find((one) => one.step === step && one.left-- === 0)
@@ -200,7 +200,7 @@ export class Tour {
     const victims = [doom.whom === 'target' ? undefined : source, doom.whom === 'source' ? undefined : target]
     for (const victim of victims) this.#lose(victim)
     this.stage.count(`doom ${step} ${doom.whom}`)
-    // The code of a thread that has died goes no further. At `sent` it only waits, for what its dead clock never brings.
+    // A crashed thread must not continue. At `sent` it only waits on its stopped clock.
     if (thread !== 0 && victims.includes(thread) && step !== 'sent') throw new Error('the thread has died')
   }
 }

@@ -1,15 +1,15 @@
-// The judgement of watches between threads: who watches hears once, for a reason, and never because of a move.
+// Checks that cross-thread watches fire once, with a valid cause, and never because of a move.
 import type { HistoryEvent } from '../../../scenarios/testing/checkers/history.ts'
 import type { Stage } from './stage.ts'
 
 type Watched = HistoryEvent & { readonly type: 'watched' }
 
-/** Ends of which no thread could tell: those of who lived in one that was lost. */
+/** Terminations that went unreported because their thread was lost. */
 export interface Losses {
   mayBeLost(path: string): boolean
 }
 
-/** What is wrong with the watches of a run at its end. */
+/** Watch violations at the end of a run. */
 export function watchFlaws(stage: Stage, losses: Losses): string[] {
   const { history } = stage
   const flaws: string[] = []
@@ -38,7 +38,7 @@ function nameOf({ watch, watcher, target }: Watched): string {
   return `watch ${watch} of "${target}" by "${watcher}"`
 }
 
-/** Whether the life that watches goes on, and has not taken it back. */
+/** Whether the watcher is alive and has not cancelled the watch. */
 function isOpen(stage: Stage, { watch, watcher, target }: Watched): boolean {
   if (watcher.startsWith('outside')) return true
   return stage.living(watcher).some(([, { state }]) => {
@@ -47,7 +47,7 @@ function isOpen(stage: Stage, { watch, watcher, target }: Watched): boolean {
   })
 }
 
-/** Whether there is an end of that cause that it may have heard of. */
+/** Whether a termination with that cause can explain the notification. */
 function isJustified(
   history: readonly HistoryEvent[],
   { target }: Watched,
@@ -56,7 +56,7 @@ function isJustified(
 ): boolean {
   if (cause === 'node-lost') return losses.mayBeLost(target)
   let isAlive = false
-  // Whoever ended long ago may be remembered where the watcher is, and a later one of that name where that one was.
+  // The watcher's thread may cache an old exit while another thread caches a later one for the same name.
   const before = new Set<string>(['never-existed'])
   for (const [index, event] of history.entries()) {
     if (index > to) break
@@ -69,7 +69,7 @@ function isJustified(
     if (!isAlive && index > from && cause === 'never-existed') return true
   }
   if (!losses.mayBeLost(target)) return false
-  // No event tells of an end that came with a thread's: an older one may be remembered, or one that blames it for the loss.
+  // Thread loss emits no exit event: the cached exit may be an older one, or one that blames the actor for the loss.
   const isOld = history.some(
     (event) => event.type === 'ended' && event.path === target && event.cause === cause,
   )

@@ -1,4 +1,4 @@
-// A judge: checks what a simulated council does against what it promises, and gathers what is wrong.
+// Checks a simulated council against Raft's safety properties and collects violations.
 import type { Raft } from '../../../../actors/cluster/council/raft.ts'
 import type { RaftLog } from '../../../../actors/cluster/council/raft-log.ts'
 
@@ -6,7 +6,7 @@ export interface Done {
   readonly kind: 'write' | 'read'
   readonly began: number
   readonly ended: number
-  /** Where it stands in the order: the index of a write, the last index that a read has seen. */
+  /** The index of a write, or the last index that a read saw. */
   readonly index: number
 }
 
@@ -17,9 +17,9 @@ interface Copy {
 
 export class CouncilJudge {
   readonly wrongs: string[] = []
-  /** What is decided at each index. */
+  /** The committed command at each index. */
   readonly #decided = new Map<number, { readonly command: string; readonly hash: number }>()
-  /** The term of what is decided at each index, and the term in which it was seen to be. */
+  /** Per index, the entry's term and the term in which its commit was observed. */
   readonly #decidedTerms = new Map<number, { readonly term: number; readonly seenIn: number }>()
   readonly #places = new Map<string, number>()
   readonly #leaders = new Map<number, number>()
@@ -42,7 +42,7 @@ export class CouncilJudge {
     this.lastDecided = Math.max(this.lastDecided, index)
   }
 
-  /** Election safety and leader completeness; called whenever somebody may have become leader. */
+  /** Election safety and leader completeness; called on every possible leader change. */
   look({ member, raft }: Copy): void {
     this.#decide(raft)
     if (raft.role !== 'leader' || this.#leaders.get(raft.term) === member) return
@@ -51,17 +51,17 @@ export class CouncilJudge {
     this.#leaders.set(raft.term, member)
     const { log } = raft.state
     for (const [index, { term, seenIn }] of this.#decidedTerms) {
-      // A candidate may hear only now that it was elected long ago.
+      // A candidate may learn of its election long afterwards.
       if (seenIn < raft.term && index > log.base.index && log.term(index) !== term)
         this.wrong(`leader ${member} of term ${raft.term} has not what is decided at ${index}`)
     }
   }
 
-  /** What a leader has been answered by a quorum, by its term, and what later ones say of how long others may have been; in the world's time. */
+  /** Quorum contact times by term, and later leaders' claimed bounds on them, in simulation time. */
   readonly #answered = new Map<number, number>()
   readonly #sole = new Map<number, number>()
 
-  /** Whoever leads says truly since when nobody else was answered. */
+  /** Checks each leader's `soleSinceMs`. */
   reign(term: number, answeredAt: number, soleSince: number): void {
     this.#answered.set(term, Math.max(answeredAt, this.#answered.get(term) ?? -Infinity))
     this.#sole.set(term, soleSince)
@@ -95,7 +95,7 @@ export class CouncilJudge {
     }
   }
 
-  /** Linearizability over an order that is known: whatever ended before something else began stands before it. */
+  /** Linearizability: an operation that ended before another began precedes it in the log. */
   order(): void {
     const begins = this.done.toSorted((a, b) => a.began - b.began)
     const ends = this.done.toSorted((a, b) => a.ended - b.ended)

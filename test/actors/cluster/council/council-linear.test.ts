@@ -1,4 +1,4 @@
-// What clients see of a counter behind the council could have come from one copy of it.
+// Linearizability of a counter replicated by the council.
 import { expect, test } from 'vitest'
 import { checkLinearizable } from '../../../../scenarios/testing/checkers/linearizability.ts'
 import { LinearLog } from '../../../../scenarios/testing/checkers/linearizability-log.ts'
@@ -32,7 +32,7 @@ async function call(world: World, log: LinearLog<Call, number>, member: number, 
     await life.council.read({ timeoutMs: 2_000 })
     open.ok(life.machine.seen.length)
   } catch {
-    // Nobody knows what became of it; a look has changed nothing.
+    // The outcome is unknown; a failed read has no effect.
     if (what === 'look') open.fail()
   }
 }
@@ -58,12 +58,12 @@ async function history(seed: number): Promise<LinearLog<Call, number>> {
   return log
 }
 
-/** What it says is heard by nobody; it hears the others. */
+/** Drops the node's outbound messages only. */
 function mute(world: World, member: number): void {
   for (const other of [1, 2, 3]) world.cut(member, other)
 }
 
-test('a counter is linearizable while leaders are not heard any more', async () => {
+test('a counter stays linearizable while outbound links of leaders are cut', async () => {
   for (let seed = 1; seed <= 8; seed++) {
     const log = await history(seed)
     expect(checkLinearizable(counter, log.operations()), `seed ${seed}`).toMatchObject({ holds: true })

@@ -1,4 +1,4 @@
-// The files of the council: what was made safe is found again, a torn end is cut, damage is refused, the first failure is the last.
+// Council storage: recovery, torn writes, corruption and sync failures.
 import { expect, test } from 'vitest'
 import { CouncilStore } from '../../../../actors/cluster/council/council-store.ts'
 import { newEntry } from '../../../../actors/cluster/council/entry.ts'
@@ -27,7 +27,7 @@ function indexes({ entries }: Stored): string {
   return entries.map(({ index, term }) => `${index}/${term}`).join(' ')
 }
 
-test('promises and entries are found again, with later entries in the place of earlier ones', async () => {
+test('recovers votes and entries, with later entries overwriting earlier ones', async () => {
   const disk = new CrashDisk()
   const { store } = await open(disk)
   await store.write([
@@ -40,7 +40,7 @@ test('promises and entries are found again, with later entries in the place of e
   expect(indexes(stored)).toBe('1/1 2/3')
 })
 
-test('a new generation takes the place of all before it', async () => {
+test('a new generation replaces all earlier ones', async () => {
   const disk = new CrashDisk()
   const { store } = await open(disk)
   const snapshot = { index: 2, term: 1, voters: [1], state: Buffer.from('state') }
@@ -68,7 +68,7 @@ async function writeSix(store: CouncilStore, done: (index: number) => void): Pro
   }
 }
 
-test('wherever the machine falls, all that was said to be safe is there', async () => {
+test('keeps every acknowledged write after a crash at any point', async () => {
   for (let at = 0; at < 40; at++) {
     const disk = new CrashDisk()
     let safe = 0
@@ -83,7 +83,7 @@ test('wherever the machine falls, all that was said to be safe is there', async 
   }
 })
 
-test('a bit that has turned before the last frame is council-damaged', async () => {
+test('reports a bit flip before the last frame as council-damaged', async () => {
   const disk = new CrashDisk()
   const { store } = await open(disk)
   for (let i = 1; i <= 3; i++) await store.write([{ kind: 'entries', entries: [entry(i, 1)] }])
@@ -103,7 +103,7 @@ test('the files of another member are refused', async () => {
   await expect(other).rejects.toMatchObject({ code: 'council-damaged' })
 })
 
-test('after the first sync that fails nothing is written any more', async () => {
+test('stops writing after the first failed sync', async () => {
   const disk = new CrashDisk()
   const { store } = await open(disk)
   disk.hook = ({ op }) => (op === 'sync' ? { fail: 'other' } : undefined)

@@ -1,11 +1,11 @@
-// Storms over a council: whatever happens, what it promises holds, and it comes to rest.
+// Council safety and convergence under random faults.
 import { expect, test } from 'vitest'
 import { storm } from './council-storm.ts'
 
-/** More are run by hand; a seed that fails is repeated by its number alone. */
+/** Raise for a longer search; a failure is reproducible from its seed. */
 const seeds = 60
 
-test('no storm makes a council break what it promises', async () => {
+test('random faults never violate the safety properties', async () => {
   let decided = 0
   for (let seed = 1; seed <= seeds; seed++) {
     const result = await storm(seed, 50)
@@ -15,6 +15,6 @@ test('no storm makes a council break what it promises', async () => {
   expect(decided).toBeGreaterThan(seeds * 10)
 })
 
-test('a seed gives the same storm again', async () => {
+test('a seed reproduces the same run', async () => {
   expect(await storm('again', 30)).toEqual(await storm('again', 30))
 })

@@ -1,4 +1,4 @@
-// A storm: everything that a seed draws happens to a council for some seconds, then it has to come to rest with everybody agreeing.
+// Injects seeded random faults into a council, then heals them and checks convergence.
 import { World, fine } from './council-world.ts'
 import type { Random } from '../../../../runtime/random.ts'
 
@@ -9,7 +9,7 @@ export interface StormResult {
   readonly events: number
 }
 
-/** What a seed has switched on. */
+/** The faults that a seed enables. */
 interface Dangers {
   readonly crash: boolean
   readonly cut: boolean
@@ -19,7 +19,7 @@ interface Dangers {
   readonly slow: boolean
   readonly voters: boolean
   readonly transfer: boolean
-  /** Nodes fall just when they make a promise. */
+  /** Crash nodes just as they change term or vote. */
   readonly frail: boolean
 }
 
@@ -146,7 +146,7 @@ function change(world: World, random: Random, member: number): void {
   void asker?.council.changeVoters(isVoter ? { remove: member } : { add: member }).catch(() => {})
 }
 
-/** Everything heals: then somebody leads, what is proposed is decided, and all copies are the same. */
+/** Heals all faults, then expects a leader, new commits and equal replicas. */
 async function rest(world: World, members: readonly number[]): Promise<void> {
   world.weather = { ...fine }
   world.cuts.clear()

@@ -1,4 +1,4 @@
-// A world of councils: nodes with crash disks and drifting clocks on a network that delays, loses, doubles and cuts, all from one seed.
+// A seeded council simulation with crashing disks, clock drift and an unreliable network.
 import { openCouncil } from '../../../../actors/cluster/council/start-council.ts'
 import { RunningCouncil } from '../../../../actors/cluster/council/running-council.ts'
 import { Fault } from '../../../../runtime/fault.ts'
@@ -15,7 +15,7 @@ export interface Weather {
   lossOf100: number
   doubleOf100: number
   delayMs: number
-  /** Extra for some messages, so that others overtake them. */
+  /** Extra delay for some messages, which reorders them. */
   strayMs: number
   syncMs: number
   slowSyncOf1000: number
@@ -44,7 +44,7 @@ export class World {
   readonly judge = new CouncilJudge()
   readonly lives = new Map<number, Life>()
   readonly disks = new Map<number, CrashDisk>()
-  /** Pairs from-to that nothing passes. */
+  /** Directed links that are cut. */
   readonly cuts = new Set<string>()
   weather: Weather = { ...fine }
   readonly compactBytes: number
@@ -121,12 +121,12 @@ export class World {
     const life = this.lives.get(to)
     life?.clock.run(() => {
       life.council.receive(from, bytes)
-      // They are good until the call returns, as on a real wire.
+      // The bytes are valid only during the call, as on a real wire.
       bytes.fill(0xee)
     })
   }
 
-  /** The machine falls: what was not synced may be lost or torn. */
+  /** Crashes the node; unsynced writes may be lost or torn. */
   crash(member: number): void {
     const life = this.lives.get(member)
     if (life === undefined) return
@@ -162,7 +162,7 @@ export class World {
     this.cuts.add(`${from}-${to}`)
   }
 
-  /** Proposes and notes how it went; never rejects. */
+  /** Proposes and records the outcome; never rejects. */
   async write(member: number, command: string, timeoutMs = 2_000): Promise<boolean> {
     const life = this.lives.get(member)
     if (life === undefined) return false

@@ -1,4 +1,4 @@
-// The council: it elects, decides, survives its leader, and takes in and lets go of voters.
+// Council elections, commits, leader failover and voter changes.
 import { expect, test } from 'vitest'
 import { World } from './council-world.ts'
 
@@ -15,7 +15,7 @@ async function three(seed: string): Promise<World> {
   return world
 }
 
-test('a node alone decides', async () => {
+test('a single node commits', async () => {
   const world = new World('alone')
   const { council } = await world.start(1, { found: true })
   const decided = council.propose(Buffer.from('a'))
@@ -25,7 +25,7 @@ test('a node alone decides', async () => {
   expect(world.judge.wrongs).toEqual([])
 })
 
-test('followers become voters and hear what is decided', async () => {
+test('learners become voters and apply committed commands', async () => {
   const world = await three('three')
   expect(world.lives.get(3)!.council.voters).toEqual([1, 2, 3])
   const written = world.write(3, 'x')
@@ -36,7 +36,7 @@ test('followers become voters and hear what is decided', async () => {
   expect(world.judge.wrongs).toEqual([])
 })
 
-test('the death of a leader is noticed, and another one leads within 800 ms', async () => {
+test('elects a new leader within 800 ms of a leader crash', async () => {
   const world = await three('death')
   world.crash(1)
   await world.run(800)
@@ -48,7 +48,7 @@ test('the death of a leader is noticed, and another one leads within 800 ms', as
   expect(world.judge.wrongs).toEqual([])
 })
 
-test('what is wrong with a command is command-too-large', async () => {
+test('rejects a command of invalid size with command-too-large', async () => {
   const world = new World('large')
   const { council } = await world.start(1, { found: true })
   for (const bytes of [0, 262_145])
@@ -69,7 +69,7 @@ test('without a quorum a proposal and a read end as council-unreachable, the out
   expect(council.role).not.toBe('leader')
 })
 
-test('what was proposed before the quorum went is decided when it is back', async () => {
+test('commits a pending proposal once the quorum returns', async () => {
   const world = await three('back')
   world.crash(2)
   world.crash(3)
@@ -81,7 +81,7 @@ test('what was proposed before the quorum went is decided when it is back', asyn
   for (const { machine } of world.lives.values()) expect(machine.seen).toEqual(['x'])
 })
 
-test('more proposals and reads than may wait are council-full, and nothing of them is sent', async () => {
+test('rejects excess proposals and reads with council-full without sending them', async () => {
   const world = new World('full')
   const { council } = await world.start(1, { contacts: [9] })
   const first = Array.from({ length: 4_096 }, () => council.propose(Buffer.from('x'), { timeoutMs: 10 }))
@@ -95,7 +95,7 @@ test('more proposals and reads than may wait are council-full, and nothing of th
   await reads
 })
 
-test('a council that is stopped ends what waits and refuses what comes', async () => {
+test('a stopped council rejects pending and new requests', async () => {
   const world = new World('stop')
   const { council } = await world.start(1, { contacts: [9] })
   const told: unknown[] = []
@@ -108,7 +108,7 @@ test('a council that is stopped ends what waits and refuses what comes', async (
   expect([council.role, told]).toEqual(['stopped', [undefined]])
 })
 
-test('a disk that fails ends this part of the council, and the others go on', async () => {
+test('a disk failure stops only the local instance', async () => {
   const world = await three('disk')
   const stopped = new Promise((resolve) => world.lives.get(1)!.council.watch({ stopped: resolve }))
   world.lives.get(1)!.disk.hook = ({ op }) => (op === 'sync' ? { fail: 'other' } : undefined)
@@ -120,7 +120,7 @@ test('a disk that fails ends this part of the council, and the others go on', as
   expect(await written).toBe(true)
 })
 
-test('a state machine that throws ends this part of the council, not the process', async () => {
+test('a state machine exception stops the local instance, not the process', async () => {
   const world = new World('throws')
   const { council, machine } = await world.start(1, { found: true })
   const stopped = new Promise((resolve) => council.watch({ stopped: resolve }))
@@ -133,7 +133,7 @@ test('a state machine that throws ends this part of the council, not the process
   expect(await end).toMatchObject([{ reason: { code: 'council-stopped' } }])
 })
 
-test('a vote is refused as voters-unchanged to who does not follow, and the last one is not taken', async () => {
+test('rejects adding a non-follower or removing the last voter with voters-unchanged', async () => {
   const world = new World('refused')
   const { council } = await world.start(1, { found: true })
   await world.run(50)
@@ -148,7 +148,7 @@ test('a vote is refused as voters-unchanged to who does not follow, and the last
   await same
 })
 
-test('a leader that removes itself is followed by another one at once', async () => {
+test('a leader that removes itself is replaced at once', async () => {
   const world = await three('removed')
   const changed = world.lives.get(2)!.council.changeVoters({ remove: 1 })
   await world.run(100)
@@ -159,7 +159,7 @@ test('a leader that removes itself is followed by another one at once', async ()
   expect(world.lives.get(1)!.council.role).toBe('learner')
 })
 
-test('a leader that stops hands over, and nobody waits for an election', async () => {
+test('a stopping leader transfers leadership without an election timeout', async () => {
   const world = await three('handover')
   const stopping = world.lives.get(1)!.council.stop()
   await world.run(50)
@@ -167,7 +167,7 @@ test('a leader that stops hands over, and nobody waits for an election', async (
   expect(world.leader?.council.self).toBeGreaterThan(1)
 })
 
-test('a node that was cut off unseats nobody when it comes back', async () => {
+test('a node returning from a partition does not depose the leader', async () => {
   const world = await three('cut')
   for (const other of [1, 2]) {
     world.cut(3, other)
@@ -180,7 +180,7 @@ test('a node that was cut off unseats nobody when it comes back', async () => {
   expect([world.leader?.council.self, world.leader?.council.term]).toEqual([1, term])
 })
 
-test('one who comes late is sent a snapshot and the rest', async () => {
+test('a late joiner receives a snapshot and the remaining entries', async () => {
   const world = new World('late', { compactBytes: 2_000 })
   const { council } = await world.start(1, { found: true })
   await world.run(50)
@@ -194,7 +194,7 @@ test('one who comes late is sent a snapshot and the rest', async () => {
   expect(world.judge.wrongs).toEqual([])
 })
 
-test('a read on a follower sees what was decided before it, and a leader with a lease answers without asking', async () => {
+test('follower reads see earlier commits, and a leader with a lease reads locally', async () => {
   const world = await three('read')
   const written = world.write(1, 'x')
   await world.run(100)
@@ -209,7 +209,7 @@ test('a read on a follower sees what was decided before it, and a leader with a 
   expect(world.judge.wrongs).toEqual([])
 })
 
-test('a node that hears no quorum knows how long', async () => {
+test('a node tracks how long it has lacked quorum contact', async () => {
   const world = await three('contact')
   await world.run(500)
   const { council, clock } = world.lives.get(3)!
@@ -219,7 +219,7 @@ test('a node that hears no quorum knows how long', async () => {
   expect(clock.now() - council.contactMs).toBeGreaterThan(900)
 })
 
-test('bytes that are no message are counted and change nothing', async () => {
+test('counts and ignores malformed messages', async () => {
   const world = await three('bad')
   const { council } = world.lives.get(1)!
   const { term } = council
@@ -229,7 +229,7 @@ test('bytes that are no message are counted and change nothing', async () => {
   expect([council.counts.messagesBad, council.role, council.term]).toEqual([2, 'leader', term])
 })
 
-test('a node without a disk follows, and gets no vote unless it may vote', async () => {
+test('a node without storage stays a learner unless mayVote is set', async () => {
   const world = await three('diskless')
   const life = await world.start(4, { contacts: [1], isDiskless: true })
   const written = world.write(4, 'x')

@@ -1,4 +1,4 @@
-// Messages of the council: what was written is read again, and what is no message never becomes one.
+// The Raft message codec.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { newEntry } from '../../../../actors/cluster/council/entry.ts'
@@ -70,7 +70,7 @@ const message = fc.oneof(
   kind('lead', { term: nat }),
 )
 
-test('every message is read as it was written', () => {
+test('round-trips every message', () => {
   fc.assert(
     fc.property(message, (one) => {
       expect(decodeMessage(encodeMessage(one))).toEqual(one)
@@ -79,7 +79,7 @@ test('every message is read as it was written', () => {
   )
 })
 
-test('a message that is cut off or goes on is none', () => {
+test('rejects truncated messages and trailing bytes', () => {
   fc.assert(
     fc.property(message, fc.nat(), (one, cut) => {
       const whole = encodeMessage(one)
@@ -90,7 +90,7 @@ test('a message that is cut off or goes on is none', () => {
   )
 })
 
-test('no bytes make the reader throw', () => {
+test('never throws on arbitrary input', () => {
   fc.assert(
     fc.property(message, fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 4 }), (one, changes) => {
       const bytes = encodeMessage(one).slice()
@@ -101,11 +101,11 @@ test('no bytes make the reader throw', () => {
   )
 })
 
-test('a message that is longer than the limit is not looked at', () => {
+test('rejects an oversized message', () => {
   expect(decodeMessage(new Uint8Array(messageBytesMax + 1))).toBeUndefined()
 })
 
-test('a message that says it has more entries than bytes takes no memory for them', () => {
+test('does not allocate for an inflated entry count', () => {
   const small = encodeMessage({ type: 'propose', proposals: [] }).slice()
   expect(decodeMessage(Buffer.concat([small.subarray(0, 2), Buffer.from([0xff, 0x1f])]))).toBeUndefined()
 })

@@ -1,4 +1,4 @@
-// The core of the council, step by step: the cases that a storm seldom meets.
+// Step-by-step tests of Raft edge cases that fuzzing rarely reaches.
 import { expect, test } from 'vitest'
 import { encodeVoters, newEntry } from '../../../../actors/cluster/council/entry.ts'
 import { Raft, yieldEveryMs } from '../../../../actors/cluster/council/raft.ts'
@@ -11,7 +11,7 @@ import type { Output } from '../../../../actors/cluster/council/outbox.ts'
 
 const timing = { heartbeatMs: 100, electionMinMs: 400, electionMaxMs: 700 }
 
-/** A voter of 1, 2 and 3 whose log has entries of the terms, behind the list of voters. */
+/** One of voters 1 to 3, whose log holds the configuration and then entries of the given terms. */
 function raft(self: number, terms: readonly number[] = [], term = 1, now = 0): Raft {
   const voters = { kind: 'voters', member: 0, counter: 0, settled: 0, data: encodeVoters([1, 2, 3]) } as const
   const command = { kind: 'command', member: 0, counter: 0, settled: 0, data: Buffer.from('x') } as const
@@ -34,7 +34,7 @@ function said(output: Output, type: Message['type']): readonly Message[] {
   return output.messages.map(({ message }) => message).filter((message) => message.type === type)
 }
 
-/** Makes it leader of the next term, its first entry safe. */
+/** Elects the node for the next term and persists its first entry. */
 function elect(one: Raft, now: number): number {
   one.tick(one.deadline())
   one.receive(2, { type: 'vote', term: one.term + 1, isPre: true, isGranted: true, leader: 0 }, now)
@@ -51,7 +51,7 @@ function appended(one: Raft, index: number, sentAt: number): Message {
   return { ...head, isMatch: true, index, hintTerm: 0, canVote: true }
 }
 
-test('a vote leaves when it is safe, not before', () => {
+test('sends a vote only once it is durable', () => {
   const voter = raft(1)
   const ask = {
     type: 'ask-vote',
@@ -69,7 +69,7 @@ test('a vote leaves when it is safe, not before', () => {
   expect(said(voter.take(1_001), 'vote')).toMatchObject([{ isGranted: true, term: 2 }])
 })
 
-test('a candidate asks for votes when its own is safe', () => {
+test('a candidate requests votes once its own is durable', () => {
   const one = raft(1)
   one.tick(one.deadline())
   one.take(700)
@@ -80,7 +80,7 @@ test('a candidate asks for votes when its own is safe', () => {
   expect(said(one.take(701), 'ask-vote')).toHaveLength(2)
 })
 
-test('an entry of an earlier term is not decided by being on a quorum', () => {
+test('does not commit an entry of an earlier term by counting replicas', () => {
   const one = raft(1, [2, 2], 2)
   const start = elect(one, 700)
   one.receive(2, appended(one, start - 1, 700), 710)
@@ -89,7 +89,7 @@ test('an entry of an earlier term is not decided by being on a quorum', () => {
   expect(one.commit).toBe(start)
 })
 
-test('a leader answers a read without asking for as long as its lease, and then asks', () => {
+test('serves reads locally during the lease and confirms with a quorum afterwards', () => {
   const one = raft(1)
   const start = elect(one, 700)
   one.receive(2, appended(one, start, 700), 701)
@@ -102,7 +102,7 @@ test('a leader answers a read without asking for as long as its lease, and then 
   expect(new Set(output.messages.map(({ to }) => to))).toEqual(new Set([2, 3]))
 })
 
-test('a leader that has asked another to lead has no lease any more', () => {
+test('a leadership transfer voids the lease', () => {
   const one = raft(1)
   const start = elect(one, 700)
   one.receive(2, appended(one, start, 700), 701)
@@ -111,7 +111,7 @@ test('a leader that has asked another to lead has no lease any more', () => {
   expect(said(one.take(703), 'index-is')).toEqual([])
 })
 
-test('a voter that has just started gives no vote, as it may have heard a leader', () => {
+test('a restarted voter withholds its vote while a leader lease may be valid', () => {
   const voter = raft(1, [], 1, 5_000)
   const ask = {
     type: 'ask-vote',
@@ -127,7 +127,7 @@ test('a voter that has just started gives no vote, as it may have heard a leader
   expect(voter.state.vote).toBe(2)
 })
 
-test('a call of the clock that comes late puts an election off once', () => {
+test('a late tick postpones an election once', () => {
   const one = raft(1)
   const due = one.deadline()
   one.tick(due + 60)
@@ -144,7 +144,7 @@ test('two leaders of one term break an invariant', () => {
   expect(() => one.receive(3, empty, 20)).toThrow('A term has two leaders')
 })
 
-test('a leader that wants to replace what is decided breaks an invariant', () => {
+test('replacing a committed entry breaks an invariant', () => {
   const one = raft(1, [1, 1])
   const head = {
     type: 'append',
@@ -167,7 +167,7 @@ function refusals(one: Raft, now: number): readonly Message[] {
   return said(one.take(now), 'refused')
 }
 
-test('voters change one at a time, and not before the leader has decided something in its term', () => {
+test('voters change one at a time, and only after a commit in the current term', () => {
   const one = raft(1)
   const start = elect(one, 700)
   one.propose([{ ...change, counter: 1, data: encodeChange({ remove: 3 }) }])
@@ -179,7 +179,7 @@ test('voters change one at a time, and not before the leader has decided somethi
   expect(one.voters).toEqual([1, 2])
 })
 
-test('a list of voters that is cut off does not count any more', () => {
+test('discards a truncated configuration', () => {
   const one = raft(1)
   const head = { type: 'append', round: 1, sentAt: 0, echo: -1, hasLease: false, commit: 0 } as const
   const list = newEntry(2, 2, { ...change, counter: 1, data: encodeVoters([1, 2]) })
@@ -190,7 +190,7 @@ test('a list of voters that is cut off does not count any more', () => {
   expect(one.voters).toEqual([1, 2, 3])
 })
 
-test('the end of a write says nothing about entries that were cut off since', () => {
+test('a completed write does not stabilize entries truncated since', () => {
   const one = raft(1, [1, 1])
   const head = { type: 'append', round: 1, sentAt: 0, echo: -1, hasLease: false, commit: 0 } as const
   const { sequence } = one.take(1)
@@ -208,7 +208,7 @@ test('the end of a write says nothing about entries that were cut off since', ()
   expect(one.state.log.stable).toBe(3)
 })
 
-test('entries that come back after a cut are not safe by the write they were in before', () => {
+test('entries appended again after truncation need a new write to be durable', () => {
   const one = raft(1)
   const head = { type: 'append', round: 1, sentAt: 0, echo: -1, hasLease: false, commit: 0 } as const
   const entry = (index: number, term: number): Entry =>
@@ -222,7 +222,7 @@ test('entries that come back after a cut are not safe by the write they were in 
   expect(one.state.log.stable).toBe(1)
 })
 
-test('a snapshot keeps the entries behind it only if its own entry is there', () => {
+test('installing a snapshot keeps later entries only if its last entry matches', () => {
   const start = { base: { index: 0, term: 0 }, snapshot: undefined }
   const entry = (index: number, term: number): Entry =>
     newEntry(index, term, { kind: 'start', member: 0, counter: 0, settled: 0, data: new Uint8Array(0) })
@@ -235,7 +235,7 @@ test('a snapshot keeps the entries behind it only if its own entry is there', ()
   expect([other.lastIndex, other.lastTerm, other.stable]).toEqual([2, 1, 0])
 })
 
-test('answers to messages before a read do not answer it', () => {
+test('acknowledgements of earlier rounds do not confirm a read', () => {
   const one = raft(1)
   const start = elect(one, 700)
   one.receive(2, appended(one, start, 700), 701)
@@ -249,7 +249,7 @@ test('answers to messages before a read do not answer it', () => {
   expect(said(one.take(1_202), 'index-is')).toHaveLength(1)
 })
 
-test('a leader that hears no quorum leads no more', () => {
+test('a leader without quorum contact steps down', () => {
   const one = raft(1)
   elect(one, 700)
   one.tick(1_300)
@@ -274,7 +274,7 @@ test('a vote of an earlier election does not count in a later one', () => {
   expect(one.role).toBe('leader')
 })
 
-test('entries are answered when they are safe, and heartbeats at once', () => {
+test('acknowledges entries once durable, and heartbeats at once', () => {
   const one = raft(1)
   const head = { type: 'append', round: 1, sentAt: 0, echo: -1, hasLease: false, commit: 0, term: 1 } as const
   const start = { kind: 'start', member: 0, counter: 0, settled: 0, data: new Uint8Array(0) } as const
@@ -302,7 +302,7 @@ test('a longer log of an earlier term gets no vote', () => {
   expect([voter.term, voter.state.vote]).toEqual([4, 0])
 })
 
-test('only its leader can ask a voter to lead', () => {
+test('only the current leader can transfer leadership', () => {
   const one = raft(1)
   const head = { type: 'append', round: 1, sentAt: 0, echo: -1, hasLease: false, commit: 0, term: 1 } as const
   one.receive(2, { ...head, prevIndex: 0, prevTerm: 0, entries: [] }, 10)
@@ -312,14 +312,14 @@ test('only its leader can ask a voter to lead', () => {
   expect(one.role).toBe('candidate')
 })
 
-test('an answer of a higher term ends a leadership', () => {
+test('a leader steps down on a response with a higher term', () => {
   const one = raft(1)
   const start = elect(one, 700)
   one.receive(2, { ...appended(one, start, 700), term: one.term + 1 } as Message, 701)
   expect(one.role).toBe('follower')
 })
 
-test('a vote counts for as long as its term, also if the candidate has asked anew', () => {
+test('a vote counts throughout its term, even after a new pre-vote', () => {
   const one = raft(1)
   one.tick(one.deadline())
   one.receive(2, { type: 'vote', term: 2, isPre: true, isGranted: true, leader: 0 }, 700)
@@ -335,7 +335,7 @@ test('a vote counts for as long as its term, also if the candidate has asked ane
   expect([one.role, one.term]).toEqual(['leader', 2])
 })
 
-test('of two that ask at once whether they would be elected the one with the lower number goes on', () => {
+test('of two concurrent pre-candidates, the lower number continues', () => {
   const stands = (self: number, other: number): string => {
     const one = raft(self, [], 1, -1_000)
     const at = one.deadline()
@@ -357,7 +357,7 @@ test('of two that ask at once whether they would be elected the one with the low
   expect([stands(1, 2), stands(2, 1)]).toEqual(['candidate of 2', 'follower of 1'])
 })
 
-test('a leader yields to a later term that a member without a vote has promised, which could not follow it, and not again for a minute', () => {
+test('a leader steps down for a learner with a higher term, at most once a minute', () => {
   const one = raft(1)
   elect(one, 700)
   const follow = (term: number): Message => ({

@@ -1,8 +1,8 @@
-// A tally: a state machine that counts, remembers which commands it has seen, and tells the judge what it applies.
+// A counter state machine that records its commands and reports them to the checker.
 import { crc32 } from 'node:zlib'
 import type { CouncilMachine } from '../../../../actors/cluster/council/council.ts'
 
-/** Hears what each copy applies. */
+/** Observes the commands that each replica applies. */
 export type TallyJudge = (index: number, command: string, hash: number) => void
 
 export class Tally implements CouncilMachine {

@@ -1,4 +1,4 @@
-// The time of a simulated world: events in order, and clocks of nodes that run a little faster or slower and may stall.
+// Simulated time: an event queue and node clocks that drift and stall.
 import { SystemClock } from '../../../../node/system-clock.ts'
 import type { Alarm, Clock } from '../../../../runtime/clock.ts'
 
@@ -31,7 +31,7 @@ export class WorldTime {
     return new Promise((resolve) => this.at(this.now + ms, resolve))
   }
 
-  /** Lets everything happen up to a time. After each event all that it causes without waiting for the time is done. */
+  /** Runs events up to a time, draining immediate work after each. */
   async run(until: number, afterEach: () => void): Promise<void> {
     await turn()
     for (let next = this.#heap[0]; next !== undefined && next.at <= until; next = this.#heap[0]) {
@@ -70,13 +70,13 @@ function turn(): Promise<void> {
   return new Promise((resolve) => loop.later(resolve))
 }
 
-/** The clock of one life of a node: with its death it stops. */
+/** The clock of one node incarnation; it stops on a crash. */
 export class NodeClock implements Clock {
   readonly #time: WorldTime
   readonly #rate: number
   readonly #start: number
   isDead = false
-  /** Until then nothing of the node runs. */
+  /** The node is stalled until then. */
   stalledUntil = 0
 
   constructor(time: WorldTime, rate: number) {
@@ -89,7 +89,7 @@ export class NodeClock implements Clock {
     return this.#start + this.#time.now * this.#rate
   }
 
-  /** What the world's time was when this clock stood there. */
+  /** Converts this clock's time to simulation time. */
   worldAt(ms: number): number {
     return (ms - this.#start) / this.#rate
   }

@@ -1,11 +1,11 @@
-// Tests of who keeps whom company: both ways, with all that vote, and no more of a large cluster than is needed to know of a death in time.
+// Heartbeat peer selection: symmetric, bounded and including all voters.
 import { expect, test } from 'vitest'
 import { companyOf, everybodyMax, neighboursMax } from '../../../../actors/cluster/failure/company-of.ts'
 import { SimulatedCluster } from './simulated-cluster.ts'
 
 const votersMax = 5
 
-/** Numbers with gaps, as members that came and went leave them, in any order; the first five vote. */
+/** Unordered member numbers with gaps; the first five vote. */
 function clusterOf(count: number): { readonly member: number; readonly isVoter: boolean }[] {
   return Array.from({ length: count }, (_, index) => ({
     member: ((index * 7) % count) * 3 + 1,
@@ -13,13 +13,13 @@ function clusterOf(count: number): { readonly member: number; readonly isVoter: 
   }))
 }
 
-test.each([1, 2, 5, everybodyMax])('in a cluster of %i everybody hears all others', (count) => {
+test.each([1, 2, 5, everybodyMax])('a cluster of %i forms a full mesh', (count) => {
   const members = clusterOf(count)
   for (const { member } of members) expect(companyOf(members, member).size).toBe(count - 1)
 })
 
 test.each([everybodyMax + 1, 40, 100])(
-  'in a cluster of %i company is mutual, and bounded but for voters',
+  'in a cluster of %i peers are symmetric, and bounded except for voters',
   (count) => {
     const members = clusterOf(count)
     for (const { member, isVoter } of members) {
@@ -39,7 +39,7 @@ test.each([
   ['one that only follows', (leader: number) => (leader === 20 ? 21 : 20)],
   ['one that votes', (leader: number) => (leader === 2 ? 3 : 2)],
   ['the one that leads', (leader: number) => leader],
-])('in a cluster of forty the death of %s is decided as fast as in a small one', (_, pick) => {
+])('a cluster of forty detects the crash of %s as fast as a small one', (_, pick) => {
   const cluster = new SimulatedCluster({ count: 40, voters: votersMax, seed: 'forty' })
   cluster.run(8_000)
   const dead = pick(cluster.leader!)

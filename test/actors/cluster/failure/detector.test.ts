@@ -1,4 +1,4 @@
-// Tests of the parts of a detector: rhythm, own lag, health, probes, and what is believed of a message.
+// Failure detector components: phi accrual, event loop lag, peer health, probes and message validation.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { BeatRhythm, phi } from '../../../../actors/cluster/failure/beat-rhythm.ts'
@@ -10,7 +10,7 @@ import { joinGraceMs, pauseMsDefault, windowBeatsMax } from '../../../../actors/
 import { seededRandom } from '../../../../runtime/random.ts'
 import type { FailureMessage } from '../../../../actors/cluster/failure/failure-message.ts'
 
-test('phi is the unlikeliness of a silence as a power of ten, and rises with it', () => {
+test('phi is the negative log probability of a silence and increases with it', () => {
   expect(phi(500, 500, 100)).toBeCloseTo(0.301, 3)
   expect(phi(600, 500, 100)).toBeCloseTo(0.799, 2)
   expect(phi(800, 500, 100)).toBeCloseTo(2.87, 1)
@@ -23,7 +23,7 @@ test('phi is the unlikeliness of a silence as a power of ten, and rises with it'
   )
 })
 
-test('a rhythm forgets gaps that are older than its window, and takes a jammed queue for nothing', () => {
+test('forgets intervals outside the window and discounts bursts', () => {
   const rhythm = new BeatRhythm()
   expect([rhythm.meanMs, rhythm.deviationMs]).toEqual([200, 50])
   for (let count = 0; count < 500; count++) rhythm.record(count < 400 ? 900 : 300)
@@ -32,7 +32,7 @@ test('a rhythm forgets gaps that are older than its window, and takes a jammed q
   expect(rhythm.meanMs).toBeCloseTo(100, 6)
 })
 
-test('jitter that was seen lengthens what is borne', () => {
+test('observed jitter increases the tolerated silence', () => {
   const calm = new BeatRhythm()
   const wild = new BeatRhythm()
   for (let count = 0; count < 100; count++) {
@@ -43,7 +43,7 @@ test('jitter that was seen lengthens what is borne', () => {
   expect(wild.phi(900, pauseMsDefault)).toBeLessThan(8)
 })
 
-test('own stalls stop the awake clock, and the longest is told for a second', () => {
+test('local stalls pause the awake clock, and the longest is reported for a second', () => {
   const lag = new OwnLag()
   lag.fired(110, 100)
   expect([lag.awakeMs(110), lag.longestMs(110)]).toEqual([110, 0])
@@ -55,14 +55,14 @@ test('own stalls stop the awake clock, and the longest is told for a second', ()
   expect(lag.longestMs(2_100)).toBe(0)
 })
 
-describe('the health of a peer', () => {
+describe('peer health', () => {
   const beating = (): PeerHealth => {
     const peer = new PeerHealth(2, 0)
     for (let count = 1; count <= 50; count++) peer.beat(count, 0, count * 200)
     return peer
   }
 
-  test('is trusted while it beats, suspected when it is silent, and trusted when it is heard again', () => {
+  test('suspects a silent peer and clears the suspicion on contact', () => {
     const peer = beating()
     expect(peer.look(10_300)).toBe('unchanged')
     expect(peer.look(11_000)).toBe('begun')
@@ -80,7 +80,7 @@ describe('the health of a peer', () => {
     expect(peer.opinion(80_000)).toMatchObject({ flaps: 0 })
   })
 
-  test('is suspected at once when its connection is refused, and not for a connection that only died', () => {
+  test('suspects at once on a refused connection, but not on a dropped one', () => {
     const peer = beating()
     peer.redialFailed('unreachable')
     peer.redialFailed('refused')
@@ -91,7 +91,7 @@ describe('the health of a peer', () => {
     expect(peer.look(10_060)).toBe('lifted')
   })
 
-  test('has a broken link while others hear it, and is suspected when they do no more', () => {
+  test('reports a broken link while probes succeed, and a suspicion once they fail', () => {
     const peer = beating()
     peer.look(11_000)
     peer.aliveAt(3, 11_050)
@@ -103,7 +103,7 @@ describe('the health of a peer', () => {
     expect(peer.opinion(13_000)).toMatchObject({ says: 'suspects', heardBy: [], forMs: 2_000 })
   })
 
-  test('of one that is new is not doubted for a while, and lag that it tells is borne', () => {
+  test('gives a new peer a grace period and tolerates its reported lag', () => {
     const fresh = new PeerHealth(2, 0)
     expect(fresh.look(joinGraceMs)).toBe('unchanged')
     expect(fresh.look(joinGraceMs + 1_500)).toBe('begun')
@@ -114,7 +114,7 @@ describe('the health of a peer', () => {
   })
 })
 
-test('probes ask three others at most, pass on one ping each, and bear more questions than they keep', () => {
+test('probes use at most three helpers, send one ping each, and bound pending requests', () => {
   const sent: [number, FailureMessage][] = []
   const probes = new Probes(seededRandom('probes'), (to, message) => sent.push([to, message]))
   probes.ask(2, [2, 3, 4, 5, 6])
@@ -164,7 +164,7 @@ describe('a message', () => {
     { type: 'pong', nonce: 1 },
     { type: 'probe', nonce: 1, subject: 2 },
     { type: 'alive', nonce: 1, subject: 2 },
-  ])('of type $type is read as it was sent, without what it does not know', (message) => {
+  ])('of type $type round-trips without unknown fields', (message) => {
     expect(readFailureMessage({ ...message, extra: 1 })).toEqual(message)
   })
 
@@ -189,7 +189,7 @@ describe('a message', () => {
     { ...beat, opinions: [{ ...opinion, phi: 1_001 }] },
     { ...beat, opinions: [{ ...opinion, hadConnection: 1 }] },
     { ...beat, opinions: [{ ...opinion, heardBy: ['3'] }] },
-  ])('like %j is none', (value) => {
+  ])('like %j is rejected', (value) => {
     expect(readFailureMessage(value)).toBeUndefined()
   })
 

@@ -63,7 +63,7 @@ function isBefore(a: Event, b: Event): boolean {
   return a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order)
 }
 
-/** A process in a simulation, with a clock of its own that drifts; it can stand still, and die. */
+/** A simulated process with a drifting clock; it can stall or crash. */
 export class SimulatedProcess implements Clock {
   readonly #loop: EventLoop
   readonly #rate: number
@@ -74,7 +74,7 @@ export class SimulatedProcess implements Clock {
   #alarms: (() => void)[] = []
   #arrivals: (() => void)[] = []
 
-  /** @param drift how much faster than true time its clock runs, as a part of it */
+  /** @param drift relative speed-up of its clock */
   constructor(loop: EventLoop, drift: number, offsetMs: number) {
     this.#loop = loop
     this.#rate = 1 + drift
@@ -99,7 +99,7 @@ export class SimulatedProcess implements Clock {
 
   alarm(atMs: number, run: () => void): Alarm {
     return this.#loop.at((atMs - this.#offsetMs) / this.#rate, () => {
-      // Never before its time, not even by what is lost in reckoning it.
+      // Never fire early, even through rounding.
       this.#rungMs = Math.max(this.#rungMs, atMs)
       if (this.#state === 'running') run()
       else if (this.#state === 'stopped') this.#alarms.push(run)
@@ -114,7 +114,7 @@ export class SimulatedProcess implements Clock {
     this.#loop.at(this.#loop.nowMs, () => this.arrive(run))
   }
 
-  /** Something comes in from outside. */
+  /** Delivers an external event. */
   arrive(run: () => void): void {
     if (this.#state === 'running') run()
     else if (this.#state === 'stopped') this.#arrivals.push(run)
@@ -124,7 +124,7 @@ export class SimulatedProcess implements Clock {
     if (this.#state === 'running') this.#state = 'stopped'
   }
 
-  /** What was due runs first, then what has come in: as an event loop does after it stood still. */
+  /** After a stall, due timers run before input, as in a real event loop. */
   go(): void {
     if (this.#state !== 'stopped') return
     this.#state = 'running'

@@ -1,4 +1,4 @@
-// Tests of noticing failure in a simulated cluster: what is lost is removed in time, what is borne is not, and nobody acts after its removal.
+// Failure detection in a simulated cluster: timely removal, no false positives, and no activity after removal.
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../../../runtime/random.ts'
 import { checkAccuracy } from '../../../../scenarios/testing/checkers/check-accuracy.ts'
@@ -54,7 +54,7 @@ describe.each([
   )
 })
 
-test('nobody is removed in two hours of 1 % loss, 200 ms jitter and pauses of 0.5 s', () => {
+test('removes no member in two hours of 1 % loss, 200 ms jitter and pauses of 0.5 s', () => {
   const story: AccuracyEvent[] = []
   const cluster = new SimulatedCluster({ count: 5, seed: 'borne', drift: 0.0005, jitterMs: 200, loss: 0.01 })
   const random = seededRandom('pauses')
@@ -77,7 +77,7 @@ test('nobody is removed in two hours of 1 % loss, 200 ms jitter and pauses of 0.
   expect(cluster.untilRemoved(2)).toBeLessThan(20_000)
 })
 
-test('nobody acts after its removal, whatever is cut, stopped and killed', () => {
+test('no member acts after its removal under partitions, pauses and crashes', () => {
   let removed = 0
   for (let seed = 0; seed < 60; seed++) {
     const random = seededRandom(`chaos ${seed}`)
@@ -107,7 +107,7 @@ test('nobody acts after its removal, whatever is cut, stopped and killed', () =>
   expect(removed).toBeGreaterThan(30)
 })
 
-test('a node that stalled suspects nobody for it, and is suspected, not removed', () => {
+test('a stalled node suspects no peer, and is suspected but not removed', () => {
   const { cluster, leader } = grown({ ...lan, count: 5, seed: 'stalled' })
   const member = (leader % 5) + 1
   const { sentinel } = cluster.nodes.get(member)!
@@ -128,7 +128,7 @@ test('a node that stalled suspects nobody for it, and is suspected, not removed'
   expect(cluster.removals.size).toBe(0)
 })
 
-test('a member that hears nobody is removed as deaf, and one that nobody hears as silent', () => {
+test('removes a member that cannot receive as deaf, and one that cannot send as silent', () => {
   const { cluster, leader } = grown({ ...lan, count: 5, seed: 'one way' })
   const [deaf, silent] = [1, 2, 3, 4, 5].filter((member) => member !== leader) as [number, number]
   for (const other of cluster.nodes.keys()) cluster.cut(other, deaf)
@@ -142,7 +142,7 @@ test('a member that hears nobody is removed as deaf, and one that nobody hears a
   expect(cluster.trespasses).toEqual([])
 })
 
-test('of two followers that cannot hear each other the younger goes, after the link was broken for 10 s', () => {
+test('removes the newer of two followers after their link is broken for 10 s', () => {
   const { cluster, leader } = grown({ ...lan, count: 4, seed: 'broken link' })
   const [a, b] = [1, 2, 3, 4].filter((member) => member !== leader) as [number, number]
   cluster.cut(a, b)
@@ -155,7 +155,7 @@ test('of two followers that cannot hear each other the younger goes, after the l
   expect([...cluster.removals.keys()]).toEqual([Math.max(a, b)])
 })
 
-test('a link that comes and goes each second removes nobody', () => {
+test('a link that flaps every second causes no removal', () => {
   const { cluster, leader } = grown({ ...lan, count: 3, seed: 'flapping' })
   const member = (leader % 3) + 1
   for (let turn = 0; turn < 60; turn++) {
@@ -168,7 +168,7 @@ test('a link that comes and goes each second removes nobody', () => {
   expect(cluster.trespasses).toEqual([])
 })
 
-test('a side without a quorum freezes and removes nobody, however long', () => {
+test('a side without a quorum freezes and never removes a member', () => {
   const { cluster } = grown({ ...lan, count: 4, seed: 'halves' })
   for (const [one, other] of [
     [1, 3],
@@ -184,12 +184,12 @@ test('a side without a quorum freezes and removes nobody, however long', () => {
   expect([...cluster.nodes.values()].filter(({ sentinel }) => sentinel.lease.isValid)).toEqual([])
   cluster.heal()
   cluster.run(15_000)
-  // Who had been silent on the other side is not removed for it.
+  // Silence during the partition causes no removal after it heals.
   expect(cluster.removals.size).toBe(0)
   expect([...cluster.nodes.values()].filter(({ sentinel }) => !sentinel.lease.isValid)).toEqual([])
 })
 
-test('two that are killed at once are removed one after the other', () => {
+test('removes two simultaneously crashed members one at a time', () => {
   const { cluster, leader } = grown({ ...lan, count: 5, seed: 'two' })
   const [one, other] = [1, 2, 3, 4, 5].filter((member) => member !== leader) as [number, number]
   cluster.kill(one)

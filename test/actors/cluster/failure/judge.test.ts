@@ -1,4 +1,4 @@
-// Tests of the judge: who is removed, who is kept and who is waited for, by what the leader knows.
+// The removal policy.
 import { describe, expect, test } from 'vitest'
 import { explain, explained } from '../../../../actors/cluster/failure/explain.ts'
 import { decide, firstRemoval, judge } from '../../../../actors/cluster/failure/judge.ts'
@@ -61,7 +61,7 @@ const lost3 = [member(1, suspects3), member(2, suspects3), member(3)]
 
 type Case = readonly [name: string, facts: Facts, subject: number, ...verdict: [act: string, why: string]]
 
-describe('the judge', () => {
+describe('the removal policy', () => {
   const table: readonly Case[] = [
     [
       'one of two that suspect it holds no lease itself',
@@ -70,8 +70,8 @@ describe('the judge', () => {
       'keep',
       'outvoted',
     ],
-    ['nobody speaks against it', facts([member(1, []), member(2, []), member(3, [])]), 3, 'keep', 'trusted'],
-    ['all that listen do not hear it', facts(lost3), 3, 'remove', 'silent'],
+    ['no member suspects it', facts([member(1, []), member(2, []), member(3, [])]), 3, 'keep', 'trusted'],
+    ['all observers report it silent', facts(lost3), 3, 'remove', 'silent'],
     [
       'the leader is never judged',
       facts([member(1, []), member(2, [opinion(1)]), member(3, [opinion(1)])]),
@@ -285,7 +285,7 @@ describe('the judge', () => {
     expect(judge(known, subject)).toMatchObject({ act, why })
   })
 
-  test('waits until the last lease that can have been granted is over', () => {
+  test('waits until the last possible lease has expired', () => {
     const known = facts([
       member(1, [gone(3)]),
       member(2, [gone(3)]),
@@ -297,7 +297,7 @@ describe('the judge', () => {
   })
 })
 
-test('of several the one goes first that follows the leader no more, and one at a time', () => {
+test('removes one member at a time, unreachable members first', () => {
   const known = facts([
     member(1, [gone(5), opinion(4)]),
     member(2, [gone(5), opinion(4), broken(3)]),
@@ -312,7 +312,7 @@ test('of several the one goes first that follows the leader no more, and one at 
   expect(firstRemoval([])).toBeUndefined()
 })
 
-test('a decision is plain data and explains itself, also after it was stored', () => {
+test('a decision is plain data and can be explained after storage', () => {
   const decision = decide(
     facts([member(1, [gone(3)]), member(2, [opinion(3, { flaps: 2 })]), member(3)]),
     3,
@@ -323,14 +323,14 @@ test('a decision is plain data and explains itself, also after it was stored', (
   expect(explain(stored)).toEqual(explain(decision))
   expect(stored).toMatchObject({ atMs: 1_767_225_600_000, by: 1 })
   expect(explain(decision)).toEqual([
-    'n3 is kept: its silence is shorter than what is borne',
+    'n3 is kept: it has not been silent long enough',
     '  decided by    1 in term 2, view 4',
     '  confirmed     by a quorum 100 ms ago',
     '  voters heard  2 of the 2 needed: 1, 2',
     '  listened to   2: 1, 2',
     '  against it    2 of 2',
     '  1 says        suspects: refused, silent for 400 ms, phi 12, for 1200 ms, said 100 ms ago',
-    '  2 says        suspects: silence, silent for 2000 ms, phi 12, for 1200 ms, said 100 ms ago; lifted 2 times lately',
+    '  2 says        suspects: silence, silent for 2000 ms, phi 12, for 1200 ms, said 100 ms ago; cleared 2 times recently',
     '  last granted  received 5000 ms before the decision',
     '  lease         1200 ms, drift 1 %, margin 50 ms; over for certain 3726 ms before the decision',
   ])

@@ -1,4 +1,4 @@
-// Tests of the lease: nobody may act after the leader has committed its removal, whatever delays, stalls and clocks do.
+// Lease safety: no member acts after its removal commits, despite delays, stalls and clock drift.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Grants, leaseOverMs } from '../../../../actors/cluster/failure/grants.ts'
@@ -9,7 +9,7 @@ import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
 import { EventLoop, SimulatedProcess } from './event-loop.ts'
 import type { Random } from '../../../../runtime/random.ts'
 
-/** Leads with a book of its own; whether it still does, only a quorum knows. */
+/** A leader with its own grant table; only a quorum can confirm its leadership. */
 class Leader {
   readonly process: SimulatedProcess
   readonly grants: Grants
@@ -26,11 +26,11 @@ interface Story {
   readonly drift: number
   /** The leader changes once, before the removal. */
   readonly hasTwoLeaders: boolean
-  /** A leader grants without waiting for its quorum: what must not be. */
+  /** Injected bug: the leader grants without quorum confirmation. */
   readonly isRash?: boolean
 }
 
-/** Runs a story by chance. @returns how long before the removal the lease had ended, in true time; negative if it had not */
+/** Runs a random scenario. @returns true time from lease expiry to removal; negative on a violation */
 function slackMs(seed: number, { drift, hasTwoLeaders, isRash = false }: Story): number {
   const random = seededRandom(seed)
   const loop = new EventLoop()
@@ -44,7 +44,7 @@ function slackMs(seed: number, { drift, hasTwoLeaders, isRash = false }: Story):
       loop.at(loop.nowMs + delayMs(), () => member.arrive(() => lease.granted(sequence))),
     )
   const leaders = [makeLeader()]
-  /** A leader that was followed by another has no quorum any more. */
+  /** A replaced leader has no quorum. */
   const hasQuorum = (leader: Leader): boolean => isRash || leader === leaders.at(-1)
 
   let sequence = 0
@@ -60,7 +60,7 @@ function slackMs(seed: number, { drift, hasTwoLeaders, isRash = false }: Story):
   }
   const round = (leader: Leader): void => {
     const began = leader.process.now()
-    // The answers of a quorum: they say that it led when the round reached them.
+    // Quorum responses confirm leadership as of the round's arrival.
     loop.at(loop.nowMs + delayMs(), () => {
       if (hasQuorum(leader))
         loop.at(loop.nowMs + delayMs(), () => leader.process.arrive(() => leader.grants.confirmed(began)))
@@ -111,14 +111,14 @@ test('no lease outlives the removal of its holder, with delays, stalls, a change
   )
 })
 
-test('the same finds clocks that drift more than is reckoned with, and a leader that grants without its quorum', () => {
+test('the check detects excessive drift and grants without a quorum', () => {
   const worst = (story: Story): number =>
     Math.min(...Array.from({ length: 500 }, (_, seed) => slackMs(seed, story)))
   expect(worst({ drift: 0.1, hasTwoLeaders: false })).toBeLessThan(0)
   expect(worst({ drift: 0.01, hasTwoLeaders: true, isRash: true })).toBeLessThan(0)
 })
 
-test('a lease begins frozen, thaws by the first grant, and freezes when it ends', async () => {
+test('a lease starts frozen, thaws on the first grant and freezes on expiry', async () => {
   const clock = new ManualClock()
   const seen: string[] = []
   const lease = new Lease({
@@ -145,7 +145,7 @@ test('a lease begins frozen, thaws by the first grant, and freezes when it ends'
   expect(clock.pendingAlarms).toBe(0)
 })
 
-test('a grant that comes after its lease would have ended gives nothing', async () => {
+test('ignores a grant that arrives after its lease would have expired', async () => {
   const clock = new ManualClock()
   const lease = new Lease({
     clock,
@@ -160,7 +160,7 @@ test('a grant that comes after its lease would have ended gives nothing', async 
   expect(lease.isValid).toBe(false)
 })
 
-test('a machine that slept holds no lease, though its monotonic clock stood still', () => {
+test('a lease expires during system suspend although the monotonic clock stops', () => {
   const clock = new ManualClock()
   let sleptMs = 0
   const sleepy = {

@@ -1,4 +1,4 @@
-// Tests of thought-through partitions: whatever is cut, there is one side that acts, it is whole, and it has the quorum.
+// Partition prediction: at most one side stays active, and it is connected and has the quorum.
 import { describe, expect, test } from 'vitest'
 import { quorumOf } from '../../../../actors/cluster/failure/judge.ts'
 import { cutBetween, simulatePartition } from '../../../../actors/cluster/failure/partition.ts'
@@ -19,7 +19,7 @@ const member = (number: number, isVoter = true, over: Partial<PartitionMember> =
 const members = (count: number, votes: (number: number) => boolean = () => true): PartitionMember[] =>
   Array.from({ length: count }, (_, index) => member(index + 1, votes(index + 1)))
 
-/** What must be true of every outcome, told apart from how it is reached. */
+/** Invariants of every outcome, independent of the implementation. */
 function breach(all: readonly PartitionMember[], cut: Cut, leader: number | undefined): string | undefined {
   const {
     fates,
@@ -85,7 +85,7 @@ describe('every set of cut links', () => {
     }
   })
 
-  test('by chance, one way or both, between 5 to 7 members', () => {
+  test('randomly, one way or both, between 5 to 7 members', () => {
     const random = seededRandom('partitions')
     for (let run = 0; run < 10_000; run++) {
       const count = 5 + random.integer(3)
@@ -99,11 +99,11 @@ describe('every set of cut links', () => {
   })
 })
 
-test('a majority goes on under its leader, takes over what goes elsewhere, and says so', () => {
+test('the majority keeps its leader and takes over roots', () => {
   const all = [...members(4), member(5, true, { canHost: false })]
   const outcome = simulatePartition({ members: all, leader: 1, cut: cutBetween([1, 2, 5], [3, 4]) })
   expect(outcome.lines).toEqual([
-    'n1 goes on to lead: it reaches 3 or more of 5 voters',
+    'n1 remains leader: it reaches 3 or more of 5 voters',
     'acts: n1, n2, n5',
     'freezes, and is removed after that: n3, n4',
     'n1 takes over 4 roots',
@@ -120,7 +120,7 @@ test('a majority goes on under its leader, takes over what goes elsewhere, and s
   })
 })
 
-test('the leader on the small side makes way for one on the large side', () => {
+test('a minority leader is replaced by one in the majority', () => {
   const { leader, lines } = simulatePartition({
     members: members(5),
     leader: 1,
@@ -130,15 +130,15 @@ test('the leader on the small side makes way for one on the large side', () => {
   expect(lines[0]).toBe('n3 would lead: it reaches 3 or more of 5 voters')
 })
 
-test('halves of an even number of voters freeze both', () => {
+test('an even split of voters freezes both sides', () => {
   const { lines } = simulatePartition({ members: members(4), leader: 1, cut: cutBetween([1, 2], [3, 4]) })
   expect(lines).toEqual([
-    'nobody reaches 3 of 4 voters: nobody leads, and nobody is removed',
+    'no node reaches 3 of 4 voters: there is no leader, and no member is removed',
     'freezes: n1, n2, n3, n4',
   ])
 })
 
-test('of two that cannot hear each other the younger goes, and what nobody may host has no home', () => {
+test('removes the newer end of a broken link and reports roots without a host', () => {
   const all = members(3).map((one) => ({ ...one, canHost: one.member === 3 }))
   const { lines } = simulatePartition({
     members: all,
@@ -149,16 +149,16 @@ test('of two that cannot hear each other the younger goes, and what nobody may h
     ],
   })
   expect(lines).toEqual([
-    'n1 goes on to lead: it reaches 2 or more of 3 voters',
+    'n1 remains leader: it reaches 2 or more of 3 voters',
     'acts: n1, n2',
     'freezes, and is removed after that: n3',
-    '4 roots found nobody who may host them',
+    '4 roots would have no eligible host',
     '2 roots would wait for their node',
     '1 root would stop',
   ])
 })
 
-test('of two of which only one does not hear the other it is that one that goes', () => {
+test('removes the receiving end of a link broken in one direction', () => {
   const { lines } = simulatePartition({ members: members(3), leader: 1, cut: [[3, 2]] })
   expect(lines).toContain('freezes, and is removed after that: n2')
 })

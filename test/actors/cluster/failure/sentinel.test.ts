@@ -1,4 +1,4 @@
-// Tests of a sentinel by hand: what it sends, whom it acknowledges, what it proposes once, and what it leaves behind.
+// Step-by-step tests of the failure monitor: heartbeats, grants, removals and cleanup.
 import { expect, test } from 'vitest'
 import { Sentinel } from '../../../../actors/cluster/failure/sentinel.ts'
 import { seededRandom } from '../../../../runtime/random.ts'
@@ -43,7 +43,7 @@ const beat = (member: number, sequence: number, over: Partial<Beat> = {}): Beat 
   ...over,
 })
 
-test('a node that votes alone may act from the moment it leads, and as long as it does', async () => {
+test('a sole voter holds a lease for as long as it leads', async () => {
   const { clock, lives, sentinel } = stage([1])
   await clock.advance(1_000)
   expect(sentinel.lease.isValid).toBe(false)
@@ -57,7 +57,7 @@ test('a node that votes alone may act from the moment it leads, and as long as i
   expect(clock.pendingAlarms).toBe(0)
 })
 
-test('a heartbeat goes to each other member every 200 ms, and says what was heard of it', async () => {
+test('sends each peer a heartbeat every 200 ms with the last one received from it', async () => {
   const { clock, sent, sentinel } = stage([1, 2, 3])
   await clock.advance(150)
   sentinel.receive(2, beat(2, 41))
@@ -69,7 +69,7 @@ test('a heartbeat goes to each other member every 200 ms, and says what was hear
   sentinel.close()
 })
 
-test('the leader acknowledges what it received before the round that a quorum has answered', async () => {
+test('the leader grants heartbeats received before a confirmed round', async () => {
   const { clock, sent, lives, sentinel } = stage([1, 2, 3])
   sentinel.leads({ term: 1, grantsBeforeMs: 0 })
   await clock.advance(100)
@@ -82,7 +82,7 @@ test('the leader acknowledges what it received before the round that a quorum ha
   sentinel.confirmed(120)
   expect(sent.filter(([, { type }]) => type === 'grant')).toEqual([[2, { type: 'grant', sequence: 7 }]])
   expect(lives).toEqual(['thawed 100'])
-  // Who does not hear the leader would not hear that either.
+  // A member that cannot hear the leader would miss the grant too.
   sentinel.confirmed(150)
   expect(sent.filter(([, { type }]) => type === 'grant')).toHaveLength(1)
   sentinel.close()
@@ -111,7 +111,7 @@ test('a removal is decided once, and again only when it was refused or the membe
   expect(clock.pendingAlarms).toBe(0)
 })
 
-test('the leader waits for the lease of one that is gone, to the millisecond', async () => {
+test('the leader waits exactly until the lease of a crashed member expires', async () => {
   const { clock, decisions, sentinel } = stage([1], [1, 2])
   sentinel.leads({ term: 1, grantsBeforeMs: 0 })
   await clock.advance(1_990)
@@ -129,7 +129,7 @@ test('the leader waits for the lease of one that is gone, to the millisecond', a
   sentinel.close()
 })
 
-test('pings are answered, and a question about a stranger is not passed on', () => {
+test('answers pings and ignores probes for non-members', () => {
   const { sent, sentinel } = stage([1, 2, 3])
   sentinel.receive(2, { type: 'ping', nonce: 5 })
   sentinel.receive(2, { type: 'probe', subject: 3, nonce: 6 })

@@ -1,4 +1,4 @@
-// A simulated cluster: sentinels over links that jitter, lose and break, with a small council of their own; watches that nobody acts too late.
+// Failure monitors on unreliable simulated links with a minimal council. Checks that removed members never act.
 import { Sentinel } from '../../../../actors/cluster/failure/sentinel.ts'
 import { seededRandom } from '../../../../runtime/random.ts'
 import { EventLoop, SimulatedProcess } from './event-loop.ts'
@@ -16,9 +16,9 @@ export interface ClusterOptions {
   readonly seed: string
   readonly latencyMs?: number
   readonly jitterMs?: number
-  /** The part of packets that are lost; each costs a retransmission, and holds up what comes behind it. */
+  /** Packet loss rate; each loss costs a retransmission and blocks later packets. */
   readonly loss?: number
-  /** Clocks run up to so much fast or slow, as a part of the time. */
+  /** Maximum relative clock drift. */
   readonly drift?: number
   readonly timing?: LeaseTiming
   readonly roundMs?: number
@@ -39,7 +39,7 @@ export class SimulatedCluster {
   /** When the council committed the removal of each, in true time. */
   readonly removals: Map<number, number> = new Map()
   readonly decisions: FailureDecision[] = []
-  /** Who acted after its removal was committed: must stay empty. */
+  /** Members that acted after their removal committed; must stay empty. */
   readonly trespasses: string[] = []
   frozenCount = 0
   readonly #options: ClusterOptions
@@ -81,7 +81,7 @@ export class SimulatedCluster {
   kill(member: number): void {
     this.nodes.get(member)!.process.kill()
     for (const [other, { process, sentinel }] of this.nodes) {
-      // The end of the connection and the refusal of a new one each take a way.
+      // The disconnect and the refused reconnect each add network delay.
       if (other === member || this.isCut(member, other) || this.isCut(other, member)) continue
       const atMs = this.loop.nowMs + this.#delayMs() + 2 * this.#delayMs()
       this.loop.at(atMs, () => process.arrive(() => sentinel.redialFailed(member, 'refused')))
@@ -94,7 +94,7 @@ export class SimulatedCluster {
     if (ms < Infinity) this.loop.at(this.loop.nowMs + ms, () => process.go())
   }
 
-  /** Nothing gets from one to the other any more; the other way stays as it is. */
+  /** Cuts the link in one direction. */
   cut(from: number, to: number): void {
     this.#cut.add(from * 1_000 + to)
   }
@@ -182,7 +182,7 @@ export class SimulatedCluster {
     return delayMs
   }
 
-  /** A member that acts after the council has committed its removal: what must never be. */
+  /** Detects a member that acts after its removal committed. */
   #inspect(member: number): void {
     if (!this.removals.has(member)) return
     const node = this.nodes.get(member)!

@@ -1,4 +1,4 @@
-// A small council for simulations: terms, votes and one replicated value, the roll of members; Raft without a log.
+// A minimal council for simulations: Raft without a log, replicating only the member list.
 import { invariant } from '../../../../runtime/invariant.ts'
 import type { Leadership } from '../../../../actors/cluster/failure/court.ts'
 import type { Clock } from '../../../../runtime/clock.ts'
@@ -34,7 +34,7 @@ export interface SmallCouncilOptions {
   readonly clock: Clock
   readonly random: Random
   readonly roundMs: number
-  /** Who has not heard a leader for so long, to twice as long, stands for election. */
+  /** The election timeout is between this and twice this. */
   readonly electionMs: number
   readonly roll: Roll
   readonly send: (to: number, message: CouncilMessage) => void
@@ -61,7 +61,7 @@ export class SmallCouncil {
   readonly #followed = new Map<number, { began: number; view: number }>()
   readonly #votes = new Map<number, number>()
   #trial = 0
-  /** The highest term that anybody has asked for. */
+  /** The highest term requested. */
   #seenTerm = 0
 
   constructor(options: SmallCouncilOptions) {
@@ -77,7 +77,7 @@ export class SmallCouncil {
   start(): void {
     this.#heardMs = this.#options.clock.now()
     this.#electLater()
-    // Each in a rhythm of its own: in step they would stand for election in step.
+    // Stagger the nodes to avoid split votes.
     const { clock, random, roundMs } = this.#options
     clock.alarm(clock.now() + roundMs * random.next(), () => this.#tick())
   }
@@ -121,7 +121,7 @@ export class SmallCouncil {
     clock.alarm(clock.now() + roundMs, () => this.#tick())
     if (this.#role === 'leader') {
       this.#round()
-      // Check-quorum: who is not followed any more steps down.
+      // Check-quorum: a leader without a quorum steps down.
       const since = Math.max(this.#confirmedMs, this.#electedMs)
       if (clock.now() - since > 2 * this.#options.electionMs) this.#stepDown()
       return
@@ -187,7 +187,7 @@ export class SmallCouncil {
     this.#electedMs = clock.now()
     this.#grantsBeforeMs = Math.max(...heard)
     this.#followed.clear()
-    // As a log's first entry of the term is: what was not committed before is, or is not, by it.
+    // Like Raft's no-op entry, this settles any uncommitted change.
     this.#rollTerm = term
     this.#followed.set(self, { began: clock.now(), view: this.#roll.view })
     this.#round()

@@ -1,4 +1,4 @@
-// Entries of one node as another learns them: with hardly any memory of those that have left, and messages that come in any order or not at all.
+// Replication of one node's group entries with few tombstones, and lost or reordered messages.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { FarEntries } from '../../../../actors/cluster/groups/far-entries.ts'
@@ -8,11 +8,11 @@ import type { News, Want } from '../../../../actors/cluster/groups/group-message
 const step = fc.oneof(
   fc.record({ act: fc.constant('put' as const), pick: fc.nat(11), isIn: fc.boolean() }),
   fc.record({ act: fc.constant('put' as const), pick: fc.nat(11), isIn: fc.boolean() }),
-  // What is under way arrives: any of it, once or again.
+  // Deliver any in-flight message, possibly again.
   fc.record({ act: fc.constantFrom('ask', 'news', 'news', 'lose'), pick: fc.nat(99), isIn: fc.boolean() }),
 )
 
-test('the other knows the same in the end, and has heard of each change that is left', () => {
+test('the replica converges and reports every net change', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (story) => {
       const own = new OwnEntries({ leftKept: 1, changes: 2 })
@@ -53,7 +53,7 @@ test('the other knows the same in the end, and has heard of each change that is 
   )
 })
 
-test('news that was overtaken by newer news does not bring back who has left', () => {
+test('a reordered delta does not restore a removed entry', () => {
   const own = new OwnEntries({ leftKept: 10, changes: 2 })
   for (const path of ['first', 'a', 'b', 'c']) own.put('g', path, true)
   const old = own.news({ from: 1, since: 1, isReset: false })
@@ -72,7 +72,7 @@ test('news that was overtaken by newer news does not bring back who has left', (
   expect([...far.entries()].map(({ path }) => path)).toEqual(['first', 'b', 'd'])
 })
 
-test('news that was said before the beginning does not bring back who has left and is forgotten', () => {
+test('a delta older than the sync does not restore an entry whose tombstone was pruned', () => {
   const own = new OwnEntries({ leftKept: 1, changes: 2 })
   const far = new FarEntries()
   const put = (path: string, isIn: boolean): void => void own.put('g', path, isIn)

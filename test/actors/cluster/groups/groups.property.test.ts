@@ -1,4 +1,4 @@
-// Groups under loss: messages are lost, come twice and overtake each other; once that ends, all nodes know the same, and their watchers too.
+// Groups and their watchers converge on an unreliable network.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ManualClock } from 'troupe/testing'
@@ -15,7 +15,7 @@ const step = fc.record({
   pick: fc.nat(5),
 })
 
-test('nodes that have lost, doubled and reordered messages know the same in the end', async () => {
+test('nodes converge after message loss, duplication and reordering', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 60, size: 'max' }), fc.nat(), async (story, seed) => {
       const clock = new ManualClock()
@@ -35,7 +35,7 @@ test('nodes that have lost, doubled and reordered messages know the same in the 
       }
       for (const [self, groups] of nodes)
         for (const peer of nodes.keys()) if (peer !== self) groups.addPeer(peer)
-      // What watchers have heard, node by node.
+      // Watcher notifications by node.
       const heard = [...nodes.values()].map((groups) => {
         const set = new Set<string>()
         for (const name of names)

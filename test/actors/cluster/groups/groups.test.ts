@@ -1,4 +1,4 @@
-// Groups: what one node says all others come to know, whatever becomes of the messages; a node that is gone has said nothing.
+// Group replication, node loss, watchers and limits.
 import { afterEach, expect, test } from 'vitest'
 import { Fault } from 'troupe'
 import { ManualClock } from 'troupe/testing'
@@ -28,7 +28,7 @@ function cluster(count: number, passes: (from: number, to: number) => boolean = 
   return { clock, nodes, node: (number: number) => nodes.get(number)! }
 }
 
-test('who joins a group is in it on every node, and who leaves is not', async () => {
+test('replicates joins and leaves to every node', async () => {
   const { clock, node } = cluster(3)
   node(1).join('chat', 'a/one')
   node(2).join('chat', 'b/two')
@@ -51,7 +51,7 @@ test('an actor that has ended leaves all its groups', async () => {
   expect(node(1).groupsOf('a')).toEqual([])
 })
 
-test('a node that is removed loses its entries at once, and what it says later is refused and counted', async () => {
+test('drops the entries of a removed node at once, and rejects and counts its later messages', async () => {
   const { clock, node } = cluster(2)
   node(1).join('chat', 'a')
   await clock.advance(0)
@@ -63,7 +63,7 @@ test('a node that is removed loses its entries at once, and what it says later i
   expect(node(2).refused).toBe(1)
 })
 
-test('whoever outlives a lost node stays in its groups for a while, and longer if another node says so by then', async () => {
+test('a failed-over actor stays in its groups for a grace period, or longer if announced again', async () => {
   const { clock, node } = cluster(3)
   const heard: string[] = []
   node(3).watch('chat', ({ path, isIn }) => heard.push(`${isIn ? '+' : '-'}${path}`))
@@ -82,7 +82,7 @@ test('whoever outlives a lost node stays in its groups for a while, and longer i
   expect(heard).toEqual(['+taken', '+left', '+dead', '-dead', '-left'])
 })
 
-test('what was lost is asked for within a few rounds', async () => {
+test('repairs lost messages within a few rounds', async () => {
   let isCut = true
   const { clock, node } = cluster(2, () => !isCut)
   node(1).join('chat', 'a')
@@ -93,7 +93,7 @@ test('what was lost is asked for within a few rounds', async () => {
   expect(node(2).members('chat')).toEqual(['a'])
 })
 
-test('more than fits in one message comes in several', async () => {
+test('splits a large delta across messages', async () => {
   const { clock, node } = cluster(2)
   const paths = Array.from({ length: 3_000 }, (_, number) => `actor-${number}`)
   for (const path of paths) node(1).join('all', path)
@@ -101,7 +101,7 @@ test('more than fits in one message comes in several', async () => {
   expect(node(2).members('all')).toEqual(paths)
 })
 
-test('who has missed more leaves than are remembered learns all anew, and hears only of what is different', async () => {
+test('resyncs after missing pruned tombstones and reports only the differences', async () => {
   let isCut = false
   const { clock, node } = cluster(2, () => !isCut)
   node(1).join('all', 'stays')
@@ -124,7 +124,7 @@ test('who has missed more leaves than are remembered learns all anew, and hears 
   expect(heard.filter((one) => !one.startsWith('+new-'))).toEqual(['-goes'])
 })
 
-test('a watcher hears of each that comes and goes, until it ends the watch', async () => {
+test('notifies a watcher of joins and leaves until it unsubscribes', async () => {
   const { clock, node } = cluster(2)
   const heard: string[] = []
   const end = node(2).watch('chat', ({ path, isIn }) => heard.push(`${isIn ? '+' : '-'}${path}`))
@@ -140,7 +140,7 @@ test('a watcher hears of each that comes and goes, until it ends the watch', asy
   expect(heard).toEqual(['+a', '-a'])
 })
 
-test('an actor that two nodes have put into a group is in it once, and never out of it while one of them says so', async () => {
+test('an actor announced by two nodes appears once and stays while either announces it', async () => {
   const { clock, node } = cluster(3)
   const heard: string[] = []
   node(3).watch('chat', ({ path, isIn }) => heard.push(`${isIn ? '+' : '-'}${path}`))
@@ -171,7 +171,7 @@ test('a group has a name like a path', () => {
   expect(() => node(1).join('group', '../a')).toThrow(expect.objectContaining({ code: 'name-invalid' }))
 })
 
-test('a hostile node can neither break another nor fill it', async () => {
+test('a hostile node cannot crash a peer or exhaust its memory', async () => {
   const { clock, node } = cluster(2)
   const bad = [
     new Uint8Array(0),
@@ -196,7 +196,7 @@ test('a hostile node can neither break another nor fill it', async () => {
   await clock.advance(0)
 })
 
-test('news whose changes are out of order or beyond its bounds is no message', () => {
+test('rejects a delta with unordered or out-of-range changes', () => {
   const { node } = cluster(2)
   const change = { isIn: true, group: 'g', path: 'p' }
   const news = { type: 'news', from: 2, to: 5, version: 5, isReset: false } as const

@@ -1,4 +1,4 @@
-// Decisions of placement over random clusters: shards move as little as can be, and voters come to an odd number step by step.
+// Properties of shard allocation, voter selection and root spreading.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { nextVoterChange, votersMax } from '../../../../actors/cluster/placement/next-voter-change.ts'
@@ -9,7 +9,7 @@ import type { VoterMember } from '../../../../actors/cluster/placement/next-vote
 
 const numbers = fc.uniqueArray(fc.integer({ min: 1, max: 12 }), { maxLength: 8 })
 
-test('shards are even among those who may own, and no more of them move than must', () => {
+test('allocates shards evenly with the fewest moves', () => {
   fc.assert(
     fc.property(numbers, numbers, fc.integer({ min: 1, max: 64 }), (before, after, count) => {
       const owners = shareShards(
@@ -31,7 +31,7 @@ test('shards are even among those who may own, and no more of them move than mus
   )
 })
 
-/** Each may keep what it has up to its quota; the larger quotas go to those who have most. */
+/** Each member keeps shards up to its quota; the largest owners get the larger quotas. */
 function fewestMoves(owners: readonly number[], members: readonly number[]): number {
   const had = members.map((member) => owners.filter((owner) => owner === member).length)
   const least = Math.floor(owners.length / members.length)
@@ -50,7 +50,7 @@ const member: fc.Arbitrary<VoterMember> = fc.record({
   status: fc.constantFrom('joining', 'up', 'up', 'up', 'draining'),
 })
 
-test('voters come to an odd number of members that are up and trusted, one at a time, and never to none', () => {
+test('voters converge one change at a time to an odd, nonzero number of trusted members that are up', () => {
   fc.assert(
     fc.property(
       fc.uniqueArray(member, { selector: ({ number }) => number, maxLength: 10 }),
@@ -105,7 +105,7 @@ test.each<[string, string, number[], object | undefined]>([
   expect(nextVoterChange(members, voters, 2)).toEqual(change)
 })
 
-test('a spread gives each the same number of roots when none is busy, whatever they had before', () => {
+test('equalizes root counts across idle members from any starting point', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 6 }), (had) => {
       const members = had.map((roots, index) => ({ number: index + 1, hosts: ['x@1'], load: 0, roots }))

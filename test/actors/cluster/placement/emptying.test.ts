@@ -1,9 +1,9 @@
-// Where the roots of a node go that is to have none: to whom has room, and durable ones to whom has their records.
+// Drain planning.
 import { emptying } from '../../../../actors/cluster/placement/emptying.ts'
 import { expect, test } from 'vitest'
 import { Town } from '../state/town.ts'
 
-test('durable roots go to the mirror, the others to whom has room, and one that nobody hosts to nobody', () => {
+test('sends durable roots to the mirror and others to the least loaded node, and leaves unhosted roots without a target', () => {
   const town = new Town('a', 'b', 'c')
   town.do({ type: 'mirror', number: 1, mirrors: [3] })
   for (const top of ['one', 'two']) town.claim(1, top)

@@ -1,4 +1,4 @@
-// Levelling and upgrading: which roots go to which node, as plans that nobody has carried out.
+// Spread and upgrade planning.
 import { expect, test } from 'vitest'
 import { levelling } from '../../../../actors/cluster/placement/levelling.ts'
 import { Town } from '../state/town.ts'
@@ -14,7 +14,7 @@ function townOf(roots: number, more?: Parameters<Town['claim']>[2]): Town {
   return town
 }
 
-test('roots go from the full node to the empty one until they are level, and then none goes', () => {
+test('moves roots from a full node to an empty one until they are balanced', () => {
   const town = townOf(6)
   const moves = levelling(town.state, 100)
   expect(shown(moves)).toEqual(['r0 a>b', 'r1 a>b', 'r2 a>b'])
@@ -24,7 +24,7 @@ test('roots go from the full node to the empty one until they are level, and the
   expect(levelling(town.state, 100)).toEqual([])
 })
 
-test('one root between two nodes stays where it is, and so does all that is nobody else’s', () => {
+test('leaves a single root, and roots that cannot move, in place', () => {
   expect(levelling(townOf(1).state, 100)).toEqual([])
   expect(levelling(townOf(6, { onLoss: 'wait' }).state, 100)).toEqual([])
   expect(levelling(townOf(6, { definition: 'else@1' }).state, 100)).toEqual([])
@@ -40,7 +40,7 @@ test('a busy node gives roots to an idle one that has as many', () => {
   expect(shown(levelling(town.state, 100)).length).toBeGreaterThan(0)
 })
 
-test('a share of the roots goes to where the newest version runs, the same ones first each time', () => {
+test('moves a share of the roots to the newest version, in a stable order', () => {
   const town = townOf(20)
   town.join('c', { hosts: ['counter@2'] })
   town.do({ type: 'up', number: 3 })
@@ -59,7 +59,7 @@ test('a share of the roots goes to where the newest version runs, the same ones 
   expect(plan(0.04)).toEqual([])
 })
 
-test('roots without a name are counted and planned with the others', () => {
+test('includes anonymous roots in the plan', () => {
   const town = townOf(1)
   town.join('c', { hosts: ['counter@2'] })
   town.do({ type: 'up', number: 3 })

@@ -1,4 +1,4 @@
-// Near the talkers: which roots go to the node that sends them most, as a plan that nobody has carried out.
+// Affinity planning.
 import { expect, test } from 'vitest'
 import { nearTalkers } from '../../../../actors/cluster/placement/near-talkers.ts'
 import { Town } from '../state/town.ts'
@@ -13,7 +13,7 @@ function talksOf(talks: Readonly<Record<number, { sent?: Rates; handled?: Rates 
   )
 }
 
-test('a root goes to the node that sends it more than its own does, with the reason', () => {
+test('moves a root to a node that sends it more than its own, and gives the reason', () => {
   const town = new Town('a', 'b', 'c')
   for (const top of ['p', 'q', 'r']) town.claim(a, top)
   const talks = talksOf({
@@ -39,7 +39,7 @@ test('a root goes to the node that sends it more than its own does, with the rea
   expect(nearTalkers(town.state, talks, 0)).toEqual([])
 })
 
-test('of two roots that talk to each other one alone moves', () => {
+test('moves only one of two communicating roots', () => {
   const town = new Town('a', 'b')
   town.claim(a, 'p')
   town.claim(b, 'q')
@@ -50,7 +50,7 @@ test('of two roots that talk to each other one alone moves', () => {
   expect(nearTalkers(town.state, talks, 9).map(({ path, to }) => `${path} ${to}`)).toEqual(['p b'])
 })
 
-test('what may not go stays: to a much busier node, where nobody hosts it, what waits for its node, kin, and one of whom nothing is known', () => {
+test('skips busy or non-hosting targets, and waiting, colocated or unsampled roots', () => {
   const talks = talksOf({
     [a]: { handled: [['p', 500]] },
     [b]: {

@@ -1,4 +1,4 @@
-// Who mirrors whom: nobody in a small cluster, who does it already if he can, else who has least to do with it.
+// Mirror selection.
 import { expect, test } from 'vitest'
 import { journalless } from '../../../../actors/cluster/state/member.ts'
 import { nextMirrors } from '../../../../actors/cluster/placement/next-mirrors.ts'
@@ -25,14 +25,14 @@ function next(
   return nextMirrors(members, { of: members[0]!, count, late: new Set(late) })
 }
 
-test('two nodes have no mirrors, three have', () => {
+test('mirroring starts at three nodes', () => {
   expect(next([member(1), member(2)])).toEqual([])
   expect(next([member(1), member(2), member(3, { kind: 'local' })])).toEqual([])
   expect(next([member(1), member(2), member(3)])).toHaveLength(1)
   expect(next([member(1), member(2), member(3)], 0)).toEqual([])
 })
 
-test('whoever is a mirror stays it while it is up and keeps up, also where there are only two left', () => {
+test('keeps a healthy mirror, even with only two nodes left', () => {
   expect(next([member(1, { mirrors: [3] }), member(2), member(3), member(4)])).toEqual([3])
   expect(next([member(1, { mirrors: [3] }), member(2), member(3)], 1, [3])).toEqual([2])
   expect(next([member(1, { mirrors: [3] }), member(2), member(3, { status: 'draining' })])).toEqual([2])
@@ -40,18 +40,18 @@ test('whoever is a mirror stays it while it is up and keeps up, also where there
   expect(next([member(1, { mirrors: [3] })])).toEqual([])
 })
 
-test('one that is late is better than none', () => {
+test('prefers a lagging mirror to none', () => {
   expect(next([member(1, { mirrors: [3] }), member(3)], 1, [3])).toEqual([3])
 })
 
-test('it becomes who hosts the same and mirrors the fewest', () => {
+test('prefers a node with the same definitions that mirrors the fewest members', () => {
   const poor = member(2, { hosts: [] })
   const busy = member(4, { mirrors: [3] })
   expect(next([member(1), poor, member(3), busy])).toEqual([4])
   expect(next([member(1), poor, member(3)])).toEqual([3])
 })
 
-test('who has no journal is never one, and counts among the three that there have to be', () => {
+test('a node without a journal is never a mirror but counts towards the minimum', () => {
   const console = member(3, { labels: [journalless] })
   expect(next([member(1), member(2), console])).toEqual([2])
   expect(next([member(1, { mirrors: [2] }), console])).toEqual([])
@@ -59,7 +59,7 @@ test('who has no journal is never one, and counts among the three that there hav
   expect(next([member(1), { ...console, number: 2 }, console])).toEqual([])
 })
 
-test('the mirrors of many are spread evenly', () => {
+test('spreads mirrors evenly', () => {
   let members = Array.from({ length: 12 }, (_, index) => member(index + 1))
   for (const { number } of members) {
     const of = members.find((one) => one.number === number)!
@@ -67,6 +67,6 @@ test('the mirrors of many are spread evenly', () => {
     members = members.map((one) => (one === of ? { ...one, mirrors } : one))
   }
   const counts = members.map(({ number }) => members.filter(({ mirrors }) => mirrors.includes(number)).length)
-  // Nobody is his own: the last one may have to take one that has some.
+  // A node cannot mirror itself, so the last may have to share a mirror.
   expect(Math.max(...counts)).toBeLessThanOrEqual(2)
 })

@@ -1,4 +1,4 @@
-// A place in the cluster: which node a root goes to, and why not another.
+// Node placement of new roots.
 import { Fault } from 'troupe'
 import { expect, test } from 'vitest'
 import { hosting } from '../../../../actors/cluster/placement/hosting.ts'
@@ -92,13 +92,13 @@ test('a fault names a few of many nodes', () => {
   )
 })
 
-test('a higher version hosts what a lower one has left, a lower one does not', () => {
+test('a higher version can host a lower one, but not the reverse', () => {
   expect(hosting(['counter@2'], 'counter@2')).toBe('same')
   expect(hosting(['counter@10'], 'counter@2')).toBe('newer')
   expect(hosting(['counter@1', 'count@3', 'counters@3'], 'counter@2')).toBe('none')
 })
 
-test('the shard of a path is the same for good, and the shards are used evenly', () => {
+test('shard hashing is stable and even', () => {
   expect(['bank/ada', 'bank/bob', 'x'].map(shardOf)).toEqual([48, 239, 44])
   const counts = Array.from({ length: shardCount }, () => 0)
   for (let key = 0; key < 100_000; key++) counts[shardOf(`account/${key}`)]!++

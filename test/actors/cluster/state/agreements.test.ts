@@ -1,9 +1,9 @@
-// What else a cluster agrees on: leases, settings and shards.
+// Named leases, settings and shards in the cluster state.
 import { expect, test } from 'vitest'
 import { leasesMax, settingsMax } from '../../../../actors/cluster/state/agreement-verbs.ts'
 import { Town } from './town.ts'
 
-test('a lease has one holder, until it gives it back or ends', () => {
+test('a lease has one holder until it is released or the holder ends', () => {
   const town = new Town('a', 'b')
   const first = town.do({ type: 'lease', name: 'l', member: 1 })
   expect(town.do({ type: 'lease', name: 'l', member: 1 })).toEqual(first)
@@ -25,7 +25,7 @@ test('leases and settings have a limit', () => {
   expect(town.do({ type: 'set', key: 'k1', value: 'new' })).toMatchObject({ type: 'done' })
 })
 
-test('a setting is told when it is another, and goes without a value', () => {
+test('emits a setting only when it changes, and deletes it without a value', () => {
   const town = new Town('a')
   town.do({ type: 'set', key: 'k', value: 'v' })
   expect(town.changes).toEqual([{ type: 'setting-changed', key: 'k', value: 'v' }])
@@ -35,7 +35,7 @@ test('a setting is told when it is another, and goes without a value', () => {
   expect(town.state.setting('k')).toBeUndefined()
 })
 
-test('a shard that goes to another member waits until the one before has let go of it', () => {
+test('a reassigned shard waits for its handoff', () => {
   const town = new Town('a')
   town.join('b')
   town.do({ type: 'up', number: 2 })
@@ -51,7 +51,7 @@ test('a shard that goes to another member waits until the one before has let go 
   expect(rest.every(({ shard }) => town.state.shards()[shard]!.from === 0)).toBe(true)
 })
 
-test('a shard that was promised on still waits for the one who has it', () => {
+test('a shard reassigned twice still waits for its actual holder', () => {
   const town = new Town('a')
   town.join('b')
   town.do({ type: 'up', number: 2 })

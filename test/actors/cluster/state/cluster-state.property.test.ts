@@ -1,4 +1,4 @@
-// Random stories of a cluster: whatever happens, each name has one home, epochs rise, kin stay together and all copies are the same.
+// Cluster state invariants under random commands: unique homes, increasing epochs, colocation and determinism.
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -15,7 +15,7 @@ import { Witness } from './witness.ts'
 
 const runs = { numRuns: 400 }
 
-test('the changes tell all that happens, and what must hold does', () => {
+test('change events are complete and invariants hold', () => {
   fc.assert(
     fc.property(steps, (story) => {
       const state = new ClusterState()
@@ -32,7 +32,7 @@ test('the changes tell all that happens, and what must hold does', () => {
   )
 })
 
-test('copies that have applied the same bytes are the same bytes, also one that was restored on the way', () => {
+test('replicas of the same log have identical snapshots, including a restored one', () => {
   fc.assert(
     fc.property(steps, fc.nat(60), (story, restoredAt) => {
       const one = new ClusterState()
@@ -46,7 +46,7 @@ test('copies that have applied the same bytes are the same bytes, also one that 
         expect(decoded).toEqual(command)
         const first = one.apply(command)
         const second = other.apply(decoded)
-        // To show how they differ would take longer than to find a smaller story.
+        // Computing a diff would take longer than shrinking.
         expect(isDeepStrictEqual(second, first)).toBe(true)
         expect(decodeAnswer(encodeAnswer(first.answer))).toEqual(first.answer)
       }

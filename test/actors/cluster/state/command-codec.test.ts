@@ -1,4 +1,4 @@
-// The codec of commands, answers and snapshots: what is written is read again, and bytes from anywhere do no harm.
+// Round trips and malformed input for the command, result and snapshot codecs.
 import fc from 'fast-check'
 import { Fault } from 'troupe'
 import { expect, test } from 'vitest'
@@ -53,18 +53,18 @@ test.each<[string, Command]>([
   )
 })
 
-test('bytes that are no command are none, whatever they are', () => {
+test('rejects arbitrary bytes that are not a command', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       const command = decodeCommand(bytes)
-      // What is read is what would be written: there is one way to say a thing.
+      // The encoding is canonical.
       if (command !== undefined) expect(Buffer.compare(encodeCommand(command), bytes)).toBe(0)
     }),
     { numRuns: 2_000 },
   )
 })
 
-test('a command, answer or snapshot that was changed on its way is read as another one or refused, and nothing else happens', () => {
+test('a mutated command, result or snapshot either decodes or is rejected cleanly', () => {
   fc.assert(
     fc.property(
       steps,
@@ -99,12 +99,12 @@ test('a command, answer or snapshot that was changed on its way is read as anoth
   )
 })
 
-test('a length that says more than there is takes no memory', () => {
+test('does not allocate for an inflated length', () => {
   const bytes = Uint8Array.of(1, 9, 1, 0xff, 0xff, 0xff, 0x7f)
   expect(decodeCommand(bytes)).toBeUndefined()
 })
 
-test('a number that could be shorter, or is too large, is no number', () => {
+test('rejects overlong and oversized varints', () => {
   expect(decodeCommand(Uint8Array.of(1, 3, 0x81, 0x00))).toBeUndefined()
   expect(decodeCommand(Uint8Array.of(1, 3, ...Array.from({ length: 9 }, () => 0xff), 1))).toBeUndefined()
   expect(decodeCommand(Uint8Array.of(1, 3, 1))).toEqual({ type: 'up', number: 1 })
@@ -112,7 +112,7 @@ test('a number that could be shorter, or is too large, is no number', () => {
   expect(decodeCommand(Uint8Array.of(1, 3, 1, 0))).toBeUndefined()
 })
 
-test('every refusal has a number in an answer', () => {
+test('encodes every rejection code', () => {
   for (const code of refusalCodes) {
     const refusal = { type: 'refused', code, why: 'so' } as const
     expect(decodeAnswer(encodeAnswer(refusal))).toEqual(refusal)
@@ -120,7 +120,7 @@ test('every refusal has a number in an answer', () => {
   expect(decodeAnswer(encodeAnswer(refusedCommand))).toEqual(refusedCommand)
 })
 
-test('as many claims go into a command as fit', () => {
+test('batches as many claims as fit', () => {
   const large = Array.from({ length: 9 }, (_, n) =>
     claimOf(`r${n}`, n, { spec: new Uint8Array(specBytesMax) }),
   )
@@ -133,7 +133,7 @@ test('as many claims go into a command as fit', () => {
     expect(encodeCommand({ type: 'claim', member: 1, claims }).length).toBeLessThanOrEqual(commandBytesMax)
 })
 
-test('the longest answer is one that the council carries', () => {
+test('the largest result fits the size limit of the council', () => {
   const home = { top: 'x'.repeat(512), member: Number.MAX_SAFE_INTEGER, epoch: Number.MAX_SAFE_INTEGER }
   const town = new Town('a', 'b')
   const tops = Array.from({ length: batchMax }, (_, number) => `r${number}/`.padEnd(250, 'x'))
@@ -154,7 +154,7 @@ test('the longest answer is one that the council carries', () => {
   expect(encodeAnswer({ ...answer, results }).length).toBeLessThanOrEqual(answerBytesMax)
 })
 
-/** Runs what may fail in one way only. */
+/** Runs a function that may throw only the expected fault. */
 function faultOf(run: () => unknown, code: string): void {
   try {
     run()

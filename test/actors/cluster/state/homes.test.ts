@@ -1,16 +1,16 @@
-// Homes in the cluster's state: one for each name, at rising epochs, with kin together, whatever becomes of members.
+// Homes in the cluster state: claims, epochs, colocation and failover.
 import { expect, test } from 'vitest'
 import { homesBytesMax, specBytesMax } from '../../../../actors/cluster/state/home.ts'
 import { claimOf, Town } from './town.ts'
 
-test('the first claim of a name wins, the second hears who has it', () => {
+test('the first claim of a name wins and the second gets the owner', () => {
   const town = new Town('a', 'b')
   expect(town.claim(1, 'r')).toEqual({ type: 'claimed', epoch: 1 })
   expect(town.claim(2, 'r')).toEqual({ type: 'taken', home: { top: 'r', member: 1, epoch: 1 } })
   expect(town.claim(1, 'r')).toMatchObject({ type: 'taken' })
 })
 
-test('a claim that is sent again with its ticket is answered as before', () => {
+test('a retried claim with the same ticket gets the same result', () => {
   const town = new Town('a', 'b')
   const again = { type: 'claim', member: 1, claims: [claimOf('r', 77)] } as const
   expect(town.do(again)).toEqual(town.do(again))
@@ -18,7 +18,7 @@ test('a claim that is sent again with its ticket is answered as before', () => {
   expect(town.do({ ...again, member: 2 })).toMatchObject({ results: [{ type: 'taken' }] })
 })
 
-test('the claims of one command stand or fall each for itself, in their order', () => {
+test('claims in a batch succeed or fail independently, in order', () => {
   const town = new Town('a', 'b')
   town.claim(2, 'x')
   const claims = ['r', 'x', 'r/s', 'x/y', 'r'].map((top, ticket) => claimOf(top, ticket))
@@ -27,7 +27,7 @@ test('the claims of one command stand or fall each for itself, in their order', 
   expect(answer.results.map(({ type }) => type)).toEqual(['claimed', 'taken', 'claimed', 'refused', 'taken'])
 })
 
-test('a name that was let go and is claimed again has a higher epoch', () => {
+test('a released and reclaimed name has a higher epoch', () => {
   const town = new Town('a')
   town.claim(1, 'r')
   town.claim(1, 's')
@@ -41,7 +41,7 @@ test('a name that was let go and is claimed again has a higher epoch', () => {
   expect(town.epochOf('r')).toBeGreaterThan(epoch)
 })
 
-test('only who has a root at that epoch lets it go', () => {
+test('only the owner at the current epoch can release a root', () => {
   const town = new Town('a', 'b')
   town.claim(1, 'r')
   const none = { type: 'counted', count: 0 }
@@ -50,7 +50,7 @@ test('only who has a root at that epoch lets it go', () => {
   expect(town.at('r')).toBe('a')
 })
 
-test('a claim that would part kin is refused, from above and from below', () => {
+test('rejects a claim that would split nested roots, from above or below', () => {
   const town = new Town('a', 'b')
   town.claim(1, 'bank/ada')
   const split = { type: 'refused', code: 'place-split', home: { top: 'bank/ada', member: 1, epoch: 1 } }
@@ -60,7 +60,7 @@ test('a claim that would part kin is refused, from above and from below', () => 
   expect(town.claim(1, 'bank')).toMatchObject({ code: 'place-split', home: { top: 'bank/adam' } })
 })
 
-test('a move is a compare and swap, and takes kin along or does not happen', () => {
+test('a move is a compare-and-swap and must include colocated roots', () => {
   const town = new Town('a', 'b')
   town.claim(1, 'r')
   town.claim(1, 'r/s')
@@ -94,7 +94,7 @@ test('a member that is draining takes no new roots, and keeps those it has', () 
   expect(town.claim(1, 's')).toMatchObject({ type: 'claimed' })
 })
 
-test('the roots of a lost member go elsewhere, wait or are let go, as they say', () => {
+test('roots of a lost member fail over, wait or stop according to their policy', () => {
   const town = new Town('a', 'b')
   town.claim(1, 'goes')
   town.claim(1, 'waits', { onLoss: 'wait' })
@@ -105,7 +105,7 @@ test('the roots of a lost member go elsewhere, wait or are let go, as they say',
   expect([town.at('goes'), town.at('waits'), town.at('stops')]).toEqual(['b', 'nobody', undefined])
 })
 
-test('a root that was taken over is settled when its member says so', () => {
+test('a failed-over root settles when its member confirms it', () => {
   const town = new Town('a', 'b')
   town.claim(1, 'r')
   expect(town.state.home('r')?.isSettled).toBe(true)
@@ -117,7 +117,7 @@ test('a root that was taken over is settled when its member says so', () => {
   expect(town.do({ type: 'settle', member: 2, homes: [mark] })).toMatchObject({ count: 0 })
 })
 
-test('who waits gets the next member of its node name that is up and hosts it, and nobody else', () => {
+test('a waiting root goes only to a member with the same node name that is up and hosts it', () => {
   const town = new Town('a', 'b')
   town.claim(1, 'r', { onLoss: 'wait' })
   town.remove(1)
@@ -131,7 +131,7 @@ test('who waits gets the next member of its node name that is up and hosts it, a
   expect(town.moves).toEqual(['r found 0>4'])
 })
 
-test('kin of one that waits wait with it, those of one that stops do not', () => {
+test('colocated roots wait with a waiting root, but not with a stopped one', () => {
   const town = new Town('a', 'b')
   town.claim(1, 'w', { onLoss: 'wait' })
   town.claim(1, 'w/child')
@@ -142,7 +142,7 @@ test('kin of one that waits wait with it, those of one that stops do not', () =>
   expect(town.claim(2, 'w/other')).toMatchObject({ code: 'place-split', home: { top: 'w', member: 0 } })
 })
 
-test('who is let go by an operator frees its kin to be taken over', () => {
+test('releasing a waiting root lets its colocated roots fail over', () => {
   const town = new Town('a', 'b')
   town.claim(1, 'w', { onLoss: 'wait' })
   town.claim(1, 'w/child')
@@ -151,7 +151,7 @@ test('who is let go by an operator frees its kin to be taken over', () => {
   expect(town.moves).toEqual(['w released 0>0', 'w/child found 0>2'])
 })
 
-test('what nobody hosts waits until somebody does; who has the same version goes before who has a newer one', () => {
+test('an unhosted root waits for a host, and prefers the same version to a newer one', () => {
   const town = new Town('a', 'b')
   town.claim(1, 'r', { definition: 'rare@2' })
   town.remove(1)
@@ -190,7 +190,7 @@ test('a busy member gets fewer of the lost roots', () => {
   expect(busy).toBeLessThan(idle!)
 })
 
-test('the homes of all together have a limit in bytes', () => {
+test('limits the total size of homes', () => {
   const town = new Town('a')
   const spec = new Uint8Array(specBytesMax)
   let count = 0
@@ -201,7 +201,7 @@ test('the homes of all together have a limit in bytes', () => {
   expect(town.claim(1, 'more', { spec })).toMatchObject({ type: 'claimed' })
 })
 
-test('the longest root that begins a path is the one under which it lies', () => {
+test('a path belongs to the root with the longest prefix', () => {
   const town = new Town('a')
   town.claim(1, 'bank')
   town.claim(1, 'bank/ada')

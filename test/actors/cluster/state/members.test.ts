@@ -1,11 +1,11 @@
-// Members in the cluster's state: who joins, who is refused, and what an end leaves behind.
+// Membership in the cluster state.
 import { expect, test } from 'vitest'
 import { decisionsMax } from '../../../../actors/cluster/state/decision.ts'
 import { membersMax } from '../../../../actors/cluster/state/member.ts'
 import { revokedPeersMax } from '../../../../actors/cluster/state/member-verbs.ts'
 import { decision, Town } from './town.ts'
 
-test('a member gets the next number, and the same process asking again gets the same', () => {
+test('assigns the next member number, and the same one on a retry', () => {
   const town = new Town()
   expect(town.join('a')).toEqual({ type: 'joined', number: 1, view: 1 })
   expect(town.join('b')).toEqual({ type: 'joined', number: 2, view: 2 })
@@ -13,7 +13,7 @@ test('a member gets the next number, and the same process asking again gets the 
   expect(town.changes).toEqual([])
 })
 
-test('a process that starts again ends the member that it was, in the same command', () => {
+test('a restarted process atomically supersedes its previous member', () => {
   const town = new Town('a', 'b')
   expect(town.join('a', { uid: 'uid-2' })).toMatchObject({ type: 'joined', number: 3 })
   expect(town.changes.map(({ type }) => type).filter((type) => type.startsWith('member'))).toEqual([
@@ -27,7 +27,7 @@ test('a process that starts again ends the member that it was, in the same comma
   expect(town.state.memberByName('a')?.number).toBe(3)
 })
 
-test('a process whose member is no more cannot join again as itself', () => {
+test('a removed process cannot rejoin with the same uid', () => {
   const town = new Town('a', 'b')
   town.remove(1)
   expect(town.join('a')).toMatchObject({ type: 'refused', code: 'member-ended' })
@@ -41,14 +41,14 @@ test('a uid that another peer has is refused', () => {
   expect(town.join('b', { uid: 'uid-a' })).toMatchObject({ code: 'member-ended' })
 })
 
-test('a name that a living member of other keys has is refused, and is free after its end', () => {
+test('rejects a name held by another peer until that member ends', () => {
   const town = new Town('a', 'b')
   expect(town.join('a', { peer: 'other', uid: 'other' })).toMatchObject({ code: 'name-taken' })
   town.remove(1)
   expect(town.join('a', { peer: 'other', uid: 'other' })).toMatchObject({ type: 'joined', number: 3 })
 })
 
-test('a revoked peer is removed and kept out until it is pardoned', () => {
+test('a revoked peer is removed and rejected until the revocation is lifted', () => {
   const town = new Town('a', 'b')
   town.do({ type: 'revoke', peer: 'peer-a', decision })
   expect(town.state.member(1)).toBeUndefined()
@@ -58,7 +58,7 @@ test('a revoked peer is removed and kept out until it is pardoned', () => {
   expect(town.join('a', { uid: 'uid-2' })).toMatchObject({ type: 'joined' })
 })
 
-test('so many peers can be kept out and no more', () => {
+test('limits the number of revoked peers', () => {
   const town = new Town()
   for (let count = 0; count < revokedPeersMax; count++)
     town.do({ type: 'revoke', peer: `peer-${count}`, decision })
@@ -66,14 +66,14 @@ test('so many peers can be kept out and no more', () => {
   expect(town.do({ type: 'revoke', peer: 'peer-1', decision })).toMatchObject({ type: 'done' })
 })
 
-test('a cluster has so many members and no more, but one of them may start again', () => {
+test('a full cluster rejects new members but allows restarts', () => {
   const town = new Town()
   for (let count = 0; count < membersMax; count++) town.join(`n${count}`)
   expect(town.join('one-more')).toMatchObject({ code: 'cluster-full' })
   expect(town.join('n7', { uid: 'uid-again' })).toMatchObject({ type: 'joined', number: membersMax + 1 })
 })
 
-test('what is said of a member who is not there is refused', () => {
+test('rejects commands for unknown members', () => {
   const town = new Town('a')
   const commands = ['up', 'drain', 'update'] as const
   for (const type of commands) expect(town.do({ type, number: 9 })).toMatchObject({ code: 'member-unknown' })
@@ -85,7 +85,7 @@ test('what is said of a member who is not there is refused', () => {
   expect(town.do({ type: 'lease', member: 9, name: 'l' })).toMatchObject({ code: 'member-unknown' })
 })
 
-test('the load of a member is no new view, all else that it says of itself is', () => {
+test('every member update except load creates a new view', () => {
   const town = new Town('a')
   const { view } = town.state
   town.do({ type: 'update', number: 1, load: 0.5 })
@@ -95,7 +95,7 @@ test('the load of a member is no new view, all else that it says of itself is', 
   expect(town.state.member(1)).toMatchObject({ load: 0.5, labels: ['a', 'z'] })
 })
 
-test('the last ends of members are kept with what led to them', () => {
+test('keeps recently ended members with their decisions', () => {
   const town = new Town('a')
   for (let count = 0; count < decisionsMax + 5; count++) {
     const joined = town.join(`n${count}`)

@@ -1,4 +1,4 @@
-// A story of a cluster: random commands, some of which fit how things stand and some of which do not.
+// Generates random cluster commands, both valid and invalid for the current state.
 import fc from 'fast-check'
 import { languageKnown } from '../../../../actors/cluster/state/language.ts'
 import type { Claim, Command, HomeMark } from '../../../../actors/cluster/state/command.ts'
@@ -12,7 +12,7 @@ const definitions = ['one@1', 'one@2', 'two@1'] as const
 const kinds: readonly NodeKind[] = ['initial', 'trusted', 'trusted', 'trusted', 'local', 'proxy']
 const losses: readonly OnLoss[] = ['rehome', 'rehome', 'wait', 'stop', 'follow']
 
-/** What is to happen, before it is known how things stand: numbers pick among what there is. */
+/** An abstract step, whose numbers select from the state at run time. */
 export interface Step {
   readonly act:
     | 'join'
@@ -50,11 +50,11 @@ export const steps: fc.Arbitrary<Step[]> = fc.array(
   { minLength: 1, maxLength: 80, size: 'max' },
 )
 
-/** The command of a step, as things stand. @param index of the step, for what has to be new each time */
+/** Resolves a step against the current state. @param index source of unique values */
 export function commandOf(facts: ClusterFacts, { act, pick }: Step, index: number): Command {
   const [a, b, c, d] = pick
   const numbers = [...facts.members()].map((member) => member.number)
-  // One in nine is nobody, or somebody who is no more.
+  // One in nine is an unknown or former member.
   const number = numbers.length === 0 || a % 9 === 0 ? a % 7 : at(numbers, a)
   const decision = { why: 'it was silent', atMs: index, by: b % 4, facts: [{ name: 'silence', value: c }] }
   switch (act) {
@@ -117,7 +117,7 @@ export function commandOf(facts: ClusterFacts, { act, pick }: Step, index: numbe
 
 function joinOf(facts: ClusterFacts, [a, b, c, d]: Step['pick'], index: number): Command {
   const node = at(nodes, a)
-  // Now and then a process asks again, or one with other keys wants a name that is taken.
+  // Sometimes a process retries, or another peer requests a taken name.
   const known = facts.memberByPeer(`peer-${node}`)
   const uid = b % 5 === 0 && known !== undefined ? known.uid : b % 17 === 1 ? `uid-${c % 10}` : `uid-${index}`
   return {
@@ -142,12 +142,12 @@ function claimsOf([, b, c, d]: Step['pick'], index: number): Claim[] {
     definition: at(definitions, c + d),
     spec: Uint8Array.of(index % 256, place),
     isSingleton: d % 5 === 0,
-    // Small numbers come again, as those of a claim that is sent again.
+    // Small tickets repeat, as in a retried claim.
     ticket: d % 7 === 0 ? 0 : index,
   }))
 }
 
-/** @param flaw one in ten is as somebody knew it long ago */
+/** One in ten is stale. */
 function marksOf(facts: ClusterFacts, wanted: readonly string[], flaw: number): HomeMark[] {
   return [...new Set(wanted)].flatMap((top) => {
     const home = facts.home(top)

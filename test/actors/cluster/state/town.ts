@@ -1,4 +1,4 @@
-// A town: a cluster's state with a few members, and commands in few words.
+// A cluster state fixture with a few members and command helpers.
 import { ClusterState } from '../../../../actors/cluster/state/cluster-state.ts'
 import type { Answer, ClaimResult } from '../../../../actors/cluster/state/answer.ts'
 import type { ClusterChange } from '../../../../actors/cluster/state/change.ts'
@@ -6,7 +6,7 @@ import type { Claim, Command, Join } from '../../../../actors/cluster/state/comm
 
 export class Town {
   readonly state: ClusterState = new ClusterState()
-  /** Of the last command. */
+  /** Changes made by the last command. */
   changes: readonly ClusterChange[] = []
   #ticket = 0
 
@@ -45,7 +45,7 @@ export class Town {
     return this.state.home(top)?.epoch ?? 0
   }
 
-  /** What has happened to homes in the last command. */
+  /** Home changes made by the last command. */
   get moves(): string[] {
     return this.changes.flatMap((change) =>
       change.type === 'home-changed' ? [`${change.top} ${change.cause} ${change.from}>${change.to}`] : [],

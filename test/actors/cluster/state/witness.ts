@@ -1,4 +1,4 @@
-// A witness: hears what each command has changed, believes nothing else, and complains when the state is not what it was told.
+// Rebuilds a model from change events alone and checks the cluster state against it.
 import { isTrusted } from '../../../../actors/cluster/state/member.ts'
 import { hosting } from '../../../../actors/cluster/placement/hosting.ts'
 import type { Applied } from '../../../../actors/cluster/state/cluster-state.ts'
@@ -11,10 +11,10 @@ export class Witness {
   readonly flaws: string[] = []
   readonly #members = new Map<number, Member>()
   readonly #homes = new Map<string, Home>()
-  /** Epochs that were ever given to a name, the last one. */
+  /** The last epoch issued for each name. */
   readonly #epochs = new Map<string, number>()
   readonly #shardEpochs = new Map<number, number>()
-  /** Who runs a shard, by what it was told. */
+  /** Shard holders according to the events. */
   readonly #runners = new Map<number, number>()
   readonly #leases = new Map<string, number>()
   readonly #settings = new Map<string, string>()
@@ -132,7 +132,7 @@ export class Witness {
     this.#homes.set(top, home)
     if (home.member !== to || home.epoch !== epoch) this.#complain(`"${top}" is not as it is said`)
     const target = this.#members.get(to)
-    // What nobody has goes back where it can.
+    // An unassigned root may return to any member that can take it.
     if (to !== 0 && (target === undefined || (target.status === 'draining' && cause !== 'taken')))
       this.#complain(`"${top}" went to nobody`)
     if (to !== 0 && home.node !== target?.name) this.#complain(`"${top}" has the wrong node`)
@@ -142,7 +142,7 @@ export class Witness {
       this.#checkTaken(home, target, before)
   }
 
-  /** Who takes over what nobody has placed there. */
+  /** Eligibility for automatic placement. */
   #checkTaken(home: Home, target: Member, before: Home | undefined): void {
     if (target.status !== 'up') this.#complain('a root went to one who is not up')
     if (hosting(target.hosts, home.definition) === 'none')
@@ -151,7 +151,7 @@ export class Witness {
     if (!isTrusted(target) && !waits(home) && !this.#waits(home)) this.#complain('a root went to a stranger')
   }
 
-  /** Whether it has kin that wait. */
+  /** Whether a colocated root waits. */
   #waits({ top }: Home): boolean {
     const clan = top.split('/')[0]!
     return [...this.#homes.values()].some((one) => one.top.split('/')[0] === clan && waits(one))
@@ -222,7 +222,7 @@ export class Witness {
     }
   }
 
-  /** Nobody stays without a home who could have one. */
+  /** No root stays unassigned if it has an eligible host. */
   #checkHomeless(facts: ClusterFacts): void {
     for (const home of facts.homesOf(0)) {
       const kin = [home, ...facts.kinOf(home.top)]
