@@ -1,4 +1,4 @@
-// The command line: understands what was asked for, and lends a session the process.
+// CLI entry point: parses the arguments and runs a console session or a subcommand.
 import { Fault } from '../runtime/fault.ts'
 import { readArguments } from './console/arguments.ts'
 import { envelope, envelopeSchema } from './console/envelope.ts'
@@ -17,20 +17,20 @@ import type { NodeContracts } from './node-options.ts'
 import type { SystemClock } from './system-clock.ts'
 import type { SystemThreads } from './threads/system-threads.ts'
 
-/** What a shell shows for a process that a signal ended. */
+/** Conventional exit codes for termination by a signal. */
 const signalCodes = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 } as const
 
 const { stdin, stdout, stderr, env } = process
 
-/** Whether there has been a session: what fails before it was a wrong command line. */
+/** A failure before a session has opened is a usage error. */
 let hasOpened = false
 
-/** Whoever read the output has gone, as `head` does: that is the end, and no fault. A session makes it a kind one. */
+/** A closed output pipe (as with `head`) is a normal exit. A session replaces this with a graceful shutdown. */
 let onReaderGone = (): void => process.exit(0)
-/** Where words go that are no answer; a session writes them where they do not harm what is being typed. */
+/** Prints notices. A session replaces this so that they do not overwrite the prompt. */
 let tellPeople = (line: string): void => void stderr.write(`${line}\n`)
 
-/** Runs `troupe` with these words, and ends the process. */
+/** Runs `troupe` with the given arguments, then exits the process. */
 export async function runCommandLine(
   words: readonly string[],
   further: readonly FurtherProgram[],
@@ -46,7 +46,7 @@ export async function runCommandLine(
   }
 }
 
-/** Understands the command line; undefined if all is said. */
+/** Parses the command line. Returns undefined after printing help or the version. */
 async function optionsFrom(
   words: readonly string[],
   further: readonly FurtherProgram[],
@@ -66,7 +66,7 @@ async function optionsFrom(
   return undefined
 }
 
-/** Who does what the first word says: a program of its own, or the console of a node. */
+/** Selects a subcommand by the first argument; the default is the node console. */
 function runnerOf(
   { input, words }: SessionOptions,
   further: readonly FurtherProgram[],
@@ -79,7 +79,7 @@ function runnerOf(
   return first === 'up' && input.cluster === undefined ? startAll : hold
 }
 
-/** Opens a session and waits for its end. The kernel is loaded here: who asks for help does not wait for it. */
+/** Runs a console session. The kernel is imported lazily to keep `--help` fast. */
 async function hold(options: SessionOptions, moreCommands: readonly AnyCommand[] = []): Promise<number> {
   const { Session: SessionClass } = await import('./console/session.ts')
   const { SystemClock: Clock } = await import('./system-clock.ts')
@@ -98,7 +98,7 @@ async function hold(options: SessionOptions, moreCommands: readonly AnyCommand[]
   const enterCluster = async (node: Node, cluster: ClusterOptions): Promise<void> => {
     const { enterCluster: enter } = await import('./enter-cluster.ts')
     await enter(node, cluster, clock)
-    // Whoever has started this process with a channel waits for it: see local-process.ts.
+    // Signal readiness to a parent with an IPC channel; see local-process.ts.
     process.send?.('up')
   }
   const session = new SessionClass(options, {
@@ -115,14 +115,14 @@ async function hold(options: SessionOptions, moreCommands: readonly AnyCommand[]
   hasOpened = true
   let code: number | undefined
   const interrupt = (endCode: number): void => {
-    // Whoever asks twice does not want to wait for a kind end.
+    // A second signal skips the graceful shutdown.
     if (code !== undefined && endCode !== 0) process.exit(endCode)
     code ??= endCode
     session.interrupt()
   }
   for (const [signal, signalCode] of Object.entries(signalCodes))
     process.on(signal, () => interrupt(signalCode))
-  // The other end of the channel has ended, maybe without a chance to say so.
+  // The parent has exited, possibly by crashing.
   if (process.connected) process.on('disconnect', () => interrupt(0))
   onReaderGone = () => interrupt(0)
   process.on('uncaughtException', (error) => session.uncaught(error))
@@ -130,7 +130,7 @@ async function hold(options: SessionOptions, moreCommands: readonly AnyCommand[]
   return code ?? ended
 }
 
-/** Looks after the journal of a node that does not run. */
+/** Runs `troupe journal` on a stopped node's journal. */
 async function tend(options: SessionOptions): Promise<number> {
   const { runJournalProgram } = await import('./console/journal-program.ts')
   const { openLevelTable } = await import('./journal/level-table.ts')
@@ -143,7 +143,7 @@ async function tend(options: SessionOptions): Promise<number> {
   return await runJournalProgram(options, { stdout, stderr, env, offline, signal: untilEnough() })
 }
 
-/** Looks after the keys of a node: those of one that does not run, but for tokens and revocations. */
+/** Runs `troupe cluster` (key management). The node must be stopped, except for tokens and revocations. */
 async function tendTrust(options: SessionOptions): Promise<number> {
   const { runClusterProgram } = await import('./console/cluster-program.ts')
   const { systemTrustDesk } = await import('./console/trust-desk.ts')
@@ -152,7 +152,7 @@ async function tendTrust(options: SessionOptions): Promise<number> {
   return await runClusterProgram(options, { stdout, stderr, env, desk, signal: untilEnough() })
 }
 
-/** Runs what stands above the node. */
+/** Runs a subcommand supplied by a higher layer. */
 async function runFurther(called: FurtherProgram, options: SessionOptions): Promise<number> {
   const { runFurtherProgram } = await import('./console/further-program.ts')
   const { SystemClock: Clock } = await import('./system-clock.ts')
@@ -165,7 +165,7 @@ async function runFurther(called: FurtherProgram, options: SessionOptions): Prom
   })
 }
 
-/** Starts local nodes, and a console on a node of their cluster. */
+/** Runs `troupe up`: starts a local cluster and a console node in it. */
 async function startAll(options: SessionOptions): Promise<number> {
   const { readUp, runUp } = await import('./console/up.ts')
   const { SystemClock: Clock } = await import('./system-clock.ts')
@@ -185,7 +185,7 @@ async function startAll(options: SessionOptions): Promise<number> {
   })
 }
 
-/** Aborted with the first signal to end; the second ends the process. */
+/** Aborts on the first termination signal; the second exits the process. */
 function untilEnough(): AbortSignal {
   const enough = new AbortController()
   for (const [signal, code] of Object.entries(signalCodes)) {
@@ -198,7 +198,7 @@ function untilEnough(): AbortSignal {
   return enough.signal
 }
 
-/** Loaded only where there are to be some. */
+/** Imports worker support only if threads were requested. */
 async function threadsOf(
   { input }: SessionOptions,
   clock: SystemClock,
@@ -240,7 +240,7 @@ async function tell(fault: Fault, isJson: boolean): Promise<void> {
   stdout.write(`${envelope('', new SystemClock().wall(), { error: fault })}\n`)
 }
 
-/** Ends the process once all is written, whatever timers or sockets a definition has left. */
+/** Flushes stdout and exits, even if user code left timers or sockets open. */
 async function leave(code: number): Promise<void> {
   await new Promise<void>((resolve) => stdout.write('', () => resolve()))
   process.exit(code)

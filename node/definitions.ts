@@ -1,4 +1,4 @@
-// The definitions of a node: what can be spawned by name, and the files they came from.
+// Loads actor definitions from modules and looks them up by name.
 import { pathToFileURL } from 'node:url'
 import { resolve } from 'node:path'
 import { ActorDefinition, compiled } from '../runtime/definition.ts'
@@ -9,13 +9,12 @@ import { nearest } from '../runtime/nearest.ts'
 import { describeThrown } from '../runtime/thrown.ts'
 import { resolveOwnName } from './module-hooks.ts'
 
-/** Definitions that a node may know. */
 export const definitionsMax = 10_000
 
-/** Names that a hint lists. */
+/** Maximum names listed in a hint. */
 const shownMax = 50
 
-/** Those of the runtime itself, which nobody loads. */
+/** Built-in definitions. */
 const own: ReadonlyMap<string, ActorDefinition> = new Map([[envoy.name, compiled(envoy)]])
 
 /** One definition and the module that it was loaded from. */
@@ -24,10 +23,13 @@ export interface LoadedDefinition {
   readonly source: string
 }
 
-/** A module that is imported, and whose definitions are not known yet. */
+/** An imported module whose definitions are not registered yet. */
 export interface Prepared {
   readonly url: string
-  /** Makes them known; returns their names, sorted. @throws {Fault} `definition-taken` `definitions-full` */
+  /**
+   * Registers the definitions and returns their sorted names.
+   * @throws {Fault} `definition-taken` `definitions-full`
+   */
   keep(): string[]
 }
 
@@ -36,12 +38,12 @@ export class Definitions {
   /** How often each module failed to load. */
   readonly #failed = new Map<string, number>()
 
-  /** All of them, sorted by name. */
+  /** All definitions, sorted by name. */
   list(): LoadedDefinition[] {
     return [...this.#byName.values()].toSorted((a, b) => a.definition.name.localeCompare(b.definition.name))
   }
 
-  /** The modules that they came from, in the order of their loads. */
+  /** Source modules, in load order. */
   sources(): string[] {
     return [...new Set([...this.#byName.values()].map(({ source }) => source))]
   }
@@ -56,7 +58,7 @@ export class Definitions {
     return this.#byName.get(name)?.definition ?? own.get(name)
   }
 
-  /** Whether actors of that definition may live on nodes that are not trusted, and come from there. */
+  /** Whether a definition may run on, and be accepted from, untrusted nodes. */
   goesAnywhere(name: string): boolean {
     return this.find(name)?.spec.moves === 'anywhere'
   }
@@ -81,10 +83,11 @@ export class Definitions {
   }
 
   /**
-   * Imports a module and keeps every definition that it exports.
+   * Imports a module and registers every definition that it exports.
    * @param file a path, resolved against the working directory, or a file URL
    * @returns the names found, sorted
-   * @throws {Fault} `file-unloadable` it does not exist, does not parse or throws; names file and line. Mended, it can be loaded again
+   * @throws {Fault} `file-unloadable` it is missing, does not parse or throws; reports file and line, and can be
+   * retried after a fix
    * @throws {Fault} `file-empty` it exports no definition
    * @throws {Fault} `definition-taken` another file has a definition of that name
    */
@@ -92,12 +95,15 @@ export class Definitions {
     return (await this.prepare(file)).keep()
   }
 
-  /** Knows all that another one knows, without importing anything again. */
+  /** Copies another registry's definitions without importing them again. */
   adopt(other: Definitions): void {
     for (const [name, loaded] of other.#byName) this.#byName.set(name, loaded)
   }
 
-  /** The same up to where they are kept: others may have to import the module too before. @throws {Fault} as `load` */
+  /**
+   * Like `load`, but defers registration so that other threads can import the module first.
+   * @throws {Fault} as `load`
+   */
   async prepare(file: string): Promise<Prepared> {
     const url = file.startsWith('file:') ? file : pathToFileURL(resolve(file)).href
     const exported = await this.#import(file, url)
@@ -117,7 +123,7 @@ export class Definitions {
     }
   }
 
-  /** A module that failed once would fail for ever: the loader remembers it. Under another query it is a new one. */
+  /** The ESM loader caches failed imports, so each retry uses a new query string. */
   async #import(file: string, url: string): Promise<Record<string, unknown>> {
     resolveOwnName()
     const tries = this.#failed.get(url) ?? 0
@@ -155,7 +161,7 @@ async function loadFault(file: string, url: string, error: unknown): Promise<Fau
   const { code, url: missing } = Object(error) as { readonly code?: unknown; readonly url?: unknown }
   if (code === 'ERR_MODULE_NOT_FOUND' && typeof missing === 'string' && withoutTry(missing) === url) {
     return new Fault('file-unloadable', `${attempt}: there is no such file`, {
-      hint: 'Check its path; it is taken from where the node was started.',
+      hint: "Check the path; it is relative to the node's working directory.",
     })
   }
   if (code === 'ERR_UNSUPPORTED_DIR_IMPORT') {
@@ -164,7 +170,7 @@ async function loadFault(file: string, url: string, error: unknown): Promise<Fau
     })
   }
   const { name, message } = describeThrown(error)
-  // Seldom needed, and what it stands on costs each thread a part of its start.
+  // Imported lazily: it is rarely needed and would slow every thread's startup.
   const { placeOf } = await import('./load-place.ts')
   const place = await placeOf(error, url)
   const where = place === undefined ? '' : ` (${escapeText(place.file, 300)}:${place.line})`
@@ -172,7 +178,7 @@ async function loadFault(file: string, url: string, error: unknown): Promise<Fau
     'file-unloadable',
     `${attempt}: ${message === '' ? name : `${name}: ${message}`}${where}`,
     {
-      hint: 'Mend the file and load it again.',
+      hint: 'Fix the file and load it again.',
       cause: error,
       ...(place === undefined ? {} : { details: { ...place } }),
     },
@@ -194,7 +200,7 @@ function emptyFault(file: string, exported: Record<string, unknown>): Fault {
   )
 }
 
-/** Made by another copy of this package, whose classes are not ours. */
+/** Whether the value is a definition from another copy of this package. */
 function isForeignDefinition(value: unknown): boolean {
   const prototype: unknown =
     typeof value === 'object' && value !== null ? Object.getPrototypeOf(value) : undefined

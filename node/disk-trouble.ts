@@ -1,10 +1,10 @@
-// The trouble of a system call with a disk: the codes of the system in the words of the contract.
+// Maps system error codes to disk faults.
 import { constants } from 'node:os'
 import { diskFault } from '../runtime/disk-fault.ts'
 import type { DiskTrouble } from '../runtime/disk.ts'
 import type { Fault, FaultOutcome } from '../runtime/fault.ts'
 
-/** By the names that Node.js gives the errors. What is not here is `other`. */
+/** Unlisted codes map to `other`. */
 const troubles: ReadonlyMap<string, DiskTrouble> = new Map([
   ['ENOENT', 'missing'],
   ['EEXIST', 'exists'],
@@ -20,7 +20,7 @@ const troubles: ReadonlyMap<string, DiskTrouble> = new Map([
   ['ENXIO', 'not-a-file'],
 ])
 
-/** Makes the fault of what a system call threw. @param attempted the verb of the message: `write` */
+/** Wraps a system call error. @param attempted the operation for the message, such as `write` */
 export function systemDiskFault(
   attempted: string,
   path: string,
@@ -30,7 +30,7 @@ export function systemDiskFault(
   const code = codeOf(error) ?? 'unknown'
   const trouble = troubles.get(code) ?? 'other'
   return diskFault(attempted, path, trouble, {
-    ...(trouble === 'other' ? { reason: `the system says ${code}` } : {}),
+    ...(trouble === 'other' ? { reason: `system error ${code}` } : {}),
     details: { code },
     cause: error,
     outcome,
@@ -40,7 +40,7 @@ export function systemDiskFault(
 /** The code of a system error: `ENOENT`. */
 export function codeOf(error: unknown): string | undefined {
   const { code, errno } = Object(error) as { readonly code?: unknown; readonly errno?: unknown }
-  // Node.js has no name for a quota that is used up.
+  // Node.js has no code for an exceeded quota.
   if (errno === -constants.errno.EDQUOT) return 'EDQUOT'
   return typeof code === 'string' ? code : undefined
 }

@@ -1,4 +1,4 @@
-// The way of a node into its cluster: the key of its trust folder is made on one thread, while this one loads what needs it.
+// Joins a node to its cluster, importing the cluster code while another thread derives the trust folder's key.
 import { join } from 'node:path'
 import { invariant } from '../runtime/invariant.ts'
 import { passphraseFrom } from './trust/passphrase.ts'
@@ -12,7 +12,7 @@ import type { Cluster } from './cluster/cluster.ts'
 import type { ClusterOptions } from './cluster/cluster-options.ts'
 import type { Node } from './node.ts'
 
-/** The type is that of the module: nothing names it but here. */
+/** The return type is inferred from the module. */
 const loadCluster = () => import('./cluster/cluster-system.ts')
 
 /**
@@ -21,7 +21,7 @@ const loadCluster = () => import('./cluster/cluster-system.ts')
  */
 export async function enterCluster(node: Node, options: ClusterOptions, clock: Clock): Promise<void> {
   const { fleet, runtime, definitions, name, entityKeeper: keeper } = node
-  invariant(fleet !== undefined, 'A node of a cluster has no fleet')
+  invariant(fleet !== undefined, 'A cluster node has no thread coordinator')
   const keys = await openKeys(options)
   const { openSystemCluster } = await loadCluster()
   const random = new SystemRandom()
@@ -37,12 +37,12 @@ async function openKeys(options: ClusterOptions): Promise<TrustFolder> {
     disk: new SystemDurableDisk(),
     guard,
     passphrase: await passphraseFrom(options, new SystemDisk(), guard),
-    // Hundreds of files, which hold this thread for as long as the key takes.
+    // The import takes about as long as the key derivation, so overlap them.
     deriving: () => void loadCluster().catch(() => undefined),
   })
 }
 
-/** Another hundred files, loaded when the first operator of another node asks. */
+/** Imports the admin commands on the first remote request. */
 function serveVerbsOnDemand(node: Node, cluster: Cluster): void {
   const { errands } = cluster
   let serving: Promise<void> | undefined

@@ -1,30 +1,30 @@
-// A claim to a folder: how one of many processes gets its file `lock`, also from the dead, and never two of them.
+// The lock-file protocol: at most one process holds a folder, and a dead holder's lock can be taken over.
 import type { ProcessName } from './process-life.ts'
 
-/** Beginnings of a claim, and dead heirs of one dead process, one after the other; each needs a process that comes or dies meanwhile. */
+/** Bounds the attempts and the chain of dead successors. Each step requires another process to start or die. */
 export const lockTriesMax = 64
 
-/** The few things that are done with the files of a lock. Each is atomic towards all other processes. */
+/** File operations, each atomic across processes. */
 export interface LockFiles {
-  /** Makes a file with a text; nobody else makes one of that name. */
+  /** Creates a file whose name is unique to the caller. */
   make(name: string, text: string): Promise<void>
-  /** Undefined if it is not there. */
+  /** Undefined if the file is missing. */
   read(name: string): Promise<string | undefined>
-  /** Gives a file a second name that nobody has: whether it was the first to. Also false if the file is gone. */
+  /** Creates a hard link; false if the target exists or the source is missing. */
   link(from: string, to: string): Promise<boolean>
-  /** Gives it another name, in the place of the one that has it; false if it is gone. */
+  /** Renames, replacing the target; false if the source is missing. */
   rename(from: string, to: string): Promise<boolean>
-  /** Does nothing if it is not there. */
+  /** Ignores a missing file. */
   unlink(name: string): Promise<void>
   names(): Promise<string[]>
 }
 
 export interface Claimant extends ProcessName {
-  /** Never used before, by nobody. */
+  /** Globally unique. */
   readonly token: string
 }
 
-/** `mine` · `held` somebody who lives has it · `busy` others come and go too fast. */
+/** `mine`: acquired. `held`: a live process has it. `busy`: too much contention. */
 export type ClaimResult =
   | { readonly kind: 'mine' }
   | { readonly kind: 'held'; readonly pid: number }
@@ -33,14 +33,14 @@ export type ClaimResult =
 type Step = ClaimResult | { readonly kind: 'again' }
 
 /**
- * Claims a folder. The file `lock` names its holder by a token. It is only ever
- * - made, by a link to a file that is complete: one can be the first; or
- * - replaced, by the heir of the one that it names. The file `lock.after.TOKEN` names the heir; it too is a link, so there is one. If
- *   the heir dies before it has replaced `lock`, it has an heir of its own, and so on; or
- * - taken away by its holder.
- *
- * A name of an heir is given free only after `lock` names another token, and no token comes twice. So who has become the heir and *then* finds
- * `lock` as it was is the only one: nobody but the heir of a dead process changes it. Who is too slow finds another token there and gives up.
+ * The file `lock` identifies its holder by a token. It is only ever
+ * - created, by hard-linking a complete file, which only one process can win;
+ * - replaced, by the dead holder's successor. `lock.after.TOKEN` is also a link, so the successor is unique. A dead
+ * successor gets its own;
+ * - removed, by its holder.
+ * A successor file is deleted only after `lock` holds another token, and tokens never repeat. So a process that
+ * becomes the successor and *then* finds `lock` unchanged is the only one that can replace it. A slower process
+ * finds another token and backs off.
  */
 export class FolderClaim {
   readonly #files: LockFiles
@@ -73,7 +73,7 @@ export class FolderClaim {
   }
 
   async #try(own: string): Promise<Step> {
-    // Whoever got the folder meanwhile has swept it away.
+    // A process that acquired the lock in the meantime may have deleted this file.
     if ((await this.#files.read(own)) === undefined) await this.#files.make(own, JSON.stringify(this.#me))
     if (await this.#files.link(own, 'lock')) return { kind: 'mine' }
     const text = await this.#files.read('lock')
@@ -91,7 +91,7 @@ export class FolderClaim {
     return { kind: 'again' }
   }
 
-  /** The dead one without an heir; or the one who lives. */
+  /** Follows the successor chain to its dead end or to a live process. */
   async #lastHeir(text: string): Promise<Claimant | Step> {
     let last = claimantOf(text, 0)
     for (let i = 1; i < lockTriesMax; i++) {
@@ -103,7 +103,7 @@ export class FolderClaim {
     return { kind: 'busy' }
   }
 
-  /** Who cannot clean up must not seem to hold what its caller was refused. */
+  /** Releases the lock if cleanup fails, since the caller sees a failure. */
   async #settle(): Promise<void> {
     try {
       await this.#sweep()
@@ -113,7 +113,7 @@ export class FolderClaim {
     }
   }
 
-  /** What the dead have left behind, and those who came too late: nobody needs it while this process lives. */
+  /** Deletes files left by dead processes and losing contenders. */
   async #sweep(): Promise<void> {
     for (const name of await this.#files.names()) {
       if (name.startsWith('lock.')) await this.#files.unlink(name)
@@ -122,8 +122,8 @@ export class FolderClaim {
 }
 
 /**
- * What cannot be read was written before the machine fell, as links are only made to complete files: its writer is dead. That happens
- * once to a file, so the name that stands for a token is not used twice either.
+ * Only complete files are linked, so an unparsable file dates from a machine crash and its writer is dead. This
+ * happens once per file, so the placeholder token is not reused either.
  */
 function claimantOf(text: string, depth: number): Claimant {
   const damaged = { pid: 0, startTime: '', bootId: '', token: `damaged-${depth}` }

@@ -1,4 +1,4 @@
-// The lock of a folder: the files by which one process alone has it.
+// An exclusive folder lock on the real file system.
 import { constants } from 'node:fs'
 import { link, readdir, readFile, rename, unlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -10,9 +10,9 @@ import type { DiskLock } from '../runtime/disk.ts'
 import type { LockFiles } from './folder-claim.ts'
 
 /**
- * Locks a folder until `release` or the end of the process. Nothing of it has to be safe: when the machine falls, all holders do.
- * Needs a file system with hard links.
- * @throws {Fault} `folder-locked`; what the system says stays as it is
+ * Locks a folder until `release` or process exit. Needs hard links, but no fsync, because a machine crash also
+ * kills the holder.
+ * @throws {Fault} `folder-locked`; system errors are passed through
  */
 export async function lockFolder(folder: string): Promise<DiskLock> {
   const me = { ...(await thisProcess()), token: crypto.randomUUID() }
@@ -34,7 +34,7 @@ class SystemLockFiles implements LockFiles {
     return writeFile(this.#at(name), text, { flag: 'wx', mode: 0o600 })
   }
 
-  /** Without waiting, should it be a pipe, and through no link. */
+  /** Does not block on a FIFO or follow symlinks. */
   read(name: string): Promise<string | undefined> {
     const flag = constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOFOLLOW
     return unless('ENOENT', undefined, () => readFile(this.#at(name), { encoding: 'utf8', flag }))

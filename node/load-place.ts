@@ -1,20 +1,16 @@
-// The place of a failed load: the file and line where a module does not parse, or threw.
+// Finds the file and line at which a module failed to parse or threw.
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 
-/** How long Node.js may take to check a file, in milliseconds. */
+/** Timeout for `node --check`. */
 const checkMsMax = 10_000
 
-/** A line of a file. */
 export interface LoadPlace {
   readonly file: string
   readonly line: number
 }
 
-/**
- * Finds where a load failed: in the file itself, else in the first file of the stack that is not this package's own; undefined where the
- * stack names none.
- */
+/** Returns the stack location in the loaded file, or else the first one outside this package, if any. */
 export async function placeOf(error: unknown, url: string): Promise<LoadPlace | undefined> {
   const stack = Error.isError(error) ? (error.stack ?? '') : ''
   const place = placeIn(stack, fileURLToPath(url))
@@ -23,7 +19,7 @@ export async function placeOf(error: unknown, url: string): Promise<LoadPlace | 
 }
 
 const places = /(file:\/\/[^\s()?]+?|(?<![\w:/])\/[^\s()?]+?)(?:\?[^\s():]*)?:(\d+)/g
-/** In the built package all of them are in `shared`. */
+/** In the built package, all internal modules are in `shared`. */
 const ownFloors = ['runtime', 'supervisors', 'node', 'shared'].map((floor) =>
   fileURLToPath(new URL(`../${floor}/`, import.meta.url)),
 )
@@ -39,7 +35,7 @@ function placeIn(text: string, wanted: string): LoadPlace | undefined {
   )
 }
 
-/** The loader does not tell where JavaScript fails to parse; `node --check` does, and runs nothing. */
+/** The loader omits the location of JavaScript syntax errors; `node --check` reports it without running the file. */
 function checkOutput(url: string): Promise<string> {
   return new Promise((resolve) => {
     execFile(

@@ -1,7 +1,7 @@
-// Module hooks: a file of definitions finds this very instance of the package under its name, wherever the file lies.
+// Module hooks that resolve `troupe` to the running instance, wherever the importing file is.
 import { registerHooks } from 'node:module'
 
-// The sources and the build lie alike: what this file is, the others are too.
+// Sources and build have the same layout and differ only in the extension.
 const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
 const ownModules: ReadonlyMap<string, string> = new Map([
   ['troupe', new URL(`../index.${extension}`, import.meta.url).href],
@@ -11,8 +11,8 @@ const ownModules: ReadonlyMap<string, string> = new Map([
 let isRegistered = false
 
 /**
- * From now on `troupe` and `troupe/testing` mean this instance: a definition made by another copy of the package would be a stranger
- * here. TypeScript files are taken as modules also where no package.json says so. Calling it again does nothing.
+ * Resolves `troupe` and `troupe/testing` to this instance, since definitions from another copy would not be
+ * recognized. Treats TypeScript files as ESM even without a package.json. Idempotent.
  */
 export function resolveOwnName(): void {
   if (isRegistered) return

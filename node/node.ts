@@ -1,4 +1,4 @@
-// A node: one Troupe process; it holds the definitions, the runtime and the way in from outside.
+// One Troupe process: owns the definitions and the runtime, and exposes the public node API.
 import { Definitions } from './definitions.ts'
 import { booksOf, mergeBooks } from './threads/books.ts'
 import { BodyCodec } from './journal/commit-codec.ts'
@@ -41,11 +41,10 @@ export class Node implements AsyncDisposable {
   readonly name: string
   readonly runtime: Runtime
   readonly definitions: Definitions = new Definitions()
-  /** What the verbs of console and inspector go through. */
+  /** Actor operations for the console and inspector. */
   readonly operator: Operator = new Operator()
-  /** The entities of the node. */
   readonly entityKeeper: EntityKeeper
-  /** What reads the journal. */
+  /** Projections and event streams over the journal. */
   readonly projections: Projections
   readonly #options: NodeOptions
   readonly #contracts: NodeContracts
@@ -107,11 +106,11 @@ export class Node implements AsyncDisposable {
     options?: string | RootOptions,
     ...args: A
   ): Promise<Ref<DefinitionProtocol<H, B>>> {
-    // A definition's types are those of its table: the compiled form cannot carry them.
+    // The compiled definition does not carry the protocol type.
     return (await this.spawnRoot({ definition, options, args })) as unknown as Ref<DefinitionProtocol<H, B>>
   }
 
-  /** The same for whoever knows no more of the definition than that it is one. */
+  /** Untyped variant of `spawn`. */
   async spawnRoot(request: {
     readonly definition: unknown
     readonly options: string | RootOptions | undefined
@@ -143,8 +142,8 @@ export class Node implements AsyncDisposable {
   }
 
   /**
-   * The ref of the actor that lives at a path now. Of an actor in another thread only the root is known for sure: below one that lives, a
-   * ref is given whether there is somebody or not.
+   * Returns the ref of the actor at a path. For other threads only roots are checked: any path below a live root
+   * yields a ref.
    */
   find(path: string): Ref | undefined {
     const here = this.runtime.find(path)
@@ -154,8 +153,10 @@ export class Node implements AsyncDisposable {
   }
 
   /**
-   * Gives the ref of an entity: an actor that is woken by the first message for it and sleeps when it is idle. Nothing is started here.
-   * @param key one path segment; the entity's path is `<name of the definition>/<key>`, and its state factory is given the key
+   * Returns the ref of an entity: an actor that is activated by its first message and passivated when idle. This
+   * call starts nothing.
+   * @param key one path segment; the entity's path is `<name of the definition>/<key>`, and its state factory is
+   * given the key
    * @param options the rules for all entities of this definition, from now on; see `entities`
    * @throws {Fault} `name-invalid` `entity-invalid` `entity-taken` `place-invalid`
    */
@@ -170,7 +171,7 @@ export class Node implements AsyncDisposable {
   }
 
   /**
-   * Makes a definition one of entities, whose refs need not come from here: a path of one may have been stored.
+   * Registers an entity type, so that stored refs and paths can activate its entities.
    * @throws {Fault} `entity-invalid` `entity-taken` `place-invalid`
    */
   entities(definition: Pick<Definition, 'name'>, options?: EntityOptions): void {
@@ -179,11 +180,15 @@ export class Node implements AsyncDisposable {
   }
 
   /**
-   * Moves a root actor and all below it to another node or thread while messages flow: its refs, its mail, its timers and who watches it go along.
-   * @param to `node` by its name, this one if left out; `thread` from 0, the main thread, by default the node's to choose; `deadlineMs` how
-   * long its handlers may run on, default 5,000; `signal` takes it back from another node until the cluster has decided that it lives there
-   * @throws {Fault} `move-refused` `state-unmovable` `move-busy` `node-draining` `definition-unhosted` it cannot go; nothing has changed
-   * @throws {Fault} `actor-unknown` `thread-unknown` `node-unknown` `moves-full` · `node-lost` see "homes" for what became of it · `move-given-up` it was taken back
+   * Moves a root and its descendants to another node or thread under live traffic, preserving refs, mailboxes,
+   * timers and watches.
+   * @param to `node` defaults to this node; `thread` is a slot (0 is the main thread), chosen by the node by
+   * default; `deadlineMs` limits the wait for running handlers, default 5,000; `signal` cancels a node move until
+   * it commits
+   * @throws {Fault} `move-refused` `state-unmovable` `move-busy` `node-draining` `definition-unhosted` nothing has
+   * changed
+   * @throws {Fault} `actor-unknown` `thread-unknown` `node-unknown` `moves-full` · `node-lost` check "homes" for
+   * the outcome · `move-given-up` cancelled
    */
   async move({ path }: Pick<Ref, 'path'>, to: MoveWish): Promise<void> {
     if (to.node !== undefined && this.#cluster !== undefined)
@@ -193,31 +198,31 @@ export class Node implements AsyncDisposable {
   }
 
   /**
-   * Loads a module of definitions in all threads: none can be spawned before all of them have it.
+   * Loads a module in all threads. Its definitions can be spawned only once every thread has it.
    * @returns the names found, sorted
-   * @throws {Fault} `file-unloadable` `file-empty` `definition-taken` here or in a thread; nothing can be spawned then that could not before
+   * @throws {Fault} `file-unloadable` `file-empty` `definition-taken` from any thread; nothing is registered then
    */
   async load(file: string): Promise<string[]> {
     if (this.#fleet === undefined) return await this.definitions.load(file)
     return await this.#fleet.load(file)
   }
 
-  /** The cluster that it is in; undefined where it is in none, or not yet. */
+  /** Undefined if the node is standalone or has not joined yet. */
   get cluster(): Cluster | undefined {
     return this.#cluster
   }
 
-  /** From now on the node is in a cluster, which ends with it. */
+  /** Attaches the cluster service, which is closed when the node stops. */
   enter(cluster: Cluster): void {
     this.#cluster = cluster
   }
 
-  /** What can be done to the journal as a whole; undefined where there is none on a disk. */
+  /** Journal maintenance operations; undefined without an on-disk journal. */
   get journalUpkeep(): JournalUpkeep | undefined {
     return this.#contracts.journalUpkeep
   }
 
-  /** The worker threads and the roots in them; undefined where there are none. */
+  /** The thread coordinator; undefined on a standalone node without workers. */
   get fleet(): Fleet | undefined {
     return this.#fleet
   }
@@ -228,7 +233,7 @@ export class Node implements AsyncDisposable {
     const threads = this.#contracts.threads ?? (isAlone ? undefined : noThreads)
     if (threads === undefined) return
     const count = threadCount(this.#options.threads, threads.cores)
-    // In a cluster the main thread stands on the border between nodes as it does between threads.
+    // A cluster node needs the coordinator even without workers, to route between nodes.
     if (count === 0 && isAlone) return
     this.#fleet = new Fleet({
       name: this.name,
@@ -260,11 +265,13 @@ export class Node implements AsyncDisposable {
   }
 
   /**
-   * Reads the events that actors have persisted, in the order of the journal; read on demand, so a slow reader slows only itself.
-   * @param options whose, with which tags, from where on, and whether to wait for what comes next
-   * @throws {Fault} `journal-missing` `position-invalid` `filter-invalid`; `event-streams-full` `upcast-failed` while it is iterated
+   * Streams persisted events in journal order. Reads on demand, so a slow consumer affects only itself.
+   * @param options filters, start position, and whether to follow new events
+   * @throws {Fault} `journal-missing` `position-invalid` `filter-invalid`; `event-streams-full` `upcast-failed`
+   * during iteration
    * @example
-   * for await (const { actor, event, payload } of node.events({ actor: 'bank/*' })) console.log(actor, event, payload)
+   * for await (const { actor, event, payload } of node.events({ actor: 'bank/*' })) console.log(actor, event,
+   * payload)
    */
   events(options: EventOptions = {}): EventStream {
     return this.projections.events(options)
@@ -280,14 +287,14 @@ export class Node implements AsyncDisposable {
     return this.projections.project(spec)
   }
 
-  /** Adds up every message of the node; `isBalanced` is false if one is unaccounted for. */
+  /** Reconciles the message counters; `isBalanced` is false if a message is unaccounted for. */
   audit(): Audit {
     return this.runtime.audit()
   }
 
   /**
-   * Adds up every message in all threads, and those on their way between them. Each thread's sums are of one moment, which is not the same
-   * for all. A thread that gives no answer within two seconds is left out and named.
+   * Reconciles message counters across threads, including messages in transit. Each thread is sampled at a
+   * different instant. Threads that do not respond within two seconds are excluded and listed.
    */
   async auditAll(): Promise<NodeAudit> {
     const { runtime } = this
@@ -297,7 +304,7 @@ export class Node implements AsyncDisposable {
     )
   }
 
-  /** Ends all actors kindly, the last started root first, and then the node. Calling it again waits for the same end. */
+  /** Stops all roots gracefully in reverse start order, then the node. Idempotent. */
   stop(): Promise<void> {
     this.#closing()
     this.#waker?.close()
@@ -308,14 +315,14 @@ export class Node implements AsyncDisposable {
   async #stop(): Promise<void> {
     const owes = (): boolean => this.#fleet?.resident.station.replies.owesOthers === true
     if (this.#cluster !== undefined) await evacuateOwn(this.#cluster, this.#contracts.clock, owes)
-    // Its actors end before the others hear that they may start them: at no time are there two of one.
+    // Stop local actors before leaving, so that no actor ever runs on two nodes.
     this.#cluster?.beginLeave()
     await (this.#fleet === undefined ? this.runtime.stop() : this.#fleet.stop())
     await this.#cluster?.leave()
     await this.#cluster?.close()
     this.runtime.close()
     await this.projections.close()
-    // Last: what actors write when they end is still kept.
+    // Close the journal last, because actors may write while stopping.
     await this.#contracts.journal?.close()
   }
 

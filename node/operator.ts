@@ -1,4 +1,4 @@
-// An operator: what somebody outside of all actors may look into and do to one of them.
+// Administrative operations for inspecting and controlling individual actors.
 import { Cell } from '../runtime/cell.ts'
 import { down, halting, suspended } from '../runtime/cell-flags.ts'
 import { Envelope } from '../runtime/envelope.ts'
@@ -20,38 +20,41 @@ import type { ActorView } from '../runtime/inspect.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import type { ChildSpec, SupervisionSpec } from '../runtime/supervision.ts'
 
-/** What says that a life has begun. */
+/** Events that start an incarnation. */
 const beginKinds: ReadonlySet<EventKind> = new Set(['spawned', 'restarted', 'activated'])
 
-/** How an actor is looked after, and how far that has been used up. */
+/** An actor's supervision settings and remaining restart budget. */
 export interface Outlook {
   /** The parent's rules for its children. */
   readonly supervision: SupervisionSpec
-  /** What the actor itself asked for. */
+  /** The actor's own child spec. */
   readonly child: ChildSpec
-  /** Restarts within the period that ends now. */
+  /** Restarts in the current window. */
   readonly spent: number
-  /** Restarts that are still allowed within it. */
+  /** Restarts remaining in the window. */
   readonly left: number
   /** The last attempt under a backoff, from 1; 0 if there was none. */
   readonly attempt: number
 }
 
 /**
- * Acts from above, as a supervisor does: what it ends for good nobody starts again. The verbs go through it, so that whoever may hold an
- * actor that lives in another thread can stand in its place.
+ * Acts with a supervisor's authority: actors that it stops permanently are not restarted. Admin commands go through
+ * this class so that it can be substituted for actors in other threads.
  */
 export class Operator {
   describe(cell: Cell): ActorView {
     return describe(cell)
   }
 
-  /** A value as JSON can carry it: `shown` is enough to look at, `whole` for a program that asked for it. */
+  /** Converts a value to JSON-safe data, bounded for display (`shown`) or for programs (`whole`). */
   plain(value: unknown, size: 'shown' | 'whole' = 'shown'): Plain | undefined {
     return plain(value, size === 'shown' ? shownBounds : wholeBounds)
   }
 
-  /** Tells, and throws if the message was refused on the spot. @throws {Fault} `payload-unencodable` or why it was refused */
+  /**
+   * Sends a message and throws if it is rejected synchronously.
+   * @throws {Fault} `payload-unencodable` or why it was refused
+   */
   tell(cell: Cell, message: string, payload: unknown): void {
     const { totals, deadLetters } = cell.host
     const refusedBefore = totals.refused
@@ -61,30 +64,29 @@ export class Operator {
     throw deathFault({ to: cell, name: message }, letter?.reason ?? 'actor-stopped')
   }
 
-  /** The actor that lived at a path last, as long as the events remember it. */
+  /** The last actor at a path, if it is still in the event log. */
   former(runtime: Runtime, path: string): Cell | undefined {
     const last = runtime.host.events.recent().findLast(({ subject }) => subject.path === path)?.subject
     return last instanceof Cell ? last : undefined
   }
 
-  /** When this life began, in milliseconds since the node's start; undefined if the events no longer tell. */
+  /** When this incarnation started, in milliseconds since node start, if it is still in the event log. */
   begunMs(cell: Cell): number | undefined {
     const events = cell.host.events.recent()
     const last = events.findLast(({ kind, subject }) => subject === cell && beginKinds.has(kind))
     return last?.atMs
   }
 
-  /** Looks at many actors again and again. */
   sampler(): Sampler {
     return new Sampler()
   }
 
-  /** Ends an actor for good: after its mail, children first, within its shutdown time. */
+  /** Stops an actor permanently: after its queued messages, children first, within its shutdown timeout. */
   stop(cell: Cell): Promise<Exit> {
     return new Promise((resolve) => stopForGood(cell, STOPPED, resolve))
   }
 
-  /** Ends the life of an actor at once; its restart type decides whether there is another. */
+  /** Kills an actor. Its restart type decides whether it restarts. */
   kill(cell: Cell): void {
     kill(cell)
   }
@@ -93,13 +95,13 @@ export class Operator {
     killForGood(cell)
   }
 
-  /** Gives an actor a new life once its running handler has ended; one that waits for a restart gets it now. */
+  /** Restarts an actor after its current handler, or immediately if it is in backoff. */
   restart(cell: Cell): void {
     if ((cell.flags & (down | halting)) === down) cell.host.supervision.restart(cell)
     else cell.signal({ type: 'restart' })
   }
 
-  /** Lets the mail wait. A handler that runs goes on to its end. Says whether that is new. */
+  /** Suspends message processing after the current handler. Returns false if already suspended. */
   suspend(cell: Cell): boolean {
     if ((cell.flags & suspended) !== 0) return false
     cell.flags |= suspended
@@ -107,7 +109,7 @@ export class Operator {
     return true
   }
 
-  /** Lets the mail be handled again. Says whether that is new. */
+  /** Resumes message processing. Returns false if not suspended. */
   resume(cell: Cell): boolean {
     if ((cell.flags & suspended) === 0) return false
     cell.host.events.emit('resumed', cell)
@@ -115,13 +117,13 @@ export class Operator {
     return true
   }
 
-  /** Sends a dead letter again, to whoever lives at its path now. */
+  /** Redelivers a dead letter to the actor now at its path. */
   replay(letter: DeadLetter, cell: Cell): void {
     cell.host.deadLetters.take(letter.id)
     resend(letter.envelope, cell)
   }
 
-  /** The same to whoever lives at its path in another thread. */
+  /** Redelivers a dead letter to an actor in another thread. */
   replayAway({ host }: Runtime, letter: DeadLetter): void {
     host.deadLetters.take(letter.id)
     const { to, name, payload, from } = letter.envelope
@@ -129,7 +131,7 @@ export class Operator {
     host.elsewhere?.send(far, new Envelope(far, name, payload, partyOf(from), undefined))
   }
 
-  /** How an actor is looked after; undefined for the guardian, whom nobody does. */
+  /** Undefined for the guardian, which has no supervisor. */
   outlook(cell: Cell): Outlook | undefined {
     const { parent, host } = cell
     if (parent === undefined) return undefined

@@ -1,27 +1,26 @@
-// Plain data: any value as JSON can carry it, within bounds and without running any of the value's code.
+// Converts any value to bounded, JSON-safe data without running user code.
 import { types } from 'node:util'
 import { Fault } from '../runtime/fault.ts'
 import { isRef } from '../runtime/ref.ts'
 import { describeThrown } from '../runtime/thrown.ts'
 
-/** How much of a value is shown. */
 export interface PlainBounds {
-  /** Levels of containers; what is below is cut. */
+  /** Maximum nesting depth. */
   readonly depthMax: number
-  /** Values in all. */
+  /** Maximum total values. */
   readonly nodesMax: number
-  /** Characters of one text. */
+  /** Maximum string length. */
   readonly textMax: number
 }
 
-/** Enough to look at; what is longer nobody reads. */
+/** Limits for display. */
 export const shownBounds: PlainBounds = { depthMax: 8, nodesMax: 2_000, textMax: 2_000 }
-/** Enough for a program that asked for the value: about what a frame may carry. */
+/** Limits for programmatic use, about the size of a frame. */
 export const wholeBounds: PlainBounds = { depthMax: 64, nodesMax: 200_000, textMax: 4_000_000 }
 
 /**
- * What JSON knows, and for the rest records with one key: `$ref` `$map` `$set` `$date` `$bytes` `$bigint` `$number` `$fault` `$error`
- * `$function` `$symbol` `$class` `$cycle` `$opaque`, and `$cut` where something was left out.
+ * JSON values, plus tagged objects for other types: `$ref` `$map` `$set` `$date` `$bytes` `$bigint` `$number`
+ * `$fault` `$error` `$function` `$symbol` `$class` `$cycle` `$opaque`, and `$cut` for truncation.
  */
 export type Plain = string | number | boolean | null | readonly Plain[] | { readonly [key: string]: Plain }
 
@@ -123,7 +122,7 @@ class Copy {
       }
       const member = ownValue(value, key)
       if (member === undefined) continue
-      // A plain assignment to this one would change what the copy is.
+      // Assigning to `__proto__` would change the copy's prototype.
       Object.defineProperty(record, key.toWellFormed(), {
         value: this.of(member),
         enumerable: true,
@@ -139,7 +138,7 @@ class Copy {
   }
 }
 
-/** What has no members of its own, undefined for what has. */
+/** Converts a leaf object; undefined for containers. */
 function leafOf(value: object): Plain | undefined {
   if (types.isDate(value)) return { $date: dateText(value) }
   if (types.isPromise(value)) return { $opaque: 'promise' }
@@ -148,7 +147,7 @@ function leafOf(value: object): Plain | undefined {
   return isRef(value) ? { $ref: value.path } : undefined
 }
 
-/** Bytes that are shown of a buffer. */
+/** Maximum bytes shown of a buffer. */
 const bytesMax = 32
 
 function bytes(buffer: ArrayBufferLike, offset: number, length: number): Plain {
@@ -166,7 +165,7 @@ function errorText(error: Error): string {
   return message === '' ? name : `${name}: ${message}`
 }
 
-/** The name of a class that is not Object's own. */
+/** The class name, unless the value is a plain object. */
 function className(value: object): string | undefined {
   const prototype: unknown = Object.getPrototypeOf(value)
   if (prototype === null || prototype === Object.prototype || typeof prototype !== 'object') return undefined
@@ -179,7 +178,7 @@ function ownText(value: object, key: string): string {
   return typeof own === 'string' ? own : ''
 }
 
-/** An own property without its getter being run. */
+/** Reads an own property without invoking getters. */
 function ownValue(value: object, key: string): unknown {
   const property = Object.getOwnPropertyDescriptor(value, key)
   if (property === undefined) return null

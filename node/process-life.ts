@@ -1,12 +1,12 @@
-// The life of a process: who this one is, and whether one that was written down still runs.
+// Identifies processes and checks whether a recorded process is still running.
 import { readdir, readFile } from 'node:fs/promises'
 
-/** One process of one machine. A number alone is given again, in a container after every restart. */
+/** A pid alone is not enough: pids are reused, in a container on every restart. */
 export interface ProcessName {
   readonly pid: number
-  /** When it was started, in the system's own ticks since the machine was; empty where the system does not say. */
+  /** Start time in clock ticks since boot; empty if unavailable. */
   readonly startTime: string
-  /** Which start of the machine it lives in; empty where the system does not say. */
+  /** Kernel boot id; empty if unavailable. */
   readonly bootId: string
 }
 
@@ -14,15 +14,15 @@ export function thisProcess(): Promise<ProcessName> {
   return processOf(process.pid)
 }
 
-/** One that runs now. */
+/** Identifies a running process. */
 export async function processOf(pid: number): Promise<ProcessName> {
   const stat = await statOf(String(pid))
   return { pid, startTime: stat?.startTime ?? '', bootId: await bootId() }
 }
 
 /**
- * Whether it runs. In doubt it does. Not seen is a process of another machine or of another container that shares no process numbers with
- * this one: it counts as dead.
+ * Returns true when in doubt. A process on another machine or in another pid namespace is invisible and counts as
+ * dead.
  */
 export async function isRunning({ pid, startTime, bootId: boot }: ProcessName): Promise<boolean> {
   const here = await bootId()
@@ -31,11 +31,11 @@ export async function isRunning({ pid, startTime, bootId: boot }: ProcessName): 
   const stat = await statOf(String(pid))
   if (stat === undefined) return true
   if (startTime !== '' && stat.startTime !== startTime) return false
-  // Killed, and its parent has not asked for it yet. Other threads of it may still be in a write, which is not taken back.
+  // A zombie counts as running while it has other threads, which may still complete a write.
   return !'ZX'.includes(stat.state) || (await threadCount(pid)) > 1
 }
 
-/** Without a signal: it only asks. Where another user's may not be asked, there is one. */
+/** Signal 0 only checks for existence. A permission error means that the process exists. */
 function isThere(pid: number): boolean {
   try {
     process.kill(pid, 0)
@@ -47,7 +47,8 @@ function isThere(pid: number): boolean {
 
 async function statOf(name: string): Promise<{ state: string; startTime: string } | undefined> {
   const text = await textOf(`/proc/${name}/stat`)
-  // The second field is the program's name in parentheses and may hold anything; the third is the state, the twenty-second the start.
+  // Field 2 is the command name in parentheses and may contain anything. Field 3 is the state and field 22 the start
+  // time.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
   const [state, startTime] = [fields[0], fields[19]]
   return state === undefined || startTime === undefined ? undefined : { state, startTime }
@@ -65,7 +66,7 @@ async function threadCount(pid: number): Promise<number> {
   }
 }
 
-/** Empty where there is none: not every system has /proc. */
+/** Empty if unreadable, since not every system has /proc. */
 async function textOf(path: string): Promise<string> {
   try {
     return await readFile(path, 'utf8')

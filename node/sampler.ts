@@ -1,38 +1,37 @@
-// A sampler: what many actors did since the last look; it costs nothing while nobody looks.
+// Computes per-actor rates between successive samples. Has no overhead when unused.
 import { busy } from '../runtime/cell-flags.ts'
 import { describe } from '../runtime/inspect.ts'
 import type { Cell } from '../runtime/cell.ts'
 import type { ActorView } from '../runtime/inspect.ts'
 
-/** What a busy list can be sorted by, the highest first. */
+/** Sort key, descending. */
 export type SampleOrder = 'mailbox' | 'rate' | 'restarts' | 'wait' | 'cpu'
 
-/** One actor over the time between two looks. */
+/** One actor's statistics over a sampling interval. */
 export interface Sample extends ActorView {
-  /** Messages handled each second. */
+  /** Messages handled per second. */
   readonly rate: number
-  /** The part of its thread's time that its turns took, from 0 to 1. */
+  /** Fraction of its thread's time, from 0 to 1. */
   readonly cpuShare: number
-  /** For how long, at least, its first message has waited, in milliseconds; 0 if none waits. */
+  /** Lower bound on the age of its oldest queued message; 0 if there is none. */
   readonly waitMs: number
 }
 
 interface Seen {
   handled: number
   cpuMs: number
-  /** When it was first seen with mail and with this many handled messages. */
+  /** Since when it has had queued messages without making progress. */
   stuckSinceMs: number
 }
 
-/** Remembers three numbers for each actor that it saw; actors that have gone are forgotten with the next look. */
+/** Keeps three numbers per actor. Stopped actors are dropped at the next sample. */
 export class Sampler {
   #seen = new Map<Cell, Seen>()
   #lookedMs: number | undefined = undefined
 
   /**
-   * Looks at all given actors.
-   * @returns the first `limit` of them in that order, and how many messages all of them handled each second; at the first look the rates
-   *   are 0
+   * Samples the given actors.
+   * @returns the top `limit` actors and the total message rate; rates are 0 on the first call
    */
   look(
     cells: Iterable<Cell>,
@@ -80,11 +79,10 @@ export class Sampler {
   }
 }
 
-/** The outcome of one look. */
 export interface Look {
   readonly samples: readonly Sample[]
   readonly actors: number
-  /** Messages that all of them handled each second. */
+  /** Total messages handled per second. */
   readonly rate: number
 }
 
@@ -113,7 +111,7 @@ function keyOf(
   }
 }
 
-/** What a finished sample is sorted by. */
+/** Returns a sample's sort key. */
 export function sampleKey(sample: Sample, order: SampleOrder): number {
   switch (order) {
     case 'mailbox':

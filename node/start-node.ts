@@ -1,4 +1,4 @@
-// The start of a node: its options checked, the contracts of the real world, its journal, definitions and threads.
+// Starts a production node: validates options and opens the journal, definitions, threads and cluster.
 import { Fault } from '../runtime/fault.ts'
 import { Node } from './node.ts'
 import { SystemClock } from './system-clock.ts'
@@ -47,13 +47,16 @@ async function made(options: NodeOptions, contracts: NodeContracts): Promise<Nod
   }
 }
 
-/** Loaded only by nodes that have some. */
+/** Imports worker support lazily. */
 async function systemThreads(clock: Clock): Promise<Threads> {
   const { SystemThreads } = await import('./threads/system-threads.ts')
   return new SystemThreads({ clock })
 }
 
-/** Loaded only by nodes that have one. @throws {Fault} those of `openJournal` */
+/**
+ * Imports the journal lazily and opens it.
+ * @throws {Fault} those of `openJournal`
+ */
 export async function systemJournal(
   folder: string,
   node: {

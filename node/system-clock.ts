@@ -1,13 +1,13 @@
-// The system clock: time and turns of the event loop as they really are.
+// The `Clock` implementation backed by Node.js timers.
 import { invariant } from '../runtime/invariant.ts'
 import type { Alarm, Clock } from '../runtime/clock.ts'
 
-/** The longest that a Node.js timer waits; given more, it fires at once. About 24.8 days. */
+/** The Node.js timer limit, about 24.8 days. Longer timers fire immediately. */
 const timeoutMsMax = 2_147_483_647
 
 /** The real Clock. An alarm keeps the process alive until it has run or is cancelled. */
 export class SystemClock implements Clock {
-  /** When this thread's clock began, by a measure that all threads of the process share. */
+  /** This thread's time origin, comparable across threads. */
   get originMs(): number {
     return performance.timeOrigin
   }
@@ -54,7 +54,7 @@ class SystemAlarm implements Alarm {
     return setTimeout(() => this.#elapsed(), Math.min(Math.max(leftMs, 0), timeoutMsMax))
   }
 
-  // A timer counts whole milliseconds from the start of its loop turn, so it can be up to one too early.
+  // Timers count whole milliseconds from the start of the loop turn, so they can fire up to 1 ms early.
   #elapsed(): void {
     if (performance.now() < this.#atMs) this.#timeout = this.#wait()
     else this.#run()

@@ -1,4 +1,4 @@
-// The system disk: files as they really are.
+// The `Disk` implementation backed by the file system.
 import { constants } from 'node:fs'
 import { appendFile, mkdir, open, readdir, rename, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
@@ -10,14 +10,13 @@ import type { Disk } from '../runtime/disk.ts'
 const privateFile = 0o600
 const privateFolder = 0o700
 
-/** The real Disk. */
 export class SystemDisk implements Disk {
   async read(path: string, bytesMax: number): Promise<string> {
     try {
-      // Without waiting for a writer, should it be a pipe.
+      // O_NONBLOCK avoids hanging on a FIFO.
       await using file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK)
       const stat = await file.stat()
-      if (!stat.isFile()) throw unreadable(path, 'it is no file')
+      if (!stat.isFile()) throw unreadable(path, 'it is not a regular file')
       const bytes = Buffer.alloc(Math.min(stat.size, bytesMax) + 1)
       const { bytesRead } = await file.read(bytes, 0, bytes.length, 0)
       if (bytesRead > bytesMax) throw unreadable(path, `it has more than ${bytesMax} bytes`)
@@ -58,7 +57,7 @@ async function written(path: string, write: () => Promise<void>): Promise<void> 
     await write()
   } catch (error) {
     throw new Fault('file-unwritable', `Cannot write "${escapeText(path, 300)}": ${reasonOf(error)}`, {
-      hint: 'Check its folder and who may write there.',
+      hint: 'Check the folder and its permissions.',
       cause: error,
     })
   }
@@ -66,7 +65,7 @@ async function written(path: string, write: () => Promise<void>): Promise<void> 
 
 function unreadable(path: string, reason: string): Fault {
   return new Fault('file-unreadable', `Cannot read "${escapeText(path, 300)}": ${reason}`, {
-    hint: 'Check its path and who may read it.',
+    hint: 'Check its path and permissions.',
   })
 }
 
@@ -77,7 +76,7 @@ function reasonOf(error: unknown): string {
       return 'it is not there'
     case 'EACCES':
     case 'EPERM':
-      return 'this user may not'
+      return 'permission denied'
     case 'EISDIR':
       return 'it is a folder'
     case 'ENOSPC':

@@ -1,4 +1,4 @@
-// The system's durable disk: files, folders and locks as they really are, and made safe by the calls of the system.
+// The `DurableDisk` implementation backed by the file system and fsync.
 import { close, constants, fstat, fsync, open } from 'node:fs'
 import { mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { dirname, resolve as absolute } from 'node:path'
@@ -14,8 +14,8 @@ const privateFile = 0o600
 const privateFolder = 0o700
 
 /**
- * Without waiting for the other end of a pipe, without becoming the terminal of this process, and not through a link: whoever put one in
- * the place of a file would have us write somewhere else. Links on the way there are the operator's affair.
+ * Do not block on a FIFO, acquire a controlling terminal, or follow a symlink that could redirect writes. Symlinks
+ * in parent folders are allowed.
  */
 const wary = constants.O_NONBLOCK | constants.O_NOCTTY | constants.O_NOFOLLOW
 
@@ -36,7 +36,7 @@ export class SystemDurableDisk implements DurableDisk {
   }
 
   async makeFolder(path: string): Promise<void> {
-    // A relative path would end at `.` on its way up.
+    // Walking up a relative path would stop at `.`.
     const whole = absolute(path)
     const first = await tried('make the folder', path, () =>
       mkdir(whole, { recursive: true, mode: privateFolder }),
@@ -86,7 +86,7 @@ function opened(path: string, how: number): Promise<number> {
   })
 }
 
-/** A pipe or a device opens like a file; what cannot be looked at is the fault. */
+/** FIFOs and devices also open successfully, so check the type. Returns a fault if fstat fails. */
 function kindOf(fd: number, path: string): Promise<'file' | 'other' | Fault> {
   return new Promise((resolve) => {
     fstat(fd, (error, stat) => {

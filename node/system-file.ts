@@ -1,4 +1,4 @@
-// A system file: an open file as it really is, with one system call for each thing it is asked.
+// The `DiskFile` implementation backed by a file descriptor.
 import { close, fdatasync, fstat, ftruncate, read, write, writeSync } from 'node:fs'
 import { diskFault } from '../runtime/disk-fault.ts'
 import { invariant } from '../runtime/invariant.ts'
@@ -7,15 +7,14 @@ import type { DiskFile } from '../runtime/disk.ts'
 import type { Fault } from '../runtime/fault.ts'
 
 /**
- * Bytes that are written without a thread of the pool: into the system's memory that takes as long as the way there, and what waits for it
- * is a sync.
+ * Writes up to this size are synchronous: copying to the page cache costs no more than a thread-pool round trip,
+ * and only the sync waits for the disk.
  */
 export const writeAtOnceBytesMax = 65_536
 
 /**
- * The real DiskFile. It uses the callbacks of node:fs: beside one write and one sync a FileHandle costs more than the rest of an append.
- *
- * The number of a closed file is given to the next one that is opened, and a write under way would go into that; so `close` waits.
+ * Uses node:fs callbacks because `FileHandle` overhead would dominate an append's CPU cost. `close` waits for
+ * pending calls: descriptors are reused, so a late write could reach another file.
  */
 export class SystemFile implements DiskFile {
   readonly #fd: number
@@ -23,7 +22,7 @@ export class SystemFile implements DiskFile {
   #underWay = 0
   #closed: PromiseWithResolvers<void> | undefined = undefined
 
-  /** @param fd an open regular file, which is this object's from now on */
+  /** @param fd an open regular file; this object takes ownership */
   constructor(fd: number, path: string) {
     this.#fd = fd
     this.#path = path
@@ -33,7 +32,7 @@ export class SystemFile implements DiskFile {
     checkOffset(offset)
     return this.#call<number>('write', (done) => {
       const end = (error: unknown, written: number): void => {
-        // Nobody could loop on a write that writes nothing.
+        // A zero-byte write would make the caller's loop spin.
         const isStuck = error === null && written === 0 && bytes.byteLength > 0
         done(isStuck ? { code: 'no byte written' } : error, written)
       }
@@ -118,16 +117,16 @@ export class SystemFile implements DiskFile {
     })
   }
 
-  /** Whether what was written is on the disk, nobody knows after a sync that failed. */
+  /** After a failed sync, the durability of earlier writes is unknown. */
   #fault(attempted: string, error: unknown): Fault {
     return systemDiskFault(attempted, this.#path, error, attempted === 'sync' ? 'unknown' : 'known')
   }
 }
 
-/** Node.js takes a negative offset for the current one. */
+/** Node.js treats a negative offset as the current position. */
 function checkOffset(offset: number): void {
   invariant(
     Number.isSafeInteger(offset) && offset >= 0,
-    'An offset or length of a file was no whole number from 0 up',
+    'An offset or length of a file was not a non-negative integer',
   )
 }

@@ -1,8 +1,8 @@
-// The system's chance: random numbers that nobody can repeat. Good for jitter and choice, not for secrets.
+// The unseeded `Random` implementation. Suitable for jitter and selection, not for secrets.
 import { invariant } from '../runtime/invariant.ts'
 import type { Random } from '../runtime/random.ts'
 
-/** The real Random. It has no seed, so a fork is the source itself. */
+/** There is no seed, so `fork` returns the same instance. */
 export class SystemRandom implements Random {
   next(): number {
     return Math.random()
@@ -11,9 +11,9 @@ export class SystemRandom implements Random {
   integer(limit: number): number {
     invariant(
       Number.isSafeInteger(limit) && limit >= 1,
-      'A random integer was wanted below a limit that is not 1 to 2^53 - 1',
+      'The limit for a random integer was not 1 to 2^53 - 1',
     )
-    // 53 random bits: small numbers come more often by less than limit / 2^53.
+    // With 53 random bits, the bias is below limit / 2^53.
     return Math.floor(Math.random() * limit)
   }
 

@@ -1,11 +1,11 @@
-// The system's word on how busy this process is: its main event loop, and the memory that is left for it.
+// Reads this process's event-loop utilization and memory use.
 import { totalmem } from 'node:os'
 import type { NodeUsage } from './cluster/load-report.ts'
 
-/** Cheap: nothing here asks more than the event loop's own counters and the system's. */
+/** Cheap: only reads existing counters. */
 export function systemUsage(): NodeUsage {
   const { idle, active } = performance.eventLoopUtilization()
-  // In a container its own limit counts; without one the system says none, or one beyond what there is.
+  // Use the container limit if there is one. Otherwise the reported limit is 0 or exceeds physical memory.
   const bytesMax = Math.min(process.constrainedMemory() || Infinity, totalmem())
   return { idleMs: idle, activeMs: active, memoryShare: 1 - process.availableMemory() / bytesMax }
 }

@@ -1,10 +1,10 @@
-// The version of this package, read from where it is written.
+// Reads the package version.
 import { fileURLToPath } from 'node:url'
 import type { Disk } from '../runtime/disk.ts'
 
 const bytesMax = 1_000_000
 
-/** The version as package.json says it; the sources lie one folder below it, the build two. */
+/** package.json is one folder up from the sources and two from the build. */
 export async function packageVersion(disk: Disk): Promise<string> {
   for (const folder of ['../', '../../']) {
     const version = await versionIn(disk, fileURLToPath(new URL(`${folder}package.json`, import.meta.url)))

@@ -1,10 +1,9 @@
-// An address book: which nodes there are and where they were reached last, kept so that a node that starts again finds the others.
+// Persists the last known addresses of peers so that a restarted node can find its cluster.
 import type { Disk } from '../../runtime/disk.ts'
 import type { PeerId } from '../../runtime/transport.ts'
 
-/** Nodes in the book. */
 export const bookPeersMax = 1_000
-/** Bytes of the book's file. */
+/** Maximum file size. */
 export const bookBytesMax = 1_048_576
 
 export interface BookEntry {
@@ -23,7 +22,7 @@ export class AddressBook {
   #isWriting = false
   #isStale = false
 
-  /** @param failed hears what could not be kept */
+  /** @param failed called when a write fails */
   constructor(disk: Disk, file: string, failed: (fault: unknown) => void = () => undefined) {
     this.#disk = disk
     this.#file = file
@@ -34,7 +33,7 @@ export class AddressBook {
     return this.#entries
   }
 
-  /** Reads what was kept; a book that cannot be read is an empty one, and written anew. */
+  /** Loads the file. An unreadable file is treated as empty and later overwritten. */
   async open(): Promise<void> {
     try {
       const value: unknown = JSON.parse(await this.#disk.read(this.#file, bookBytesMax))
@@ -44,14 +43,14 @@ export class AddressBook {
     }
   }
 
-  /** These are the others now, and those that were; of too many the last are forgotten. */
+  /** Replaces the entries (current and former peers), truncating at the limit. */
   keep(entries: readonly BookEntry[]): void {
     this.#entries = entries.slice(0, bookPeersMax)
     this.#isStale = true
     if (!this.#isWriting) this.#written = this.#write()
   }
 
-  /** Resolves once what was kept last is written, or cannot be. */
+  /** Resolves when the latest write has completed or failed. */
   async settled(): Promise<void> {
     await this.#written
   }
@@ -66,7 +65,7 @@ export class AddressBook {
       try {
         await this.#disk.replace(this.#file, text)
       } catch (fault) {
-        // The next change is written again; until then the seeds are all that a start has.
+        // The next change retries the write; until then a restart depends on the seeds.
         this.#failed(fault)
       }
     }

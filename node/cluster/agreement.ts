@@ -1,4 +1,4 @@
-// An agreement: this node's part in the council, its copy of what was decided, and the way to have more decided.
+// Runs this node's council replica and exposes the replicated state and proposals.
 import { Applied } from './applied.ts'
 import { Directory } from './directory.ts'
 import { invariant } from '../../runtime/invariant.ts'
@@ -16,15 +16,15 @@ export interface AgreementParts extends Pick<
   'clock' | 'random' | 'storage' | 'founds' | 'transport' | 'definitions'
 > {
   readonly peers: Peers
-  /** The seats of those that may know who leads. */
+  /** Voter ids of nodes that may know the leader. */
   contacts(): readonly number[]
 }
 
-/** What an agreement calls. Must not throw. */
+/** Callbacks must not throw. */
 export interface AgreementEvents {
-  /** Leader, term or voters are others than before. */
+  /** The leader, term or voter set changed. */
   changed(): void
-  /** This node's part has ended by itself. */
+  /** The local replica stopped because of a failure. */
   stopped(fault: Error): void
 }
 
@@ -35,7 +35,7 @@ export class Agreement {
   #council: Council | undefined = undefined
 
   get council(): Council {
-    invariant(this.#council !== undefined, 'The council was asked before it was started')
+    invariant(this.#council !== undefined, 'The council was used before it was started')
     return this.#council
   }
 

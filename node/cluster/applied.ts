@@ -1,9 +1,9 @@
-// What was applied: how far this node has followed the council, and who waits for more.
+// Lets callers wait until the local replica has applied a council log index.
 import type { Council } from '../../actors/cluster/council/council.ts'
 
 export class Applied {
   readonly #council: () => Council
-  /** By index, in no order: few wait at once. */
+  /** Unsorted, because there are few concurrent waiters. */
   readonly #waiting: { readonly index: number; readonly run: () => void }[] = []
   #catchingUp: ((isKnown: boolean) => void)[] | undefined = undefined
 
@@ -11,7 +11,7 @@ export class Applied {
     this.#council = council
   }
 
-  /** Everything up to an index was applied. */
+  /** Notifies waiters that the log is applied up to `index`. */
   reached(index: number): void {
     if (this.#waiting.length === 0) return
     const due = this.#waiting.filter((one) => one.index <= index)
@@ -20,7 +20,7 @@ export class Applied {
     for (const { run } of due) run()
   }
 
-  /** Calls once everything up to an index was applied; at once if it was. @returns what ends the waiting */
+  /** Calls `run` once `index` is applied, synchronously if it already is. @returns a cancel function */
   when(index: number, run: () => void): () => void {
     const waiting = { index, run }
     if (this.#council().applied >= index) run()
@@ -32,12 +32,12 @@ export class Applied {
   }
 
   /**
-   * Calls once all is applied that was decided anywhere before the call, or says that this cannot be found out. Those who ask meanwhile share
-   * one question.
+   * Read barrier: calls `run(true)` once everything committed before the call is applied, or `run(false)` if the
+   * read fails. Concurrent callers share one read.
    */
   catchUp(run: (isKnown: boolean) => void): void {
     if (this.#catchingUp !== undefined) {
-      // The question that is under way began too early for this one.
+      // The in-flight read started before this call, so it cannot serve it.
       this.#catchingUp.push(run)
       return
     }

@@ -1,4 +1,4 @@
-// Bindings: which sessions with other nodes carry messages between actors, and under which number; one for each living member but this one.
+// Maintains one actor-message link per other live member, keyed by member number.
 import type { Clock } from '../../runtime/clock.ts'
 import type { Link } from '../../transports/link/link.ts'
 import type { Member } from '../../actors/cluster/state/member.ts'
@@ -7,13 +7,13 @@ import type { HeadOffice } from '../threads/head-office.ts'
 import type { Station } from '../threads/station.ts'
 import type { PeerTalk } from './peer-talk.ts'
 
-/** Before two nodes go on with another session, in milliseconds: who refuses each of them is not to be asked without a pause. */
+/** Delay before replacing a session, to avoid a tight loop against a peer that rejects them all. */
 export const rebindMs = 250
 
-/** How long one that has left is still spoken with, in milliseconds: it is to hear that all others know. */
+/** How long the connection to a departed member stays open, so that it receives the confirmation of its leave. */
 export const farewellMs = 1_000
 
-/** How long a frozen node waits for answers of others, in milliseconds; a cut that heals is most often shorter. */
+/** How long a frozen node waits for remote replies. Most transient partitions are shorter. */
 export const frozenCallMsMax = 15_000
 
 export interface BindingParts {
@@ -21,9 +21,9 @@ export interface BindingParts {
   readonly station: Station
   readonly office: HeadOffice
   facts(): ClusterFacts
-  /** This node's number; 0 while it is no member. */
+  /** This node's member number, or 0 if it is not a member. */
   member(): number
-  /** What is said with a member's process, if it has been reached or dialled. */
+  /** Returns the connection to a member's process. */
   talkTo(member: Member): PeerTalk
 }
 
@@ -31,7 +31,7 @@ export class Bindings {
   readonly #parts: BindingParts
   readonly #links = new Map<number, { readonly link: Link; readonly talk: PeerTalk }>()
 
-  /** When this node might act last, or has last given up what it waited for. */
+  /** When this node last held a lease or last failed its pending calls. */
   #actedMs = -Infinity
   #isClosed = false
 
@@ -39,7 +39,6 @@ export class Bindings {
     this.#parts = parts
   }
 
-  /** The members with which this node has a link. */
   get members(): number[] {
     return [...this.#links.keys()]
   }
@@ -48,18 +47,18 @@ export class Bindings {
     return this.#links.get(member)?.talk
   }
 
-  /** What this node sends from now on may refer to what was decided up to an index. */
+  /** Marks subsequent messages as depending on the council log up to `index`. */
   refersTo(index: number): void {
     for (const { talk } of this.#links.values()) talk.wire.refersTo(index)
   }
 
-  /** Links this node to all members that it has no link with, and ends the links with those that are no more. */
+  /** Opens links to new members and closes links to former ones. */
   renew(): void {
     const { facts, member } = this.#parts
     if (member() === 0) return
     const living = new Map([...facts().members()].map((one) => [one.number, one]))
     for (const number of this.members) if (!living.has(number)) this.end(number)
-    // While this node was no member itself nobody told it who else is none any more.
+    // Removals were missed while this node was not a member.
     const { roads } = this.#parts.station
     const led = new Set([...roads.all()].map(({ home }) => -home.thread))
     for (const number of led) if (number > 0 && number !== member() && !living.has(number)) this.end(number)
@@ -74,28 +73,31 @@ export class Bindings {
     this.#links.set(member.number, { link: station.link(-member.number, talk.wire.wire, talk.bulk), talk })
   }
 
-  /** A session has ended although both sides live: one of them broke a rule, or was crowded out. They go on with another one. */
+  /** Replaces a session that closed while both sides are alive (protocol violation or eviction). */
   lost(talk: PeerTalk): void {
     const { clock, facts, office } = this.#parts
     const member = this.members.find((number) => this.#links.get(number)?.talk === talk)
     if (member === undefined) return
-    // Until then it stays bound to the old one: should either be removed meanwhile, that ends as any other.
+    // The old link stays registered until then, so a removal in the meantime is handled normally.
     clock.alarm(clock.now() + rebindMs, () => {
       const living = facts().member(member)
       if (living === undefined || this.#isClosed || this.#links.get(member)?.talk !== talk) return
       this.#links.delete(member)
       this.begin(living)
-      // What it was to report may have been lost with the session.
+      // Termination notices may have been lost with the session.
       office.watches.observeAgain(-member)
     })
   }
 
-  /** This node ends: whoever it spoke with is not called again. */
+  /** Stops reconnecting, for shutdown. */
   close(): void {
     this.#isClosed = true
   }
 
-  /** Called again and again. Without a quorum nobody is removed, and so nobody says that an answer will not come: then it is given up. */
+  /**
+   * Called periodically. Without a quorum no member is removed, so pending calls would never fail: time them out
+   * here.
+   */
   look(mayAct: boolean): void {
     const { clock, station } = this.#parts
     if (!mayAct && clock.now() - this.#actedMs < frozenCallMsMax) return
@@ -103,7 +105,7 @@ export class Bindings {
     if (!mayAct) for (const member of this.members) station.giveUp(-member)
   }
 
-  /** This node is no member any more: nobody speaks with it by the number that it had, and all that it knew of the others is in doubt. */
+  /** Drops all links after this node was removed: its member number is invalid and its view of the others is stale. */
   dropAll(): void {
     for (const [member, { talk }] of this.#links) {
       this.#links.delete(member)
@@ -113,8 +115,9 @@ export class Bindings {
   }
 
   /**
-   * A member is no more: what was sent there and not answered has no outcome, and whom it had lives elsewhere or nowhere.
-   * @param hasLeft it has said so itself, and waits for the answer
+   * Handles the end of a member: unanswered calls to it fail with an unknown outcome, and watches on its actors are
+   * re-evaluated.
+   * @param hasLeft whether it left gracefully and is waiting for confirmation
    */
   end(member: number, hasLeft = false): void {
     const { station, office, clock } = this.#parts

@@ -1,4 +1,4 @@
-// A call at the join desk: how a node that has a token and no certificate yet finds somebody who answers it.
+// Connects a node that has a join token but no certificate to a join server.
 import { askByLetter } from './letter.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { knock } from '../../transports/libp2p/foyer.ts'
@@ -7,14 +7,14 @@ import type { DeskCall } from '../trust/cluster-verbs.ts'
 import type { JoinToken } from '../trust/join-token.ts'
 import type { PeerId } from '../../runtime/transport.ts'
 
-/** Who has answered, and where. */
+/** An open connection to a join server. */
 export interface OpenCall extends DeskCall {
   readonly peer: PeerId
   readonly address: string
 }
 
 /**
- * Tries the addresses of a token, one after the other.
+ * Tries the token's addresses in order.
  * @throws {Fault} `address-missing` · the last one's `address-unusable` · `peer-unreachable` · `peer-refused`
  */
 export async function callDesk(token: JoinToken, clock: Clock): Promise<OpenCall> {

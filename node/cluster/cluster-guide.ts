@@ -1,4 +1,4 @@
-// A cluster's guide: says where in the cluster a path leads, from this node's copy of what was agreed, and asks for more where that is silent.
+// Resolves actor paths to nodes from the local state replica, catching up with the council on a miss.
 import { shardOf } from '../../actors/cluster/placement/shard-of.ts'
 import { threadEpochs } from '../threads/beyond.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
@@ -8,54 +8,52 @@ import type { Beyond } from '../threads/beyond.ts'
 import type { HomeEntry } from '../threads/homes.ts'
 import type { SpawnOrder } from '../threads/spawn-order.ts'
 
-/** Questions that wait until somebody has a root that nobody has now; more are answered with nobody. */
+/** Maximum lookups waiting for an owner. Further lookups resolve as not found. */
 export const homelessQuestionsMax = 10_000
 
 export interface GuideParts {
   facts(): ClusterFacts
-  /** This node's number. */
+  /** This node's member number. */
   member(): number
-  /** Whether the path is one of an entity. */
   isEntity(path: string): boolean
-  /** Whether the others know that it is. */
+  /** Whether the entity type has been announced to the cluster. */
   isTold(path: string): boolean
-  /** Whether this node can wake it. */
+  /** Whether this node can activate the entity. */
   isServed(path: string): boolean
-  /** Calls once everything that was decided before the call is known here, or cannot be found out. */
+  /** Read barrier; see `AppliedIndex.catchUp`. */
   catchUp(run: (isKnown: boolean) => void): void
   /**
-   * Starts a root that this node has to take over; calls once it runs or has failed.
-   * @returns false if this node has not been told to, and nothing will be called
+   * Starts a root that failed over to this node, and calls `run` once it is running or has failed.
+   * @returns false if no takeover is pending; `run` is then never called
    */
   takeOver(top: string, run: () => void): boolean
   claim(order: Omit<SpawnOrder, 'epoch'>): Promise<number>
   release(top: string, epoch: number): void
-  /** Whether this node ends: what has lived here is somebody else's soon. */
+  /** Whether this node is shutting down, so that its actors are about to be reassigned. */
   isLeaving(): boolean
-  /** Tells another node that an actor in it is to hear of an end. */
+  /** Sends a termination notice to a watcher on another node. */
   tellEnd(node: number, input: { readonly watcher: string; readonly path: string; readonly exit: Exit }): void
 }
 
-/** Where does a path lead? */
 interface Question {
   readonly path: string
   readonly answer: (home: Home | undefined) => void
-  /** Whether somebody waits until it is sure that nobody has it. */
+  /** Whether to keep waiting while the council cannot confirm that the path has no owner. */
   readonly isPatient: boolean
-  /** The claim of which this node has to know before. */
+  /** The claim that the local replica must have applied first. */
   readonly claim: number
 }
 
-/** `here`: this node has it. `nobody`: a name that nobody has now, though somebody will. */
+/** `here`: owned by this node. `nobody`: temporarily without an owner. */
 type Found = Home | 'here' | 'nobody' | undefined
 
 export class ClusterGuide implements Beyond {
   readonly #parts: GuideParts
-  /** Shards of this node whose entities may still be awake elsewhere, where nobody could be told to let them go. */
+  /** Local shards whose entities may still be active on an unreachable previous owner. */
   readonly #heldShards = new Set<number>()
-  /** What waits for somebody to have a name, or a shard. */
+  /** Lookups waiting for a name or shard to get an owner. */
   #homeless: Question[] = []
-  /** What could not be found out, from those who can wait. */
+  /** Lookups to retry once a quorum is reachable. */
   #unsure: Question[] = []
 
   constructor(parts: GuideParts) {
@@ -82,8 +80,8 @@ export class ClusterGuide implements Beyond {
   }
 
   /**
-   * Whether the council may know more. Who is asked after here and is this node's has ended, or nobody would ask: if this node was removed before
-   * it could give the name back, another has started the root again.
+   * Whether the council may have newer information. A lookup for a local root implies that it has stopped; if this
+   * node was removed before releasing the name, another node has restarted it.
    */
   #isOpen({ path, isPatient, claim }: Question, found: Found): boolean {
     if (found === undefined || claim > this.lastClaim()) return true
@@ -97,7 +95,7 @@ export class ClusterGuide implements Beyond {
   keeps(path: string): boolean {
     const { facts, member, isEntity } = this.#parts
     if (!isEntity(path) || facts().under(path) !== undefined) return true
-    // What nobody has is not its own.
+    // A non-member (0) must not match unowned shards (also 0).
     if (member() === 0) return false
     const shard = facts().shards()[shardOf(path)]
     return shard === undefined || (shard.owner === member() && shard.from === 0 && !this.#isHeld(path))
@@ -139,13 +137,13 @@ export class ClusterGuide implements Beyond {
   outlives(path: string): boolean {
     const home = this.#parts.facts().under(path)
     if (home === undefined) return false
-    // Those below it live on only if all of it had left that node before.
+    // Descendants survive only if the whole subtree had already moved off that node.
     return home.top === path ? home.onLoss !== 'stop' || home.isSettled : home.isSettled
   }
 
   /**
-   * The member that has an actor which goes on whatever has become of another node; undefined if it does not go on, or only once a node of a
-   * certain name is back. 0: nobody has it yet, but who has its records, or can run it, may take it over at any moment.
+   * Returns the member hosting an actor that survives the loss of another node, or 0 if its failover is pending.
+   * Returns undefined if the actor stops, or waits for a specific node to return.
    */
   heirOf(path: string): number | undefined {
     const home = this.#parts.facts().under(path)
@@ -160,7 +158,7 @@ export class ClusterGuide implements Beyond {
     return true
   }
 
-  /** Nobody of a shard is woken here until `release`. */
+  /** Blocks local activations in a shard until `release`. */
   hold(shard: number): void {
     this.#heldShards.add(shard)
   }
@@ -174,14 +172,14 @@ export class ClusterGuide implements Beyond {
     return this.#heldShards.size > 0 && this.#heldShards.has(shardOf(path))
   }
 
-  /** Somebody has a name or a shard that nobody had: questions about it are asked again. */
+  /** Retries waiting lookups after an ownership change. */
   changed(): void {
     const waiting = this.#homeless
     this.#homeless = []
     for (const question of waiting) this.#ask(question)
   }
 
-  /** This node hears from a quorum: what could not be found out may be known now. */
+  /** Retries unconfirmed lookups once a quorum is reachable. */
   heard(): void {
     if (this.#unsure.length === 0) return
     const waiting = this.#unsure
@@ -204,12 +202,12 @@ export class ClusterGuide implements Beyond {
     const { path, answer } = question
     const home = this.#parts.facts().under(path)
     if (home === undefined || home.isSettled) answer(undefined)
-    // It hears of its lost member first, and then of each root that it has from there: until then nobody can say that there is none.
+    // The member loss is applied before the takeovers it causes, so the root cannot be reported missing yet.
     else if (!this.#parts.takeOver(home.top, () => this.#tookOver(question)))
       this.#wait(this.#homeless, question)
   }
 
-  /** This node has it now, or could not start it; or it was removed meanwhile, and another has it. */
+  /** The takeover succeeded or failed, or this node was removed and the root reassigned. */
   #tookOver(question: Question): void {
     if (this.#look(question.path) === 'here') question.answer(undefined)
     else this.#ask(question)
@@ -217,7 +215,7 @@ export class ClusterGuide implements Beyond {
 
   #look(path: string): Found {
     const { facts, member } = this.#parts
-    // Whoever is no member reaches nobody, and may not know who is where.
+    // A non-member has no links, and its replica may be stale.
     if (member() === 0) return 'nobody'
     const home = facts().under(path)
     if (home !== undefined) return this.#at(home.top, home.member, home.epoch)
@@ -227,16 +225,16 @@ export class ClusterGuide implements Beyond {
     if (!this.#parts.isTold(path)) return 'nobody'
     const shard = facts().shards()[shardOf(path)]
     if (shard === undefined) return undefined
-    // Until the one before has let it go nobody is woken, there neither. Who is awake there still is found before it comes to this.
+    // Neither owner activates entities during a handoff. Entities that are still active are found before this point.
     if (shard.from !== 0 && (shard.owner === member() || shard.from === member())) return 'nobody'
     if (shard.owner === member() && this.#isHeld(path)) return 'nobody'
-    // Whoever has to let go has it as what it was before: a way to there has to give way to the next one.
+    // Use the previous epoch for the old owner, so that a route to the new owner supersedes it.
     return shard.from === 0
       ? this.#at(path, shard.owner, shard.epoch)
       : this.#at(path, shard.from, shard.epoch - 1)
   }
 
-  /** A root without a name has that of the node in its path in which it was born: `amsterdam/counter$7`. */
+  /** An anonymous root's path starts with the node that spawned it: `amsterdam/counter$7`. */
   #birthplace(path: string): Found {
     const [node = '', name] = path.split('/', 2)
     if (name?.includes('$') !== true) return undefined

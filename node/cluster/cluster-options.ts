@@ -1,27 +1,27 @@
-// A cluster's options: how a node finds, founds or joins one.
+// Options for discovering, founding or joining a cluster.
 
 export interface ClusterOptions {
-  /** The folder of the node's keys, and of what the council has decided; see `troupe cluster`. */
+  /** Folder for the node's keys and council log; see `troupe cluster`. */
   readonly folder: string
-  /** Where the node listens, as multiaddrs such as `/ip4/127.0.0.1/tcp/4001`; default a free port of this machine alone. */
+  /** Listen multiaddrs, such as `/ip4/127.0.0.1/tcp/4001`. Default: a free loopback port. */
   readonly listen?: readonly string[]
-  /** Where others reach it, if that is not where it listens. */
+  /** Addresses to advertise, if they differ from `listen`. */
   readonly announce?: readonly string[]
-  /** Addresses of nodes of the cluster; those that the folder knows are tried as well. */
+  /** Seed node addresses. Peers remembered in `folder` are tried as well. */
   readonly seeds?: readonly string[]
-  /** What placement may ask for, such as `gpu` or `rack:3`. */
+  /** Placement labels, such as `gpu` or `rack:3`. */
   readonly labels?: readonly string[]
   /**
-   * How many other nodes have a copy of what durable roots persist, before anybody hears that it is safe: 0 to 3, default 1. There are none
-   * before the cluster has three trusted nodes.
+   * Number of other nodes that must replicate a durable write before it is acknowledged: 0 to 3, default 1.
+   * Replication starts once the cluster has three trusted nodes.
    */
   readonly mirrors?: number
-  /** Relays through which it is to be reached, as multiaddrs with their peer ids: for a node that joined as `local`. */
+  /** Relay multiaddrs, including peer ids, for a node that joined as `local`. */
   readonly relays?: readonly string[]
-  /** Whether nodes on the same network are looked for by mDNS. Default false. */
+  /** Enables mDNS discovery on the local network. Default false. */
   readonly isDiscovered?: boolean
-  /** A file with the passphrase of the keys; its owner alone may read it. */
+  /** File containing the key passphrase. Must be readable only by its owner. */
   readonly passphraseFile?: string
-  /** The passphrase itself, for programs that have it from elsewhere. */
+  /** The key passphrase, as an alternative to `passphraseFile`. */
   readonly passphrase?: string
 }

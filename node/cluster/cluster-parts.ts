@@ -1,4 +1,4 @@
-// A cluster's parts: what a node brings into its cluster.
+// The dependencies that a node supplies to `Cluster`.
 import type { AddressBook } from './address-book.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { CouncilStorage } from '../../actors/cluster/council/council.ts'
@@ -11,7 +11,6 @@ import type { MoveStep } from './moves/move-step.ts'
 import type { Random } from '../../runtime/random.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 
-/** What a node brings into its cluster. */
 export interface ClusterParts {
   readonly name: string
   /** The cluster's id. */
@@ -27,20 +26,19 @@ export interface ClusterParts {
   readonly storage: CouncilStorage
   readonly book: AddressBook
   readonly seeds: readonly DialTarget[]
-  /** How many other nodes are to have a copy of what durable roots persist, 0 to 3; default 1. */
+  /** Number of other nodes that replicate durable writes, 0 to 3; default 1. */
   readonly mirrors?: number | undefined
-  /** Whether this node begins the cluster, if it has not done so before. */
+  /** Whether this node bootstraps the cluster on its first start. */
   readonly founds: boolean
-  /** The entities of the node. */
   readonly keeper: EntityKeeper
-  /** How busy the process is; left out, nobody is told. */
+  /** Process utilization. If omitted, load is not reported. */
   usage?(): NodeUsage
-  /** For tests: called at each step of each move between nodes that this one takes. */
+  /** Test hook, called at each local step of a node move. */
   failpoint?(step: MoveStep, top: string): void
-  /** Answers a letter that somebody has brought to the foyer, maybe without a certificate; undefined for who is turned away. */
+  /** Handles a join request, possibly from a peer without a certificate. Returns undefined to reject it. */
   guest?(stream: PeerStream, letter: Uint8Array): Promise<Uint8Array | undefined>
-  /** What was turned away before it came to the cluster, by reason: at the door, and of those who ask for certificates. */
+  /** Rejection counts from the transport and the join server, by reason. */
   refused?(): readonly ReadonlyMap<string, number>[]
-  /** Called once, with whom to tell of nodes that were found. */
+  /** Called once with the callback for discovered nodes. */
   listening?(found: (target: DialTarget) => void): void
 }

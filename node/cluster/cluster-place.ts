@@ -1,14 +1,17 @@
-// A place in a cluster, as a program writes it, and as placement reads it.
+// Parses the cluster forms of the `place` spawn option.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { ClusterWish } from '../../actors/cluster/placement/place-on.ts'
 import type { NodeKind } from '../../runtime/transport.ts'
 
-/** Characters of a refused place that its fault shows. */
+/** Maximum characters of an invalid value shown in the fault. */
 const shownMax = 60
 const kinds: ReadonlySet<unknown> = new Set<NodeKind>(['initial', 'trusted', 'local', 'proxy'])
 
-/** Reads the option `place` as a wish for a node; undefined where it is one for a thread of this node. @throws {Fault} `place-invalid` */
+/**
+ * Returns the node placement, or undefined if `value` selects a local thread.
+ * @throws {Fault} `place-invalid`
+ */
 export function readClusterPlace(value: unknown): ClusterWish | undefined {
   if (value === 'anywhere') return value
   if (typeof value !== 'object' || value === null) return undefined

@@ -1,4 +1,4 @@
-// A spawn in a cluster: in which node a root goes to live, and how it is started there.
+// Chooses a node for a new root, including singletons, and starts the root there.
 import { Fault } from '../../runtime/fault.ts'
 import { readPlace } from '../threads/place.ts'
 import { checkPath } from '../../runtime/path.ts'
@@ -17,15 +17,14 @@ import type { Member } from '../../actors/cluster/state/member.ts'
 import type { Fleet } from '../threads/fleet.ts'
 import type { SpawnWish } from './node-desk.ts'
 
-/** A root that is wanted somewhere in the cluster. */
 export interface ClusterRequest {
   readonly definition: ActorDefinition
-  /** As it was given: looked at here. */
+  /** Not yet validated. */
   readonly place: unknown
   readonly onNodeLoss: LossWish | undefined
-  /** Whether whoever spawns it where it is already is given the one that is there. */
+  /** Whether to return the existing instance if there is one. */
   readonly isSingleton?: boolean | undefined
-  /** The actor elsewhere with which it ends. */
+  /** Path of a remote actor whose termination stops this root. */
   readonly owner?: string | undefined
   readonly options: ChildOptions & { readonly name?: string | undefined }
   readonly args: readonly unknown[]
@@ -37,17 +36,21 @@ export interface ClusterSpawnParts {
   member(): number
   isDraining(): boolean
   catchUp(run: () => void): void
-  /** Says in which node an actor lives, by its number; undefined where nobody has it. */
+  /** Returns the number of the member hosting an actor, if any. */
   ownerOf(path: string): number | undefined
-  /** Has another node start a root. @returns its path @throws {Fault} `node-lost` and those of a spawn */
+  /**
+   * Spawns a root on another node.
+   * @returns its path @throws {Fault} `node-lost` and those of a spawn
+   */
   spawnAt(member: number, wish: SpawnWish): Promise<string>
 }
 
 const losses: ReadonlySet<unknown> = new Set<LossWish>(['rehome', 'wait', 'stop'])
 
 /**
- * Starts a root in this node or in another.
- * @throws {Fault} those of `node.spawn`, and `place-invalid` `node-unknown` `node-draining` `definition-unhosted` `place-split` `node-lost`
+ * Spawns a root on this or another node.
+ * @throws {Fault} those of `node.spawn`, and `place-invalid` `node-unknown` `node-draining` `definition-unhosted`
+ * `place-split` `node-lost`
  */
 export async function spawnInCluster(parts: ClusterSpawnParts, request: ClusterRequest): Promise<LocalRef> {
   const { name } = request.options
@@ -96,8 +99,8 @@ function memberFor(parts: ClusterSpawnParts, wish: ClusterWish, request: Cluster
 }
 
 /**
- * What becomes of a root when its node is lost: what was asked for, or what does no harm. What a node that is not trusted says of a root
- * does not count elsewhere, unless its definition goes anywhere: so it ends there.
+ * Returns the requested node-loss policy or a safe default. A root on an untrusted node stops with that node,
+ * unless its definition has `moves: 'anywhere'`.
  */
 function readOnLoss(request: ClusterRequest, target: Member | undefined): OnLoss {
   const { definition, onNodeLoss, options } = request
@@ -105,9 +108,9 @@ function readOnLoss(request: ClusterRequest, target: Member | undefined): OnLoss
     if (onNodeLoss === undefined || onNodeLoss === 'stop') return 'stop'
     throw lossInvalid(
       request,
-      `"${target.name}" is of the kind "${target.kind}", and it does not go anywhere`,
+      `"${target.name}" is of the kind "${target.kind}", and the definition is restricted to trusted nodes`,
       {
-        hint: "Leave it out, or say moves: 'anywhere' in the definition.",
+        hint: "Omit onNodeLoss, or set moves: 'anywhere' in the definition.",
       },
     )
   }
@@ -115,11 +118,11 @@ function readOnLoss(request: ClusterRequest, target: Member | undefined): OnLoss
     return 'stop'
   if (onNodeLoss === undefined || onNodeLoss === 'rehome') {
     if (!definition.isDurable) return 'rehome'
-    // Elsewhere it would begin with nothing, or with what it was long ago: so it goes where its records are.
+    // Fail over to a node that has the records; any other would start with empty or stale state.
     return definition.spec.durability === 'local' ? 'wait' : 'follow'
   }
   if (losses.has(onNodeLoss)) return onNodeLoss
-  throw lossInvalid(request, 'onNodeLoss is none that there is', { hint: "Use 'rehome', 'wait' or 'stop'." })
+  throw lossInvalid(request, 'onNodeLoss is invalid', { hint: "Use 'rehome', 'wait' or 'stop'." })
 }
 
 function lossInvalid(

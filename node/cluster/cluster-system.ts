@@ -1,4 +1,4 @@
-// A cluster on a real machine: libp2p, the disk, and a certificate that is renewed in time.
+// Production wiring for a cluster node: libp2p, disk storage and certificate renewal.
 import { join } from 'node:path'
 import { AddressBook } from './address-book.ts'
 import { askByLetter } from './letter.ts'
@@ -22,19 +22,19 @@ import type { Libp2pTransport } from '../../transports/libp2p/libp2p-transport.t
 import type { Random } from '../../runtime/random.ts'
 import type { TrustFolder } from '../trust/trust-folder.ts'
 
-/** Where a node listens unless it is told: any free port, and for programs of this machine alone. */
+/** Default listen address: any free loopback port. */
 const localAddresses: readonly string[] = ['/ip4/127.0.0.1/tcp/0']
-/** How long a node may look for one that renews its certificate, in milliseconds. */
+/** Timeout for dialling a node that can renew the certificate. */
 export const renewMsMax = 10_000
 
-/** What the node has that is in the cluster. */
+/** The dependencies that come from the node itself. */
 export type ClusterSeat = Pick<ClusterParts, 'name' | 'runtime' | 'fleet' | 'definitions' | 'keeper'> & {
   readonly clock: Clock
   readonly random: Random
 }
 
 /**
- * Opens the node's transport and its part in the council; it is a member, and up, when this resolves.
+ * Opens the transport and the council replica. Resolves once the node is a member and up.
  * @param keys the node's
  * @throws {Fault} `trust-missing` `key-exposed` `folder-locked` `address-unusable`, and those of `Cluster.open`
  */
@@ -58,7 +58,7 @@ interface Kept {
   readonly own: OwnAddresses
 }
 
-/** Whom nobody has told where to listen listens where the others have found it before, if nobody else does by now. */
+/** Without explicit listen addresses, reuses the previous ones if they are still free. */
 async function openWhereItWas(options: ClusterOptions, seat: ClusterSeat, kept: Kept): Promise<Cluster> {
   const before = options.listen === undefined && kept.trust.kind !== 'local' ? await kept.own.read() : []
   const listen = before.filter((address) => address.startsWith('/ip4/127.0.0.1/')).map(placeOf)
@@ -131,13 +131,13 @@ async function open(
   return cluster
 }
 
-/** Renews the certificate in time, and believes whom the cluster believes. @returns what ends that */
+/** Starts certificate renewal and syncs trust roots and revocations with the cluster. @returns a stop function */
 function lookAfter(
   trust: Trust,
   cluster: Cluster,
   { transport, clock }: { readonly transport: Transport; readonly clock: Clock },
 ): () => Promise<void> {
-  // What cannot be kept leaves what was believed before; the next start says it again.
+  // A failed write leaves the previous trust state in place; the next start retries.
   const failed = (fault: unknown): void => cluster.note('file-unkept', undefined, fault)
   const renewal = new Renewal({
     clock,
@@ -166,7 +166,7 @@ function lookAfter(
   }
 }
 
-/** The connections follow the certificate; lists of who is believed change without one. */
+/** Reconnects when the certificate changes, ignoring changes to the trust lists. */
 function watchCertificate({ credentials }: Trust, { company }: Cluster): () => void {
   let last = credentials.current.certificate
   return credentials.watch(() => {
@@ -202,7 +202,7 @@ async function openTransport(
   })
 }
 
-/** A certificate for whoever has a token, or has one that ends soon. */
+/** Issues a certificate to a peer with a token or an expiring certificate. */
 async function answerGuest(
   { desk }: Trust,
   stream: PeerStream,
@@ -214,12 +214,12 @@ async function answerGuest(
   return await desk.answer(letter, { source: sourceOf(stream.address), binding, ...peer })
 }
 
-/** Without the port: one machine is one source. */
+/** Strips the port so that each host counts as one source. */
 function sourceOf(address: string): string {
   return address.replace(/\/(?:tcp|udp)\/\d+.*$/, '')
 }
 
-/** Gets the next certificate: by oneself where the authority is, else from the node that has it. */
+/** Renews the certificate locally if this node has the authority key, otherwise from the node that does. */
 async function renew(
   trust: Trust,
   cluster: Cluster,

@@ -1,4 +1,4 @@
-// A cluster as one of its nodes takes part in it: it finds the others, is a member, agrees with them and carries messages to them.
+// A node's cluster service: wires together discovery, membership, consensus and remote messaging.
 import { Agreement } from './agreement.ts'
 import { Bindings } from './bindings.ts'
 import { ClusterGuide } from './cluster-guide.ts'
@@ -39,7 +39,7 @@ export class Cluster {
   readonly #claims: RootClaims
   readonly #shards: Shards
   readonly #kinds: EntityKinds
-  /** Named sets of actors all over the cluster. */
+  /** Cluster-wide named sets of actors. */
   readonly groups: GroupDesk
   /** Undefined on a node without a journal. */
   readonly mirrors: Mirrors | undefined
@@ -47,11 +47,11 @@ export class Cluster {
   readonly #standing: Standing
   readonly #threads: OwnThreads
   readonly #voters: Voters
-  /** Roots go to other nodes and come from them. */
+  /** Migration of roots between nodes. */
   readonly moves: Moves
   #tick: Alarm | undefined = undefined
   readonly #closers: (() => Promise<void>)[] = []
-  /** What this node does for others. */
+  /** Serves RPCs from other nodes. */
   readonly errands: Errands
 
   private constructor(parts: ClusterParts) {
@@ -126,8 +126,9 @@ export class Cluster {
   }
 
   /**
-   * Takes part: finds the cluster or founds it, becomes a member and is up when it returns.
-   * @throws {Fault} `cluster-unreachable` `name-taken` `member-revoked` `cluster-full` `council-damaged` `disk-failed`
+   * Joins or founds the cluster. Resolves once this node is a member and up.
+   * @throws {Fault} `cluster-unreachable` `name-taken` `member-revoked` `cluster-full` `council-damaged`
+   * `disk-failed`
    */
   static async open(parts: ClusterParts): Promise<Cluster> {
     const cluster = new Cluster(parts)
@@ -140,7 +141,7 @@ export class Cluster {
     }
   }
 
-  /** What the cluster is called, by chance and for good. */
+  /** The cluster's random, permanent id. */
   get id(): string {
     return this.#parts.cluster
   }
@@ -149,17 +150,17 @@ export class Cluster {
     return this.agreement.facts
   }
 
-  /** This node's number; 0 while it is no member. */
+  /** This node's member number, or 0 if it is not a member. */
   get member(): number {
     return this.#standing.member
   }
 
-  /** Whether this node may do what must be unique, at this moment. */
+  /** Whether this node holds a valid lease and may run actors. */
   get mayAct(): boolean {
     return this.#standing.mayAct
   }
 
-  /** It may not, and not because it has just joined. */
+  /** Whether the lease has expired. False while waiting for the first lease after joining. */
   get isFrozen(): boolean {
     return !this.mayAct && this.vigil?.sentinel.lease.isAwaited !== true
   }
@@ -168,22 +169,25 @@ export class Cluster {
     return this.#standing.vigil
   }
 
-  /** Roots that this node has taken over and that do not run yet. */
+  /** Number of roots that failed over to this node and have not started yet. */
   get takingOver(): number {
     return this.#claims.takeovers.count
   }
 
-  /** What is said with a member's process. */
+  /** Returns the connection to a member. */
   talk(member: number): PeerTalk | undefined {
     return this.#bindings.talk(member)
   }
 
-  /** Whether the cluster knows somebody at a path, or above it. */
+  /** Whether the path is at or below a registered root. */
   knows(path: string): boolean {
     return this.facts.under(path) !== undefined
   }
 
-  /** Starts a root where it is to be. @throws {Fault} those of `node.spawn`, and those of `spawnInCluster` */
+  /**
+   * Spawns a root according to its placement.
+   * @throws {Fault} those of `node.spawn`, and those of `spawnInCluster`
+   */
   spawn(request: ClusterRequest): Promise<LocalRef> {
     const { fleet } = this.#parts
     return spawnInCluster(
@@ -200,19 +204,22 @@ export class Cluster {
     )
   }
 
-  /** Asks another node itself. @throws {Fault} `node-lost`, and what it refuses with */
+  /** Calls an RPC method on another node. @throws {Fault} `node-lost`, or the remote fault */
   call(member: number, verb: string, input: unknown): Promise<unknown> {
     return this.#parts.fleet.resident.station.call(-member, verb, input)
   }
 
-  /** From now on this node takes no new roots; ends with `up`. @throws {Fault} `council-unreachable` */
+  /**
+   * Stops placing new roots on a member until it is marked `up` again.
+   * @throws {Fault} `council-unreachable`
+   */
   async drain(number: number): Promise<void> {
     await this.agreement.proposals.order({ type: 'drain', number })
   }
 
   /**
-   * From now on names are kept although their actors end: the others take them over. Where this node may not act its actors end at once,
-   * without a last word.
+   * Starts leaving: stopped roots keep their names so that other nodes can take them over. Without a lease, actors
+   * are killed immediately.
    */
   beginLeave(): void {
     this.moves.close()
@@ -220,7 +227,7 @@ export class Cluster {
     this.#threads.leased(this.#standing)
   }
 
-  /** Ends as a member: its roots go elsewhere, wait, or are forgotten, each as was said. */
+  /** Leaves the cluster. Each remaining root follows its node-loss policy. */
   async leave(): Promise<void> {
     await this.#standing.leave()
   }
@@ -238,7 +245,7 @@ export class Cluster {
     for (const run of this.#closers.splice(0)) await run()
   }
 
-  /** Calls once this node takes no part any more: what was opened for it is closed then. */
+  /** Registers a cleanup function to run on close. */
   onClosed(run: () => Promise<void>): void {
     this.#closers.push(run)
   }
@@ -371,7 +378,7 @@ export class Cluster {
     this.#tick = clock.alarm(clock.now() + votersEveryMs, () => this.#look())
   }
 
-  /** Tells those who follow the node's events. */
+  /** Emits a node event. */
   note(kind: EventKind, about?: Member, detail?: unknown): void {
     this.#parts.runtime.host.events.emit(kind, { path: about?.name ?? this.#parts.name }, detail)
   }

@@ -1,4 +1,4 @@
-// The company of a node: who it looks for, meets and speaks with, and where each word that comes belongs.
+// The peer network: discovers and connects to other nodes and dispatches their control messages.
 import { DirectWays } from './direct-ways.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { FoundNodes } from './found-nodes.ts'
@@ -23,16 +23,16 @@ export interface CompanyParts extends Pick<
 > {
   readonly agreement: Agreement
   uid(): string
-  /** This node's number as a member; 0 while it is none. */
+  /** This node's member number, or 0 if it is not a member. */
   member(): number
   vigil(): Vigil | undefined
   groups(): GroupDesk
-  /** What another node says about copies of records. */
+  /** Handles a journal replication message. */
   copies(from: number, bytes: Uint8Array): void
   readdressed(): void
-  /** A session is over. */
+  /** A session closed. */
   ended(talk: PeerTalk): void
-  /** Most others do not accept this node any more: nobody else would tell it. */
+  /** A majority of peers rejects this node. This is the only way it learns of its exclusion. */
   outcast(why: Fault): void
 }
 
@@ -44,9 +44,9 @@ export class Company {
   readonly #silentLines: SilentLines
   #met: () => void = () => undefined
   readonly #found = new FoundNodes()
-  /** Who leads, as another node has said while this one was no member. */
+  /** The leader hint received while this node was not a member. */
   #pointedTo: DialTarget | undefined = undefined
-  /** The nodes that have refused this one since they last spoke with it. */
+  /** Peers that have rejected this node since their last successful connection. */
   readonly #refusers = new Set<PeerId>()
 
   constructor(parts: CompanyParts) {
@@ -63,30 +63,30 @@ export class Company {
     })
   }
 
-  /** Begins to take in who calls, and to look for others. */
+  /** Starts accepting connections and dialling seeds. */
   async open(): Promise<void> {
     await this.peers.open()
     this.#seeker.start()
     this.#silentLines.start()
   }
 
-  /** A node was found on the same network. */
+  /** Records a node discovered on the local network. */
   found(target: DialTarget): void {
     this.#found.add(target)
   }
 
-  /** What was turned away before anybody had taken it for a node's word, by reason. */
+  /** Connection-level rejection counts, by reason. */
   get refused(): readonly ReadonlyMap<string, number>[] {
     return [this.peers.refused, ...(this.#parts.refused?.() ?? [])]
   }
 
-  /** The nodes that may know who leads, by their seats in the council. */
+  /** Voter ids of nodes that may know the leader. */
   get seats(): readonly number[] {
     const known = [...this.#parts.book.entries, ...this.peers.talks].map(({ peer }) => seatOf(peer))
     return [...new Set(known)]
   }
 
-  /** Tells those who speak with this node and are no members yet where the leader is. */
+  /** Sends the leader's address to connected peers that are not members yet. */
   pointOut(): void {
     const { agreement, member } = this.#parts
     const { leader } = agreement.council
@@ -99,7 +99,7 @@ export class Company {
     for (const { line, wire } of strangers) if (line.isAttached) wire.say('pointer', pointer)
   }
 
-  /** Resolves once another node was met. @throws {Fault} `cluster-unreachable` nobody was, for as long as a node may try to join */
+  /** Resolves after the first contact with a peer. @throws {Fault} `cluster-unreachable` after the join timeout */
   met(): Promise<void> {
     const { clock, name } = this.#parts
     return new Promise((resolve, reject) => {
@@ -111,7 +111,7 @@ export class Company {
     })
   }
 
-  /** Looks for nobody any more; whom it speaks with it goes on speaking with until `close`. */
+  /** Stops discovery. Existing connections stay open until `close`. */
   rest(): void {
     this.#seeker.close()
   }
@@ -122,7 +122,7 @@ export class Company {
     return this.peers.close()
   }
 
-  /** This node has another certificate: no connection is to be older than it. What is under way goes on where the session goes. */
+  /** Replaces all streams after a certificate renewal. Sessions resume without losing messages. */
   recertified(): void {
     for (const { line, bulkLine } of this.peers.talks) {
       for (const one of [line, bulkLine]) if (one.isAttached) one.renew()
@@ -149,7 +149,7 @@ export class Company {
         },
         detached: ({ line }) => this.#directWays.forget(line),
         missed: (talk, why) => {
-          // A better stream could not be had; the one that there is stands.
+          // Only a replacement dial failed; the current stream is still usable.
           if (talk.line.isAttached) return
           if (why.code === 'peer-refused') this.#turnedAway(talk, why)
           const how = isRefused(why) ? 'refused' : 'unreachable'
@@ -173,7 +173,7 @@ export class Company {
     if (refusers.length * 2 > others.length) outcast(why)
   }
 
-  /** Nodes that are known and not spoken with: all of them while this one is no member, and while it hears no leader. */
+  /** Known but unconnected nodes to dial while this node is not a member or has no leader. */
   #soughtAfter(): DialTarget[] {
     const { agreement, book, seeds, transport } = this.#parts
     const isLost = this.#parts.member() === 0 || !agreement.isOpen || agreement.council.leader === undefined
@@ -182,8 +182,8 @@ export class Company {
     const attached = new Set(talks.map(({ peer }) => peer))
     const named = [...book.entries, ...(this.#pointedTo === undefined ? [] : [this.#pointedTo])]
     const known = named.filter(({ peer }) => peer !== transport.peer && !attached.has(peer ?? ''))
-    // A seed says only where somebody is; who is known by name is looked for by name. Whoever joins knows nobody by name, and whom it has met
-    // first may not be one who decides.
+    // Prefer known peer ids to seeds. A joining node keeps dialling seeds, because it knows no peers and its first
+    // contact may not be a voter.
     const isJoining = this.#parts.member() === 0
     return attached.size > 0 && !isJoining ? known : [...known, ...seeds, ...this.#found]
   }
@@ -229,25 +229,21 @@ function nobodyMet(name: string, failures: ReadonlyMap<string, unknown>): Fault 
   const [cause] = failures.values()
   return new Fault(
     'cluster-unreachable',
-    `Cannot join the cluster as "${name}": no node was met within ${joinMsMax / 1_000} s, ${tried}`,
+    `Cannot join the cluster as "${name}": no node was reached within ${joinMsMax / 1_000} s, ${tried}`,
     {
-      hint: 'Give the address of a node that runs as a seed, or join with a token.',
+      hint: 'Pass the address of a running node as a seed, or join with a token.',
       ...(cause === undefined ? {} : { cause }),
     },
   )
 }
 
 function revoked(name: string): Fault {
-  return new Fault(
-    'member-revoked',
-    `Cannot speak for "${name}" in its cluster: the others keep its keys out`,
-    {
-      hint: 'Let the machine join as a new node, with a new token, if it is trusted again.',
-    },
-  )
+  return new Fault('member-revoked', `Cannot connect "${name}" to its cluster: its keys are revoked`, {
+    hint: 'If the machine is trusted again, join it as a new node with a new token.',
+  })
 }
 
-/** Its own address refused the connection: nobody listens there any more. */
+/** Whether the peer's direct address refused the connection, meaning that nothing is listening there. */
 function isRefused({ details }: Fault): boolean {
   return (Object(details) as { readonly isRefused?: unknown }).isRefused === true
 }

@@ -1,13 +1,13 @@
-// Direct ways: of talks that go over a relay each is tried directly now and then, from this side and from the other, until it is.
+// Periodically tries to upgrade relayed connections to direct ones, dialling from both sides.
 import { redialMs } from '../../transports/session/backoff.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { Line } from '../../transports/session/line.ts'
 import type { PeerStream, Transport } from '../../runtime/transport.ts'
 import type { Random } from '../../runtime/random.ts'
 
-/** Between two tries to do without a relay, in milliseconds: the first wait, and the longest one. */
+/** Backoff bounds between upgrade attempts. */
 export const directTryMsBounds = { min: 1_000, max: 300_000 } as const
-/** How long the other side may try, in milliseconds. */
+/** Timeout for the peer's connect-back attempt. */
 export const directAskMsMax = 15_000
 
 export interface DirectWaysParts {
@@ -30,13 +30,13 @@ export class DirectWays {
     this.#parts = parts
   }
 
-  /** A line goes on with a stream: one over a relay is not what it should stay with. */
+  /** Schedules upgrade attempts if the new stream is relayed. */
   attached(line: Line, { way }: Pick<PeerStream, 'way'>): void {
     if (way === 'direct') this.forget(line)
     else if (!this.#searches.has(line)) this.#wait(line, { failures: 0, alarm: undefined, asked: undefined })
   }
 
-  /** A line has no stream any more; if it is to have another one, it dials directly first anyway. */
+  /** Cancels upgrade attempts. A reconnect tries a direct dial first anyway. */
   forget(line: Line): void {
     const search = this.#searches.get(line)
     this.#searches.delete(line)
@@ -56,7 +56,7 @@ export class DirectWays {
     search.alarm = clock.alarm(clock.now() + waitMs, () => void this.#try(line, search))
   }
 
-  /** Both ways at once: who of two can dial the other, neither of them knows. The session takes one stream of those that come. */
+  /** Dials in both directions, since neither side knows which is reachable. The session keeps one of the streams. */
   async #try(line: Line, search: Search): Promise<void> {
     const { stream } = line.session
     if (stream?.way !== 'relayed') return this.forget(line)

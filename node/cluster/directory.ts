@@ -1,4 +1,4 @@
-// A directory: this node's copy of what the cluster agrees on; it changes as the council's log is applied, and tells what has changed.
+// The local replica of the cluster state: applies the council log and publishes the changes.
 import { ClusterState } from '../../actors/cluster/state/cluster-state.ts'
 import {
   decodeCommand,
@@ -13,16 +13,16 @@ import type { ClusterChange } from '../../actors/cluster/state/change.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { CouncilMachine } from '../../actors/cluster/council/council.ts'
 
-/** Hears of each change, in order, while it is applied. Must not throw, and must not propose before it has returned. */
+/** Called synchronously for each change, in order. Must not throw or propose before returning. */
 export type DirectoryListener = (change: ClusterChange) => void
 
 export class Directory implements CouncilMachine {
   #state = new ClusterState()
   readonly #listeners = new Set<DirectoryListener>()
-  /** Who hears that all is as new as a snapshot, and has to look at everything again. */
+  /** Listeners that must resync after a snapshot is installed. */
   readonly #renewed = new Set<() => void>()
 
-  /** Of the last command that was applied, or is just being applied. */
+  /** Index of the last applied command, or of the one being applied. */
   index = 0
 
   get facts(): ClusterFacts {
@@ -32,7 +32,7 @@ export class Directory implements CouncilMachine {
   apply(index: number, bytes: Uint8Array): Uint8Array {
     this.index = index
     const { language } = this.#state
-    // To pass over what the others do, or to do it as before, would make this copy another one than theirs: this node's part ends instead.
+    // Skipping a command or applying old semantics would make this replica diverge, so stop instead.
     if (language > languageKnown) throw outdated(index, language)
     const isSpoken = languageIn(bytes) <= language
     const command = isSpoken ? decodeCommand(bytes) : undefined
@@ -52,7 +52,7 @@ export class Directory implements CouncilMachine {
     for (const run of this.#renewed) run()
   }
 
-  /** @param renewed is called when changes were skipped @returns what ends it */
+  /** @param renewed called when a snapshot skipped changes @returns an unsubscribe function */
   watch(hear: DirectoryListener, renewed: () => void): () => void {
     this.#listeners.add(hear)
     this.#renewed.add(renewed)
@@ -66,7 +66,7 @@ export class Directory implements CouncilMachine {
 function outdated(index: number, language: number): Fault {
   return new Fault(
     'council-outdated',
-    `Cannot follow the cluster beyond command ${index}: it speaks language ${language}, and this build understands ${languageKnown}`,
+    `Cannot apply council command ${index}: the cluster version is ${language}, and this build supports ${languageKnown}`,
     { hint: 'Start the node with the version of Troupe that the others run.' },
   )
 }

@@ -1,4 +1,4 @@
-// Entity kinds: which definitions are those of entities in this cluster. Whoever uses one tells all, and all that have loaded it serve it.
+// Announces entity types to the cluster. Every node that has loaded an announced definition hosts its entities.
 import { entityKey } from '../../actors/cluster/state/entity-setting.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { Command } from '../../actors/cluster/state/command.ts'
@@ -10,27 +10,27 @@ export interface EntityKindParts {
   readonly definitions: Definitions
   facts(): ClusterFacts
   propose(command: Command): Promise<unknown>
-  /** What could not be told is used all the same. */
+  /** An announcement failed; the type is used anyway. */
   gaveUp(): void
 }
 
 export class EntityKinds {
   readonly #parts: EntityKindParts
-  /** Definitions of which the others could not be told. */
+  /** Types whose announcement failed. */
   readonly #untold = new Set<string>()
 
   constructor(parts: EntityKindParts) {
     this.#parts = parts
   }
 
-  /** This node is a member: the others hear of its entities. */
+  /** Starts announcing local entity types, once this node is a member. */
   begin(): void {
     const { keeper } = this.#parts
     keeper.defined = (name) => void this.#tell(name)
     for (const { definition } of keeper.register.kinds()) void this.#tell(definition.name)
   }
 
-  /** Whether a path is one of an entity, by the word of any node. */
+  /** Whether the path belongs to an entity type registered on any node. */
   isEntity(path: string): boolean {
     const { keeper, facts, definitions } = this.#parts
     const [name = '', key, more] = path.split('/', 3)
@@ -43,14 +43,14 @@ export class EntityKinds {
     return true
   }
 
-  /** Whether the others know, or will not: before that they would take what comes for an entity for a mistake. */
+  /** Whether the announcement has completed or failed. Before that, peers would reject messages for the entity. */
   isTold(path: string): boolean {
     const [name = ''] = path.split('/', 1)
     const key = entityKey(name)
     return key === undefined || this.#parts.facts().setting(key) !== undefined || this.#untold.has(name)
   }
 
-  /** Whether this node can wake the entity of a path. */
+  /** Whether this node can activate the entity. */
   isServed(path: string): boolean {
     return this.isEntity(path) && this.#parts.keeper.register.find(path) !== undefined
   }
@@ -62,7 +62,7 @@ export class EntityKinds {
     try {
       await propose({ type: 'set', key, value: 'yes' })
     } catch {
-      // Each node that uses them tells it, with each start: until one is heard the shards go to all.
+      // Every node that uses the type announces it at startup. Until one succeeds, shards are spread over all nodes.
       this.#untold.add(name)
       gaveUp()
     }

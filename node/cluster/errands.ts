@@ -1,4 +1,4 @@
-// Errands: what a node does for others of its cluster when they ask; what it does not do is refused and counted.
+// Wires up the RPC service that this node offers to its peers, and counts rejected requests.
 import { definitionName } from '../../actors/cluster/placement/hosting.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { Hearsay } from './hearsay.ts'
@@ -16,10 +16,9 @@ export interface ErrandParts
 
 export class Errands {
   readonly #parts: ErrandParts
-  /** Calls of other nodes that were refused, and words of nobody, by reason. */
+  /** Rejected calls and messages, by reason. */
   readonly refused: Map<string, number> = new Map()
 
-  /** What others are believed to say. */
   readonly hearsay: Hearsay
 
   constructor(parts: ErrandParts) {
@@ -31,15 +30,18 @@ export class Errands {
     })
   }
 
-  /** Runs an operator's verb for another node; whoever has verbs gives it. */
+  /** Runs an admin command for another node. Installed by the admin layer. */
   onVerb: (order: VerbOrder, member: number) => Promise<string> = (order) =>
     Promise.reject(
-      new Fault('command-unknown', `Cannot do "${order.act}" for another node: this one has no verbs`, {
-        hint: 'Start the node with `startNode`.',
-      }),
+      new Fault(
+        'command-unknown',
+        `Cannot do "${order.act}" for another node: admin commands are not installed`,
+        {
+          hint: 'Start the node with `startNode`.',
+        },
+      ),
     )
 
-  /** Where other nodes ask for them. */
   desk(): NodeDesk {
     const { fleet, facts, moves, definitions } = this.#parts
     return new NodeDesk({
@@ -54,7 +56,7 @@ export class Errands {
     })
   }
 
-  /** Something was refused, or fell by the wayside, that nobody waits for. */
+  /** Counts a rejection or drop that has no caller to report to. */
   count(reason: string): void {
     this.refused.set(reason, (this.refused.get(reason) ?? 0) + 1)
   }

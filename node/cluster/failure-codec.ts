@@ -1,13 +1,16 @@
-// A failure codec: what sentinels say to each other as bytes on the signal lane. What is said all the time has a shape of its own.
+// Serializes failure-detector messages for the signal lane, with compact encodings for the frequent ones.
 import { Decoder } from '../../transports/codec/decoder.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
 import { readFailureMessage } from '../../actors/cluster/failure/read-failure-message.ts'
 import type { Beat, FailureMessage } from '../../actors/cluster/failure/failure-message.ts'
 
-/** The first byte. In a hundred nodes each hears five hundred heartbeats a second: most suspect nobody, and are numbers alone. */
+/**
+ * Format tag in the first byte. With 100 nodes each receives 500 heartbeats per second, most of them without
+ * suspicions.
+ */
 const shapes = { any: 0, beat: 1, grant: 2 } as const
 const beatNumbers = ['member', 'sequence', 'view', 'lagMs', 'heard', 'heardMs'] as const
-/** The shape, whether it acts, and the numbers. */
+/** Tag, `isActing` flag and numeric fields. */
 const beatBytes = 2 + beatNumbers.length * 8
 const grantBytes = 9
 
@@ -18,14 +21,14 @@ export class FailureCodec {
   encode(message: FailureMessage): Uint8Array {
     if (message.type === 'beat' && message.opinions.length === 0) return beatOf(message)
     if (message.type === 'grant') return grantOf(message.sequence)
-    const admitted = this.#encoder.admit(message, 'say what is heard of other nodes')
+    const admitted = this.#encoder.admit(message, 'send a failure-detector message')
     const { bytes } = this.#encoder.encode([admitted], 1)
     const shaped = new Uint8Array(1 + bytes.byteLength)
     shaped.set(bytes, 1)
     return shaped
   }
 
-  /** @returns undefined for what is no such message */
+  /** @returns undefined if the message is malformed */
   decode(bytes: Uint8Array): FailureMessage | undefined {
     const [shape] = bytes
     if (shape === shapes.beat) return beatIn(bytes)

@@ -1,4 +1,5 @@
-// Far children: starts roots of this cluster for actors of this node, with which they end; of each there is one, also over losses and restarts.
+// Spawns remote children as cluster roots that stop with their parent. Each has one instance, even across node loss and
+// restarts.
 import { Fault } from '../../runtime/fault.ts'
 import { orderFrom } from './spec.ts'
 import { pause } from '../../runtime/pause.ts'
@@ -10,9 +11,12 @@ import type { ClusterRequest } from './cluster-spawn.ts'
 import type { Definitions } from '../definitions.ts'
 import type { Host } from '../../runtime/cell.ts'
 
-/** How long a child waits for the end of the one that it follows, in milliseconds: that may live in a node that is cut off, which is removed after 10 s. */
+/**
+ * How long to wait for the previous incarnation to stop. It may be on a partitioned node, which is removed after 10
+ * s.
+ */
 export const formerMsMax = 15_000
-/** Between two looks whether the name is free by now. */
+/** Poll interval while the name is taken. */
 const formerEveryMs = 20
 
 export interface FarChildParts {
@@ -20,7 +24,7 @@ export interface FarChildParts {
   readonly host: Host
   readonly definitions: Definitions
   facts(): ClusterFacts
-  /** Calls once everything that was decided before the call is known here, or cannot be found out. */
+  /** Read barrier; see `AppliedIndex.catchUp`. */
   catchUp(run: () => void): void
   spawn(request: ClusterRequest): Promise<unknown>
 }
@@ -36,7 +40,7 @@ export class FarChildren implements Abroad {
     const { clock, definitions, spawn } = this.#parts
     const { path: name, place, args } = child
     const definition = definitions.get(child.definition)
-    // It does not come back by itself: whether it does is its parent's to say.
+    // Only the parent decides whether to restart it.
     const options = { ...child.options, name, restart: 'temporary' } as const
     const untilMs = clock.now() + formerMsMax
     for (;;) {
@@ -51,7 +55,10 @@ export class FarChildren implements Abroad {
     }
   }
 
-  /** Ends who has the name if it is the child's own former life, whose end nobody has waited for. @returns whether the name is free, or soon */
+  /**
+   * Kills the name's holder if it is a leftover incarnation of this child. @returns whether the name is or will
+   * soon be free
+   */
   async #isFree(path: string, owner: string): Promise<boolean> {
     const { facts, host, catchUp } = this.#parts
     await new Promise<void>((resolve) => catchUp(resolve))

@@ -1,14 +1,13 @@
-// Found nodes: those that say on the same network that they are there, each where it was found last. Anybody can say so.
+// A bounded cache of nodes discovered on the local network. Announcements are unauthenticated.
 import type { DialTarget, PeerId } from '../../runtime/transport.ts'
 
-/** Nodes found on the same network that are tried while this one knows nobody else. */
 export const foundMax = 64
 
 export class FoundNodes {
-  /** The one that was heard of last is the last. */
+  /** Ordered from least to most recently seen. */
   readonly #targets = new Map<PeerId | undefined, DialTarget>()
 
-  /** In the place of what was said of the same node before; who has been silent for longest makes room. */
+  /** Replaces the peer's entry, evicting the least recently seen peer if full. */
   add(target: DialTarget): void {
     this.#targets.delete(target.peer)
     this.#targets.set(target.peer, target)

@@ -1,4 +1,4 @@
-// The gathered: what a stream has brought so far, in memory that doubles as it fills: whoever sends byte by byte costs no more than others.
+// Accumulates stream chunks in a buffer that doubles in size, so that byte-by-byte input still takes linear time.
 
 const beginBytes = 512
 
@@ -6,7 +6,7 @@ export class Gathered {
   #memory = new Uint8Array(beginBytes)
   #used = 0
 
-  /** @returns all so far, as a view that is good until the next piece */
+  /** @returns a view of all bytes so far, valid until the next call */
   add(piece: Uint8Array): Uint8Array {
     const needed = this.#used + piece.byteLength
     if (needed > this.#memory.byteLength) {

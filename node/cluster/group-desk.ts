@@ -1,4 +1,4 @@
-// A group desk: the groups of a cluster as this node's programs use them. Who has ended is in none; who outlives the node that has put it there stays.
+// The public API for cluster groups. Stopped actors are removed; actors that outlive the node that added them stay.
 import { gossipMs, Groups } from '../../actors/cluster/groups/groups.ts'
 import { refAt } from '../../runtime/ref.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -12,22 +12,22 @@ export interface GroupDeskParts {
   readonly host: Host
   readonly clock: Clock
   readonly random: Random
-  /** Hands bytes to a member, or loses them. */
+  /** Best-effort send to a member. */
   say(member: number, bytes: Uint8Array): void
-  /** The member that has an actor which goes on whatever has become of another node; 0 if one may take it over soon, undefined if it ends. */
+  /** The member hosting an actor after a node loss: 0 if failover is pending, undefined if the actor stops. */
   heirOf(path: string): number | undefined
-  /** An actor has fallen out of a group, because this node has too many entries. */
+  /** An inherited entry was dropped because this node is at its entry limit. */
   overfull(): void
 }
 
 export class GroupDesk {
   readonly #parts: GroupDeskParts
   #groups: Groups
-  /** What ends the watch of each that is in a group. */
+  /** Unwatch functions, by actor path. */
   readonly #watched = new Map<string, () => void>()
   readonly #listeners = new Set<{ readonly group: string; readonly hear: GroupListener; end: () => void }>()
   #peers: readonly number[] = []
-  /** This node's number; 0 while it is no member. */
+  /** This node's member number, or 0 if it is not a member. */
   #self = 0
 
   constructor(parts: GroupDeskParts) {
@@ -36,8 +36,8 @@ export class GroupDesk {
   }
 
   /**
-   * Puts an actor into a group, until this node takes it out again or it ends, wherever it lives by then. If this node is lost before, the one
-   * that has the actor takes that over.
+   * Adds an actor to a group until this node removes it or it stops, even if it moves. If this node is lost, the
+   * actor's node inherits the entry.
    * @param group a name like a path
    * @throws {Fault} `name-invalid` `groups-full`
    */
@@ -48,7 +48,7 @@ export class GroupDesk {
     this.#watched.set(path, end)
   }
 
-  /** Takes out whom this node has put in, or has taken over. */
+  /** Removes an entry that this node added or inherited. */
   leave(group: string, { path }: { readonly path: string }): void {
     this.#groups.leave(group, path)
     if (this.#groups.groupsOf(path).length > 0) return
@@ -56,17 +56,17 @@ export class GroupDesk {
     this.#watched.delete(path)
   }
 
-  /** Those that are in a group now, as far as this node knows: eventually all nodes know the same. */
+  /** Returns the group's members. The result is eventually consistent across nodes. */
   members(group: string): LocalRef[] {
     return this.#groups.members(group).map((path) => refAt(this.#parts.host, path))
   }
 
-  /** Words of others that were none, or not theirs to say, since this node is a member by its number. */
+  /** Malformed or unauthorized gossip messages since this node last joined. */
   get refused(): number {
     return this.#groups.refused
   }
 
-  /** Hears of each that comes into a group or leaves it. @returns what ends it @throws {Fault} `groups-full` */
+  /** Subscribes to joins and leaves. @returns an unsubscribe function @throws {Fault} `groups-full` */
   watch(group: string, listener: GroupListener): () => void {
     const own = { group, hear: listener, end: this.#groups.watch(group, listener) }
     this.#listeners.add(own)
@@ -76,7 +76,7 @@ export class GroupDesk {
     }
   }
 
-  /** This node is a member by that number from now on. Who was in a group before has ended, and so has whoever watched one. */
+  /** Resets the groups for a new member number. Listeners see all previous entries leave. */
   became(member: number): void {
     this.#groups.close()
     for (const end of this.#watched.values()) end()
@@ -92,7 +92,7 @@ export class GroupDesk {
     }
   }
 
-  /** These are the members now, by their numbers. */
+  /** Updates the set of cluster members. */
   renew(members: readonly number[]): void {
     for (const one of this.#peers) if (!members.includes(one)) this.#inherit(one)
     for (const one of members) this.#groups.addPeer(one)
@@ -112,16 +112,16 @@ export class GroupDesk {
     return new Groups({ self, clock, random: random.fork(`groups ${self}`), send: say })
   }
 
-  /** What a lost node has said of the actors that this one has now is this one's to say. */
+  /** Inherits a lost node's entries for actors that this node now hosts. */
   #inherit(from: number): void {
     const { clock, heirOf } = this.#parts
     const groups = this.#groups
     const kept = groups.removePeer(from, (path) => heirOf(path) !== undefined)
     const isOwn = ({ path }: GroupEntry): boolean => heirOf(path) === this.#self
     const [own, open] = [kept.filter(isOwn), kept.filter(({ path }) => heirOf(path) === 0)]
-    // Whoever has to be started here is known only once all that was decided with the loss has been told.
+    // Takeovers are known only after all changes caused by the loss have been published.
     clock.later(() => this.#joinAgain(groups, own))
-    // What is durable goes to who has its records, and that one asks for it after the loss. A round of gossip is left to tell the others.
+    // Durable roots are claimed later, by a node with their records. This leaves one gossip round to inform the others.
     if (open.length > 0)
       clock.alarm(clock.now() + gossipMs, () => this.#joinAgain(groups, open.filter(isOwn)))
   }

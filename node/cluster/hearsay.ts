@@ -1,16 +1,16 @@
-// Hearsay: what a node is believed to say of actors: it speaks for those that live in it, and a trusted one also passes on what others said.
+// Authorizes the sender of remote messages. A node may send for the actors it hosts; a trusted node may also forward.
 import { isTrusted } from '../../actors/cluster/state/member.ts'
 import { shardOf } from '../../actors/cluster/placement/shard-of.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 
 export interface HearsayParts {
   facts(): ClusterFacts
-  /** This node's number. */
+  /** This node's member number. */
   member(): number
   isEntity(path: string): boolean
-  /** Whether actors of a definition, `name@version`, may live on nodes that are not trusted. */
+  /** Whether a definition (`name@version`) may run on untrusted nodes. */
   goesAnywhere(definition: string): boolean
-  /** Somebody spoke for whom it may not. */
+  /** Reports an unauthorized sender. */
   refused(reason: string): void
 }
 
@@ -22,10 +22,10 @@ export class Hearsay {
   }
 
   /**
-   * Whether a message may come from that sender. All nodes are numbers below zero, this one is 0.
-   * @param node where it was sent first, as is said
-   * @param sentOnBy who has brought it
-   * @param to whom it is for
+   * Whether a message may claim this sender. Remote nodes are negative numbers; this node is 0.
+   * @param node the claimed origin node
+   * @param sentOnBy the node that delivered the message
+   * @param to the recipient's path
    */
   maySpeak(node: number, sender: string, sentOnBy: number, to: string): boolean {
     const { member, refused } = this.#parts
@@ -35,7 +35,7 @@ export class Hearsay {
     return false
   }
 
-  /** One that is not trusted brings what was on its way to somebody who has lived there, and may have. */
+  /** An untrusted node may forward only to actors that it could have hosted. */
   #mayBring(bringer: number, to: string): boolean {
     const { facts, goesAnywhere } = this.#parts
     const member = facts().member(bringer)
@@ -45,7 +45,10 @@ export class Hearsay {
     return home !== undefined && goesAnywhere(home.definition)
   }
 
-  /** Whether a node may say that an actor has ended. An entity lives where its shard is, or is about to be. */
+  /**
+   * Whether a node may report an actor's termination. For an entity it must be the shard's current or previous
+   * owner.
+   */
   mayTell(node: number, path: string): boolean {
     const { facts, isEntity } = this.#parts
     if (!this.maySpeak(node, path, node, '')) return false
@@ -54,7 +57,7 @@ export class Hearsay {
     return shard === undefined || shard.owner === -node || shard.from === -node
   }
 
-  /** Of whom nobody knows where he lives anybody may speak. */
+  /** Accepts any source node if the sender has no known home. */
   #isFrom(member: number, sender: string): boolean {
     const facts = this.#parts.facts()
     const home = facts.under(sender)

@@ -1,11 +1,10 @@
-// A letter: one question or one answer on a stream of the foyer: four bytes for its length, the highest first, and its bytes.
+// Framing for join requests and responses: a four-byte big-endian length followed by the payload.
 import { Fault } from '../../runtime/fault.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { PeerStream } from '../../runtime/transport.ts'
 
-/** Bytes of one letter. */
 export const letterBytesMax = 65_536
-/** How long an answer may take, in milliseconds. */
+/** Response timeout. */
 export const letterMsMax = 15_000
 
 export function letterOf(bytes: Uint8Array): Uint8Array {
@@ -15,7 +14,7 @@ export function letterOf(bytes: Uint8Array): Uint8Array {
   return letter
 }
 
-/** The bytes of a letter that has come whole; undefined while it has not, `malformed` for what can be none. */
+/** Returns the payload, undefined if the frame is incomplete, or `malformed`. */
 export function letterIn(bytes: Uint8Array): Uint8Array | 'malformed' | undefined {
   if (bytes.byteLength < 4) return undefined
   const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0)
@@ -23,17 +22,20 @@ export function letterIn(bytes: Uint8Array): Uint8Array | 'malformed' | undefine
   return bytes.byteLength === 4 + length ? bytes.subarray(4) : undefined
 }
 
-/** Asks one question and waits for the answer; the stream is over then. @throws {Fault} `peer-unreachable` `peer-refused` */
+/**
+ * Sends one request, waits for the response and closes the stream.
+ * @throws {Fault} `peer-unreachable` `peer-refused`
+ */
 export function askByLetter(stream: PeerStream, question: Uint8Array, clock: Clock): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     let bytes: Uint8Array = new Uint8Array(0)
     const fail = (code: string, how: string): void => {
       late.cancel()
       const fault = new Fault(code, `Cannot ask the node at ${stream.address}: ${how}`, {
-        hint: 'Try again; see on that node why it did not answer.',
+        hint: "Retry, and check that node's log.",
         outcome: 'unknown',
       })
-      // Its end may be told at once, and is not the reason.
+      // Reject first: aborting may call `closed` synchronously and mask the cause.
       reject(fault)
       stream.abort(fault)
     }
@@ -44,7 +46,7 @@ export function askByLetter(stream: PeerStream, question: Uint8Array, clock: Clo
       data: (piece) => {
         bytes = Uint8Array.from(Buffer.concat([bytes, piece]))
         const answer = letterIn(bytes)
-        if (answer === 'malformed') fail('peer-refused', 'its answer is none')
+        if (answer === 'malformed') fail('peer-refused', 'the response is malformed')
         else if (answer !== undefined) {
           late.cancel()
           resolve(answer)
@@ -52,7 +54,7 @@ export function askByLetter(stream: PeerStream, question: Uint8Array, clock: Clo
         }
       },
       drained: () => undefined,
-      closed: () => fail('peer-unreachable', 'it hung up'),
+      closed: () => fail('peer-unreachable', 'it closed the connection'),
     })
     stream.write(letterOf(question))
   })

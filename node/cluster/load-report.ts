@@ -1,20 +1,20 @@
-// A load report: how busy this node is and what it has loaded, looked at again and again, and told to the cluster when that has changed.
+// Samples this node's load and loaded definitions, and reports changes to the cluster.
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { Command } from '../../actors/cluster/state/command.ts'
 import type { Member } from '../../actors/cluster/state/member.ts'
 
-/** Between two looks, in milliseconds. */
+/** Sampling interval. */
 export const loadEveryMs = 2_000
-/** What a look counts beside all those before it: a burst of a second is no load. */
+/** Weight of a new sample in the moving average, which smooths out short bursts. */
 const newShare = 0.3
-/** By how much the load has to differ from what was told last. */
+/** Minimum load change worth reporting. */
 export const loadStepMin = 0.1
-/** Memory in use from which on a node has less room for more; most systems run well below it. */
+/** Memory use above this fraction counts as load. */
 const memoryShareFree = 0.8
 
-/** How busy the process has been since its start, and how much of its memory is taken, from 0 to 1. */
+/** Cumulative event-loop times, and the fraction of memory in use (0 to 1). */
 export interface NodeUsage {
-  /** Milliseconds that the main event loop waited for something to do. */
+  /** Idle time of the main event loop. */
   readonly idleMs: number
   readonly activeMs: number
   readonly memoryShare: number
@@ -23,11 +23,11 @@ export interface NodeUsage {
 export interface LoadReportParts {
   readonly clock: Clock
   usage(): NodeUsage
-  /** The part of the last while that each worker thread was busy. */
+  /** Recent utilization of each worker thread. */
   threadShares(): readonly number[]
-  /** What it can run, as `name@version`: files may have been loaded since it joined. */
+  /** Currently loaded definitions, as `name@version`. */
   hosts(): readonly string[]
-  /** This node as the cluster knows it; undefined while it is no member. */
+  /** This node's member record, if it is a member. */
   member(): Pick<Member, 'number' | 'load' | 'hosts'> | undefined
   propose(command: Command): Promise<unknown>
 }
@@ -76,14 +76,14 @@ export class LoadReport {
     try {
       await propose({ type: 'update', number: told.number, ...news })
     } catch {
-      // The next look finds the same difference, and tells it again.
+      // The next sample finds the same difference and retries.
     }
   }
 }
 
 /**
- * How little room a node has for more, from 0 to 1. All that comes from other nodes passes its main thread; the rest spreads over the others.
- * Memory counts only where it runs short.
+ * Load from 0 to 1: the maximum of main-thread utilization (all remote traffic passes through it), mean worker
+ * utilization and memory pressure.
  */
 export function loadOf(shares: {
   readonly mainShare: number

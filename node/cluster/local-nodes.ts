@@ -1,4 +1,4 @@
-// Local nodes: a whole cluster on this machine, each node a process of its own, for trying things out; what `troupe up` runs.
+// Runs a development cluster on this machine, one process per node. Used by `troupe up`.
 import { checkLocalName, LocalTrust, passphraseFileIn } from './local-trust.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { LocalProcess } from './local-process.ts'
@@ -10,42 +10,41 @@ import type { JoinKind } from '../trust/token-shelf.ts'
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
 import type { Clock } from '../../runtime/clock.ts'
 
-/** Nodes of one `troupe up`. */
 export const localNodesMax = 20
 
 export interface LocalNodesOptions {
   readonly clock: Clock
-  /** Where everything is kept, and stays; default a folder that is gone at the end. */
+  /** Persistent data folder. Default: a temporary folder, deleted on stop. */
   readonly folder?: string
-  /** What nodes are that are not trusted, by their names. The first one founds the cluster. */
+  /** Kinds of the untrusted nodes, by name. The first node founds the cluster. */
   readonly kinds?: Readonly<Record<string, JoinKind>>
-  /** More words for the command line of a node, such as `--load FILE`. */
+  /** Extra command-line arguments for a node, such as `--load FILE`. */
   words?(name: string): readonly string[]
-  /** Aborted when nobody wants them any more: a start that is under way ends. */
+  /** Cancels startup. */
   readonly signal?: CancelSignal
   readonly env?: Readonly<Record<string, string | undefined>>
-  /** Hears each line that a node writes. */
+  /** Called for each line of a node's output. */
   heard?(name: string, stream: 'out' | 'err', line: string): void
-  /** A node has another status. */
+  /** Called when a node's status changes. */
   changed?(node: LocalNode): void
 }
 
-/** `off` it was never started, was stopped or killed, or has ended by itself. */
+/** `off`: never started, stopped, killed or exited. */
 export type LocalStatus = 'off' | 'starting' | 'up'
 
 export interface LocalNode {
   readonly name: string
-  /** With its keys, its part of the council and the addresses of the others. */
+  /** Holds the node's keys, council log and address book. */
   readonly folder: string
   readonly status: LocalStatus
   readonly pid: number | undefined
-  /** How it has ended: `code 0`, `SIGKILL`. */
+  /** Exit status, such as `code 0` or `SIGKILL`. */
   readonly end: string | undefined
 }
 
 /**
- * Founds a cluster of `n1`, `n2` and so on, or takes up the one in the folder, and starts all its nodes. All are up when this resolves.
- * @throws {Fault} `argument-invalid` `local-failed` · those of keys and tokens; nothing is left then
+ * Founds a cluster of `n1`, `n2` and so on, or reopens the one in the folder. Resolves once all nodes are up.
+ * @throws {Fault} `argument-invalid` `local-failed`, or key and token faults; all nodes are stopped on failure
  */
 export async function startLocalNodes(count: number, options: LocalNodesOptions): Promise<LocalNodes> {
   if (!Number.isInteger(count) || count < 1 || count > localNodesMax) throw tooMany(count)
@@ -64,7 +63,7 @@ export async function startLocalNodes(count: number, options: LocalNodesOptions)
   }
 }
 
-/** What one more node has to be started with. */
+/** Settings for starting an additional node. */
 export interface Admission {
   readonly folder: string
   readonly passphraseFile: string
@@ -97,7 +96,7 @@ export class LocalNodes implements AsyncDisposable {
     }))
   }
 
-  /** Made by `startLocalNodes`. */
+  /** Use `startLocalNodes`. */
   static async open(count: number, options: LocalNodesOptions): Promise<LocalNodes> {
     const folder = options.folder ?? `${tmpdir()}/troupe-up-${toHex(secretBytes(8))}`
     const trust = await LocalTrust.open(folder, options.clock)
@@ -108,7 +107,7 @@ export class LocalNodes implements AsyncDisposable {
     return this.#slots.map(shown)
   }
 
-  /** Those that have keys first, all at once: more than half of them have to be there for any to be up. Then the others join. */
+  /** Starts existing nodes concurrently, because none is up without a majority. New nodes join afterwards. */
   async startAll(): Promise<void> {
     const [first] = this.#slots
     if (first === undefined) return
@@ -117,7 +116,7 @@ export class LocalNodes implements AsyncDisposable {
     await Promise.all(this.#slots.filter((_, index) => settled[index]).map((slot) => this.#start(slot)))
     const joining = this.#slots.filter((_, index) => !settled[index])
     for (const { name } of joining) await this.#trust.join(name, first.name, this.#options.kinds?.[name])
-    // Who is reached through relays needs to know where they are.
+    // Relayed nodes start last because they need the relays' addresses.
     const [local, others] = [
       joining.filter((slot) => this.#isLocal(slot)),
       joining.filter((slot) => !this.#isLocal(slot)),
@@ -135,24 +134,36 @@ export class LocalNodes implements AsyncDisposable {
     await this.#start(this.#slot(name))
   }
 
-  /** Runs a line of the console on a node; only for commands with one answer. @returns its envelope, as JSON @throws {Fault} `local-failed` `node-unknown` */
+  /**
+   * Runs a non-streaming console command on a node.
+   * @returns its envelope, as JSON @throws {Fault} `local-failed` `node-unknown`
+   */
   async run(name: string, line: string): Promise<string> {
     const { process } = this.#slot(name)
     if (process === undefined) throw isOff(name)
     return await process.run(line)
   }
 
-  /** As `kill -9` does; resolves once it is gone. @throws {Fault} `node-unknown` */
+  /**
+   * Sends SIGKILL and waits for the exit.
+   * @throws {Fault} `node-unknown`
+   */
   async kill(name: string): Promise<void> {
     await this.#slot(name).process?.kill()
   }
 
-  /** Lets a node end kindly: it leaves the cluster first. @throws {Fault} `node-unknown` */
+  /**
+   * Stops a node gracefully, leaving the cluster first.
+   * @throws {Fault} `node-unknown`
+   */
   async end(name: string): Promise<void> {
     await this.#slot(name).process?.stop()
   }
 
-  /** Makes keys for one more node, which somebody else runs. The first one has to be up. @throws {Fault} those of tokens */
+  /**
+   * Creates keys for an additional node that the caller runs. The first node must be up.
+   * @throws {Fault} those of tokens
+   */
   async admit(name: string): Promise<Admission> {
     const [first] = this.#slots
     const founder = first?.name ?? name
@@ -161,7 +172,7 @@ export class LocalNodes implements AsyncDisposable {
     return { folder: `${this.folder}/${name}`, passphraseFile, seeds: await this.#trust.addresses(founder) }
   }
 
-  /** Ends all nodes kindly, and what there is of them on the disk if it is not to be kept. */
+  /** Stops all nodes gracefully and deletes the folder if it is temporary. */
   stop(): Promise<void> {
     this.#stopped ??= this.#stop()
     return this.#stopped
@@ -196,7 +207,7 @@ export class LocalNodes implements AsyncDisposable {
     this.#turn(slot, 'up')
   }
 
-  /** Where the others are reached that are up; while none is, the first one is on its way. */
+  /** Addresses of the other running nodes, or of the first node if none is up yet. */
   async #seedsFor(slot: Slot): Promise<string[]> {
     const others = this.#slots.filter((one) => one !== slot)
     const up = others.filter(({ status }) => status === 'up')

@@ -1,4 +1,4 @@
-// A local process: one node of the command line as a child of this process, which ends with it in any case.
+// Runs one node as a child process that never outlives this process.
 import { fileURLToPath } from 'node:url'
 import { spawn } from 'node:child_process'
 import { Fault } from '../../runtime/fault.ts'
@@ -7,24 +7,24 @@ import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { ChildProcessByStdio } from 'node:child_process'
 import type { Readable, Writable } from 'node:stream'
 
-/** How long a node may take to be up, in milliseconds. */
+/** Startup timeout. */
 export const localStartMsMax = 60_000
-/** How long a node may take to end kindly before it is killed, in milliseconds. */
+/** Grace period before SIGKILL. */
 export const localEndMsMax = 8_000
-/** Lines of what a node has said of its faults that are kept for whoever asks why it has ended. */
+/** Lines of stderr retained for fault messages. */
 export const localTroubleLinesMax = 8
-/** Lines that are written to a node and not answered yet. */
+/** Maximum pending commands. */
 export const localLinesMax = 1_000
 
 export interface LocalProcessOptions {
   readonly name: string
-  /** The words of its command line. */
+  /** Command-line arguments. */
   readonly words: readonly string[]
   readonly clock: Clock
   readonly env?: Readonly<Record<string, string | undefined>>
-  /** Hears each line that it writes. */
+  /** Called for each line of output. */
   heard(stream: 'out' | 'err', line: string): void
-  /** It has ended, for whatever reason. */
+  /** Called when the process exits. */
   ended(): void
 }
 
@@ -44,8 +44,8 @@ export class LocalProcess {
   constructor(options: LocalProcessOptions) {
     const { words, env, clock } = options
     this.#options = options
-    // In a group of its own: what a terminal sends to this process is for this process to decide. It has a channel besides the pipes; when
-    // that breaks, this process has ended, in whatever way, and the child ends too.
+    // A separate process group keeps terminal signals from reaching the child. The child exits when the IPC channel
+    // closes, however this process ends.
     this.#child = spawn(process.execPath, [...programWords(), ...words], {
       stdio: ['pipe', 'pipe', 'pipe', 'ipc'],
       detached: true,
@@ -66,7 +66,7 @@ export class LocalProcess {
     return this.#isOver
   }
 
-  /** The code or the signal that it has ended with; undefined while it runs. */
+  /** The exit code or signal; undefined while running. */
   get end(): string | undefined {
     const { exitCode, signalCode } = this.#child
     return exitCode === null ? (signalCode ?? undefined) : `code ${exitCode}`
@@ -77,17 +77,20 @@ export class LocalProcess {
     return this.#up.promise
   }
 
-  /** Resolves once it has ended and all that it wrote was heard. */
+  /** Resolves once the process has exited and its output is drained. */
   ended(): Promise<void> {
     return this.#ended.promise
   }
 
-  /** Runs a line of the console that has one answer. @returns its envelope, one line of JSON @throws {Fault} `local-failed` */
+  /**
+   * Runs a non-streaming console command.
+   * @returns its envelope, one line of JSON @throws {Fault} `local-failed`
+   */
   run(line: string): Promise<string> {
     const answer = Promise.withResolvers<string>()
-    if (this.#isOver) answer.reject(this.#fault('it has ended'))
+    if (this.#isOver) answer.reject(this.#fault('it has exited'))
     else if (this.#asked.length >= localLinesMax)
-      answer.reject(this.#fault(`${this.#asked.length} lines wait for an answer`))
+      answer.reject(this.#fault(`${this.#asked.length} commands are pending`))
     else {
       this.#asked.push(answer)
       this.#child.stdin.write(`${line.replaceAll(/[\r\n]/g, ' ')} --json\n`)
@@ -95,13 +98,13 @@ export class LocalProcess {
     return answer.promise
   }
 
-  /** As `kill -9` does. */
+  /** Sends SIGKILL and waits for the exit. */
   async kill(): Promise<void> {
     this.#child.kill('SIGKILL')
     await this.#ended.promise
   }
 
-  /** Lets it end kindly, and kills it if it does not. */
+  /** Sends SIGTERM, then SIGKILL after the grace period. */
   async stop(): Promise<void> {
     const { clock } = this.#options
     const late = clock.alarm(clock.now() + localEndMsMax, () => void this.#child.kill('SIGKILL'))
@@ -112,7 +115,7 @@ export class LocalProcess {
 
   #listen(): void {
     const child = this.#child
-    // It may be gone before all is written to it.
+    // The child may exit with writes pending.
     child.stdin.on('error', () => undefined)
     child.on('message', () => {
       this.#late.cancel()
@@ -138,7 +141,7 @@ export class LocalProcess {
   }
 
   #note(line: string): void {
-    // Of a start the first lines say what went wrong, of a life the last ones.
+    // Keep the first lines during startup and the latest lines afterwards.
     if (this.#trouble.length < localTroubleLinesMax) this.#trouble.push(line)
     else if (this.#isUp) this.#trouble.splice(0, localTroubleLinesMax, ...this.#trouble.slice(1), line)
     this.#options.heard('err', line)
@@ -153,22 +156,22 @@ export class LocalProcess {
   #end(): void {
     if (this.#isOver) return
     this.#isOver = true
-    this.#fail(`it has ended with ${this.end ?? 'nothing'}`)
-    for (const answer of this.#asked.splice(0)) answer.reject(this.#fault('it has ended'))
+    this.#fail(`it exited with ${this.end ?? 'nothing'}`)
+    for (const answer of this.#asked.splice(0)) answer.reject(this.#fault('it has exited'))
     this.#options.ended()
     this.#ended.resolve()
   }
 
   #fault(how: string): Fault {
-    const said = this.#trouble.length === 0 ? '' : `; it said: ${this.#trouble.join(' ')}`
+    const said = this.#trouble.length === 0 ? '' : `; stderr: ${this.#trouble.join(' ')}`
     return new Fault('local-failed', `Cannot use the local node "${this.#options.name}": ${how}${said}`, {
-      hint: 'Read what it said, and start it again.',
+      hint: 'Check its output, then restart it.',
       details: { name: this.#options.name },
     })
   }
 }
 
-/** How this program is run: its sources as they are, or built. */
+/** Node.js arguments that run this program, from source or from the build. */
 function programWords(): string[] {
   const isSource = import.meta.url.endsWith('.ts')
   const program = fileURLToPath(new URL(isSource ? '../../troupe.ts' : '../../troupe.js', import.meta.url))

@@ -1,4 +1,4 @@
-// The trust of local nodes: a cluster founded in a folder, with one folder and one set of keys for each of its nodes.
+// Creates keys and certificates for a local cluster, in one subfolder per node.
 import { callDesk } from './call-desk.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { foundCluster, joinCluster, makeToken } from '../trust/cluster-verbs.ts'
@@ -32,7 +32,7 @@ export class LocalTrust {
     const passphrase = isThere
       ? await passphraseFrom({ passphraseFile: file }, new SystemDisk(), guard)
       : await writePassphrase(file, disk)
-    // Nobody guesses 160 random bits: to make each guess dear would only make each start slow.
+    // The passphrase has 160 random bits, so an expensive KDF would only slow down startup.
     return new LocalTrust(folder, { disk, guard, clock, passphrase, scryptPower: scryptPowerBounds[0] })
   }
 
@@ -45,12 +45,18 @@ export class LocalTrust {
     }
   }
 
-  /** The first node: it has the authority's key. @throws {Fault} those of `foundCluster` */
+  /**
+   * Creates the first node, which holds the authority key.
+   * @throws {Fault} those of `foundCluster`
+   */
   async found(name: string): Promise<void> {
     await foundCluster(this.#pathOf(name), this.#options)
   }
 
-  /** Another node, by a token of the first, which has to be up. @throws {Fault} those of `makeToken` and `joinCluster` */
+  /**
+   * Enrols a node with a token from the first node, which must be up.
+   * @throws {Fault} those of `makeToken` and `joinCluster`
+   */
   async join(name: string, first: string, kind: JoinKind = 'trusted'): Promise<void> {
     const addresses = await this.addresses(first)
     const token = await makeToken(this.#pathOf(first), { ...this.#options, addresses, kind })
@@ -59,7 +65,7 @@ export class LocalTrust {
     await joinCluster(this.#pathOf(name), token, { ...this.#options, call })
   }
 
-  /** Where a node was reached last. */
+  /** The node's last advertised addresses. */
   async addresses(name: string): Promise<string[]> {
     return await new OwnAddresses(new SystemDisk(), `${this.#folder}/${name}/addresses.json`).read()
   }

@@ -1,42 +1,48 @@
-// A meeting: two nodes that may not have spoken before tell each other which process they are, on a stream of its own.
+// The peer handshake: two nodes exchange process identities on a dedicated stream.
 import { Fault } from '../../runtime/fault.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { PeerStream } from '../../runtime/transport.ts'
 
-/** Bytes of one card. */
 export const cardBytesMax = 2_048
-/** How long the other side's card may take, in milliseconds. */
+/** Timeout for the peer's hello. */
 export const meetingMsMax = 5_000
-/** Cards are known by these first bytes, "meet" and a version. */
+/** Magic prefix and protocol version. */
 const mark = 'meet1'
 
-/** Which process of a node somebody is. */
+/** Identifies one process of a node. */
 export interface Card {
   /** Random for each process. */
   readonly uid: string
   /** The node's name. */
   readonly name: string
-  /** What the node calls its cluster. */
+  /** The cluster id. */
   readonly cluster: string
 }
 
 const uidPattern = /^[0-9a-f]{32}$/
 
-/** Whether what a stream for the foyer begins with is a card, as far as it has come. */
+/** Whether the bytes received so far could be the start of a hello. */
 export function isCard(bytes: Uint8Array): boolean {
   return mark.startsWith(new TextDecoder('latin1').decode(bytes.subarray(0, mark.length)))
 }
 
-/** Gives one's own card and waits for the other one's. @throws {Fault} `peer-unreachable` `peer-refused` */
+/**
+ * Sends this node's hello and waits for the peer's.
+ * @throws {Fault} `peer-unreachable` `peer-refused`
+ */
 export function meet(stream: PeerStream, own: Card, clock: Clock): Promise<Card> {
   return new Promise((resolve, reject) => {
     let bytes = new Uint8Array(0)
     const fail = (code: string, how: string): void => {
       late.cancel()
-      const fault = new Fault(code, `Cannot meet ${stream.peer} at ${stream.address}: ${how}`, {
-        hint: 'See whether that node runs the same version, and in the same cluster.',
-      })
-      // Its end may be told at once, and is not the reason.
+      const fault = new Fault(
+        code,
+        `Cannot complete the handshake with ${stream.peer} at ${stream.address}: ${how}`,
+        {
+          hint: 'Check that the node runs the same version and belongs to this cluster.',
+        },
+      )
+      // Reject first: aborting may call `closed` synchronously and mask the cause.
       reject(fault)
       stream.abort(fault)
     }
@@ -48,26 +54,30 @@ export function meet(stream: PeerStream, own: Card, clock: Clock): Promise<Card>
         bytes = joined(bytes, piece)
         const card = bytes.byteLength > cardBytesMax ? 'long' : read(bytes)
         if (card === undefined) return
-        if (typeof card === 'string') return fail('peer-refused', 'it gave no card')
+        if (typeof card === 'string') return fail('peer-refused', 'its hello is malformed')
         late.cancel()
         if (card.cluster !== own.cluster)
-          return fail('peer-refused', `it is of the cluster "${card.cluster}"`)
+          return fail('peer-refused', `it belongs to the cluster "${card.cluster}"`)
         resolve(card)
         stream.close()
       },
       drained: () => undefined,
-      closed: () => fail('peer-unreachable', 'it hung up'),
+      closed: () => fail('peer-unreachable', 'it closed the connection'),
     })
     stream.write(written(own))
   })
 }
 
-/** Answers whoever has opened a stream to meet this node. */
+/** Responds to an incoming handshake. */
 export function answerMeeting(stream: PeerStream, first: Uint8Array, own: Card): Card | undefined {
   const card = read(first)
   if (card === undefined || typeof card === 'string') {
-    const hint = 'See whether that node runs the same version.'
-    stream.abort(new Fault('peer-refused', `Cannot meet ${stream.peer}: it gave no card`, { hint }))
+    const hint = 'Check that the node runs the same version.'
+    stream.abort(
+      new Fault('peer-refused', `Cannot complete the handshake with ${stream.peer}: its hello is malformed`, {
+        hint,
+      }),
+    )
     return undefined
   }
   stream.write(written(own))
@@ -79,7 +89,7 @@ function written({ uid, name, cluster }: Card): Uint8Array {
   return new TextEncoder().encode(`${mark} ${JSON.stringify({ uid, name, cluster })}\n`)
 }
 
-/** Undefined while it is not all there. */
+/** Returns undefined if the hello is incomplete. */
 function read(bytes: Uint8Array): Card | 'malformed' | undefined {
   if (bytes.byteLength > cardBytesMax) return 'malformed'
   const end = bytes.indexOf(10)

@@ -1,4 +1,4 @@
-// A membership: how this process becomes a member of its cluster, stays one, and ends as one.
+// Proposes this process's join, up and leave commands, with retries and timeouts.
 import { Fault } from '../../runtime/fault.ts'
 import { pause } from '../../runtime/pause.ts'
 import { refusalFault } from './refusal-fault.ts'
@@ -6,23 +6,22 @@ import type { Answer } from '../../actors/cluster/state/answer.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Command, Join } from '../../actors/cluster/state/command.ts'
 
-/** How long a node may try to become a member, in milliseconds. */
+/** Join timeout. */
 export const joinMsMax = 60_000
-/** Between two tries. */
 export const joinRetryMs = 250
-/** How long a node that ends waits until the others know. */
+/** Timeout for committing a leave. */
 export const leaveMsMax = 3_000
-/** The same while nobody else is there: a connection that broke is back sooner. */
+/** Leave timeout when no peer is connected; long enough for a reconnect. */
 export const aloneMsMax = 250
 
 export interface MembershipParts {
   readonly clock: Clock
-  /** What this process is, but for its uid and the time. */
+  /** This node's fields of the join command. */
   self(): Omit<Join, 'type' | 'uid' | 'atMs'>
   uid(): string
-  /** Whether it speaks with no other node: there is nobody to be told anything. */
+  /** Whether no peer is connected. */
   isAlone(): boolean
-  /** The number of the member that this process is by now; 0 if it is none. */
+  /** The member number of a process, or 0 if it is not a member. */
   numberOf(uid: string): number
   propose(command: Command): Promise<Answer>
 }
@@ -52,7 +51,7 @@ export class Membership {
       } catch (fault) {
         if (!isPassing(fault)) throw fault
         last = fault
-        // The answer may have been lost, and what it said come another way.
+        // The join may have been applied even though its response was lost.
         const number = this.#parts.numberOf(uid())
         if (number > 0) return number
       }
@@ -61,7 +60,10 @@ export class Membership {
     throw unreachable(self().name, last)
   }
 
-  /** Says that it takes roots from now on. @throws {Fault} `cluster-unreachable` */
+  /**
+   * Marks this member as ready to host roots.
+   * @throws {Fault} `cluster-unreachable`
+   */
   async up(number: number): Promise<void> {
     const { clock, self } = this.#parts
     const untilMs = clock.now() + joinMsMax
@@ -77,7 +79,7 @@ export class Membership {
     }
   }
 
-  /** Says that it ends, if that can be said in time; if not, the others find out. */
+  /** Proposes a leave. If it times out, the failure detector removes this node later. */
   async leave(number: number): Promise<void> {
     this.#isClosed = true
     const { clock, propose, isAlone } = this.#parts
@@ -87,7 +89,7 @@ export class Membership {
       const look = (): void => {
         const nowMs = clock.now()
         if (!isAlone()) heardMs = nowMs
-        // The others have left before it, and took the quorum along.
+        // The other nodes may have left first, so that there is no quorum.
         if (nowMs >= untilMs || nowMs - heardMs >= aloneMsMax) resolve()
         else alarm = clock.alarm(nowMs + aloneMsMax / 5, look)
       }
@@ -106,7 +108,7 @@ export class Membership {
   }
 }
 
-/** The last while the leader has not seen this node's certificate: it takes in nobody of whom it does not know what he is. */
+/** `proposal-forbidden` is transient: the leader rejects a join until it has seen the node's certificate. */
 const passing: ReadonlySet<string> = new Set(['council-unreachable', 'council-full', 'proposal-forbidden'])
 
 function isPassing(fault: unknown): boolean {
@@ -114,7 +116,7 @@ function isPassing(fault: unknown): boolean {
 }
 
 function refused(name: string, { code, why }: Answer & { readonly type: 'refused' }): Fault {
-  const others = 'Choose another name, or see on a member with "nodes" and "why" how things stand.'
+  const others = 'Choose another name, or run "nodes" and "why" on a member.'
   const hint =
     code === 'name-taken'
       ? `If that node is gone, start again in some seconds, when the others have removed it. ${others}`
@@ -127,7 +129,7 @@ function unreachable(name: string, cause: unknown): Fault {
     'cluster-unreachable',
     `Cannot join the cluster as "${name}": no council answered within ${joinMsMax / 1_000} s`,
     {
-      hint: 'See whether the seeds are right, their nodes run, and more than half of the voters live.',
+      hint: 'Check that the seeds are correct and running, and that a majority of voters is up.',
       ...(cause === undefined ? {} : { cause }),
     },
   )

@@ -1,4 +1,4 @@
-// A node's desk: what other nodes may ask of this one and tell it, besides messages for its actors. All that comes in is looked at first.
+// Validates, authorizes and dispatches RPCs and control messages from other nodes.
 import { Fault } from '../../runtime/fault.ts'
 import { isTrusted } from '../../actors/cluster/state/member.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
@@ -11,7 +11,6 @@ import type { Member } from '../../actors/cluster/state/member.ts'
 import type { HeadOffice } from '../threads/head-office.ts'
 import type { VerbOrder } from '../verbs/verb-order.ts'
 
-/** A root that another node wants here. */
 export interface SpawnWish {
   readonly definition: string
   readonly version: number
@@ -20,7 +19,7 @@ export interface SpawnWish {
   readonly options: ChildOptions
   readonly onLoss: OnLoss
   readonly isSingleton?: boolean | undefined
-  /** The actor elsewhere with which it ends. */
+  /** Path of a remote actor whose termination stops this root. */
   readonly owner?: string | undefined
 }
 
@@ -28,17 +27,20 @@ export interface NodeDeskParts {
   readonly office: HeadOffice
   /** The member on the other side of a link. */
   member(node: number): Member | undefined
-  /** Whether actors of a definition may live on nodes that are not trusted, and come from there. */
+  /** Whether a definition may run on, and be accepted from, untrusted nodes. */
   goesAnywhere(definition: string): boolean
   /** Starts a root here. @returns its path @throws {Fault} those of a spawn */
   spawn(wish: SpawnWish): Promise<string>
-  /** Whether a node may say that an actor has ended: one that lives there, or of whom nobody knows where. */
+  /** Whether a node may report an actor's termination: it hosts the actor, or the home is unknown. */
   mayTell(node: number, path: string): boolean
-  /** Runs an operator's verb on this node. @returns JSON text */
+  /**
+   * Runs an admin command on this node.
+   * @returns JSON text
+   */
   verb(order: VerbOrder, member: number): Promise<string>
-  /** Does what another node asks about a root that moves; undefined for what is unknown or malformed. */
+  /** Handles a move RPC; undefined if it is unknown or malformed. */
   moves(verb: string, input: unknown, member: number): unknown
-  /** What was asked or told that is unknown, malformed or not allowed. */
+  /** Reports an unknown, malformed or forbidden request. */
   refused(node: number, verb: string): void
 }
 
@@ -54,7 +56,7 @@ export class NodeDesk implements Desk {
     const { spawn, verb: run } = this.#parts
     if (verb === 'spawn') {
       const wish = this.#checked(link, verb, spawnWishOf(input))
-      // As with a root that comes from there: whoever has written the definition says whether a stranger may begin it.
+      // As with moves, the definition decides whether an untrusted node may spawn it.
       if (!this.#parts.goesAnywhere(wish.definition)) this.#checkTrust(link, verb)
       return spawn(wish)
     }
@@ -68,7 +70,7 @@ export class NodeDesk implements Desk {
       return answer === undefined ? this.#checked(link, verb, answer) : answer
     }
     this.#parts.refused(link.thread, verb)
-    throw new Fault('call-unknown', 'Cannot do what another node asks: it is no order that this node knows', {
+    throw new Fault('call-unknown', 'Cannot handle a call from another node: the method is unknown', {
       hint: 'Run the same version on all nodes of the cluster.',
     })
   }
@@ -112,7 +114,10 @@ export class NodeDesk implements Desk {
     })
   }
 
-  /** A developer's machine and a relay send messages, and start what goes anywhere; they operate nobody else's node. */
+  /**
+   * Untrusted nodes (`local`, `proxy`) may send messages and spawn unrestricted definitions, but not administer
+   * other nodes.
+   */
   #checkTrust(link: Link, verb: string): void {
     const member = this.#parts.member(link.thread)
     if (member !== undefined && isTrusted(member)) return
@@ -126,10 +131,10 @@ export class NodeDesk implements Desk {
 }
 
 const hints: Readonly<Record<string, string>> = {
-  spawn: "Spawn it on an initial or trusted node, or say moves: 'anywhere' in its definition.",
+  spawn: "Spawn it on an initial or trusted node, or set moves: 'anywhere' in its definition.",
 }
 
-/** What concerns roots that are not the asking node's own. */
+/** Methods that concern roots the caller does not own. */
 const trustedMoves: ReadonlySet<string> = new Set([
   'move-root',
   'move-plan',
@@ -147,14 +152,14 @@ const causes: ReadonlySet<unknown> = new Set<Exit['cause']>([
   'superseded',
 ])
 
-/** A copy with what belongs to an exit, and undefined for what is none: watchers believe its shape. */
+/** Returns a sanitized copy, or undefined if invalid. Watchers rely on the shape. */
 function exitOf(value: unknown): Exit | undefined {
   const { cause, fault } = Object(value) as Record<string, unknown>
   if (!isCause(cause)) return undefined
   if (fault === undefined || fault === null) return cause === 'failed' ? undefined : { cause }
   const { code, message, hint } = Object(fault) as Record<string, unknown>
   const isFault = [code, message, hint].every((one) => typeof one === 'string')
-  // `Fault.from` looks at the rest, and takes what is none for nothing.
+  // `Fault.from` drops any other invalid fields.
   return isFault ? { cause, fault: Fault.from(fault as FaultRecord).toJSON() } : undefined
 }
 
@@ -175,9 +180,9 @@ function spawnWishOf(input: unknown): SpawnWish | undefined {
   if ([name ?? '', owner ?? ''].some((path) => typeof path !== 'string')) return undefined
   if (typeof options !== 'object' || options === null) return undefined
   if (!losses.has(onLoss)) return undefined
-  // What is in them is looked at where they are read.
+  // Their contents are validated at the point of use.
   const rest = { name: textIn(name), owner: textIn(owner), isSingleton: isSingleton === true }
-  // One of them, as was just looked up.
+  // `onLoss` was checked above.
   return { definition, version, args, options, onLoss: onLoss as OnLoss, ...rest }
 }
 
@@ -189,6 +194,6 @@ function verbOrderOf(input: unknown): VerbOrder | undefined {
   const { act, id, name } = Object(input) as Record<string, unknown>
   if (!acts.has(act) || typeof id !== 'number') return undefined
   if ((act === 'run' || act === 'open') && typeof name !== 'string') return undefined
-  // The rest is the verb's to look at, as it looks at what a console sends.
+  // The command validates the remaining fields, as it does for console input.
   return input as VerbOrder
 }

@@ -1,17 +1,17 @@
-// The opening of a load report: a node whose process is measured tells its cluster how busy it is, for as long as it takes part.
+// Starts load reporting for a cluster node.
 import { LoadReport } from './load-report.ts'
 import type { Agreement } from './agreement.ts'
 import type { ClusterParts } from './cluster-parts.ts'
 
-/** What tells the others: this node's part in the cluster. */
+/** The subset of `Cluster` that load reporting needs. */
 export interface ReportGround {
   readonly agreement: Agreement
-  /** This node's number; 0 while it is no member. */
+  /** This node's member number, or 0 if it is not a member. */
   readonly member: number
   onClosed(run: () => Promise<void>): void
 }
 
-/** Reports until the node takes no part any more; nothing where nobody measures. */
+/** Reports until the cluster closes. Does nothing without `usage`. */
 export function openLoadReport(
   ground: ReportGround,
   { clock, fleet, usage }: Pick<ClusterParts, 'clock' | 'fleet' | 'usage'>,

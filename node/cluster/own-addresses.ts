@@ -1,9 +1,9 @@
-// A node's own addresses: what it has announced last, kept so that tokens can name them and a restart listens where the others look.
+// Persists this node's advertised addresses, for join tokens and for reusing ports after a restart.
 import type { Cluster } from './cluster.ts'
 import type { Disk } from '../../runtime/disk.ts'
 import type { PeerId } from '../../runtime/transport.ts'
 
-/** Bytes of the file. */
+/** Maximum file size. */
 export const ownAddressesBytesMax = 65_536
 
 export class OwnAddresses {
@@ -17,7 +17,7 @@ export class OwnAddresses {
     this.#file = file
   }
 
-  /** None where none were kept, or what was kept cannot be read. */
+  /** Empty if the file is missing or unreadable. */
   async read(): Promise<string[]> {
     try {
       const value: unknown = JSON.parse(await this.#disk.read(this.#file, ownAddressesBytesMax))
@@ -27,7 +27,7 @@ export class OwnAddresses {
     }
   }
 
-  /** Keeps what the cluster knows of this node, until the cluster is closed. */
+  /** Saves the addresses whenever this node's member record changes. */
   follow({ agreement }: Pick<Cluster, 'agreement'>, peer: PeerId): void {
     const keep = (): void => this.#keep(agreement.facts.memberByPeer(peer)?.addresses ?? [])
     agreement.directory.watch((change) => {
@@ -37,7 +37,7 @@ export class OwnAddresses {
     keep()
   }
 
-  /** Resolves once what was kept last is written, or cannot be. */
+  /** Resolves when the latest write has completed or failed. */
   settled(): Promise<void> {
     return this.#written
   }
@@ -46,12 +46,12 @@ export class OwnAddresses {
     const text = JSON.stringify(addresses)
     if (addresses.length === 0 || text === this.#text) return
     this.#text = text
-    // One after the other; what cannot be written is only missed by who makes a token without addresses.
+    // Writes are serialized. A failure only affects tokens created without explicit addresses.
     this.#written = this.#written.then(() => this.#disk.replace(this.#file, text)).catch(() => undefined)
   }
 }
 
-/** Without the peer's id at the end: where a node listens, not who does. */
+/** Strips the trailing peer id from a multiaddr. */
 export function placeOf(address: string): string {
   return address.replace(/\/p2p\/[^/]+$/, '')
 }

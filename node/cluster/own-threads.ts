@@ -1,4 +1,4 @@
-// Own threads: what the threads of this node are told of its cluster, and whom they ask there.
+// Connects this node's threads to the cluster services, and passes on membership and lease changes.
 import { FarChildren } from './far-children.ts'
 import type { ClusterGuide } from './cluster-guide.ts'
 import type { ClusterParts } from './cluster-parts.ts'
@@ -6,7 +6,7 @@ import type { Errands } from './errands.ts'
 import type { FarChildParts } from './far-children.ts'
 import type { Standing } from './standing.ts'
 
-/** Who answers them. */
+/** The cluster services that the threads use. */
 export interface Ties extends Pick<FarChildParts, 'facts' | 'catchUp' | 'spawn'> {
   readonly errands: Errands
   readonly guide: ClusterGuide
@@ -19,7 +19,6 @@ export class OwnThreads {
     this.#parts = parts
   }
 
-  /** From now on they reach the cluster, and it them. */
   open({ errands, guide, ...ties }: Ties): void {
     const { fleet, runtime } = this.#parts
     fleet.nodeDesk = errands.desk()
@@ -29,22 +28,22 @@ export class OwnThreads {
     runtime.host.abroad = new FarChildren({ ...this.#parts, ...ties, host: runtime.host })
   }
 
-  /** This process is a member by this number. */
+  /** Sets this process's member number. */
   became(number: number): void {
     this.#parts.fleet.border.member = number
   }
 
-  /** How long they may act has become longer, or has ended; or the node begins to leave. */
+  /** Called when the lease is extended or expires, or the node starts leaving. */
   leased({ untilMs, mayAct, isLeaving }: Pick<Standing, 'untilMs' | 'mayAct' | 'isLeaving'>): void {
     const { fleet, runtime } = this.#parts
     fleet.mayActUntil(untilMs)
-    // A wall clock that jumps ends a lease without a word.
+    // A wall-clock jump can invalidate a lease without a notification.
     if (mayAct) runtime.host.scheduler.thaw()
-    // To wait for the turns of those who get none could take for ever.
+    // Frozen actors are not scheduled, so a graceful stop could hang.
     else if (isLeaving) fleet.disown()
   }
 
-  /** What lived here is another node's by now, and nobody knows this process by the number that it had. */
+  /** Drops local actors after removal: they have been reassigned, and the member number is invalid. */
   disown(): void {
     const { fleet } = this.#parts
     fleet.border.member = 0

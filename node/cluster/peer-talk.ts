@@ -1,4 +1,4 @@
-// A peer's talk: one session with one process of another node, and the line that keeps it attached.
+// A connection to one process of another node: its sessions and their reconnectors.
 import { Line } from '../../transports/session/line.ts'
 import { PeerWire } from './peer-wire.ts'
 import { Session } from '../../transports/session/session.ts'
@@ -10,7 +10,7 @@ import type { Wire } from '../../runtime/wire.ts'
 import type { SlabPool } from '../../transports/session/slab-pool.ts'
 import type { WordKind } from './peer-wire.ts'
 
-/** The first and the longest wait before a node is dialled again: a member that is gone is none within seconds, so nobody is dialled for long. */
+/** Redial backoff bounds. They are short because a dead member is removed within seconds. */
 export const memberRedialMsBounds = { min: 100, max: 2_000 } as const
 
 export interface TalkParts {
@@ -18,27 +18,27 @@ export interface TalkParts {
   readonly random: Random
   readonly transport: Transport
   readonly pool: SlabPool
-  /** The names of both processes, as `sessionName` makes them. */
+  /** See `sessionName`. */
   readonly session: string
 }
 
-/** What a talk calls. Must not throw. */
+/** Callbacks must not throw. */
 export interface TalkEvents {
   word(talk: PeerTalk, kind: WordKind, bytes: Uint8Array): void
   attached(talk: PeerTalk, stream: PeerStream): void
   detached(talk: PeerTalk): void
-  /** A dial came to nothing. */
+  /** A dial failed. */
   missed(talk: PeerTalk, why: Fault): void
   ended(talk: PeerTalk): void
-  /** The other side does not speak with this node, and will not. */
+  /** The peer rejected this node permanently. */
   refused(talk: PeerTalk, code: string): void
-  /** Calls once everything up to that index has been applied here; at once if it has. @returns what ends the waiting */
+  /** Calls `run` once `index` is applied locally, synchronously if it already is. @returns a cancel function */
   whenApplied(index: number, run: () => void): () => void
-  /** The other side did what no honest node does, and the talk was ended. */
+  /** The connection was closed because of a protocol violation. */
   distrusted(talk: PeerTalk, reason: string): void
 }
 
-/** How long messages may wait for a decision that they refer to, in milliseconds; a node that is so far behind has been removed. */
+/** How long messages may wait at a log barrier. A node that lags this far has been removed. */
 export const barrierMsMax = 60_000
 
 export class PeerTalk {
@@ -46,12 +46,12 @@ export class PeerTalk {
   readonly uid: string
   readonly wire: PeerWire
   readonly line: Line
-  /** For large messages; dialled with the first of them. */
+  /** Carries large messages; dialled on first use. */
   readonly bulk: Wire
   readonly bulkLine: Line
-  /** What the other side has proven that it may be; undefined before it was reached. */
+  /** The kind in the peer's certificate; undefined before the first connection. */
   kind: NodeKind | undefined = undefined
-  /** Where the other side may be reached; empty while it has only been heard of from itself. */
+  /** Empty if the peer is known only from an incoming connection. */
   #addresses: readonly string[]
   #isBulkWanted = false
   readonly #clock: Clock
@@ -106,7 +106,7 @@ export class PeerTalk {
     })
   }
 
-  /** The other side may be reached there. Where nobody knew that before nobody has dialled either. */
+  /** Updates the peer's addresses, and starts dialling if there were none. */
   reachAt(addresses: readonly string[]): void {
     const wasUnknown = this.#addresses.length === 0
     if (addresses.length === 0) return
@@ -116,7 +116,7 @@ export class PeerTalk {
     if (this.#isBulkWanted) this.bulkLine.start()
   }
 
-  /** A decision that never comes must not hold messages for ever: there may be none. */
+  /** Waits with a timeout, because the index may never exist. */
   #await(index: number, run: () => void): void {
     const late = this.#clock.alarm(this.#clock.now() + barrierMsMax, () => {
       this.#endBarrier()
@@ -136,7 +136,7 @@ export class PeerTalk {
     if (isOver) this.#endBarrier = () => undefined
   }
 
-  /** Says what is worth nothing later, or nothing while the two are not connected: a sign of life that waits for that would be none. */
+  /** Sends only while connected. For time-sensitive messages such as heartbeats, which must not be queued. */
   sayNow(kind: WordKind, bytes: Uint8Array): void {
     if (this.line.isAttached) this.wire.say(kind, bytes)
   }
@@ -145,13 +145,13 @@ export class PeerTalk {
     return this.wire.isClosed
   }
 
-  /** The other process is gone for good, or is no member any more. */
+  /** Closes permanently, once the peer process is gone or removed. */
   end(): void {
     this.wire.cut()
   }
 }
 
-/** Few nodes ever send anything large to each other. */
+/** Dials on first write, since few node pairs exchange large messages. */
 function dialledAtNeed(line: Line, started: () => void): Wire {
   const { session } = line
   let isStarted = false
@@ -171,29 +171,27 @@ function dialledAtNeed(line: Line, started: () => void): Wire {
   }
 }
 
-/** A process of a node, as sessions name it. */
+/** Identifies a process within a session name. */
 export function processName(peer: PeerId, uid: string): string {
   return `${peer}.${uid}`
 }
 
-/** The same on both sides. */
+/** Symmetric, so both sides compute the same name. */
 export function sessionName(one: string, other: string): string {
   return [one, other].toSorted().join(' ')
 }
 
 const bulkMark = 'bulk '
 
-/** The session for large messages beside another one. */
 function bulkName(session: string): string {
   return `${bulkMark}${session}`
 }
 
-/** Whether a session is one for large messages. */
 export function isBulk(session: string): boolean {
   return session.startsWith(bulkMark)
 }
 
-/** The other process in the name of a session with this one; undefined where it is not one of both. */
+/** Extracts the remote process from a session name; undefined if the name is invalid or does not include `own`. */
 export function otherIn(
   session: string,
   own: string,

@@ -1,14 +1,14 @@
-// A peer's wire: one session with another node, shared by what the nodes say to each other and by the link between their actors.
+// Multiplexes node control messages and the actor link over one session.
 import type { Frame, Lane, Wire, WireCounts, WireListener } from '../../runtime/wire.ts'
 
-/** Bytes that a barrier is taken to cost which waits behind another one. */
+/** Nominal size charged for a queued barrier. */
 const barrierBytes = 64
 
-/** What a word between nodes is about: the first byte of its body. `barrier` is this file's own. */
+/** Control message tags (first body byte). `barrier` is internal to this file. */
 export const words = { barrier: 0, council: 1, failure: 2, groups: 3, copies: 4, pointer: 5 } as const
 export type WordKind = Exclude<keyof typeof words, 'barrier'>
 
-/** Bytes of messages that wait here until this node knows what they refer to; a sender that is further ahead is cut off. */
+/** Maximum bytes buffered behind barriers. Exceeding it closes the session. */
 export const barrierBytesMax = 67_108_864
 
 const kinds = new Map<number, keyof typeof words>(
@@ -16,18 +16,17 @@ const kinds = new Map<number, keyof typeof words>(
 )
 const noWords = new Int32Array(0)
 
-/** What a peer's wire calls. Must not throw. */
+/** Callbacks must not throw. */
 export interface PeerWireEvents {
   word(kind: WordKind, bytes: Uint8Array): void
-  /** The session is over. */
   closed(): void
-  /** Calls once everything up to that index has been applied here; at once if it has. */
+  /** Calls `run` once `index` is applied locally, synchronously if it already is. */
   whenApplied(index: number, run: () => void): void
 }
 
 /**
- * A frame without records is a word of the node itself. On the lane of messages there are two: letters about copies, and the barrier: what
- * comes after it may refer to what was decided up to an index, and waits here until this node has applied that.
+ * A frame without records is a control message. The message lane carries two kinds: replication messages and
+ * barriers. Frames after a barrier are buffered until this node has applied the barrier's council log index.
  */
 export class PeerWire {
   /** For the link, once the other node is known to be a member. */
@@ -37,18 +36,18 @@ export class PeerWire {
   #listener: WireListener | undefined = undefined
   #toldIndex = 0
   #index = 0
-  /** Signals that wait for the link. */
+  /** Signals received before the link attached. */
   #early: (() => void)[] = []
-  /** Messages that wait for it too, or behind a barrier. */
+  /** Messages waiting for the link or behind a barrier. */
   #held: (() => void)[] = []
   #heldBytes = 0
-  /** Those who have found no room. */
+  /** Senders blocked by backpressure. */
   readonly #waiting: (() => void)[] = []
   #barriers = 0
   #isClosed = false
-  /** The link is over, and its cut is not the session's. */
+  /** The link is detached, so cutting it leaves the session open. */
   #isApart = false
-  /** Words that found no room, and frames of nobody's. */
+  /** Control messages dropped by backpressure, plus invalid frames. */
   dropped = 0
 
   constructor(session: Wire, events: PeerWireEvents) {
@@ -75,19 +74,22 @@ export class PeerWire {
     return this.#isClosed
   }
 
-  /** Says something to the other node; lost if there is no room or the session ends before it has left. */
+  /** Best-effort send: the message is lost if the buffer is full or the session closes first. */
   say(kind: WordKind, bytes: Uint8Array): void {
     if (!this.#session.write('signals', wordFrame(words[kind], bytes))) this.dropped++
   }
 
-  /** Says something behind all messages; false if there is no room, and then `room` is called once it is worth trying again. */
+  /**
+   * Sends in order with actor messages. If the buffer is full, returns false and calls `room` when a retry may
+   * succeed.
+   */
   send(kind: 'copies', bytes: Uint8Array, room: () => void): boolean {
     if (this.#write('messages', wordFrame(words[kind], bytes))) return true
     this.#waiting.push(room)
     return false
   }
 
-  /** From now on what this node sends may refer to what was decided up to an index. */
+  /** Marks subsequent messages as depending on the council log up to `index`. */
   refersTo(index: number): void {
     this.#index = Math.max(this.#index, index)
   }
@@ -100,7 +102,7 @@ export class PeerWire {
     this.#session.cut()
   }
 
-  /** Ends the link alone: the other node has left its cluster, and hears that by this session. */
+  /** Closes only the link. A leaving peer still needs the session to receive its confirmation. */
   part(): void {
     this.#isApart = true
     this.wire.cut()
@@ -115,7 +117,7 @@ export class PeerWire {
           listener.closed('cut')
           return
         }
-        // No barrier holds signals; but each lane keeps its order, since its frames build on each other.
+        // Signals bypass barriers. Each lane stays in order because its frames depend on earlier ones.
         for (const run of this.#early.splice(0)) run()
         if (this.#barriers === 0) this.#release()
       },
@@ -165,7 +167,7 @@ export class PeerWire {
       this.#events.word('copies', letter)
       return
     }
-    // Of a Buffer a slice would be no copy.
+    // `Buffer.slice` would not copy.
     const kept = new Uint8Array(letter)
     this.#keep('messages', kept.byteLength, () => this.#events.word('copies', kept))
   }
@@ -205,13 +207,13 @@ export class PeerWire {
     })
   }
 
-  /** No honest node sends that. */
+  /** Closes the session on a protocol violation. */
   #refuse(): void {
     this.dropped++
     this.#session.cut()
   }
 
-  /** Goes on with what waits, up to the next barrier that stands. */
+  /** Delivers buffered frames up to the next unsatisfied barrier. */
   #release(): void {
     while (this.#barriers === 0 && this.#held.length > 0) this.#held.shift()?.()
   }

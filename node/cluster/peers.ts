@@ -1,4 +1,4 @@
-// Peers: the other nodes that this one speaks with, whether they are members or not yet; it meets them, dials them and takes in who calls.
+// Manages connections to other nodes, members or not: handshakes, dials and incoming streams.
 import { Gathered } from './gathered.ts'
 import { letterIn, letterOf } from './letter.ts'
 import { answerMeeting, cardBytesMax, isCard, meet } from './meeting.ts'
@@ -15,16 +15,15 @@ import type { Card } from './meeting.ts'
 import type { TalkEvents } from './peer-talk.ts'
 import type { WordKind } from './peer-wire.ts'
 
-/** Processes of other nodes that one node speaks with. */
 export const talksMax = 2_000
-/** Processes of one node that are spoken with at once: one that starts again and again has that many in a minute. */
+/** Maximum connections per node, about one minute of a crash loop. */
 export const talksOfPeerMax = 8
-/** Streams whose guests have not said what they want. */
+/** Maximum join-endpoint streams that have not sent a complete request. */
 export const guestsMax = 256
-/** How long a meeting may take, with the dial, in milliseconds. */
+/** Timeout for dial and handshake. */
 export const meetDialMsMax = 10_000
 
-/** How long a node that ends waits until the others have heard its last words, in milliseconds. */
+/** How long shutdown waits for outgoing messages to flush. */
 export const lastWordsMsMax = 200
 
 export interface PeersParts {
@@ -32,29 +31,29 @@ export interface PeersParts {
   readonly random: Random
   readonly transport: Transport
   readonly events: TalkEvents
-  /** Which process this is. */
+  /** This process's identity. */
   card(): Card
-  /** Whether a node is spoken to; not one that was revoked. */
+  /** False for revoked peers. */
   admits(peer: PeerId): boolean
-  /** Another process was met. */
+  /** A handshake completed. */
   met(peer: PeerId, card: Card): void
-  /** Answers a letter that somebody has brought to the foyer, maybe without a certificate; undefined for who is turned away. */
+  /** Handles a join request, possibly from a peer without a certificate. Returns undefined to reject it. */
   guest?(stream: PeerStream, letter: Uint8Array): Promise<Uint8Array | undefined>
-  /** This node is reached elsewhere now. */
+  /** This node's addresses changed. */
   readdressed(): void
 }
 
 export class Peers {
   readonly #parts: PeersParts
   readonly #talks = new Map<string, PeerTalk>()
-  /** The newest talk with each node, by its seat in the council. */
+  /** The latest connection to each node, by voter id. */
   readonly #seated = new Map<number, PeerTalk>()
   readonly #reception: Reception
   readonly #pool = new SlabPool()
   #guests = 0
   #isClosed = false
   #talkEnded: () => void = () => undefined
-  /** Streams that were refused, and words that were lost, by reason. */
+  /** Rejected streams and dropped messages, by reason. */
   readonly refused: Map<string, number> = new Map()
 
   constructor(parts: PeersParts) {
@@ -82,12 +81,12 @@ export class Peers {
     this.#reception.close()
     for (const talk of this.#talks.values()) talk.wire.close()
     await this.#silence()
-    // Whoever has not heard the last words in time would be dialled for ever, and keep this process alive.
+    // Unflushed sessions would redial forever and keep the process alive.
     this.begin()
     await this.#parts.transport.close()
   }
 
-  /** Resolves once nobody who is there is still to hear something: the last words are those by which the others go on. */
+  /** Waits for connected sessions to flush; peers need the final messages to make progress. */
   async #silence(): Promise<void> {
     const { clock } = this.#parts
     await new Promise<void>((resolve) => {
@@ -101,7 +100,7 @@ export class Peers {
     })
   }
 
-  /** Says something to the node of a seat; lost where nobody has been met there. */
+  /** Sends to a node by voter id. Drops the message if there is no connection. */
   sayTo(seat: number, kind: WordKind, bytes: Uint8Array): void {
     const talk = this.#seated.get(seat)
     if (talk === undefined || talk.isOver) this.count('nobody-there')
@@ -112,12 +111,12 @@ export class Peers {
     return this.#seated.get(seat)?.line.isAttached === true
   }
 
-  /** What the node of a seat may be, by the certificate that it has shown last; undefined of nobody who is known here. */
+  /** The kind in the node's latest certificate, if known. */
   kindOf(seat: number): NodeKind | undefined {
     return this.#seated.get(seat)?.kind
   }
 
-  /** The talk with a process; begun, and dialled, if there is none. */
+  /** Returns the connection to a process, creating and dialling it if needed. */
   talkTo(other: {
     readonly peer: PeerId
     readonly uid: string
@@ -146,13 +145,16 @@ export class Peers {
       },
     })
     this.#talks.set(name, talk)
-    // What the council knows of a node may be older than the process that is spoken with.
+    // The council's record may refer to an older process than the connected one.
     if (!this.isSeated(seatOf(other.peer))) this.#seated.set(seatOf(other.peer), talk)
     talk.line.start()
     return talk
   }
 
-  /** Finds out which process is at an address, and begins to talk with it. @throws {Fault} `peer-unreachable` `peer-refused` */
+  /**
+   * Performs a handshake to identify the process at an address, then connects to it.
+   * @throws {Fault} `peer-unreachable` `peer-refused`
+   */
   async meet(target: DialTarget): Promise<PeerTalk | undefined> {
     const { clock, transport, card } = this.#parts
     const controller = new AbortController()
@@ -172,12 +174,12 @@ export class Peers {
     }
   }
 
-  /** This process is another one from now on: what was said to the one before was not said to it. */
+  /** Closes all connections. Sessions must not carry over to a new process identity. */
   begin(): void {
     for (const talk of this.#talks.values()) talk.end()
   }
 
-  /** Another process of the node may be there, and may have been all the time. */
+  /** Falls back to another connection to the same node, if any. */
   #unseat(ended: PeerTalk): void {
     const seat = seatOf(ended.peer)
     if (this.#seated.get(seat) !== ended) return
@@ -197,7 +199,7 @@ export class Peers {
     else this.#reception.accept(stream)
   }
 
-  /** The other side has asked over a relay to be dialled directly: it waits for this one to say which session goes on there. */
+  /** Handles a connect-back: the peer asked over a relay to be dialled, and waits for this side to name the session. */
   #goOn(stream: PeerStream): void {
     const talk = this.#seated.get(seatOf(stream.peer))
     const line = stream.purpose === 'bulk' ? talk?.bulkLine : talk?.line
@@ -205,7 +207,7 @@ export class Peers {
     else stream.abort(new Error('the stream is not needed'))
   }
 
-  /** Whoever comes to the foyer shows a card or brings a letter, and is gone within seconds. */
+  /** Reads a hello or a join request from a join-endpoint stream, with a timeout. */
   #receive(stream: PeerStream): void {
     const { clock } = this.#parts
     if (this.#guests >= guestsMax) {
@@ -287,7 +289,7 @@ export class Peers {
     return isBulk(hello.session) ? talk.bulkLine : talk.line
   }
 
-  /** One node must not take the room of all others: of its own processes those go that nobody hears of any more. */
+  /** Enforces the connection limits. A peer at its limit loses its oldest disconnected session. */
   #hasRoomFor(peer: PeerId): boolean {
     const own = [...this.#talks.values()].filter((talk) => talk.peer === peer)
     if (own.length >= talksOfPeerMax) {

@@ -1,4 +1,4 @@
-// A proposal's gate: whether a node may propose a command to the council. A node speaks for its own process; operators' words need trust.
+// Authorizes council proposals. A node may act for its own process; administrative commands require a trusted node.
 import { definitionName } from '../../actors/cluster/placement/hosting.ts'
 import { decodeCommand } from '../../actors/cluster/state/command-codec.ts'
 import { isTrusted } from '../../actors/cluster/state/member.ts'
@@ -8,22 +8,20 @@ import type { Claim, Command, Join } from '../../actors/cluster/state/command.ts
 import type { NodeKind } from '../../runtime/transport.ts'
 import type { Member } from '../../actors/cluster/state/member.ts'
 
-/** Who proposes something. */
 export interface Proposer {
-  /** Its place in the council. */
+  /** The proposer's voter id. */
   readonly seat: number
-  /** What its certificate says that it may be; undefined where it has shown none. */
+  /** The kind in its certificate, if it has presented one. */
   readonly kind: NodeKind | undefined
 }
 
-/** What the gate knows. */
 export interface GateParts {
   readonly facts: ClusterFacts
-  /** Whether actors of a definition may live on nodes that are not trusted, and come from there. */
+  /** Whether a definition may run on, and be accepted from, untrusted nodes. */
   goesAnywhere(definition: string): boolean
 }
 
-/** @returns false also for bytes that are no command */
+/** @returns false if the command is unauthorized or malformed */
 export function mayPropose(parts: GateParts, { seat, kind }: Proposer, bytes: Uint8Array): boolean {
   const command = decodeCommand(bytes)
   if (command === undefined) return false
@@ -37,16 +35,17 @@ function isAllowed(
   { seat, kind, own }: Proposer & { readonly own: Member | undefined },
 ): boolean {
   const { facts } = parts
-  // Of who is gone the state says so. Of a number that is not given yet nobody speaks: whoever gets it would have to answer for that.
+  // The state machine rejects former members itself. Unassigned numbers are forbidden: the command could affect a
+  // future member.
   const isOwn = (number: number): boolean =>
     number === own?.number || (facts.member(number) === undefined && number <= facts.lastMember)
   const isOperator = own !== undefined && isTrusted(own)
   switch (command.type) {
     case 'join':
       return seatOf(command.peer) === seat && command.kind === kind && !takesOver(parts, command)
-    // That it is ready only it can say; a drain is taken back by those who operate.
+    // Only a member can declare itself ready; an operator can cancel a drain.
     case 'up':
-      // Somebody may have left, with what waits for him now, since it has joined under his name.
+      // Roots may have started waiting for this node name since the join.
       if (own !== undefined && takesOver(parts, own)) return false
       return isOwn(command.number) || (isOperator && facts.member(command.number)?.status !== 'joining')
     case 'update':
@@ -64,13 +63,13 @@ function isAllowed(
       return command.member === 0 ? isOperator : isOwn(command.member)
     case 'drain':
       return isOperator || isOwn(command.number)
-    // Whoever leads has judged: it proposes that itself, and nobody else does.
+    // Only the leader proposes removals, and it does so locally.
     case 'remove':
       return false
-    // Who signs says which authorities all believe.
+    // Only the certificate authority's node may change the trust roots.
     case 'set':
       return isOperator && (own.kind === 'initial' || !command.key.startsWith('trust.'))
-    // Whoever has a root may give it away.
+    // An owner may transfer its own roots.
     case 'rehome':
       return isOperator || (own !== undefined && command.homes.every(({ top }) => isAt(facts, top, own)))
     case 'revoke':
@@ -83,17 +82,17 @@ function isAt(facts: ClusterFacts, top: string, { number }: Member): boolean {
   return facts.home(top)?.member === number
 }
 
-/** @returns false also for who has shown no certificate */
+/** @returns false if untrusted or unknown */
 export function isTrustedKind(kind: NodeKind | undefined): boolean {
   return kind !== undefined && isTrusted({ kind })
 }
 
-/** What a node that is not trusted claims does not begin elsewhere when it goes, unless it may go anywhere. */
+/** An untrusted node's roots must not fail over unless their definition has `moves: 'anywhere'`. */
 function endsThere({ goesAnywhere }: GateParts, { onLoss, definition }: Claim): boolean {
   return onLoss === 'stop' || goesAnywhere(definitionName(definition))
 }
 
-/** Whether a node that is not trusted would get, by its name alone, what waits for another one. */
+/** Whether an untrusted node would acquire another node's waiting roots by reusing its name. */
 function takesOver(
   { facts, goesAnywhere }: GateParts,
   { kind, name, peer }: Pick<Join, 'kind' | 'name' | 'peer'>,

@@ -1,4 +1,4 @@
-// Proposals: commands of this node for the cluster's state, through the council and back as answers.
+// Submits cluster state commands to the council and decodes the results.
 import { decodeAnswer, encodeCommand } from '../../actors/cluster/state/command-codec.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { refusalFault } from './refusal-fault.ts'
@@ -13,26 +13,29 @@ export class Proposals {
     this.#council = council
   }
 
-  /** @throws {Fault} `council-unreachable` `council-full` `council-stopped` `proposal-forbidden`; refusals are answers */
+  /**
+   * A rejected command is returned as a result. @throws {Fault} `council-unreachable` `council-full`
+   * `council-stopped` `proposal-forbidden`
+   */
   async propose(command: Command): Promise<Answer> {
     const { answer, isAnswerLost } = await this.#council().propose(encodeCommand(command))
     if (!isAnswerLost) return decodeAnswer(answer)
     throw new Fault(
       'council-unreachable',
-      `Cannot learn what became of "${command.type}": its answer was lost`,
+      `Cannot determine the outcome of "${command.type}": its response was lost`,
       {
-        hint: 'Look with "cluster" how things stand; try again if it did not happen.',
+        hint: 'Check with "cluster", and retry if it was not applied.',
         outcome: 'unknown',
       },
     )
   }
 
-  /** The same, for whom a refusal is a fault. */
+  /** Like `propose`, but throws if the command is rejected. */
   async order(command: Command): Promise<Answer> {
     const answer = await this.propose(command)
     if (answer.type !== 'refused') return answer
     const { code, why } = answer
-    const hint = 'See "nodes" and "homes" for how things stand.'
+    const hint = 'Check "nodes" and "homes".'
     throw refusalFault(`Cannot do "${command.type}"`, code, { why, hint })
   }
 }

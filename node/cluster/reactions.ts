@@ -1,4 +1,4 @@
-// Reactions: what a node does when the cluster has decided something: it links and unlinks, takes over, and remembers who there is.
+// Reacts to cluster state changes: updates links, routes and the address book, and starts takeovers.
 import { leaseBoundMs, leaseTimingDefault } from '../../actors/cluster/failure/timing.ts'
 import type { AddressBook } from './address-book.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -28,21 +28,21 @@ export interface ReactionParts {
   readonly book: AddressBook
   /** This node. */
   readonly peer: PeerId
-  /** Its number as a member; 0 while it is none. */
+  /** This node's member number, or 0 if it is not a member. */
   member(): number
   uid(): string
-  /** A root's name has become this node's. */
+  /** A claim by this node was applied. */
   claimed(home: Home): void
-  /** This process is a member no more. */
+  /** This process was removed from the cluster. */
   expelled(): void
-  /** Who is a member, or what one says of itself, is other than before. */
+  /** The member list or a member record changed. */
   membersChanged(): void
   note(kind: EventKind, about: Member): void
 }
 
 export class Reactions {
   readonly #parts: ReactionParts
-  /** Somebody has joined or changed, and the others were not looked at since. */
+  /** Whether a batched membership update is pending. */
   #isLookDue = false
 
   constructor(parts: ReactionParts) {
@@ -53,12 +53,12 @@ export class Reactions {
     )
   }
 
-  /** Until when a process that ended without a word, or against its will, may still believe that it is a member. */
+  /** Until this time, a replaced or revoked process may still hold a lease. */
   #unsureUntilMs = -Infinity
 
   /**
-   * Who is removed for its silence has no lease any more, and who leaves lets go first. Who was started again elsewhere, or was revoked, may be
-   * running still: it acts no longer than its last lease.
+   * A removed member's lease has expired, and a leaving member stops its actors first. A replaced or revoked member
+   * may keep running until its last lease expires.
    */
   #ended(end: MemberEnd): void {
     if (end === 'left' || end === 'removed') return
@@ -79,7 +79,7 @@ export class Reactions {
         this.#memberChanged(change)
         return
       case 'home-changed':
-        // What a root leaves behind follows it: whoever has it now must know that before.
+        // The new owner must apply this change before it receives forwarded messages.
         if (change.from === this.#parts.member()) this.#parts.bindings.refersTo(this.#parts.directory.index)
         if (change.to === this.#parts.member() && change.to !== 0) this.#gotHome(change.home, change.cause)
         if (change.to !== 0) this.#parts.ways.moved(change.top)
@@ -95,7 +95,7 @@ export class Reactions {
         shards.changed()
         return
       case 'setting-changed':
-        // It may say that a definition is one of entities.
+        // The setting may announce an entity type.
         guide.changed()
         return
       case 'load-changed':
@@ -114,7 +114,7 @@ export class Reactions {
     if (change.type === 'member-ended') {
       this.#ended(change.end)
       const isOwn = member.number === this.#parts.member()
-      // Who has left in order has nobody left, and goes on speaking until the others can do without it.
+      // After a graceful leave this node has no actors, but stays connected while peers still need it.
       if (isOwn && change.end !== 'left') this.#parts.expelled()
       else if (!isOwn) {
         bindings.end(member.number, change.end === 'left')
@@ -134,11 +134,11 @@ export class Reactions {
     if (uid !== this.#parts.uid()) this.#parts.peers.talkTo({ peer, uid, addresses })
   }
 
-  /** Changes were skipped by a snapshot: everything is looked at again. */
+  /** Resyncs everything after a snapshot skipped changes. */
   #renewed(): void {
     const { bindings, directory, takeovers, expelled } = this.#parts
     const own = this.#parts.member()
-    // How their members have ended was skipped as well.
+    // How the previous owners ended is unknown, so wait out their leases.
     const notBeforeMs = this.#parts.clock.now() + leaseBoundMs(leaseTimingDefault)
     if (own !== 0 && directory.facts.member(own) === undefined) expelled()
     bindings.refersTo(directory.index)
@@ -151,7 +151,7 @@ export class Reactions {
     this.#membersChanged()
   }
 
-  /** Where many join at a time, each node would look at all of them for each. */
+  /** Batches updates to avoid quadratic work when many nodes join at once. */
   #membersChangedSoon(): void {
     if (this.#isLookDue) return
     this.#isLookDue = true
@@ -180,7 +180,7 @@ export class Reactions {
     const { directory, book } = this.#parts
     const { facts } = directory
     const others = [...facts.members()].filter(({ peer }) => peer !== this.#parts.peer)
-    // Those that have ended stand behind: they may be back when this node is, and an operator may want to revoke them by name.
+    // Keep former members at the end: they may return, and an operator may want to revoke them by name.
     const former = book.entries.filter(
       ({ peer }) => facts.memberByPeer(peer) === undefined && !facts.isRevoked(peer),
     )

@@ -1,8 +1,8 @@
-// A refusal's fault: what the cluster's state has refused, as whoever asked for it is told.
+// Converts a rejected council command into a fault.
 import { Fault } from '../../runtime/fault.ts'
 import type { HomeSite } from '../../actors/cluster/state/home.ts'
 
-/** Those of the state, see `refusalCodes`; written out, so that each is documented and tested as a fault. */
+/** Repeats `refusalCodes` so that each is documented and tested as a fault code. */
 export type RefusedCode =
   | 'member-unknown'
   | 'member-revoked'

@@ -1,7 +1,6 @@
-// Refused counts: what a node has turned away of others, by reason, from all places that keep count of it.
+// Aggregates the rejection counters of all cluster components, by reason.
 import type { Cluster } from './cluster.ts'
 
-/** What of a cluster keeps count. */
 export interface Refusers {
   readonly errands: Pick<Cluster['errands'], 'refused'>
   readonly company: Pick<Cluster['company'], 'refused'>
@@ -11,7 +10,7 @@ export interface Refusers {
   readonly mirrors: { readonly malformed: number } | undefined
 }
 
-/** Those of the sentinel and the groups begin anew with each life of the node as a member. */
+/** The failure-monitor and group counters reset when the node rejoins. */
 export function refusedCounts(refusers: Refusers): Record<string, number> {
   const { errands, company, groups, agreement, vigil, mirrors } = refusers
   const words = new Map([

@@ -1,4 +1,4 @@
-// A registrar: claims names for this node in the council and gives them back, many in one command.
+// Claims and releases root names in the council, in batches.
 import { Fault } from '../../runtime/fault.ts'
 import { nameTaken } from '../threads/homes.ts'
 import { pause } from '../../runtime/pause.ts'
@@ -9,16 +9,16 @@ import type { Answer, ClaimResult } from '../../actors/cluster/state/answer.ts'
 import type { Claim, Command, HomeMark } from '../../actors/cluster/state/command.ts'
 import type { Clock } from '../../runtime/clock.ts'
 
-/** Commands of one kind that are under way at once. */
+/** Maximum in-flight commands of one kind. */
 export const batchesUnderWayMax = 4
-/** Claims that wait for their turn, with the names that wait to be given back. */
+/** Maximum queued claims and releases combined. */
 export const claimsWaitingMax = 100_000
-/** Between two tries to give names back while the council does not answer. */
+/** Retry delay while the council is unavailable. */
 export const releaseRetryMs = 1_000
 
 export interface RegistrarParts {
   readonly clock: Clock
-  /** This node's number; 0 while it is no member. */
+  /** This node's member number, or 0 if it is not a member. */
   member(): number
   propose(command: Command): Promise<Answer>
 }
@@ -47,7 +47,7 @@ export class Registrar {
    * @throws {Fault} `name-taken` `place-split` `member-draining` `council-unreachable`
    */
   claim(claim: Claim): Promise<number> {
-    // Names that are given back wait as well while no council answers: whoever spawns meanwhile waits for them.
+    // Releases also queue up while the council is unavailable, so they count towards the limit.
     if (this.#wanted.length + this.#released.length >= claimsWaitingMax) throw claimsFull(claim.top)
     const done = Promise.withResolvers<number>()
     this.#wanted.push({ claim, done })
@@ -55,13 +55,13 @@ export class Registrar {
     return done.promise
   }
 
-  /** A root of this node has ended. */
+  /** Releases the name of a stopped root. */
   release(home: HomeMark): void {
     this.#released.push(home)
     this.#soon()
   }
 
-  /** A root that was taken over runs. */
+  /** Reports that a failed-over root is running. */
   settle(home: HomeMark): void {
     this.#settled.push(home)
     this.#soon()
@@ -88,7 +88,7 @@ export class Registrar {
     }
   }
 
-  /** How many of those that wait go into one command. */
+  /** How many queued claims fit into one command. */
   #fitting(): number {
     return Math.max(1, claimsThatFit(this.#wanted.slice(0, batchMax).map(({ claim }) => claim)))
   }
@@ -110,7 +110,7 @@ export class Registrar {
     }
   }
 
-  /** Gives names back and says what has settled; tried again until it is known, because nobody else does it. */
+  /** Proposes settles and releases, retrying until they commit because no other node will. */
   async #tellAll(): Promise<void> {
     if (this.#isTelling) return
     this.#isTelling = true
@@ -136,16 +136,12 @@ export class Registrar {
 function refusal({ top }: Claim, result: ClaimResult | Answer | undefined): Fault {
   if (result?.type === 'taken') return nameTaken(top)
   if (result?.type !== 'refused')
-    return new Fault(
-      'council-unreachable',
-      `Cannot claim "${top}": the council gave no answer that says whose it is`,
-      {
-        hint: 'Try again: whoever has the name now is told.',
-        outcome: 'unknown',
-      },
-    )
+    return new Fault('council-unreachable', `Cannot claim "${top}": the council returned no result for it`, {
+      hint: 'Retry; the result shows whether the name is taken.',
+      outcome: 'unknown',
+    })
   const { code, why, home } = result
-  const hint = 'See "homes" for who has which name, and "nodes" for who may have more.'
+  const hint = 'Check "homes" for name owners and "nodes" for node status.'
   return refusalFault(`Cannot claim "${top}"`, code, { why, hint, home })
 }
 

@@ -1,4 +1,4 @@
-// A revocation watch: tells the cluster whom an operator has revoked in this node's folder, and lets in again whom the cluster has pardoned.
+// Publishes revocations from the local trust folder to the cluster, and applies the cluster's pardons locally.
 import { isTrusted } from '../../actors/cluster/state/member.ts'
 import { agreedName, isAgreed, ofAgreedName, readRevocations, revocationNames } from '../trust/revocations.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
@@ -6,14 +6,14 @@ import type { Cluster } from './cluster.ts'
 import type { Revocation } from '../trust/revocations.ts'
 import type { Trust } from '../trust/trust.ts'
 
-/** Between two looks for what an operator has revoked in the folder, in milliseconds. */
+/** Poll interval for the trust folder. */
 export const revocationsEveryMs = 2_000
 
 export interface RevocationWatchParts {
   readonly clock: Clock
   readonly trust: Trust
   readonly cluster: Pick<Cluster, 'agreement' | 'member'>
-  /** It is tried again: what the council has not heard with the next look, what is not written with the next start. */
+  /** A failed proposal is retried at the next poll, a failed write at the next start. */
   failed(fault: unknown): void
 }
 
@@ -23,10 +23,10 @@ export class RevocationWatch {
   #seen: string | undefined = undefined
   #alarm: Alarm | undefined = undefined
   #isStopped = false
-  /** One after the other: they change the same files. */
+  /** Serializes operations, which modify the same files. */
   #last: Promise<void> = Promise.resolve()
 
-  /** Begins at once. */
+  /** Starts polling immediately. */
   constructor(parts: RevocationWatchParts) {
     this.#parts = parts
     this.#end = parts.cluster.agreement.directory.watch(
@@ -39,7 +39,7 @@ export class RevocationWatch {
     this.#look()
   }
 
-  /** Resolves once nothing is written any more. */
+  /** Resolves once pending writes have finished. */
   async stop(): Promise<void> {
     this.#isStopped = true
     this.#end()
@@ -58,7 +58,7 @@ export class RevocationWatch {
     this.#last = this.#last.then(run).catch((fault: unknown) => this.#parts.failed(fault))
   }
 
-  /** Those that were pardoned while this node was not there. */
+  /** Applies pardons issued while this node was offline. */
   async #letIn(): Promise<void> {
     const { trust, cluster } = this.#parts
     const { facts } = cluster.agreement
@@ -66,14 +66,14 @@ export class RevocationWatch {
       if (!facts.isRevoked(agreedName(one))) await trust.pardon(one)
   }
 
-  /** What an operator has revoked here the whole cluster has to hear. */
+  /** Proposes new local revocations. */
   async #tell(): Promise<void> {
     const { trust } = this.#parts
     const names = (await revocationNames(trust.folder)).join(' ')
     if (names === this.#seen) return
     await trust.reload()
     const own = (await readRevocations(trust.folder)).filter((one) => !isAgreed(one))
-    // On a developer's machine and a relay they hold for that node alone: the cluster does not take its word.
+    // An untrusted node's revocations apply only to itself.
     if (isTrusted(trust)) for (const revocation of own) await this.#propose(revocation)
     this.#seen = names
   }

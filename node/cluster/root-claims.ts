@@ -1,4 +1,4 @@
-// The claims of a node's roots: how they get their names in the cluster, give them back, and come here when their own node was lost.
+// Manages ownership of this node's root names: claim, release and takeover after a node loss.
 import { Fault } from '../../runtime/fault.ts'
 import { orderFrom, specOf } from './spec.ts'
 import { refAt } from '../../runtime/ref.ts'
@@ -12,14 +12,14 @@ import type { Home } from '../../actors/cluster/state/home.ts'
 import type { Homecoming } from '../mirrors/homecoming.ts'
 import type { SpawnOrder } from '../threads/spawn-order.ts'
 
-/** Claims without an answer that are remembered; the council decides them within seconds, or never. */
+/** Maximum abandoned claims tracked. They commit within seconds or never. */
 export const claimsGivenUpMax = 10_000
 
 export interface RootClaimParts extends Pick<ClusterParts, 'clock' | 'random' | 'runtime' | 'fleet'> {
   readonly agreement: Agreement
-  /** This node's number as a member; 0 while it is none. */
+  /** This node's member number, or 0 if it is not a member. */
   member(): number
-  /** Whether names are kept although their actors end. */
+  /** While leaving, stopped roots keep their names. */
   isLeaving(): boolean
   readonly homecoming: Pick<Homecoming, 'regain'>
 }
@@ -28,7 +28,7 @@ export class RootClaims {
   readonly takeovers: Takeovers
   readonly #registrar: Registrar
   readonly #parts: RootClaimParts
-  /** The tickets of claims that may still be decided, and that nobody waits for. */
+  /** Tickets of abandoned claims that may still commit. */
   readonly #given = new Set<number>()
 
   constructor(parts: RootClaimParts) {
@@ -45,7 +45,7 @@ export class RootClaims {
       home: (top) => agreement.facts.home(top),
       start: async (home) => {
         await parts.homecoming.regain(home)
-        // It may be somebody else's by now, and this node no member any more.
+        // The root may have been reassigned, or this node removed, in the meantime.
         const { epoch } = agreement.facts.home(home.top) ?? {}
         if (epoch !== home.epoch || member() !== home.member) throw expelled(home.top)
         return await fleet.takeOver(this.#orderOf(home))
@@ -56,9 +56,9 @@ export class RootClaims {
   }
 
   /**
-   * Makes a name this node's.
-   * @returns the epoch of its home, as threads count
-   * @throws {Fault} those of `Registrar.claim` · `node-expelled` this node was removed meanwhile: whoever has the name now is another
+   * Claims a root name for this node.
+   * @returns the home epoch, scaled to thread epochs
+   * @throws {Fault} those of `Registrar.claim` · `node-expelled` if this node was removed in the meantime
    */
   async claim(order: Omit<SpawnOrder, 'epoch'>): Promise<number> {
     const { random, member } = this.#parts
@@ -79,12 +79,12 @@ export class RootClaims {
     return epoch * threadEpochs
   }
 
-  /** A name has become this node's: is it one that nobody here waits for any more? */
+  /** Releases the name if its claim was abandoned. */
   claimed({ top, epoch, ticket }: Home): void {
     if (this.#given.delete(ticket)) this.#registrar.release({ top, epoch })
   }
 
-  /** Whoever claimed may have been told that nobody knows what became of it: then nobody starts the root, and the name has to become free. */
+  /** If the outcome is unknown the root is never started, so the name must be released should the claim commit. */
   async #claim(claim: Claim): Promise<number> {
     try {
       return await this.#registrar.claim(claim)
@@ -94,7 +94,7 @@ export class RootClaims {
     }
   }
 
-  /** The name may be this node's by the number that it has now; nobody starts the root, so it has to become free. */
+  /** The claim may have committed under this node's new member number. Release it, since the root is not started. */
   #disown({ top, ticket, epoch }: Pick<Home, 'top' | 'ticket' | 'epoch'>): void {
     const home = this.#parts.agreement.facts.home(top)
     if (home === undefined || home.epoch < epoch) this.#remember(ticket)
@@ -114,7 +114,7 @@ export class RootClaims {
     if (this.#given.size > claimsGivenUpMax && oldest !== undefined) this.#given.delete(oldest)
   }
 
-  /** Not by who leaves: what it has goes to others, also what it could not start any more. */
+  /** Does nothing while leaving: all roots fail over, including those that could not start. */
   release(top: string, epoch: number): void {
     if (!this.#parts.isLeaving()) this.#registrar.release({ top, epoch })
   }
@@ -140,7 +140,7 @@ function expelled(top: string): Fault {
     'node-expelled',
     `Cannot spawn "${top}": this node was removed from its cluster while it claimed the name`,
     {
-      hint: 'Look with "homes" who has the name now; spawn it again once the node is up.',
+      hint: 'Check the name\'s owner with "homes", and retry once the node is up.',
       outcome: 'unknown',
     },
   )

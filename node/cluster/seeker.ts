@@ -1,16 +1,16 @@
-// A seeker: looks for other nodes at the addresses that are known, again and again, until this node is not alone any more.
+// Dials seeds and known peers with backoff until this node is connected to its cluster.
 import { redialMs } from '../../transports/session/backoff.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { Random } from '../../runtime/random.ts'
 import type { DialTarget } from '../../runtime/transport.ts'
 
-/** Between two looks whether somebody has to be looked for, in milliseconds. */
+/** Poll interval for the target list. */
 export const seekEveryMs = 500
 
 export interface SeekerParts {
   readonly clock: Clock
   readonly random: Random
-  /** Whom to look for now; those that are spoken with are none. */
+  /** Nodes to dial, excluding connected ones. */
   targets(): readonly DialTarget[]
   /** @throws {Fault} `peer-unreachable` `peer-refused` */
   meet(target: DialTarget): Promise<unknown>
@@ -27,7 +27,7 @@ export class Seeker {
   readonly #searches = new Map<string, Search>()
   #alarm: Alarm | undefined = undefined
   #isClosed = false
-  /** Why the last try at each address failed; for people. */
+  /** The last failure per target, for diagnostics. */
   readonly failures: Map<string, unknown> = new Map()
 
   constructor(parts: SeekerParts) {
@@ -65,7 +65,7 @@ export class Seeker {
       search.failures = 0
       this.failures.delete(key)
     } catch (fault) {
-      // Whoever is not looked for any more needs no reason, and nobody would forget it.
+      // An entry for a removed target would leak.
       if (this.#searches.get(key) === search) this.failures.set(key, fault)
       search.failures++
     } finally {

@@ -1,4 +1,4 @@
-// The shards of a node: entities of those that another node is to have are put to sleep here, and then the other node is told that it may begin.
+// Hands off reassigned shards: passivates their entities, then releases each shard to its new owner.
 import { batchMax } from '../../actors/cluster/state/command.ts'
 import { pause } from '../../runtime/pause.ts'
 import { shardOf } from '../../actors/cluster/placement/shard-of.ts'
@@ -7,24 +7,24 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { ClusterFacts, Shard } from '../../actors/cluster/state/cluster-facts.ts'
 import type { Command } from '../../actors/cluster/state/command.ts'
 
-/** Between two looks whether all entities of a shard sleep, in milliseconds. */
+/** Poll interval while waiting for passivation. */
 export const lullRetryMs = 50
-/** How long an entity may go on that does not sleep by itself, because it is watched, waits or works; then it is stopped. */
+/** Grace period before stopping entities that cannot be passivated (watched, waiting or busy). */
 export const lullMsMax = 2_000
 
 export interface ShardParts {
   readonly clock: Clock
   facts(): ClusterFacts
-  /** This node's number; 0 while it is no member. */
+  /** This node's member number, or 0 if it is not a member. */
   member(): number
   propose(command: Command): Promise<Answer>
-  /** The entities that this node has now, awake or about to be. */
+  /** Paths of active and activating local entities. */
   entities(): Iterable<string>
-  /** Puts those to sleep that may; resolves once it is known of each. */
+  /** Passivates eligible entities and waits for the results. */
   lull(shards: readonly number[]): Promise<void>
-  /** Has their next owners keep what the entities of some shards have persisted. @returns those of which they have everything */
+  /** Replicates the shards' records to their new owners. @returns the fully replicated shards */
   bring(shards: readonly Shard[]): Promise<readonly Shard[]>
-  /** Ends one that does not sleep. */
+  /** Stops an entity that cannot be passivated. */
   stop(path: string): void
 }
 
@@ -37,11 +37,11 @@ export class Shards {
     this.#parts = parts
   }
 
-  /** The table has changed: some may have to go. */
+  /** Called when the shard table changes. */
   changed(): void {
     if (this.#isShedding || this.#isClosed) return
     this.#isShedding = true
-    // Not while the change is being applied.
+    // Defer until the change has been applied.
     this.#parts.clock.later(() => void this.#shedAll())
   }
 
@@ -88,8 +88,8 @@ export class Shards {
   }
 
   /**
-   * To each owner by itself: one whose disk takes nothing keeps no other one waiting.
-   * @returns whether the others know, and there is no need to wait before the next look
+   * Releases per owner, so that one stalled disk does not block the others.
+   * @returns whether the release is applied, so that no retry delay is needed
    */
   async #shed(shards: readonly Shard[]): Promise<boolean> {
     const byOwner = Map.groupBy(shards.slice(0, batchMax), ({ owner }) => owner)
@@ -102,7 +102,7 @@ export class Shards {
       const marks = (await this.#parts.bring(shards)).map(({ shard, epoch }) => ({ shard, epoch }))
       if (marks.length === 0) return false
       const answer = await this.#parts.propose({ type: 'shed', member: this.#parts.member(), shards: marks })
-      // This node's own copy may be behind the answer.
+      // The local replica may lag behind the response.
       return answer.type === 'counted' && this.#due().length === 0
     } catch {
       return false

@@ -1,4 +1,4 @@
-// Shared trust: the authorities that the whole cluster believes, and whom it believes no more, told to all nodes through the council.
+// Distributes root certificates and revocations to all nodes through the council.
 import { createHash } from 'node:crypto'
 import { fromBase64, toBase64 } from '../../transports/libp2p/identity/byte-text.ts'
 import { ofAgreedName } from '../trust/revocations.ts'
@@ -8,17 +8,16 @@ import type { Command } from '../../actors/cluster/state/command.ts'
 import type { EndorsedRoots } from '../trust/endorsement.ts'
 import type { Revocation } from '../trust/revocations.ts'
 
-/** The setting that says how many pieces there are and what they come to; the pieces stand beside it. */
+/** This setting holds the chunk count and hash; chunks are stored under numbered subkeys. */
 const rootsKey = 'trust.roots'
-/** Characters of a setting's piece: certificates are longer than a setting may be. */
+/** Chunk size. Certificates exceed the size limit of one setting. */
 export const rootsPieceCharactersMax = 4_000
-/** Pieces of all roots together. */
 export const rootsPiecesMax = 16
 
-/** What a node has of it. */
+/** The local trust store. */
 export interface OwnTrust {
   readonly authority: { readonly endorsed: EndorsedRoots } | undefined
-  /** Looks itself whose word it is: whoever leads the council could have written anything. */
+  /** Must verify the signature, because a council leader could write anything. */
   believe(endorsed: EndorsedRoots): Promise<void>
   revoke(revocation: Revocation): Promise<void>
 }
@@ -28,28 +27,28 @@ export interface SharedTrustParts {
   facts(): ClusterFacts
   nowMs(): number
   propose(command: Command): Promise<unknown>
-  /** It could not be kept: the node goes on with what it has. */
+  /** An update failed; the node keeps its current trust state. */
   failed(fault: unknown): void
 }
 
 export class SharedTrust {
   readonly #parts: SharedTrustParts
   #believed = ''
-  /** One after the other: the last word is the one that stays. */
+  /** Serializes updates so that the latest wins. */
   #work: Promise<void> = Promise.resolve()
 
   constructor(parts: SharedTrustParts) {
     this.#parts = parts
   }
 
-  /** The node is a member. Where the authority is, its roots are made everybody's. */
+  /** Syncs after joining. The authority's node also publishes its roots. */
   async begin(): Promise<void> {
     const { trust, propose } = this.#parts
     for (const peer of this.#parts.facts().revoked()) this.#revoke(peer)
     this.#takeRoots()
     if (trust.authority === undefined) return
     const { endorsed } = trust.authority
-    // Each signature is another one; what counts is what it stands under.
+    // Signatures are randomized, so compare the signed content.
     if (rootsIn(this.#told())?.roots.join() === endorsed.roots.join()) return
     const signature = toBase64(endorsed.signature)
     const text = JSON.stringify({ roots: endorsed.roots, signature })
@@ -74,12 +73,12 @@ export class SharedTrust {
     if (text === undefined || text === this.#believed) return
     this.#believed = text
     const endorsed = rootsIn(text)
-    // Whoever signs knows best.
+    // The authority's own roots take precedence.
     if (endorsed !== undefined && this.#parts.trust.authority === undefined)
       this.#do(() => this.#parts.trust.believe(endorsed))
   }
 
-  /** What the cluster has been told, if it is whole. */
+  /** Returns the published roots if all chunks match the hash. */
   #told(): string | undefined {
     const facts = this.#parts.facts()
     const mark = facts.setting(rootsKey)
@@ -95,7 +94,7 @@ export class SharedTrust {
   }
 }
 
-/** Undefined for what is no list of roots with a signature. */
+/** Returns undefined if malformed. */
 function rootsIn(text: string | undefined): EndorsedRoots | undefined {
   if (text === undefined) return undefined
   try {

@@ -1,19 +1,19 @@
-// Silent lines: whose other side is not heard any more gets another stream, if one is to be had, long before the one that it has gives up.
+// Reconnects to unresponsive peers without waiting for the current stream to time out.
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { Line } from '../../transports/session/line.ts'
 
-/** Between two looks at who is silent, in milliseconds. */
+/** Poll interval. */
 export const silentEveryMs = 500
 
 export interface SilentLinesParts {
   readonly clock: Clock
-  /** Those that have a stream, and hear nothing over it. */
+  /** Connections that have a stream but receive nothing. */
   silent(): Iterable<Line>
 }
 
 /**
- * TCP waits twice as long after each loss: once a cut is mended, a connection from before it stays silent for as long again as the cut has
- * lasted. A new one is there at once, or goes another way.
+ * TCP retransmission backs off exponentially, so after a partition heals an old connection can stay silent for as
+ * long as the partition lasted. A new connection works immediately or takes another route.
  */
 export class SilentLines {
   readonly #parts: SilentLinesParts
@@ -25,7 +25,7 @@ export class SilentLines {
 
   start(): void {
     const { clock, silent } = this.#parts
-    // A line that tries already goes on with that.
+    // Does nothing if a redial is already in progress.
     for (const line of silent()) line.renew()
     this.#alarm = clock.alarm(clock.now() + silentEveryMs, () => this.start())
   }

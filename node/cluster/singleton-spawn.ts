@@ -1,4 +1,4 @@
-// A singleton's spawn: whoever wants it is given the one that there is, whoever started it.
+// Spawns a cluster singleton or returns the existing instance.
 import { Fault } from '../../runtime/fault.ts'
 import { refAt } from '../../runtime/ref.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
@@ -8,13 +8,16 @@ import type { LocalRef } from '../../runtime/ref.ts'
 export interface SingletonParts {
   readonly host: Host
   facts(): ClusterFacts
-  /** Calls once everything that was decided before the call is known here, or cannot be found out. */
+  /** Read barrier; see `AppliedIndex.catchUp`. */
   catchUp(run: () => void): void
   /** @throws {Fault} `name-taken` and others */
   spawn(): Promise<LocalRef>
 }
 
-/** @throws {Fault} those of the spawn; `name-taken` where another root has the name that is no singleton */
+/**
+ * Spawns a singleton or returns the existing instance. @throws {Fault} spawn faults; `name-taken` if a
+ * non-singleton has the name
+ */
 export async function spawnSingleton(path: string, parts: SingletonParts): Promise<LocalRef> {
   const { host, facts, catchUp, spawn } = parts
   if (facts().home(path)?.isSingleton === true) return refAt(host, path)

@@ -1,4 +1,4 @@
-// A root's spec: what a node needs to start it, as bytes that the council keeps beside its home.
+// Serializes a root's spawn request, which the council stores with its home for failover.
 import { Decoder } from '../../transports/codec/decoder.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -14,8 +14,8 @@ export function specOf(order: Omit<SpawnOrder, 'epoch'>): Uint8Array {
   if (bytes.byteLength <= specBytesMax) return bytes.slice()
   throw new Fault(
     'payload-too-large',
-    `Cannot spawn "${path}": its arguments take ${bytes.byteLength} bytes, ${specBytesMax} may be kept for its name`,
-    { hint: 'Give it less to start with, and send it the rest.' },
+    `Cannot spawn "${path}": its arguments take ${bytes.byteLength} bytes, and the limit is ${specBytesMax}`,
+    { hint: 'Pass smaller arguments and send the rest as messages.' },
   )
 }
 
@@ -28,8 +28,8 @@ type Spec = [
 ]
 
 /**
- * @param home it must start what its name was claimed for: by that the claim was judged
- * @param refAt makes the refs in its arguments
+ * @param home its spec must match the definition for which the claim was authorized
+ * @param refAt resolves refs in the arguments
  * @throws {Fault} `frame-malformed`
  */
 export function orderFrom(
@@ -50,9 +50,9 @@ function mismatched(
 ): Fault {
   return new Fault(
     'frame-malformed',
-    `Cannot start "${top}": it was claimed for ${definition}, and what was kept starts ${kept}`,
+    `Cannot start "${top}": it was claimed for ${definition}, but the stored spec is for ${kept}`,
     {
-      hint: 'Look with "homes" who has claimed it: that node has sent what no node sends.',
+      hint: 'Find the claiming node with "homes": it sent an invalid claim.',
     },
   )
 }

@@ -1,4 +1,4 @@
-// A standing: this process as a member of its cluster: under which number, whether it may act now, and how it begins anew when it was removed.
+// This process's membership lifecycle: member number, lease, and rejoining after removal.
 import { decisionOf } from './removal.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { languageKnown } from '../../actors/cluster/state/language.ts'
@@ -17,17 +17,17 @@ export interface StandingParts extends Pick<
   'clock' | 'random' | 'name' | 'kind' | 'labels' | 'transport' | 'definitions' | 'runtime'
 > {
   readonly agreement: Agreement
-  /** Whether this node speaks with no other one. */
+  /** Whether no peer is connected. */
   isAlone(): boolean
-  /** Hands a word of the sentinels to a member, or loses it. */
+  /** Best-effort send of a failure-detector message. */
   say(member: number, bytes: Uint8Array): void
-  /** This process is a member from now on, by this number. */
+  /** This process has joined with the given member number. */
   became(number: number): void
-  /** Resolves once it may have the roots that wait for a node of its name. */
+  /** Resolves once this node is ready for the roots that were waiting for it. */
   returned(): Promise<void>
-  /** How long this node may act has become longer, or has ended. */
+  /** The lease was extended or has expired. */
   leaseChanged(): void
-  /** It is a member no more: what lived here lives elsewhere. */
+  /** This process was removed and its actors reassigned. */
   expelled(): void
   note(kind: EventKind, detail?: unknown): void
 }
@@ -46,17 +46,17 @@ export class Standing {
     this.#membership = this.#makeMembership(parts)
   }
 
-  /** This node's number; 0 while it is no member. */
+  /** This node's member number, or 0 if it is not a member. */
   get member(): number {
     return this.#member
   }
 
-  /** Random for each process, and for each time that it was removed. */
+  /** Random process id, regenerated after each removal. */
   get uid(): string {
     return this.#uid
   }
 
-  /** What this node can run, as `name@version`: nothing durable without a journal. */
+  /** Definitions this node can host, as `name@version`. Durable ones require a journal. */
   get hosts(): string[] {
     const loaded = this.#parts.definitions.list().map(({ definition }) => definition)
     const able = this.#hasJournal ? loaded : loaded.filter(({ isDurable }) => !isDurable)
@@ -71,22 +71,25 @@ export class Standing {
     return this.#vigil
   }
 
-  /** Whether this node may do what must be unique, at this moment. */
+  /** Whether this node holds a valid lease. */
   get mayAct(): boolean {
     return this.#vigil?.sentinel.lease.isValid === true
   }
 
-  /** Until when it may, by this node's clock, as far as is known now; -Infinity while it may not. */
+  /** Lease expiry on the local clock; -Infinity without a valid lease. */
   get untilMs(): number {
     return this.mayAct ? (this.#vigil?.sentinel.lease.untilMs ?? -Infinity) : -Infinity
   }
 
-  /** Whether it ends: names are kept although their actors end, so that others take them over. */
+  /** While leaving, stopped roots keep their names so that other nodes take them over. */
   get isLeaving(): boolean {
     return this.#isLeaving
   }
 
-  /** Becomes a member, with a number that nobody had before. @throws {Fault} those of `Membership.join` */
+  /**
+   * Joins with a new member number.
+   * @throws {Fault} those of `Membership.join`
+   */
   async enter(): Promise<void> {
     const number = await this.#membership.join()
     if (this.#isLeaving) return
@@ -110,19 +113,19 @@ export class Standing {
     this.#vigil?.close()
   }
 
-  /** This node cannot follow any more: it acts no more either. */
+  /** Gives up the lease after the local council replica has failed. */
   stopped(fault: Error): void {
     this.#vigil?.close()
     this.#parts.leaseChanged()
     this.#parts.note('council-stopped', fault)
   }
 
-  /** The others do not speak with this node any more; as long as it may act they have no reason to. */
+  /** Treats rejection by a majority of peers as removal, unless the lease is still valid. */
   outcast(why: Fault): void {
     if (this.#member !== 0 && !this.mayAct) this.expel(why)
   }
 
-  /** The others have decided that this process is no member any more. It begins anew, with nothing. */
+  /** Handles removal: drops local actors and rejoins with a new identity. */
   expel(why?: Fault): void {
     const { note, random, expelled } = this.#parts
     this.#vigil?.close()
@@ -135,7 +138,7 @@ export class Standing {
     void this.#enterAgain()
   }
 
-  /** Until it succeeds, or can never: nobody else would bring this node back. */
+  /** Retries until it succeeds or the node is revoked or leaving. */
   async #enterAgain(): Promise<void> {
     const { clock, note } = this.#parts
     while (!this.#isLeaving) {
@@ -147,13 +150,13 @@ export class Standing {
         if (code !== 'member-ended') note('node-expelled', fault)
         if (code === 'member-revoked') return
         await pause(clock, joinRetryMs)
-        // It was taken in, and removed before it heard of that: it begins anew once more.
+        // Removed again before learning that the join succeeded: start over.
         if (code === 'member-ended') return this.expel(fault as Fault)
       }
     }
   }
 
-  /** Says where this node is reached now. @returns false where nobody may have heard */
+  /** Publishes this node's addresses. @returns false if the update may be lost */
   async readdress(): Promise<boolean> {
     if (this.#member === 0) return true
     const { agreement, transport } = this.#parts
@@ -162,7 +165,7 @@ export class Standing {
       await agreement.proposals.propose(command)
       return true
     } catch {
-      // Said again with the next change; until then the others use the old ones.
+      // Peers use the old addresses until the next change.
       return false
     }
   }
@@ -214,13 +217,13 @@ export class Standing {
       const answer = await this.#parts.agreement.proposals.propose(command)
       return answer.type === 'refused'
     } catch {
-      // It may still be decided; the next view, or term, tells.
+      // The removal may still commit; the next view or term will show.
       return false
     }
   }
 }
 
-/** 32 hex digits: no two processes have the same. */
+/** 128 random bits as hex. */
 function newUid(random: Random): string {
   return Array.from({ length: 4 }, () =>
     random

@@ -1,30 +1,30 @@
-// Takeovers: roots that this node has by the word of the cluster, because their own was lost; those that are asked for start first.
+// Starts roots that failed over to this node. Roots with pending lookups start first.
 import { Fault } from '../../runtime/fault.ts'
 import type { Home } from '../../actors/cluster/state/home.ts'
 import type { Clock } from '../../runtime/clock.ts'
 
-/** Roots that start at once while nobody has asked for them: the node goes on serving meanwhile. */
+/** Concurrency of background starts, limited to keep the node responsive. */
 export const takeoversAtOnceMax = 32
-/** How often a root is tried that cannot be started; then its name becomes free. */
+/** Start attempts before the name is released. */
 export const takeoverTriesMax = 6
-/** Before the next try, in milliseconds; twice as long each time. */
+/** Initial retry delay; doubles with each attempt. */
 export const takeoverRetryMs = 500
 
 export interface TakeoverParts {
   readonly clock: Clock
-  /** The root as it is agreed now. */
+  /** The root's current home in the cluster state. */
   home(top: string): Home | undefined
   member(): number
-  /** Starts it. @throws {Fault} why it cannot be */
+  /** @throws {Fault} if the root cannot start */
   start(home: Home): Promise<unknown>
   settled(home: Home): void
-  /** It cannot be started: its name becomes free. */
+  /** All attempts failed; the name must be released. */
   failed(home: Home, fault: Fault): void
 }
 
 interface Takeover {
   readonly top: string
-  /** Until then whoever had it before may not know yet that it has it no more. */
+  /** The previous owner may hold a lease until this time. */
   notBeforeMs: number
   tries: number
   isStarting: boolean
@@ -42,12 +42,12 @@ export class Takeovers {
     this.#parts = parts
   }
 
-  /** Roots that do not run yet. */
+  /** Number of pending takeovers. */
   get count(): number {
     return this.#due.size
   }
 
-  /** This node has one more. @param notBeforeMs it may live elsewhere until then */
+  /** Queues a takeover. @param notBeforeMs when the previous owner's lease expires */
   add(top: string, notBeforeMs: number = -Infinity): void {
     const { clock } = this.#parts
     const known = this.#due.get(top)
@@ -58,7 +58,7 @@ export class Takeovers {
     else this.#look(notBeforeMs)
   }
 
-  /** Somebody wants it: it starts now. Calls once it runs, or does not. @returns false if it is not among those that are due */
+  /** Starts a root on demand and calls `run` when it has started or failed. @returns false if no takeover is pending */
   want(top: string, run: () => void): boolean {
     const takeover = this.#due.get(top)
     if (takeover === undefined) return false
@@ -72,7 +72,7 @@ export class Takeovers {
     for (const takeover of this.#due.values()) this.#end(takeover)
   }
 
-  /** One alarm for all that may start then. */
+  /** Takeovers with the same start time share one alarm. */
   #look(atMs: number): void {
     if (this.#looksAt.has(atMs)) return
     this.#looksAt.add(atMs)
@@ -98,7 +98,7 @@ export class Takeovers {
   async #start(takeover: Takeover): Promise<void> {
     if (takeover.isStarting || this.#isClosed) return
     const home = this.#parts.home(takeover.top)
-    // What nobody has is not this node's either while it is no member.
+    // A non-member (0) must not match unowned roots (also 0).
     const isOurs = home !== undefined && home.member !== 0 && home.member === this.#parts.member()
     if (!isOurs || home.isSettled) {
       this.#end(takeover)
@@ -127,7 +127,7 @@ export class Takeovers {
       return
     }
     const { clock } = this.#parts
-    // It stays `isStarting` until then: nobody else is to start it earlier.
+    // `isStarting` stays set so that nothing bypasses the backoff.
     clock.alarm(clock.now() + takeoverRetryMs * 2 ** (takeover.tries - 1), () => {
       takeover.isStarting = false
       void this.#start(takeover)

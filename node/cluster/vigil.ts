@@ -1,4 +1,4 @@
-// A vigil: this node's sentinel with the council and the sessions around it. It says who is heard, freezes this node, and has others removed.
+// Connects the failure monitor to the council and the network: heartbeats, lease changes and member removal.
 import { FailureCodec } from './failure-codec.ts'
 import { seatOf } from './seat.ts'
 import { Sentinel } from '../../actors/cluster/failure/sentinel.ts'
@@ -8,7 +8,7 @@ import type { Council } from '../../actors/cluster/council/council.ts'
 import type { Random } from '../../runtime/random.ts'
 import type { FailureDecision } from '../../actors/cluster/failure/decision.ts'
 
-/** Between two looks at what the council has confirmed, in milliseconds; half of its heartbeats. */
+/** Poll interval for quorum contact; half the council's heartbeat interval. */
 export const vigilEveryMs = 50
 
 export interface VigilParts {
@@ -18,12 +18,12 @@ export interface VigilParts {
   facts(): ClusterFacts
   council(): Council
   say(member: number, bytes: Uint8Array): void
-  /** How long this node may act has become longer, or has ended. */
+  /** The lease was extended or has expired. */
   leaseChanged(): void
-  /** This node may no longer do what must be unique. */
+  /** The lease expired, so actors must not run. */
   frozen(): void
   thawed(): void
-  /** A member is to be removed, for reasons that are kept. @returns whether that is certain not to happen */
+  /** Proposes a member's removal. @returns true if it was definitely rejected */
   remove(decision: FailureDecision): Promise<boolean>
 }
 
@@ -33,7 +33,7 @@ export class Vigil {
   readonly #codec = new FailureCodec()
   #alarm: Alarm | undefined = undefined
   #term: number | undefined = undefined
-  /** What was no message of a sentinel. */
+  /** Count of malformed messages. */
   malformed = 0
 
   constructor(parts: VigilParts) {
@@ -71,7 +71,7 @@ export class Vigil {
     if (message?.type === 'grant') this.#parts.leaseChanged()
   }
 
-  /** The members, or who votes, are others than before. */
+  /** Called when the members or voters change. */
   renew(): void {
     const facts = this.#parts.facts()
     const voters = new Set(this.#parts.council().voters)
@@ -83,7 +83,7 @@ export class Vigil {
     this.sentinel.view({ view: facts.view, members })
   }
 
-  /** Leader, term or voters are others than before. */
+  /** Called when the leader, term or voters change. */
   councilChanged(): void {
     const council = this.#parts.council()
     this.renew()
@@ -96,7 +96,7 @@ export class Vigil {
     this.sentinel.follows(leader?.number)
   }
 
-  /** Judges only once all is known here that was decided before. */
+  /** A new leader makes removal decisions only after applying all earlier commits. */
   async #lead(term: number): Promise<void> {
     this.#term = term
     const grantsBeforeMs = this.#parts.council().soleSinceMs

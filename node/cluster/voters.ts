@@ -1,4 +1,4 @@
-// Voters: the leader keeps the council's votes with nodes that live, one change at a time.
+// On the leader, keeps the voter set on live nodes, one configuration change at a time.
 import { nextVoterChange } from '../../actors/cluster/placement/next-voter-change.ts'
 import { seatOf } from './seat.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -6,9 +6,9 @@ import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { Council } from '../../actors/cluster/council/council.ts'
 import type { VoterMember } from '../../actors/cluster/placement/next-voter-change.ts'
 
-/** How long a vote waits for a node that is gone, in milliseconds: most come back, and what they have kept counts until then. */
+/** How long an absent node remains a voter. Most return with their log intact. */
 export const voteKeptMs = 600_000
-/** Between two looks, in milliseconds. */
+/** Poll interval. */
 export const votersEveryMs = 500
 
 export interface VotersParts {
@@ -21,7 +21,7 @@ type SeatChange = { readonly add: number } | { readonly remove: number }
 
 export class Voters {
   readonly #parts: VotersParts
-  /** Since when a seat has nobody. */
+  /** When each voter was first seen absent. */
   readonly #emptyMs = new Map<number, number>()
   #isChanging = false
 
@@ -29,7 +29,7 @@ export class Voters {
     this.#parts = parts
   }
 
-  /** Looks whether somebody is to get a vote or to lose it. Does nothing on a node that does not lead. */
+  /** Adds or removes a voter if needed. Does nothing on followers. */
   look(): void {
     const council = this.#parts.council()
     if (council.role !== 'leader') {
@@ -43,17 +43,17 @@ export class Voters {
     council.changeVoters(change).then(
       () => {
         this.#isChanging = false
-        // With an even number one more loss is a loss too many: the next change follows at once.
+        // Continue immediately, so as not to stay at an even number of voters.
         this.look()
       },
       () => {
-        // Whatever came of it, the next look begins with what is so then.
+        // The next poll starts from whichever configuration resulted.
         this.#isChanging = false
       },
     )
   }
 
-  /** In seats, the council's numbers. */
+  /** Uses voter ids, not member numbers. */
   #next(council: Council): SeatChange | undefined {
     const members: VoterMember[] = [...this.#parts.facts().members()].map(({ peer, kind, status }) => ({
       number: seatOf(peer),
@@ -73,7 +73,7 @@ export class Voters {
     return usable(nextVoterChange(members, council.voters, council.leader), council.voters, seated)
   }
 
-  /** Who has left in order may not come back for long, and says so by joining; who has a successor with other keys does not come back. */
+  /** Do not wait for a node that left gracefully or was replaced by one with different keys. */
   #isGone(seat: number): boolean {
     const facts = this.#parts.facts()
     const last = facts.ended().findLast(({ peer }) => seatOf(peer) === seat)
@@ -81,10 +81,7 @@ export class Voters {
   }
 }
 
-/**
- * The change, unless it takes the vote of somebody who is there and leaves too many with those who are not: nothing could be decided any
- * more. Then a vote that nobody uses goes first, awaited or not.
- */
+/** If removing a live voter would lose the quorum, removes an absent voter instead, even within its grace period. */
 function usable(
   change: SeatChange | undefined,
   voters: readonly number[],

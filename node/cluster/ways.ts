@@ -1,4 +1,4 @@
-// The ways of a node to other nodes: once a root or a shard has another home they are asked anew, before anybody is sent the old way.
+// Invalidates cached routes to other nodes when a root or shard changes owner.
 import { doubtTheWay } from '../../transports/link/doubt.ts'
 import { isNode } from '../../transports/link/border.ts'
 import { shardOf } from '../../actors/cluster/placement/shard-of.ts'
@@ -9,31 +9,31 @@ import type { Roads } from '../../transports/link/roads.ts'
 
 export interface WaysParts {
   readonly clock: Clock
-  /** Those of the main thread. */
+  /** The main thread's router. */
   readonly roads: Roads
   readonly kinds: Pick<EntityKinds, 'isEntity'>
 }
 
 export class Ways {
   readonly #parts: WaysParts
-  /** The shards that have passed on, and whose entities were not looked at since. */
+  /** Reassigned shards awaiting invalidation. */
   #passed = new Set<number>()
-  /** The same of roots. */
+  /** Moved roots awaiting invalidation. */
   #moved = new Set<string>()
 
   constructor(parts: WaysParts) {
     this.#parts = parts
   }
 
-  /** A shard has another owner, who may wake its entities. */
+  /** A shard handoff has completed. */
   passed(shard: number): void {
     this.#lookLater()
     this.#passed.add(shard)
   }
 
   /**
-   * A root has another home. A node that remembers where its former namesake lived would send on to there what is meant for this one, and two of
-   * them to each other.
+   * A root has a new home. Stale routes to an earlier root of the same name would misdirect messages, and two of
+   * them could form a loop.
    */
   moved(top: string): void {
     if (this.#parts.roads.map.get(top) === undefined) return
@@ -41,12 +41,12 @@ export class Ways {
     this.#moved.add(top)
   }
 
-  /** Nobody knows which have. */
+  /** Invalidates all routes after a snapshot. */
   renewed(): void {
     for (const { top } of this.#parts.roads.all()) this.moved(top)
   }
 
-  /** Many pass on at a time, and there may be many ways: one look is for all. */
+  /** Batches changes so that the routes are scanned once. */
   #lookLater(): void {
     if (this.#passed.size + this.#moved.size === 0) this.#parts.clock.later(() => this.#look())
   }

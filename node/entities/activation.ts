@@ -1,20 +1,19 @@
-// An activation: one entity that is awake in a runtime, and the ward of its definition in which it stands.
+// An active entity, and the per-type LRU list that holds it.
 import { Children } from '../../runtime/children.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { AwakeReason } from './may-sleep.ts'
 
-/** One entity that is awake. */
 export class Activation {
   readonly cell: Cell
   readonly ward: Ward
   previous: Activation | undefined = undefined
   next: Activation | undefined = undefined
-  /** When it was seen to have been used. */
+  /** When activity was last observed. */
   usedMs: number
-  /** Changes with whatever it does. */
+  /** The activity counter at that time. */
   mark: number
   isGone = false
-  /** Hears whether it sleeps, while it is about to. */
+  /** Receives the result of a passivation in progress. */
   whenOver: ((isGone: boolean) => void) | undefined = undefined
 
   constructor(cell: Cell, ward: Ward, nowMs: number) {
@@ -29,16 +28,16 @@ export class Activation {
   }
 }
 
-/** Those of one definition; the longest unused first. */
+/** The activations of one entity type, least recently used first. */
 export class Ward {
   readonly name: string
   idleMs: number
   readonly list: Children<Activation> = new Children()
-  /** How often each reason has kept one awake that was due or was to make room. */
+  /** Skipped passivations and evictions, by reason. */
   readonly kept: Map<AwakeReason, number> = new Map()
-  /** How often one was put to sleep and woken in the same moment, because something came while its life ended. */
+  /** Immediate reactivations caused by messages that arrived during passivation. */
   revived = 0
-  /** They are about to sleep, and are not counted as awake. */
+  /** Passivations in progress, which do not count as active. */
   falling = 0
   sweptMs = 0
 
@@ -48,7 +47,7 @@ export class Ward {
   }
 }
 
-/** Rises with whatever an actor does. */
+/** A counter that increases with any activity. */
 export function markOf({ accepted, handled, life }: Cell): number {
   return accepted + handled + life
 }

@@ -1,11 +1,10 @@
-// A cooldown: how long an entity that has failed for good is not woken, so that a message which fails each time cannot spin.
+// Backs off reactivation of a failed entity, so that a poison message cannot cause a tight loop.
 import type { Exit } from '../../runtime/exit.ts'
 
-/** The first pause, in milliseconds; each that follows is twice as long. */
+/** Initial cooldown; doubles with each failure. */
 export const cooldownMsMin = 1_000
-/** The longest pause, in milliseconds. */
 export const cooldownMsMax = 60_000
-/** Entities that are remembered to have failed; of more the oldest may be woken at once. */
+/** Maximum entities tracked. Beyond it, the oldest cooldown is dropped. */
 export const cooldownsKeptMax = 10_000
 
 export interface Cooldown {
@@ -14,7 +13,7 @@ export interface Cooldown {
   readonly untilMs: number
 }
 
-/** The pause after one more failure. What lies as far back as the longest pause does not count any more. */
+/** Returns the cooldown after a failure. The backoff resets after `cooldownMsMax` without one. */
 export function nextCooldown(before: Cooldown | undefined, nowMs: number): Cooldown {
   const isRecent = before !== undefined && nowMs <= before.untilMs + cooldownMsMax
   const attempt = isRecent ? before.attempt + 1 : 1
@@ -24,13 +23,13 @@ export function nextCooldown(before: Cooldown | undefined, nowMs: number): Coold
 export class Cooldowns {
   readonly #byPath = new Map<string, Cooldown>()
 
-  /** Whether it may not be woken yet. */
+  /** Whether activation is still blocked. */
   isCooling(path: string, nowMs: number): boolean {
     const cooldown = this.#byPath.get(path)
     return cooldown !== undefined && nowMs < cooldown.untilMs
   }
 
-  /** A life has ended for good; says whether that begins a pause. */
+  /** Records a final exit and returns whether it starts a cooldown. */
   note(path: string, exit: Exit, nowMs: number): boolean {
     if (exit.cause !== 'failed') return false
     const cooldown = nextCooldown(this.#byPath.get(path), nowMs)

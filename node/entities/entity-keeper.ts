@@ -1,4 +1,4 @@
-// An entity keeper: what a node knows of its entity definitions, and how their entities are woken in its main thread.
+// Owns a node's entity types and sets up activation on the main thread.
 import { compiled } from '../../runtime/definition.ts'
 import { Cooldowns } from './cooldown.ts'
 import { EntityRegister, entityPath } from './register.ts'
@@ -12,14 +12,14 @@ export class EntityKeeper {
   readonly register: EntityRegister
   readonly cooldowns: Cooldowns = new Cooldowns()
   readonly waiting: WaitingRoom
-  /** Those that are awake in the main thread. */
+  /** Activations on the main thread. */
   readonly residents: Residents
   readonly #runtime: Runtime
   #isFar = false
-  /** Called when a definition has become one of entities. */
+  /** Called when a new entity type is registered. */
   defined: (name: string) => void = () => undefined
 
-  /** @param residentMax of all definitions together */
+  /** @param residentMax the limit across all entity types */
   constructor(runtime: Runtime, residentMax: number | undefined) {
     this.#runtime = runtime
     this.register = new EntityRegister(residentMax)
@@ -27,7 +27,7 @@ export class EntityKeeper {
     this.residents = new Residents(runtime.host)
   }
 
-  /** From now on the threads of the node see to it who is woken where. */
+  /** Delegates activation to the thread coordinator. */
   goFar(): void {
     this.#isFar = true
     this.#runtime.host.awakener = undefined
@@ -42,7 +42,10 @@ export class EntityKeeper {
     if (!this.#isFar) this.#runtime.host.awakener ??= this.#near()
   }
 
-  /** The path of an entity, whose definition is one of entities from now on. @throws {Fault} `name-invalid` and those of `define` */
+  /**
+   * Registers the entity type and returns the entity's path.
+   * @throws {Fault} `name-invalid` and those of `define`
+   */
   pathOf(definition: unknown, key: unknown, options: EntityOptions | undefined): string {
     const path = entityPath(compiled(definition), key)
     this.define(definition, options)

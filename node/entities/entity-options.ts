@@ -1,29 +1,28 @@
-// The options of an entity definition: how many of its actors may be awake, after what time they sleep, and where they live.
+// Options of an entity type: activation limit, idle timeout and placement.
 import { Fault } from '../../runtime/fault.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { readPlace } from '../threads/place.ts'
 import type { Place, PlaceWish } from '../threads/place.ts'
 
-/** Entities of one definition that may be awake: about 100 MB with small states. */
+/** Default activation limit per type: about 100 MB with small states. */
 export const residentMaxDefault = 100_000
-/** The most that a definition may ask for. */
 export const residentMaxMax = 10_000_000
-/** How long an entity has had nothing to do before it sleeps, in milliseconds. */
+/** Default idle time before passivation. */
 export const idleMsDefault = 60_000
-/** Less is no idleness, and a sweep is a quarter of it; more than a Node.js timer can wait is never. */
+/** The minimum limits the sweep rate (four per idle period); the maximum is the Node.js timer limit. */
 export const idleMsBounds = { min: 100, max: 2_147_483_647 } as const
 
-/** How the entities of a definition are kept. */
+/** Options for all entities of a definition. */
 export interface EntityOptions {
-  /** How many may be awake at once, in all threads of the node together; default 100,000. */
+  /** Maximum active entities across all threads of the node; default 100,000. */
   readonly residentMax?: number
-  /** How long one has had nothing to do before it sleeps, in milliseconds; 100 to 2,147,483,647, default 60,000. */
+  /** Idle time before passivation, in milliseconds; 100 to 2,147,483,647, default 60,000. */
   readonly idleMs?: number
-  /** Where each of them lives while it is awake, chosen anew each time it wakes; default `auto`. */
+  /** Thread placement, evaluated on each activation; default `auto`. */
   readonly place?: Place
 }
 
-/** The same with nothing left out. */
+/** `EntityOptions` with defaults applied. */
 export interface EntityRules {
   readonly residentMax: number
   readonly idleMs: number
@@ -58,7 +57,7 @@ function checkRange(
 }
 
 function refuse(name: string, flaw: string): never {
-  throw new Fault('entity-invalid', `Cannot keep entities of "${escapeText(name, 64)}": ${flaw}`, {
-    hint: 'Give residentMax, idleMs and place as docs/entities.md says.',
+  throw new Fault('entity-invalid', `Cannot register entities of "${escapeText(name, 64)}": ${flaw}`, {
+    hint: 'See docs/entities.md for residentMax, idleMs and place.',
   })
 }

@@ -1,16 +1,16 @@
-// A view of an entity: what an operator sees of an actor because it is one.
+// Entity details and per-type statistics for admin commands.
 import { residentsOf } from './residents.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { AwakeReason } from './may-sleep.ts'
 
 export interface EntityView {
-  /** How long it is idle before it sleeps, in milliseconds. */
+  /** Idle time before passivation. */
   readonly idleMs: number
-  /** What keeps it from that at the moment; null if nothing does. */
+  /** What currently prevents passivation, or null. */
   readonly keptAwakeBy: AwakeReason | null
 }
 
-/** Null of an actor that is no entity. Walks over those of its definition that are awake. */
+/** Null if the actor is not an entity. Linear in the number of activations of its type. */
 export function entityView(cell: Cell): EntityView | null {
   const view = residentsOf(cell.host)?.look(cell)
   return view === undefined ? null : { idleMs: view.idleMs, keptAwakeBy: view.reason ?? null }

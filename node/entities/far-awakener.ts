@@ -1,4 +1,4 @@
-// A far awakener: the main thread's, which wakes the entities of a node with threads: each gets a home, and its thread the order to start it.
+// Activates entities on a multi-threaded node: the main thread assigns a home and asks that thread to start the entity.
 import { escapeText } from '../../runtime/escape.ts'
 import { failedExit } from '../../runtime/exit.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -9,28 +9,30 @@ import type { Cooldowns } from './cooldown.ts'
 import type { EntityKind, EntityRegister } from './register.ts'
 import type { WaitingRoom } from './waiting-room.ts'
 
-/** How often a waking begins anew whose thread was lost. */
+/** Activation attempts when threads are lost. */
 export const wakeTriesMax = 3
 
-/** What a far awakener needs; `H` says where an entity lives. */
+/** `H` is the type of an entity's home. */
 export interface FarAwakenerParts<H> {
   readonly host: Host
   readonly register: EntityRegister
   readonly cooldowns: Cooldowns
   readonly waiting: WaitingRoom
-  /** Answers where a path leads once that is settled; undefined where nobody lives. */
+  /** Calls back with the path's home once it is settled, or undefined if there is none. */
   resolve(path: string, answer: (home: H | undefined) => void): void
   /** Whether it has a home, settled or not. */
   hasHome(path: string): boolean
-  /** Whether it may be woken in this node now; absent where it always may. */
+  /** Whether this node may activate the entity now; default true. */
   keeps?(path: string): boolean
-  /** Gives an entity a home at once, and starts it there; rejects if it cannot be. @throws {Fault} if there is no home for it */
+  /**
+   * Assigns a home synchronously, then starts the entity; rejects if the start fails. @throws {Fault} if placement
+   * fails
+   */
   start(path: string, kind: EntityKind): Promise<void>
-  /** Sends idle ones to sleep, of one definition or of any; resolves with how many have gone. */
+  /** Passivates idle entities of one type or of any. Resolves with the number evicted. */
   evict(name: string | undefined, count: number): Promise<number>
 }
 
-/** One who waits for an answer. */
 interface Wish<H> {
   readonly path: string
   readonly kind: EntityKind
@@ -40,7 +42,7 @@ interface Wish<H> {
 
 export class FarAwakener<H> {
   readonly #parts: FarAwakenerParts<H>
-  /** Those for whom room is being made. */
+  /** Requests waiting for an eviction. */
   #crowd: Wish<H>[] = []
   #isMakingRoom = false
 
@@ -54,8 +56,8 @@ export class FarAwakener<H> {
   }
 
   /**
-   * Answers where an entity lives from now on, or why it cannot be woken; undefined where the path is no entity's. While too many are awake
-   * the answer takes up to `waitMs`.
+   * Calls back with the entity's home, the reason activation failed, or undefined for a non-entity path. Waits up
+   * to `waitMs` at the activation limit.
    */
   awaken(path: string, waitMs: number, answer: (found: H | DeadReason | undefined) => void): void {
     const { host, register } = this.#parts
@@ -64,7 +66,7 @@ export class FarAwakener<H> {
     else this.#wake({ path, kind, dueMs: host.clock.now() + waitMs, answer }, wakeTriesMax)
   }
 
-  /** One that was awake or was to be is not any more. */
+  /** Called when an entity has stopped or failed to activate. */
   released(path: string, exit: Exit | undefined): void {
     const { host, register, cooldowns, waiting } = this.#parts
     const kind = register.find(path)
@@ -99,16 +101,16 @@ export class FarAwakener<H> {
     }
     register.add(kind, 1)
     kind.tally.activated++
-    // It has a home when this returns, though nobody lives there yet.
+    // The home is assigned synchronously, before the entity runs.
     void start(path, kind).catch((error: unknown) => this.#notStarted(path, error))
     if (this.#parts.hasHome(path)) this.#resolve(wish, triesLeft)
     else this.#wake(wish, triesLeft - 1)
   }
 
-  /** A thread that was lost with the order is no fault of the entity's. */
+  /** A lost thread does not count as an entity failure. */
   #notStarted(path: string, error: unknown): void {
     const { host, cooldowns } = this.#parts
-    const fault = Fault.wrap(error, 'start-failed', `Cannot wake "${escapeText(path, 120)}"`)
+    const fault = Fault.wrap(error, 'start-failed', `Cannot activate "${escapeText(path, 120)}"`)
     if (fault.code === 'thread-lost') return
     host.events.emit('failed', { path }, fault)
     cooldowns.note(path, failedExit(fault), host.clock.now())
@@ -137,7 +139,7 @@ export class FarAwakener<H> {
     this.#isMakingRoom = false
   }
 
-  /** Wakes those for whom there is room; says whether some are left. */
+  /** Activates as many as capacity allows and returns whether requests remain. */
   #serve(): boolean {
     const crowd = this.#crowd
     this.#crowd = []
@@ -152,7 +154,7 @@ export class FarAwakener<H> {
     return this.#crowd.length > 0
   }
 
-  /** None is idle: who may wait does. */
+  /** Nothing could be evicted: queues requests that can wait and rejects the rest. */
   #refuse(wishes: readonly Wish<H>[]): void {
     const { host, waiting } = this.#parts
     const nowMs = host.clock.now()
@@ -169,7 +171,7 @@ export class FarAwakener<H> {
         waiting.add({
           path,
           dueMs,
-          // It joins the crowd again, and comes back here if there is still no room.
+          // The request is queued again if there is still no capacity.
           attempt: () => {
             this.#wake(wish, wakeTriesMax)
             return true

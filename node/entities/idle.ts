@@ -1,14 +1,14 @@
-// Idleness: what of a cell is looked at before its actor is put to sleep.
+// Collects a cell's inputs to the passivation policy.
 import { traced } from '../../runtime/cell-flags.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { SleepFacts } from './may-sleep.ts'
 
-/** @param isQuiet whether nothing of it is under way to where it is kept */
+/** @param isQuiet whether the actor has no writes in flight */
 export function sleepFactsOf(cell: Cell, isQuiet: (cell: Cell) => boolean): SleepFacts {
   const { flags, host, mailbox, signals } = cell
   const rare = cell.rareIfAny
   return {
-    // Traced is no state of its own; any other flag says that something goes on.
+    // Every flag except `traced` indicates activity.
     isBusy: (flags & ~traced) !== 0 || host.current?.to === cell || host.supervision.isActing(cell),
     hasMail: !mailbox.isEmpty || signals !== undefined || (rare?.offers?.size ?? 0) > 0,
     children: cell.childCount,

@@ -1,9 +1,9 @@
-// May it sleep: a decision about one entity, by what it has and does at the moment.
+// Decides whether and when an entity can be passivated.
 
 /**
- * What keeps an entity awake: `busy` it runs, starts, ends or is suspended · `mail` messages or signals wait · `children` it has some ·
- * `timers` they would be forgotten · `stash` it has put messages aside · `watched` somebody waits for its end · `watching` it waits for the
- * end of somebody · `fresh` it was woken and what woke it has not come yet · `unsaved` something of it is not safe yet.
+ * What prevents passivation: `busy` running, starting, stopping or suspended · `mail` queued messages or signals ·
+ * `children` · `timers` non-durable timers · `stash` · `watched` · `watching` · `fresh` its first message has not
+ * arrived · `unsaved` pending writes.
  */
 export type AwakeReason = (typeof awakeReasons)[number]
 
@@ -19,22 +19,24 @@ export const awakeReasons = [
   'unsaved',
 ] as const
 
-/** What is to be known of an entity. */
 export interface SleepFacts {
   readonly isBusy: boolean
   readonly hasMail: boolean
   readonly children: number
-  /** Those that a next life would not have. */
+  /** Timers that passivation would lose. */
   readonly timers: number
   readonly stashed: number
   readonly watchers: number
   readonly watching: number
-  /** Messages that it has accepted in this life or before. */
+  /** Messages accepted across all incarnations. */
   readonly accepted: number
   readonly isUnsaved: boolean
 }
 
-/** Why it may not sleep; undefined if it may. A fresh one may once it was idle for long: what was to come for it has gone elsewhere. */
+/**
+ * Returns what prevents passivation, if anything. A fresh entity is eligible after a long idle time, since its
+ * first message must have gone elsewhere.
+ */
 export function whyAwake(facts: SleepFacts, isLongIdle: boolean): AwakeReason | undefined {
   if (facts.isBusy) return 'busy'
   if (facts.hasMail) return 'mail'

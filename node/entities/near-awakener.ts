@@ -1,4 +1,4 @@
-// A near awakener: wakes the entities of a node without threads, in the turn in which a message finds nobody.
+// Activates entities synchronously, on delivery, on a single-threaded node.
 import { Cell } from '../../runtime/cell.ts'
 import { absent, ended } from '../../runtime/cell-flags.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -75,7 +75,7 @@ export class NearAwakener implements Awakener<Cell> {
     if (living !== undefined) return living
     if (cooldowns.isCooling(path, runtime.host.clock.now())) return 'entity-cooling'
     const isRoom = this.#makeRoom(kind)
-    // Who makes room may have a last word, and that may have woken this very one.
+    // An evicted entity's stop hook may have activated this one.
     return this.#living(path) ?? (isRoom ? this.#activate(kind, path) : 'entities-full')
   }
 
@@ -92,7 +92,7 @@ export class NearAwakener implements Awakener<Cell> {
     try {
       cell = activate(runtime.guardian, { definition, options: path, args: [keyOf(path)] })
     } catch (error) {
-      const fault = Fault.wrap(error, 'start-failed', `Cannot wake "${path}"`)
+      const fault = Fault.wrap(error, 'start-failed', `Cannot activate "${path}"`)
       this.#ended(kind, path, fault.code === 'actor-stopped' ? STOPPED : failedExit(fault))
       return fault.code === 'actor-stopped' ? 'actor-stopped' : 'actor-failed'
     }
@@ -103,7 +103,7 @@ export class NearAwakener implements Awakener<Cell> {
     }
     whenEnded(cell, (exit) => this.#ended(kind, path, exit))
     residents.admit(cell, rules.idleMs)
-    // Whoever has waited for it goes before what is offered from now on.
+    // Deliver queued offers before any new ones.
     this.#parts.waiting.serve(path)
     return cell
   }
@@ -116,11 +116,11 @@ export class NearAwakener implements Awakener<Cell> {
     waiting.stir()
   }
 
-  /** Sends the longest unused idle one to sleep if need be. */
+  /** Evicts the least recently used idle entity if needed. */
   #makeRoom(kind: EntityKind): boolean {
     const { register, residents } = this.#parts
     const { name } = kind.definition
-    // One that has something to do after all does not make room.
+    // An entity that is reactivated immediately frees no capacity.
     for (let tries = evictLooksMax; tries > 0; tries--) {
       const room = register.roomFor(kind, residents.fallingOf(name))
       if (room === 'room') return true

@@ -1,4 +1,4 @@
-// An ousting: an entity that never sleeps by itself ends between two messages, because another node is to have it; its mail goes there.
+// Stops a busy entity between two messages for a shard handoff, and forwards its mailbox to the new owner.
 import { away, ended, halting, paused, restless } from '../../runtime/cell-flags.ts'
 import { drop, sendAfter } from '../../runtime/router.ts'
 import { quiesce, subtree, unpause } from '../../runtime/quiesce.ts'
@@ -7,11 +7,11 @@ import { STOPPED } from '../../runtime/exit.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { Envelope } from '../../runtime/envelope.ts'
 
-/** How long its handler may run on, in milliseconds; then it takes no more mail, and ends when it can. */
+/** How long to wait for the running handler. After that the mailbox closes and the entity stops when it can. */
 export const oustMsMax = 1_000
 
 export function oust(cell: Cell): void {
-  // It is about to end already, or to change its thread.
+  // Already stopping or moving to another thread.
   if ((cell.flags & (ended | halting | paused | restless | away)) !== 0) return
   quiesce(cell, { deadlineMs: oustMsMax }, (result) => {
     if (result !== 'still') {
@@ -19,17 +19,17 @@ export function oust(cell: Cell): void {
       return
     }
     unpause(subtree(cell))
-    // It takes mail until its life is over: only then is it known what waits, with what it had set aside in front.
+    // The mailbox accepts messages until the entity halts, so drain it only then, stashed messages first.
     halt(cell, STOPPED, (exit) => {
       const mail = takeMail(cell)
       finish(cell, exit)
-      // Before anything newer: that finds nobody here either, and waits behind it.
+      // Newer messages also miss locally and queue behind these.
       for (const envelope of mail) sendAfter(cell, envelope)
     })
   })
 }
 
-/** What is sent again by itself is not sent on, nor what nobody waits for any more: its timers have ended with its life. */
+/** Drops messages that will be redelivered anyway or are no longer wanted, such as ticks of cancelled timers. */
 function takeMail(cell: Cell): Envelope[] {
   const mail: Envelope[] = []
   for (let next = cell.mailbox.shift(); next !== undefined; next = cell.mailbox.shift()) {

@@ -1,8 +1,8 @@
-// Pins: in which thread each entity has lately lived. Its next life begins there, so that it does not overtake what the last one has sent.
+// Reactivates an entity on its previous thread, so that its messages cannot overtake those of its previous incarnation.
 
-/** How long after it fell asleep, in milliseconds: what it has sent has arrived by then, or nobody moves any more who held it up. */
+/** How long affinity lasts after passivation; long enough for in-flight messages and any moves that delay them. */
 export const pinMsMax = 60_000
-/** Entities that are remembered; of more those that fell asleep first may wake anywhere. */
+/** Maximum entities tracked. Beyond it, the oldest entries are dropped. */
 export const pinsMax = 100_000
 
 interface Pin {
@@ -17,11 +17,11 @@ export class Pins {
     return this.#byPath.size
   }
 
-  /** One has fallen asleep. */
+  /** Records a passivation. */
   note(path: string, thread: number, nowMs: number): void {
     this.#byPath.delete(path)
     this.#byPath.set(path, { thread, untilMs: nowMs + pinMsMax })
-    // In the order in which they fell asleep: so the first are over first. Two for each new one, that none stay for long.
+    // Insertion order is expiry order. Prune up to two entries per insert so that expired ones do not accumulate.
     let looks = 2
     for (const [oldest, { untilMs }] of this.#byPath) {
       if (looks-- === 0 || (untilMs > nowMs && this.#byPath.size <= pinsMax)) return
@@ -29,7 +29,7 @@ export class Pins {
     }
   }
 
-  /** Where it is to wake; undefined where it may anywhere. */
+  /** Removes and returns the entity's thread, if it has an affinity. */
   take(path: string, nowMs: number): number | undefined {
     const pin = this.#byPath.get(path)
     if (pin === undefined) return undefined

@@ -1,4 +1,4 @@
-// A register: the entity definitions of a node, with the rules for each and what has happened to its entities.
+// A node's entity types, with their options, counters and activation limits.
 import { Fault } from '../../runtime/fault.ts'
 import { checkName, checkPath } from '../../runtime/path.ts'
 import { checkResidentMax, readEntityOptions } from './entity-options.ts'
@@ -7,30 +7,28 @@ import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Exit } from '../../runtime/exit.ts'
 import type { EntityOptions, EntityRules } from './entity-options.ts'
 
-/** Entities of all definitions that may be awake in a node, unless its option `residentMax` says otherwise: about 1 GB. */
+/** Default for the node option `residentMax`, across all types: about 1 GB. */
 export const nodeResidentMaxDefault = 1_000_000
-/** Entity definitions of a node. */
 export const entityKindsMax = 10_000
 
-/** How often each thing has happened to the entities of one definition. */
+/** Counters for one entity type. */
 export interface EntityTally {
   activated: number
   passivated: number
-  /** Of those, to make room. */
+  /** Passivations made to free capacity. */
   evicted: number
-  /** Ends that were none of these, of lives that have failed for good. */
+  /** Entities that failed permanently. */
   failed: number
-  /** Wakings refused because too many are awake. */
+  /** Activations rejected at the limit. */
   refusedFull: number
-  /** Wakings refused because the entity has just failed for good. */
+  /** Activations rejected during a cooldown. */
   refusedCooling: number
 }
 
-/** One entity definition. */
 export class EntityKind {
   readonly definition: ActorDefinition
   rules: EntityRules
-  /** Awake or being woken, in all threads. */
+  /** Active or activating entities, in all threads. */
   resident = 0
   readonly tally: EntityTally = {
     activated: 0,
@@ -61,7 +59,7 @@ export class EntityRegister {
     return this.#kinds.values()
   }
 
-  /** Awake or being woken, of all definitions. */
+  /** Active or activating entities of all types. */
   get resident(): number {
     return this.#resident
   }
@@ -70,7 +68,10 @@ export class EntityRegister {
     return this.#kinds.has(definition)
   }
 
-  /** Makes a definition one of entities; with options its rules are these from now on. @throws {Fault} `entity-invalid` `entity-taken` */
+  /**
+   * Registers an entity type. Any options given replace the previous ones.
+   * @throws {Fault} `entity-invalid` `entity-taken`
+   */
   define(definition: ActorDefinition, options: EntityOptions | undefined): EntityKind {
     const { name } = definition
     const known = this.#kinds.get(name)
@@ -85,7 +86,7 @@ export class EntityRegister {
     return known
   }
 
-  /** Whose entity a path names; undefined if it is no entity's. */
+  /** Returns the entity type of a path, if any. */
   find(path: string): EntityKind | undefined {
     const cut = path.indexOf('/')
     const kind = cut < 0 ? undefined : this.#kinds.get(path.slice(0, cut))
@@ -102,7 +103,7 @@ export class EntityRegister {
     return this.#kinds.get(name)
   }
 
-  /** @param falling those that are counted and about to sleep: of this definition, and of all */
+  /** @param falling passivations in progress, for this type and in total */
   roomFor(
     kind: EntityKind,
     falling: { readonly ofKind: number; readonly ofAll: number } = { ofKind: 0, ofAll: 0 },
@@ -115,13 +116,13 @@ export class EntityRegister {
     })
   }
 
-  /** One more is awake, or one less. */
+  /** Adjusts the activation counts. */
   add(kind: EntityKind, by: 1 | -1): void {
     kind.resident += by
     this.#resident += by
   }
 
-  /** A life has ended: what that was. */
+  /** Counts an exit by cause. */
   ended({ tally }: EntityKind, exit: Exit): void {
     if (exit.cause === 'superseded') tally.passivated++
     else if (exit.cause === 'failed') tally.failed++
@@ -136,7 +137,7 @@ export function entityPath(definition: ActorDefinition, key: unknown): string {
   return path
 }
 
-/** What the state factory of an entity is given. */
+/** The entity key, which is passed to the state factory. */
 export function keyOf(path: string): string {
   return path.slice(path.indexOf('/') + 1)
 }
@@ -144,7 +145,7 @@ export function keyOf(path: string): string {
 function taken(name: string): Fault {
   return new Fault(
     'entity-taken',
-    `Cannot keep entities of "${name}": another definition of that name has some already`,
+    `Cannot register entities of "${name}": another definition of that name is already registered`,
     { hint: 'Give one of the two definitions another name.' },
   )
 }
@@ -152,7 +153,7 @@ function taken(name: string): Fault {
 function kindsFull(name: string, count: number): Fault {
   return new Fault(
     'entity-invalid',
-    `Cannot keep entities of "${name}": the node has ${count} of ${entityKindsMax} entity definitions`,
+    `Cannot register entities of "${name}": the node has ${count} of ${entityKindsMax} entity definitions`,
     { hint: 'Use one definition for many keys.' },
   )
 }

@@ -1,4 +1,4 @@
-// Residents: the entities that are awake in one runtime, by definition and in the order of their last use; puts the idle ones to sleep.
+// Tracks one runtime's active entities in per-type LRU lists, and passivates idle ones.
 import { Deadline } from '../../runtime/deadline.ts'
 import { ended } from '../../runtime/cell-flags.ts'
 import { outsideOfActors } from '../../runtime/context.ts'
@@ -13,19 +13,17 @@ import type { Cell, Host } from '../../runtime/cell.ts'
 import type { SleepCare } from './before-sleep.ts'
 import type { AwakeReason } from './may-sleep.ts'
 
-/** Entities that a sweep looks at in one turn of the event loop: about 0.1 ms. */
+/** Entities swept per event-loop turn: about 0.1 ms. */
 export const sweepLooksMax = 1_024
-/** Of the longest unused, how many are looked at to find one that may make room for another. */
+/** Least recently used entities examined per eviction. */
 export const evictLooksMax = 128
 
 const byHost = new WeakMap<Host, Residents>()
 
-/** The entities that are awake in a runtime. */
 export function residentsOf(host: Host): Residents | undefined {
   return byHost.get(host)
 }
 
-/** What has made room. */
 export interface Evicted {
   now: number
   readonly later: Promise<boolean>[]
@@ -48,7 +46,7 @@ export class Residents {
     })
   }
 
-  /** What is to be said of one cell, if it is of an entity that is awake here. */
+  /** Returns a cell's passivation status, if it is an active entity. */
   look(cell: Cell): { readonly idleMs: number; readonly reason: AwakeReason | undefined } | undefined {
     const ward = this.#wards.get(cell.definition.name)
     for (const activation of ward?.list ?? []) {
@@ -58,7 +56,7 @@ export class Residents {
     return undefined
   }
 
-  /** Gives what makes actors safe before they sleep. */
+  /** Replaces the hooks that run before passivation. */
   set care(care: SleepCare) {
     this.#care = care
   }
@@ -67,12 +65,12 @@ export class Residents {
     return this.#wards.values()
   }
 
-  /** How many are about to sleep, of one definition and of all. */
+  /** Passivations in progress, for one type and in total. */
   fallingOf(name: string): { readonly ofKind: number; readonly ofAll: number } {
     return { ofKind: this.#wards.get(name)?.falling ?? 0, ofAll: this.#slumber.count }
   }
 
-  /** An entity lives here from now on. */
+  /** Starts tracking an entity. */
   admit(cell: Cell, idleMs: number): void {
     const { name } = cell.definition
     let ward = this.#wards.get(name)
@@ -87,9 +85,9 @@ export class Residents {
   }
 
   /**
-   * Puts the longest unused to sleep that may.
-   * @param name of which definition; any if undefined
-   * @returns those that sleep now, and of each that is about to whether it does in the end
+   * Passivates the least recently used eligible entities.
+   * @param name the entity type; any if undefined
+   * @returns the number passivated synchronously, and a promise for each passivation in progress
    */
   evict(name: string | undefined, count: number): Evicted {
     const evicted: Evicted = { now: 0, later: [] }
@@ -100,7 +98,7 @@ export class Residents {
     return evicted
   }
 
-  /** Puts all to sleep that may of those of which `isIt` says yes, whatever they have done lately. */
+  /** Passivates all eligible entities that match the predicate, regardless of idle time. */
   async lull(isIt: (path: string) => boolean): Promise<void> {
     const later: Promise<boolean>[] = []
     for (const ward of this.#wards.values()) {
@@ -122,7 +120,7 @@ export class Residents {
     )
   }
 
-  /** Those first that have done nothing since the last look; if these are too few, the first of those that have. */
+  /** Prefers entities unused since the last check, then falls back to recently used ones. */
   #evictOf(ward: Ward, evicted: Evicted, count: number): void {
     const nowMs = this.#host.clock.now()
     const lately: Activation[] = []
@@ -131,7 +129,7 @@ export class Residents {
       if (activation === undefined || sizeOf(evicted) >= count) return
       if (this.#isGone(activation)) continue
       const { isChanged, usedMs } = activation
-      // Behind the others first: what comes of it may change the list.
+      // Move it to the back first, because passivation may modify the list.
       this.#use(activation, isChanged ? nowMs : usedMs)
       const reason = this.#whyAwake(activation, false)
       if (reason !== undefined) this.#stays(activation, reason)
@@ -151,7 +149,7 @@ export class Residents {
     else if (sleeps) evicted.now++
   }
 
-  /** Looks at all of which the time has come, a bounded number in one turn. */
+  /** Sweeps each type that is due, with bounded work per turn. */
   #sweepAll(): void {
     const nowMs = this.#host.clock.now()
     for (const ward of this.#wards.values()) {
@@ -165,7 +163,7 @@ export class Residents {
   #sweep(ward: Ward, from: Activation | undefined, startMs: number): void {
     let activation = from
     for (let looks = sweepLooksMax; looks > 0 && activation !== undefined; looks--) {
-      // What was used last stands behind: from here on all have been seen.
+      // The list is in LRU order, so the remaining entries have already been visited.
       if (activation.usedMs >= startMs) return
       const { next } = activation
       if (!this.#isGone(activation)) this.#look(activation, startMs)
@@ -196,7 +194,7 @@ export class Residents {
     )
   }
 
-  /** Puts it behind all others. */
+  /** Moves an activation to the back of its list. */
   #use(activation: Activation, usedMs: number): void {
     const { list } = activation.ward
     list.delete(activation)
@@ -209,7 +207,7 @@ export class Residents {
     ward.kept.set(reason, (ward.kept.get(reason) ?? 0) + 1)
   }
 
-  /** One that has moved away is found out here: nobody tells of that. */
+  /** Detects entities that moved away, for which there is no notification. */
   #isGone(activation: Activation): boolean {
     if ((activation.cell.flags & ended) !== 0) this.#remove(activation)
     return activation.isGone

@@ -1,15 +1,15 @@
-// Room: whether one more entity may be awake; a decision.
+// Checks the activation limits.
 
 export interface RoomFacts {
-  /** Those of its definition that are awake or are being woken. */
+  /** Active or activating entities of this type. */
   readonly resident: number
   readonly residentMax: number
-  /** Those of all definitions. */
+  /** The same across all types. */
   readonly nodeResident: number
   readonly nodeResidentMax: number
 }
 
-/** `room` · `kind-full` one of the same definition has to sleep first · `node-full` any. */
+/** `kind-full` requires evicting an entity of the same type, `node-full` one of any type. */
 export function roomFor(facts: RoomFacts): 'room' | 'kind-full' | 'node-full' {
   if (facts.resident >= facts.residentMax) return 'kind-full'
   return facts.nodeResident >= facts.nodeResidentMax ? 'node-full' : 'room'

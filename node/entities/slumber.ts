@@ -1,4 +1,4 @@
-// A slumber: how one entity falls asleep: what it has is made safe, its life ends, and unless something has come meanwhile it is gone.
+// Passivates an entity: persists and stops it, and reactivates it if messages arrived in the meantime.
 import { begin } from '../../runtime/begin.ts'
 import { closed } from '../../runtime/cell-flags.ts'
 import { finish, halt } from '../../runtime/ending.ts'
@@ -12,12 +12,12 @@ import type { SleepCare } from './before-sleep.ts'
 import type { AwakeReason } from './may-sleep.ts'
 import type { Activation } from './activation.ts'
 
-/** Entities that may be about to sleep at a time: they are not counted as awake, though they still take their room. */
+/** Maximum concurrent passivations. They do not count as active but still use memory. */
 export const fallingMax = 1_000
 
 export interface SlumberParts {
   care(): SleepCare
-  /** It goes on; `reason` what has kept it awake. */
+  /** Called when a passivation is cancelled. */
   stays(activation: Activation, reason: AwakeReason): void
 }
 
@@ -29,12 +29,12 @@ export class Slumber {
     this.#parts = parts
   }
 
-  /** Those that are about to sleep. */
+  /** Passivations in progress. */
   get count(): number {
     return this.#falling.size
   }
 
-  /** Puts one to sleep that may; says whether it sleeps, at once or when that is known. */
+  /** Passivates an eligible entity and returns whether it succeeded, synchronously if possible. */
   fall(activation: Activation): boolean | Promise<boolean> {
     if (this.#falling.has(activation) || this.#falling.size >= fallingMax) return false
     const { cell, ward, mark } = activation
@@ -53,7 +53,7 @@ export class Slumber {
       await saved
       reason = this.#whyAwake(activation, mark)
     } catch {
-      // What it could not be saved for is told where it was tried.
+      // The error is reported where the write was attempted.
       reason = 'unsaved'
     }
     if (!activation.isGone && reason === undefined) this.#end(activation)
@@ -64,7 +64,7 @@ export class Slumber {
     }
   }
 
-  /** What has come meanwhile keeps it awake. */
+  /** Any activity during the save cancels the passivation. */
   #whyAwake(activation: Activation, mark: number): AwakeReason | undefined {
     if (activation.isChanged || mark !== activation.mark) return 'mail'
     return whyAwake(
@@ -86,13 +86,12 @@ export class Slumber {
   }
 }
 
-/** Tells whoever waits for that whether it sleeps. */
 function tell(activation: Activation): void {
   activation.whenOver?.(activation.isGone)
   activation.whenOver = undefined
 }
 
-/** Its life is over and its mail is what has come since: whoever has mail or is waited for begins anew, as if it had been woken. */
+/** Completes the passivation, or reactivates the entity if it has gained messages, offers or watchers. */
 function halted({ cell, ward }: Activation, exit: Exit): void {
   const { host } = cell
   if (exit.cause === 'killed') host.supervision.ended(cell, exit)

@@ -1,9 +1,9 @@
-// The verdict of a sweep over one entity: a decision, by when it was last seen to have been used.
+// Decides whether an entity's idle timeout has elapsed.
 
-/** `used` it has done something since the last look · `due` it has been idle for long enough · `wait` neither. */
+/** `used`: active since the last sweep. `due`: the idle timeout has elapsed. `wait`: neither. */
 export type SweepVerdict = 'used' | 'due' | 'wait'
 
-/** @param look.isChanged whether it has done anything since the last look at it */
+/** `isChanged` says whether the entity was active since the last sweep. */
 export function sweepVerdict(look: {
   readonly isChanged: boolean
   readonly usedMs: number
@@ -14,7 +14,7 @@ export function sweepVerdict(look: {
   return look.nowMs - look.usedMs >= look.idleMs ? 'due' : 'wait'
 }
 
-/** How long until the next sweep: what has been idle for `idleMs` sleeps within a quarter of that more. */
+/** The sweep interval, which bounds how late an idle timeout is noticed. */
 export function sweepPeriodMs(idleMs: number): number {
   return Math.max(1, Math.floor(idleMs / 4))
 }

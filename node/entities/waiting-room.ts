@@ -1,20 +1,19 @@
-// A waiting room: who waits until one more entity may be awake, in the order of their coming.
+// A FIFO queue of requests waiting for activation capacity.
 import { Deadline } from '../../runtime/deadline.ts'
 import { outsideOfActors } from '../../runtime/context.ts'
 import type { Host } from '../../runtime/cell.ts'
 
-/** How many may wait in a node. */
+/** Maximum waiters per node. */
 export const roomWaitersMax = 10_000
-/** How often it is looked whether one has become idle, in milliseconds; that an entity has gone is known at once. */
+/** Poll interval for entities becoming idle. A stopped entity triggers a retry immediately. */
 const roomRetryMs = 50
 
-/** One who waits. */
 export interface Waiter {
   readonly path: string
   readonly dueMs: number
-  /** Tries once more; true if it waits no longer. */
+  /** Retries; returns true to leave the queue. */
   attempt(): boolean
-  /** Its time is over. */
+  /** Called on timeout. */
   expire(): void
 }
 
@@ -38,18 +37,18 @@ export class WaitingRoom {
     return this.#waiters.length >= roomWaitersMax
   }
 
-  /** Whether somebody waits for that entity: who comes later waits behind. */
+  /** Whether the entity has waiters, which later requests must queue behind. */
   has(path: string): boolean {
     return this.#waiters.some((waiter) => waiter.path === path)
   }
 
-  /** Lets one more wait. Whoever calls has seen that there is room for it. */
+  /** The caller must check `isFull` first. */
   add(waiter: Waiter): void {
     this.#waiters.push(waiter)
     this.#arm()
   }
 
-  /** An entity is awake: those that wait for it need not any more. */
+  /** Serves the waiters of an entity that is now active. */
   serve(path: string): void {
     const served = this.#waiters.filter((waiter) => waiter.path === path)
     if (served.length === 0) return
@@ -57,7 +56,7 @@ export class WaitingRoom {
     for (const waiter of served) waiter.attempt()
   }
 
-  /** Something has changed: they try again once what goes on now has ended. */
+  /** Schedules a retry of all waiters in a microtask. */
   stir(): void {
     if (this.#waiters.length === 0 || this.#isStirring) return
     this.#isStirring = true
@@ -70,7 +69,7 @@ export class WaitingRoom {
     const waiting = this.#waiters
     const stay: Waiter[] = []
     const blocked = new Set<string>()
-    // Whoever comes while they try stands behind them.
+    // Waiters added during the retries go to the back.
     this.#waiters = []
     for (const waiter of waiting) {
       if (!blocked.has(waiter.path) && waiter.attempt()) continue

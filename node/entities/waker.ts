@@ -1,18 +1,18 @@
-// A waker: wakes the entities of which the journal says that they have to be awake, because a timer is due or letters are on their way.
+// Polls the journal and activates entities that have due reminders or undelivered reliable messages.
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { Journal } from '../../runtime/journal.ts'
 
-/** Actors that are woken between two looks at the journal. */
+/** Maximum activations per poll. */
 export const wakesAtOnceMax = 1_000
-/** How long it waits between two looks at least, in milliseconds: what is new in the journal is seen together. */
+/** Minimum poll interval, which batches journal changes. */
 export const lookPauseMsMin = 1_000
-/** And at most: who is due is known by the time of day, which may be set. */
+/** Maximum poll interval, because due times use the wall clock, which can jump. */
 export const lookPauseMsMax = 60_000
 
 export interface WakerParts {
   readonly clock: Clock
   readonly journal: Journal
-  /** Wakes whoever sleeps under a path; does nothing where that is no entity, or is awake. */
+  /** Activates an entity. Does nothing if it is active or the path is not an entity's. */
   wake(path: string): void
 }
 
@@ -27,7 +27,7 @@ export class Waker {
     this.#parts = parts
   }
 
-  /** Looks at the journal now, and whenever there may be something new in it. Starting again does nothing. */
+  /** Polls now and after journal appends. Idempotent. */
   start(): void {
     if (this.#endTip !== undefined || this.#isClosed) return
     this.#endTip = this.#parts.journal.onTip(() => this.#lookIn(lookPauseMsMin))
@@ -62,7 +62,7 @@ export class Waker {
       const pauseMs = next === undefined ? Infinity : next.wakeMs - nowMs
       this.#lookIn(Math.min(lookPauseMsMax, Math.max(lookPauseMsMin, pauseMs)))
     } catch {
-      // A journal that fails says so to those who write; one that was closed has nothing to say.
+      // Journal failures are reported to writers, and a closed journal is not an error here.
       this.#lookIn(lookPauseMsMax)
     }
   }

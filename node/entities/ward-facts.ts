@@ -1,4 +1,4 @@
-// The facts of a ward: what one thread says of the entities of a definition that are awake in it.
+// Per-thread statistics for one entity type.
 import type { Ward } from './activation.ts'
 
 export interface WardFacts {
@@ -6,7 +6,7 @@ export interface WardFacts {
   readonly resident: number
   readonly falling: number
   readonly revived: number
-  /** How often each reason has kept one awake. */
+  /** Skipped passivations, by reason. */
   readonly kept: Readonly<Record<string, number>>
 }
 

@@ -1,6 +1,6 @@
-// A glob of actors: a path in which `*` stands for any characters of one segment and `**` for any segments.
+// Glob matching for actor paths: `*` matches within a segment and `**` matches any number of segments.
 
-/** Says for which paths a glob stands. Costs at most the product of both lengths, whatever the glob. */
+/** Compiles a glob. Matching is O(glob length × path length) in the worst case. */
 export function actorGlob(glob: string): (path: string) => boolean {
   if (!glob.includes('*')) return (path) => path === glob
   const wanted = glob.split('/')
@@ -13,12 +13,12 @@ function segmentFits(wanted: string, segment: string): boolean {
 }
 
 interface Rule {
-  /** The element that stands for any number of others, also none. */
+  /** The wildcard, which matches zero or more elements. */
   readonly any: string
   readonly isSame: (wanted: string, given: string) => boolean
 }
 
-/** Only the last `any` is ever tried again: what lies before it fits already, and no longer run of an earlier one could do more. */
+/** Backtracks only to the last wildcard: the prefix already matches, and extending an earlier wildcard cannot help. */
 function fits(wanted: ArrayLike<string>, given: ArrayLike<string>, { any, isSame }: Rule): boolean {
   let at = 0
   let afterAny = -1

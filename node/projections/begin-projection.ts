@@ -1,4 +1,4 @@
-// The beginning of a projection: it becomes the only one of its name, and goes on from what was written down, or begins anew.
+// Starts a projection: claims its name, then resumes from its checkpoint or starts from scratch.
 import { beyondTip, isTruncated, positionOf } from './position.ts'
 import { Fold } from './fold.ts'
 import { Projection } from './projection.ts'
@@ -9,7 +9,7 @@ import type { AnyProjectionSpec } from './projection-spec.ts'
 import type { Progress, RecordGround } from './projection-record.ts'
 
 /**
- * Claims a projection's record, reads it, or writes the first one.
+ * Claims and loads the checkpoint, or writes the first one.
  * @throws {Fault} `position-invalid` `filter-invalid` `projection-outdated`, and those of the journal
  */
 export async function beginProjection<S>(

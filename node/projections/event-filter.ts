@@ -1,4 +1,4 @@
-// An event filter: whose events, and with which tags, somebody wants to read.
+// Filters journal events by actor, tag and definition.
 import { Fault } from '../../runtime/fault.ts'
 import { recordTagsMax } from '../../runtime/journal.ts'
 import { pathBytesMax } from '../../runtime/path.ts'
@@ -7,12 +7,12 @@ import { shownValue } from './shown-value.ts'
 import type { OldEvent } from '../../runtime/actor.ts'
 import type { JournalRecord } from '../../runtime/journal.ts'
 
-/** What a path may have, and the star. */
+/** Path characters and `*`. */
 const globCharacters = /^[\w.:@+=,~$*/-]+$/
-/** Whose records are no actor's. */
+/** Prefix of the journal ids that hold projection checkpoints. */
 export const ownPrefix = '$projection/'
 
-/** What is taken of a definition. */
+/** The fields of a definition that filters use. */
 export interface FilterDefinition {
   readonly name: string
   readonly spec?: {
@@ -22,25 +22,24 @@ export interface FilterDefinition {
   }
 }
 
-/** What an old event has become. */
+/** The result of upcasting an event. */
 export interface UpcastEvent {
   readonly name: string
   readonly payload?: unknown
 }
 
-/** Everything that is named has to fit. */
+/** All given conditions must match. */
 export interface EventFilter {
-  /** A path such as `bank/ada`; `*` stands for any characters of one segment, `**` for any segments. */
+  /** A path such as `bank/ada`; `*` matches within a segment, `**` any number of segments. */
   readonly actor?: string | undefined
-  /** At least one of them, 1 to 16. */
+  /** 1 to 16 tags, of which at least one must match. */
   readonly tags?: readonly string[] | undefined
-  /** Its entities, whose paths begin with its name; their old events go through its `upcast`. */
+  /** Selects this definition's entities by path prefix, and applies its `upcast` to old events. */
   readonly definition?: FilterDefinition | undefined
 }
 
-/** A filter that was checked. */
 export interface Sieve {
-  /** For the journal, which finds by them. */
+  /** Passed to the journal, which filters by tag. */
   readonly tags: readonly string[] | undefined
   takes(record: JournalRecord): boolean
 }
@@ -61,7 +60,7 @@ export function sieveOf({ actor, tags, definition }: EventFilter, attempt: strin
 function checkedGlob(glob: unknown, attempt: string): string {
   const isGood = typeof glob === 'string' && glob.length <= pathBytesMax && globCharacters.test(glob)
   if (isGood) return glob
-  throw refused(attempt, `the actor is ${shownValue(glob)}, not a path with or without stars`)
+  throw refused(attempt, `the actor is ${shownValue(glob)}, not a path or glob`)
 }
 
 function checkedName(definition: FilterDefinition, attempt: string): string {
@@ -73,10 +72,10 @@ function checkedName(definition: FilterDefinition, attempt: string): string {
 function checkTags(tags: unknown, attempt: string): void {
   if (tags === undefined) return
   const isList = Array.isArray(tags) && tags.length > 0 && tags.length <= recordTagsMax
-  if (!isList) throw refused(attempt, `the tags are not a list of 1 to ${recordTagsMax} texts`)
+  if (!isList) throw refused(attempt, `the tags are not a list of 1 to ${recordTagsMax} strings`)
   for (const tag of tags as unknown[])
     if (typeof tag !== 'string' || tag === '')
-      throw refused(attempt, `the tag ${shownValue(tag)} names nothing`)
+      throw refused(attempt, `the tag ${shownValue(tag)} is not a non-empty string`)
 }
 
 function refused(attempt: string, flaw: string): Fault {

@@ -1,4 +1,4 @@
-// An event stream: the events of a journal in their order, for whoever iterates, as fast as that is.
+// A pull-based async stream of events in journal order.
 import { eventsOf, upcasted, upcastOf } from './recorded-event.ts'
 import { isTruncated, positionOf } from './position.ts'
 import { JournalReader } from './journal-reader.ts'
@@ -11,26 +11,28 @@ import type { From } from './position.ts'
 import type { ReaderGround } from './journal-reader.ts'
 import type { RecordedEvent, Upcast } from './recorded-event.ts'
 
-/** What is read, and from where on. */
+/** Filters and range of an event stream. */
 export interface EventOptions extends EventFilter {
   /** Default `start`. */
   readonly from?: From | undefined
-  /** Whether it waits for what comes next instead of ending where the journal ended when the reading began. Default false. */
+  /** Whether to follow new events instead of ending at the journal's initial tip. Default false. */
   readonly live?: boolean | undefined
-  /** Ends it, without a fault. */
+  /** Ends the stream without a fault. */
   readonly signal?: CancelSignal | undefined
-  /** Is given every event; without it, old ones go through that of the definition. */
+  /** Applied to every event. By default the definition's `upcast` is applied to old events. */
   readonly upcast?: Upcast | undefined
 }
 
-/** What a stream reads from. */
 export interface StreamGround extends ReaderGround {
   readonly codec: CommitCodec
-  /** Counts a reader that begins and returns how it says that it has ended. @throws {Fault} when there are too many */
+  /**
+   * Registers a reader and returns its unregister function.
+   * @throws {Fault} when there are too many
+   */
   enter(reader: JournalReader): () => void
 }
 
-/** Each iteration begins anew, and reads when it is asked for the next event: a slow reader slows only itself. */
+/** Each iteration starts over and reads on demand, so a slow consumer affects only itself. */
 export class EventStream implements AsyncIterable<RecordedEvent> {
   readonly #ground: StreamGround
   readonly #options: EventOptions
@@ -48,7 +50,7 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
     this.#from = positionOf(options.from ?? 'start', ground.journal.tip, 'read events')
   }
 
-  /** Whether the journal does not go back as far any more as to where this begins: known from the first event on, undefined before. */
+  /** Whether the journal has been truncated past the start position. Undefined until iteration starts. */
   get truncated(): boolean | undefined {
     return this.#isTruncated
   }

@@ -1,4 +1,4 @@
-// A fold: the state of a projection with how far it has come, one event after the other; what a handler has half done is undone.
+// Applies events to a projection's state, tracks its position, and rolls back a failed handler's changes.
 import { eventsOf, upcasted } from './recorded-event.ts'
 import { isThenable, whenSettled } from '../../runtime/thenable.ts'
 import { JournalReader } from './journal-reader.ts'
@@ -17,11 +17,11 @@ export interface FoldOptions {
   readonly upcast: Upcast | undefined
 }
 
-/** For one caller, who waits for the end of each call. */
+/** Calls must not overlap. */
 export class Fold {
   readonly #options: FoldOptions
   #now: { -readonly [K in keyof Progress]: Progress[K] }
-  /** Where `undo` begins: the state is changed in place, and to copy it for each event would cost as much as it is large. */
+  /** The starting point for `undo`. State is mutated in place because copying it per event would be too expensive. */
   #checkpoint: Uint8Array
   #giveUp: (fault: Fault) => void = () => {}
 
@@ -35,12 +35,12 @@ export class Fold {
     return this.#now
   }
 
-  /** What is to be written down. */
+  /** Serializes the state and position. */
   pack(): Uint8Array {
     return this.#options.record.pack(this.#now)
   }
 
-  /** `undo` goes back to this, which was packed with no event since. */
+  /** Sets the rollback checkpoint. No event may have been applied since it was serialized. */
   keep(packed: Uint8Array): void {
     this.#checkpoint = packed
   }
@@ -53,7 +53,7 @@ export class Fold {
     return eventsOf(record, ground.codec).filter(({ index }) => index >= done)
   }
 
-  /** Applies an event, if there is a handler for it. What it throws may have changed the state: `undo` it. */
+  /** Applies an event if it has a handler. If this throws, call `undo`: the state may be partly modified. */
   async apply(event: RecordedEvent): Promise<boolean> {
     const isMeant = await this.#handle(event)
     if (isMeant) this.#now.applied++
@@ -61,14 +61,14 @@ export class Fold {
     return isMeant
   }
 
-  /** Leaves an event out whose handler has thrown, once that is undone. */
+  /** Skips a failed event, after `undo`. */
   skip(event: RecordedEvent): void {
     this.#now.skipped++
     this.#passEvent(event)
     this.#checkpoint = this.pack()
   }
 
-  /** All records before `next` are done with. */
+  /** Marks all records before `next` as processed. */
   pass(next: number): void {
     if (next <= this.#now.next) return
     this.#now.next = next
@@ -76,8 +76,8 @@ export class Fold {
   }
 
   /**
-   * Makes the state again as it was before the event that was tried last: from the checkpoint on, all handlers are called again.
-   * @throws what a handler throws that did not throw before; the fold is then where the checkpoint is
+   * Restores the state from before the last attempted event by replaying from the checkpoint.
+   * @throws if a handler fails during replay; the fold is then reset to the checkpoint
    */
   async undo(): Promise<void> {
     const { next, index, skipped } = this.#now
@@ -94,12 +94,12 @@ export class Fold {
     this.#now = { ...this.#now, next, index, skipped }
   }
 
-  /** Goes back to the checkpoint. */
+  /** Resets to the checkpoint. */
   back(): void {
     this.#now = { ...this.#options.record.unpack(this.#checkpoint) }
   }
 
-  /** Ends the wait for a handler that does not end; its `apply` throws the fault. */
+  /** Stops waiting for a hung handler; its `apply` rejects with the fault. */
   giveUp(fault: Fault): void {
     this.#giveUp(fault)
   }

@@ -1,29 +1,28 @@
-// A journal reader: goes through the records of a journal page by page, as fast as whoever asks for the next page, and waits at its end.
+// Reads journal records one page at a time, on demand, and waits for appends at the tip.
 import { invariant } from '../../runtime/invariant.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { FeedPage, Journal, JournalRecord } from '../../runtime/journal.ts'
 
-/** Records that are read ahead of whoever handles them. */
+/** Maximum records per page. */
 export const projectionReadAheadMax = 256
-/** Bytes of bodies that a page should hold; the next one has fewer records if there were more. */
+/** Target page size. An oversized page halves the next page's record count. */
 export const pageBytesMax = 4_194_304
-/** Records of the first page, before it is known how large they are. */
+/** Initial record count, before record sizes are known. */
 const pageRecordsFirst = 16
 
 export interface ReaderOptions {
   readonly from: number
-  /** Where it ends; undefined for never. */
+  /** Exclusive end position; undefined to follow indefinitely. */
   readonly until?: number | undefined
   readonly tags?: readonly string[] | undefined
 }
 
-/** What a reader reads from, and what gives others their turn. */
 export interface ReaderGround {
   readonly journal: Journal
   readonly clock: Clock
 }
 
-/** For one caller, who asks for a page when done with the one before: no more than one is ever held. */
+/** For a single sequential consumer. Holds at most one page. */
 export class JournalReader {
   readonly #ground: ReaderGround
   readonly #until: number | undefined
@@ -60,13 +59,12 @@ export class JournalReader {
     return undefined
   }
 
-  /** Ends a wait with an empty page, now or the next. */
+  /** Makes the current or next `page` call return an empty page instead of waiting. */
   wake(): void {
     this.#isWoken = true
     this.#endWait()
   }
 
-  /** There are no more pages. */
   close(): void {
     this.#isClosed = true
     this.#endWait()
@@ -74,16 +72,16 @@ export class JournalReader {
 
   async #read(): Promise<FeedPage | undefined> {
     const { journal, clock } = this.#ground
-    // A journal may answer without I/O: others have their turn between two pages all the same.
+    // Yield to the event loop between pages, since a journal may respond without I/O.
     await new Promise<void>((resolve) => clock.later(resolve))
     if (this.#isClosed) return undefined
     const from = this.#next
     const page = await journal.feed(from, { countMax: this.#countMax, tags: this.#tags })
-    invariant(page.next > from, 'A journal was read without coming on')
+    invariant(page.next > from, 'A journal read did not advance')
     this.#fit(page)
     const end = Math.min(page.next, this.#until ?? Infinity)
     this.#next = end
-    // What is copied from another node is read there, where it was persisted.
+    // Skip replicated records: they are read on the node that wrote them.
     const isOwn = ({ position, isCopy }: JournalRecord): boolean =>
       position >= from && position < end && isCopy !== true
     return { records: page.records.filter(isOwn), next: end }
@@ -100,7 +98,7 @@ export class JournalReader {
     return { records: [], next: this.#next }
   }
 
-  /** Called in the turn in which there was nothing to read, so that nothing can come between. */
+  /** Must be called in the same turn as the tip check, so that no append is missed. */
   #wait(): Promise<void> {
     const { journal } = this.#ground
     return new Promise((resolve) => {

@@ -1,7 +1,7 @@
-// Position waits: who waits for a projection to come to a position, and is told that it has or that it never will.
+// Tracks callers waiting for a projection to reach a position.
 import { Fault } from '../../runtime/fault.ts'
 
-/** Callers that may wait for one projection. */
+/** Maximum waiters per projection. */
 export const positionWaitsMax = 10_000
 
 interface Wait {
@@ -23,7 +23,7 @@ export class PositionWaits {
     await promise
   }
 
-  /** All before `next` is done. */
+  /** Resolves the waiters for positions before `next`. */
   passed(next: number): void {
     if (next <= this.#nearest) return
     const reached = this.#waits.filter(({ position }) => position < next)
@@ -44,6 +44,6 @@ function full(name: string): Fault {
   return new Fault(
     'projection-waits-full',
     `Cannot wait for the projection "${name}": ${positionWaitsMax} callers wait already`,
-    { hint: 'Let one caller wait for all, or wait for the last position alone.' },
+    { hint: 'Share one wait between callers, or wait only for the last position.' },
   )
 }

@@ -1,12 +1,12 @@
-// A position: a place in the journal that reading begins at, checked before anybody relies on it.
+// Validates and resolves journal start positions.
 import { Fault } from '../../runtime/fault.ts'
 import { shownValue } from './shown-value.ts'
 import type { Journal } from '../../runtime/journal.ts'
 
-/** With all that is kept, with what comes next, or at a position from 1 up. */
+/** The oldest retained record, the next new record, or a position from 1. */
 export type From = 'start' | 'now' | number
 
-/** @throws {Fault} `position-invalid` it is no position, or one that this journal has not come to */
+/** @throws {Fault} `position-invalid` if it is malformed or beyond the tip */
 export function positionOf(from: From, tip: number, attempt: string): number {
   if (from === 'start') return 1
   if (from === 'now') return tip
@@ -21,23 +21,23 @@ export function checkPosition(position: unknown, attempt: string): asserts posit
   throw new Fault(
     'position-invalid',
     `Cannot ${attempt}: ${shownValue(position)} is not a whole number from 1 to ${Number.MAX_SAFE_INTEGER}`,
-    { hint: 'Give a position that an event or a projection of this journal has told.' },
+    { hint: 'Use a position from an event or projection of this journal.' },
   )
 }
 
-/** A journal of another cluster, or an older copy of this one, has not come as far. */
+/** Happens with a position from another cluster, or a journal restored from an older backup. */
 export function beyondTip(position: number, tip: number, attempt: string): Fault {
   return new Fault(
     'position-invalid',
     `Cannot ${attempt}: position ${position} lies beyond the end of this journal, whose next one is ${tip}`,
     {
-      hint: 'Look whether the position is one of another journal, or this journal an older copy.',
+      hint: 'Check whether the position is from another journal, or this journal is an older copy.',
       details: { position, tip },
     },
   )
 }
 
-/** Whether the journal does not go back as far any more as to a position. What is gone may have been anybody's. */
+/** Whether the position precedes the oldest retained record, regardless of filters. */
 export async function isTruncated(journal: Journal, position: number): Promise<boolean> {
   for (let from = 1; from <= position && from < journal.tip;) {
     const { records, next } = await journal.feed(from, { countMax: 1 })

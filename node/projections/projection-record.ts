@@ -1,18 +1,18 @@
-// A projection's record: its state and how far it has come, written down as one, by one owner at a time.
+// Stores a projection's state and position atomically in the journal, with a single writer.
 import { Fault } from '../../runtime/fault.ts'
 import { ownPrefix } from './event-filter.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { CommitCodec } from '../../runtime/commit.ts'
 import type { Journal, JournalRecord } from '../../runtime/journal.ts'
 
-/** Everything that a projection goes on from. */
+/** Everything needed to resume a projection. */
 export interface Progress {
-  /** The position of the record that is next. */
+  /** Position of the next record. */
   readonly next: number
   /** How many of its events are applied already. */
   readonly index: number
   readonly state: unknown
-  /** Events that were applied and left out since its beginning. */
+  /** Total events applied and skipped. */
   readonly applied: number
   readonly skipped: number
 }
@@ -23,7 +23,6 @@ export interface RecordGround {
   readonly clock: Clock
 }
 
-/** The owner of one projection's records in the journal. */
 export class ProjectionRecord {
   readonly name: string
   readonly version: number
@@ -42,8 +41,8 @@ export class ProjectionRecord {
   }
 
   /**
-   * Becomes the only one that may write it, and reads what was written last.
-   * @returns undefined if there is nothing, or something of a lower version
+   * Claims exclusive write access and reads the latest checkpoint.
+   * @returns undefined if there is none or it has a lower version
    * @throws {Fault} `projection-outdated` `journal-damaged` `journal-failed` `journal-closed`
    */
   async claim(): Promise<Progress | undefined> {
@@ -56,7 +55,10 @@ export class ProjectionRecord {
     return last === undefined ? undefined : this.#progressIn(last)
   }
 
-  /** What would be written, as bytes of its own. @throws {Fault} `payload-unencodable` `payload-too-large` */
+  /**
+   * Serializes a checkpoint into a new buffer.
+   * @throws {Fault} `payload-unencodable` `payload-too-large`
+   */
   pack(progress: Progress): Uint8Array {
     const state = { version: this.version, data: { ...progress } }
     return this.#ground.codec.encode({ state }, `save the projection "${this.name}"`).slice()
@@ -64,11 +66,14 @@ export class ProjectionRecord {
 
   /** @throws {Fault} `frame-malformed` */
   unpack(bytes: Uint8Array): Progress {
-    // `pack` has made the bytes.
+    // The bytes come from `pack`.
     return this.#ground.codec.decode(bytes).state?.data as Progress
   }
 
-  /** Writes what was packed in the place of what was there; resolves once it is safe. @throws {Fault} those of `Journal.append` */
+  /**
+   * Replaces the stored checkpoint and resolves once it is durable.
+   * @throws {Fault} those of `Journal.append`
+   */
   write(body: Uint8Array): Promise<void> {
     const { journal, clock } = this.#ground
     const seq = this.#seq + 1
@@ -107,16 +112,16 @@ export class ProjectionRecord {
     if (isProgress(state?.data)) return state.data
     throw new Fault(
       'journal-damaged',
-      `Cannot go on with the projection "${this.name}": its record ${seq} holds no state and position`,
-      { hint: 'Start it by another name: then it begins anew.', details: { seq } },
+      `Cannot resume the projection "${this.name}": its record ${seq} holds no state and position`,
+      { hint: 'Start it under another name to rebuild it.', details: { seq } },
     )
   }
 
   #outdated(version: number): Fault {
     return new Fault(
       'projection-outdated',
-      `Cannot go on with the projection "${this.name}": version ${version} has written its state, this is version ${this.version}`,
-      { hint: 'Start the newer code, or give this one a higher version, and it begins anew.' },
+      `Cannot resume the projection "${this.name}": version ${version} has written its state, this is version ${this.version}`,
+      { hint: 'Run the newer code, or raise this version to rebuild the projection.' },
     )
   }
 }

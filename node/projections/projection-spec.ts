@@ -1,4 +1,4 @@
-// A projection's spec: what `node.project` takes, checked before anything begins.
+// The argument of `node.project` and its validation.
 import { checkName } from '../../runtime/path.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { shownValue } from './shown-value.ts'
@@ -6,41 +6,40 @@ import type { EventFilter } from './event-filter.ts'
 import type { From } from './position.ts'
 import type { RecordedEvent, Upcast } from './recorded-event.ts'
 
-/** Events after which a projection is written down, unless its spec says otherwise. */
+/** Default number of events between checkpoints. */
 export const saveEventsDefault = 10_000
-/** The most a spec may ask for. */
 export const saveEventsMax = 1_000_000
-/** How long an event may be applied without being written down, in milliseconds, unless the spec says otherwise. */
+/** Default maximum delay between applying an event and checkpointing it. */
 export const saveMsDefault = 1_000
-/** The most a spec may ask for: an hour. */
+/** One hour. */
 export const saveMsMax = 3_600_000
 
-/** What a projection does with one event: changes the state in place. It may be async; the next event waits for it. */
+/** Applies one event by mutating the state. May be async; the next event waits for it. */
 export type ProjectionHandler<S, P> = (state: S, event: RecordedEvent<P>) => unknown
 
-/** How a read model is made of events. `S` is its state, `E` the payloads of the events by their names. */
+/** Defines a read model. `S` is its state; `E` maps event names to payload types. */
 export interface ProjectionSpec<S, E> extends EventFilter {
-  /** One path segment; its state and position are kept by this name. */
+  /** One path segment, under which the checkpoint is stored. */
   readonly name: string
-  /** Where it begins when nothing is kept of it; default `start`. */
+  /** Start position if there is no checkpoint; default `start`. */
   readonly from?: From | undefined
   /** The state before the first event: plain data. */
   readonly state: () => S
-  /** By the events' names; others are passed over. `$forgotten` is the end of what the journal has of an actor. */
+  /** Handlers by event name; other events are ignored. `$forgotten` marks the deletion of an actor's history. */
   readonly on: { readonly [K in keyof E]: ProjectionHandler<S, E[K]> }
-  /** Of the state's shape and of what `on` makes of events; a higher one begins anew. A whole number from 1, the default. */
+  /** Version of the state and handlers; raising it rebuilds the projection. A positive integer, default 1. */
   readonly version?: number | undefined
-  /** Is given every event; without it, old ones go through that of the definition. */
+  /** Applied to every event. By default the definition's `upcast` is applied to old events. */
   readonly upcast?: Upcast | undefined
-  /** What becomes of an event whose handler throws: `stop`, the default, or it is left out and counted. */
+  /** When a handler throws: `stop` the projection (default), or `skip` and count the event. */
   readonly onError?: 'stop' | 'skip' | undefined
-  /** Events after which it is written down, 1 to 1,000,000; default 10,000. */
+  /** Events between checkpoints, 1 to 1,000,000; default 10,000. */
   readonly saveEvents?: number | undefined
-  /** How long an event is applied at most before it is written down, in milliseconds, 1 to 3,600,000; default 1,000. */
+  /** Maximum delay before an applied event is checkpointed, in milliseconds, 1 to 3,600,000; default 1,000. */
   readonly saveMs?: number | undefined
 }
 
-/** A spec whose types are known to its author alone. */
+/** A spec with its types erased. */
 export type AnyProjectionSpec = ProjectionSpec<unknown, Readonly<Record<string, unknown>>>
 
 /** @throws {Fault} `projection-invalid` `name-invalid` */
@@ -67,6 +66,6 @@ function checkRange(name: string, field: string, [value, max]: readonly [unknown
 
 function refuse(name: string, flaw: string): never {
   throw new Fault('projection-invalid', `Cannot start the projection "${name}": ${flaw}`, {
-    hint: 'Mend the spec that is given to node.project.',
+    hint: 'Fix the spec passed to node.project.',
   })
 }

@@ -1,4 +1,4 @@
-// A projection: a read model that follows the journal, one event after the other, and goes on where it was after a restart.
+// A read model that applies journal events in order and resumes from its checkpoint after a restart.
 import { checkPosition } from './position.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -12,21 +12,21 @@ import type { JournalRecord } from '../../runtime/journal.ts'
 import type { ProjectionRecord, RecordGround } from './projection-record.ts'
 import type { RecordedEvent } from './recorded-event.ts'
 
-/** Events that are handled between two turns of the event loop. */
+/** Events handled before yielding to the event loop. */
 export const turnEventsMax = 256
-/** Positions that may be passed over before that is written down, though none of their events was applied. */
+/** Checkpoint after this many positions even if no event matched. */
 export const passedMax = 10_000
 /** How long `stop` waits for a handler, in milliseconds. */
 export const stopMsMax = 5_000
 
 export type ProjectionStatus = 'running' | 'failed' | 'stopped'
 
-/** Made by `node.project`. */
+/** Created by `node.project`. */
 export class Projection<S = unknown> implements AsyncDisposable {
   readonly name: string
-  /** Resolves when it has ended, with the fault that ended it or undefined. */
+  /** Resolves when the projection stops, with its fault if any. */
   readonly ended: Promise<Fault | undefined>
-  /** Whether the journal did not go back as far any more as to where this has begun. */
+  /** Whether the journal had been truncated past the start position. */
   readonly truncated: boolean
   readonly #ground: RecordGround
   readonly #spec: AnyProjectionSpec
@@ -44,7 +44,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
   #eventsOfTurn = 0
   #isGivenUp = false
 
-  /** Begins at once; `beginProjection` has claimed the record. */
+  /** Starts immediately. `startProjection` has already claimed the checkpoint. */
   constructor(options: FoldOptions, spec: AnyProjectionSpec, begin: Beginning) {
     const { ground, record, sieve } = options
     this.name = spec.name
@@ -58,18 +58,18 @@ export class Projection<S = unknown> implements AsyncDisposable {
     this.ended = this.#live()
   }
 
-  /** What the events have made so far; the projection goes on changing it, so take what is needed at once. */
+  /** The live state. It is mutated in place, so copy what you need to keep. */
   get state(): S {
-    // The spec's `state` has made it.
+    // Created by the spec's `state` function.
     return this.#fold.progress.state as S
   }
 
-  /** All records up to this position are done with; 0 at the beginning. */
+  /** The last fully processed position; initially 0. */
   get position(): number {
     return this.#fold.progress.next - 1
   }
 
-  /** Positions of the journal that it has not come to yet. */
+  /** Number of journal positions not yet processed. */
   get lag(): number {
     return Math.max(0, this.#ground.journal.tip - this.#fold.progress.next)
   }
@@ -78,30 +78,30 @@ export class Projection<S = unknown> implements AsyncDisposable {
     return this.#status
   }
 
-  /** Why it has ended, or what keeps it from being written down; undefined while all is well. */
+  /** The fault that stopped the projection or is blocking checkpoints, if any. */
   get fault(): Fault | undefined {
     return this.#fault
   }
 
-  /** Events that were applied since its beginning. */
+  /** Total events applied. */
   get applied(): number {
     return this.#fold.progress.applied
   }
 
-  /** Events that were left out since its beginning because their handlers threw. */
+  /** Total events skipped because their handlers threw. */
   get skipped(): number {
     return this.#fold.progress.skipped
   }
 
-  /** Why the last event was left out, in this life. */
+  /** The fault of the last event skipped since this instance started. */
   get lastSkipped(): Fault | undefined {
     return this.#lastSkipped
   }
 
   /**
-   * Waits until all records up to a position are applied; they need not be written down yet.
-   * @param position default: that of the last record of the journal now
-   * @throws {Fault} `position-invalid` `projection-waits-full` `projection-stopped` and what the projection ends with
+   * Waits until all records up to a position are applied, though not necessarily checkpointed.
+   * @param position defaults to the journal's current last record
+   * @throws {Fault} `position-invalid` `projection-waits-full` `projection-stopped`, or the projection's fault
    */
   async reached(position: number = this.#ground.journal.tip - 1): Promise<void> {
     if (position !== 0) checkPosition(position, `wait for the projection "${this.name}"`)
@@ -110,7 +110,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
     await this.#waits.until(position, this.name)
   }
 
-  /** Ends it once the handler that runs has ended, and writes it down. Never throws: `fault` says if something went wrong. */
+  /** Stops after the current handler and writes a checkpoint. Never throws; check `fault`. */
   async stop(): Promise<void> {
     const { clock } = this.#ground
     this.#reader.close()
@@ -127,7 +127,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
   }
 
   async #live(): Promise<Fault | undefined> {
-    const attempt = `Cannot go on with the projection "${this.name}"`
+    const attempt = `Cannot continue the projection "${this.name}"`
     try {
       await this.#run()
       if (this.#isBehind()) await this.#save()
@@ -202,7 +202,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
     }
   }
 
-  /** The state is as it was before the event. */
+  /** Called with the state already rolled back. */
   async #failed(event: RecordedEvent, error: unknown): Promise<void> {
     const fault = failed(this.name, event, error)
     if (this.#spec.onError !== 'skip') {
@@ -230,7 +230,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
     if (this.#isSaveDue || this.#unsaved >= saveEvents || isFar) await this.#save()
   }
 
-  /** Its own records move the journal on: what was passed over alone is no reason to write another. */
+  /** Checkpoints advance the journal themselves, so a changed position alone must not trigger another. */
   #isBehind(): boolean {
     return this.#unsaved > 0
   }
@@ -261,13 +261,12 @@ export class Projection<S = unknown> implements AsyncDisposable {
   }
 }
 
-/** Where a projection begins. */
 export interface Beginning {
   readonly fold: Fold
   readonly truncated: boolean
 }
 
-/** Whether another try may help, with nothing written meanwhile. */
+/** Whether the write had no effect and can be retried. */
 function isPassing({ code }: Fault): boolean {
   return code === 'journal-full' || code === 'journal-busy'
 }
@@ -277,9 +276,9 @@ function failed(name: string, event: RecordedEvent, error: unknown): Fault {
   const thrown = describeThrown(error)
   return new Fault(
     'projection-failed',
-    `Cannot go on with the projection "${name}": at "${event.event}" of "${actor}", position ${position}, it threw ${thrown.name}: ${thrown.message}`,
+    `Cannot continue the projection "${name}": at "${event.event}" of "${actor}", position ${position}, it threw ${thrown.name}: ${thrown.message}`,
     {
-      hint: 'Mend the handler and start the projection again: it goes on with this event.',
+      hint: 'Fix the handler and restart the projection; it resumes at this event.',
       cause: error,
       details: { projection: name, position, index, actor, event: event.event },
     },
@@ -288,7 +287,7 @@ function failed(name: string, event: RecordedEvent, error: unknown): Fault {
 
 function stopped(name: string): Fault {
   return new Fault('projection-stopped', `Cannot wait for the projection "${name}": it has been stopped`, {
-    hint: 'Start it again with node.project: it goes on where it was.',
+    hint: 'Restart it with node.project; it resumes from its checkpoint.',
   })
 }
 
@@ -297,7 +296,7 @@ function stuck(name: string): Fault {
     'projection-stopped',
     `Cannot save the projection "${name}": a handler has not ended ${stopMsMax} ms after stop`,
     {
-      hint: 'Let handlers end; the events since it was written down last are applied again.',
+      hint: 'Make sure that handlers finish. Events since the last checkpoint will be applied again.',
       outcome: 'known',
     },
   )

@@ -1,4 +1,4 @@
-// Projections: all that read the journal of one node, so that they are counted, can be looked at, and end with it.
+// Tracks a node's projections and event streams, enforces their limits and closes them at shutdown.
 import { beginProjection } from './begin-projection.ts'
 import { checkSpec } from './projection-spec.ts'
 import { EventStream } from './event-stream.ts'
@@ -12,12 +12,11 @@ import type { JournalReader } from './journal-reader.ts'
 import type { Projection } from './projection.ts'
 import type { RecordGround } from './projection-record.ts'
 
-/** Projections of a node, failed ones that are still shown included. */
+/** Maximum projections per node, including failed ones that are still listed. */
 export const projectionsMax = 64
-/** Event streams of a node that are read at once. */
+/** Maximum concurrent event streams per node. */
 export const eventStreamsMax = 256
 
-/** What projections need of a node. */
 export interface ProjectionsGround {
   readonly clock: Clock
   /** Undefined on a node without a journal. */
@@ -26,7 +25,7 @@ export interface ProjectionsGround {
 
 export class Projections {
   readonly #ground: ProjectionsGround
-  /** By name; undefined while it begins. */
+  /** By name; the value is undefined during startup. */
   readonly #projections = new Map<string, Projection | undefined>()
   readonly #beginning = new Set<Promise<unknown>>()
   readonly #readers = new Set<JournalReader>()
@@ -36,7 +35,7 @@ export class Projections {
     this.#ground = ground
   }
 
-  /** Those that run, and those that failed and were not started again, in the order of their start. */
+  /** Running and failed projections, in start order. */
   get list(): readonly Projection[] {
     return [...this.#projections.values()].filter((projection) => projection !== undefined)
   }
@@ -49,7 +48,7 @@ export class Projections {
 
   /** @throws {Fault} see `Node.project` */
   async project<S, E>(spec: ProjectionSpec<S, E>): Promise<Projection<S>> {
-    // The handlers' types are known to their author alone: what they are given comes from the journal.
+    // Payloads come from the journal, so the handlers' types cannot be checked.
     const any = spec as unknown as AnyProjectionSpec
     checkSpec(any)
     const { name } = any
@@ -70,7 +69,7 @@ export class Projections {
     }
   }
 
-  /** Ends all streams, and all projections once they are written down. None begins any more. */
+  /** Closes all streams, checkpoints and stops all projections, and rejects new ones. */
   async close(): Promise<void> {
     this.#isClosed = true
     for (const reader of this.#readers) reader.close()
@@ -96,7 +95,7 @@ export class Projections {
     this.#projections.set(name, undefined)
   }
 
-  /** The oldest one makes room. */
+  /** Evicts the oldest failed projection. */
   #forgetFailed(): void {
     const failed = this.list.find(({ status }) => status === 'failed')
     if (failed !== undefined) this.#projections.delete(failed.name)
@@ -117,7 +116,7 @@ export class Projections {
 
 function closed(attempt: string): Fault {
   return new Fault('projection-stopped', `Cannot ${attempt}: the node is stopping`, {
-    hint: 'Start it on a node that goes on.',
+    hint: 'Start it on a running node.',
   })
 }
 
@@ -133,12 +132,12 @@ function full(name: string): Fault {
   return new Fault(
     'projections-full',
     `Cannot start the projection "${name}": ${projectionsMax} run on this node already`,
-    { hint: 'Stop one that is not needed, or let one projection handle what two do.' },
+    { hint: 'Stop an unused projection, or combine two.' },
   )
 }
 
 function streamsFull(): Fault {
   return new Fault('event-streams-full', `Cannot read events: ${eventStreamsMax} streams are read already`, {
-    hint: 'End those that are not needed: leave their loop, or abort their signal.',
+    hint: 'Close unused streams by leaving their loop or aborting their signal.',
   })
 }

@@ -1,4 +1,4 @@
-// A recorded event: something that has happened to an actor, as whoever reads the journal gets it.
+// Decodes and upcasts the events in journal records.
 import { describeThrown } from '../../runtime/thrown.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { OldEvent } from '../../runtime/actor.ts'
@@ -6,18 +6,18 @@ import type { CommitCodec, JournalEvent } from '../../runtime/commit.ts'
 import type { JournalRecord } from '../../runtime/journal.ts'
 import type { FilterDefinition, UpcastEvent } from './event-filter.ts'
 
-/** The name of the event that an actor has been forgotten: what was read of it is not in the journal any more. */
+/** The synthetic event that marks the deletion of an actor's history. */
 export const forgottenName = '$forgotten'
 
-/** One event. `P` is the type of its payload, for which whoever names it vouches. */
+/** A persisted event. The payload type `P` is not checked at runtime. */
 export interface RecordedEvent<P = unknown> {
-  /** Of its record in the whole journal; rises. All events that were persisted at once have the same. */
+  /** The record's journal position, increasing. Events persisted together share it. */
   readonly position: number
-  /** Its place among the events of its record, from 0. */
+  /** Index within the record, from 0. */
   readonly index: number
-  /** The path. */
+  /** The actor's path. */
   readonly actor: string
-  /** The number of its record among those of its actor, from 1. */
+  /** The record's per-actor sequence number, from 1. */
   readonly seq: number
   /** When it was appended, in milliseconds since 1970. */
   readonly atMs: number
@@ -28,7 +28,7 @@ export interface RecordedEvent<P = unknown> {
   readonly tags: readonly string[]
 }
 
-/** Makes of an event as it was written one of today; undefined leaves it out. */
+/** Converts a stored event to its current form. Returning undefined drops it. */
 export type Upcast = (event: OldEvent) => UpcastEvent | undefined
 
 /** All events of a record, as they were written. @throws {Fault} `frame-malformed` */
@@ -49,7 +49,7 @@ export function eventsOf(record: JournalRecord, codec: CommitCodec): RecordedEve
   }))
 }
 
-/** @returns the event with its name and payload of today; undefined if it means nothing any more @throws {Fault} `upcast-failed` */
+/** @returns the event in its current form, or undefined if it is dropped @throws {Fault} `upcast-failed` */
 export function upcasted(event: RecordedEvent, upcast: Upcast | undefined): RecordedEvent | undefined {
   if (upcast === undefined || event.event === forgottenName) return event
   try {
@@ -61,7 +61,7 @@ export function upcasted(event: RecordedEvent, upcast: Upcast | undefined): Reco
   }
 }
 
-/** What a definition makes of events of older versions, or of names that are gone; undefined if it makes nothing of them. */
+/** Wraps a definition's `upcast`, if any, so that it applies only to older versions and removed event names. */
 export function upcastOf(definition: FilterDefinition | undefined): Upcast | undefined {
   const { spec } = definition ?? {}
   if (spec?.upcast === undefined) return undefined
@@ -78,6 +78,6 @@ function upcastFailed({ event, version, actor, position }: RecordedEvent, error:
   return new Fault(
     'upcast-failed',
     `Cannot read "${event}" of version ${version} of "${actor}" at position ${position}: its upcast threw ${name}: ${message}`,
-    { hint: 'Mend the upcast, and read on from this position.', cause: error, details: { position, actor } },
+    { hint: 'Fix the upcast and resume from this position.', cause: error, details: { position, actor } },
   )
 }

@@ -1,7 +1,7 @@
-// A shown value: what somebody has given in the place of something else, in a few printable characters.
+// Formats an invalid value briefly for a fault message.
 import { escapeText } from '../../runtime/escape.ts'
 
-/** Characters of a refused value that a fault shows. */
+/** Maximum characters shown. */
 const shownMax = 60
 
 export function shownValue(value: unknown): string {

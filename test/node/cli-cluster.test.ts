@@ -1,4 +1,4 @@
-// Tests of the program in a cluster: keys, tokens, nodes and local nodes, as a shell sees them.
+// End-to-end tests of the CLI's cluster commands.
 import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -13,7 +13,7 @@ beforeAll(async () => {
 })
 afterAll(() => rm(folder, { recursive: true }))
 
-test('a cluster is founded, a second node joins with a token from a pipe, and speaks with the first', async () => {
+test('founds a cluster and joins a second node with a piped token', async () => {
   const [amsterdam, berlin, passphrase] = ['amsterdam', 'berlin', 'passphrase'].map((name) =>
     join(folder, name),
   ) as [string, string, string]
@@ -38,7 +38,7 @@ test('a cluster is founded, a second node joins with a token from a pipe, and sp
   expect(second).toMatchObject({ code: 0, out: expect.stringMatching(/^2$/m) })
   first.child.kill('SIGINT')
   expect((await first.ended).code).toBe(130)
-  // Its folder knows who has been there.
+  // The address book remembers former members.
   const revoked = await runProgram(
     ['cluster', 'revoke', amsterdam, 'berlin', '--passphrase-file', passphrase],
     '',
@@ -47,7 +47,7 @@ test('a cluster is founded, a second node joins with a token from a pipe, and sp
   expect(revoked).toMatchObject({ code: 0, out: expect.stringMatching(/^✔ node 12D3\S+ is revoked\n$/) })
 })
 
-test('what belongs to a cluster is refused where there is none, with 2 and what to write', async () => {
+test('rejects cluster options without a cluster, with exit code 2 and a hint', async () => {
   const cases: readonly (readonly [words: string[], code: string])[] = [
     [['--listen', '/ip4/0.0.0.0/tcp/4001'], 'trust-missing'],
     [['--seed', '/ip4/10.0.0.1/tcp/4001'], 'argument-invalid'],
@@ -64,7 +64,7 @@ test('what belongs to a cluster is refused where there is none, with 2 and what 
   )
 })
 
-test('a folder without keys, and no passphrase, end with 1', async () => {
+test('exits with 1 without keys or a passphrase', async () => {
   const nowhere = join(folder, 'nowhere')
   const [missing, none] = await Promise.all([
     runProgram(['--cluster', nowhere, '-e', 'ls'], '', {
@@ -77,7 +77,7 @@ test('a folder without keys, and no passphrase, end with 1', async () => {
 })
 
 test(
-  'three nodes are up with one command, one is killed and started, and an interrupt ends all of them',
+  'starts three local nodes, kills and restarts one, and stops all on interrupt',
   { timeout: 120_000 },
   async () => {
     const run = new ProgramRun(['up', '--nodes', '3'])

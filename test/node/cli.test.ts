@@ -1,4 +1,4 @@
-// Tests of the program as a process: what a shell sees of it.
+// End-to-end tests of the CLI process.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -18,7 +18,7 @@ async function file(name: string, text: string): Promise<string> {
   return path
 }
 
-test('the pipe of the first page prints what one expects and ends with 0', async () => {
+test('runs the README example and exits with 0', async () => {
   const ended = await runProgram(
     [],
     'spawn counter clicks\ntell clicks increment 3\nask clicks value\ntree\n',
@@ -30,7 +30,7 @@ test('the pipe of the first page prints what one expects and ends with 0', async
   })
 })
 
-test('a reader that goes away ends the program quietly with 0, and actors with their last word', async () => {
+test('stops gracefully with 0 when the output pipe closes', async () => {
   const path = await file(
     'writer.ts',
     `import { writeFileSync } from 'node:fs'
@@ -52,7 +52,7 @@ export const writer = defineActor('writer', {
   expect(await readFile(written, 'utf8')).toBe('last word')
 })
 
-test('actors live in as many threads as were asked for', async () => {
+test('runs actors in the requested number of threads', async () => {
   const lines = 'spawn counter a --place 2\ntell a increment 3\nask a value\nmove a 1\nask a value\nls\n'
   const { code, out, err } = await runProgram(['--threads', '2'], lines)
   expect({ code, err }).toEqual({ code: 0, err: '' })
@@ -61,7 +61,7 @@ test('actors live in as many threads as were asked for', async () => {
   )
 })
 
-test('a wrong number of threads is a wrong option', async () => {
+test('rejects an invalid thread count as a usage error', async () => {
   for (const number of ['x', '64', '-1', '1.5']) {
     const { code, err } = await runProgram(['--threads', number])
     expect({ code, err }).toMatchObject({
@@ -71,7 +71,7 @@ test('a wrong number of threads is a wrong option', async () => {
   }
 })
 
-test('help and version are told without a node', async () => {
+test('prints help and version without starting a node', async () => {
   const [help, short, version, json] = await Promise.all([
     runProgram(['--help']),
     runProgram(['-h']),
@@ -88,7 +88,7 @@ test('help and version are told without a node', async () => {
   })
 })
 
-test('an option that is wrong ends with 2 and says which was meant', async () => {
+test('exits with 2 and a suggestion for an unknown option', async () => {
   const [unknown, missing, json] = await Promise.all([
     runProgram(['--lod', 'x']),
     runProgram(['--load']),
@@ -104,7 +104,7 @@ test('an option that is wrong ends with 2 and says which was meant', async () =>
   expect(JSON.parse(json.out)).toMatchObject({ status: 'error', error: { code: 'option-unknown' } })
 })
 
-test('a name that is none ends with 2, a file that cannot be loaded with 1', async () => {
+test('exits with 2 for an invalid name and 1 for an unloadable file', async () => {
   const [name, load] = await Promise.all([
     runProgram(['--name', '../x']),
     runProgram(['--load', join(folder, 'nowhere.ts')]),
@@ -113,7 +113,7 @@ test('a name that is none ends with 2, a file that cannot be loaded with 1', asy
   expect(load).toMatchObject({ code: 1, err: expect.stringContaining('there is no such file') })
 })
 
-test('words after the options are one command, whose own options are its own', async () => {
+test('runs trailing arguments as one command with its own options', async () => {
   const one = await runProgram(['definitions', '--json'])
   expect(one.code).toBe(0)
   expect(JSON.parse(one.out)).toMatchObject({
@@ -129,7 +129,7 @@ test('words after the options are one command, whose own options are its own', a
   expect(await runProgram(['nonsense'])).toMatchObject({ code: 2 })
 })
 
-test('a file from anywhere is loaded, and "troupe" in it means this very instance', async () => {
+test('resolves "troupe" to the running instance in a file from any folder', async () => {
   const path = await file(
     'echo.ts',
     `import { defineActor } from 'troupe'
@@ -178,7 +178,7 @@ const broken: readonly (readonly [name: string, text: string, told: RegExp])[] =
   ['text.txt', `spawn counter\n`, /^file-unloadable: .*text\.txt/],
 ]
 
-test('a file of definitions that cannot be used names file and line, and the node goes on', async () => {
+test('reports file and line of a broken module and keeps running', async () => {
   const paths = await Promise.all(broken.map(([name, text]) => file(name, text)))
   const { code, out, err } = await runProgram(
     [],
@@ -192,7 +192,7 @@ test('a file of definitions that cannot be used names file and line, and the nod
   expect(faults.at(-1)).toContain('it is a folder')
 })
 
-test('a file that was mended can be loaded by the same node', async () => {
+test('loads a fixed file on retry', async () => {
   const path = await file('mended.ts', 'export const x: number = )\n')
   const run = new ProgramRun([])
   run.child.stdin.write(`load ${path}\n`)
@@ -205,7 +205,7 @@ test('a file that was mended can be loaded by the same node', async () => {
   expect(await run.ended).toMatchObject({ code: 1, out: 'mended\nm\n' })
 })
 
-test('a stray rejection of a definition is told with its place, and the node lives on', async () => {
+test('reports an unhandled rejection with its location and keeps running', async () => {
   const path = await file(
     'stray.ts',
     `import { defineActor } from 'troupe'
@@ -223,7 +223,7 @@ export const stray = defineActor('stray', {
   expect(ended.out).toContain('stray')
 })
 
-test('an interrupt ends with 130 and a request to end with 143, both kindly', async () => {
+test('exits gracefully with 130 on SIGINT and 143 on SIGTERM', async () => {
   const path = await file(
     'last.ts',
     `import { defineActor } from 'troupe'
@@ -246,7 +246,7 @@ export const last = defineActor('last', { on: {}, stopping() { console.log('last
   }
 })
 
-test('who interrupts twice does not wait for an actor that will not end', async () => {
+test('exits on a second interrupt without waiting for a hung actor', async () => {
   const path = await file(
     'stubborn.ts',
     `import { defineActor } from 'troupe'
@@ -271,7 +271,7 @@ test('a line of two megabytes is refused and the next one runs', async () => {
   expect(ended).toMatchObject({ code: 2, out: 'c\n', err: expect.stringMatching(/^line-too-long: /) })
 })
 
-test('a journal on the disk is looked after while its node does not run, and not while it does', async () => {
+test('allows offline journal maintenance only while the node is stopped', async () => {
   const data = join(folder, 'data')
   const purse = await file(
     'purse.ts',

@@ -4,9 +4,9 @@ import { defineActor, startNode } from 'troupe'
 import { turnMessagesMax } from '../../runtime/scheduler.ts'
 import type { Node, Ref } from 'troupe'
 
-// No figure is a time: how far the others came while one thing happened is counted in messages, which no slow machine changes.
+// Progress is measured in messages rather than time, so results do not depend on machine speed.
 
-/** A flood that never ends by itself; far more than any share of the thread before a timer has its turn. */
+/** Far more messages than can be handled before a timer fires. */
 const floodMax = 30_000_000
 let node: Node
 
@@ -17,7 +17,7 @@ afterEach(async () => {
   await node.stop()
 })
 
-/** Tells itself without end, until it is told to rest. */
+/** Sends to itself until stopped. */
 const flood = defineActor('flood', {
   state: () => ({ count: 0, isOver: false }),
   on: {
@@ -33,7 +33,7 @@ const flood = defineActor('flood', {
   },
 })
 
-/** Asks another without end: nothing but microtasks. */
+/** Asks in an endless loop of microtasks. */
 const chain = defineActor('chain', {
   state: () => ({ count: 0, isOver: false }),
   on: {
@@ -49,7 +49,7 @@ const chain = defineActor('chain', {
 })
 const overs = new Set<string>()
 
-test('an actor whose handlers never rest lets another one have its turn', async () => {
+test('a busy actor does not starve another', async () => {
   const [loud, quiet] = [await node.spawn(flood), await node.spawn(flood)]
   for (let i = 0; i < 100; i++) loud.tell('go')
   expect(await quiet.ask('count')).toBe(0)
@@ -83,7 +83,7 @@ test('a message for a quiet actor waits for one turn of the flood, not for the f
   expect(count).toBeGreaterThan(1_000)
 })
 
-test('a timer rings in the middle of a flood', async () => {
+test('a timer fires during a flood', async () => {
   const loud = await node.spawn(flood)
   for (let i = 0; i < 100; i++) loud.tell('go')
   const sleeper = defineActor('sleeper', {
@@ -99,7 +99,7 @@ test('a timer rings in the middle of a flood', async () => {
   expect(await loud.ask('count')).toBeLessThan(floodMax)
 })
 
-test('a timer rings in the middle of an endless chain of awaits', async () => {
+test('a timer fires during an endless chain of awaits', async () => {
   const [asked, asking] = [await node.spawn(flood), await node.spawn(chain, 'chain')]
   const rung = new Promise<void>((resolve) => {
     node.runtime.host.clock.alarm(node.runtime.host.clock.now() + 5, () => {
@@ -112,7 +112,7 @@ test('a timer rings in the middle of an endless chain of awaits', async () => {
   expect(await gone).toBeLessThan(floodMax / 10)
 })
 
-test('what the event loop was asked for comes through a flood in time', async () => {
+test('event-loop callbacks run during a flood', async () => {
   const loud = await node.spawn(flood)
   for (let i = 0; i < 100; i++) loud.tell('go')
   const counts: number[] = []
@@ -129,7 +129,7 @@ function turnOfTheLoop(): Promise<void> {
   return new Promise<void>((resolve) => node.runtime.host.clock.later(resolve))
 }
 
-/** Waits until a flood has been told to rest and its messages are done. */
+/** Stops a flood and waits for it to drain. */
 async function overOf(loud: Ref): Promise<void> {
   for (;;) {
     const before = await loud.ask('count')

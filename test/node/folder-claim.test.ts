@@ -1,11 +1,11 @@
-// Tests of the claim to a folder: whoever is how far when, and whoever dies where, two never have it.
+// Tests mutual exclusion of the lock protocol under arbitrary interleavings and crashes.
 import { expect, test } from 'vitest'
 import { FolderClaim } from '../../node/folder-claim.ts'
 import { seededRandom } from '../../runtime/random.ts'
 import type { ClaimResult, LockFiles } from '../../node/folder-claim.ts'
 import type { Random } from '../../runtime/random.ts'
 
-/** A folder in memory whose every operation waits until the test lets it go on. */
+/** An in-memory folder whose operations the test schedules. */
 class SteppedFolder {
   readonly files = new Map<string, string>()
   readonly waiting: { readonly pid: number; readonly go: () => void }[] = []
@@ -30,12 +30,12 @@ class SteppedFolder {
     }
   }
 
-  /** To ask whether a process runs is a step, too. */
+  /** The liveness check is also a scheduled step. */
   isRunning(asker: number, pid: number): Promise<boolean> {
     return this.#step(asker, () => !this.dead.has(pid))
   }
 
-  /** The dead take no step any more. */
+  /** Dead processes take no more steps. */
   #step<T>(pid: number, act: () => T): Promise<T> {
     return new Promise((resolve) => {
       if (!this.dead.has(pid)) this.waiting.push({ pid, go: () => resolve(act()) })
@@ -53,15 +53,15 @@ class SteppedFolder {
 interface Run {
   readonly folder: SteppedFolder
   readonly random: Random
-  /** Processes that have the folder. */
+  /** Current lock holders. */
   readonly holders: Set<number>
   readonly results: ClaimResult[]
-  /** Who had it together. */
+  /** Mutual exclusion violations. */
   readonly together: number[][]
   tokens: number
 }
 
-/** One process that takes the folder, and lets it go again, as often as it is told to. */
+/** A process that repeatedly acquires and releases the lock. */
 async function live(run: Run, pid: number, times: number): Promise<void> {
   const { folder, holders } = run
   for (let i = 0; i < times; i++) {
@@ -94,13 +94,13 @@ async function play(seed: number): Promise<Run> {
     await new Promise((resolve) => setImmediate(resolve))
     const { waiting } = folder
     if (waiting.length === 0) return run
-    // Often one goes on alone, so that others fall far behind.
+    // Often keep running one process, so that others fall far behind.
     const same = waiting.findIndex(({ pid }) => pid === last)
     const isSame = same !== -1 && random.integer(4) > 0
     const [next] = waiting.splice(isSame ? same : random.integer(waiting.length), 1)
     last = next!.pid
     const isDeath = killed < processes - 1 && random.integer(30) === 0
-    // The step on which it dies has been done or not.
+    // The step during the crash may or may not take effect.
     if (isDeath) {
       killed++
       run.holders.delete(last)
@@ -110,7 +110,7 @@ async function play(seed: number): Promise<Run> {
   }
 }
 
-test('in thousands of interleavings with deaths at any step no two have the folder', async () => {
+test('keeps mutual exclusion across thousands of interleavings with crashes', async () => {
   const kinds: Record<string, number> = {}
   for (let seed = 0; seed < 1_500; seed++) {
     const { results, folder, together } = await play(seed)
@@ -126,7 +126,7 @@ test('in thousands of interleavings with deaths at any step no two have the fold
   expect(kinds['busy'] ?? 0).toBeLessThan(10)
 })
 
-test('after every death on the way the next one gets the folder', async () => {
+test('the next process acquires the lock after a crash at any step', async () => {
   for (let steps = 1; steps < 14; steps++) {
     const folder = new SteppedFolder()
     folder.files.set('lock', JSON.stringify({ pid: 99, startTime: '1', bootId: '', token: 'first' }))
@@ -137,7 +137,7 @@ test('after every death on the way the next one gets the folder', async () => {
   }
 })
 
-test('whoever finds another one dead after the other each time gives up', async () => {
+test('gives up on an overlong chain of dead successors', async () => {
   const folder = new SteppedFolder()
   const name = (token: number): string =>
     JSON.stringify({ pid: 9, startTime: '', bootId: '', token: `${token}` })
@@ -147,7 +147,7 @@ test('whoever finds another one dead after the other each time gives up', async 
   expect(await claimFor(folder, 1, Infinity)).toEqual({ kind: 'busy' })
 })
 
-/** Lets one process claim the folder alone, until it has it or has done `steps` and dies. */
+/** Runs one process until it has the lock or crashes after `steps`. */
 async function claimFor(folder: SteppedFolder, pid: number, steps: number): Promise<unknown> {
   const me = { pid, startTime: '1', bootId: '', token: `p${pid}` }
   const claim = new FolderClaim(folder.filesOf(pid), me, (other) => folder.isRunning(pid, other.pid))

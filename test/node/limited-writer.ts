@@ -1,4 +1,4 @@
-// A process that writes a file until it may not any more, and says what it has seen.
+// A process that writes up to its file size limit and prints the results.
 import { SystemDurableDisk } from '../../node/system-durable-disk.ts'
 import { Fault } from '../../runtime/fault.ts'
 

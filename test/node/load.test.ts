@@ -1,4 +1,4 @@
-// The loading of definition files: what is found, and what a file that cannot be used is told.
+// Tests loading definition modules.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,7 +19,7 @@ function file(text: string): string {
 const define = (name: string): string =>
   `import { defineActor } from '${join(import.meta.dirname, '../../index.ts')}'\nexport const it = defineActor('${name}', { on: {} })\n`
 
-test('a file that defines an actor is loaded, and again without effect', async () => {
+test('loads a module idempotently', async () => {
   await using node = await startTestNode()
   const path = file(define('lamp'))
   expect(await node.definitions.load(path)).toEqual(['lamp'])
@@ -27,13 +27,13 @@ test('a file that defines an actor is loaded, and again without effect', async (
   expect(node.definitions.list()).toHaveLength(1)
 })
 
-test('a file that exports no definition is refused by what it exports instead', async () => {
+test('rejects a module without definitions and lists its exports', async () => {
   await using node = await startTestNode()
   const load = node.definitions.load(file('export const answer = 42\n'))
   await expect(load).rejects.toMatchObject({ code: 'file-empty', message: expect.stringContaining('answer') })
 })
 
-test('a name that another file has defined stays with it', async () => {
+test('rejects a name defined by another file', async () => {
   await using node = await startTestNode()
   await node.definitions.load(file(define('lamp')))
   await expect(node.definitions.load(file(define('lamp')))).rejects.toMatchObject({
@@ -42,7 +42,7 @@ test('a name that another file has defined stays with it', async () => {
   expect(node.definitions.list()).toHaveLength(1)
 })
 
-test('a file that throws, does not parse or is not there says so, with its line', async () => {
+test('reports a throwing, unparsable or missing file, with its line', async () => {
   await using node = await startTestNode()
   const thrown = node.definitions.load(file('\nthrow new Error("not today")\n'))
   await expect(thrown).rejects.toMatchObject({
@@ -56,7 +56,7 @@ test('a file that throws, does not parse or is not there says so, with its line'
   await expect(missing).rejects.toMatchObject({ code: 'file-unloadable' })
 })
 
-test('a node that knows as many definitions as it may refuses the next one', async () => {
+test('rejects definitions beyond the limit', async () => {
   await using node = await startTestNode()
   const exports = `import { defineActor } from '${join(import.meta.dirname, '../../index.ts')}'
 export const first = defineActor('kind0', { on: {} })

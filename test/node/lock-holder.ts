@@ -1,4 +1,4 @@
-// A process that takes the lock of a folder, says so, and lives until it is killed or its input ends.
+// A process that locks a folder, prints the result, and runs until killed or stdin closes.
 import { SystemDurableDisk } from '../../node/system-durable-disk.ts'
 import { Fault } from '../../runtime/fault.ts'
 

@@ -1,11 +1,11 @@
-// A disk in memory, for tests of what reads and writes files.
+// An in-memory `Disk` for tests.
 import { Fault } from '../../runtime/fault.ts'
 import type { Disk } from '../../runtime/disk.ts'
 
-/** Keeps files by their path; folders are what their paths say. */
+/** Stores files by path; folders are implicit. */
 export class MemoryDisk implements Disk {
   readonly files: Map<string, string>
-  /** Set, it refuses all writing. */
+  /** Makes all writes fail. */
   isFull = false
 
   constructor(files: Readonly<Record<string, string>> = {}) {
@@ -15,14 +15,14 @@ export class MemoryDisk implements Disk {
   async read(path: string, bytesMax: number): Promise<string> {
     const text = this.files.get(path)
     if (text === undefined) {
-      const reason = (await this.list(path)).length > 0 ? 'it is no file' : 'it is not there'
+      const reason = (await this.list(path)).length > 0 ? 'it is not a regular file' : 'it is not there'
       throw new Fault('file-unreadable', `Cannot read "${path}": ${reason}`, {
-        hint: 'Check its path and who may read it.',
+        hint: 'Check its path and permissions.',
       })
     }
     if (Buffer.byteLength(text) <= bytesMax) return text
     throw new Fault('file-unreadable', `Cannot read "${path}": it has more than ${bytesMax} bytes`, {
-      hint: 'Check its path and who may read it.',
+      hint: 'Check its path and permissions.',
     })
   }
 
@@ -33,7 +33,7 @@ export class MemoryDisk implements Disk {
   async replace(path: string, text: string): Promise<void> {
     if (this.isFull || (await this.list(path)).length > 0) {
       throw new Fault('file-unwritable', `Cannot write "${path}": the disk is full`, {
-        hint: 'Check its folder and who may write there.',
+        hint: 'Check the folder and its permissions.',
       })
     }
     this.files.set(path, text)

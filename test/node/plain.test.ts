@@ -1,21 +1,21 @@
-// Tests of plain data: every value can be carried by JSON, within bounds, and no code of the value runs.
+// Tests conversion to bounded, JSON-safe data.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { plain, shownBounds, wholeBounds } from '../../node/plain.ts'
 
-test('whatever JSON can carry comes out as it went in', () => {
+test('preserves JSON values', () => {
   fc.assert(
     fc.property(fc.jsonValue(), (made) => {
-      // A minus zero is a value, but none that JSON carries.
+      // JSON cannot represent -0.
       const value: unknown = JSON.parse(JSON.stringify(made))
       expect(plain(value, wholeBounds)).toEqual(value)
     }),
   )
 })
 
-test('anything at all becomes what JSON can carry', () => {
+test('makes any value JSON-safe', () => {
   fc.assert(
     fc.property(
       fc.anything({
@@ -36,7 +36,7 @@ test('anything at all becomes what JSON can carry', () => {
   )
 })
 
-test('what JSON does not know is marked', async () => {
+test('tags non-JSON types', async () => {
   await using node = await startTestNode()
   class Box {
     readonly size = 1
@@ -72,7 +72,7 @@ test('what JSON does not know is marked', async () => {
   for (const [value, expected] of values) expect(plain(value)).toEqual(expected)
 })
 
-test('a cycle, a depth and a width are cut where the bounds are, and say so', () => {
+test('marks cycles and truncation by depth and width', () => {
   const loop: Record<string, unknown> = { name: 'loop' }
   loop['self'] = { again: loop }
   expect(plain(loop)).toEqual({ name: 'loop', self: { again: { $cycle: '2 levels up' } } })
@@ -82,7 +82,7 @@ test('a cycle, a depth and a width are cut where the bounds are, and say so', ()
   expect(plain('abcdef', { ...shownBounds, textMax: 4 })).toBe('abcd… (2 more characters)')
 })
 
-test('neither getters nor traps nor toJSON of a value run, and no key changes what the copy is', () => {
+test('runs no getters, proxy traps or toJSON, and resists prototype pollution', () => {
   const trap = (): never => {
     throw new Error('its code was run')
   }

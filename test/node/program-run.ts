@@ -1,4 +1,4 @@
-// A run of the program: the real process, its streams, and what it says when.
+// Runs the CLI as a child process and captures its output.
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
@@ -11,7 +11,7 @@ export interface Ended {
   readonly err: string
 }
 
-/** Starts `troupe` with words; its environment has a UTF-8 locale, no colours and nothing of the tests'. */
+/** Starts `troupe` in a clean environment with a UTF-8 locale and no colours. */
 export class ProgramRun {
   readonly child: ChildProcessWithoutNullStreams
   readonly ended: Promise<Ended>
@@ -25,14 +25,14 @@ export class ProgramRun {
     })
     this.child.stdout.setEncoding('utf8').on('data', (text: string) => (this.out += text))
     this.child.stderr.setEncoding('utf8').on('data', (text: string) => (this.err += text))
-    // The program may be gone before all is written to it.
+    // The child may exit with writes pending.
     this.child.stdin.on('error', () => {})
     this.ended = new Promise((resolve) => {
       this.child.on('close', (code) => resolve({ code, out: this.out, err: this.err }))
     })
   }
 
-  /** Waits until the output, or with `err` the other one, matches. */
+  /** Waits until stdout, or stderr with `err`, matches. */
   until(pattern: RegExp, stream: 'out' | 'err' = 'out'): Promise<void> {
     return new Promise((resolve, reject) => {
       const look = (): void => {
@@ -40,7 +40,7 @@ export class ProgramRun {
       }
       this.child[stream === 'out' ? 'stdout' : 'stderr'].on('data', look)
       this.child.on('close', () =>
-        reject(new Error(`It ended before it said ${pattern}:\n${this.out}\n${this.err}`)),
+        reject(new Error(`The process exited before printing ${pattern}:\n${this.out}\n${this.err}`)),
       )
       look()
     })

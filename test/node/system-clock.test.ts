@@ -8,7 +8,7 @@ clockContract(
   (clock, ms) => new Promise((resolve) => clock.alarm(clock.now() + ms, resolve)),
 )
 
-test('later lets microtasks, also those they cause, come first', async () => {
+test('later runs after all microtasks, including nested ones', async () => {
   const clock = new SystemClock()
   const order: string[] = []
   await new Promise<void>((resolve) => {
@@ -24,7 +24,7 @@ test('later lets microtasks, also those they cause, come first', async () => {
   expect(order).toEqual(['soon', 'soon, from soon', 'later'])
 })
 
-test('no alarm of a hundred is early by even a part of a millisecond', async () => {
+test('alarms never fire early', async () => {
   const clock = new SystemClock()
   const early = await Promise.all(
     Array.from({ length: 100 }, (_, index) => {
@@ -35,7 +35,7 @@ test('no alarm of a hundred is early by even a part of a millisecond', async () 
   expect(early.filter(Boolean)).toEqual([])
 })
 
-test('an alarm in a hundred years gives Node.js no time that it would cut to one millisecond', async () => {
+test('a distant alarm does not overflow the Node.js timer limit', async () => {
   const clock = new SystemClock()
   const warnings: string[] = []
   const hear = (warning: Error): void => void warnings.push(warning.name)

@@ -1,4 +1,4 @@
-// Tests of the system disk: the contract, and what only real files have.
+// Tests the disk contract and file-system edge cases.
 import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -20,7 +20,7 @@ afterEach(async () => {
 
 testDisk(open)
 
-test('nobody but the owner can read what it writes, nor look into the folders it makes', async () => {
+test('creates owner-only files and folders', async () => {
   const { disk, folder } = await open()
   await disk.append(join(folder, 'state', 'history'), 'a line\n')
   await disk.replace(join(folder, 'state', 'other'), 'a line\n')
@@ -32,27 +32,27 @@ test('nobody but the owner can read what it writes, nor look into the folders it
   expect(modes).toEqual([0o700, 0o600, 0o600])
 })
 
-test('a replaced file leaves nothing beside it', async () => {
+test('replace leaves no temporary file', async () => {
   const { disk, folder } = await open()
   await disk.replace(join(folder, 'file'), '1')
   await disk.replace(join(folder, 'file'), '2')
   expect(await readdir(folder)).toEqual(['file'])
 })
 
-test('a device that never ends is no file', async () => {
+test('rejects an endless device', async () => {
   const { disk } = await open()
   await expect(disk.read('/dev/zero', 10)).rejects.toMatchObject({
-    message: expect.stringContaining('it is no file'),
+    message: expect.stringContaining('it is not a regular file'),
   })
 })
 
-test('bytes that are no UTF-8 are read as replacement characters', async () => {
+test('reads invalid UTF-8 as replacement characters', async () => {
   const { disk, folder } = await open()
   await writeFile(join(folder, 'bytes'), new Uint8Array([0x61, 0xff, 0x62]))
   expect(await disk.read(join(folder, 'bytes'), 10)).toBe('a\uFFFDb')
 })
 
-test('a path where a file stands in the place of a folder is refused with the code of the system', async () => {
+test('reports the system code when a parent folder is a file', async () => {
   const { disk, folder } = await open()
   await disk.append(join(folder, 'file'), 'x')
   await expect(disk.append(join(folder, 'file', 'below'), 'y')).rejects.toMatchObject({

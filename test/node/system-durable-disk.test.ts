@@ -1,4 +1,4 @@
-// Tests of the system's durable disk: the contract, and what only real files, pipes and processes have.
+// Tests the durable disk contract with real files, pipes and processes.
 import { execFile, spawn } from 'node:child_process'
 import { mkdtemp, readFile, rm, stat, symlink, truncate, writeFile } from 'node:fs/promises'
 import { constants, tmpdir } from 'node:os'
@@ -36,7 +36,7 @@ afterEach(async () => {
 durableDiskContract(stage)
 
 describe('files', () => {
-  test('nobody but the owner can read what it makes, nor enter', async () => {
+  test('creates owner-only files and folders', async () => {
     const folder = await newFolder()
     await disk.makeFolder(`${folder}/a/b`)
     await (await disk.open(`${folder}/a/file`, 'create')).close()
@@ -46,7 +46,7 @@ describe('files', () => {
     expect(modes).toEqual([0o700, 0o700, 0o600])
   })
 
-  test('a pipe that nobody writes or reads, a device and a link are no files, and nobody waits for them', async () => {
+  test('rejects FIFOs, devices and symlinks without blocking', async () => {
     const folder = await newFolder()
     await run('mkfifo', [`${folder}/pipe`])
     await (await disk.open(`${folder}/file`, 'create')).close()
@@ -57,7 +57,7 @@ describe('files', () => {
     }
   })
 
-  test('a link on the way to a file is followed', async () => {
+  test('follows symlinks in parent folders', async () => {
     const folder = await newFolder()
     await disk.makeFolder(`${folder}/real`)
     await symlink(`${folder}/real`, `${folder}/link`)
@@ -65,7 +65,7 @@ describe('files', () => {
     expect(await disk.names(`${folder}/real`)).toEqual(['file'])
   })
 
-  test('a file that somebody else cuts meanwhile is read to its new end', async () => {
+  test('reads a concurrently truncated file to its new end', async () => {
     const folder = await newFolder()
     const file = await disk.open(`${folder}/file`, 'create')
     await file.write(new Uint8Array(1_000).fill(65), 0)
@@ -74,7 +74,7 @@ describe('files', () => {
     await file.close()
   })
 
-  test('a folder by a path from here is made', async () => {
+  test('creates a folder from a relative path', async () => {
     const folder = await newFolder()
     const here = process.cwd()
     const up = here.split('/').map(() => '..')
@@ -82,7 +82,7 @@ describe('files', () => {
     expect(await disk.names(`${folder}/a`)).toEqual(['b/'])
   })
 
-  test('at the limit of file sizes a write is short, and the next one finds the disk full', async () => {
+  test('writes short at the file size limit, then reports a full disk', async () => {
     const folder = await newFolder()
     const writer = fileURLToPath(new URL('limited-writer.ts', import.meta.url))
     const script = 'ulimit -f 64 && exec "$@"'
@@ -107,12 +107,12 @@ describe('files', () => {
     ['EISDIR', 'not-a-file'],
     ['EIO', 'other'],
     ['constructor', 'other'],
-  ])('%s of the system is the trouble "%s"', (code, expected) => {
+  ])('maps %s to "%s"', (code, expected) => {
     const fault = systemDiskFault('write', '/a', Object.assign(new Error('x'), { code }))
     expect(fault.details).toEqual({ trouble: expected, code, path: '/a' })
   })
 
-  test('a quota that is used up is a full disk, though Node.js has no name for it', () => {
+  test('maps an exceeded quota to a full disk', () => {
     const errno = -constants.errno.EDQUOT
     const error = Object.assign(new Error('x'), { code: 'UNKNOWN', errno })
     expect(systemDiskFault('write', '/a', error).details).toMatchObject({ trouble: 'full', code: 'EDQUOT' })
@@ -140,7 +140,7 @@ describe('locks', () => {
   })
 
   test.each(['', '{', 'null', '[]', '\0'.repeat(100)])(
-    'a lock that says %j is held by nobody',
+    'treats a lock file containing %j as stale',
     async (text) => {
       const folder = await newFolder()
       await writeFile(`${folder}/lock`, text)
@@ -149,15 +149,15 @@ describe('locks', () => {
     },
   )
 
-  test('a process of which the system does not say when it began holds the folder as long as its number lives', async () => {
+  test('falls back to the pid when the start time is unknown', async () => {
     const folder = await newFolder()
     await writeFile(`${folder}/lock`, await left({ startTime: '', bootId: '' }))
     await expect(disk.lock(folder)).rejects.toMatchObject({ code: 'folder-locked' })
   })
 
-  test('a process that is dead but not yet asked for by its parent does not hold a folder', async () => {
+  test('a zombie does not hold the lock', async () => {
     const folder = await newFolder()
-    // Its parent becomes another program that kills it, looks until it is dead, and never asks for it.
+    // The parent execs a program that kills the child and polls for its death without reaping it.
     const script = `
       const pid = process.argv[1]
       process.kill(pid, 'SIGKILL')
@@ -172,7 +172,7 @@ describe('locks', () => {
     await (await disk.lock(folder)).release()
   })
 
-  test('what dead processes have left behind is swept away', async () => {
+  test('deletes files left by dead processes', async () => {
     const folder = await newFolder()
     await writeFile(`${folder}/lock`, await left({ bootId: 'another' }))
     await writeFile(`${folder}/lock.after.left-behind`, await left({ bootId: 'another', token: 'heir' }))
@@ -182,7 +182,7 @@ describe('locks', () => {
     expect(await disk.names(folder)).toEqual(['lock', 'locked'])
   })
 
-  test('a folder in the place of the lock is a trouble, a pipe there keeps nobody waiting', async () => {
+  test('fails if the lock is a folder and does not block if it is a FIFO', async () => {
     const folder = await newFolder()
     await disk.makeFolder(`${folder}/a/lock`)
     expect(await trouble(disk.lock(`${folder}/a`))).toBe('not-a-file')
@@ -191,7 +191,7 @@ describe('locks', () => {
     await (await disk.lock(`${folder}/b`)).release()
   })
 
-  test('of several processes that want the folder of a dead one, one gets it', async () => {
+  test('exactly one contender takes over a stale lock', async () => {
     const folder = await newFolder()
     await (await holdElsewhere(folder)).kill()
     const said = await Promise.all([1, 2, 3, 4].map(() => firstLine(holder(folder))))

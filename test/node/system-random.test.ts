@@ -1,4 +1,4 @@
-// Tests of the system's chance: the contract, and that nobody can repeat it.
+// Tests the unseeded random source.
 import { expect, test } from 'vitest'
 import { SystemRandom } from '../../node/system-random.ts'
 import { randomContract } from '../contracts/random.ts'

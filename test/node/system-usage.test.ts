@@ -1,8 +1,8 @@
-// The system's word on how busy this process is.
+// Tests process utilization readings.
 import { expect, test } from 'vitest'
 import { systemUsage } from '../../node/system-usage.ts'
 
-test('the event loop has been busy longer after work than before, and memory is a part of all there is', async () => {
+test('active time grows with work, and memory use is a fraction', async () => {
   await new Promise((resolve) => setImmediate(resolve))
   const before = systemUsage()
   for (let turns = 0; turns < 3; turns++) {

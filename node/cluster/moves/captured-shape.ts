@@ -1,11 +1,11 @@
-// The shape of what was captured: tells whether another node has sent a subtree that can be restored.
+// Validates a captured subtree received from another node.
 import { Fault } from '../../../runtime/fault.ts'
 import { isPath } from '../../../runtime/path.ts'
 import type { Captured } from '../../../runtime/captured.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** What each field of a captured actor has to be; states, arguments and payloads may be anything. */
+/** Validators for a captured actor's fields. States, arguments and payloads are unconstrained. */
 const cellFields: Readonly<Record<string, (value: unknown) => boolean>> = {
   key: (value) => typeof value === 'string' || isWhole(value),
   definition: isText,
@@ -33,13 +33,14 @@ const cellFields: Readonly<Record<string, (value: unknown) => boolean>> = {
   startsAlone: isFlag,
 }
 
-/** @param path the root's, as it was booked @throws {Fault} `frame-malformed` */
+/** @param path the root path in the reservation @throws {Fault} `frame-malformed` */
 export function captureOf(value: unknown, path: string): Captured {
   const { path: top, cells } = fieldsOf(value)
-  if (top !== path || !Array.isArray(cells) || cells.length === 0) throw malformed(path, 'it is another root')
+  if (top !== path || !Array.isArray(cells) || cells.length === 0)
+    throw malformed(path, 'the root does not match the reservation')
   for (const [index, cell] of cells.entries()) {
     const flaw = flawOf(fieldsOf(cell), index)
-    if (flaw !== undefined) throw malformed(path, `"${flaw}" of actor ${index} is none`)
+    if (flaw !== undefined) throw malformed(path, `"${flaw}" of actor ${index} is invalid`)
   }
   if (fieldsOf(cells[0])['key'] !== path) throw malformed(path, 'its first actor has another name')
   return value as Captured
@@ -47,7 +48,7 @@ export function captureOf(value: unknown, path: string): Captured {
 
 function flawOf(cell: Fields, index: number): string | undefined {
   const { parent } = cell
-  // Parents stand before their children, and the root has none.
+  // Parents precede their children, and the root has no parent.
   const isBelow = index === 0 ? parent === -1 : isWhole(parent) && parent < index
   if (!isBelow) return 'parent'
   return Object.keys(cellFields).find((field) => cellFields[field]?.(cell[field]) !== true)
@@ -58,7 +59,7 @@ function isCounts(value: unknown): boolean {
   const isTally = (pair: unknown): boolean => Array.isArray(pair) && isText(pair[0]) && isWhole(pair[1])
   return (
     [accepted, handled, restarts].every(isWhole) &&
-    // Older nodes do not count these, and their roots have to come here in an upgrade.
+    // Optional, because older nodes omit these during a rolling upgrade.
     [faults, goodBelow, failedBelow].every((count) => count === undefined || isWhole(count)) &&
     [dead, refused].every((one) => isListOf(one, isTally))
   )
@@ -137,7 +138,7 @@ function fieldsOf(value: unknown): Fields {
 }
 
 function malformed(path: string, what: string): Fault {
-  return new Fault('frame-malformed', `Cannot take "${path}" in: ${what}`, {
+  return new Fault('frame-malformed', `Cannot restore "${path}": ${what}`, {
     hint: 'Run the same version on all nodes of the cluster.',
   })
 }

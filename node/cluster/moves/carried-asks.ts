@@ -1,4 +1,4 @@
-// Carried asks: questions that wait in the mail of a root that goes to another node; whoever asked is answered from there.
+// Transfers the asks queued in a moving root's mailbox, so that the target node can reply to them.
 import { FarOrigin } from '../../../transports/link/far-origin.ts'
 import { followed, Proxied } from '../../../transports/link/proxied.ts'
 import type { Ask } from '../../../runtime/ask.ts'
@@ -6,7 +6,7 @@ import type { Border } from '../../../transports/link/border.ts'
 import type { Origin } from '../../../runtime/envelope.ts'
 import type { Station } from '../../threads/station.ts'
 
-/** An ask as it crosses, read by the border of each side. */
+/** The wire form of an ask. Each side translates its ids. */
 export interface CarriedAsk {
   readonly replyTo: number
   readonly id: number
@@ -17,9 +17,9 @@ export interface CarriedAsk {
 export class CarriedAsks {
   readonly #station: Station
   readonly #border: Border
-  /** The other node, as a number below zero. */
+  /** The target node, as a negative number. */
   readonly #node: number
-  /** Own questions that the other node is to answer, and those that were opened for others. */
+  /** Ids of local asks, and of proxy asks opened for other runtimes. */
   readonly #own: number[] = []
   readonly #proxied: number[] = []
 
@@ -29,12 +29,12 @@ export class CarriedAsks {
     this.#node = node
   }
 
-  /** Sees to it that the other node may answer, and says how. */
+  /** Registers the target as the expected responder and returns the wire form. */
   take(origin: Origin): CarriedAsk {
     const { replies, thread, runtime } = this.#station
     const nowMs = runtime.host.clock.now()
     if (!(origin instanceof FarOrigin)) {
-      // An origin that is neither a timer's nor from elsewhere is an ask of somebody here.
+      // Timers are handled separately, so a non-remote origin is a local ask.
       const ask = origin as Ask
       if (ask.table === replies) replies.sentTo(ask.id, this.#node)
       else {
@@ -48,13 +48,13 @@ export class CarriedAsks {
     const remainingMs = ask.dueMs - nowMs
     if (ask.thread === this.#node)
       return this.#across({ replyTo: ask.thread, id: ask.id, remainingMs, chain: ask.chain })
-    // A node answers only what it was asked: so this one asks anew, in its own name.
+    // A node may reply only to asks sent to it, so this node proxies the ask.
     const id = replies.open(new Proxied(origin), this.#node)
     this.#proxied.push(id)
     return this.#across({ replyTo: thread, id, remainingMs, chain: followed(ask.chain, thread, replies) })
   }
 
-  /** The root stays: whoever asked is answered from here. */
+  /** Rolls back after an aborted move. */
   stay(): void {
     const { replies, thread } = this.#station
     for (const id of this.#own) replies.sentTo(id, thread)

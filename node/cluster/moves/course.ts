@@ -1,18 +1,18 @@
-// A course: how far one move is, for whoever has ordered it, and the way to take it back until it is decided.
+// Tracks a move's progress and lets the requester cancel it until it commits.
 import { takenBack } from '../../threads/uprooting.ts'
 import type { CancelSignal } from '../../../runtime/cancel-signal.ts'
 
-/** Bytes that have arrived, of all that have to. */
+/** Bytes transferred and total bytes. */
 export interface Stand {
   readonly done: number
   readonly all: number
 }
 
-/** Kept by the node that the root leaves. */
+/** Held by the source node. */
 export class Course {
   readonly #top: string
   readonly #recall = new AbortController()
-  /** Of the crate; 0 while there is none. */
+  /** Size of the serialized subtree; 0 before the transfer. */
   #bytes = 0
   #bytesLeft: () => number = () => 0
 
@@ -20,7 +20,7 @@ export class Course {
     this.#top = top
   }
 
-  /** Aborted once nobody wants the move any more. */
+  /** Aborted when the move is cancelled. */
   get signal(): CancelSignal {
     return this.#recall.signal
   }
@@ -29,7 +29,7 @@ export class Course {
     return { done: Math.max(0, this.#bytes - this.#bytesLeft()), all: this.#bytes }
   }
 
-  /** From now on its bytes are on their way. @param left how many of them have not arrived */
+  /** Marks the start of the transfer. @param left returns the bytes remaining */
   loading(bytes: number, left: () => number): void {
     this.#bytes = bytes
     this.#bytesLeft = left
@@ -39,12 +39,18 @@ export class Course {
     this.#recall.abort()
   }
 
-  /** Has to be called before each step that costs something, and before the decision. @throws {Fault} `move-given-up` */
+  /**
+   * Call before each expensive step and before the commit.
+   * @throws {Fault} `move-given-up`
+   */
   check(): void {
     if (this.#recall.signal.aborted) throw takenBack(this.#top)
   }
 
-  /** Waits for a promise, but not after the move was taken back. @throws {Fault} `move-given-up` */
+  /**
+   * Awaits a promise, rejecting early on cancellation.
+   * @throws {Fault} `move-given-up`
+   */
   async unlessRecalled<T>(promise: Promise<T>): Promise<T> {
     this.check()
     const { promise: recalled, reject } = Promise.withResolvers<never>()
@@ -58,18 +64,18 @@ export class Course {
   }
 }
 
-/** Those that somebody follows, by the member that has ordered each and its number there. */
+/** Observed moves, keyed by requesting member and request id. */
 export class Courses {
   readonly #byOrder = new Map<string, Course>()
 
-  /** @param order 0 if nobody follows it */
+  /** @param order the request id, or 0 if the move is not observed */
   begin(member: number, order: number, top: string): Course {
     const course = new Course(top)
     if (order > 0) this.#byOrder.set(`${member}:${order}`, course)
     return course
   }
 
-  /** Undefined if it is over, or was never begun here. */
+  /** Undefined if the move is finished or unknown. */
   get(member: number, order: number): Course | undefined {
     return this.#byOrder.get(`${member}:${order}`)
   }

@@ -1,4 +1,4 @@
-// A crate: a captured root as bytes with a checksum, so that it is packed in one go and goes on the wire in whatever pieces that takes.
+// Serializes a captured subtree in one pass, with a checksum, for transfer in chunks.
 import { crc32 } from 'node:zlib'
 import { BodyReader } from '../../../transports/codec/body-reader.ts'
 import { BodyWriter } from '../../../transports/codec/body-writer.ts'
@@ -8,9 +8,9 @@ import type { Captured } from '../../../runtime/captured.ts'
 
 export interface Crate {
   readonly body: Uint8Array
-  /** Large bytes of states and messages, which are not copied into the body. */
+  /** Large buffers from states and messages, which are not copied into the body. */
   readonly attachments: readonly ArrayBuffer[]
-  /** CRC-32 over all of them, in order. */
+  /** CRC-32 of the body followed by the attachments. */
   readonly checksum: number
 }
 
@@ -25,7 +25,7 @@ export function sizeOf({ body, attachments }: Crate): number {
   return attachments.reduce((sum, one) => sum + one.byteLength, body.byteLength)
 }
 
-/** @param refAt makes the refs in it @throws {Fault} `frame-malformed` it is not what was packed */
+/** @param refAt resolves embedded refs @throws {Fault} `frame-malformed` if the data is corrupt */
 export function unpackCrate(crate: Crate, refAt: (path: string) => unknown): unknown {
   const { body, attachments, checksum } = crate
   if (checksumOf(body, attachments) !== checksum) {
@@ -33,7 +33,7 @@ export function unpackCrate(crate: Crate, refAt: (path: string) => unknown): unk
       'frame-malformed',
       `Cannot unpack ${sizeOf(crate)} bytes of a move: their checksum differs`,
       {
-        hint: 'Move it again; if that happens again, look for a broken machine between the two.',
+        hint: 'Retry the move. If it fails again, check for faulty hardware between the nodes.',
       },
     )
   }

@@ -1,4 +1,4 @@
-// Departures: the roots of this node that go to another one, or would, from the order to the landing.
+// Handles move and dry-run requests on the source node.
 import { Courses } from './course.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { hosting } from '../../../actors/cluster/placement/hosting.ts'
@@ -16,41 +16,41 @@ import type { MoveRequest } from './move-words.ts'
 import type { OutboundParts } from './outbound.ts'
 import type { Survey } from '../../threads/survey.ts'
 
-/** What a move came to. */
+/** The result of a move. */
 export interface Moved {
   readonly path: string
   /** Names of nodes. */
   readonly from: string
   readonly to: string
-  /** The root and all below it; 0 if it lives there already. */
+  /** Actors in the subtree; 0 if it was already on the target. */
   readonly actors: number
   readonly bytes: number
-  /** For how long none of them handled anything. */
+  /** How long message processing was paused. */
   readonly pausedMs: number
-  /** Why it lives in the main thread there, and not in the one to which it was to go on; null if it does. */
+  /** The fault that left the root on the target's main thread instead of its worker, or null. */
   readonly stranded: FaultRecord | null
 }
 
-/** What a move would come to. */
+/** The result of a dry run. */
 export interface MovePlan extends Omit<Moved, 'pausedMs' | 'stranded'> {
-  /** Messages that wait or are stashed, and would go along. */
+  /** Queued and stashed messages that would move. */
   readonly messages: number
-  /** For how long they would handle nothing, reckoned from their bytes. */
+  /** Pause estimated from the size. */
   readonly pauseMs: number
   /** Why it cannot move; null if it can. */
   readonly whyNot: FaultRecord | null
-  /** Why it could not come back from there; null if it could, as far as the code is concerned. */
+  /** Why the definition versions would prevent moving back, or null. */
   readonly oneWay: FaultRecord | null
 }
 
 export interface DepartureParts extends OutboundParts, Pick<ClusterParts, 'usage'> {
   facts(): ClusterFacts
-  /** This node's number. */
+  /** This node's member number. */
   member(): number
   freight(): Freight | undefined
-  /** Resolves once a root that has gone to a member is where it is to live there; with the reason if it could not go on. */
+  /** Resolves once the root reaches its final thread on the target, or with the fault that prevented it. */
   landed(member: number, top: string): Promise<FaultRecord | null>
-  /** What a member says that would keep a root with these definitions from coming back. */
+  /** Asks a member whether it could downgrade to these definitions. */
   oneWay(member: number, definitions: readonly string[]): Promise<FaultRecord | null>
 }
 
@@ -66,7 +66,7 @@ export class Departures {
     this.#pace = new Pace(parts)
   }
 
-  /** @param by the member that has ordered it @throws {Fault} those of `Moves.move` */
+  /** @param by the requesting member @throws {Fault} those of `NodeMoves.move` */
   async move(request: MoveRequest, by: number): Promise<Moved> {
     const { order, path, isPaced } = request
     const course = this.#courses.begin(by, order, path)
@@ -91,12 +91,12 @@ export class Departures {
     return { path, from: this.#own?.name ?? '', to: target.name, ...weight, whyNot, oneWay }
   }
 
-  /** Gives a move back to this node, unless it is decided or over. */
+  /** Cancels a move unless it has committed or finished. */
   recall(by: number, order: number): void {
     this.#courses.get(by, order)?.recall()
   }
 
-  /** How far a move is; undefined if it is over. */
+  /** Returns a move's progress, or undefined if it has finished. */
   look(by: number, order: number): Stand | undefined {
     return this.#courses.get(by, order)?.stand
   }
@@ -148,7 +148,7 @@ export class Departures {
   }
 }
 
-/** What a move between nodes costs without any state, and for each byte of it. */
+/** Fixed cost and throughput for estimating the pause. */
 const pauseMsMin = 2
 const bytesPerMs = 100_000
 

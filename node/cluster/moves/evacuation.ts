@@ -1,4 +1,4 @@
-// An evacuation: what lives on a node goes to the others while messages flow, so that the node can end or be worked on.
+// Drains a node for shutdown or maintenance by moving its actors to other nodes under live traffic.
 import { emptying } from '../../../actors/cluster/placement/emptying.ts'
 import { entityNameIn } from '../../../actors/cluster/state/entity-setting.ts'
 import { Fault } from '../../../runtime/fault.ts'
@@ -11,22 +11,21 @@ import type { MoveAllOptions, MoveEnd, Moves, MoveTarget } from './moves.ts'
 import type { OnLoss } from '../../../actors/cluster/state/home.ts'
 import type { PeerTalk } from '../peer-talk.ts'
 
-/** How long a node that ends may take to bring away what lives there, in milliseconds. What is left then goes the way of a lost node. */
+/** Drain timeout at shutdown. Remaining roots follow their node-loss policy. */
 export const evacuationMsMax = 4_000
-/** How long it waits for others that it cannot reach, or for a lease, in milliseconds: a line that broke is back sooner, and so is a leader. */
+/** How long to wait without reachable peers or a lease; long enough for a reconnect or an election. */
 export const evacuationStuckMsMax = 500
 
-/** How often what was refused is tried again: a root may have come a moment ago, or its target be about to end as well. */
+/** Attempts for rejected moves: a root may have just arrived, or its target may be shutting down too. */
 export const evacuationTriesMax = 3
-/** Before the next try, in milliseconds. */
 const retryMs = 50
 
-/** How long it stays after the last one has gone, at least, in milliseconds: whoever has not heard of that yet still sends here. */
+/** Minimum time to stay after the last move, for senders with stale routes. */
 const lingerMs = 100
-/** Between two looks whether it can go on, and whether somebody is still to be answered through this node. */
+/** Poll interval for the lease, shard handoffs and pending replies. */
 const lookEveryMs = 10
 
-/** What it needs of a node's part in the cluster. */
+/** The subset of `Cluster` that draining needs. */
 export interface Evacuating {
   readonly facts: ClusterFacts
   readonly member: number
@@ -42,10 +41,10 @@ interface Bounds {
 }
 
 /**
- * Moves the roots of a node to others, many at a time. One that is refused where it was to go, because that node cannot run somebody below it,
- * is sent to another one that can.
- * @param options which of them; default all that have a name
- * @returns each as it ends; one that nobody can take has the fault `definition-unhosted`
+ * Moves a node's roots to other nodes concurrently. If a target lacks a descendant's definition, retries on a node
+ * that has it.
+ * @param options selects the roots; default all named roots
+ * @returns results in completion order; `definition-unhosted` for a root that no node can host
  */
 export async function* evacuate(
   { facts, moves }: Pick<Evacuating, 'facts' | 'moves'>,
@@ -66,7 +65,7 @@ export async function* evacuate(
     for await (const end of moves.moveAll(targets.keys(), target, options)) {
       const known = needs.get(end.path) ?? []
       const missing = missingIn(end.fault)
-      // Each refusal tells something new, or is the last.
+      // Terminates because each retry adds a required definition.
       if (missing === undefined || known.includes(missing)) yield end
       else {
         needs.set(end.path, [...known, missing])
@@ -77,23 +76,23 @@ export async function* evacuate(
   }
 }
 
-/** The definition for whose sake a node has refused a root; undefined if it was something else. */
+/** The missing definition that caused a rejection, if any. */
 function missingIn(fault: Fault | undefined): string | undefined {
   const { definition } = Object(fault?.details) as { readonly definition?: unknown }
   return fault?.code === 'definition-unhosted' && typeof definition === 'string' ? definition : undefined
 }
 
 /**
- * Before a node ends: its roots go elsewhere with all that they know, but for those that are to wait for it or to end with it; its entities go
- * to sleep, and wake elsewhere; and who has asked any of them is answered. Never throws, and ends in time: at once where nobody can take them.
- * @param owes whether somebody is still to be answered through this node
+ * Drains this node before shutdown: moves roots with their state (except `wait` and `stop` roots), hands off shards
+ * and waits for pending replies. Never throws. Returns within the timeout, or immediately if there is no target.
+ * @param owes whether replies still have to pass through this node
  */
 export async function evacuateOwn(own: Evacuating, clock: Clock, owes: () => boolean): Promise<void> {
   if (own.member === 0 || !isInTouch(own)) return
   const enough = new AbortController()
   const { signal } = enough
   const all = bringAway(own, clock, { owes, signal }).catch(() => undefined)
-  // What is under way by then may hang on an answer that never comes.
+  // In-flight moves may be waiting for a response that never arrives.
   await Promise.race([all, tooLong(own, clock, signal)])
   enough.abort()
 }
@@ -102,12 +101,12 @@ async function bringAway(own: Evacuating, clock: Clock, { owes, signal }: Bounds
   const until = async (isSo: () => boolean): Promise<void> => {
     while (!isSo() && !signal.aborted) await pause(clock, lookEveryMs)
   }
-  // An entity may be asked for at any time, also one that sleeps.
+  // Even a passivated entity may receive a message at any time.
   const hasEntities = [...own.facts.settings()].some(([key]) => entityNameIn(key) !== undefined)
   if (!hasEntities && emptying(own.facts, own.member, await leavingWith(own)).length === 0) return
-  // The leader may have left a moment ago: until there is another nobody here has a turn.
+  // The leader may have just left; actors cannot run until a new one grants a lease.
   await until(() => own.mayAct)
-  // Nobody is to come while the others go; and the shards begin to.
+  // Blocks new placements and starts the shard handoff.
   await own.drain(own.member)
   for (let tries = 1; tries <= evacuationTriesMax && !signal.aborted; tries++) {
     const ends = evacuate(own, own.member, { ...(await leavingWith(own)), signal, isUrgent: true })
@@ -122,7 +121,7 @@ async function bringAway(own: Evacuating, clock: Clock, { owes, signal }: Bounds
   await until(() => !owes())
 }
 
-/** Resolves when a node that ends has no more time, or nobody to whom anything could go. */
+/** Resolves when the drain times out or no target remains. */
 async function tooLong(own: Evacuating, clock: Clock, signal: AbortSignal): Promise<void> {
   const untilMs = clock.now() + evacuationMsMax
   let ableMs = clock.now()
@@ -133,7 +132,7 @@ async function tooLong(own: Evacuating, clock: Clock, signal: AbortSignal): Prom
   }
 }
 
-/** Which roots are not to wait for this node, or to end with it. */
+/** Selects the roots that fail over rather than wait or stop. */
 async function leavingWith({ moves, member }: Evacuating): Promise<EmptyingOptions> {
   return { isWanted: isBrought, nameless: (await moves.nameless(member)).filter(isBrought) }
 }
@@ -146,7 +145,7 @@ function isInTouch(own: Evacuating): boolean {
   return heirs(own).some(({ number }) => own.talk(number)?.line.isAttached === true)
 }
 
-/** Who could take anything, as far as the council knows. */
+/** Other members that accept roots. */
 function heirs({ facts, member }: Evacuating): { readonly number: number }[] {
   return [...facts.members()].filter((one) => one.number !== member && isOpen(one))
 }

@@ -1,27 +1,26 @@
-// Following a move: whoever has ordered it hears how far it is, and may take it back, whichever node the root leaves.
+// Polls a move's progress and forwards cancellation to the source node.
 import type { Alarm, Clock } from '../../../runtime/clock.ts'
 import type { CancelSignal } from '../../../runtime/cancel-signal.ts'
 import type { Stand } from './course.ts'
 
-/** Between two questions how far a move is, in milliseconds. */
+/** Poll interval. */
 export const followEveryMs = 200
 
-/** What whoever orders a move may want besides its end. */
 export interface Following {
-  /** Takes the move back, unless it is decided already: then it succeeds all the same. */
+  /** Cancels the move. A move that has already committed still succeeds. */
   readonly signal?: CancelSignal | undefined
-  /** Told now and then how many bytes have arrived. */
+  /** Called periodically with the bytes transferred. */
   readonly progress?: ((done: number, all: number) => void) | undefined
 }
 
-/** The node that has the root. Nothing of this must throw. */
+/** Access to the source node. Methods must not throw. */
 export interface Followed {
   readonly clock: Clock
   recall(): void
   look(): Promise<Stand | undefined>
 }
 
-/** Waits for a move; what it comes to is the move's own affair. */
+/** Awaits a move and passes its result through unchanged. */
 export async function follow<T>(
   move: Promise<T>,
   { signal, progress }: Following,

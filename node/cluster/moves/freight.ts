@@ -1,14 +1,14 @@
-// Freight: brings the records of durable actors to the node that they are about to live in. A contract; without it they do not move.
+// The interface for copying journal records to a move's target. Durable actors cannot move without it.
 
 export interface Freight {
   /**
-   * Sees to it that a member's disk has every record of a root, and of all that ever lived below it, that this node's has at the time of the
-   * call. Called once before they pause, for the bulk, and once when they stand still, for the rest: the second call must be quick.
-   * @throws {Fault} why it cannot be, also that the member takes nothing for too long: then they stay
+   * Makes all current records of a root and its past and present descendants durable on a member. Called before the
+   * pause for the bulk, and during it for the remainder; the second call must be fast.
+   * @throws {Fault} if the transfer fails or stalls, which aborts the move
    */
   bring(top: string, member: number): Promise<void>
-  /** Says how new what this node has of some roots is. */
+  /** Reports how recent the local records of the given roots are. */
   traces(tops: readonly string[]): Promise<readonly unknown[]>
-  /** Brings that to the member that has begun the root again. @throws {Fault} why it cannot be */
+  /** Sends retained records to the member that respawned the root. @throws {Fault} if the transfer fails */
   bequeath(top: string, member: number): Promise<void>
 }

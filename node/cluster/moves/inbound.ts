@@ -1,4 +1,5 @@
-// Inbound: the roots that come to this node. Each has a berth, lies in it paused, and wakes or goes when the council's log says whose it is.
+// The target side of a node move: reserves capacity, restores the root paused, then activates or discards it as the
+// council log decides.
 import { captureOf } from './captured-shape.ts'
 import { actorsMax } from '../../../runtime/spawn.ts'
 import { capturedPaths } from '../../../runtime/captured.ts'
@@ -24,26 +25,25 @@ import type { Home } from '../../../actors/cluster/state/home.ts'
 import type { MoveStep } from './move-step.ts'
 import type { Origin } from '../../../runtime/envelope.ts'
 
-/** Roots that may have a berth here at once. */
 export const berthsMax = 4_096
 
 export interface InboundParts {
   readonly fleet: Fleet
   readonly definitions: Definitions
   facts(): ClusterFacts
-  /** This node's number. */
+  /** This node's member number. */
   member(): number
   isLeaving(): boolean
   failpoint?(step: MoveStep, top: string): void
-  /** A root lives here now, in the main thread; it may have to go on to another. */
+  /** The root is active on the main thread and may need handing off to a worker. */
   landed(entry: HomeEntry, root: Cell, thread: number | null): void
 }
 
-/** A place that is kept for a root until its source says that it stays, or the log whose it is. */
+/** Held until the source cancels or the council log decides the owner. */
 interface Berth {
   readonly source: number
   readonly booking: Booking
-  /** What has come; it holds still. */
+  /** The restored, paused subtree. */
   cargo:
     | { readonly epoch: number; readonly arrival: Arrival; readonly ownAsks: readonly number[] }
     | undefined
@@ -52,7 +52,7 @@ interface Berth {
 export class Inbound {
   readonly #parts: InboundParts
   readonly #berths = new Map<string, Berth>()
-  /** Those with something in them, by the root's path. */
+  /** Reservations with a restored subtree, by root path. */
   readonly #laden = new Map<string, Berth>()
   #actors = 0
 
@@ -64,7 +64,11 @@ export class Inbound {
     return this.#berths.size
   }
 
-  /** Keeps a place. @throws {Fault} why the root cannot come: `node-draining` `definition-unhosted` `actors-full` `moves-full` `journal-missing` */
+  /**
+   * Reserves capacity for a root.
+   * @throws {Fault} why the root cannot come: `node-draining` `definition-unhosted` `actors-full` `moves-full`
+   * `journal-missing`
+   */
   book(source: number, booking: Booking): void {
     const fault = this.#flawOf(booking) ?? this.#strangerOf(source, booking.order.path, booking.definitions)
     if (fault !== undefined) throw fault
@@ -72,46 +76,48 @@ export class Inbound {
     this.#actors += booking.actors
   }
 
-  /** Takes in what has a berth. @throws {Fault} `move-given-up`, those of `restore` and `unpackCrate`; the berth is free again then */
+  /**
+   * Restores a reserved root, releasing the reservation on failure. @throws {Fault} `move-given-up`, those of
+   * `restore` and `deserializeSubtree`
+   */
   load(source: number, { id, epoch, ...crate }: Cargo): void {
     const berth = this.#berths.get(keyOf(source, id))
     if (berth === undefined || berth.cargo !== undefined) throw givenUp()
     const { path: top } = berth.booking.order
     try {
-      // An older one of the same root was given up, or its source would not send another.
+      // A new transfer implies that any earlier move of this root was aborted.
       this.#free(this.#laden.get(top))
       this.#restore(berth, { epoch, crate })
       this.#laden.set(top, berth)
       this.#parts.failpoint?.('restored', top)
     } catch (error) {
       this.#free(berth)
-      throw Fault.wrap(error, 'frame-malformed', `Cannot take "${top}" in`)
+      throw Fault.wrap(error, 'frame-malformed', `Cannot restore "${top}"`)
     }
     this.#look(berth)
   }
 
-  /** The source says that the root stays. */
+  /** The source aborted the move. */
   cancel(source: number, id: number): void {
     this.#free(this.#berths.get(keyOf(source, id)))
   }
 
-  /** The council has given a root another home. */
   homeChanged(top: string): void {
     const berth = this.#laden.get(top)
     if (berth !== undefined) this.#look(berth)
   }
 
-  /** A member is no more, or much has changed unseen. */
+  /** Rechecks all reservations after a member ends or a snapshot is installed. */
   lookAtAll(): void {
     for (const berth of this.#berths.values()) this.#look(berth)
   }
 
-  /** This node is no member any more: nothing that lies here will be its own. */
+  /** Discards all reservations when this node's membership ends. */
   clear(): void {
     for (const berth of this.#berths.values()) this.#free(berth)
   }
 
-  /** Acts on what the log says by now. */
+  /** Applies the outcome according to the current council state. */
   #look(berth: Berth): void {
     const { facts, member } = this.#parts
     const { source, booking, cargo } = berth
@@ -128,14 +134,14 @@ export class Inbound {
     const { order, thread } = berth.booking
     this.#remove(berth)
     const epoch = home.epoch * threadEpochs
-    // What is started again here is of the version that is loaded here.
+    // Respawns use the locally loaded version.
     const { version } = definitions.get(order.definition)
     const entry = office.homes.claim({ ...order, version, epoch }, 0)
     entry.restart = order.options.restart ?? entry.restart
     entry.hasStarted = true
     for (const id of ownAsks) resident.station.replies.sentTo(id, 0)
     const begin = (): void => {
-      // What has waited here for its way is handed over with that.
+      // This also delivers local messages that were waiting for a route.
       arrival.show()
       resident.adopt(arrival.root, entry.home)
       arrival.activate()
@@ -148,7 +154,7 @@ export class Inbound {
     else begin()
   }
 
-  /** Whoever asks for it waits until its records are its own. If they cannot be, it begins anew with those that are here. */
+  /** Lookups wait until the journal is claimed. If the claim fails, the root is respawned from the local records. */
   async #takeRecordsOver(entry: HomeEntry, arrival: Arrival, begin: () => void): Promise<void> {
     const { office, resident } = this.#parts.fleet
     const isOurs = (): boolean => office.homes.get(entry.top) === entry
@@ -163,7 +169,7 @@ export class Inbound {
       try {
         await resident.spawn({ ...entry.order, epoch: entry.epoch })
       } catch (error) {
-        const fault = Fault.wrap(error, 'start-failed', `Cannot take "${entry.top}" in`)
+        const fault = Fault.wrap(error, 'start-failed', `Cannot restore "${entry.top}"`)
         office.ends(entry, { cause: 'failed', fault: fault.toJSON() })
       }
     }
@@ -183,7 +189,7 @@ export class Inbound {
       captured.cells.map(({ definition, version }) => `${definition}@${version}`),
     )
     if (stranger !== undefined) throw stranger
-    // Born since the berth was booked.
+    // A durable child may have been spawned since the reservation.
     if (host.durability === undefined && captured.cells.some(({ durable }) => durable !== undefined))
       throw journalMissing(path)
     const ownAsks: number[] = []
@@ -196,7 +202,7 @@ export class Inbound {
   #originOf(data: unknown, source: number, ownAsks: number[]): Origin {
     const { fleet } = this.#parts
     const { station } = fleet.resident
-    // What `CarriedAsks` gave, and `captureOf` has looked at.
+    // Produced by `CarriedAsks` and checked by `validateCapture`.
     const { id, remainingMs, ...beside } = data as CarriedAsk
     const { replyTo = -source, chain = [] } = fleet.border.besideIn(beside, -source)
     if (replyTo === station.thread) ownAsks.push(id)
@@ -213,8 +219,8 @@ export class Inbound {
         hint: 'Choose a node that is up; see "nodes".',
       })
     if (this.#berths.size >= berthsMax)
-      return new Fault('moves-full', `${attempt}: ${berthsMax} roots are on their way there already`, {
-        hint: 'Wait for some to arrive.',
+      return new Fault('moves-full', `${attempt}: ${berthsMax} moves to it are already in progress`, {
+        hint: 'Wait for some to finish.',
       })
     const { totals } = fleet.resident.station.runtime.host
     if (totals.actors + this.#actors + actors > actorsMax)
@@ -230,7 +236,7 @@ export class Inbound {
       : undefined
   }
 
-  /** What a node that is not trusted says of an actor counts only where its definition allows that. */
+  /** Accepts actors from an untrusted node only if their definitions allow it. */
   #strangerOf(source: number, path: string, definitions: readonly string[]): Fault | undefined {
     const { facts, definitions: loaded } = this.#parts
     const from = facts().member(source)
@@ -239,8 +245,8 @@ export class Inbound {
     if (pinned === undefined) return undefined
     return new Fault(
       'move-refused',
-      `Cannot take "${path}" in: it comes from a node that is not trusted, and ${pinned} does not go anywhere`,
-      { hint: "Say moves: 'anywhere' in that definition, here too." },
+      `Cannot accept "${path}": it comes from a node that is not trusted, and ${pinned} is restricted to trusted nodes`,
+      { hint: "Set moves: 'anywhere' in that definition, on this node too." },
     )
   }
 
@@ -263,7 +269,7 @@ function keyOf(source: number, id: number): string {
   return `${source}:${id}`
 }
 
-/** A newer version takes an older state only over an upgrade. */
+/** A newer version needs an `upgrade` function to accept older state. */
 function isHosted(wanted: string, hosts: readonly string[], loaded: Definitions): boolean {
   const kind = hosting(hosts, wanted)
   return (
@@ -279,7 +285,7 @@ function unhosted(attempt: string, definition: string): Fault {
 }
 
 function givenUp(): Fault {
-  return new Fault('move-given-up', 'Cannot take a root in: its move was given up', {
-    hint: 'Move it again.',
+  return new Fault('move-given-up', 'Cannot restore a root: its move was cancelled', {
+    hint: 'Retry the move.',
   })
 }

@@ -1,26 +1,29 @@
-// Landings: the main thread is for speaking with other nodes, so a root that has come goes on to the thread in which it is to live.
+// Hands an incoming root from the main thread, which does the networking, to its worker thread.
 import { Fault } from '../../../runtime/fault.ts'
 import { holdStill, subtree, unpause } from '../../../runtime/quiesce.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { ClusterParts } from '../cluster-parts.ts'
 import type { HomeEntry } from '../../threads/homes.ts'
 
-/** Roots that could not go on and whose sources have not asked why; they ask at once, if they live. */
+/** Handoff faults retained until the source fetches them, which a live source does immediately. */
 export const strandedKeptMax = 256
 
 export class Landings {
   readonly #parts: Pick<ClusterParts, 'fleet' | 'definitions'>
-  /** Those under way, by the root. */
+  /** In-flight handoffs, by root path. */
   readonly #byTop = new Map<string, Promise<void>>()
   readonly #faults = new Map<string, Fault>()
-  /** Roots that could not go on. */
+  /** Number of failed handoffs. */
   stranded = 0
 
   constructor(parts: Pick<ClusterParts, 'fleet' | 'definitions'>) {
     this.#parts = parts
   }
 
-  /** Sends a root on that has just come, unless it is to stay in the main thread; until it is there it does nothing. @param thread null for where most room is */
+  /**
+   * Moves a newly arrived root to its thread, keeping it paused until then. @param thread null selects the least
+   * loaded thread
+   */
   land({ top, order }: HomeEntry, root: Cell, thread: number | null): void {
     const { fleet, definitions } = this.#parts
     const definition = definitions.get(order.definition)
@@ -35,7 +38,7 @@ export class Landings {
     void landing.then(() => this.#byTop.delete(top))
   }
 
-  /** Resolves once a root is where it is to live, at once if it is; with the reason if it lives here because it could not go on. */
+  /** Resolves when the handoff is over, with its fault if it failed. */
   async ended(top: string): Promise<Fault | undefined> {
     await this.#byTop.get(top)
     const fault = this.#faults.get(top)
@@ -43,9 +46,9 @@ export class Landings {
     return fault
   }
 
-  /** If it cannot go on it lives here all the same. */
+  /** After a failed handoff the root runs on the main thread. */
   #strand(top: string, root: Cell, error: unknown): void {
-    const fault = Fault.wrap(error, 'move-failed', `Cannot bring "${top}" to its thread`)
+    const fault = Fault.wrap(error, 'move-failed', `Cannot move "${top}" to its thread`)
     this.stranded++
     unpause(subtree(root))
     root.host.events.emit('stranded', root, fault)

@@ -1,4 +1,4 @@
-// A move desk: what other nodes ask of the moves of this one, and what it answers.
+// Handles the `move-*` RPCs from other nodes.
 import { bookingOf, cargoOf, isTexts, moveRequestOf } from './move-words.ts'
 import { descentFlaw, lowerVersions } from './way-back.ts'
 import { notOurs } from '../../mirrors/mirror.ts'
@@ -12,7 +12,7 @@ import type { Inbound } from './inbound.ts'
 import type { Landings } from './landings.ts'
 import type { Nameless } from '../../../actors/cluster/placement/emptying.ts'
 
-/** Roots without a name that a node tells another of at once. */
+/** Maximum anonymous roots in one response. */
 export const namelessMax = 10_000
 
 export interface MoveDeskParts extends Pick<ClusterParts, 'fleet' | 'definitions'> {
@@ -30,7 +30,10 @@ export class MoveDesk {
     this.#parts = parts
   }
 
-  /** Answers another node; undefined for what it does not know. @throws {Fault} */
+  /**
+   * Returns undefined for an unknown or malformed request.
+   * @throws {Fault}
+   */
   answer(verb: string, input: unknown, member: number): unknown {
     const { inbound, departures, fleet, freight } = this.#parts
     switch (verb) {
@@ -75,7 +78,7 @@ export class MoveDesk {
     }
   }
 
-  /** The roots without a name here, which the cluster does not know. */
+  /** Lists the local anonymous roots that are not registered with the council. */
   nameless(): Nameless[] {
     const { fleet, agreement } = this.#parts
     return [...fleet.office.homes.entries()]
@@ -88,7 +91,7 @@ export class MoveDesk {
       }))
   }
 
-  /** Only to who has the root by the council's word. */
+  /** Sends records only to the root's owner according to the council. */
   async #bequeath(top: string, member: number): Promise<null> {
     const { agreement } = this.#parts
     await new Promise<void>((resolve) => agreement.applied.catchUp(() => resolve()))
@@ -97,14 +100,14 @@ export class MoveDesk {
     return null
   }
 
-  /** Why roots with these definitions could not go back from here; null if they could. */
+  /** Why roots could not be downgraded to these definitions, or null. */
   #oneWay(definitions: readonly string[]): FaultRecord | null {
     const { definitions: loaded } = this.#parts
     const own = loaded.list().map(({ definition: one }) => `${one.name}@${one.version}`)
-    return descentFlaw('Cannot bring it back', lowerVersions(own, definitions), loaded)?.toJSON() ?? null
+    return descentFlaw('Cannot move it back', lowerVersions(own, definitions), loaded)?.toJSON() ?? null
   }
 
-  /** Resolves once a root that has come is where it is to live; with the reason if it could not go on. */
+  /** Resolves once an incoming root reaches its final thread, or with the fault that prevented it. */
   async #landed(top: string): Promise<FaultRecord | null> {
     await new Promise<void>((resolve) => this.#parts.agreement.applied.catchUp(() => resolve()))
     return (await this.#parts.landings.ended(top))?.toJSON() ?? null

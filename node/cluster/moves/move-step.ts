@@ -1,6 +1,6 @@
-// The steps of a move between nodes, in order; tests end nodes and cut networks at each.
+// The steps of a node move, in order. Tests inject crashes and partitions at each.
 
-/** Of the source, but `restored` and `activated`, which are the target's. */
+/** `restored` and `activated` occur on the target, the rest on the source. */
 export const nodeMoveSteps = [
   'booked',
   'quiesced',

@@ -1,29 +1,29 @@
-// Move words: what two nodes say to each other about a root that moves. All that comes in is looked at here, or where it is used.
+// Messages of the node move protocol. Input is validated here or at the point of use.
 import { batchMax } from '../../../actors/cluster/state/command.ts'
 import { isPath } from '../../../runtime/path.ts'
 import type { Crate } from './crate.ts'
 import type { SpawnOrder } from '../../threads/spawn-order.ts'
 
-/** Definitions that the actors under one root may have. */
+/** Maximum distinct definitions in a subtree. */
 export const treeDefinitionsMax: number = batchMax * 8
 
-/** Asks for a berth: whether a root may come. */
+/** Asks the target to reserve capacity. */
 export interface Booking {
-  /** The source's own number of this move. */
+  /** Move id, assigned by the source. */
   readonly id: number
-  /** What it was started from, and is again if its thread is lost. */
+  /** The original spawn request, reused if the root's thread is lost. */
   readonly order: Omit<SpawnOrder, 'epoch' | 'number'>
   readonly actors: number
   /** `name@version`. */
   readonly definitions: readonly string[]
-  /** The place of the thread that it is to live in; null where that is the target's to choose. */
+  /** Target thread slot; null lets the target choose. */
   readonly thread: number | null
 }
 
-/** Brings what has a berth. */
+/** Transfers a subtree that has a reservation. */
 export interface Cargo extends Crate {
   readonly id: number
-  /** Since when the council has the root at the source. */
+  /** The root's home epoch at the source. */
   readonly epoch: number
 }
 
@@ -33,11 +33,11 @@ export interface MoveRequest {
   readonly node: string
   readonly thread: number | null
   readonly deadlineMs: number
-  /** Whether it may have to wait until others have had their share of the node. */
+  /** Whether the move is throttled. */
   readonly isPaced: boolean
-  /** Whether a plan is to tell what all its data take, and whether they can move. */
+  /** Whether a dry run measures the data and checks that it is serializable. */
   readonly isWeighed: boolean
-  /** The number by which whoever has ordered it asks about it; 0 if nobody will. */
+  /** Request id for progress and cancellation; 0 if unused. */
   readonly order: number
 }
 

@@ -1,4 +1,4 @@
-// Moves: roots go from node to node, by the order of any node of the cluster; this is what one of them does for that.
+// The API for moving roots between nodes. Any node can request a move.
 import { Departures } from './departures.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { follow } from './follow.ts'
@@ -24,7 +24,7 @@ import type { MoveRequest } from './move-words.ts'
 import type { Stand } from './course.ts'
 import type { Talk } from '../../../actors/cluster/placement/near-talkers.ts'
 
-/** Moves that one order for many has under way at once. */
+/** Default concurrency of `moveAll`. */
 export const movesAtOnceDefault = 16
 
 export interface MovesParts extends Pick<
@@ -36,44 +36,43 @@ export interface MovesParts extends Pick<
   isLeaving(): boolean
 }
 
-/** How much longer than it counts a node may take to tell, in milliseconds. */
+/** Time allowed for a traffic sample's response, beyond the sampling period. */
 const talkLateMs = 3_000
 
-/** How often it is looked anew for who has a root. */
+/** Attempts to locate a root's owner. */
 const ownerTriesMax = 3
 
-/** Where a root is to go. */
 export interface MoveTarget {
   /** The name of a node. */
   readonly node: string
-  /** The place of a thread there, 0 for the main one; default: where most room is. */
+  /** Thread slot on the target, 0 for the main thread. Default: the least loaded. */
   readonly thread?: number | undefined
-  /** How long its handlers may run on before the move is given up, in milliseconds; default 5,000. */
+  /** How long to wait for running handlers before aborting, in milliseconds; default 5,000. */
   readonly deadlineMs?: number | undefined
 }
 
 export interface MoveAllOptions {
   /** Default `movesAtOnceDefault`. */
   readonly atOnceMax?: number
-  /** Whether others have to stand back: the node that has them is about to end. */
+  /** Disables throttling, for a source that is shutting down. */
   readonly isUrgent?: boolean
   readonly signal?: CancelSignal
 }
 
-/** One of many. */
+/** One result of `moveAll`. */
 export type MoveEnd = { readonly path: string } & (
   | { readonly moved: Moved; readonly fault?: undefined }
   | { readonly moved?: undefined; readonly fault: Fault }
 )
 
 export class Moves {
-  /** Brings the journals of durable actors along; while there is nobody who does they stay. */
+  /** Transfers journal records. Durable actors cannot move while this is unset. */
   freight: Freight | undefined = undefined
   readonly #parts: MovesParts
   readonly #inbound: Inbound
   readonly #departures: Departures
   readonly #landings: Landings
-  /** Answers what other nodes ask of the moves of this one. */
+  /** Handles move RPCs from other nodes. */
   readonly desk: MoveDesk
   #lastOrder = 0
   #isClosed = false
@@ -99,7 +98,7 @@ export class Moves {
         return entry.claimed
       },
       landed: (to, top) =>
-        // Who does not answer has it all the same.
+        // The move has committed even if the target does not respond.
         this.#call(to, 'move-landed', top).then(
           (fault) => fault as FaultRecord | null,
           () => null,
@@ -107,7 +106,8 @@ export class Moves {
       oneWay: (to, hosted) =>
         this.#call(to, 'move-return', hosted).then(
           (fault) => fault as FaultRecord | null,
-          (error: unknown) => Fault.wrap(error, 'node-lost', 'Cannot ask for a way back').toJSON(),
+          (error: unknown) =>
+            Fault.wrap(error, 'node-lost', 'Cannot check whether the move is reversible').toJSON(),
         ),
     })
     this.desk = new MoveDesk({
@@ -117,7 +117,7 @@ export class Moves {
       landings: this.#landings,
       freight: () => this.freight,
     })
-    // Before all others hear of a change: whoever asks for a root because it is here now must find it.
+    // Must be the first listener, so that lookups triggered by the change find the root.
     agreement.directory.watch(
       (change) => {
         if (change.type === 'home-changed') this.#inbound.homeChanged(change.top)
@@ -127,22 +127,22 @@ export class Moves {
     )
   }
 
-  /** Roots that have come and live in the main thread, because they could not go on to another. */
+  /** Incoming roots left on the main thread by a failed handoff. */
   get stranded(): number {
     return this.#landings.stranded
   }
 
-  /** Roots that have a berth here. */
+  /** Number of reservations on this node. */
   get arriving(): number {
     return this.#inbound.count
   }
 
   /**
-   * Moves a root and all below it to another node while messages flow, from wherever it lives.
-   * @param following a signal takes the move back as long as the council has not decided it: then it is refused as `move-given-up`
-   * @returns once it lives there
-   * @throws {Fault} `move-refused` `state-unmovable` `move-busy` `node-unknown` `node-draining` `definition-unhosted` it cannot go, and stays
-   * @throws {Fault} `actor-unknown` nobody lives there · `node-lost` the outcome is the council's to say: see "homes"
+   * Moves a root and its descendants from any node to another, under live traffic.
+   * @param following its signal cancels the move until the council commits it, with the fault `move-given-up`
+   * @throws {Fault} `move-refused` `state-unmovable` `move-busy` `node-unknown` `node-draining`
+   * `definition-unhosted` the root stays where it is
+   * @throws {Fault} `actor-unknown` · `node-lost` the outcome is unknown; check "homes"
    */
   async move(path: string, target: MoveTarget, following: Following = {}): Promise<Moved> {
     const request = requestOf(path, target)
@@ -158,8 +158,8 @@ export class Moves {
   }
 
   /**
-   * Says what a move would come to, and moves nothing.
-   * @param options.isWeighed false leaves the data out, which of large states takes long; default true
+   * Performs a dry run of a move.
+   * @param options.isWeighed false skips measuring the data, which is slow for large states; default true
    * @throws {Fault} `actor-unknown` `node-unknown`
    */
   async plan(
@@ -172,9 +172,10 @@ export class Moves {
   }
 
   /**
-   * Moves many roots, several at a time, at a pace that leaves others their share of a busy node; each stands or falls for itself.
-   * @param to where each goes, or all of them
-   * @returns each as it ends. Who stops reading, or aborts the signal, has no further ones begun; those under way go on
+   * Moves many roots concurrently, throttled on busy nodes. Each move succeeds or fails independently.
+   * @param to one target, or a function that picks one per root
+   * @returns results in completion order. Ending the iteration or aborting starts no more moves; those in flight
+   * continue
    */
   moveAll(
     paths: Iterable<string>,
@@ -193,31 +194,31 @@ export class Moves {
     return pooled(paths, one, { atOnceMax, isOver: () => signal?.aborted === true })
   }
 
-  /** What this node and the other trusted ones count for a while of who sends to whom, by their numbers; who does not answer is left out. */
+  /** Samples message traffic on all trusted members, by member number. Unresponsive members are omitted. */
   async talks(overMs: number): Promise<Map<number, Talk>> {
     const { agreement, fleet, member } = this.#parts
     const { host } = fleet.resident.station.runtime
     const asked = [...agreement.facts.members()].filter(isOpen)
     const answers = asked.map(async ({ number }) => {
       const talk = number === member() ? talkOf(fleet, overMs) : this.#call(number, 'move-talk', overMs)
-      // Both ends are this package's.
+      // The response comes from `MoveHandler`.
       return [number, (await within(host, overMs + talkLateMs, talk)) as Talk] as const
     })
     const ends = await Promise.allSettled(answers)
     return new Map(ends.flatMap((end) => (end.status === 'fulfilled' ? [end.value] : [])))
   }
 
-  /** The roots without a name of a member, which the cluster does not know; nothing of who does not answer. */
+  /** Lists a member's unregistered anonymous roots; empty if it does not respond. */
   async nameless(member: number): Promise<readonly Nameless[]> {
     if (member === this.#parts.member()) return this.desk.nameless()
-    // Both ends are this package's.
+    // The response comes from `MoveHandler`.
     return await this.#call(member, 'move-nameless', null).then(
       (roots) => roots as readonly Nameless[],
       () => [],
     )
   }
 
-  /** The same of all trusted members that are up, by their numbers. */
+  /** Lists the anonymous roots of all trusted members that are up, by member number. */
   async allNameless(): Promise<Map<number, readonly Nameless[]>> {
     const { facts } = this.#parts.agreement
     const asked = [...facts.members()].filter(isOpen)
@@ -226,29 +227,29 @@ export class Moves {
     )
   }
 
-  /** What lies here will not be this node's: it is no member any more, or ends. */
+  /** Discards incoming moves after removal or at shutdown. */
   forget(): void {
     this.#inbound.clear()
   }
 
-  /** This node ends: what is under way to another one is the council's to say, and nobody waits for that here. */
+  /** Stops waiting for outgoing moves at shutdown. The council still decides their outcome. */
   close(): void {
     this.#isClosed = true
     this.forget()
   }
 
-  /** Has the node that has a root do something with it; asked again if that one has it no more. */
+  /** Runs a request on the root's owner, retrying if the owner has changed. */
   async #atOwner<T>(verb: string, request: MoveRequest, own: () => Promise<T>): Promise<T> {
     const { applied } = this.#parts.agreement
     for (let tries = 1; ; tries++) {
       const owner = this.#ownerOf(request.path)
       try {
-        // Both ends are this package's.
+        // The response comes from `MoveHandler`.
         return owner === undefined ? await own() : ((await this.#call(owner, verb, request)) as T)
       } catch (fault) {
         if (!Fault.is(fault) || fault.code !== 'actor-unknown' || tries === ownerTriesMax) throw fault
       }
-      // It may have come to the cluster, or moved, a moment ago.
+      // The root may have just been spawned or moved.
       await new Promise<void>((resolve) => applied.catchUp(() => resolve()))
     }
   }
@@ -258,17 +259,17 @@ export class Moves {
     return this.#atOwner('move-root', request, () => this.#departures.move(request, member()))
   }
 
-  /** Whoever has the root is asked about a move of this node's; undefined if there is none any more. */
+  /** Polls or cancels a move that this node requested; undefined if it has finished. */
   async #ask(path: string, verb: 'move-recall' | 'move-look', order: number): Promise<Stand | undefined> {
     const { member } = this.#parts
     const owner = this.#ownerOf(path)
     const answer =
       owner === undefined ? this.desk.answer(verb, order, member()) : this.#call(owner, verb, order)
-    // Both ends are this package's.
+    // The response comes from `MoveHandler`.
     return ((await Promise.resolve(answer).catch(() => null)) as Stand | null) ?? undefined
   }
 
-  /** The other node that has a root; undefined if it is this one, or nobody. */
+  /** The root's remote owner; undefined if it is local or unowned. */
   #ownerOf(path: string): number | undefined {
     const { fleet, agreement, member } = this.#parts
     if (fleet.office.homes.under(path) !== undefined) return undefined

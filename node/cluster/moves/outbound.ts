@@ -1,4 +1,4 @@
-// Outbound: how a root of this node goes to another one, from the booking of a berth there to the tail that is sent after it.
+// The source side of a node move: reserve, capture, transfer, commit, and forward the remaining messages.
 import { captureContextOf } from '../../threads/move-context.ts'
 import { capturedPaths } from '../../../runtime/captured.ts'
 import { CarriedAsks } from './carried-asks.ts'
@@ -30,7 +30,7 @@ import type { HomeEntry } from '../../threads/homes.ts'
 import type { MoveStep } from './move-step.ts'
 import type { Survey } from '../../threads/survey.ts'
 
-/** Milliseconds that a target has for taking a root in, and more for each MiB of it. */
+/** Base timeout for the transfer and restore, extended per MiB. */
 export const loadMsMax = 10_000
 const loadMsPerMiB = 1_000
 
@@ -38,12 +38,11 @@ export interface OutboundParts extends RehomingParts {
   readonly fleet: Fleet
   readonly definitions: Definitions
   freight(): Freight | undefined
-  /** Gives a root that was born without a name a home in the council. @returns its epoch there */
+  /** Registers an anonymous root with the council. @returns its home epoch */
   claim(entry: HomeEntry): Promise<number>
   failpoint?(step: MoveStep, top: string): void
 }
 
-/** One root, and where it is to go. */
 export interface Trip {
   readonly entry: HomeEntry
   readonly target: number
@@ -53,15 +52,14 @@ export interface Trip {
   readonly course: Course
 }
 
-/** What a trip came to. */
 export interface Travelled {
   readonly actors: number
   readonly bytes: number
-  /** From the capture until this node knew that it lives there. */
+  /** Time from the capture until the commit was applied here. */
   readonly pausedMs: number
 }
 
-/** A root that has come to rest. */
+/** A quiesced and captured root. */
 interface Uprooted {
   readonly root: Cell
   readonly departure: Departure
@@ -71,7 +69,7 @@ interface Uprooted {
   readonly bytes: number
 }
 
-/** What is sent of it, with the epoch of its home. */
+/** The serialized subtree and its home epoch. */
 interface Load {
   readonly crate: Crate
   readonly epoch: number
@@ -88,7 +86,7 @@ export class Outbound {
     this.#uprooting = new Uprooting(parts.fleet.resident, (step, top) => parts.failpoint?.(step, top))
   }
 
-  /** Takes a root to another node. Until the council has decided it stays, whatever happens. @throws {Fault} why it has */
+  /** Moves a root to another node. @throws {Fault} on any failure before the commit, which leaves the root here */
   async send(trip: Trip): Promise<Travelled> {
     const { entry, target, thread, survey, course } = trip
     const { failpoint } = this.#parts
@@ -103,38 +101,38 @@ export class Outbound {
       await this.#bringRecords(trip)
       return await this.#setOut(id, trip)
     } catch (fault) {
-      // Behind all that was said of this move, so that nothing is taken in later. Who is gone has nothing to let go. If this node ends, the
-      // council may still give the root away: then the target waits for the log.
+      // The cancel is ordered after the transfer, so nothing is restored later; it can only fail if the target is gone.
+      // Skip it at shutdown: the council may still commit the move, so the target must wait for the log.
       if (!this.#parts.isClosed()) this.#call(target, 'move-cancel', id).catch(() => undefined)
       throw fault
     }
   }
 
   /**
-   * Whatever anybody below the root has persisted goes along. Who that is nobody can say beforehand: some are born while the move is prepared, and
-   * some have ended and begin again there.
+   * Transfers all records below the root. The durable actors cannot be listed in advance: some are spawned during
+   * the move, and stopped ones may restart on the target.
    */
   async #bringRecords({ entry, target, course }: Trip): Promise<void> {
     const { facts, freight } = this.#parts
     const member = facts().member(target)
-    // Nobody who persists comes to live there.
+    // Such a target cannot host durable actors.
     if (member === undefined || !keepsJournal(member)) return
     await course.unlessRecalled(Promise.resolve(freight()?.bring(entry.top, target)))
   }
 
-  /** Only the main thread speaks with other nodes: so it is the first stop on the way, where the root does nothing. */
+  /** Only the main thread talks to other nodes, so the root first moves there, paused. */
   async #setOut(id: number, trip: Trip): Promise<Travelled> {
     const { fleet } = this.#parts
     const { top, thread } = trip.entry
     const slot = fleet.slotOf(thread)
     if (slot === 0) return await this.#cross(id, trip)
-    // Where it came from it is better off; if it cannot go back it lives here.
+    // On failure, return it to its worker, or else leave it on the main thread.
     const goBack = (): Promise<unknown> => fleet.move(top, slot).catch(() => undefined)
     const passing = fleet.journeys.move(top, 0, { deadlineMs: trip.deadlineMs, isPassing: true })
     try {
       await trip.course.unlessRecalled(passing)
     } catch (fault) {
-      // It may be on its way still.
+      // The thread move may still be in flight.
       void passing.then(goBack, () => undefined)
       throw fault
     }
@@ -154,13 +152,13 @@ export class Outbound {
     const decided = await rehome(this.#parts, { top: entry.top, epoch: uprooted.epoch }, target)
     this.#parts.failpoint?.('decided', entry.top)
     if (decided?.type === 'gone') return this.#leave(trip, uprooted, decided.home)
-    // This node ends: where the root lives is the council's to say, and it does nothing here any more.
+    // This node is shutting down with the outcome unknown, so the root must not resume here.
     if (decided === undefined) throw undecided(entry.top)
     this.#stay(entry, uprooted)
     throw decided.fault
   }
 
-  /** Uproots it and has the target take it in; whatever goes wrong, it lives on here. */
+  /** Captures the root and restores it on the target. On failure it resumes here. */
   async #bringAcross(id: number, trip: Trip): Promise<Uprooted> {
     let uprooted: Uprooted | undefined
     try {
@@ -176,18 +174,18 @@ export class Outbound {
     }
   }
 
-  /** In which versions the target runs what has a higher one here. */
+  /** Definitions for which the target has an older version. */
   #lowerOf({ target, survey }: Trip): LowerVersions {
     return lowerVersions(survey.definitions, this.#parts.facts().member(target)?.hosts ?? [])
   }
 
-  /** What goes to older code is made for it from what was packed: the root stays as it is, should it not go. */
+  /** Downgrades a copy, so that the original is intact if the move aborts. */
   #shaped(trip: Trip, crate: Crate): Crate {
     const lower = this.#lowerOf(trip)
     if (lower.size === 0) return crate
     const { fleet, definitions } = this.#parts
     const { host } = fleet.resident.station.runtime
-    // It was packed here.
+    // Serialized locally, so no validation is needed.
     const copy = unpackCrate(crate, (path) => refAt(host, path)) as Captured
     return packCrate(downgraded(host, copy, { lower, definitionOf: (name) => definitions.find(name) }))
   }
@@ -208,7 +206,7 @@ export class Outbound {
     const asks = new CarriedAsks(resident.station, border, -target)
     const context = captureContextOf(resident, (origin) => asks.take(origin))
     const startMs = clock.now()
-    // The target watches in its own name whom the root watches.
+    // The target registers the root's watches itself.
     const departure = await this.#uprooting.uproot(root, order, { ...context, watches: () => undefined })
     return { root, departure, asks, epoch, startMs, bytes: 0 }
   }
@@ -220,7 +218,7 @@ export class Outbound {
     const { station } = fleet.resident
     const { host } = station.runtime
     await this.#bringRecords(trip)
-    // What is in it are copies, which nobody needs here any more.
+    // The attachments are copies, so their ownership can be transferred.
     const loaded = this.#call(target, 'move-load', { id, epoch, ...crate }, crate.attachments)
     failpoint?.('sent', entry.top)
     const msMax = loadMsMax + (bytes / 2 ** 20) * loadMsPerMiB
@@ -228,11 +226,11 @@ export class Outbound {
     course.loading(bytes, left)
     await course.unlessRecalled(within(host, msMax, loaded))
     failpoint?.('loaded', entry.top)
-    // The last time: now the council decides.
+    // Last chance to cancel before the commit.
     course.check()
   }
 
-  /** It lives elsewhere: what has waited for it follows, and whoever watches it from here does so from here. */
+  /** After the commit: forwards buffered messages and turns local watches into remote ones. */
   #leave({ entry, target }: Trip, uprooted: Uprooted, home: Home | undefined): Travelled {
     const { departure, startMs, bytes } = uprooted
     const { fleet, clock, failpoint } = this.#parts
@@ -259,7 +257,7 @@ export class Outbound {
     const root = resident.station.runtime.cellAt(entry.top)
     uprooted?.asks.stay()
     if (uprooted !== undefined) this.#uprooting.plantBack(entry.home, uprooted.departure)
-    // It was only passing through here.
+    // It was paused in transit from a worker.
     else if (root !== undefined) unpause(subtree(root))
     if (homes.get(entry.top) === entry) entry.settle()
   }
@@ -273,7 +271,7 @@ export class Outbound {
 function pack({ root, departure: { captured } }: Uprooted): Crate {
   const [first, ...others] = captured.cells
   try {
-    // Elsewhere the name that its node gave it is one like any other.
+    // On the target, a generated name is treated as an ordinary one.
     return packCrate({
       ...captured,
       cells: first === undefined ? [] : [{ ...first, key: captured.path }, ...others],
@@ -286,7 +284,7 @@ function pack({ root, departure: { captured } }: Uprooted): Crate {
 function undecided(top: string): Fault {
   return new Fault(
     'move-given-up',
-    `Cannot learn where "${top}" lives: this node ends before the council has said`,
+    `Cannot confirm the move of "${top}": this node stopped before the council decided`,
     {
       hint: 'See "homes" on another node.',
       outcome: 'unknown',
@@ -296,6 +294,6 @@ function undecided(top: string): Fault {
 
 function ended(top: string): Fault {
   return new Fault('actor-unknown', `Cannot move "${top}": it has ended`, {
-    hint: 'See who lives with "tree".',
+    hint: 'List the running actors with "tree".',
   })
 }

@@ -1,23 +1,22 @@
-// A pace: many moves at once leave others their share of the event loop, and take all of it when nobody else wants it.
+// Throttles bulk moves when the event loop has other work, and runs them at full speed when it is idle.
 import type { Clock } from '../../../runtime/clock.ts'
 import type { NodeUsage } from '../load-report.ts'
 
-/** How long moves are begun before they rest, at first and at most, in milliseconds. */
+/** Bounds of the window in which moves may start. */
 export const paceWorkMsBounds = { min: 25, max: 400 } as const
-/** How long it is looked, once none is under way, what others do with the loop, in milliseconds. */
+/** How long utilization is sampled between windows, with no move in flight. */
 export const paceLookMs = 5
-/** Of a loop that is busy so much without any moves somebody else needs the time. */
+/** Background utilization at which throttling starts. */
 const busyShareMin = 0.3
-/** How much longer than they have worked moves rest for a loop that is busy all the time. */
+/** Ratio of pause to work at full background utilization. */
 const restPerWork = 2.5
 
-/** What the next stretch is like. */
 export interface Stretch {
   readonly restMs: number
   readonly workMs: number
 }
 
-/** Decides how long moves rest, and how long they go on then. @param busyShare what others need of the loop, from 0 to 1 */
+/** Computes the next pause and work window. @param busyShare background utilization, from 0 to 1 */
 export function nextStretch({ workMs }: Pick<Stretch, 'workMs'>, busyShare: number): Stretch {
   const { min, max } = paceWorkMsBounds
   if (busyShare < busyShareMin) return { restMs: 0, workMs: Math.min(max, workMs * 2) }
@@ -26,7 +25,7 @@ export function nextStretch({ workMs }: Pick<Stretch, 'workMs'>, busyShare: numb
 
 export interface PaceParts {
   readonly clock: Clock
-  /** How busy the process has been; left out, nobody rests. */
+  /** Event-loop times. If omitted, moves are not throttled. */
   usage?(): Pick<NodeUsage, 'idleMs' | 'activeMs'>
 }
 
@@ -42,7 +41,7 @@ export class Pace {
     this.#parts = parts
   }
 
-  /** Does something when it is its turn. */
+  /** Runs `work` in the current or next window. */
   async run<T>(work: () => Promise<T>): Promise<T> {
     const { clock, usage } = this.#parts
     if (usage === undefined) return await work()

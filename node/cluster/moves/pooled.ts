@@ -1,12 +1,12 @@
-// The pooled: work on many things, some at a time, and what each came to as it ends.
+// Maps over items with bounded concurrency.
 
 export interface PoolOptions {
   readonly atOnceMax: number
-  /** Whether nothing more is to be begun. */
+  /** Whether to stop starting new items. */
   isOver(): boolean
 }
 
-/** @param work must not reject @returns results in the order of their ends */
+/** @param work must not reject @returns results in completion order */
 export async function* pooled<T, R>(
   things: Iterable<T>,
   work: (thing: T) => Promise<R>,

@@ -1,4 +1,4 @@
-// A refused trip: why a root does not go to another node, as far as that is known before anything is asked of the other one.
+// Preconditions of a node move that the source can check without contacting the target.
 import { descentFlaw, lowerVersions } from './way-back.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { hosting, versionIn, definitionName } from '../../../actors/cluster/placement/hosting.ts'
@@ -10,34 +10,33 @@ import type { Survey } from '../../threads/survey.ts'
 export interface TripFacts {
   readonly path: string
   readonly isEntity: boolean
-  /** Undefined while this node is no member. */
+  /** Undefined if this node is not a member. */
   readonly own: Member | undefined
   readonly target: Member
   readonly survey: Survey
-  /** What this node has loaded. */
   readonly loaded: Definitions
-  /** Whether there is somebody who brings journals along. */
+  /** Whether journal transfer is available. */
   readonly hasFreight: boolean
 }
 
-/** @returns undefined if nothing keeps it */
+/** @returns undefined if the move may proceed */
 export function refusedTrip(facts: TripFacts): Fault | undefined {
   const { path, isEntity, own, target, survey, hasFreight } = facts
   if (survey.flaw !== null) return Fault.from(survey.flaw)
   if (isEntity)
-    return refused(path, 'it is an entity, and lives where its shard is', 'Drain the node: its shards go.')
-  if (own === undefined)
     return refused(
       path,
-      'this node is no member of the cluster now',
-      'Wait until "nodes" says that it is up.',
+      'it is an entity, and lives where its shard is',
+      'Drain the node to move its shards.',
     )
+  if (own === undefined)
+    return refused(path, 'this node is not a cluster member', 'Wait until "nodes" says that it is up.')
   const stranger = [own, target].find((member) => !isTrusted(member))
   if (stranger !== undefined && !survey.goesAnywhere)
     return refused(
       path,
-      `"${stranger.name}" is of the kind "${stranger.kind}", and not everybody there goes anywhere`,
-      "Move between initial and trusted nodes, or say moves: 'anywhere' in the definitions.",
+      `"${stranger.name}" is of the kind "${stranger.kind}", and some of the actors are restricted to trusted nodes`,
+      "Move between initial and trusted nodes, or set moves: 'anywhere' in the definitions.",
     )
   const [durable] = survey.durable
   if (durable !== undefined && !hasFreight)

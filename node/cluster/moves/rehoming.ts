@@ -1,4 +1,4 @@
-// A rehoming: one compare-and-swap in the council gives a root to another node, or does not; asked for until this node knows which.
+// Commits a node move with a compare-and-swap in the council, retrying until the outcome is known.
 import type { Fault } from '../../../runtime/fault.ts'
 import { pause } from '../../../runtime/pause.ts'
 import { refusalFault } from '../refusal-fault.ts'
@@ -8,7 +8,7 @@ import type { ClusterFacts } from '../../../actors/cluster/state/cluster-facts.t
 import type { Command, HomeMark } from '../../../actors/cluster/state/command.ts'
 import type { Home } from '../../../actors/cluster/state/home.ts'
 
-/** Before a question is asked again that the council has not answered, in milliseconds. */
+/** Delay before retrying an unanswered proposal. */
 export const askAgainMs = 100
 
 export interface RehomingParts {
@@ -18,15 +18,16 @@ export interface RehomingParts {
   isClosed(): boolean
 }
 
-/** `gone`: somebody else has it by now, or nobody. `stays`: it was refused, and nothing that was asked before can be decided any more. */
+/** `gone`: this node no longer owns the root. `stays`: rejected, and no earlier attempt can still commit. */
 export type Decided =
   | { readonly type: 'gone'; readonly home: Home | undefined }
   | { readonly type: 'stays'; readonly fault: Fault }
 
 /**
- * Nothing is concluded from silence or from time. An answer comes once its command is applied here, so this node's own copy tells then whose the
- * root is. A command whose answer never came cannot be applied behind one that was answered: the council remembers which were given up.
- * @returns undefined if this node ends before it knows
+ * Never infers the outcome from a timeout. A response arrives after its command is applied locally, so the local
+ * replica then shows the owner. An abandoned proposal cannot apply after an answered one, because the council
+ * tracks abandoned proposals.
+ * @returns undefined if this node shuts down first
  */
 export async function rehome(parts: RehomingParts, mark: HomeMark, to: number): Promise<Decided | undefined> {
   const { clock, facts, propose, isClosed } = parts
@@ -41,6 +42,6 @@ export async function rehome(parts: RehomingParts, mark: HomeMark, to: number): 
 }
 
 function refusalOf({ top }: HomeMark, { code, why, home }: Answer & { readonly type: 'refused' }): Fault {
-  const hint = 'See "nodes" and "homes" for how things stand.'
+  const hint = 'Check "nodes" and "homes".'
   return refusalFault(`Cannot move "${top}"`, code, { why, hint, home })
 }

@@ -1,17 +1,17 @@
-// Talk: a node counts for a while what it sends to roots elsewhere, and what its own roots handle.
+// Samples the rates of messages sent to remote roots and handled by local ones.
 import { pause } from '../../threads/within-time.ts'
 import { ratesOf } from '../../threads/root-rates.ts'
 import type { Fleet } from '../../threads/fleet.ts'
 import type { Rates, Talk } from '../../../actors/cluster/placement/near-talkers.ts'
 import type { ThreadShares } from '../../threads/root-rates.ts'
 
-/** Longest time that is counted, in milliseconds. */
+/** Maximum sampling period. */
 export const talkMsMax = 60_000
-/** Roots that are told of, those that are sent most; fewer messages a second are no talk. */
+/** Only the busiest roots above a minimum rate (messages per second) are reported. */
 export const talkRootsMax = 10_000
 const talkRateMin = 10
 
-/** Costs two walks over all actors. @param overMs for how long */
+/** Walks all actors twice. @param overMs the sampling period */
 export async function talkOf(fleet: Fleet, overMs: number): Promise<Talk> {
   const before = await looks(fleet)
   await pause(fleet.resident.station.runtime.host, overMs)
@@ -27,7 +27,7 @@ function looks(fleet: Fleet): Promise<ThreadShares[]> {
   )
 }
 
-/** All that goes to other nodes passes the main thread, whoever sends it. */
+/** All remote traffic passes through the main thread, so only its counters are needed. */
 function sentBetween([before]: readonly ThreadShares[], [after]: readonly ThreadShares[]): Rates {
   if (before === undefined || after === undefined) return []
   const elapsedMs = Math.max(1, after.data.nowMs - before.data.nowMs)

@@ -1,19 +1,19 @@
-// The way back: how roots go from newer code to older, by the `downgrade` of each definition whose version is lower there.
+// Checks that a root can move to older code: each definition that is older on the target needs a `downgrade`.
 import { definitionName, hosting, versionIn } from '../../../actors/cluster/placement/hosting.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import type { Definitions } from '../../definitions.ts'
 
-/** Versions of definitions that are lower elsewhere, by name. */
+/** The target's older versions, by definition name. */
 export type LowerVersions = ReadonlyMap<string, number>
 
-/** @param definitions `name@version` here @param hosts the same there */
+/** @param definitions local `name@version` list @param hosts the target's list */
 export function lowerVersions(definitions: readonly string[], hosts: readonly string[]): LowerVersions {
   const older = definitions.filter((one) => hosting(hosts, one) === 'none')
   const versions = older.map((one) => [definitionName(one), versionIn(hosts, definitionName(one))] as const)
   return new Map(versions.filter(([, version]) => version > 0))
 }
 
-/** The definitions of a root as a node with lower versions of some has them. */
+/** Rewrites `name@version` entries to the target's older versions. */
 export function asThere(definitions: readonly string[], lower: LowerVersions): string[] {
   return definitions.map((one) => {
     const version = lower.get(definitionName(one))
@@ -21,7 +21,7 @@ export function asThere(definitions: readonly string[], lower: LowerVersions): s
   })
 }
 
-/** What keeps a root that lives with this code from going to where versions are lower; undefined if nothing does. */
+/** Returns a fault if a required `downgrade` is missing. */
 export function descentFlaw(attempt: string, lower: LowerVersions, loaded: Definitions): Fault | undefined {
   for (const [name, version] of lower) {
     const own = loaded.find(name)

@@ -1,4 +1,4 @@
-// Tests of the address book: what is kept last is what is read, and a book that cannot be read is an empty one.
+// Tests persistence and write coalescing of the address book.
 import { expect, test } from 'vitest'
 import { AddressBook, bookPeersMax } from '../../../node/cluster/address-book.ts'
 import { Fault } from '../../../runtime/fault.ts'
@@ -16,7 +16,7 @@ async function read(files: MemoryFiles): Promise<AddressBook> {
   return book
 }
 
-/** Each write ends when the test says so. */
+/** The test completes each write manually. */
 class SlowFiles extends MemoryFiles {
   readonly writes: { readonly text: string; readonly done: PromiseWithResolvers<void> }[] = []
 
@@ -28,7 +28,7 @@ class SlowFiles extends MemoryFiles {
   }
 }
 
-test('what is kept is read by the next process', async () => {
+test('persists entries across restarts', async () => {
   const files = new MemoryFiles()
   const book = await read(files)
   book.keep([entry('a'), entry('b')])
@@ -36,7 +36,7 @@ test('what is kept is read by the next process', async () => {
   expect((await read(files)).entries).toEqual([entry('a'), entry('b')])
 })
 
-test('while one write is under way the changes behind it become one more, of the last', async () => {
+test('coalesces changes made during a write', async () => {
   const files = new SlowFiles()
   const book = await read(files)
   for (const names of ['a', 'ab', 'abc']) book.keep([...names].map(entry))
@@ -50,7 +50,7 @@ test('while one write is under way the changes behind it become one more, of the
   expect((await read(files)).entries).toEqual([...'abc'].map(entry))
 })
 
-test('what is kept after the same again is written', async () => {
+test('writes a change that follows an unchanged save', async () => {
   const files = new MemoryFiles()
   const book = await read(files)
   for (const names of ['a', 'a', 'ab']) {
@@ -60,7 +60,7 @@ test('what is kept after the same again is written', async () => {
   expect((await read(files)).entries).toEqual([...'ab'].map(entry))
 })
 
-test('the same again is not written', async () => {
+test('skips unchanged content', async () => {
   const files = new SlowFiles()
   const book = await read(files)
   book.keep([entry('a')])
@@ -71,7 +71,7 @@ test('the same again is not written', async () => {
   expect(files.writes).toHaveLength(1)
 })
 
-test('a write that failed is told, and the next change is written', async () => {
+test('reports a failed write and writes the next change', async () => {
   const files = new SlowFiles()
   const failed: unknown[] = []
   const book = new AddressBook(files, 'peers', (fault) => failed.push(fault))
@@ -89,7 +89,7 @@ test('a write that failed is told, and the next change is written', async () => 
   expect((await read(files)).entries).toEqual([entry('b')])
 })
 
-test('what is no entry is left out, and a book that is none is empty', async () => {
+test('skips invalid entries and treats an invalid file as empty', async () => {
   const files = new MemoryFiles()
   await files.replace(
     'peers',
@@ -102,7 +102,7 @@ test('what is no entry is left out, and a book that is none is empty', async () 
   }
 })
 
-test('of too many the last are forgotten', async () => {
+test('truncates entries beyond the limit', async () => {
   const book = await read(new MemoryFiles())
   book.keep(Array.from({ length: bookPeersMax + 1 }, (_, index) => entry(`n${index}`)))
   await book.settled()

@@ -1,4 +1,4 @@
-// Tests of what was applied: who waits for an index hears of it once, and who asks to be brought up to date is never given an older answer.
+// Tests waiting for an applied index, and the read barrier.
 import { expect, test } from 'vitest'
 import { Applied } from '../../../node/cluster/applied.ts'
 import type { Council } from '../../../actors/cluster/council/council.ts'
@@ -34,7 +34,7 @@ async function turns(): Promise<void> {
   for (let count = 0; count < 10; count++) await Promise.resolve()
 }
 
-test('each hears once, when its index is reached and no sooner', () => {
+test('notifies each waiter once, when its index is reached', () => {
   const follower = new Follower()
   follower.reach(3)
   for (const index of [3, 5, 4, 9]) follower.when(index)
@@ -46,7 +46,7 @@ test('each hears once, when its index is reached and no sooner', () => {
   expect(follower.heard).toEqual(['3', '5', '4', '9'])
 })
 
-test('who waits no more is not called, nor is anybody else forgotten for it', () => {
+test('cancels one waiter without affecting others', () => {
   const follower = new Follower()
   const end = follower.when(4, 'ended')
   follower.when(4, 'waits')
@@ -56,7 +56,7 @@ test('who waits no more is not called, nor is anybody else forgotten for it', ()
   expect(follower.heard).toEqual(['waits'])
 })
 
-test('who waits anew while it is called waits for what it says', () => {
+test('supports waiting again from a callback', () => {
   const follower = new Follower()
   follower.waits.when(1, () => follower.when(2, 'second'))
   follower.reach(1)
@@ -65,7 +65,7 @@ test('who waits anew while it is called waits for what it says', () => {
   expect(follower.heard).toEqual(['second'])
 })
 
-test('those who ask during a question share the next one, which begins only after that', async () => {
+test('batches callers that arrive during a read into the next read', async () => {
   const follower = new Follower()
   for (const name of ['one', 'two', 'three']) follower.catchUp(name)
   expect(follower.reads).toHaveLength(1)
@@ -77,7 +77,7 @@ test('those who ask during a question share the next one, which begins only afte
   expect([follower.heard, follower.reads.length]).toEqual([['one', 'two', 'three'], 2])
 })
 
-test('who cannot be brought up to date is told so all the same, and so are those behind', async () => {
+test('reports a failed read to current and queued callers', async () => {
   const follower = new Follower()
   follower.catchUp('one')
   follower.catchUp('two')

@@ -1,4 +1,4 @@
-// Tests of bindings: one link for each living member but this node, and no road to one that is no more.
+// Tests that links and routes follow the membership.
 import { expect, test } from 'vitest'
 import { Bindings } from '../../../node/cluster/bindings.ts'
 import { Town } from '../../actors/cluster/state/town.ts'
@@ -13,7 +13,7 @@ class Switchboard {
   readonly bindings: Bindings
 
   constructor() {
-    // What is not given here is not used.
+    // Omitted members are unused.
     const parts = {
       station: {
         link: (thread: number) => this.heard.push(`link ${thread}`),
@@ -37,20 +37,20 @@ class Switchboard {
     this.bindings = new Bindings(parts as unknown as BindingParts)
   }
 
-  /** What has happened since the last look. */
+  /** Events since the last call. */
   take(): string[] {
     return this.heard.splice(0)
   }
 }
 
-test('each living member but this one gets one link, however often it is looked', () => {
+test('creates exactly one link per other member', () => {
   const board = new Switchboard()
   board.bindings.renew()
   board.bindings.renew()
   expect(board.take()).toEqual(['link -2', 'link -3'])
 })
 
-test('while this node is no member it has no links', () => {
+test('creates no links before joining', () => {
   const board = new Switchboard()
   board.member = 0
   board.bindings.renew()
@@ -58,7 +58,7 @@ test('while this node is no member it has no links', () => {
   expect([board.take(), board.bindings.members]).toEqual([[], []])
 })
 
-test('a link ends once with its member: first the roads are lost, then the talk ends, then its homes are doubted', () => {
+test('closes routes, connection and watches once, in that order, when a member ends', () => {
   const board = new Switchboard()
   board.bindings.renew()
   board.take()
@@ -69,7 +69,7 @@ test('a link ends once with its member: first the roads are lost, then the talk 
   expect([board.bindings.members, board.bindings.talk(3)]).toEqual([[2], undefined])
 })
 
-test('a road to a member that ended while nobody told this node is ended as well', () => {
+test('drops routes to a member whose removal was missed', () => {
   const board = new Switchboard()
   board.town.remove(3)
   board.roads = [
@@ -82,7 +82,7 @@ test('a road to a member that ended while nobody told this node is ended as well
   expect(board.take()).toEqual(['lost -3', 'gone -3', 'link -2'])
 })
 
-test('a node that is expelled lets go of all links, and gets them anew with its next number', () => {
+test('drops all links on removal and recreates them after rejoining', () => {
   const board = new Switchboard()
   board.bindings.renew()
   board.take()
@@ -94,7 +94,7 @@ test('a node that is expelled lets go of all links, and gets them anew with its 
   expect(board.take()).toEqual(['link -2', 'link -3'])
 })
 
-test('what is sent may refer to what was decided: all links are told', () => {
+test('passes the required log index to all links', () => {
   const board = new Switchboard()
   board.bindings.renew()
   board.take()

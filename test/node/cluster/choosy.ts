@@ -1,4 +1,4 @@
-// An actor that starts only while a test lets it.
+// An actor whose start fails unless the test enables it.
 import { defineActor } from 'troupe'
 
 export const mood = { isReady: true }

@@ -1,4 +1,4 @@
-// The property of names in a cluster (N4): whatever falls or is cut off, what clients saw could have come from one copy of each claim.
+// Guarantee N4: name claims are linearizable under crashes and partitions.
 import { expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { checkLinearizable } from '../../../scenarios/testing/checkers/linearizability.ts'
@@ -13,7 +13,7 @@ import type { Random } from '../../../runtime/random.ts'
 
 const names = ['a', 'b', 'c'] as const
 const tops = ['x', 'y', 'z'] as const
-/** How long the clients go on, and what one waits between two calls at most, in milliseconds of the cluster. */
+/** Run duration and maximum delay between calls, in simulated milliseconds. */
 const storyMs = 20_000
 const pauseMs = 400
 
@@ -23,7 +23,7 @@ class Story {
   readonly cluster: TestCluster
   readonly random: Random
   readonly log = new LinearLog<ClaimCall, ClaimReply>()
-  /** Every home that some node has heard of, by name, member and epoch: each may be lost with its member. */
+  /** Every observed home, by name, member and epoch. Each may be lost with its member. */
   readonly homes = new Map<string, Operation<ClaimCall, ClaimReply>>()
   readonly alive = new Set<string>()
   isOver = false
@@ -38,7 +38,7 @@ class Story {
     return new Promise((resolve) => clock.alarm(clock.now() + ms, resolve))
   }
 
-  /** One client of one process, which ends with it. */
+  /** A client that stops with its process. */
   async client(name: string): Promise<void> {
     const own = this.cluster.node(name)
     this.#observe(own)
@@ -65,7 +65,7 @@ class Story {
     return [...seen, ...this.homes.values()]
   }
 
-  /** What a member had is free once it is no more, and what nobody waited for is given back: at any time, or never. */
+  /** Names of ended members and abandoned claims may be released at any time, or never. */
   #observe({ cluster }: ClusterNode): void {
     const seen = (top: string, member: number, epoch: number): void => {
       const call = { type: 'release', by: `${member}`, epoch } as const
@@ -91,7 +91,7 @@ class Story {
       const home = cluster.facts.home(top)
       if (`${home?.member}` === by) open.ok({ isDone: true, owner: by, epoch: home?.epoch ?? 0 })
     } catch (fault) {
-      // Here or in the council: somebody has it, and nothing has happened.
+      // Rejected locally or by the council, with no effect.
       if (Fault.is(fault) && fault.outcome !== 'unknown') open.fail()
     }
   }
@@ -128,7 +128,7 @@ function leaderOf({ cluster }: Story): string {
   return leader?.name ?? 'a'
 }
 
-/** Cuts the leader off and lets it back, kills one and starts it again, by turns. */
+/** Alternates between partitioning the leader and restarting a node. */
 async function trouble(story: Story): Promise<void> {
   const { cluster, random } = story
   for (const kind of ['cut', 'kill', 'cut', 'freeze'] as const) {
@@ -165,10 +165,10 @@ async function tell(seed: number): Promise<Operation<ClaimCall, ClaimReply>[]> {
   return story.operations()
 }
 
-test.each([1, 2])('of the names of story %i one copy could have said all that clients saw', async (seed) => {
+test.each([1, 2])('claims are linearizable with seed %i', async (seed) => {
   const operations = await tell(seed)
   const done = operations.filter(({ outcome }) => outcome === 'ok').map(({ call }) => call.type)
-  // A story in which little was done has shown nothing.
+  // Guard against a vacuous run.
   for (const [type, least] of [
     ['claim', 5],
     ['release', 3],
@@ -178,7 +178,7 @@ test.each([1, 2])('of the names of story %i one copy could have said all that cl
   expect(checkLinearizable(claimModel, operations)).toMatchObject({ holds: true })
 })
 
-test('a second owner that nobody knows of is found in such a story', async () => {
+test('the checker detects an injected second owner', async () => {
   const operations = await tell(1)
   const first = operations.find(({ call, outcome }) => call.type === 'claim' && outcome === 'ok')
   expect(first).toBeDefined()

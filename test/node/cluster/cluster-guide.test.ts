@@ -1,4 +1,4 @@
-// Tests of a cluster's guide: what it says of a path, from a copy of what was agreed that may be behind.
+// Tests path resolution against a possibly stale state replica.
 import { expect, test } from 'vitest'
 import { ClusterGuide, homelessQuestionsMax } from '../../../node/cluster/cluster-guide.ts'
 import { shardOf } from '../../../actors/cluster/placement/shard-of.ts'
@@ -12,9 +12,9 @@ class Desk {
   member = 1
   isLeaving = false
   isTold = true
-  /** Questions to the council, to be answered by the test. */
+  /** Pending council reads, completed by the test. */
   readonly questions: ((isKnown: boolean) => void)[] = []
-  /** Whether it has heard of what it has to take over. */
+  /** Whether the takeover has been queued. */
   hasHeard = true
   readonly takeovers = new Map<string, () => void>()
   readonly released: string[] = []
@@ -36,7 +36,7 @@ class Desk {
     tellEnd: (node, input) => this.ends.push([node, input]),
   })
 
-  /** The answers that a question has had so far. */
+  /** The results of a lookup so far. */
   ask(path: string): (Home | undefined)[] {
     const answers: (Home | undefined)[] = []
     this.guide.resolve(path, (home) => answers.push(home))
@@ -44,7 +44,7 @@ class Desk {
   }
 }
 
-test('a root of another node, and all below it, is there, under an epoch as threads count', () => {
+test('resolves a remote root and its descendants with a thread epoch', () => {
   const desk = new Desk()
   desk.town.claim(2, 'bank')
   const home = { top: 'bank', thread: -2, epoch: desk.town.epochOf('bank') * threadEpochs }
@@ -53,7 +53,7 @@ test('a root of another node, and all below it, is there, under an epoch as thre
   expect(desk.questions).toEqual([])
 })
 
-test('a root of this node is nowhere else, and one that it takes over is waited for', () => {
+test('gives no remote home for a local root, and waits for a takeover', () => {
   const desk = new Desk()
   desk.town.claim(1, 'own')
   expect(desk.ask('own')).toEqual([undefined])
@@ -67,7 +67,7 @@ test('a root of this node is nowhere else, and one that it takes over is waited 
   expect(answers).toEqual([undefined])
 })
 
-test('a root that this node was to take over when it was removed is not denied, and found where another has it', () => {
+test('resolves to the new owner if this node is removed during a takeover', () => {
   const desk = new Desk()
   desk.town.claim(3, 'lost')
   desk.town.remove(3)
@@ -85,7 +85,7 @@ test('a root that this node was to take over when it was removed is not denied, 
   expect(answers.map((home) => home?.thread)).toEqual([-other])
 })
 
-test('a root of a lost node is not denied before this node has heard that it has to take it over', () => {
+test('does not report a failed-over root missing before its takeover is queued', () => {
   const desk = new Desk()
   desk.town.claim(3, 'lost')
   desk.town.remove(3)
@@ -98,7 +98,7 @@ test('a root of a lost node is not denied before this node has heard that it has
   expect([answers, [...desk.takeovers.keys()]]).toEqual([[], ['lost']])
 })
 
-test('who can wait is not told that nobody has a name before that is sure', () => {
+test('seek reports a name missing only after confirmation', () => {
   const desk = new Desk()
   const answers: unknown[] = []
   desk.guide.seek('quiet', (home) => answers.push(home))
@@ -112,7 +112,7 @@ test('who can wait is not told that nobody has a name before that is sure', () =
   expect(desk.questions).toEqual([])
 })
 
-test('who can wait is not told that a root of this node has ended before it is sure that no other has gone on with it', () => {
+test('seek confirms that a stopped local root was not restarted elsewhere', () => {
   const desk = new Desk()
   desk.town.claim(1, 'own')
   const answers: (Home | undefined)[] = []
@@ -127,7 +127,7 @@ test('who can wait is not told that a root of this node has ended before it is s
   expect(answers.map((found) => found?.thread)).toEqual([-2])
 })
 
-test('who can wait and knows of a newer claim is not told where the former one of that name lives', () => {
+test('seek with a newer claim does not return the previous home', () => {
   const desk = new Desk()
   desk.town.claim(2, 'busy')
   const answers: (Home | undefined)[] = []
@@ -142,7 +142,7 @@ test('who can wait and knows of a newer claim is not told where the former one o
   expect(answers.map((found) => found?.thread)).toEqual([-3])
 })
 
-test('a name that its own copy does not know is asked after once, and then looked up again', () => {
+test('catches up once on a miss and retries', () => {
   const desk = new Desk()
   const [late, never] = [desk.ask('late'), desk.ask('never')]
   expect([late, never, desk.questions.length]).toEqual([[], [], 2])
@@ -152,7 +152,7 @@ test('a name that its own copy does not know is asked after once, and then looke
   expect(desk.questions).toHaveLength(2)
 })
 
-test('a name that nobody has now is waited for until somebody has it', () => {
+test('waits for an unowned name to get an owner', () => {
   const desk = new Desk()
   desk.town.claim(3, 'waits', { onLoss: 'wait' })
   desk.town.remove(3)
@@ -165,7 +165,7 @@ test('a name that nobody has now is waited for until somebody has it', () => {
   expect(answers.map((home) => home?.thread)).toEqual([-2])
 })
 
-test('of more questions than may wait the next one is answered with nobody', () => {
+test('resolves as not found when too many lookups are waiting', () => {
   const desk = new Desk()
   desk.member = 0
   const first = desk.ask('x')
@@ -173,7 +173,7 @@ test('of more questions than may wait the next one is answered with nobody', () 
   expect([first, desk.ask('x')]).toEqual([[], [undefined]])
 })
 
-test('a root without a name is where the node of that name is, and nowhere once it is gone', () => {
+test('resolves an anonymous root to its origin node while that is a member', () => {
   const desk = new Desk()
   expect(desk.ask('b/counter$7/child')).toEqual([{ top: 'b/counter$7', thread: -2, epoch: 0 }])
   expect(desk.ask('a/counter$7')).toEqual([undefined])
@@ -185,7 +185,7 @@ test('a root without a name is where the node of that name is, and nowhere once 
   expect(answers).toEqual([undefined])
 })
 
-/** Somebody's path of an entity whose shard a member owns, with nobody before it. */
+/** An entity path in a shard that the member owns, with no handoff pending. */
 function entityOf(desk: Desk, owner: number): string {
   const paths = Array.from({ length: 2_000 }, (_, index) => `soul/${index}`)
   const shards = desk.town.state.shards()
@@ -194,13 +194,13 @@ function entityOf(desk: Desk, owner: number): string {
   )
 }
 
-/** All shards that a new member was given are let go by those that had them. */
+/** Completes all pending shard handoffs. */
 function shedAll({ town }: Desk): void {
   for (const { shard, epoch, from } of town.state.shards())
     if (from !== 0) town.do({ type: 'shed', member: from, shards: [{ shard, epoch }] })
 }
 
-test('an entity is where its shard is, and kept here only where that is this node', () => {
+test('resolves an entity to its shard owner', () => {
   const desk = new Desk()
   shedAll(desk)
   const [own, far] = [entityOf(desk, 1), entityOf(desk, 2)]
@@ -209,7 +209,7 @@ test('an entity is where its shard is, and kept here only where that is this nod
   expect(desk.guide.epochOf(far) / threadEpochs).toBe(desk.town.state.shards()[shardOf(far)]?.epoch)
 })
 
-test('an entity has a newer home once its shard was let go than it had before', () => {
+test('raises the epoch of an entity after a shard handoff', () => {
   const desk = new Desk()
   desk.member = 3
   const passing = desk.town.state.shards().find(({ owner, from }) => owner === 2 && from === 1)?.shard
@@ -223,7 +223,7 @@ test('an entity has a newer home once its shard was let go than it had before', 
   expect(after?.epoch).toBeGreaterThan(before?.epoch ?? Infinity)
 })
 
-test('nobody of a held shard is woken until it is released', () => {
+test('blocks activation in a held shard until release', () => {
   const desk = new Desk()
   shedAll(desk)
   const own = entityOf(desk, 1)
@@ -234,14 +234,14 @@ test('nobody of a held shard is woken until it is released', () => {
   expect([answers, desk.guide.keeps(own)]).toEqual([[undefined], true])
 })
 
-test('a node that ends answers for nobody: who is asked after is waited for elsewhere', () => {
+test('defers lookups of local actors while leaving', () => {
   const desk = new Desk()
   desk.town.claim(1, 'own')
   desk.isLeaving = true
   expect(desk.ask('own')).toEqual([])
 })
 
-test('a name is given back only under the epoch that this node has it with', () => {
+test('releases a name only with the matching epoch', () => {
   const desk = new Desk()
   desk.town.claim(1, 'own')
   desk.town.claim(2, 'far')
@@ -253,7 +253,7 @@ test('a name is given back only under the epoch that this node has it with', () 
   expect(desk.released).toEqual([`own ${desk.town.epochOf('own')}`])
 })
 
-test('an end is told to the node of a watcher, and to nobody where that is here or unknown', () => {
+test('sends termination notices only to known remote watchers', () => {
   const desk = new Desk()
   desk.town.claim(2, 'watcher')
   desk.town.claim(1, 'own')

@@ -1,4 +1,4 @@
-// Tests of a place in a cluster as a program writes it: one wish, or a fault that shows what was written.
+// Tests parsing of cluster placements.
 import { expect, test } from 'vitest'
 import { readClusterPlace } from '../../../node/cluster/cluster-place.ts'
 
@@ -9,12 +9,12 @@ test.each([
   [{ label: 'gpu' }, { label: 'gpu' }],
   [{ near: { path: 'bank/till' } }, { near: 'bank/till' }],
   [{ node: 'a', label: undefined }, { node: 'a' }],
-])('%j is the wish %j', (place, wish) => {
+])('parses %j as %j', (place, wish) => {
   expect(readClusterPlace(place)).toEqual(wish)
 })
 
 test.each([[undefined], ['auto'], ['main'], [3], [null], [{}], [{ thread: 2 }]])(
-  '%j is no wish for a node',
+  '%j is not a node placement',
   (place) => {
     expect(readClusterPlace(place)).toBe(undefined)
   },
@@ -27,17 +27,17 @@ test.each([
   [{ label: null }],
   [{ near: 'bank' }],
   [{ near: { path: 3 } }],
-])('%j is refused, and shown', (place) => {
+])('rejects %j and shows it in the fault', (place) => {
   const shown = JSON.stringify(place).slice(1, 7)
   expect(() => readClusterPlace(place)).toThrow(
     expect.objectContaining({ code: 'place-invalid', message: expect.stringContaining(shown) }) as Error,
   )
 })
 
-test('a place that is refused takes no more than a line, and nothing from it reaches a terminal', () => {
+test('truncates and escapes an invalid placement', () => {
   const place = { node: 'a', label: `\u001b[2J${'x'.repeat(10_000)}` }
   expect(() => readClusterPlace(place)).toThrow(
-    // The characters of a terminal's language have a form of their own.
+    // Terminal control characters are escaped.
     expect.objectContaining({ message: expect.stringMatching(/^[ -~…]{1,200}$/) }) as Error,
   )
 })

@@ -1,4 +1,4 @@
-// Tests of a spawn in a cluster: what is wanted goes to the node that it is for, or is refused before any node is asked.
+// Tests routing and validation of cluster spawns.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { spawnInCluster } from '../../../node/cluster/cluster-spawn.ts'
@@ -16,7 +16,7 @@ class Bench {
   readonly there: unknown[] = []
 
   async spawn(place: unknown, more: Partial<ClusterRequest> = {}): Promise<void> {
-    // What is not given here is not used.
+    // Omitted members are unused.
     const parts = {
       fleet: {
         spawn: (order: Record<string, unknown>) => Promise.resolve(this.here.push(order)),
@@ -44,14 +44,14 @@ class Bench {
   }
 }
 
-test('without a wish for a node it starts here, in whatever thread is wished for', async () => {
+test('spawns locally in the requested thread without a node placement', async () => {
   const bench = new Bench()
   await bench.spawn(undefined)
   await bench.spawn({ node: 'a' })
   expect([bench.here.map(({ wish }) => wish), bench.there]).toEqual([['auto', 'auto'], []])
 })
 
-test('a wish for another node, by its name or by who lives there, is sent to it', async () => {
+test('forwards a spawn placed by node name or near an actor', async () => {
   const bench = new Bench()
   await bench.spawn({ node: 'c' })
   bench.town.claim(2, 'friend')
@@ -75,7 +75,7 @@ test.each([
   expect(bench.here[0]?.['onLoss']).toBe(onLoss)
 })
 
-test('a fate that there is none of, a node that there is none of, and a name that is none are refused', async () => {
+test('rejects an invalid node-loss policy, node or name', async () => {
   const bench = new Bench()
   await expect(bench.spawn(undefined, { onNodeLoss: 'burn' as never })).rejects.toMatchObject({
     code: 'place-invalid',
@@ -87,7 +87,7 @@ test('a fate that there is none of, a node that there is none of, and a name tha
   expect([bench.here, bench.there]).toEqual([[], []])
 })
 
-test("on a developer's machine a root ends with it, unless it goes anywhere; another fate is refused", async () => {
+test('allows only the stop policy for a restricted root on an untrusted node', async () => {
   const bench = new Bench()
   bench.town.join('laptop', { kind: 'local' })
   bench.town.do({ type: 'up', number: 4 })
@@ -102,7 +102,7 @@ test("on a developer's machine a root ends with it, unless it goes anywhere; ano
   ])
 })
 
-test('a node that drains starts nothing itself, and still sends others what is theirs', async () => {
+test('a draining node rejects local spawns but forwards remote ones', async () => {
   const bench = new Bench()
   bench.isDraining = true
   await expect(bench.spawn(undefined)).rejects.toMatchObject({ code: 'node-draining' })

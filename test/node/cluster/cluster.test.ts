@@ -1,4 +1,4 @@
-// A cluster of nodes in one process: they find each other, agree, and their actors speak as if they were one node.
+// Tests discovery, membership, messaging and failover in an in-process cluster.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { choosy, mood } from './choosy.ts'
@@ -19,14 +19,14 @@ const counter = defineActor('counter', {
   },
 })
 
-/** Takes all the time that it is given to end. */
+/** Uses its whole shutdown timeout. */
 const lingering = defineActor('lingering', {
   state: () => null,
   on: { noop() {} },
   stopping: () => new Promise<void>(() => {}),
 })
 
-test('a node alone founds a cluster, and is up and may act', async () => {
+test('a single node founds a cluster and gets a lease', async () => {
   await using cluster = new TestCluster()
   const { cluster: own } = await cluster.start('a')
   expect([own.member, own.facts.memberByName('a')?.status]).toEqual([1, 'up'])
@@ -44,7 +44,7 @@ test('three nodes are members of one view', async () => {
   expect(views[2]).toEqual(views[0])
 })
 
-test('a root of one node is asked from another by its name', async () => {
+test('asks a remote root by name', async () => {
   await using cluster = new TestCluster()
   const [a, b] = await cluster.startAll(['a', 'b'])
   await cluster.until(() => a!.cluster.mayAct && b!.cluster.mayAct)
@@ -72,7 +72,7 @@ test('a killed node is removed within a second and a half, and its root answers 
   expect(cluster.clock.now() - killedMs).toBeLessThanOrEqual(2_500)
 })
 
-test('a watcher of a root on a node that is lost hears it once', async () => {
+test('notifies a watcher once of a node loss', async () => {
   await using cluster = new TestCluster()
   const nodes = await cluster.startAll(['a', 'b', 'c'], { load: [counterFile] })
   await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct))
@@ -87,7 +87,7 @@ test('a watcher of a root on a node that is lost hears it once', async () => {
   expect(exits).toEqual(['node-lost'])
 })
 
-test('a frozen node that comes back finds itself expelled, does nothing it should not, and joins anew', async () => {
+test('a frozen node detects its removal on resuming, runs nothing stale, and rejoins', async () => {
   await using cluster = new TestCluster()
   const nodes = await cluster.startAll(['a', 'b', 'c'], { load: [counterFile] })
   await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct))
@@ -106,14 +106,14 @@ test('a frozen node that comes back finds itself expelled, does nothing it shoul
   await cluster.until(() => c!.cluster.mayAct)
   expect(c!.cluster.member).toBeGreaterThan(before)
   expect(await cluster.through(c!.node.find('clicks')!.ask('value'))).toBe(1)
-  // The others have the numbers that they had, and are answered under them.
+  // The other members keep their numbers.
   const anew = await cluster.through(a!.node.spawn(fileCounter, { name: 'anew', place: { node: 'c' } }))
   expect(await cluster.through(anew.ask('value'))).toBe(0)
 })
 
-test('a root that cannot be started where it falls to keeps its name, and is started later', async () => {
+test('keeps the name and retries when a takeover fails', async () => {
   await using cluster = new TestCluster()
-  const load = [new URL('choosy.ts', import.meta.url).pathname]
+  const load = [new URL('./choosy.ts', import.meta.url).pathname]
   const nodes = await cluster.startAll(['a', 'b', 'c'], { load })
   await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct))
   const [a, , c] = nodes
@@ -129,7 +129,7 @@ test('a root that cannot be started where it falls to keeps its name, and is sta
   expect(await cluster.through(a!.node.find('fussy')!.ask('isHere'))).toBe(true)
 })
 
-test('a root that falls to a node which is stopping goes on to the next one that has its definition', async () => {
+test('fails over again if the new owner is shutting down', async () => {
   await using cluster = new TestCluster()
   const [a] = await cluster.startAll(['a', 'e'])
   const [b] = await cluster.startAll(['b', 'c'], { load: [counterFile] })

@@ -1,4 +1,4 @@
-// Talks that end: two nodes that live go on with another session, and one that is turned away by the others hears of it.
+// Tests recovery from closed sessions and rejection by peers.
 import { expect, test } from 'vitest'
 import { counter } from '../../../scenarios/hello/counter.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
@@ -9,7 +9,7 @@ import type { ClusterNode } from '../../../scenarios/testing/test-cluster.ts'
 import type { Exit } from '../../../runtime/exit.ts'
 
 const counterFile = new URL('../../../scenarios/hello/counter.ts', import.meta.url).pathname
-const sleepersFile = new URL('sleepers.ts', import.meta.url).pathname
+const sleepersFile = new URL('./sleepers.ts', import.meta.url).pathname
 
 async function opened(cluster: TestCluster): Promise<[ClusterNode, ClusterNode, ClusterNode]> {
   const nodes = await cluster.startAll(['a', 'b', 'c'], { load: [counterFile, sleepersFile] })
@@ -17,7 +17,7 @@ async function opened(cluster: TestCluster): Promise<[ClusterNode, ClusterNode, 
   return nodes as [ClusterNode, ClusterNode, ClusterNode]
 }
 
-test('two nodes whose session is cut go on with another one: actors speak, and an end is heard that was told into the void', async () => {
+test('replaces a cut session and recovers a lost termination notice', async () => {
   await using cluster = new TestCluster()
   const [a, b] = await opened(cluster)
   const clicks = await cluster.through(a.node.spawn(counter, { name: 'clicks', place: { node: 'b' } }))
@@ -39,7 +39,7 @@ test('two nodes whose session is cut go on with another one: actors speak, and a
   expect(a.cluster.facts.memberCount).toBe(3)
 })
 
-test('a revoked node is told: what it waits for ends, and it knows that it is out', async () => {
+test('a revoked node detects its exclusion and fails pending calls', async () => {
   await using cluster = new TestCluster()
   const [a, b, c] = await opened(cluster)
   await cluster.through(b.node.spawn(sleeper, 'sleeper'))
@@ -58,7 +58,7 @@ test('a revoked node is told: what it waits for ends, and it knows that it is ou
   expect(await Promise.all([ask, call])).toEqual(['node-lost', 'node-lost'])
 })
 
-test('a node that has lost its quorum does not wait for ever for answers of those that are gone', async () => {
+test('times out pending calls after losing the quorum', async () => {
   await using cluster = new TestCluster()
   const [a] = await opened(cluster)
   const call = a.cluster.spawn(wishFor('b')).catch(({ code }: { readonly code: string }) => code)

@@ -1,4 +1,4 @@
-// Direct ways: a line over a relay is tried directly again and again, ever more seldom, and no more once it is direct or gone.
+// Tests upgrading relayed connections to direct ones.
 import { expect, test } from 'vitest'
 import { directTryMsBounds, DirectWays } from '../../../node/cluster/direct-ways.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
@@ -35,7 +35,7 @@ class Bench {
   }
 }
 
-test('a relayed line is asked for directly within a second, and ever more seldom up to each five minutes', async () => {
+test('attempts an upgrade within a second and backs off to five minutes', async () => {
   const bench = new Bench()
   await bench.clock.advance(300)
   bench.attach('relayed')
@@ -46,7 +46,7 @@ test('a relayed line is asked for directly within a second, and ever more seldom
   expect([bench.asked.length > 15, bench.asked.length < 40]).toEqual([true, true])
 })
 
-test.each(['direct', 'gone'] as const)('once a line is %s it is not asked for any more', async (how) => {
+test.each(['direct', 'gone'] as const)('stops attempts once the connection is %s', async (how) => {
   const bench = new Bench()
   await bench.clock.advance(300)
   bench.attach('relayed')

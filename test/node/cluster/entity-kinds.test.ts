@@ -1,4 +1,4 @@
-// Entities in a cluster in which not every node has loaded them: they live where they can, and where nobody can the fault says so.
+// Tests entity types that only some nodes have loaded.
 import { expect, test } from 'vitest'
 import { counter } from '../../../scenarios/hello/counter.ts'
 import { refAt } from '../../../runtime/ref.ts'
@@ -7,7 +7,7 @@ import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 const counterFile = new URL('../../../scenarios/hello/counter.ts', import.meta.url).pathname
 const keys = Array.from({ length: 24 }, (_, index) => `k${index}`)
 
-test('shards go to the nodes that have loaded the entities of the cluster, as soon as one uses them', async () => {
+test('assigns shards to nodes that host the entity type on first use', async () => {
   await using cluster = new TestCluster()
   const a = await cluster.start('a', { load: [counterFile] })
   const b = await cluster.start('b')
@@ -20,7 +20,7 @@ test('shards go to the nodes that have loaded the entities of the cluster, as so
   await cluster.until(() => owners().join() === 'a,c')
   await cluster.advance(500)
   for (const key of keys) {
-    // Neither b, which has not loaded them, nor c, which never spoke of them, has to know more than the path.
+    // The path suffices for b, which has not loaded the type, and c, which has not registered it.
     for (const { node } of [a, b, c]) refAt(node.runtime.host, `counter/${key}`).tell('increment', 1)
     await cluster.advance(20)
     expect(await cluster.through(a.node.entity(counter, key).ask('value'))).toBe(3)
@@ -30,17 +30,17 @@ test('shards go to the nodes that have loaded the entities of the cluster, as so
   expect([awake(b), awake(a) + awake(c), awake(c) > 0]).toEqual([0, keys.length, true])
 })
 
-test('the first messages for entities arrive, though the others have still to hear that they are some', async () => {
+test('delivers messages sent before the entity type is announced', async () => {
   await using cluster = new TestCluster({ shape: { latencyMs: 5, jitterMs: 20 } })
   await cluster.startAll(['a', 'b', 'c'], { load: [counterFile] })
   await cluster.until(() => cluster.running.every(({ cluster: own }) => own.mayAct))
-  // Not the one that leads: what it says is agreed soonest.
+  // Use a follower, whose announcement takes longer to commit.
   const { node } = cluster.node('b')
   const asked = keys.map((key) => node.entity(counter, key).ask('value'))
   expect(await cluster.through(Promise.all(asked))).toEqual(keys.map(() => 0))
 })
 
-test('an entity whose shard is where nobody has loaded it is "entity-unhosted", until a file is loaded', async () => {
+test('fails with "entity-unhosted" until the shard owner loads the definition', async () => {
   await using cluster = new TestCluster()
   const a = await cluster.start('a')
   const laptop = await cluster.start('laptop', { load: [counterFile], kind: 'local' })

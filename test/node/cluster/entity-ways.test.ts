@@ -1,4 +1,4 @@
-// Tests of the ways to entities: they follow their shards, and nobody is sent where an entity has been.
+// Tests that entity routes follow shard handoffs.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { lullMsMax } from '../../../node/cluster/shards.ts'
@@ -10,7 +10,7 @@ import type { ClusterNode } from '../../../scenarios/testing/test-cluster.ts'
 
 const sprite = defineActor('sprite', { on: { greet: () => 'hello' } })
 
-test('once shards have passed on, each node sends what is for their entities straight to the next owner', async () => {
+test('routes directly to the new owner after a handoff', async () => {
   await using cluster = new TestCluster()
   const nodes = await cluster.startAll(['a', 'b', 'c'])
   for (const { node } of nodes) node.entities(sprite, { idleMs: 100 })
@@ -20,7 +20,7 @@ test('once shards have passed on, each node sends what is for their entities str
       return mayAct && owners.size === by && facts.shards().every(({ from }) => from === 0)
     })
   await cluster.until(() => isShared(3))
-  /** How long the slowest answer takes of those that all nodes get from all entities, in milliseconds. */
+  /** The highest ask latency from any node to any entity, in milliseconds. */
   const slowest = async (): Promise<number> => {
     const asks = nodes.flatMap(({ node }) =>
       Array.from({ length: 30 }, async (_, key) => {
@@ -38,14 +38,14 @@ test('once shards have passed on, each node sends what is for their entities str
   expect(await slowest()).toBe(roundTripMs)
 })
 
-/** An actor that has a name, for which only its own node may speak. */
+/** A named sender, which only its own node may claim. */
 const clerk = defineActor('clerk', {
   on: { write: (_self, { to, what }: { to: Ref<Notes>; what: string }) => to.tell('note', what) },
 })
 
 type Notes = { note(what: string): void }
 
-test('what waits for an entity that its node gives away is still known as its senders’ own', async () => {
+test('authorizes the original senders of messages forwarded in a handoff', async () => {
   await using cluster = new TestCluster()
   const nodes = await cluster.startAll(['a', 'b', 'c'])
   const log: string[] = []
@@ -71,7 +71,7 @@ test('what waits for an entity that its node gives away is still known as its se
   for (const what of ['first', 'second', 'third']) writer.tell('write', { to: bee, what })
   await cluster.advance(100)
   const drained = former.cluster.drain(former.cluster.member)
-  // Until it is not waited for any longer that the entity sleeps by itself.
+  // Wait out the passivation grace period.
   await cluster.advance(lullMsMax + 500)
   done()
   await cluster.through(drained)

@@ -1,4 +1,4 @@
-// The failure codec: every message of a sentinel comes back as it was, and bytes that are none are none.
+// Tests serialization of failure-detector messages.
 import { expect, test } from 'vitest'
 import fc from 'fast-check'
 import { FailureCodec } from '../../../node/cluster/failure-codec.ts'
@@ -26,16 +26,16 @@ const messages: readonly FailureMessage[] = [
   { type: 'alive', subject: 2, nonce: 5 },
 ]
 
-test('what was said is what is read', () => {
+test('round-trips messages', () => {
   const codec = new FailureCodec()
   for (const message of messages) expect(codec.decode(codec.encode(message).slice())).toEqual(message)
 })
 
-test('a heartbeat that suspects nobody takes fifty bytes', () => {
+test('encodes a heartbeat without suspicions in 50 bytes', () => {
   expect(new FailureCodec().encode(beat)).toHaveLength(50)
 })
 
-test('numbers that no sentinel says are refused in every shape', () => {
+test('rejects invalid numbers in every encoding', () => {
   const codec = new FailureCodec()
   for (const value of [NaN, -1, Infinity, 0.5, 2 ** 53]) {
     expect(codec.decode(codec.encode({ ...beat, sequence: value }))).toBeUndefined()
@@ -43,7 +43,7 @@ test('numbers that no sentinel says are refused in every shape', () => {
   }
 })
 
-test('bytes that are no message give none, whatever they are', () => {
+test('returns undefined for malformed bytes', () => {
   const codec = new FailureCodec()
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {

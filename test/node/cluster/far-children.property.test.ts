@@ -1,10 +1,10 @@
-// Families over nodes that are killed, cut off and frozen by chance: never two of a child that act, and one of each when all is well.
+// Property test of remote children under random crashes, partitions and freezes.
 import { expect, test } from 'vitest'
 import { boss } from './far-family.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
-const file = new URL('far-family.ts', import.meta.url).pathname
+const file = new URL('./far-family.ts', import.meta.url).pathname
 const names = ['a', 'b', 'c', 'd']
 const seeds = Number(process.env['SEEDS'] ?? 12)
 const first = Number(process.env['FIRST'] ?? 1)
@@ -57,6 +57,6 @@ async function story(seed: number): Promise<void> {
   expect(await cluster.through(node.find('chief')!.ask('work', 1))).toBe(1)
 }
 
-test('whatever happens there is one life of a child at most, and one when all is well again', async () => {
+test('a child has at most one incarnation, and exactly one after recovery', async () => {
   for (let seed = first; seed < first + seeds; seed++) await story(seed)
 }, 300_000)

@@ -1,11 +1,11 @@
-// Children on other nodes: their parent looks after them as after any child, and they end with it whatever is lost.
+// Tests supervision of children on other nodes.
 import { expect, test } from 'vitest'
 import { boss, group, worker } from './far-family.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode } from '../../../scenarios/testing/test-cluster.ts'
 import type { RefOf } from 'troupe'
 
-const file = new URL('far-family.ts', import.meta.url).pathname
+const file = new URL('./far-family.ts', import.meta.url).pathname
 
 interface Family {
   readonly cluster: TestCluster
@@ -13,7 +13,7 @@ interface Family {
   readonly chief: RefOf<typeof boss>
 }
 
-/** Three nodes, a parent on the first that is not started again elsewhere, and its child on the second or where it likes. */
+/** Three nodes: a parent without failover on the first, and its child on the second or anywhere. */
 async function family(cluster: TestCluster, node = 'b', threads = 0): Promise<Family> {
   const nodes = await cluster.startAll(['a', 'b', 'c'], { load: [file], threads })
   await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct && own.facts.memberCount === 3))
@@ -21,18 +21,18 @@ async function family(cluster: TestCluster, node = 'b', threads = 0): Promise<Fa
   return { cluster, nodes, chief: await cluster.through(nodes[0]!.node.spawn(boss, options, node)) }
 }
 
-/** Where the child lives, as the cluster knows it. */
+/** The child's node according to the cluster state. */
 function homeOf({ cluster }: Family, path = 'hand'): string | undefined {
   const { facts } = cluster.running[0]!.cluster
   return facts.member(facts.home(path)?.member ?? 0)?.name
 }
 
-/** On which nodes somebody lives at a path, frozen or not. */
+/** Nodes that have an actor at the path, including frozen ones. */
 function livesOn({ cluster }: Family, path = 'hand'): string[] {
   return cluster.running.filter(({ node }) => node.runtime.cellAt(path) !== undefined).map(({ name }) => name)
 }
 
-test('a child with a place lives there as a root, is one of the children, and ends before its parent', async () => {
+test('a remote child runs as a root, is listed as a child, and stops before its parent', async () => {
   await using cluster = new TestCluster()
   const home = await family(cluster)
   expect(livesOn(home)).toEqual(['b'])
@@ -47,7 +47,7 @@ test('a child with a place lives there as a root, is one of the children, and en
   expect(livesOn(home)).toEqual([])
 })
 
-test('its bug is a failure that its parent counts: it lives anew, and one time too many takes the parent along', async () => {
+test('restarts a failing child and escalates at the restart limit', async () => {
   await using cluster = new TestCluster()
   const home = await family(cluster)
   await cluster.through(home.chief.ask('work', 3))
@@ -66,7 +66,7 @@ test('its bug is a failure that its parent counts: it lives anew, and one time t
   expect(await cluster.through(home.chief.ask('work', 1))).toBe(1)
 })
 
-test("its parent's rules say what its faults call for: most are answers, one stops it, one starts it again", async () => {
+test("applies the parent's fault rules: reply, stop or restart", async () => {
   await using cluster = new TestCluster()
   const home = await family(cluster)
   const refuse = async (code: string): Promise<void> => {
@@ -85,7 +85,7 @@ test("its parent's rules say what its faults call for: most are answers, one sto
   expect(livesOn(home)).toEqual([])
 })
 
-test('a child that is stopped by its parent ends for good, one that is killed lives anew', async () => {
+test('restarts a killed child but not one stopped by its parent', async () => {
   await using cluster = new TestCluster()
   const home = await family(cluster)
   await cluster.through(home.chief.ask('work', 3))
@@ -98,14 +98,14 @@ test('a child that is stopped by its parent ends for good, one that is killed li
 })
 
 test.for(['kill', 'cut'] as const)(
-  'the loss of its node (%s) is a failure: it lives anew elsewhere, and once',
+  'restarts a child once, elsewhere, when its node is lost (%s)',
   async (how) => {
     await using cluster = new TestCluster()
     const home = await family(cluster, '')
     const lost = homeOf(home)!
     const heal = how === 'cut' ? cluster.cutOff([lost]) : undefined
     if (how === 'kill') cluster.kill(lost)
-    // Its name is taken before it lives.
+    // The name is claimed before the child starts.
     await cluster.until(() => livesOn(home).some((name) => name !== lost && name === homeOf(home)))
     expect(await cluster.through(home.chief.ask('work', 1))).toBe(1)
     heal?.()
@@ -115,7 +115,7 @@ test.for(['kill', 'cut'] as const)(
 )
 
 test.for(['kill', 'cut'] as const)(
-  'when the node of its parent is lost (%s) it ends, and the next life of the parent has one of its own',
+  'replaces the child when the node of its parent is lost (%s)',
   async (how) => {
     await using cluster = new TestCluster()
     const home = await family(cluster)
@@ -137,7 +137,7 @@ test.for(['kill', 'cut'] as const)(
   },
 )
 
-test('an orphan whose parent is lost for good does not stay', async () => {
+test('stops an orphaned child', async () => {
   await using cluster = new TestCluster()
   const home = await family(cluster)
   const [a, b] = home.nodes
@@ -151,7 +151,7 @@ test('an orphan whose parent is lost for good does not stay', async () => {
   expect([livesOn(home, 'brief-b'), livesOn(home, 'brief-c')]).toEqual([[], []])
 })
 
-test('a strategy reaches over nodes: of one-for-all the failure of one gives all another life', async () => {
+test('applies one-for-all across nodes', async () => {
   await using cluster = new TestCluster()
   const home = await family(cluster)
   const [a, b] = home.nodes
@@ -165,7 +165,7 @@ test('a strategy reaches over nodes: of one-for-all the failure of one gives all
   expect([await work('brief-b'), await work('brief-c')]).toEqual([1, 1])
 })
 
-test('it works from and in worker threads, and goes on when its parent moves to another', async () => {
+test('works in worker threads and survives a thread move of the parent', async () => {
   await using cluster = new TestCluster()
   const home = await family(cluster, 'b', 2)
   expect(await cluster.through(home.chief.ask('work', 3))).toBe(3)
@@ -178,7 +178,7 @@ test('it works from and in worker threads, and goes on when its parent moves to 
   expect(await cluster.through(home.chief.ask('work', 1))).toBe(1)
 })
 
-test('both may move to other nodes, and belong together as before', async () => {
+test('keeps supervising after parent and child move to other nodes', async () => {
   await using cluster = new TestCluster()
   const home = await family(cluster)
   const [a, , c] = home.nodes
@@ -198,13 +198,13 @@ test('both may move to other nodes, and belong together as before', async () => 
   expect(livesOn(home)).toEqual([])
 })
 
-test('what cannot be started is a fault of the start, and leaves nothing behind', async () => {
+test('reports a failed start and cleans up', async () => {
   await using cluster = new TestCluster()
   const home = await family(cluster)
   const start = (node: string): Promise<unknown> =>
     cluster.through(home.nodes[0]!.node.spawn(boss, { name: 'other', place: { node: 'a' } }, node))
   await expect(start('nowhere')).rejects.toMatchObject({ code: 'node-unknown' })
-  // The name is another one's child.
+  // The name belongs to another parent's child.
   await expect(start('c')).rejects.toMatchObject({ code: 'name-taken' })
   expect(livesOn(home)).toEqual(['b'])
   await expect(cluster.through(home.nodes[0]!.node.spawn(worker, 'hand'))).rejects.toMatchObject({

@@ -1,4 +1,4 @@
-// A family whose children live on other nodes, for tests.
+// Test actors with remote children.
 import { defineActor, Fault } from 'troupe'
 
 export const worker = defineActor('worker', {
@@ -17,7 +17,7 @@ export const worker = defineActor('worker', {
   },
 })
 
-/** Starts one hand on a node, or anywhere. */
+/** Starts one child on a given node, or anywhere. */
 export const boss = defineActor('boss', {
   state: (node: string) => ({ node }),
   supervision: {
@@ -40,7 +40,7 @@ export const boss = defineActor('boss', {
   },
 })
 
-/** Starts one on each node; the failure of one concerns all. */
+/** Starts one child per node under one-for-all. */
 export const group = defineActor('group', {
   state: (nodes: readonly string[]) => ({ nodes }),
   supervision: { strategy: 'one-for-all' },

@@ -1,4 +1,4 @@
-// A foyer's stream: one end of which a test holds in its hand, to say what comes and to see what left.
+// A fake join-endpoint stream with scripted input and recorded output.
 import type { PeerStream, StreamListener } from '../../../runtime/transport.ts'
 
 export class FoyerStream implements PeerStream {
@@ -29,12 +29,12 @@ export class FoyerStream implements PeerStream {
     this.#finish('aborted')
   }
 
-  /** The other side has gone. */
+  /** Simulates the peer closing the stream. */
   cut(): void {
     this.#finish('cut')
   }
 
-  /** What the other side says, in pieces of so many bytes. */
+  /** Delivers input in chunks of the given size. */
   come(said: Uint8Array | string, pieceBytes: number = Infinity): void {
     const bytes = typeof said === 'string' ? new TextEncoder().encode(said) : said
     for (let at = 0; at < bytes.byteLength; at += pieceBytes)

@@ -1,4 +1,4 @@
-// A group desk: what a lost node has said of those who live here now is taken over, as far as there is room.
+// Tests inheriting the group entries of a lost node.
 import { expect, test } from 'vitest'
 import { encodeGroupMessage } from '../../../actors/cluster/groups/group-message.ts'
 import { entriesMax } from '../../../actors/cluster/groups/own-entries.ts'
@@ -7,7 +7,7 @@ import { GroupDesk } from '../../../node/cluster/group-desk.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
-test('an actor that falls out of a group for want of room is counted', async () => {
+test('counts entries dropped at the limit', async () => {
   await using cluster = new TestCluster()
   const { node } = await cluster.start('a')
   const ref = await cluster.through(node.spawn(counter, 'clicks'))

@@ -1,10 +1,10 @@
-// Tests of joining: whom a node is told of, or meets first, need not be one who decides, and may be as new as itself.
+// Tests joining through seeds that are not leaders, voters or members.
 import { expect, test } from 'vitest'
 import { pointerBytesMax, pointerTo, readPointer } from '../../../node/cluster/pointer.ts'
 import { seatOf } from '../../../node/cluster/seat.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
-test('a node that has met only one without a vote goes on looking for its other seeds', async () => {
+test('keeps dialling seeds after reaching only a non-voter', async () => {
   await using cluster = new TestCluster()
   const [a] = await cluster.startAll(['a', 'b'])
   expect(a!.cluster.agreement.council.voters).toHaveLength(1)
@@ -14,7 +14,7 @@ test('a node that has met only one without a vote goes on looking for its other 
   expect(c.cluster.facts.memberCount).toBe(3)
 })
 
-test('a node that is told of one who does not lead becomes a member', async () => {
+test('joins through a follower', async () => {
   await using cluster = new TestCluster()
   await cluster.startAll(['a', 'b'])
   const { cluster: own } = await cluster.start('c', { seeds: ['b'] })
@@ -22,7 +22,7 @@ test('a node that is told of one who does not lead becomes a member', async () =
   expect(own.facts.memberCount).toBe(3)
 })
 
-test('two new nodes that start at the same moment and are told of each other become members, if one is told of a third', async () => {
+test('two new nodes that seed each other join if one also has a member as a seed', async () => {
   await using cluster = new TestCluster()
   await cluster.start('a')
   const both = [cluster.begin('b', { seeds: ['c'] }), cluster.begin('c', { seeds: ['b', 'a'] })]
@@ -30,7 +30,7 @@ test('two new nodes that start at the same moment and are told of each other bec
   await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct && own.facts.memberCount === 3))
 })
 
-test('two new nodes that know nobody but each other become members once one is found by a node of the cluster', async () => {
+test('two new nodes that know only each other join once a member discovers one', async () => {
   await using cluster = new TestCluster()
   await cluster.start('a')
   cluster.kill('a')
@@ -40,7 +40,7 @@ test('two new nodes that know nobody but each other become members once one is f
   await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct && own.facts.memberCount === 3))
 })
 
-test('a node that comes back with a new disk is refused while its former life is not removed, and then has the vote of that one', async () => {
+test('a node with a new disk joins after its predecessor is removed, and replaces it as voter', async () => {
   await using cluster = new TestCluster({ journal: 'disk' })
   const [a] = await cluster.startAll(['a', 'b', 'c'])
   const { council } = a!.cluster.agreement
@@ -56,7 +56,7 @@ test('a node that comes back with a new disk is refused while its former life is
 
 const bytesOf = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value))
 
-test('a pointer is read as it was written, and nothing else is one', () => {
+test('round-trips a leader hint and rejects malformed ones', () => {
   const leader = { peer: '12D3', addresses: ['memory/a'] }
   expect(readPointer(pointerTo(leader))).toEqual(leader)
   const long = { peer: 'x', addresses: ['x'.repeat(pointerBytesMax)] }

@@ -1,4 +1,4 @@
-// The language of commands: nobody is told what it does not understand, and nobody goes on with another picture than the others.
+// Tests cluster version negotiation, which keeps replicas from diverging during upgrades.
 import { expect, test } from 'vitest'
 import { decodeAnswer, encodeCommand } from '../../../actors/cluster/state/command-codec.ts'
 import { Directory } from '../../../node/cluster/directory.ts'
@@ -24,7 +24,7 @@ function join(name: string, speaks?: number): Command {
   }
 }
 
-/** A command as a newer version would say it. */
+/** A command encoded by a newer version. */
 function later(command: Command): Uint8Array {
   const bytes = encodeCommand(command)
   expect(bytes[0]).toBe(languageOf(command))
@@ -42,7 +42,7 @@ class Log {
   }
 }
 
-test('the cluster speaks what all members understand, rises with the last one, and then takes no older one in', () => {
+test('raises the version once all members support it, then rejects older nodes', () => {
   const state = new ClusterState()
   const language = (): number => state.language
   state.apply(join('a', newer))
@@ -58,7 +58,7 @@ test('the cluster speaks what all members understand, rises with the last one, a
   expect(restoreState(snapshotState(mixed)).language).toBe(newer)
 })
 
-test('one that falls and comes back as it was does not find itself shut out by those that were upgraded before', () => {
+test('lets a crashed node rejoin with its old version during an upgrade', () => {
   const state = new ClusterState()
   for (const [name, speaks] of [
     ['a', 1],
@@ -74,7 +74,7 @@ test('one that falls and comes back as it was does not find itself shut out by t
   expect(state.language).toBe(1)
 })
 
-test('what not all understand is refused by all, also by those that would', () => {
+test('all replicas reject a command above the cluster version', () => {
   const log = new Log()
   log.take(join('a'))
   expect(log.take(later({ type: 'set', key: 'colour', value: 'red' }))).toMatchObject({
@@ -83,7 +83,7 @@ test('what not all understand is refused by all, also by those that would', () =
   expect(log.directory.facts.setting('colour')).toBeUndefined()
 })
 
-test('a node that comes upon what all others understand takes no further part', () => {
+test('stops a replica that does not support the cluster version', () => {
   const log = new Log()
   log.take(join('a', newer))
   const said = later({ type: 'set', key: 'colour', value: 'red' })

@@ -1,4 +1,4 @@
-// Large messages between nodes: they have a stream of their own, and nothing but what follows them to the same actor waits.
+// Tests the separate stream for large messages between nodes.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
@@ -15,7 +15,7 @@ const log = defineActor('log', {
   },
 })
 
-test('a large message does not hold up small ones to others, and keeps its place among those to the same actor', async () => {
+test('a large message keeps per-recipient order without blocking other recipients', async () => {
   await using cluster = new TestCluster({ shape: { latencyMs: 1, bytesPerMs: 1_000 } })
   const [a, b] = await cluster.startAll(['a', 'b'])
   await cluster.until(() => a!.cluster.mayAct && b!.cluster.mayAct)
@@ -23,7 +23,7 @@ test('a large message does not hold up small ones to others, and keeps its place
   await cluster.until(() => b!.cluster.knows('other') && b!.cluster.knows('one'))
   const one = b!.node.find('one')!
   const other = b!.node.find('other')!
-  // Both ways are known before, and the second connection stands.
+  // Warm up both routes and the bulk connection.
   one.tell('note', new Uint8Array(200_000))
   expect(await cluster.through(one.ask('sizes'))).toEqual([200_000])
   expect(await cluster.through(other.ask('sizes'))).toEqual([])
@@ -34,7 +34,7 @@ test('a large message does not hold up small ones to others, and keeps its place
   expect(await cluster.through(other.ask('sizes'))).toEqual([2])
   expect(cluster.clock.now() - beganMs).toBeLessThan(100)
   expect(await cluster.through(one.ask('sizes'))).toEqual([200_000, 2_000_000, 1])
-  // At a thousand bytes in a millisecond it cannot have come sooner.
+  // Lower bound at 1,000 bytes per millisecond.
   expect(cluster.clock.now() - beganMs).toBeGreaterThan(1_900)
   expect(cluster.network.streams('a', 'b').some(({ dialler }) => dialler.purpose === 'bulk')).toBe(true)
 })

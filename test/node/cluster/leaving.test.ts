@@ -1,4 +1,4 @@
-// Leaving: a node that stops is not kept waiting, neither by those that stay nor by those that go with it.
+// Tests that nodes leave promptly, alone or together.
 import { expect, test } from 'vitest'
 import { counter } from '../../../scenarios/hello/counter.ts'
 import { rebindMs } from '../../../node/cluster/bindings.ts'
@@ -9,7 +9,7 @@ test.for([
   ['the one that leads', ['a'], 20],
   ['two at once', ['b', 'c'], 20],
   ['all at once, though the first takes the leader along and the last the quorum', ['a', 'b', 'c'], 1_000],
-] as const)('%s: the others know before it has ended, and it ends soon', async ([_what, names, ms]) => {
+] as const)('%s: notifies its peers and stops promptly', async ([_what, names, ms]) => {
   await using cluster = new TestCluster()
   const nodes = await cluster.startAll(['a', 'b', 'c'])
   await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct && own.facts.memberCount === 3))
@@ -25,7 +25,7 @@ test.for([
   }
 })
 
-test('who has stopped speaks with nobody any more, neither with those that live on nor with one that did not hear its last word', async () => {
+test('a stopped node closes all connections, including unflushed ones', async () => {
   await using cluster = new TestCluster({ seed: 'last words' })
   await cluster.startAll(['a', 'b', 'c'])
   const { node, cluster: own } = cluster.node('a')
@@ -36,7 +36,7 @@ test('who has stopped speaks with nobody any more, neither with those that live 
   expect([...own.company.peers.talks]).toEqual([])
 })
 
-test('whoever asks somebody elsewhere is answered in time, also while the node that asks is cut off and stops', async () => {
+test('settles remote asks in time while a partitioned node stops', async () => {
   await using cluster = new TestCluster()
   const nodes = await cluster.startAll(['a', 'b', 'c'])
   await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct && own.facts.memberCount === 3))

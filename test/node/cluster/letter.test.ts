@@ -1,4 +1,4 @@
-// Tests of letters: one question and one answer, each as long as it says and no longer than it may be.
+// Tests the framing of join requests and responses.
 import { expect, test } from 'vitest'
 import { askByLetter, letterBytesMax, letterIn, letterMsMax, letterOf } from '../../../node/cluster/letter.ts'
 import { FoyerStream } from './foyer-stream.ts'
@@ -23,20 +23,20 @@ function begin(): Asking {
   return { clock, stream, end }
 }
 
-test('a letter is there once all of it has come, and not a byte before', () => {
+test('decodes a frame only once it is complete', () => {
   const letter = letterOf(Uint8Array.of(1, 2, 3))
   for (let end = 0; end < letter.byteLength; end++) expect(letterIn(letter.subarray(0, end))).toBe(undefined)
   expect(letterIn(letter)).toEqual(Uint8Array.of(1, 2, 3))
 })
 
-test('an empty letter, one that is too long, and one with more behind it are none', () => {
+test('rejects empty and oversized frames, and trailing bytes', () => {
   expect(letterIn(headOf(0))).toBe('malformed')
   expect(letterIn(headOf(letterBytesMax))).toBe(undefined)
   expect(letterIn(headOf(letterBytesMax + 1))).toBe('malformed')
   expect(letterIn(Uint8Array.of(...letterOf(Uint8Array.of(1)), 2))).toBe('malformed')
 })
 
-test('an answer that comes byte by byte is given whole, and the stream is over', async () => {
+test('reassembles a response byte by byte and closes the stream', async () => {
   const { clock, stream, end } = begin()
   expect(stream.written).toEqual(letterOf(Uint8Array.of(7)))
   stream.come(letterOf(Uint8Array.of(8, 9)), 1)
@@ -44,14 +44,14 @@ test('an answer that comes byte by byte is given whole, and the stream is over',
   expect([stream.end, clock.nextAlarmMs]).toEqual(['closed', Infinity])
 })
 
-test('an answer that says it is too long is refused before it comes', async () => {
+test('rejects an oversized response by its header', async () => {
   const { stream, end } = begin()
   stream.come(headOf(letterBytesMax + 1))
   expect(await end).toMatchObject({ code: 'peer-refused', outcome: 'unknown' })
   expect(stream.end).toBe('aborted')
 })
 
-test('a guest who is not answered in time, or cut off, does not know what became of the question', async () => {
+test('reports an unknown outcome on timeout or disconnect', async () => {
   const silent = begin()
   await silent.clock.advance(letterMsMax - 1)
   expect(silent.stream.end).toBe(undefined)

@@ -1,4 +1,4 @@
-// A load report: what a node says of how busy it is, how seldom, and what placement makes of it.
+// Tests load reporting and its effect on placement.
 import { expect, test } from 'vitest'
 import { counter } from '../../../scenarios/hello/counter.ts'
 import { loadEveryMs, loadOf, loadStepMin } from '../../../node/cluster/load-report.ts'
@@ -7,7 +7,7 @@ import type { NodeUsage } from '../../../node/cluster/load-report.ts'
 
 const counterFile = new URL('../../../scenarios/hello/counter.ts', import.meta.url).pathname
 
-test('a node has as little room as the busiest of its main thread, its other threads and its memory', () => {
+test('load is the maximum of main-thread, worker and memory load', () => {
   const idle = { mainShare: 0.1, threadShares: [0, 0.1], memoryShare: 0.5 }
   expect(loadOf(idle)).toBe(0.1)
   expect(loadOf({ ...idle, threadShares: [1, 0.5] })).toBe(0.75)
@@ -16,7 +16,7 @@ test('a node has as little room as the busiest of its main thread, its other thr
   expect(loadOf({ mainShare: 0, threadShares: [], memoryShare: 0 })).toBe(0)
 })
 
-/** An event loop that is busy for a part of the time, as a test wants it. */
+/** A fake event loop with adjustable utilization. */
 class Loop {
   share = 0
   readonly #nowMs: () => number
@@ -37,7 +37,7 @@ class Loop {
   }
 }
 
-test('a busy node says so once and not with each look, gets no new root, and says when it is idle again', async () => {
+test('reports only load changes, and placement avoids a busy node', async () => {
   await using cluster = new TestCluster()
   const loop = new Loop(() => cluster.clock.now())
   const a = await cluster.start('a', { load: [counterFile] })
@@ -54,7 +54,7 @@ test('a busy node says so once and not with each look, gets no new root, and say
   expect(loadOfB()).toBeGreaterThan(0.9 - loadStepMin)
   expect(told.length).toBeLessThan(0.9 / loadStepMin)
   const { view } = a.cluster.facts
-  // One root more or less than the other counts for less than a node that has no time.
+  // High load outweighs a difference of one root.
   for (const name of ['one', 'two']) await cluster.through(a.node.spawn(counter, { name, place: 'anywhere' }))
   expect([...a.cluster.facts.homes()].map(({ node }) => node)).toEqual(['a', 'a'])
   loop.share = 0

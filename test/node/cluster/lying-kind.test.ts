@@ -1,9 +1,9 @@
-// A node that lies about what it is: its certificate says it, and no other node believes anything else.
+// Tests that a node's kind comes from its certificate.
 import { expect, test } from 'vitest'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import type { NodeKind } from '../../../runtime/transport.ts'
 
-test("a developer's machine that says it is trusted, or has founded the cluster, stays what its certificate says", async () => {
+test('a local node cannot declare itself trusted or initial', async () => {
   await using cluster = new TestCluster()
   const [a] = await cluster.startAll(['a', 'b', 'c'])
   const { cluster: laptop } = await cluster.start('laptop', { kind: 'local' })

@@ -1,4 +1,4 @@
-// Tests of meetings: two processes learn who the other is, and whoever does not say so, or says something else, is told why not.
+// Tests the peer handshake.
 import { describe, expect, test } from 'vitest'
 import { answerMeeting, cardBytesMax, isCard, meet, meetingMsMax } from '../../../node/cluster/meeting.ts'
 import { FoyerStream } from './foyer-stream.ts'
@@ -22,14 +22,14 @@ function begin(): Meeting {
   return { clock, stream, end }
 }
 
-test('a card that comes byte by byte is read once it is whole, and nothing is waited for any more', async () => {
+test('reassembles a hello byte by byte and cancels the timeout', async () => {
   const { clock, stream, end } = begin()
   stream.come(cardOf(other), 1)
   expect(await end).toEqual(other)
   expect([stream.end, clock.nextAlarmMs]).toEqual(['closed', Infinity])
 })
 
-test('what one side writes the other one can read', async () => {
+test('round-trips a hello', async () => {
   const { stream, end } = begin()
   const guest = new FoyerStream()
   expect(isCard(stream.written)).toBe(true)
@@ -38,7 +38,7 @@ test('what one side writes the other one can read', async () => {
   expect(await end).toEqual(other)
 })
 
-test('what comes is known as a card from its first byte on, and a letter is none', () => {
+test('distinguishes a hello from a join request by the first byte', () => {
   const card = new TextEncoder().encode(cardOf(own))
   for (let end = 1; end <= card.byteLength; end++) expect(isCard(card.subarray(0, end))).toBe(true)
   const letter = letterOf(card)
@@ -58,22 +58,22 @@ const bad: Readonly<Record<string, string>> = {
   'a line without an end': `meet1 ${' '.repeat(cardBytesMax)}`,
 }
 
-describe.each(Object.entries(bad))('%s is no card', (_, text) => {
-  test('to whoever has dialled', async () => {
+describe.each(Object.entries(bad))('rejects %s as a hello', (_, text) => {
+  test('on the dialling side', async () => {
     const { clock, stream, end } = begin()
     stream.come(text, 100)
     expect(await end).toMatchObject({ code: 'peer-refused' })
     expect([stream.end, clock.nextAlarmMs]).toEqual(['aborted', Infinity])
   })
 
-  test('to whoever is visited, who says nothing of itself', () => {
+  test('on the accepting side, without revealing its identity', () => {
     const stream = new FoyerStream()
     expect(answerMeeting(stream, new TextEncoder().encode(text), own)).toBe(undefined)
     expect([stream.end, stream.written.byteLength]).toEqual(['aborted', 0])
   })
 })
 
-test('a node of another cluster is refused by its name, on both sides, after each has heard the other', async () => {
+test('both sides reject a foreign cluster after exchanging hellos', async () => {
   const foreign = { ...other, cluster: 'two' }
   const { stream, end } = begin()
   stream.come(cardOf(foreign))
@@ -83,7 +83,7 @@ test('a node of another cluster is refused by its name, on both sides, after eac
   expect(new TextDecoder().decode(guest.written)).toBe(cardOf(own))
 })
 
-test('a silent node is waited for no longer than it may take', async () => {
+test('times out on a silent peer', async () => {
   const { clock, stream, end } = begin()
   stream.come('meet1 {')
   await clock.advance(meetingMsMax - 1)
@@ -93,10 +93,13 @@ test('a silent node is waited for no longer than it may take', async () => {
   expect(stream.end).toBe('aborted')
 })
 
-test('a node that hangs up in the middle of its card is "peer-unreachable" at once', async () => {
+test('fails immediately with "peer-unreachable" on a disconnect mid-hello', async () => {
   const { clock, stream, end } = begin()
   stream.come('meet1 {')
   stream.cut()
-  expect(await end).toMatchObject({ code: 'peer-unreachable', message: expect.stringContaining('hung up') })
+  expect(await end).toMatchObject({
+    code: 'peer-unreachable',
+    message: expect.stringContaining('closed the connection'),
+  })
   expect(clock.nextAlarmMs).toBe(Infinity)
 })

@@ -1,4 +1,4 @@
-// The tests of a membership: who cannot become a member is told why, and nobody tries for ever.
+// Tests join and leave faults and timeouts.
 import { expect, test } from 'vitest'
 import { joinMsMax, Membership } from '../../../node/cluster/membership.ts'
 import { Fault } from '../../../runtime/fault.ts'
@@ -12,7 +12,7 @@ function membershipOf(propose: () => Promise<Answer>): { clock: ManualClock; mem
   return { clock, membership: new Membership(parts) }
 }
 
-test('without a council that answers a join ends in "cluster-unreachable" after a minute', async () => {
+test('fails a join with "cluster-unreachable" after a minute without a council', async () => {
   const nobody = (): Promise<Answer> =>
     Promise.reject(new Fault('council-unreachable', 'Cannot decide: nobody leads', { hint: 'Wait.' }))
   const { clock, membership } = membershipOf(nobody)
@@ -21,14 +21,14 @@ test('without a council that answers a join ends in "cluster-unreachable" after 
   expect(await joined).toMatchObject({ code: 'cluster-unreachable' })
 })
 
-test('a refusal is told at once, under its own code', async () => {
+test('reports a rejection immediately with its code', async () => {
   const { membership } = membershipOf(() =>
     Promise.resolve({ type: 'refused', code: 'member-revoked', why: 'its keys are kept out' }),
   )
   await expect(membership.join()).rejects.toMatchObject({ code: 'member-revoked' })
 })
 
-test('a node that ends waits for its leave no longer than it has to', async () => {
+test('bounds the wait for a leave', async () => {
   const { clock, membership } = membershipOf(() => new Promise(() => undefined))
   let isOver = false
   void membership.leave(1).then(() => (isOver = true))

@@ -1,4 +1,4 @@
-// The tests of a node's desk: what another node sends is looked at before anything is done with it.
+// Tests validation and authorization of peer RPCs.
 import { expect, test } from 'vitest'
 import { NodeDesk } from '../../../node/cluster/node-desk.ts'
 import type { HeadOffice } from '../../../node/threads/head-office.ts'
@@ -47,25 +47,22 @@ test.each([
   expect([refused, spawned]).toEqual([['-3 spawn'], []])
 })
 
-test('a wish that is whole is carried out', async () => {
+test('runs a valid spawn request', async () => {
   const { desk, spawned } = deskOf('trusted')
   expect(await desk.call(link, 'spawn', wish)).toBe('path')
   expect(spawned).toEqual([{ ...wish, isSingleton: false }])
 })
 
-test.each(['local', 'proxy'] as const)(
-  'a node of the kind %s starts here what goes anywhere, and nothing else',
-  async (kind) => {
-    const { desk, refused, spawned } = deskOf(kind)
-    expect(() => desk.call(link, 'spawn', wish)).toThrow(
-      expect.objectContaining({ code: 'call-forbidden' }) as Error,
-    )
-    expect([refused, spawned]).toEqual([['-3 spawn'], []])
-    expect(await desk.call(link, 'spawn', { ...wish, definition: 'avatar' })).toBe('path')
-  },
-)
+test.each(['local', 'proxy'] as const)('a %s node may spawn only unrestricted definitions', async (kind) => {
+  const { desk, refused, spawned } = deskOf(kind)
+  expect(() => desk.call(link, 'spawn', wish)).toThrow(
+    expect.objectContaining({ code: 'call-forbidden' }) as Error,
+  )
+  expect([refused, spawned]).toEqual([['-3 spawn'], []])
+  expect(await desk.call(link, 'spawn', { ...wish, definition: 'avatar' })).toBe('path')
+})
 
-test('a verb of a node of the kind local is "call-forbidden"', () => {
+test('rejects an admin command from a local node with "call-forbidden"', () => {
   const { desk, refused } = deskOf('local')
   const order = { act: 'run', id: 1, name: 'ls' }
   expect(() => desk.call(link, 'verb', order)).toThrow(
@@ -82,7 +79,7 @@ test.each([
   ['ended', { path: 'x', exit: { cause: 'bored' }, id: 1 }],
   ['ended', { path: 'x', exit: { cause: 'stopped' } }],
   ['tell-end', { watcher: 'y', path: 'x', exit: { cause: 'stopped' } }],
-])('a word "%s" with %j does nothing, and is counted', (verb, input) => {
+])('ignores and counts control message "%s" with %j', (verb, input) => {
   const { desk, refused } = deskOf('trusted')
   desk.control(link, verb, input)
   expect(refused).toEqual([`-3 ${verb}`])

@@ -1,11 +1,11 @@
-// Nothing as a payload: it is nothing on the other node too, so that a handler's own default holds there.
+// Tests that an undefined payload stays undefined across nodes, so that default parameters apply.
 import { expect, test } from 'vitest'
 import { counter } from '../../../scenarios/hello/counter.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 const file = new URL('../../../scenarios/hello/counter.ts', import.meta.url).pathname
 
-test('a message without a payload reaches another node without one, also the first on its way', async () => {
+test('preserves an undefined payload, including in the first message on a route', async () => {
   await using cluster = new TestCluster()
   const [a, b] = await cluster.startAll(['a', 'b'], { load: [file] })
   await cluster.until(() => a!.cluster.mayAct && b!.cluster.mayAct)

@@ -1,11 +1,11 @@
-// Tests of names that were somebody else's before: a node does not send on to where the former one lived what is for one of its own threads.
+// Tests that stale routes are dropped when a root name is reused.
 import { expect, test } from 'vitest'
 import { counter } from '../../../scenarios/hello/counter.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 const load = [new URL('../../../scenarios/hello/counter.ts', import.meta.url).pathname]
 
-test('a root that begins in a thread is known in the main thread, which remembers another of its name elsewhere', async () => {
+test('a root spawned in a worker replaces a stale remote route on the main thread', async () => {
   await using cluster = new TestCluster()
   const [a, b] = await cluster.startAll(['a', 'b'], { load, threads: 1 })
   const former = await cluster.through(a!.node.spawn(counter, 'clicks'))
@@ -20,7 +20,7 @@ test('a root that begins in a thread is known in the main thread, which remember
   expect(await cluster.through(a!.node.find('clicks')!.ask('value'))).toBe(0)
 })
 
-test('a main thread forgets the way to a root that has ended in a thread: the next of that name may live elsewhere', async () => {
+test('the main thread drops the route to a root that stopped in a worker', async () => {
   await using cluster = new TestCluster()
   const [a] = await cluster.startAll(['a', 'b'], { load, threads: 1 })
   const { roads } = a!.node.fleet!.resident.station

@@ -1,4 +1,4 @@
-// Tests of a talk: whom this node dials once it knows where.
+// Tests when a peer connection dials.
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { PeerTalk } from '../../../node/cluster/peer-talk.ts'
@@ -7,7 +7,7 @@ import { SlabPool } from '../../../transports/session/slab-pool.ts'
 import type { TalkEvents } from '../../../node/cluster/peer-talk.ts'
 import type { Transport } from '../../../runtime/transport.ts'
 
-test('a node that was only heard of from itself is dialled once somebody says where it is', async () => {
+test('dials an inbound-only peer once its address is known', async () => {
   const clock = new ManualClock()
   const dialled: string[] = []
   const transport = {
@@ -18,7 +18,7 @@ test('a node that was only heard of from itself is dialled once somebody says wh
     },
   } as unknown as Transport
   const parts = { clock, random: seededRandom(1), transport, pool: new SlabPool(), session: 'a.1 b.2' }
-  // Nothing happens that would be told.
+  // No events occur in this test.
   const talk = new PeerTalk({ peer: 'b', uid: '2', addresses: [] }, parts, {} as TalkEvents)
   talk.line.start()
   talk.bulk.write('messages', {

@@ -1,4 +1,4 @@
-// A peer's wire: words and the link share a session, and nothing is read before what it refers to is known here.
+// Tests session multiplexing and log barriers.
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { memoryWires } from '../../../transports/memory/memory-wire.ts'
@@ -48,7 +48,7 @@ function bench(): { readonly clock: ManualClock; readonly a: End; readonly b: En
   return { clock, a: new End(one), b: new End(other) }
 }
 
-test('words arrive before there is a link, and messages wait for it', async () => {
+test('delivers control messages before the link attaches and buffers actor messages', async () => {
   const { clock, a, b } = bench()
   a.peer.wire.write('messages', frame(1))
   a.peer.say('council', new TextEncoder().encode('vote'))
@@ -77,7 +77,7 @@ test('messages behind a barrier wait until its index is applied, and keep their 
   expect(b.frames.filter((id) => id < 100)).toEqual([1, 2, 3, 4])
 })
 
-test('signals that came before the link are handed over first, whatever barrier stands', async () => {
+test('delivers early signals first, regardless of barriers', async () => {
   const { clock, a, b } = bench()
   a.peer.wire.write('signals', frame(1))
   a.peer.refersTo(7)
@@ -92,7 +92,7 @@ test('signals that came before the link are handed over first, whatever barrier 
   expect(b.frames).toEqual([1, 2, 3, 10])
 })
 
-test('the same index makes one barrier', async () => {
+test('sends one barrier per index', async () => {
   const { clock, a, b } = bench()
   b.listen()
   a.peer.refersTo(5)
@@ -103,7 +103,7 @@ test('the same index makes one barrier', async () => {
   expect(b.waiting).toHaveLength(1)
 })
 
-test('the end of the session is told to the link and to the node', async () => {
+test('reports a closed session to the link and the node', async () => {
   const { clock, a, b } = bench()
   b.listen()
   a.peer.cut()

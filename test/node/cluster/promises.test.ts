@@ -1,4 +1,4 @@
-// The tests of the kernel's promises between two actors of a cluster: on one node, on two, and in the threads of two.
+// Tests the kernel's messaging guarantees across nodes and threads.
 import { describe } from 'vitest'
 import { promisesContract } from '../../contracts/promises.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
@@ -7,7 +7,7 @@ import type { World } from '../../contracts/promises.ts'
 
 const load = [new URL('../threads/traveller.ts', import.meta.url).pathname]
 
-/** Messages between its nodes need no time, so that it passes only when a test says so. */
+/** Zero network latency, so that only the test advances time. */
 async function clusterWorld(
   names: readonly string[],
   options: { readonly places: readonly [ClusterPlace, ClusterPlace]; readonly threads?: number },

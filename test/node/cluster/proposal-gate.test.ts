@@ -1,4 +1,4 @@
-// The gate of proposals: a node speaks for itself, is what its certificate says, and whom all believe is said by the founder alone.
+// Tests authorization of council proposals.
 import { expect, test } from 'vitest'
 import { ClusterState } from '../../../actors/cluster/state/cluster-state.ts'
 import { encodeCommand } from '../../../actors/cluster/state/command-codec.ts'
@@ -21,7 +21,7 @@ const kinds: Readonly<Record<string, NodeKind>> = {
   relay: 'proxy',
 }
 
-/** A cluster that `founder` has founded, with `friend`, `laptop` behind NAT and nobody else. */
+/** A cluster of `founder`, `friend` and `laptop` (behind NAT). */
 function founded(): ClusterState {
   const state = new ClusterState()
   state.apply(join('founder', 'initial'))
@@ -42,7 +42,7 @@ function claimOf(definition: string, onLoss: Claim['onLoss']): Claim {
   return { top: 'ada', ticket: 1, definition, spec: new Uint8Array(0), onLoss, isSingleton: false }
 }
 
-test('a node joins as what its certificate says, also again, and as nothing else; who has shown none does not join', () => {
+test('a join requires a certificate of the matching kind', () => {
   const all = Object.values(kinds)
   for (const state of [new ClusterState(), founded()]) {
     for (const [peer, own] of Object.entries(kinds))
@@ -51,7 +51,7 @@ test('a node joins as what its certificate says, also again, and as nothing else
   }
 })
 
-test('nobody joins, claims or leaves for another', () => {
+test('rejects joins, claims and leaves on behalf of another node', () => {
   const state = founded()
   expect(may(state, 'friend', join('thief', 'trusted'))).toBe(false)
   const friend = state.memberByPeer('friend')!.number
@@ -60,7 +60,7 @@ test('nobody joins, claims or leaves for another', () => {
   expect(may(state, 'friend', { type: 'leave', number: friend, atMs: 1 })).toBe(true)
 })
 
-test('who is believed is said by the founder alone, other settings by those who operate', () => {
+test('only the founder sets trust roots; trusted nodes set other settings', () => {
   const state = founded()
   expect(may(state, 'founder', { type: 'set', key: 'trust.roots', value: 'x' })).toBe(true)
   expect(may(state, 'friend', { type: 'set', key: 'trust.roots', value: 'x' })).toBe(false)
@@ -68,7 +68,7 @@ test('who is believed is said by the founder alone, other settings by those who 
   expect(may(state, 'laptop', { type: 'set', key: 'colour', value: 'x' })).toBe(false)
 })
 
-test('a drain is told and taken back by those who operate, and by its own node; that a node is ready only it says', () => {
+test('trusted nodes and the member control a drain; only the member declares itself ready', () => {
   const state = founded()
   const number = state.memberByPeer('friend')!.number
   const says = (type: 'drain' | 'up'): boolean[] =>
@@ -81,7 +81,7 @@ test('a drain is told and taken back by those who operate, and by its own node; 
   expect(says('up')).toEqual([true, true, false])
 })
 
-test("a removal is nobody's to propose but the leader's own, and what is no command is refused", () => {
+test('rejects remote removals and malformed commands', () => {
   const state = founded()
   const decision = { why: 'gone', atMs: 1, by: 1, facts: [] }
   expect(may(state, 'founder', { type: 'remove', number: 2, decision })).toBe(false)
@@ -89,7 +89,7 @@ test("a removal is nobody's to propose but the leader's own, and what is no comm
   expect(mayPropose(gateOf(state), founder, Uint8Array.of(1, 2, 3))).toBe(false)
 })
 
-test('whoever has a root may give it away, and nobody else but those who operate', () => {
+test('only the owner or a trusted node may rehome a root', () => {
   const state = founded()
   const [friend, laptop] = ['friend', 'laptop'].map((peer) => state.memberByPeer(peer)!.number)
   state.apply({ type: 'claim', member: laptop!, claims: [claimOf('avatar@1', 'wait')] })
@@ -101,7 +101,7 @@ test('whoever has a root may give it away, and nobody else but those who operate
   expect([may(state, 'laptop', back), may(state, 'stranger', back)]).toEqual([false, false])
 })
 
-test('what a node that is not trusted claims ends with it, unless it goes anywhere', () => {
+test('an untrusted claim of a restricted definition must use the stop policy', () => {
   const state = founded()
   state.apply(join('relay', 'proxy'))
   const mayClaim = (peer: string, claim: Claim): boolean =>
@@ -118,7 +118,7 @@ test('what a node that is not trusted claims ends with it, unless it goes anywhe
   expect(mayClaim('laptop', claimOf('ledger@1', 'stop'))).toBe(true)
 })
 
-test('a node that is not trusted does not join under the name for which a root of others waits', () => {
+test('an untrusted node cannot reuse a name for which roots of another node wait', () => {
   const state = founded()
   const number = state.memberByPeer('friend')!.number
   state.apply({ type: 'claim', member: number, claims: [claimOf('ledger@1', 'wait')] })
@@ -129,7 +129,7 @@ test('a node that is not trusted does not join under the name for which a root o
   expect(may(state, 'relay', join('relay', 'proxy'))).toBe(true)
 })
 
-test('but it is given what waits for itself, whatever the leader has loaded; and is not ready while something of others waits', () => {
+test('an untrusted node regains its own roots, but cannot go up while foreign roots wait', () => {
   const state = founded()
   const leaves = (peer: string, definition: string, top: string): void => {
     const { number } = state.memberByPeer(peer)!

@@ -1,4 +1,4 @@
-// Tests of proposals: what was decided comes back as an answer, and what nobody knows is no refusal.
+// Tests the results of council proposals.
 import { expect, test } from 'vitest'
 import { decodeCommand, encodeAnswer } from '../../../actors/cluster/state/command-codec.ts'
 import { Proposals } from '../../../node/cluster/proposals.ts'
@@ -20,20 +20,20 @@ function councilOf(answer: Answer | undefined): { proposals: Proposals; heard: (
   return { proposals: new Proposals(() => council as unknown as Council), heard }
 }
 
-test('the council hears the command, and its answer is given', async () => {
+test('submits a command and returns its result', async () => {
   const { proposals, heard } = councilOf({ type: 'done', view: 4 })
   expect(await proposals.propose(drain)).toEqual({ type: 'done', view: 4 })
   expect(heard).toEqual([drain])
 })
 
-test('a refusal is an answer to whoever proposes, and a fault to whoever orders', async () => {
+test('propose returns a rejection and order throws it', async () => {
   const refusal = { type: 'refused', code: 'member-unknown', why: 'there is no member 3' } as const
   const { proposals } = councilOf(refusal)
   expect(await proposals.propose(drain)).toEqual(refusal)
   await expect(proposals.order(drain)).rejects.toMatchObject({ code: 'member-unknown' })
 })
 
-test('of an answer that was lost the outcome is unknown, to both', async () => {
+test('both report an unknown outcome for a lost response', async () => {
   const { proposals } = councilOf(undefined)
   const lost = { code: 'council-unreachable', outcome: 'unknown' }
   await expect(proposals.propose(drain)).rejects.toMatchObject(lost)

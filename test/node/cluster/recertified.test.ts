@@ -1,11 +1,11 @@
-// A new certificate: the connections of a node are made anew, and nobody notices.
+// Tests reconnecting after a certificate renewal.
 import { expect, test } from 'vitest'
 import { counter } from '../../../scenarios/hello/counter.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 const file = new URL('../../../scenarios/hello/counter.ts', import.meta.url).pathname
 
-test('a node with a new certificate goes on over a new connection to each other node, and loses nothing', async () => {
+test('replaces all connections without losing messages', async () => {
   await using cluster = new TestCluster()
   const [a, b] = await cluster.startAll(['a', 'b'], { load: [file] })
   await cluster.until(() => a!.cluster.mayAct && b!.cluster.mayAct)

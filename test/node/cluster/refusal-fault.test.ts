@@ -1,4 +1,4 @@
-// The tests of faults made from refusals: each that the cluster's state knows comes out under its own code.
+// Tests converting council rejections to faults.
 import { expect, test } from 'vitest'
 import { refusalCodes } from '../../../actors/cluster/state/answer.ts'
 import { refusalFault } from '../../../node/cluster/refusal-fault.ts'
@@ -22,11 +22,11 @@ const codes: readonly RefusedCode[] = [
   'member-outdated',
 ]
 
-test('every refusal of the state can be told as a fault', () => {
+test('covers every rejection code', () => {
   expect(codes).toEqual([...refusalCodes])
 })
 
-test.each(codes)('a refusal by "%s" is a fault of that code, with how things stood', (code) => {
+test.each(codes)('converts "%s" to a fault with details', (code) => {
   const home = { top: 'bank', member: 3, epoch: 7 }
   const fault = refusalFault('Cannot claim "bank"', code, { why: 'no', hint: 'Go.', home })
   expect(fault).toMatchObject({

@@ -1,8 +1,8 @@
-// Refused counts: whatever keeps count of what it turns away is heard, and one reason from two places is one sum.
+// Tests aggregation of rejection counters.
 import { expect, test } from 'vitest'
 import { refusedCounts } from '../../../node/cluster/refused-counts.ts'
 
-test('each place that refuses is in the counts, with its own reasons, and what was never refused is not', () => {
+test('sums all sources by reason and omits zero counts', () => {
   const counts = refusedCounts({
     errands: { refused: new Map([['call-refused', 2]]) },
     company: {

@@ -1,4 +1,4 @@
-// The tests of the registrar: claims share commands, and what was to be given back is, however often the council does not answer.
+// Tests batching and retries of name claims and releases.
 import { expect, test } from 'vitest'
 import { claimsWaitingMax, Registrar, releaseRetryMs } from '../../../node/cluster/registrar.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
@@ -41,7 +41,7 @@ function granted(command: Command): Promise<Answer> {
   return Promise.resolve({ type: 'claims', results })
 }
 
-test('claims of one turn are one command, and each hears its own epoch', async () => {
+test('batches claims from one turn and returns each epoch', async () => {
   const { clock, registrar, proposed } = new Desk(granted)
   const claims = [registrar.claim(claimOf('one')), registrar.claim(claimOf('two'))]
   await clock.settle()
@@ -49,7 +49,7 @@ test('claims of one turn are one command, and each hears its own epoch', async (
   expect(proposed).toHaveLength(1)
 })
 
-test('a name that somebody has is refused as "name-taken", and a malformed answer as "council-unreachable"', async () => {
+test('reports "name-taken" for a taken name and "council-unreachable" for a malformed result', async () => {
   const desk = new Desk(() =>
     Promise.resolve({
       type: 'claims',
@@ -64,12 +64,12 @@ test('a name that somebody has is refused as "name-taken", and a malformed answe
   })
 })
 
-test('a refusal of all claims is told to each', async () => {
+test('rejects every claim of a rejected batch', async () => {
   const desk = new Desk(() => Promise.resolve({ type: 'refused', code: 'member-draining', why: 'it drains' }))
   await expect(desk.registrar.claim(claimOf('x'))).rejects.toMatchObject({ code: 'member-draining' })
 })
 
-test('more claims than may wait are refused as "homes-full"', () => {
+test('rejects with "homes-full" when the queue is full', () => {
   const desk = new Desk(() => new Promise(() => undefined))
   for (let count = 0; count < claimsWaitingMax; count++) void desk.registrar.claim(claimOf('x'))
   expect(() => desk.registrar.claim(claimOf('x'))).toThrow(
@@ -77,7 +77,7 @@ test('more claims than may wait are refused as "homes-full"', () => {
   )
 })
 
-test('a name is given back again and again until the council has heard it', async () => {
+test('retries a release until it commits', async () => {
   const desk = new Desk(() => Promise.reject(new Error('nobody leads')))
   desk.registrar.release({ top: 'x', epoch: 5 })
   await desk.clock.advance(releaseRetryMs)
@@ -89,7 +89,7 @@ test('a name is given back again and again until the council has heard it', asyn
   desk.registrar.close()
 })
 
-test('names that wait to be given back count as claims do: while no council answers nobody gets more than there may be', async () => {
+test('counts queued releases towards the limit', async () => {
   const silent = (): Promise<Answer> => new Promise(() => undefined)
   const { registrar } = new Desk(silent)
   for (let index = 0; index < claimsWaitingMax; index++) registrar.release({ top: `r${index}`, epoch: 1 })

@@ -1,4 +1,4 @@
-// Tests of removals: whatever was known when a member was given up fits into what the council keeps, so that nothing keeps it in.
+// Tests that removal records always fit the council's limits.
 import { expect, test } from 'vitest'
 import { decisionFactsMax } from '../../../actors/cluster/state/decision.ts'
 import { decisionOf } from '../../../node/cluster/removal.ts'
@@ -42,13 +42,13 @@ function failureOf(members: number): FailureDecision {
   }
 }
 
-test.each([0, 3, 999])('of a cluster with %i voices it travels through the council as it is', (members) => {
+test.each([0, 3, 999])('round-trips a record with %i observers', (members) => {
   const decision = decisionOf(failureOf(members))
   const command = { type: 'remove', number: 7, decision } as const
   expect(decodeCommand(encodeCommand(command))).toEqual(command)
 })
 
-test('people read why first, then every input by its name, and no more than is kept', () => {
+test('lists the explanation first, then named inputs up to the limit', () => {
   const { why, by, atMs, facts } = decisionOf(failureOf(3))
   expect([why, by, atMs]).toEqual([expect.stringContaining('hear nothing of it'), 2, 1_700_000_000_000])
   const values = new Map(facts.map(({ name, value }) => [name, value]))
@@ -61,14 +61,14 @@ test('people read why first, then every input by its name, and no more than is k
   expect(decisionOf(failureOf(999)).facts).toHaveLength(decisionFactsMax)
 })
 
-test('what is too long is cut and shows that it was', () => {
+test('marks truncated values', () => {
   const { facts } = decisionOf(failureOf(999))
   const long = facts.find(({ name }) => name === 'listened to')?.value
   expect(long).toMatch(/ \.\.\.$/)
   expect(long).toHaveLength(reasonBytesMax)
 })
 
-test('a small number keeps two digits, a large one a tenth', () => {
+test('rounds small numbers to two digits and large ones to one decimal', () => {
   const values = new Map(decisionOf(failureOf(3)).facts.map(({ name, value }) => [name, value]))
   const drift = [...values].find(([name]) => name.includes('rift'))
   expect(drift?.[1]).toBe(0.01)

@@ -1,4 +1,4 @@
-// The revocation watch: what an operator revokes in a node's folder holds there at once, and the cluster hears of it from those that it trusts.
+// Tests that revocations apply locally at once and are published only by trusted nodes.
 import { expect, test } from 'vitest'
 import { address, TrustRoom } from '../trust/trust-room.ts'
 import { ClusterState } from '../../../actors/cluster/state/cluster-state.ts'
@@ -11,7 +11,7 @@ test.each([
   ['trusted', ['serial 0af3', '12D3KooWthief']],
   ['local', []],
   ['proxy', []],
-] as const)('what is revoked in the folder of a %s node is told to the cluster: %j', async (kind, told) => {
+] as const)('a %s node publishes these local revocations: %j', async (kind, told) => {
   const room = new TrustRoom()
   await room.found('/a')
   const founder = await room.open('/a')
@@ -33,7 +33,7 @@ test.each([
   const watch = new RevocationWatch({
     clock: room.clock,
     trust,
-    // What is not given here is not used.
+    // Omitted members are unused.
     cluster: { agreement, member: 2 } as unknown as Cluster,
     failed: (fault) => faults.push(fault),
   })

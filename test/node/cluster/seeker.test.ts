@@ -1,4 +1,4 @@
-// Tests of the seeker: it looks again and again, less and less often, once at a time, and forgets whom nobody looks for.
+// Tests seed dialling and its backoff.
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { Seeker, seekEveryMs } from '../../../node/cluster/seeker.ts'
@@ -21,7 +21,7 @@ class Search {
   })
 }
 
-test('one who is not there is looked for less and less often, and never not at all', async () => {
+test('keeps retrying with backoff', async () => {
   const search = new Search()
   search.seeker.start()
   await search.clock.advance(120_000)
@@ -32,7 +32,7 @@ test('one who is not there is looked for less and less often, and never not at a
   search.seeker.close()
 })
 
-test('while one look is under way there is no other, and the first failure is told', async () => {
+test('dials a target once at a time and records the first failure', async () => {
   const search = new Search()
   const dial = Promise.withResolvers<unknown>()
   search.meet = () => dial.promise
@@ -45,7 +45,7 @@ test('while one look is under way there is no other, and the first failure is to
   search.seeker.close()
 })
 
-test('one who was met and is lost again is looked for at once', async () => {
+test('resets the backoff after a success', async () => {
   const search = new Search()
   search.seeker.start()
   await search.clock.advance(60_000)
@@ -58,7 +58,7 @@ test('one who was met and is lost again is looked for at once', async () => {
   search.seeker.close()
 })
 
-test('why somebody was not met is forgotten with the wish to, also if the look ends later', async () => {
+test('drops the failure of a removed target, even if the dial ends later', async () => {
   const search = new Search()
   search.seeker.start()
   await search.clock.settle()
@@ -74,7 +74,7 @@ test('why somebody was not met is forgotten with the wish to, also if the look e
   search.seeker.close()
 })
 
-test('nobody is looked for once it is closed', async () => {
+test('stops dialling once closed', async () => {
   const search = new Search()
   search.seeker.start()
   search.seeker.close()

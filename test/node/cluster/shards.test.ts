@@ -1,4 +1,4 @@
-// The tests of the shards of a node: nobody begins elsewhere before all that lived here sleeps.
+// Tests that a shard is released only after its entities have stopped.
 import { expect, test } from 'vitest'
 import { shardOf } from '../../../actors/cluster/placement/shard-of.ts'
 import { lullMsMax, Shards } from '../../../node/cluster/shards.ts'
@@ -15,11 +15,11 @@ class Table {
   awake = [path]
   maySleep = true
   from = 2
-  /** Of another shard; who takes nothing. */
+  /** The stalled owner of another shard. */
   stuckOwner: number | undefined
   readonly shards: Shards = new Shards({
     clock: this.clock,
-    // Nothing else of the facts is looked at.
+    // No other state is read.
     facts: () =>
       ({
         shards: () =>
@@ -51,7 +51,7 @@ class Table {
 
 const shed = { type: 'shed', member: 2, shards: [{ shard: shardOf(path), epoch: 3 }] }
 
-test('a shard is let go once its entities sleep', async () => {
+test('releases a shard once its entities are passivated', async () => {
   const table = new Table()
   table.shards.changed()
   await table.clock.settle()
@@ -59,7 +59,7 @@ test('a shard is let go once its entities sleep', async () => {
   expect(table.stopped).toEqual([])
 })
 
-test('an entity that does not sleep in time is stopped, and its shard let go only then', async () => {
+test('stops an entity after the grace period, then releases its shard', async () => {
   const table = new Table()
   table.maySleep = false
   table.shards.changed()
@@ -70,7 +70,7 @@ test('an entity that does not sleep in time is stopped, and its shard let go onl
   expect(table.proposed).toEqual([shed])
 })
 
-test('shards that others have to let go of are left alone', async () => {
+test('ignores handoffs from other nodes', async () => {
   const table = new Table()
   table.from = 7
   table.shards.changed()
@@ -79,7 +79,7 @@ test('shards that others have to let go of are left alone', async () => {
   expect(table.awake).toEqual([path])
 })
 
-test('an owner that takes nothing keeps no other one waiting for its shards', async () => {
+test('a stalled owner does not block other handoffs', async () => {
   const table = new Table()
   table.stuckOwner = 7
   table.shards.changed()

@@ -1,4 +1,4 @@
-// What the nodes of a cluster share: one of each singleton, groups that all know, and entities that go where their shard goes.
+// Tests cluster singletons, groups, leases, settings and sharding.
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { counter } from '../../../scenarios/hello/counter.ts'
@@ -18,7 +18,7 @@ const sprite = defineActor('sprite', {
   on: { add: (self) => ++self.state.count },
 })
 
-test('whoever spawns a singleton is given the one that there is, and it was started once', async () => {
+test('starts a singleton once and returns it to every spawner', async () => {
   await using cluster = new TestCluster()
   const nodes = await cluster.startAll(['a', 'b', 'c'])
   await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct))
@@ -28,7 +28,7 @@ test('whoever spawns a singleton is given the one that there is, and it was star
   expect(new Set(answers).size).toBe(1)
 })
 
-test('a name that is no singleton is taken for who wants one', async () => {
+test('rejects a singleton whose name an ordinary root holds', async () => {
   await using cluster = new TestCluster()
   const [a, b] = await cluster.startAll(['a', 'b'])
   await cluster.until(() => a!.cluster.mayAct && b!.cluster.mayAct)
@@ -37,7 +37,7 @@ test('a name that is no singleton is taken for who wants one', async () => {
   await expect(cluster.through(late)).rejects.toMatchObject({ code: 'name-taken' })
 })
 
-test('a group is known to all nodes, and forgets who has ended and whose node was lost', async () => {
+test('replicates groups and removes stopped and lost actors', async () => {
   await using cluster = new TestCluster()
   const nodes = await cluster.startAll(['a', 'b', 'c'])
   await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct && own.facts.memberCount === 3))
@@ -78,7 +78,7 @@ test('a lease has one holder until that is lost, and a setting is known to all',
   expect(a!.facts.lease('nightly')?.member).toBe(a!.member)
 })
 
-test('entities go to sleep where they were and are woken where their shard goes, as a node joins', async () => {
+test('passivates and reactivates entities when a join moves their shards', async () => {
   await using cluster = new TestCluster()
   const [a] = await cluster.startAll(['a'])
   await cluster.until(() => a!.cluster.mayAct)
@@ -99,7 +99,7 @@ test('entities go to sleep where they were and are woken where their shard goes,
 describe('an actor stays in its groups', () => {
   const load = [new URL('../../../scenarios/hello/counter.ts', import.meta.url).pathname]
 
-  /** Three nodes, an actor of b that b has put into a group, and what the other two hear of that group from then on. */
+  /** Three nodes, a group member on b, and the group events seen by the other two. */
   async function openChoir(cluster: TestCluster, onNodeLoss: 'rehome' | 'wait' = 'rehome') {
     const nodes = await cluster.startAll(['a', 'b', 'c'], { load, threads: 1 })
     await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct && own.facts.memberCount === 3))
@@ -117,7 +117,7 @@ describe('an actor stays in its groups', () => {
     return { a, b, c, ref, heard, members }
   }
 
-  test('when it moves to another thread and another node, and when the node ends that it has left', async () => {
+  test('after thread and node moves, and after its former node stops', async () => {
     await using cluster = new TestCluster()
     const { a, b, ref, heard, members } = await openChoir(cluster)
     await cluster.through(b.node.move(ref, { thread: 0 }))
@@ -134,7 +134,7 @@ describe('an actor stays in its groups', () => {
     expect(heard.toSorted()).toEqual(['a -clicks', 'c -clicks'])
   })
 
-  test('when its node is lost, and another one starts it anew', async () => {
+  test('after failover', async () => {
     await using cluster = new TestCluster()
     const { a, heard, members } = await openChoir(cluster)
     cluster.kill('b')
@@ -145,7 +145,7 @@ describe('an actor stays in its groups', () => {
     expect(await cluster.through(ref!.ask('value'))).toBe(0)
   })
 
-  test('when the node is lost to which it has gone', async () => {
+  test('after the loss of the node it moved to', async () => {
     await using cluster = new TestCluster()
     const { b, c, ref, heard, members } = await openChoir(cluster)
     await cluster.through(b.node.move(ref, { node: 'c' }))

@@ -1,4 +1,4 @@
-// Shared trust: roots and revocations reach all nodes through the council, and only what is whole is believed.
+// Tests distributing root certificates and revocations.
 import { expect, test } from 'vitest'
 import { Authority } from '../../../node/trust/authority.ts'
 import { ClusterState } from '../../../actors/cluster/state/cluster-state.ts'
@@ -64,7 +64,7 @@ function bench(roots: readonly string[]): {
 
 const roots = ['A'.repeat(7_500), 'B'.repeat(7_500)]
 
-test('the roots of the authority are believed by the others, each whole, and by whoever comes later', async () => {
+test('distributes complete roots to current and later members', async () => {
   const { state, founder, other } = bench(roots)
   await founder.shared.begin()
   await Promise.resolve()
@@ -76,7 +76,7 @@ test('the roots of the authority are believed by the others, each whole, and by 
   expect(founder.believed).toEqual([])
 })
 
-test('roots that are told already are not told again', async () => {
+test('does not republish unchanged roots', async () => {
   const { founder, changes } = bench(roots)
   await founder.shared.begin()
   const count = changes.length
@@ -84,7 +84,7 @@ test('roots that are told already are not told again', async () => {
   expect(changes).toHaveLength(count)
 })
 
-test('pieces that do not come to what was announced are not believed', async () => {
+test('ignores chunks that do not match the manifest', async () => {
   const { founder, other, apply } = bench(roots)
   await founder.shared.begin()
   await Promise.resolve()
@@ -95,7 +95,7 @@ test('pieces that do not come to what was announced are not believed', async () 
   expect(other.believed).toEqual([roots])
 })
 
-test('a revoked node is revoked everywhere, also where that is learnt later', async () => {
+test('propagates a revocation, including to late nodes', async () => {
   const { state, other, apply } = bench(roots)
   const decision = { why: 'stolen', atMs: 1, by: 0, facts: [] }
   apply({ type: 'revoke', peer: '12D3KooWpeer', decision })
@@ -107,7 +107,7 @@ test('a revoked node is revoked everywhere, also where that is learnt later', as
   expect(late.revoked).toEqual(['12D3KooWpeer'])
 })
 
-test('a certificate is revoked everywhere by its serial number, and taken for no peer', () => {
+test('revokes a certificate by serial number without treating it as a peer id', () => {
   for (const revoked of [
     { kind: 'serial', value: '0af3' },
     { kind: 'peer', value: '12D3KooWpeer' },
@@ -116,7 +116,7 @@ test('a certificate is revoked everywhere by its serial number, and taken for no
   expect(agreedName({ kind: 'serial', value: '0af3' })).toBe('serial 0af3')
 })
 
-test('what cannot be kept is told, and what comes after it is kept all the same', async () => {
+test('reports a failed update and applies later ones', async () => {
   const { founder, other, apply } = bench(roots)
   other.refuses = true
   await founder.shared.begin()
@@ -125,7 +125,7 @@ test('what cannot be kept is told, and what comes after it is kept all the same'
   expect([other.failed.length, other.revoked]).toEqual([1, ['12D3KooWpeer']])
 })
 
-test('whoever leads can write down any authority, and no node believes one that its own authorities have not signed', async () => {
+test('rejects roots that no trusted authority has signed', async () => {
   const room = new TrustRoom()
   await room.found('/a')
   const founder = await room.open('/a')

@@ -1,4 +1,4 @@
-// Silent lines: a line whose other side is not heard goes on with another stream, before the old one has given up.
+// Tests reconnecting to unresponsive peers.
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { seededRandom } from '../../../runtime/random.ts'
@@ -6,7 +6,7 @@ import { sessionPair } from '../../transports/session/session-pair.ts'
 import { silentEveryMs, SilentLines } from '../../../node/cluster/silent-lines.ts'
 import type { Line } from '../../../transports/session/line.ts'
 
-test('a silent line has another stream at the next look, and one that is heard keeps its own', async () => {
+test('replaces only unresponsive streams at the next poll', async () => {
   const clock = new ManualClock()
   const { near, far } = sessionPair({ clock, random: seededRandom(1) })
   await clock.advance(300)

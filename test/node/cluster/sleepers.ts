@@ -1,4 +1,4 @@
-// Actors that never come to an end, for tests of what waits for them.
+// Test actors that hang.
 import { defineActor } from 'troupe'
 
 export const sleeper = defineActor('sleeper', {

@@ -1,4 +1,4 @@
-// A slow follower: it hears of a root in a message before it has heard that the root exists; the message waits, and nothing is lost.
+// Tests a lagging follower that receives a ref before it has applied the root's claim.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
@@ -7,7 +7,7 @@ import type { Ref } from 'troupe'
 const relay = defineActor('relay', {
   state: () => ({ heard: [] as string[] }),
   on: {
-    /** Passes a word on to whoever the sender knows. */
+    /** Forwards a message to the ref in the payload. */
     pass(self, [word, to]: readonly [string, Ref | undefined]) {
       self.state.heard.push(word)
       to?.tell('pass', [`${word} by way of another`, undefined])
@@ -16,7 +16,7 @@ const relay = defineActor('relay', {
   },
 })
 
-test('a message that names a root which its receiver cannot know of yet waits until it does', async () => {
+test('holds a message until the receiver knows the root it refers to', async () => {
   await using cluster = new TestCluster()
   const [a, b, c] = await cluster.startAll(['a', 'b', 'c'])
   await cluster.until(() =>
@@ -28,7 +28,7 @@ test('a message that names a root which its receiver cannot know of yet waits un
   const far = c!.node.find('near')!
   far.tell('pass', ['before', undefined])
   await cluster.advance(20)
-  // What the leader says does not come to b any more; what c says does.
+  // Node b is partitioned from the leader but not from c.
   const heal = cluster.network.partition({ from: ['a'], to: ['b'], flavour: 'drop', isOneWay: true })
   const late = await cluster.through(c!.node.spawn(relay, 'late'))
   far.tell('pass', ['after', late])

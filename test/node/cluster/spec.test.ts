@@ -1,4 +1,4 @@
-// Tests of specs: what starts a root again is kept whole, and too much of it is refused before anybody is asked.
+// Tests serialization of spawn specs.
 import { expect, test } from 'vitest'
 import { orderFrom, specOf } from '../../../node/cluster/spec.ts'
 import { specBytesMax } from '../../../actors/cluster/state/home.ts'
@@ -11,7 +11,7 @@ const order = {
   options: {},
 }
 
-test('an order that was kept as a spec is the same again, under its new epoch', () => {
+test('round-trips a spawn request with a new epoch', () => {
   const spec = specOf(order)
   expect(orderFrom({ top: 'bank', definition: 'bank@3', spec }, 9, () => undefined)).toEqual({
     ...order,
@@ -19,14 +19,14 @@ test('an order that was kept as a spec is the same again, under its new epoch', 
   })
 })
 
-test('the bytes of a spec are its own: the next spec does not change them', () => {
+test('does not share buffers between specs', () => {
   const spec = specOf(order)
   const before = spec.slice()
   specOf({ ...order, path: 'other', args: ['x'.repeat(100)] })
   expect(spec).toEqual(before)
 })
 
-test('arguments that take more than is kept for a name are refused with both sizes', () => {
+test('rejects oversized arguments, reporting size and limit', () => {
   const fits = specOf({ ...order, args: ['x'.repeat(specBytesMax - 200)] })
   expect(fits.byteLength).toBeLessThanOrEqual(specBytesMax)
   const args = ['x'.repeat(specBytesMax)]
@@ -38,19 +38,19 @@ test('arguments that take more than is kept for a name are refused with both siz
   )
 })
 
-test('arguments that are no data are refused', () => {
+test('rejects unserializable arguments', () => {
   expect(() => specOf({ ...order, args: [() => 1] })).toThrow(
     expect.objectContaining({ code: 'payload-unencodable' }) as Error,
   )
 })
 
-test('bytes that are no spec are refused, whoever has written them', () => {
+test('rejects malformed bytes', () => {
   expect(() =>
     orderFrom({ top: 'bank', definition: 'bank@3', spec: Uint8Array.of(255, 255, 255) }, 1, () => undefined),
   ).toThrow(expect.objectContaining({ code: 'frame-malformed' }) as Error)
 })
 
-test('a spec that starts something else than its name was claimed for is refused', () => {
+test('rejects a spec that does not match the claimed definition', () => {
   const home = { top: 'bank', definition: 'avatar@3', spec: specOf(order) }
   expect(() => orderFrom(home, 1, () => undefined)).toThrow(
     expect.objectContaining({ code: 'frame-malformed' }) as Error,

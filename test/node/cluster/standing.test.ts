@@ -1,4 +1,4 @@
-// Tests of a standing: who is no member may not act, and whoever was removed begins anew as somebody else, until it may never be one again.
+// Tests removal and rejoining of a member.
 import { expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
 import { joinRetryMs } from '../../../node/cluster/membership.ts'
@@ -22,7 +22,7 @@ class Bench {
       if (command.type === 'join') this.joins.push(command.uid)
       return this.answer()
     }
-    // What is not given here is not used by whoever never becomes a member.
+    // Omitted members are unused before joining.
     const parts = {
       clock: this.clock,
       random: seededRandom('standing'),
@@ -42,13 +42,13 @@ class Bench {
   }
 }
 
-test('a process that is no member may not act, for no time', () => {
+test('a non-member has no lease', () => {
   const { standing } = new Bench()
   expect([standing.member, standing.mayAct, standing.untilMs]).toEqual([0, false, -Infinity])
   expect(standing.uid).toMatch(/^[0-9a-f]{32}$/)
 })
 
-test('a removed node lets go of all before it joins again, and as another process', async () => {
+test('a removed node drops its state, then rejoins with a new uid', async () => {
   const bench = new Bench()
   const before = bench.standing.uid
   bench.standing.expel()
@@ -58,14 +58,14 @@ test('a removed node lets go of all before it joins again, and as another proces
   expect(bench.standing.uid).not.toBe(before)
 })
 
-test('a node whose keys are kept out does not try again', async () => {
+test('a revoked node does not retry', async () => {
   const bench = new Bench()
   bench.standing.expel()
   await bench.clock.advance(20 * joinRetryMs)
   expect(bench.joins).toHaveLength(1)
 })
 
-test('a node that was taken in and removed before it heard of that joins as yet another process', async () => {
+test('changes uid again if removed before the join is confirmed', async () => {
   const bench = new Bench()
   const revoked = bench.answer
   bench.answer = () => {
@@ -78,7 +78,7 @@ test('a node that was taken in and removed before it heard of that joins as yet 
   expect(bench.joins).toHaveLength(2)
 })
 
-test('a node that cannot join yet tries again for as long as it runs', async () => {
+test('retries joining until shutdown', async () => {
   const bench = new Bench()
   bench.answer = () =>
     Promise.reject(new Fault('council-unreachable', 'Cannot decide: nobody leads', { hint: 'Wait.' }))
@@ -91,7 +91,7 @@ test('a node that cannot join yet tries again for as long as it runs', async () 
   expect(bench.joins.length).toBeLessThanOrEqual(length + 1)
 })
 
-test('a node that ends does not come back when it is removed meanwhile', async () => {
+test('does not rejoin while leaving', async () => {
   const bench = new Bench()
   bench.standing.beginLeave()
   bench.standing.expel()
@@ -99,7 +99,7 @@ test('a node that ends does not come back when it is removed meanwhile', async (
   expect([bench.joins, bench.standing.isLeaving]).toEqual([[], true])
 })
 
-test('its addresses are nobody’s business while it is no member', async () => {
+test('a non-member does not publish addresses', async () => {
   const bench = new Bench()
   bench.answer = () => Promise.reject(new Error('nobody was to be asked'))
   expect(await bench.standing.readdress()).toBe(true)

@@ -1,11 +1,11 @@
-// A stranger's root: what a developer's machine has begun runs on trusted nodes only if its definition goes anywhere.
+// Tests that an untrusted node's roots reach trusted nodes only with `moves: 'anywhere'`.
 import { avatar } from './moves/avatar.ts'
 import { counter } from '../../../scenarios/hello/counter.ts'
 import { expect, test } from 'vitest'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode } from '../../../scenarios/testing/test-cluster.ts'
 
-const load = ['moves/avatar.ts', '../../../scenarios/hello/counter.ts'].map(
+const load = ['./moves/avatar.ts', '../../../scenarios/hello/counter.ts'].map(
   (file) => new URL(file, import.meta.url).pathname,
 )
 
@@ -16,7 +16,7 @@ async function two(cluster: TestCluster): Promise<[home: ClusterNode, laptop: Cl
   return [home, laptop]
 }
 
-test('it is started there only if it goes anywhere', async () => {
+test('spawns on a trusted node only if unrestricted', async () => {
   await using cluster = new TestCluster()
   const [home, laptop] = await two(cluster)
   const place = { node: 'home' }
@@ -28,7 +28,7 @@ test('it is started there only if it goes anywhere', async () => {
   expect(home.cluster.facts.home(ada.path)?.member).toBe(home.cluster.member)
 })
 
-test('it goes on there when the machine is lost only if it goes anywhere, whatever is claimed for it', async () => {
+test('fails over to a trusted node only if unrestricted, whatever the claim says', async () => {
   await using cluster = new TestCluster()
   const [home, laptop] = await two(cluster)
   await cluster.through(laptop.node.spawn(counter, { name: 'clicks' }))

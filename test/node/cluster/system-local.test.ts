@@ -1,4 +1,4 @@
-// Local nodes as processes: a cluster that is up, one of its nodes killed as the kernel kills, its root served elsewhere, and nothing left at the end.
+// Tests a local cluster of real processes.
 import { existsSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { startLocalNodes } from '../../../node/cluster/local-nodes.ts'
@@ -10,7 +10,7 @@ async function data(nodes: LocalNodes, name: string, line: string): Promise<Reco
   return { status, ...(Object(answer) as object), ...(Object(error) as object) }
 }
 
-/** What was on its way to a node when that was lost says so, once: the next is for the node that has taken over. */
+/** A request in flight during the loss fails once; the retry reaches the new owner. */
 async function settled(nodes: LocalNodes, name: string, line: string): Promise<Record<string, unknown>> {
   const first = await data(nodes, name, line)
   return first['code'] === 'node-lost' ? await data(nodes, name, line) : first
@@ -24,7 +24,7 @@ function isAlive(pid: number | undefined): boolean {
   }
 }
 
-test('of three local nodes one is killed: its root answers elsewhere, it comes back, and the end leaves nothing', async () => {
+test('fails over from a killed node, restarts it, and cleans up on stop', async () => {
   const clock = new SystemClock()
   const statuses: string[] = []
   const nodes = await startLocalNodes(3, {
@@ -57,7 +57,7 @@ test('of three local nodes one is killed: its root answers elsewhere, it comes b
   expect(statuses.slice(0, 2)).toEqual(['n1 starting', 'n1 up'])
 })
 
-test('a number of local nodes that is none is refused before anything is made', async () => {
+test('rejects an invalid node count before creating anything', async () => {
   for (const count of [0, 21, 1.5]) {
     await expect(startLocalNodes(count, { clock: new SystemClock() })).rejects.toMatchObject({
       code: 'argument-invalid',
@@ -65,7 +65,7 @@ test('a number of local nodes that is none is refused before anything is made', 
   }
 })
 
-test('a node that cannot start says why, and nothing is left of those that could', async () => {
+test('reports a failed start and stops the other nodes', async () => {
   const clock = new SystemClock()
   let folder = ''
   const starting = startLocalNodes(1, {

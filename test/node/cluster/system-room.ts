@@ -1,4 +1,4 @@
-// A room for real nodes: folders with real keys, nodes on loopback in this process, and the ways they are founded, joined and ended.
+// A fixture for in-process clusters with real keys and loopback sockets.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -36,7 +36,7 @@ export class SystemRoom implements AsyncDisposable {
     return new SystemRoom(await mkdtemp(join(tmpdir(), 'troupe-system-')))
   }
 
-  /** What the verbs of trust take; a key that is cheap to derive, for who has a passphrase that nobody attacks. */
+  /** Trust command options, with a cheap KDF for tests. */
   trustOptions(): TrustVerbOptions {
     const [disk, guard, clock] = [new SystemDurableDisk(), new SystemPathGuard(), new SystemClock()]
     return { disk, guard, clock, passphrase, scryptPower: 12 }
@@ -50,13 +50,13 @@ export class SystemRoom implements AsyncDisposable {
     return TrustFolder.open(`${this.folderOf(name)}/trust`, this.trustOptions())
   }
 
-  /** Its certificates live as shortly as they may. */
+  /** Uses the minimum certificate lifetime. */
   found(name: string): Promise<Founded> {
     const [leafLifeMs] = leafLifeMsBounds
     return foundCluster(`${this.folderOf(name)}/trust`, { ...this.trustOptions(), leafLifeMs })
   }
 
-  /** A token of a node that runs. */
+  /** Creates a join token on a running node. */
   token(by: Node): Promise<string> {
     const addresses = addressesOf(by)
     return makeToken(`${this.folderOf(by.name)}/trust`, { ...this.trustOptions(), addresses })
@@ -92,7 +92,7 @@ export class SystemRoom implements AsyncDisposable {
     return nodes
   }
 
-  /** Gives a node a certificate that ends soon, in the place of the one that it has. */
+  /** Replaces a node's certificate with one that expires soon. */
   async shortenLeaf(name: string, signer: string, leftMs: number): Promise<void> {
     const folder = await this.trustFolder(name)
     const authority = await readAuthority(await this.trustFolder(signer))
@@ -138,7 +138,7 @@ export function addressesOf(node: Node): readonly string[] {
   return facts.member(member)?.addresses ?? []
 }
 
-/** The ref of a root, as soon as a node has heard where it lives. */
+/** Waits until a node knows a root, and returns its ref. */
 export async function found(node: Node, path: string): Promise<Ref> {
   await until(node, (facts) => facts.under(path) !== undefined)
   const ref = node.find(path)
@@ -159,7 +159,7 @@ export function happens(node: Node, kind: EventKind): Promise<void> {
   })
 }
 
-/** Resolves once what a node knows of its cluster is so. */
+/** Resolves once a node's cluster state satisfies the predicate. */
 export function until(node: Node, isSo: (facts: ClusterFacts) => boolean): Promise<void> {
   const { agreement } = clusterOf(node)
   return new Promise((resolve) => {

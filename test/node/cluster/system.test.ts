@@ -9,7 +9,7 @@ const echo = defineActor('echo', {
   on: { say: (_self, text: string) => text },
 })
 
-test('three nodes found and join a cluster, speak both ways, and find each other again after all were off', async () => {
+test('three nodes form a cluster, exchange messages, and recover from a full restart', async () => {
   await using room = await SystemRoom.open()
   const [a, b, c] = await room.startAll(['a', 'b', 'c'])
   await a!.spawn(counter, { name: 'at-c', place: { node: 'c' } })
@@ -20,7 +20,7 @@ test('three nodes found and join a cluster, speak both ways, and find each other
   const before = [a!, b!, c!].map((node) => clusterOf(node).member)
 
   await room.stop(a!, b!, c!)
-  // Nobody is told where anybody is: what they remember has to do.
+  // No seeds: the address books must suffice.
   const again = await Promise.all(['a', 'b', 'c'].map((name) => room.start(name)))
   await Promise.all(again.map((node) => until(node, (facts) => facts.memberCount === 3)))
   const numbers = again.map((node) => clusterOf(node).member)
@@ -29,7 +29,7 @@ test('three nodes found and join a cluster, speak both ways, and find each other
   expect(await (await found(again[2]!, 'new')).ask('value')).toBe(0)
 })
 
-test('a node without keys, with a wrong passphrase or of a node that runs already does not start', async () => {
+test('fails to start with missing keys, a wrong passphrase or a locked folder', async () => {
   await using room = await SystemRoom.open()
   await expect(room.start('a')).rejects.toMatchObject({ code: 'trust-missing' })
   await room.found('a')
@@ -54,7 +54,7 @@ test('a node of another cluster is refused, and so is its token', async () => {
   expect(clusterOf(a!).facts.memberCount).toBe(1)
 })
 
-test('a node that is revoked in the folder of another is thrown out, hears of it, and does not get in again', async () => {
+test('a revoked node is removed, detects it, and cannot rejoin', async () => {
   await using room = await SystemRoom.open()
   const [a, b, c] = await room.startAll(['a', 'b', 'c'])
   const { peer } = clusterOf(a!).facts.memberByName('c')!
@@ -85,7 +85,7 @@ test('a certificate that is revoked in the folder of one node is refused by all'
   await expect(clusterOf(c!).company.peers.meet(target)).rejects.toMatchObject({ code: 'peer-refused' })
 })
 
-test('a certificate that ends within seconds is renewed under traffic, and no message waits for another wire', async () => {
+test('renews an expiring certificate under traffic without stalling messages', async () => {
   await using room = await SystemRoom.open()
   const [a] = await room.startAll(['a'])
   await room.join('b', await room.token(a!))

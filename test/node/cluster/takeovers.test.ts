@@ -1,4 +1,4 @@
-// Takeovers: what a lost node leaves starts here, those that are asked for first, and what cannot start gives its name back.
+// Tests starting failed-over roots.
 import { expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
@@ -17,7 +17,7 @@ class Bench {
   readonly settled: string[] = []
   readonly failed: string[] = []
   readonly homes = new Map<string, Home>()
-  /** What is being started; a start is over when the test says so. */
+  /** Starts in progress, completed by the test. */
   readonly open = new Map<string, PromiseWithResolvers<void>>()
   readonly takeovers = new Takeovers({
     clock: this.clock,
@@ -58,7 +58,7 @@ function home(top: string): Home {
   return { top, member: 1, epoch: 5, isSettled: false, ...rest }
 }
 
-test('no more roots start at once than may, and each that is over lets the next one begin', async () => {
+test('limits concurrent starts', async () => {
   const bench = new Bench()
   bench.add(...Array.from({ length: takeoversAtOnceMax + 2 }, (_, index) => `r${index}`))
   await bench.clock.settle()
@@ -68,7 +68,7 @@ test('no more roots start at once than may, and each that is over lets the next 
   expect([bench.started.length, bench.settled]).toEqual([takeoversAtOnceMax + 1, ['r0']])
 })
 
-test('a node that is no member any more starts nothing, not even what nobody has', async () => {
+test('a non-member starts nothing, including unowned roots', async () => {
   const bench = new Bench()
   bench.add('r')
   bench.member = 0
@@ -77,7 +77,7 @@ test('a node that is no member any more starts nothing, not even what nobody has
   expect([bench.started, bench.takeovers.count]).toEqual([[], 0])
 })
 
-test('one that is asked for starts before those that nobody has asked for, and the asker is told when it runs', async () => {
+test('starts a requested root first and notifies the caller', async () => {
   const bench = new Bench()
   bench.add(...Array.from({ length: takeoversAtOnceMax + 5 }, (_, index) => `r${index}`))
   await bench.clock.settle()
@@ -93,7 +93,7 @@ test('one that is asked for starts before those that nobody has asked for, and t
   expect(told).toBe(true)
 })
 
-test('a root that cannot be started is tried with growing pauses, then its name is given back and whoever waits goes on', async () => {
+test('retries with backoff, then releases the name and the waiters', async () => {
   const bench = new Bench()
   bench.add('bad')
   await bench.clock.settle()
@@ -110,7 +110,7 @@ test('a root that cannot be started is tried with growing pauses, then its name 
   expect([bench.failed, told, bench.takeovers.count]).toEqual([['bad'], true, 0])
 })
 
-test('a root that has gone elsewhere meanwhile is not started', async () => {
+test('skips a root that was reassigned', async () => {
   const bench = new Bench()
   bench.add('moved')
   bench.homes.set('moved', { ...home('moved'), member: 2 })

@@ -1,4 +1,4 @@
-// Tests of the voters: one change at a time, an odd number of votes, and a vote that waits for its node unless that has left.
+// Tests management of the voter set.
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { seatOf } from '../../../node/cluster/seat.ts'
@@ -44,7 +44,7 @@ class Parliament {
   }
 }
 
-test('from one vote to three it goes in one look, one change after the other', async () => {
+test('grows from one voter to three in consecutive changes', async () => {
   const parliament = new Parliament('abc', 'a')
   parliament.look()
   parliament.look()
@@ -55,14 +55,14 @@ test('from one vote to three it goes in one look, one change after the other', a
   expect(parliament.voters).toHaveLength(3)
 })
 
-test('two nodes have one vote: with two a loss of either would be one too many', async () => {
+test('keeps one voter with two nodes', async () => {
   const parliament = new Parliament('ab', 'a')
   parliament.look()
   await parliament.clock.settle()
   expect(parliament.changes).toEqual([])
 })
 
-test('one who has left gives up its vote at once', async () => {
+test('removes a voter that left immediately', async () => {
   const parliament = new Parliament('abc', 'abc')
   parliament.town.do({ type: 'leave', number: 3, atMs: 1 })
   parliament.look()
@@ -70,7 +70,7 @@ test('one who has left gives up its vote at once', async () => {
   expect(parliament.changes[0]).toBe('-c')
 })
 
-test('one who is gone keeps its vote for ten minutes, and no longer', async () => {
+test('keeps an absent voter for ten minutes', async () => {
   const parliament = new Parliament('abc', 'abc')
   parliament.town.remove(3)
   parliament.look()
@@ -84,7 +84,7 @@ test('one who is gone keeps its vote for ten minutes, and no longer', async () =
   expect(parliament.changes[0]).toBe('-c')
 })
 
-test('one whose name another has by now, with other keys, gives up its vote at once', async () => {
+test('immediately removes a voter replaced by a node with other keys', async () => {
   const parliament = new Parliament('abc', 'abc')
   parliament.town.remove(3)
   parliament.town.join('c', { peer: 'peer-z', uid: 'another' })
@@ -93,7 +93,7 @@ test('one whose name another has by now, with other keys, gives up its vote at o
   expect(parliament.changes[0]).toBe('-c')
 })
 
-test('the ten minutes begin anew when it comes back, and with each new leader', async () => {
+test('resets the grace period when the voter returns or the leader changes', async () => {
   const parliament = new Parliament('abc', 'abc')
   parliament.town.remove(3)
   parliament.look()
@@ -114,7 +114,7 @@ test('the ten minutes begin anew when it comes back, and with each new leader', 
   expect(parliament.changes).toEqual([])
 })
 
-test('a node that does not lead changes nothing', async () => {
+test('a follower changes nothing', async () => {
   const parliament = new Parliament('abc', 'a')
   parliament.role = 'follower'
   parliament.look()
@@ -122,7 +122,7 @@ test('a node that does not lead changes nothing', async () => {
   expect(parliament.changes).toEqual([])
 })
 
-test('a node that drains beside one that was killed keeps its vote until the dead one has none', async () => {
+test('removes a dead voter before a draining one', async () => {
   const parliament = new Parliament('abc', 'abc')
   parliament.town.do({ type: 'remove', number: 3, decision: { why: 'killed', atMs: 1, by: 1, facts: [] } })
   parliament.town.do({ type: 'drain', number: 2 })

@@ -1,9 +1,9 @@
-// Tests of a wall clock that jumps under a node of a cluster: its lease ends, and begins again with the next heartbeat.
+// A wall-clock jump invalidates the lease, and the next heartbeat renews it.
 import { expect, test } from 'vitest'
 import { account } from '../../../scenarios/hello/account.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
-test('a node whose wall clock jumps, and back, goes on with its turns', async () => {
+test('resumes scheduling after the wall clock jumps and returns', async () => {
   await using cluster = new TestCluster()
   const load = ['scenarios/hello/account.ts']
   for (const { clock, node, name } of await cluster.startAll(['a', 'b', 'c'], { load })) {

@@ -1,4 +1,4 @@
-// Tests of watches in a cluster: whoever watches hears of an end, and not of a node's: where a root is started again it has not ended.
+// Tests cluster watches. Failover of a root is not a termination.
 import { expect, test } from 'vitest'
 import { counter } from '../../../scenarios/hello/counter.ts'
 import { refAt } from '../../../runtime/ref.ts'
@@ -7,14 +7,14 @@ import type { ClusterNode } from '../../../scenarios/testing/test-cluster.ts'
 
 const load = ['scenarios/hello/counter.ts']
 
-/** Watches a root from the programs of some nodes. @returns what each of them has heard */
+/** Watches a root from outside any actor on several nodes. @returns the exits each has seen */
 function listenIn(nodes: readonly ClusterNode[], path: string): string[] {
   const heard: string[] = []
   for (const { name, node } of nodes) node.find(path)!.watch(({ cause }) => heard.push(`${name} ${cause}`))
   return heard
 }
 
-test('nobody hears that a root has ended whose node was lost, if it lives on: the node that takes it over neither', async () => {
+test('does not notify watchers of a failover, even on the new owner', async () => {
   await using cluster = new TestCluster()
   const [a, b, c] = await cluster.startAll(['a', 'b', 'c'], { load })
   await cluster.through(c!.node.spawn(counter, { name: 'clicks', place: { node: 'c' } }))
@@ -31,36 +31,33 @@ test('nobody hears that a root has ended whose node was lost, if it lives on: th
   expect(heard.toSorted()).toEqual(['a stopped', 'b stopped'])
 })
 
-test.each([0, 1])(
-  'the program of a node that was removed hears of the roots that it had when they end, wherever they live by then: %d threads',
-  async (threads) => {
-    await using cluster = new TestCluster()
-    const [a, b, c] = await cluster.startAll(['a', 'b', 'c'], { load, threads })
-    const options = { place: { node: 'c' } } as const
-    const own = await cluster.through(c!.node.spawn(counter, { name: 'clicks', ...options }))
-    await cluster.through(c!.node.spawn(counter, { name: 'brief', onNodeLoss: 'stop', ...options }))
-    await cluster.until(() => [a!, b!].every(({ cluster: own }) => own.facts.home('brief') !== undefined))
-    const heard = ['clicks', 'brief'].map((path) => listenIn([a!, b!, c!], path))
-    await cluster.advance(100)
-    const heal = cluster.cutOff(['c'])
-    await cluster.until(() => a!.cluster.facts.memberCount === 2)
-    await cluster.advance(5_000)
-    heal()
-    await cluster.until(() => c!.cluster.mayAct && a!.cluster.facts.memberCount === 3)
-    await cluster.advance(5_000)
-    expect(heard.map((all) => all.toSorted())).toEqual([[], ['a node-lost', 'b node-lost', 'c node-lost']])
-    a!.node.find('clicks')!.stop()
-    await cluster.advance(1_000)
-    expect(heard[0]!.toSorted()).toEqual(['a stopped', 'b stopped', 'c stopped'])
-    // That it was killed where it no longer lived is not how it ended.
-    const late: string[] = []
-    for (const ref of [own, refAt(c!.node.runtime.host, 'clicks')]) ref.watch(({ cause }) => late.push(cause))
-    await cluster.advance(1_000)
-    expect(late).toEqual(['never-existed', 'never-existed'])
-  },
-)
+test.each([0, 1])('watches on a removed node follow its former roots: %d threads', async (threads) => {
+  await using cluster = new TestCluster()
+  const [a, b, c] = await cluster.startAll(['a', 'b', 'c'], { load, threads })
+  const options = { place: { node: 'c' } } as const
+  const own = await cluster.through(c!.node.spawn(counter, { name: 'clicks', ...options }))
+  await cluster.through(c!.node.spawn(counter, { name: 'brief', onNodeLoss: 'stop', ...options }))
+  await cluster.until(() => [a!, b!].every(({ cluster: own }) => own.facts.home('brief') !== undefined))
+  const heard = ['clicks', 'brief'].map((path) => listenIn([a!, b!, c!], path))
+  await cluster.advance(100)
+  const heal = cluster.cutOff(['c'])
+  await cluster.until(() => a!.cluster.facts.memberCount === 2)
+  await cluster.advance(5_000)
+  heal()
+  await cluster.until(() => c!.cluster.mayAct && a!.cluster.facts.memberCount === 3)
+  await cluster.advance(5_000)
+  expect(heard.map((all) => all.toSorted())).toEqual([[], ['a node-lost', 'b node-lost', 'c node-lost']])
+  a!.node.find('clicks')!.stop()
+  await cluster.advance(1_000)
+  expect(heard[0]!.toSorted()).toEqual(['a stopped', 'b stopped', 'c stopped'])
+  // Killing the stale copy does not count as the root's exit.
+  const late: string[] = []
+  for (const ref of [own, refAt(c!.node.runtime.host, 'clicks')]) ref.watch(({ cause }) => late.push(cause))
+  await cluster.advance(1_000)
+  expect(late).toEqual(['never-existed', 'never-existed'])
+})
 
-test('a node that was removed goes on watching those without a name, who live where they were born', async () => {
+test('a removed node keeps watching remote anonymous roots', async () => {
   await using cluster = new TestCluster()
   const [a, , c] = await cluster.startAll(['a', 'b', 'c'], { load })
   const born = await cluster.through(a!.node.spawn(counter))
@@ -78,7 +75,7 @@ test('a node that was removed goes on watching those without a name, who live wh
   expect(heard).toEqual(['stopped'])
 })
 
-test('a node that cannot follow the cluster any more does not say of somebody who lives that nobody was ever there', async () => {
+test('a node with a stale replica does not report a live actor as nonexistent', async () => {
   await using cluster = new TestCluster()
   const [a, b, c] = await cluster.startAll(['a', 'b', 'c'], { load })
   cluster.diskOf('c')!.hook = ({ op }) => (op === 'sync' ? { fail: 'other' } : undefined)
@@ -91,7 +88,7 @@ test('a node that cannot follow the cluster any more does not say of somebody wh
   expect(heard).toEqual([])
 })
 
-test('who watches a root that has ended in a node that was cut off hears how it ends where it was started again', async () => {
+test('reports the exit of the restarted root when it stopped on a partitioned node', async () => {
   await using cluster = new TestCluster()
   const [a, , c] = await cluster.startAll(['a', 'b', 'c'], { load, threads: 1 })
   const own = await cluster.through(c!.node.spawn(counter, { name: 'clicks', place: { node: 'c' } }))
@@ -115,7 +112,7 @@ test('who watches a root that has ended in a node that was cut off hears how it 
 })
 
 test.each(['a', 'b', 'c'])(
-  'an end that is heard late is that of whoever was watched, not of the next one of the name, who lives on %s',
+  'does not attribute a late exit to a successor of the same name on %s',
   async (next) => {
     await using cluster = new TestCluster()
     const [a, b, c] = await cluster.startAll(['a', 'b', 'c'], { load })
@@ -141,7 +138,7 @@ test.each(['a', 'b', 'c'])(
   },
 )
 
-test('the late answer to a former question is not how the next one of the name has ended, which lives where that was asked', async () => {
+test('does not apply a late watch response to a local successor', async () => {
   await using cluster = new TestCluster()
   const [a, b, c] = await cluster.startAll(['a', 'b', 'c'], { load })
   const isKnown = (node: string | undefined): boolean =>
@@ -168,7 +165,7 @@ test('the late answer to a former question is not how the next one of the name h
   expect([former, later]).toEqual([['c stopped'], ['c stopped']])
 })
 
-test('who begins to watch a root that has moved hears how that one ends, though the next one of the name has begun', async () => {
+test('reports the exit of a moved root even after its name is reused', async () => {
   await using cluster = new TestCluster()
   const [a, b, c] = await cluster.startAll(['a', 'b', 'c'], { load })
   const first = await cluster.through(b!.node.spawn(counter, { name: 'clicks', place: { node: 'b' } }))
@@ -179,7 +176,7 @@ test('who begins to watch a root that has moved hears how that one ends, though 
   await cluster.until(() => c!.cluster.facts.home('clicks')?.node === 'a')
   const late = listenIn([c!], 'clicks')
   await cluster.advance(100)
-  // By way of its former home, which was asked first.
+  // The watch goes through the previous home first.
   const heal = cluster.network.partition({ from: ['b'], to: ['c'], isOneWay: true, flavour: 'drop' })
   a!.node.find('clicks')!.stop()
   await cluster.until(() => a!.cluster.facts.home('clicks') === undefined)
@@ -190,7 +187,7 @@ test('who begins to watch a root that has moved hears how that one ends, though 
   expect([heard, late]).toEqual([['c stopped'], ['c stopped']])
 })
 
-test('a node that does not know yet that the next one of a name is its own has nobody hear how the former one ended', async () => {
+test('a lagging owner does not report the exit of a predecessor for its new root', async () => {
   await using cluster = new TestCluster()
   const [b, a, c] = await cluster.startAll(['b', 'a', 'c'], { load })
   const first = await cluster.through(b!.node.spawn(counter, { name: 'clicks', place: { node: 'b' } }))

@@ -1,9 +1,9 @@
-// Tests of the ways to roots: nobody goes on remembering where a former one of a name has lived, whether he sends there or not.
+// Tests route invalidation when a root name is reused.
 import { expect, test } from 'vitest'
 import { counter } from '../../../scenarios/hello/counter.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
-test('once the next root of a name has a home, the way of each node leads there', async () => {
+test('updates the routes on all nodes when a name gets a new home', async () => {
   await using cluster = new TestCluster()
   const [a, b, c] = await cluster.startAll(['a', 'b', 'c'], { load: ['scenarios/hello/counter.ts'] })
   const first = await cluster.through(b!.node.spawn(counter, { name: 'clicks', place: { node: 'b' } }))

@@ -1,4 +1,4 @@
-// Tests of the bound: how many entities are awake at most, who makes room, and what happens where nobody can.
+// Tests activation limits and eviction.
 import { beforeEach, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -8,7 +8,7 @@ beforeEach(() => void newDiary())
 
 const gate = { open: (): void => undefined, opened: Promise.resolve() }
 
-/** Closes the gate that holds up all porters. */
+/** Blocks all porter handlers. */
 function closeGate(): void {
   const { promise, resolve } = Promise.withResolvers<void>()
   gate.open = resolve
@@ -17,7 +17,7 @@ function closeGate(): void {
 
 const porter = defineActor('porter', { on: { hold: () => gate.opened } })
 
-test('thousands of keys are served with a hundred awake, the longest unused making room', async () => {
+test('serves thousands of keys with 100 activations by LRU eviction', async () => {
   await using node = await startTestNode()
   node.entities(clerk, { residentMax: 100 })
   let most = 0
@@ -35,7 +35,7 @@ test('thousands of keys are served with a hundred awake, the longest unused maki
   expect(node.audit()).toMatchObject({ handled: 6_000, isBalanced: true, deadLetters: {} })
 })
 
-test('who was used last is not the first to go', async () => {
+test('does not evict the most recently used entity first', async () => {
   await using node = await startTestNode()
   node.entities(clerk, { residentMax: 2, idleMs: 10_000 })
   for (const key of ['ada', 'bob']) await node.entity(clerk, key).ask('note', 1)
@@ -46,7 +46,7 @@ test('who was used last is not the first to go', async () => {
   expect(diary.filter(({ key, what }) => key === 'bob' && what === 'stopping')).toHaveLength(1)
 })
 
-test('one for whom mail waits does not make room, and knows what it knew when it handles that', async () => {
+test('does not evict an entity with queued messages', async () => {
   await using node = await startTestNode()
   node.entities(clerk, { residentMax: 1 })
   const ada = node.entity(clerk, 'ada')
@@ -57,7 +57,7 @@ test('one for whom mail waits does not make room, and knows what it knew when it
   expect(node.audit().deadLetters).toEqual({ 'entities-full': 1 })
 })
 
-test('the bound of the node counts all definitions', async () => {
+test('the node limit spans all entity types', async () => {
   await using node = await startTestNode({ residentMax: 3 })
   const other = defineActor('other', { on: { hello: () => 'hello' } })
   for (const key of ['a', 'b', 'c']) await node.entity(clerk, key).ask('count')
@@ -66,7 +66,7 @@ test('the bound of the node counts all definitions', async () => {
   expect(node.find('clerk/a')).toBeUndefined()
 })
 
-test('where none is idle a tell is a dead letter, an ask ends with entities-full, and an offer waits', async () => {
+test('with no idle entity a tell is dead-lettered, an ask fails with entities-full, and an offer waits', async () => {
   await using node = await startTestNode()
   closeGate()
   node.entities(porter, { residentMax: 2 })
@@ -88,7 +88,7 @@ test('where none is idle a tell is a dead letter, an ask ends with entities-full
   expect(node.entityKeeper.register.get('porter')?.tally.refusedFull).toBe(2)
 })
 
-test('an offer that finds no room in its time ends with entities-full, and nothing of it stays', async () => {
+test('an offer times out with entities-full and is cleaned up', async () => {
   await using node = await startTestNode()
   closeGate()
   node.entities(porter, { residentMax: 1 })
@@ -101,7 +101,7 @@ test('an offer that finds no room in its time ends with entities-full, and nothi
   gate.open()
 })
 
-test('those that are made safe before they sleep do not count, so that a full node goes on', async () => {
+test('passivating entities do not count towards the limit', async () => {
   await using node = await startTestNode()
   node.entityKeeper.residents.care = { isQuiet: () => true, beforeSleep: () => Promise.resolve() }
   node.entities(clerk, { residentMax: 10 })
@@ -110,7 +110,7 @@ test('those that are made safe before they sleep do not count, so that a full no
   expect(node.audit()).toMatchObject({ actors: 10, isBalanced: true })
 })
 
-test('offers that wait for room when the node stops are refused', async () => {
+test('rejects queued offers at shutdown', async () => {
   const node = await startTestNode()
   closeGate()
   node.entities(porter, { residentMax: 1 })
@@ -130,7 +130,7 @@ test('offers that wait for room when the node stops are refused', async () => {
   ])
 })
 
-test('an offer that waits goes before one that comes when its entity is awake', async () => {
+test('delivers a queued offer before a later one', async () => {
   await using node = await startTestNode({ strict: false })
   node.entities(clerk, { residentMax: 1 })
   const stopWatching = node.entity(clerk, 'ada').watch(() => undefined)
@@ -149,7 +149,7 @@ test('an offer that waits goes before one that comes when its entity is awake', 
   expect(values).toEqual([1, 2, 3])
 })
 
-test('who is woken by the last word of the one that makes room has what waited before what comes then', async () => {
+test('delivers queued offers first when an evicted entity triggers the activation', async () => {
   await using node = await startTestNode()
   const heard: string[] = []
   const teller = defineActor('teller', {

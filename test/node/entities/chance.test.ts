@@ -1,4 +1,4 @@
-// Properties of entities: whatever is sent to them while they wake, sleep, move and lose their threads, nothing is handled twice or out of turn.
+// Property tests of delivery under activation, passivation, moves and thread loss.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
@@ -85,7 +85,7 @@ function programs(
   })
 }
 
-/** Runs a program to its end, and says what was wrong. */
+/** Runs a program and returns the violations. */
 async function flawsOf(program: Program, counts: Map<string, number>): Promise<string[]> {
   const scene = newScene()
   let frames = 0
@@ -154,7 +154,7 @@ function judge(node: TestNode, { history }: Scene): string[] {
   for (const runtime of living(node))
     for (const { reason, envelope } of runtime.host.deadLetters.list()) {
       const { id } = envelope.payload as { id: number }
-      // Of a handler that was cut off nobody knows how far it came.
+      // An interrupted handler has an unknown outcome.
       if (reason !== 'handler-abandoned') history.push({ type: 'dead', id, reason })
     }
   return [checkOnce(history), checkFifo(history)].flatMap(({ holds, reason }) =>
@@ -162,7 +162,7 @@ function judge(node: TestNode, { history }: Scene): string[] {
   )
 }
 
-/** What has neither been handled nor died. */
+/** Messages neither handled nor dead-lettered. */
 function lost({ history }: Scene): number[] {
   const fates = new Set(
     history.flatMap((event) => (event.type === 'handled' || event.type === 'dead' ? [event.id] : [])),
@@ -205,28 +205,28 @@ async function check(arbitrary: fc.Arbitrary<Program>): Promise<Map<string, numb
 const plenty = fc.constant(1_000)
 const scarce = fc.constantFrom(1, 2, 3)
 
-test('in one thread nothing is lost, handled twice or out of turn', async () => {
+test('delivers exactly once and in order in one thread', async () => {
   const counts = await check(programs(peaceful, { threads: 0, residentMax: plenty }))
   expect(counts.get('passivated')).toBeGreaterThan(runs)
 }, 300_000)
 
-test('in one thread with room for few the same holds, and what is refused is said', async () => {
+test('does so with a low activation limit, reporting rejections', async () => {
   const counts = await check(programs(peaceful, { threads: 0, residentMax: scarce }))
   expect(counts.get('evicted')).toBeGreaterThan(runs)
   expect(counts.get('refusedFull')).toBeGreaterThan(0)
 }, 300_000)
 
-test('in threads, while entities wake, sleep and move, nothing is lost, handled twice or out of turn', async () => {
+test('delivers exactly once and in order across threads and moves', async () => {
   const counts = await check(programs(peaceful, { threads: 2, residentMax: plenty }))
   expect(counts.get('passivated')).toBeGreaterThan(runs)
 }, 300_000)
 
-test('in threads with room for few the same holds', async () => {
+test('does so across threads with a low activation limit', async () => {
   const counts = await check(programs(peaceful, { threads: 2, residentMax: scarce }))
   expect(counts.get('evicted')).toBeGreaterThan(runs)
 }, 300_000)
 
-test('when threads are lost the rest goes on: nothing twice, nothing out of turn between two losses, nobody awake for ever', async () => {
+test('thread losses cause no duplicates, no reordering between losses and no leaked activations', async () => {
   const counts = await check(programs(violent, { threads: 2, residentMax: fc.oneof(plenty, scarce) }))
   expect(counts.get('activated')).toBeGreaterThan(runs)
 }, 300_000)

@@ -1,4 +1,4 @@
-// A clerk: an entity for tests, which counts what it is told and remembers how often it has lived.
+// A test entity that counts messages and activations.
 import { defineActor } from 'troupe'
 import type { Exit, Ref } from 'troupe'
 
@@ -8,7 +8,7 @@ export interface Note {
   readonly value?: number | string
 }
 
-/** What all clerks of a test write down. */
+/** The log shared by all clerks in a test. */
 export const diary: Note[] = []
 
 export function newDiary(): Note[] {

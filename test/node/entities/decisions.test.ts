@@ -1,4 +1,4 @@
-// Tests of the decisions alone: who may sleep, what a sweep sees, for whom there is room, and how long one that failed is not woken.
+// Tests the pure passivation, sweep, capacity and cooldown policies.
 import { expect, test } from 'vitest'
 import { Fault } from 'troupe'
 import { failedExit, KILLED, STOPPED } from '../../../runtime/exit.ts'
@@ -32,19 +32,19 @@ const flaws: readonly [Partial<SleepFacts>, string][] = [
   [{ accepted: 0 }, 'fresh'],
 ]
 
-test('an actor that has nothing and has done something may sleep', () => {
+test('a used, idle entity can be passivated', () => {
   expect(whyAwake(idle, false)).toBeUndefined()
 })
 
-test.each(flaws)('one with %j is kept awake by %s', (facts, reason) => {
+test.each(flaws)('%j blocks passivation with %s', (facts, reason) => {
   expect(whyAwake({ ...idle, ...facts }, false)).toBe(reason)
 })
 
-test('every reason is reached', () => {
+test('covers every blocker', () => {
   expect(flaws.map(([, reason]) => reason).toSorted()).toEqual([...awakeReasons].toSorted())
 })
 
-test('one that nothing has come for in a long time may sleep', () => {
+test('a fresh entity can be passivated after a long idle time', () => {
   expect(whyAwake({ ...idle, accepted: 0 }, true)).toBeUndefined()
 })
 
@@ -53,11 +53,11 @@ test.each([
   [true, 5_000, 'used'],
   [false, 999, 'wait'],
   [false, 1_000, 'due'],
-] as const)('a sweep that finds one changed: %s after %i ms says %s', (isChanged, nowMs, verdict) => {
+] as const)('a sweep with changed=%s after %i ms decides %s', (isChanged, nowMs, verdict) => {
   expect(sweepVerdict({ isChanged, usedMs: 0, nowMs, idleMs: 1_000 })).toBe(verdict)
 })
 
-test('a sweep comes four times in the idle time', () => {
+test('sweeps four times per idle period', () => {
   expect(sweepPeriodMs(60_000)).toBe(15_000)
   expect(sweepPeriodMs(1)).toBe(1)
 })
@@ -67,11 +67,11 @@ test.each([
   [10, 99, 'kind-full'],
   [9, 100, 'node-full'],
   [10, 100, 'kind-full'],
-] as const)('with %i of 10 and %i of 100 awake there is %s', (resident, nodeResident, expected) => {
+] as const)('with %i of 10 and %i of 100 active the result is %s', (resident, nodeResident, expected) => {
   expect(roomFor({ resident, residentMax: 10, nodeResident, nodeResidentMax: 100 })).toBe(expected)
 })
 
-test('the pause doubles with each failure up to a minute, and begins anew after a quiet one', () => {
+test('the cooldown doubles up to a minute and resets after a minute without failures', () => {
   let cooldown = nextCooldown(undefined, 0)
   const pausesMs = [cooldown.untilMs]
   for (let attempt = 2; attempt <= 8; attempt++) {
@@ -83,7 +83,7 @@ test('the pause doubles with each failure up to a minute, and begins anew after 
   expect(nextCooldown(cooldown, cooldown.untilMs + cooldownMsMax + 1).attempt).toBe(1)
 })
 
-test('only a life that has failed for good begins a pause, and of too many the oldest is forgotten', () => {
+test('only permanent failures start a cooldown, and the oldest is evicted at the limit', () => {
   const cooldowns = new Cooldowns()
   const failed = failedExit(new Fault('a-fault', 'a: b', { hint: 'c' }))
   expect([STOPPED, KILLED, failed].map((exit, index) => cooldowns.note(`x/${index}`, exit, 0))).toEqual([

@@ -1,4 +1,4 @@
-// Tests of entities that fail: their supervisor, the pause after the last failure, and how it ends.
+// Tests supervision and cooldown of failing entities.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -16,7 +16,7 @@ const brittle = defineActor('brittle', {
   },
 })
 
-test('one that fails is restarted as any actor, and when that is used up it is not woken for a second', async () => {
+test('restarts up to the limit, then cools down for a second', async () => {
   await using node = await startTestNode()
   const ada = node.entity(brittle, 'ada')
   for (let times = 0; times < 4; times++) ada.tell('crash')
@@ -33,7 +33,7 @@ test('one that fails is restarted as any actor, and when that is used up it is n
   })
 })
 
-test('each further failure doubles the pause', async () => {
+test('each further failure doubles the cooldown', async () => {
   await using node = await startTestNode()
   const ada = node.entity(brittle, 'ada')
   for (let pauseMs = 1_000; pauseMs <= 8_000; pauseMs *= 2) {
@@ -46,7 +46,7 @@ test('each further failure doubles the pause', async () => {
   }
 })
 
-test('one that cannot start fails its mail, and does not spin', async () => {
+test('a failed start fails queued messages without looping', async () => {
   await using node = await startTestNode()
   const born = node.entity(brittle, 'stillborn')
   const asked = born.ask('hello')

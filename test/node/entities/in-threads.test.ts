@@ -1,4 +1,4 @@
-// Tests of entities in threads: where they wake, what finds them, and what becomes of them when they move or their thread is lost.
+// Tests entities in worker threads.
 import { beforeEach, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { clerk, diary, newDiary } from './clerk.ts'
@@ -19,7 +19,7 @@ function homes(node: TestNode): Record<string, number> {
   return Object.fromEntries(entries.map(({ top, thread }) => [top, thread]))
 }
 
-test('a message from the main thread wakes an entity in a worker thread, and finds it asleep again later', async () => {
+test('activates and reactivates an entity in a worker from the main thread', async () => {
   await using node = await start()
   const ada = node.entity(clerk, 'ada', { idleMs: 1_000 })
   ada.tell('note', 1)
@@ -35,7 +35,7 @@ test('a message from the main thread wakes an entity in a worker thread, and fin
   expect((await node.auditAll()).isBalanced).toBe(true)
 })
 
-test('an entity wakes one in another thread, also by a ref that it was sent', async () => {
+test('an entity activates one in another thread, including through a received ref', async () => {
   await using node = await start()
   const [ada, bob] = [node.entity(clerk, 'ada', { idleMs: 1_000 }), node.entity(clerk, 'bob')]
   for (let value = 1; value <= 5; value++) {
@@ -46,7 +46,7 @@ test('an entity wakes one in another thread, also by a ref that it was sent', as
   expect(diary.filter(({ what }) => what === 'noted').map(({ value }) => value)).toEqual([1, 2, 3, 4, 5])
 })
 
-test('a message that was on its way to one who fell asleep wakes it', async () => {
+test('an in-flight message reactivates a passivated entity', async () => {
   await using node = await start({ delayMs: () => 400 })
   const ada = node.entity(clerk, 'ada', { idleMs: 1_000, place: { thread: 1 } })
   ada.tell('note', 0)
@@ -62,7 +62,7 @@ test('a message that was on its way to one who fell asleep wakes it', async () =
   expect(node.audit().deadLetters).toEqual({})
 })
 
-test('a stop and a kill wake nobody, a watch does and hears the end once', async () => {
+test('stop and kill do not activate; a watch does and fires once', async () => {
   await using node = await start()
   const ada = node.entity(clerk, 'ada', { idleMs: 1_000 })
   ada.stop()
@@ -79,7 +79,7 @@ test('a stop and a kill wake nobody, a watch does and hears the end once', async
   expect(await ada.ask('count')).toBe(0)
 })
 
-test('a watch that comes as its entity falls asleep wakes it again', async () => {
+test('a watch during passivation reactivates the entity', async () => {
   await using node = await start({ delayMs: () => 100 })
   const ada = node.entity(clerk, 'ada', { idleMs: 1_000 })
   ada.tell('note', 1)
@@ -96,7 +96,7 @@ test('a watch that comes as its entity falls asleep wakes it again', async () =>
   expect(new Set(exits.map(({ cause }) => cause))).toEqual(new Set(['stopped']))
 })
 
-test('an entity that has moved sleeps where it lives, wakes there for a minute, and then where its rules say', async () => {
+test('a moved entity keeps its thread affinity for a minute after passivation', async () => {
   await using node = await start()
   const ada = node.entity(clerk, 'ada', { idleMs: 1_000, place: { thread: 1 } })
   await ada.ask('note', 1)
@@ -111,7 +111,7 @@ test('an entity that has moved sleeps where it lives, wakes there for a minute, 
   expect(Object.values(homes(node))).toEqual([1])
 })
 
-test('when its thread is lost an entity comes back with the next message, and not before', async () => {
+test('reactivates only on demand after a thread loss', async () => {
   await using node = await start()
   const [ada, bob] = [node.entity(clerk, 'ada', { place: { thread: 1 } }), node.entity(clerk, 'bob')]
   await ada.ask('note', 1)
@@ -128,7 +128,7 @@ test('when its thread is lost an entity comes back with the next message, and no
   expect(Object.keys(homes(node))).toEqual(['clerk/ada'])
 })
 
-test('a hundred are awake in all threads together, and thousands are served', async () => {
+test('serves thousands of keys with 100 activations across threads', async () => {
   await using node = await start()
   node.entities(clerk, { residentMax: 100 })
   for (let key = 0; key < 1_000; key++) expect(await node.entity(clerk, `k${key}`).ask('note', key)).toBe(1)
@@ -143,7 +143,7 @@ test('a hundred are awake in all threads together, and thousands are served', as
   })
 })
 
-test('where none is idle tells are refused and offers wait, from any thread', async () => {
+test('with no idle entity, rejects tells and queues offers from any thread', async () => {
   await using node = await start()
   node.entities(clerk, { residentMax: 1 })
   const ada = node.entity(clerk, 'ada')
@@ -161,7 +161,7 @@ test('where none is idle tells are refused and offers wait, from any thread', as
   expect(taken).toEqual([])
   expect(node.audit().deadLetters).toEqual({ 'entities-full': 2 })
   stopWatching()
-  // Nothing has come for the one that was watched.
+  // The watched entity has received no message.
   ada.tell('note', 1)
   await node.advance(500)
   await Promise.all(offers)
@@ -170,7 +170,7 @@ test('where none is idle tells are refused and offers wait, from any thread', as
   ).toEqual([1, 2, 3])
 })
 
-test('an offer that finds no room in its time is refused', async () => {
+test('times out a queued offer', async () => {
   await using node = await start()
   node.entities(clerk, { residentMax: 1 })
   node.entity(clerk, 'ada').watch(() => undefined)
@@ -183,7 +183,7 @@ test('an offer that finds no room in its time is refused', async () => {
   expect(await late).toMatchObject({ code: 'entities-full' })
 })
 
-test('one that fails for good is not woken for a second, from any thread', async () => {
+test('applies the cooldown to senders in any thread', async () => {
   await using node = await start()
   const ada = node.entity(clerk, 'ada')
   for (let times = 0; times < 4; times++) ada.tell('fail')
@@ -193,7 +193,7 @@ test('one that fails for good is not woken for a second, from any thread', async
   expect(await ada.ask('count')).toBe(0)
 })
 
-test('a node that stops wakes nobody any more', async () => {
+test('does not activate during shutdown', async () => {
   const node = await start()
   node.entity(clerk, 'ada').tell('note', 1)
   await node.settle()

@@ -1,4 +1,4 @@
-// Tests of what an operator sees and does of entities: the command entities, info, and messages from the console.
+// Tests the console commands for entities.
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { entities } from '../../../node/verbs/entities.ts'
@@ -10,36 +10,33 @@ import { clerk } from './clerk.ts'
 const context = { signal: new AbortController().signal }
 const load = ['test/node/entities/clerk.ts']
 
-test.each([0, 2])(
-  'with %i worker threads entities are listed with their counts and what keeps them awake',
-  async (threads) => {
-    await using node = await startTestNode({ threads, load })
-    node.entities(clerk, { idleMs: 1_000, residentMax: 50, place: threads === 0 ? 'auto' : { thread: 1 } })
-    await node.entity(clerk, 'ada').ask('note', 1)
-    node.entity(clerk, 'bob').tell('hire')
-    await node.advance(5_000)
-    const { entities: lines, ...sums } = await perform(node, entities, { node: undefined }, context)
-    expect(sums).toEqual({ resident: 1, residentMax: 1_000_000, waiting: 0 })
-    expect(lines).toEqual([
-      {
-        definition: 'clerk',
-        resident: 1,
-        residentMax: 50,
-        idleMs: 1_000,
-        activated: 2,
-        passivated: 1,
-        evicted: 0,
-        failed: 0,
-        refusedFull: 0,
-        refusedCooling: 0,
-        keptAwake: { children: expect.any(Number) },
-      },
-    ])
-  },
-)
+test.each([0, 2])('lists counts and passivation blockers with %i worker threads', async (threads) => {
+  await using node = await startTestNode({ threads, load })
+  node.entities(clerk, { idleMs: 1_000, residentMax: 50, place: threads === 0 ? 'auto' : { thread: 1 } })
+  await node.entity(clerk, 'ada').ask('note', 1)
+  node.entity(clerk, 'bob').tell('hire')
+  await node.advance(5_000)
+  const { entities: lines, ...sums } = await perform(node, entities, { node: undefined }, context)
+  expect(sums).toEqual({ resident: 1, residentMax: 1_000_000, waiting: 0 })
+  expect(lines).toEqual([
+    {
+      definition: 'clerk',
+      resident: 1,
+      residentMax: 50,
+      idleMs: 1_000,
+      activated: 2,
+      passivated: 1,
+      evicted: 0,
+      failed: 0,
+      refusedFull: 0,
+      refusedCooling: 0,
+      keptAwake: { children: expect.any(Number) },
+    },
+  ])
+})
 
 test.each([0, 2])(
-  'with %i worker threads a message from the console wakes an entity, and info tells that it is one',
+  'a console message activates an entity and info identifies it, with %i worker threads',
   async (threads) => {
     await using node = await startTestNode({ threads, load })
     node.entities(clerk, { idleMs: 1_000 })
@@ -59,15 +56,12 @@ test.each([0, 2])(
   },
 )
 
-test.each([0, 2])(
-  'with %i worker threads the console is told why an entity cannot be woken',
-  async (threads) => {
-    await using node = await startTestNode({ threads, load })
-    node.entities(clerk, { residentMax: 1 })
-    node.entity(clerk, 'ada').watch(() => undefined)
-    await node.settle()
-    const told = async (): Promise<unknown> =>
-      await perform(node, tell, { actor: 'clerk/bob', message: 'note', payload: 1 }, context)
-    await expect(told()).rejects.toMatchObject({ code: 'entities-full' })
-  },
-)
+test.each([0, 2])('reports why activation failed with %i worker threads', async (threads) => {
+  await using node = await startTestNode({ threads, load })
+  node.entities(clerk, { residentMax: 1 })
+  node.entity(clerk, 'ada').watch(() => undefined)
+  await node.settle()
+  const told = async (): Promise<unknown> =>
+    await perform(node, tell, { actor: 'clerk/bob', message: 'note', payload: 1 }, context)
+  await expect(told()).rejects.toMatchObject({ code: 'entities-full' })
+})

@@ -1,4 +1,4 @@
-// Tests of the mail of an entity that is ousted: all that it has not handled is its next life's, however its own one ends.
+// Tests that a shard handoff forwards all unhandled messages.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { Carrier } from '../../runtime/move/carrier.ts'
 import { defineActor } from 'troupe'
@@ -16,7 +16,7 @@ afterEach(async () => {
   await carrier.stop()
 })
 
-/** Sets all notes aside, and takes its time to end. */
+/** Stashes all notes and stops slowly. */
 const hoarder = defineActor('hoarder', {
   state: () => ({}),
   stopping: () => ending.promise,
@@ -26,7 +26,7 @@ const hoarder = defineActor('hoarder', {
   },
 })
 
-/** Its next life, on the other node. */
+/** The next incarnation, on the other node. */
 const heir = defineActor('heir', {
   state: () => ({ notes: [] as string[] }),
   on: {
@@ -41,7 +41,7 @@ async function spawnBoth(): Promise<{ readonly old: LocalRef; readonly notes: ()
   return { old, notes: () => next.ask('notes') }
 }
 
-test('what it had set aside goes on in order, but for the beat of a timer that ends with it', async () => {
+test('forwards stashed messages in order, except timer ticks', async () => {
   const { old, notes } = await spawnBoth()
   old.tell('beat', 1)
   old.tell('note', 'one')
@@ -56,7 +56,7 @@ test('what it had set aside goes on in order, but for the beat of a timer that e
   expect(await notes()).toEqual(['one', 'two', 'three'])
 })
 
-test('what comes while its stopping hook runs goes on, however often it is ousted meanwhile', async () => {
+test('forwards messages received during the stopping hook, despite repeated handoff requests', async () => {
   const { old, notes } = await spawnBoth()
   oust(carrier.cell('gate'))
   await carrier.clock.settle()

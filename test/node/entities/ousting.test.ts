@@ -1,15 +1,15 @@
-// Entities that are never idle: when their shard has to go they end between two messages, and nothing that waits for them is lost.
+// Tests shard handoff of entities that are never idle.
 import { account } from '../../../scenarios/hello/account.ts'
 import { expect, test } from 'vitest'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 const load = [new URL('../../../scenarios/hello/account.ts', import.meta.url).pathname]
-/** Who ask each entity without a pause: there is always mail. */
+/** Concurrent askers that keep each mailbox non-empty. */
 const askers = 10
 const keys = ['e0', 'e1']
 
 test.each([0, 1])(
-  'a node with %i threads that ends hands its busy entities on with their mail',
+  'a stopping node with %i threads hands off busy entities with their messages',
   async (threads) => {
     await using cluster = new TestCluster()
     await cluster.startAll(['a', 'b', 'c'], { load, threads })

@@ -1,15 +1,15 @@
-// Tests of pins: where an entity wakes that has lately slept, for how long that is remembered, and of how many.
+// Tests thread affinity of passivated entities.
 import { expect, test } from 'vitest'
 import { pinMsMax, Pins, pinsMax } from '../../../node/entities/pins.ts'
 
-test('one wakes once where it has lately slept', () => {
+test('returns the previous thread once', () => {
   const pins = new Pins()
   pins.note('a/1', 2, 0)
   expect(pins.take('a/1', pinMsMax - 1)).toBe(2)
   expect(pins.take('a/1', 0)).toBeUndefined()
 })
 
-test('after a minute it may wake anywhere, and is forgotten as others fall asleep', () => {
+test('expires after a minute and is pruned by later inserts', () => {
   const pins = new Pins()
   pins.note('a/1', 2, 0)
   pins.note('a/2', 2, 0)
@@ -19,7 +19,7 @@ test('after a minute it may wake anywhere, and is forgotten as others fall aslee
   expect(pins.take('a/4', pinMsMax * 2)).toBeUndefined()
 })
 
-test('of too many those that fell asleep first are forgotten', () => {
+test('evicts the oldest entries at the limit', () => {
   const pins = new Pins()
   for (let key = 0; key <= pinsMax + 10; key++) pins.note(`a/${key}`, 1, 0)
   expect(pins.count).toBe(pinsMax)

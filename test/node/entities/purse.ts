@@ -1,4 +1,4 @@
-// A purse: a durable entity for tests.
+// A durable test entity.
 import { defineActor } from 'troupe'
 
 export const purse = defineActor('purse', {
@@ -17,7 +17,7 @@ export const purse = defineActor('purse', {
   },
 })
 
-/** Rings by itself, awake or not. */
+/** Has a reminder that fires even while passivated. */
 export const bell = defineActor('bell', {
   state: () => ({ rung: 0 }),
   events: {

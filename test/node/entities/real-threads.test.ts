@@ -1,10 +1,10 @@
-// The test of entities in real threads: many keys, few awake, from all sides.
+// Tests entity eviction in real worker threads.
 import { expect, test } from 'vitest'
 import { defineActor, startNode } from 'troupe'
 import { clerk } from './clerk.ts'
 import type { Ref } from 'troupe'
 
-test('in real threads thousands of keys are served in order with a few awake', async () => {
+test('serves thousands of keys in order with few activations', async () => {
   await using node = await startNode({ threads: 2, load: [new URL('clerk.ts', import.meta.url).pathname] })
   node.entities(clerk, { residentMax: 64, idleMs: 100 })
   const heard: number[] = []

@@ -1,4 +1,4 @@
-// A scribe: an entity for programs made by chance, which does what messages tell it and writes all that happens into one history.
+// A scripted entity for property tests that records into a shared history.
 import { defineActor } from 'troupe'
 import type { Ref, Self } from 'troupe'
 import type { LocalRef } from '../../../runtime/ref.ts'
@@ -27,10 +27,10 @@ export class Scene {
   losses = 0
   #last = 0
 
-  /** Writes down that something was sent; returns its number. */
+  /** Records a send and returns its sequence number. */
   sent(from: string, to: string): number {
     const id = ++this.#last
-    // Order is not promised between what a lost thread had sent on and what was sent after its loss.
+    // Order is not guaranteed across a thread loss.
     this.history.push({ type: 'sent', id, from: `${from} after ${this.losses}`, to: `scribe/${to}`, seq: id })
     return id
   }
@@ -48,14 +48,14 @@ function tell(self: Self, to: string, job: Job): void {
   scene.refs.get(to)?.tell('work', { id: scene.sent(self.path, to), job })
 }
 
-/** An actor's own cell: its thread may be dead, and what its code does then does not count. */
+/** Used to ignore effects of code that runs after its simulated thread has died. */
 function isAlive(self: Self): boolean {
   const cell = (self.ref as unknown as LocalRef).cellOrLast
   return cell !== undefined && current.scene.isAlive(cell)
 }
 
 interface State {
-  /** What it sends when its life ends. */
+  /** Sent when the incarnation stops. */
   last: { readonly to: string } | undefined
 }
 

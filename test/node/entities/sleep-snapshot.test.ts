@@ -1,4 +1,4 @@
-// Tests of the snapshot that an entity gets when it is put to sleep: it spares the next life the way, and nothing else is different.
+// Tests snapshots on passivation.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { ManualClock, startTestNode } from 'troupe/testing'
@@ -11,7 +11,7 @@ import type { JournalRecord } from '../../../runtime/journal.ts'
 const load = ['test/node/entities/purse.ts']
 const idleMs = 1_000
 
-/** Says what each life applies. */
+/** Records the events that each incarnation applies. */
 function counter(applied: number[], deletesEvents = false) {
   return defineActor('counter', {
     state: () => ({ sum: 0 }),
@@ -35,7 +35,7 @@ function counter(applied: number[], deletesEvents = false) {
 
 const newJournal = (): MemoryJournal => new MemoryJournal(new ManualClock())
 
-/** One life with so many events, and sleep. */
+/** Activates, persists the given number of events and passivates. */
 async function slept(journal: MemoryJournal, events: number): Promise<readonly JournalRecord[]> {
   await using node = await startTestNode({ journal })
   const ada = node.entity(counter([]), 'ada', { idleMs })
@@ -45,7 +45,7 @@ async function slept(journal: MemoryJournal, events: number): Promise<readonly J
   return journal.read('counter/ada', 1, 1_000)
 }
 
-/** What a further life applies, and what it has. */
+/** Reactivates and returns the replayed events and the state. */
 async function woken(journal: MemoryJournal): Promise<{ readonly applied: number[]; readonly sum: unknown }> {
   const applied: number[] = []
   await using node = await startTestNode({ journal })
@@ -53,14 +53,14 @@ async function woken(journal: MemoryJournal): Promise<{ readonly applied: number
   return { applied, sum }
 }
 
-test('an entity that has written enough sleeps with a snapshot, and its next life begins there', async () => {
+test('snapshots on passivation after enough events and recovers from it', async () => {
   const journal = newJournal()
   const records = await slept(journal, snapshotOnSleepMin)
   expect(told(records).at(-1)).toBe(`snapshot ${snapshotOnSleepMin}`)
   expect(await woken(journal)).toEqual({ applied: [], sum: 55 })
 })
 
-test('without that snapshot the next life is the same', async () => {
+test('recovers the same state without the snapshot', async () => {
   const journal = newJournal()
   const records = await slept(journal, snapshotOnSleepMin + 3)
   const copy = newJournal()
@@ -73,7 +73,7 @@ test('without that snapshot the next life is the same', async () => {
   expect([whole.applied.length, without.applied.length]).toEqual([0, snapshotOnSleepMin + 3])
 })
 
-test('an entity that has written less sleeps without one, and those of several lives count together', async () => {
+test('skips the snapshot below the threshold, counting across incarnations', async () => {
   const journal = newJournal()
   const first = await slept(journal, snapshotOnSleepMin - 1)
   expect(first.filter(({ kind }) => kind === 'snapshot')).toEqual([])
@@ -81,14 +81,14 @@ test('an entity that has written less sleeps without one, and those of several l
   expect(told(second).at(-1)).toBe(`snapshot ${snapshotOnSleepMin}`)
 })
 
-test('an entity that has written nothing since the last one gets no other', async () => {
+test('skips the snapshot without new events', async () => {
   const journal = newJournal()
   await slept(journal, snapshotOnSleepMin)
   const records = await slept(journal, 0)
   expect(records.filter(({ kind }) => kind === 'snapshot')).toHaveLength(1)
 })
 
-test('an entity that has forgotten all stays forgotten however often it sleeps', async () => {
+test('a forgotten entity stays deleted across passivations', async () => {
   const journal = newJournal()
   await slept(journal, snapshotOnSleepMin)
   {
@@ -107,7 +107,7 @@ test('an entity that has forgotten all stays forgotten however often it sleeps',
   expect(await woken(journal)).toEqual({ applied: [], sum: 0 })
 })
 
-test('where events are deleted the snapshot before stays, with all events since', async () => {
+test('retention keeps the previous snapshot and later events', async () => {
   const journal = newJournal()
   {
     await using node = await startTestNode({ journal })
@@ -123,7 +123,7 @@ test('where events are deleted the snapshot before stays, with all events since'
   expect(await woken(journal)).toEqual({ applied: [], sum: 30 })
 })
 
-test('in a worker thread an entity sleeps with a snapshot, too', async () => {
+test('snapshots on passivation in a worker thread', async () => {
   const journal = newJournal()
   await using node = await startTestNode({ journal, threads: 2, load })
   const ada = node.entity(purse, 'ada', { idleMs })

@@ -1,4 +1,4 @@
-// Tests of sleeping: who is put to sleep and when, what keeps one awake, and what a sleep looks like from outside.
+// Tests passivation.
 import { beforeEach, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { clerk, diary, newDiary } from './clerk.ts'
@@ -18,7 +18,7 @@ function followed(node: TestNode): EventKind[] {
   return kinds
 }
 
-test('an idle entity sleeps between its time and a quarter more, with its stopping hook, and without an end for anybody', async () => {
+test('passivates within 1.25 idle periods, running the stopping hook but reporting no termination', async () => {
   await using node = await startTestNode()
   const kinds = followed(node)
   await node.entity(clerk, 'ada', { idleMs: 1_000 }).ask('note', 1)
@@ -35,7 +35,7 @@ test('an idle entity sleeps between its time and a quarter more, with its stoppi
   expect(node.audit()).toMatchObject({ isBalanced: true, actors: 0, deadLetters: {} })
 })
 
-test('each message puts the sleep off', async () => {
+test('each message resets the idle time', async () => {
   await using node = await startTestNode()
   const ada = node.entity(clerk, 'ada', { idleMs: 1_000 })
   for (let value = 1; value <= 10; value++) {
@@ -45,7 +45,7 @@ test('each message puts the sleep off', async () => {
   expect(diary.filter(({ what }) => what === 'state')).toHaveLength(1)
 })
 
-test('without entities that are awake no timer runs', async () => {
+test('runs no timer without active entities', async () => {
   await using node = await startTestNode()
   node.entity(clerk, 'ada', { idleMs: 1_000 }).tell('note', 1)
   await node.advance(5_000)
@@ -67,7 +67,7 @@ const reasons: readonly [string, (ada: Clerk, node: TestNode) => void, ((ada: Cl
   ['busy', (ada) => ada.tell('ponder', new Promise<void>(() => undefined))],
 ]
 
-test.each(reasons)('one that has %s stays awake, and the reason is counted', async (reason, make) => {
+test.each(reasons)('an entity with %s stays active, and the reason is counted', async (reason, make) => {
   await using node = await startTestNode({ strict: false })
   const ada = node.entity(clerk, 'ada', { idleMs: 1_000 })
   make(ada, node)
@@ -79,7 +79,7 @@ test.each(reasons)('one that has %s stays awake, and the reason is counted', asy
   ada.stop()
 })
 
-test('one that has dismissed its children sleeps', async () => {
+test('passivates once its children have stopped', async () => {
   await using node = await startTestNode()
   const ada = node.entity(clerk, 'ada', { idleMs: 1_000 })
   ada.tell('hire')
@@ -89,7 +89,7 @@ test('one that has dismissed its children sleeps', async () => {
   expect(isAwake(node, 'ada')).toBe(false)
 })
 
-test('a volatile entity forgets when it sleeps', async () => {
+test('a volatile entity loses its state on passivation', async () => {
   await using node = await startTestNode()
   const ada = node.entity(clerk, 'ada', { idleMs: 1_000 })
   expect(await ada.ask('note', 1)).toBe(1)
@@ -97,7 +97,7 @@ test('a volatile entity forgets when it sleeps', async () => {
   expect(await ada.ask('count')).toBe(0)
 })
 
-test('what comes while the last life ends is handled by the next, in order', async () => {
+test('the next incarnation handles messages received during passivation in order', async () => {
   await using node = await startTestNode()
   let end: () => void = () => undefined
   const ada = node.entity(clerk, 'ada', { idleMs: 1_000 })
@@ -119,7 +119,7 @@ test('what comes while the last life ends is handled by the next, in order', asy
   expect(await ada.ask('note', 4)).toBe(1)
 })
 
-test('one that cannot be made safe stays awake', async () => {
+test('stays active if persisting fails', async () => {
   await using node = await startTestNode()
   node.entityKeeper.residents.care = {
     isQuiet: () => true,
@@ -133,7 +133,7 @@ test('one that cannot be made safe stays awake', async () => {
   expect(ward?.kept.get('unsaved')).toBeGreaterThan(0)
 })
 
-test('a thousand entities that are idle at once are put to sleep in several turns, and all are', async () => {
+test('passivates a thousand idle entities over several turns', async () => {
   await using node = await startTestNode()
   node.entities(clerk, { idleMs: 1_000 })
   for (let key = 0; key < 5_000; key++) node.entity(clerk, `k${key}`).tell('note', key)

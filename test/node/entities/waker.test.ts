@@ -1,4 +1,4 @@
-// The waker: entities that sleep are awake when a durable timer is due or letters of theirs are on their way, also after a restart.
+// Tests activation by the reminder poller.
 import { expect, test } from 'vitest'
 import { defineActor } from '../../../index.ts'
 import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
@@ -22,7 +22,7 @@ const alarm = defineActor('alarm', {
   },
 })
 
-test.each([0, 2])('one that sleeps is woken when its timer is due, with %s threads', async (threads) => {
+test.each([0, 2])('activates an entity when its reminder is due, with %s threads', async (threads) => {
   rung.length = 0
   await using node = await startTestNode({ threads })
   node.entities(alarm, { idleMs: 1_000 })
@@ -33,7 +33,7 @@ test.each([0, 2])('one that sleeps is woken when its timer is due, with %s threa
   expect(rung).toEqual(['a 1'])
 })
 
-test('a node that begins wakes those who are due, and others at their time', async () => {
+test('fires overdue reminders at startup and the rest on time', async () => {
   rung.length = 0
   const journal = new MemoryJournal(new ManualClock())
   const first = await startTestNode({ journal })

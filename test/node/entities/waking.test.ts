@@ -1,4 +1,4 @@
-// Tests of waking: what wakes an entity, what does not, and what it finds.
+// Tests what activates an entity.
 import { beforeEach, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -15,7 +15,7 @@ test('a ref of an entity starts nothing', async () => {
   expect(node.find('clerk/ada')).toBeUndefined()
 })
 
-test('a tell wakes an entity with its key, and is handled', async () => {
+test('a tell activates an entity with its key', async () => {
   await using node = await startTestNode()
   node.entity(clerk, 'ada').tell('note', 7)
   await node.settle()
@@ -26,14 +26,14 @@ test('a tell wakes an entity with its key, and is handled', async () => {
   ])
 })
 
-test('an ask and an offer wake an entity', async () => {
+test('an ask and an offer activate an entity', async () => {
   await using node = await startTestNode()
   expect(await node.entity(clerk, 'ada').ask('note', 1)).toBe(1)
   await node.entity(clerk, 'bob').offer('note', 2)
   expect(await node.entity(clerk, 'bob').ask('count')).toBe(1)
 })
 
-test('a ref out of a payload, and one that knew an earlier life, wake an entity', async () => {
+test('received refs and refs to earlier incarnations activate an entity', async () => {
   await using node = await startTestNode()
   const ada = node.entity(clerk, 'ada', { idleMs: 1_000 })
   node.entity(clerk, 'bob').tell('tell', { to: ada as unknown as Ref, value: 5 })
@@ -44,7 +44,7 @@ test('a ref out of a payload, and one that knew an earlier life, wake an entity'
   expect(await ada.ask('note', 1)).toBe(1)
 })
 
-test('many messages of one turn find one life, in order', async () => {
+test('messages from one turn reach one incarnation in order', async () => {
   await using node = await startTestNode()
   const ada = node.entity(clerk, 'ada')
   for (let value = 0; value < 100; value++) ada.tell('note', value)
@@ -53,7 +53,7 @@ test('many messages of one turn find one life, in order', async () => {
   expect(diary.flatMap(({ value }) => (value === undefined ? [] : [value]))).toEqual([...Array(100).keys()])
 })
 
-test('a stop and a kill of one who sleeps wake nobody', async () => {
+test('stop and kill do not activate', async () => {
   await using node = await startTestNode()
   const ada = node.entity(clerk, 'ada')
   ada.stop()
@@ -62,7 +62,7 @@ test('a stop and a kill of one who sleeps wake nobody', async () => {
   expect(diary).toEqual([])
 })
 
-test('a watch wakes an entity, which stays awake for it, and hears its end once', async () => {
+test('a watch activates an entity, keeps it active and fires once', async () => {
   await using node = await startTestNode()
   const ada = node.entity(clerk, 'ada', { idleMs: 1_000 })
   const exits: Exit[] = []
@@ -74,7 +74,7 @@ test('a watch wakes an entity, which stays awake for it, and hears its end once'
   expect(exits).toEqual([{ cause: 'stopped' }])
 })
 
-test('an actor that watches a sleeping entity wakes it and hears its end once', async () => {
+test('a watch by an actor activates an entity and fires once', async () => {
   await using node = await startTestNode()
   const ada = node.entity(clerk, 'ada', { idleMs: 1_000 })
   const bob = node.entity(clerk, 'bob')
@@ -88,7 +88,7 @@ test('an actor that watches a sleeping entity wakes it and hears its end once', 
   expect(diary.filter(({ what }) => what === 'down')).toHaveLength(1)
 })
 
-test('after a stop the next message begins a new life', async () => {
+test('the next message after a stop starts a new incarnation', async () => {
   await using node = await startTestNode()
   const ada = node.entity(clerk, 'ada')
   await ada.ask('note', 1)
@@ -97,7 +97,7 @@ test('after a stop the next message begins a new life', async () => {
   expect(await ada.ask('note', 1)).toBe(1)
 })
 
-test('below an entity, and at a key that is none, nobody is woken', async () => {
+test('child paths and invalid keys do not activate', async () => {
   await using node = await startTestNode()
   const ada = node.entity(clerk, 'ada')
   const { host } = node.runtime
@@ -110,7 +110,7 @@ test('below an entity, and at a key that is none, nobody is woken', async () => 
   expect(ada.path).toBe('clerk/ada')
 })
 
-test('entities that wake each other in their starts need no deep stack', async () => {
+test('chained activations do not overflow the stack', async () => {
   const chain = defineActor('chain', {
     state: (key: string) => Number(key),
     started(self) {

@@ -21,16 +21,16 @@ test.each([
   ['**', 'bank/ada', true],
   ['*/a*b*c/**/z', 'x/a1b2c/y/y/z', true],
   ['*/a*b*c/**/z', 'x/a1c2b/y/y/z', false],
-] as const)('%s stands for %s: %s', (glob, path, isMeant) => {
+] as const)('%s matches %s: %s', (glob, path, isMeant) => {
   expect(actorGlob(glob)(path)).toBe(isMeant)
 })
 
-test('a glob of many stars is no slower than the product of both lengths', () => {
+test('avoids exponential backtracking', () => {
   const isMeant = actorGlob(`${'a*'.repeat(250)}b`)
   expect(isMeant('a'.repeat(500))).toBe(false)
 })
 
-test('a glob fits what the same glob as a regular expression fits', () => {
+test('agrees with the equivalent regular expression', () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b', '/'), maxLength: 8 })
   const glob = fc.string({ unit: fc.constantFrom('a', 'b', '*', '/'), maxLength: 6 })
   fc.assert(

@@ -1,4 +1,4 @@
-// Tests of projections over the journal on a disk: what was written down there is gone on from, by tag too.
+// Tests resuming projections from an on-disk journal.
 import { expect, test } from 'vitest'
 import { BodyCodec } from '../../../node/journal/commit-codec.ts'
 import { CrashDisk } from '../../../scenarios/testing/crash-disk.ts'
@@ -12,7 +12,7 @@ import type { DiskJournal } from '../../../node/journal/disk-journal.ts'
 const clock = new SystemClock()
 const codec = new BodyCodec((path) => path)
 
-test('a projection over a disk goes on after each opening with each event exactly once', async () => {
+test('applies each event exactly once across reopenings', async () => {
   const [disk, tables] = [new CrashDisk(), new MemoryTables()]
   const table = tables.open.bind(tables)
   const expected: number[] = []

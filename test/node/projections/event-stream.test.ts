@@ -4,7 +4,7 @@ import { projectionReadAheadMax } from '../../../node/projections/journal-reader
 import { eventStreamsMax, Projections } from '../../../node/projections/projections.ts'
 import { all, counted, Stand } from './stand.ts'
 
-test('events of all actors come in the order of their positions, several of one record too', async () => {
+test('yields events in position order, including several per record', async () => {
   const stand = new Stand()
   await stand.write(
     'bank/ada',
@@ -41,7 +41,7 @@ test('events of all actors come in the order of their positions, several of one 
   expect(events[0]?.atMs).toBe(stand.clock.wall())
 })
 
-test('a filter by actor, by tag and by definition leaves out all others', async () => {
+test('filters by actor, tag and definition', async () => {
   const stand = new Stand()
   await stand.write('account/ada', [['deposited', 1]], { tags: ['money', 'eu'] })
   await stand.write('bank/bob', [['deposited', 2]], { tags: ['money'] })
@@ -67,7 +67,7 @@ test.each([
   [{ tags: 'money' as unknown as string[] }],
   [{ tags: Array.from({ length: 17 }, (_, index) => `t${index}`) }],
   [{ definition: {} as { name: string } }],
-])('a filter that cannot fit anything is refused: %o', (filter) => {
+])('rejects an invalid filter: %o', (filter) => {
   expect(() => new Stand().node().events(filter)).toThrow(expect.objectContaining({ code: 'filter-invalid' }))
 })
 
@@ -80,7 +80,7 @@ test.each([[-1], [0], [NaN], [2 ** 53], [1.5], ['7' as unknown as number], [9]])
   },
 )
 
-test('a reading that is not live ends where the journal ended when it began', async () => {
+test('a non-live stream ends at the initial tip', async () => {
   const stand = new Stand()
   await stand.deposits(1, 2)
   const seen: unknown[] = []
@@ -91,7 +91,7 @@ test('a reading that is not live ends where the journal ended when it began', as
   expect(seen).toEqual([1, 2])
 })
 
-test('from now on, a live reading waits for what comes next without asking the journal', async () => {
+test('a live stream from now waits without polling', async () => {
   const stand = new Stand()
   await stand.deposits(1)
   const { journal, feeds, listeners } = counted(stand.journal)
@@ -107,7 +107,7 @@ test('from now on, a live reading waits for what comes next without asking the j
   await events.return(undefined)
 })
 
-test('an abort ends a live reading that waits, and one that is at an event', async () => {
+test('an abort ends a live stream, waiting or not', async () => {
   const stand = new Stand()
   await stand.deposits(1, 2)
   const abort = new AbortController()
@@ -126,7 +126,7 @@ test('an abort ends a live reading that waits, and one that is at an event', asy
   expect(seen).toEqual([1])
 })
 
-test('a slow reader holds one page of records at most and keeps no append waiting', async () => {
+test('a slow reader holds at most one page and does not block appends', async () => {
   const stand = new Stand()
   const { journal, handedOut } = counted(stand.journal)
   const events = stand.node(journal).events({ live: true })[Symbol.asyncIterator]()
@@ -149,7 +149,7 @@ test('pages of large records become smaller', async () => {
   expect(pages().at(-2)).toBeLessThanOrEqual(8)
 })
 
-test('a reading from before the first kept record begins with that and says so', async () => {
+test('starts at the oldest retained record and reports truncation', async () => {
   const stand = new Stand()
   await stand.deposits(1, 2)
   await stand.write('bank/ada', [], {
@@ -171,7 +171,7 @@ test('a reading from before the first kept record begins with that and says so',
   expect(cut.truncated).toBe(true)
 })
 
-test('an old event is what upcast makes of it, and one that it makes nothing of is left out', async () => {
+test('upcasts or drops old events', async () => {
   const stand = new Stand()
   await stand.write('account/ada', [
     ['paid', 5, 1],
@@ -197,7 +197,7 @@ test('an old event is what upcast makes of it, and one that it makes nothing of 
   expect((await all(own)).map(({ event }) => event)).toEqual(['noise'])
 })
 
-test('an upcast that throws ends the reading with the place of the event', async () => {
+test('fails with the event position when an upcast throws', async () => {
   const stand = new Stand()
   await stand.deposits(1)
   const upcast = (): never => {
@@ -210,7 +210,7 @@ test('an upcast that throws ends the reading with the place of the event', async
   })
 })
 
-test('too many streams at once are refused, and one that ends makes room', async () => {
+test('limits concurrent streams', async () => {
   const stand = new Stand()
   await stand.deposits(1)
   const node = stand.node()
@@ -221,7 +221,7 @@ test('too many streams at once are refused, and one that ends makes room', async
   expect(await all(node.events({}))).toHaveLength(1)
 })
 
-test('the end of the node ends its streams, and no other begins', async () => {
+test('shutdown closes streams and rejects new ones', async () => {
   const stand = new Stand()
   const node = stand.node()
   const waiting = all(node.events({ live: true }))

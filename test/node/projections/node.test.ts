@@ -1,4 +1,4 @@
-// Tests of projections on whole nodes: what actors persist is read, and the next node goes on where the one before has ended.
+// Tests projections through the node API.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { ManualClock, startTestNode } from 'troupe/testing'
@@ -24,7 +24,7 @@ const account = defineActor('account', {
   },
 })
 
-test('what actors persist is read by actor and by tag', async () => {
+test('reads persisted events by actor and tag', async () => {
   await using node = await startTestNode()
   const ada = await node.spawn(account, 'bank/ada')
   const bob = await node.spawn(account, 'bank/bob')
@@ -39,7 +39,7 @@ test('what actors persist is read by actor and by tag', async () => {
   expect((await all(node.events({ actor: 'bank/bob' }))).at(-1)).toMatchObject({ event: '$forgotten' })
 })
 
-test('a projection is written down at the end of its node, and goes on in the next with the journal', async () => {
+test('checkpoints at shutdown and resumes after a restart', async () => {
   const journal = new MemoryJournal(new ManualClock())
   for (const expected of [[5], [5, 7], [5, 7, 9]]) {
     await using node = await startTestNode({ journal })

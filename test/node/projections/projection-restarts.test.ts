@@ -1,4 +1,4 @@
-// Tests of projections that end anyhow and go on: whatever dies where, each event is applied to the state exactly once.
+// Tests exactly-once application across stops and crashes.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
@@ -12,7 +12,7 @@ type Seen = Projection<{ seen: string[] }>
 
 const saveMs = 50
 
-test('a projection whose process dies at any step of its work has applied each event exactly once', async () => {
+test('applies each event exactly once after a crash at any step', async () => {
   let steps = 0
   for (let lastStep = 1; ; lastStep++) {
     const stand = new Stand()
@@ -24,7 +24,7 @@ test('a projection whose process dies at any step of its work has applied each e
     await stand.clock.advance(saveMs)
     await write(stand, 4)
     await stand.clock.settle()
-    // Not awaited: what is dead never answers.
+    // Not awaited: a crashed journal never responds.
     void beginning.then((projection) => projection.stop())
     await stand.clock.settle()
     const isDead = dying.isDead()
@@ -105,7 +105,7 @@ function begin(node: Projections): Promise<Seen> {
   })
 }
 
-/** Records of one, two and three events by turns. */
+/** Cycles through records of one, two and three events. */
 async function write(stand: Stand, count: number): Promise<void> {
   for (let index = 0; index < count; index++) await append(stand, `actor/${index % 3}`, 1 + (index % 3))
 }
@@ -125,7 +125,7 @@ function keyOf({ position, index, actor, seq }: RecordedEvent): string {
   return `${position}.${index} ${actor} ${seq}`
 }
 
-/** A journal that answers no more after so many steps: what was asked for then may have been done or not. */
+/** A journal that hangs after a number of steps. The last operation may or may not take effect. */
 function mortal(journal: Journal, stepsMax: number): { readonly journal: Journal; isDead(): boolean } {
   let steps = 0
   const isAlive = (): boolean => ++steps < stepsMax

@@ -1,4 +1,4 @@
-// Tests of projections: what they apply, how they fail and end, and who may write them.
+// Tests event handling, checkpoints, failures and ownership of projections.
 import { expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
 import { positionWaitsMax } from '../../../node/projections/position-waits.ts'
@@ -9,7 +9,7 @@ import { SystemClock } from '../../../node/system-clock.ts'
 import { counted, Stand, sums } from './stand.ts'
 import type { RecordedEvent } from '../../../node/projections/recorded-event.ts'
 
-test('a projection applies what is there and what comes, and says how far it is', async () => {
+test('applies existing and new events and reports its position', async () => {
   const stand = new Stand()
   await stand.deposits(1, 2)
   const totals = await stand.node().project({ name: 'totals', ...sums })
@@ -32,7 +32,7 @@ test('a projection applies what is there and what comes, and says how far it is'
   expect(totals).toMatchObject({ status: 'stopped', fault: undefined })
 })
 
-test('a projection from now on leaves out what was there, also after a crash before its first event', async () => {
+test('from now skips existing events, even after a crash before the first event', async () => {
   const stand = new Stand()
   await stand.deposits(1)
   await stand.node().project({ name: 'totals', from: 'now', ...sums })
@@ -43,7 +43,7 @@ test('a projection from now on leaves out what was there, also after a crash bef
   expect(totals.state.seen).toEqual([2])
 })
 
-test('filters hold for a projection as for a reading', async () => {
+test('applies filters', async () => {
   const stand = new Stand()
   await stand.write('bank/ada', [['deposited', 1]], { tags: ['money'] })
   await stand.write('bank/bob', [['deposited', 2]])
@@ -56,7 +56,7 @@ test('filters hold for a projection as for a reading', async () => {
   expect([tagged, banks, shops].map(({ state }) => state.sum)).toEqual([5, 3, 4])
 })
 
-test('what an ended actor has left is applied, and then that it was forgotten', async () => {
+test('applies the final events of a deleted actor, then $forgotten', async () => {
   const stand = new Stand()
   const balances = await stand.node().project({
     name: 'balances',
@@ -77,7 +77,7 @@ test('what an ended actor has left is applied, and then that it was forgotten', 
   expect([...balances.state]).toEqual([['bank/bob', 2]])
 })
 
-test('async handlers are awaited one after the other, and a slow one holds no more than a page and no append', async () => {
+test('runs async handlers sequentially, holding one page and not blocking appends', async () => {
   const stand = new Stand()
   const { journal, handedOut } = counted(stand.journal)
   let running = 0
@@ -105,7 +105,7 @@ test('async handlers are awaited one after the other, and a slow one holds no mo
   expect(slow.state.seen).toEqual(Array.from({ length: total }, (_, index) => index))
 })
 
-test('an event whose handler throws stops the projection with the state before it, and it goes on there once mended', async () => {
+test('rolls back and stops when a handler throws, and resumes there after a fix', async () => {
   const stand = new Stand()
   await stand.write('bank/ada', [['deposited', 1]])
   await stand.write('bank/bob', [
@@ -119,7 +119,7 @@ test('an event whose handler throws stops the projection with the state before i
   expect(fault?.toJSON()).toMatchObject({
     code: 'projection-failed',
     message:
-      'Cannot go on with the projection "totals": at "deposited" of "bank/bob", position 2, it threw Error: nothing was paid',
+      'Cannot continue the projection "totals": at "deposited" of "bank/bob", position 2, it threw Error: nothing was paid',
     details: { projection: 'totals', position: 2, index: 1, actor: 'bank/bob', event: 'deposited' },
   })
   expect(totals).toMatchObject({ status: 'failed', state: { sum: 3, seen: [1, 2] }, applied: 2 })
@@ -132,7 +132,7 @@ test('an event whose handler throws stops the projection with the state before i
   expect(node.list).toEqual([mended])
 })
 
-test('with onError skip, events whose handlers throw are left out, undone and counted', async () => {
+test('rolls back, skips and counts failed events with onError skip', async () => {
   const stand = new Stand()
   await stand.deposits(1, 0, 2, 0, 0, 3)
   const totals = await stand
@@ -151,7 +151,7 @@ test('with onError skip, events whose handlers throw are left out, undone and co
   expect(next).toMatchObject({ skipped: 3, applied: 3 })
 })
 
-test('a record that cannot be read stops the projection, or is left out', async () => {
+test('stops at or skips an unreadable record', async () => {
   const stand = new Stand()
   await stand.deposits(1)
   const encode = stand.codec.encode.bind(stand.codec)
@@ -166,7 +166,7 @@ test('a record that cannot be read stops the projection, or is left out', async 
   expect(careless).toMatchObject({ state: { seen: [1, 3] }, skipped: 1 })
 })
 
-test('a handler that fails when it is called again leaves the projection where it was written down last', async () => {
+test('falls back to the checkpoint when a handler fails during replay', async () => {
   const stand = new Stand()
   await stand.deposits(1, 2, 0)
   let calls = 0
@@ -194,7 +194,7 @@ test('an upcast that throws is a failure of its event', async () => {
   expect(await totals.ended).toMatchObject({ code: 'projection-failed', cause: { code: 'upcast-failed' } })
 })
 
-test('it is written down after so many events, after so long, and at its stop', async () => {
+test('checkpoints by event count, by time and on stop', async () => {
   const stand = new Stand()
   const totals = await stand.node().project({ name: 'totals', saveEvents: 3, saveMs: 500, ...sums })
   const saved = async (): Promise<number> => (await stand.journal.heads(undefined, 1))[0]?.seq ?? 0
@@ -222,7 +222,7 @@ test('it is written down after so many events, after so long, and at its stop', 
   expect(stand.clock.pendingAlarms).toBe(0)
 })
 
-test('what is only passed over is written down now and then, so that it need not be looked at again', async () => {
+test('periodically checkpoints past unmatched records', async () => {
   const stand = new Stand()
   const totals = await stand.node().project({ name: 'totals', actor: 'bank/ada', ...sums })
   for (let amount = 0; amount < passedMax; amount++) await stand.write('bank/bob', [['deposited', amount]])
@@ -232,7 +232,7 @@ test('what is only passed over is written down now and then, so that it need not
   expect(next.position).toBeGreaterThanOrEqual(passedMax)
 })
 
-test('others have their turn while a record of many events is applied', async () => {
+test('yields to the event loop within a large record', async () => {
   const stand = new Stand(new SystemClock())
   await stand.write(
     'a',
@@ -250,7 +250,7 @@ test('others have their turn while a record of many events is applied', async ()
   await totals.stop()
 })
 
-test('many projections do not keep each other writing', async () => {
+test('checkpoints do not trigger checkpoints of other projections', async () => {
   const stand = new Stand()
   const node = stand.node()
   for (const name of ['a', 'b', 'c']) await node.project({ name, saveMs: 1, ...sums })
@@ -260,7 +260,7 @@ test('many projections do not keep each other writing', async () => {
   expect(node.list.map(({ lag }) => lag)).toEqual([0, 0, 0])
 })
 
-test('of two of one name on two nodes, only the later one can write', async () => {
+test('fences an earlier instance of the same name', async () => {
   const stand = new Stand()
   await stand.deposits(1)
   const first = await stand.node().project({ name: 'totals', saveEvents: 1, ...sums })
@@ -275,9 +275,9 @@ test('of two of one name on two nodes, only the later one can write', async () =
   expect(third.state.seen).toEqual([1, 2])
 })
 
-test('a stop lets the handler end that runs and no other begin, and the next life goes on in the middle of a record', async () => {
+test('stops after the current handler and resumes mid-record', async () => {
   const stand = new Stand()
-  // With tags, a page ends with the record in whose middle the stop comes.
+  // With tags, the interrupted record is the last of its page.
   const tags = ['money']
   const deposits = (...amounts: number[]): Promise<void> =>
     stand.write(
@@ -303,7 +303,7 @@ test('a stop lets the handler end that runs and no other begin, and the next lif
   expect(next.state.seen).toEqual([1, 2, 3, 4, 5, 6])
 })
 
-test('a second one of a name on one node is refused, also while the first begins', async () => {
+test('rejects a duplicate name, even during startup', async () => {
   const stand = new Stand()
   const node = stand.node()
   const first = node.project({ name: 'totals', ...sums })
@@ -313,24 +313,21 @@ test('a second one of a name on one node is refused, also while the first begins
   expect(await node.project({ name: 'totals', ...sums })).toMatchObject({ status: 'running' })
 })
 
-test.each([['journal-full'], ['journal-busy']])(
-  'after %s it goes on and is written down later',
-  async (code) => {
-    const stand = new Stand()
-    const totals = await stand.node().project({ name: 'totals', saveMs: 100, ...sums })
-    await stand.deposits(1)
-    await totals.reached()
-    stand.journal.failNext(new Fault(code, 'Cannot keep it: no room', { hint: 'Wait.' }))
-    await stand.clock.advance(100)
-    expect([totals.status, totals.fault?.code]).toEqual(['running', code])
-    await stand.clock.advance(100)
-    expect([totals.status, totals.fault]).toEqual(['running', undefined])
-    const next = await stand.crash().project({ name: 'totals', ...sums })
-    expect(next.state.seen).toEqual([1])
-  },
-)
+test.each([['journal-full'], ['journal-busy']])('continues after %s and checkpoints later', async (code) => {
+  const stand = new Stand()
+  const totals = await stand.node().project({ name: 'totals', saveMs: 100, ...sums })
+  await stand.deposits(1)
+  await totals.reached()
+  stand.journal.failNext(new Fault(code, 'Cannot keep it: no room', { hint: 'Wait.' }))
+  await stand.clock.advance(100)
+  expect([totals.status, totals.fault?.code]).toEqual(['running', code])
+  await stand.clock.advance(100)
+  expect([totals.status, totals.fault]).toEqual(['running', undefined])
+  const next = await stand.crash().project({ name: 'totals', ...sums })
+  expect(next.state.seen).toEqual([1])
+})
 
-test('a state that cannot be written down stops it', async () => {
+test('stops on unserializable state', async () => {
   const stand = new Stand()
   await stand.deposits(1)
   const totals = await stand.node().project({
@@ -342,7 +339,7 @@ test('a state that cannot be written down stops it', async () => {
   expect(await totals.ended).toMatchObject({ code: 'payload-unencodable' })
 })
 
-test('a higher version begins anew, and a lower one is refused', async () => {
+test('rebuilds for a higher version and rejects a lower one', async () => {
   const stand = new Stand()
   await stand.deposits(1, 2)
   const first = await stand.node().project({ name: 'totals', ...sums })
@@ -362,7 +359,7 @@ test('a higher version begins anew, and a lower one is refused', async () => {
   })
 })
 
-test('a record that is no state and position is damage', async () => {
+test('reports a malformed checkpoint as damage', async () => {
   const stand = new Stand()
   await stand.write('$projection/totals', [], { kind: 'whole', commit: { state: { version: 1, data: 7 } } })
   await expect(stand.node().project({ name: 'totals', ...sums })).rejects.toMatchObject({
@@ -370,7 +367,7 @@ test('a record that is no state and position is damage', async () => {
   })
 })
 
-test('a projection that is further than its journal is refused', async () => {
+test('rejects a checkpoint beyond the journal tip', async () => {
   const stand = new Stand()
   const data = { next: 99, index: 0, applied: 0, skipped: 0, state: null }
   await stand.write('$projection/totals', [], { kind: 'whole', commit: { state: { version: 1, data } } })
@@ -394,7 +391,7 @@ test.each([
   await expect(new Stand().node().project(spec)).rejects.toMatchObject({ code: 'projection-invalid' })
 })
 
-test('a name that is no path segment, a position and a filter that cannot be are refused and leave nothing behind', async () => {
+test('rejects an invalid name, position or filter and cleans up', async () => {
   const node = new Stand().node()
   await expect(node.project({ name: 'a/b', ...sums })).rejects.toMatchObject({ code: 'name-invalid' })
   await expect(node.project({ name: 'a', from: 7, ...sums })).rejects.toMatchObject({
@@ -406,7 +403,7 @@ test('a name that is no path segment, a position and a filter that cannot be are
   expect((await node.project({ name: 'a', ...sums })).status).toBe('running')
 })
 
-test('too many projections are refused, unless a failed one makes room', async () => {
+test('limits projections, evicting failed ones first', async () => {
   const stand = new Stand()
   const node = stand.node()
   const failing = await node.project({ name: 'failing', ...sums, on: { deposited: fragile } })
@@ -419,7 +416,7 @@ test('too many projections are refused, unless a failed one makes room', async (
   expect(node.list).toEqual([])
 })
 
-test('who waits for a position is told of the end, and too many are refused', async () => {
+test('rejects position waiters on stop and beyond the limit', async () => {
   const stand = new Stand()
   const totals = await stand.node().project({ name: 'totals', ...sums })
   const waits = Array.from({ length: positionWaitsMax }, () => totals.reached(7))
@@ -430,7 +427,7 @@ test('who waits for a position is told of the end, and too many are refused', as
   await expect(totals.reached(7)).rejects.toMatchObject({ code: 'projection-stopped' })
 })
 
-test('a handler that does not end is given up at the stop, and what was not written down is applied again', async () => {
+test('abandons a hung handler on stop and replays from the checkpoint', async () => {
   const stand = new Stand()
   await stand.deposits(1, 0)
   const stuck = await stand.node().project({
@@ -457,7 +454,7 @@ test('a handler that does not end is given up at the stop, and what was not writ
   expect(next.state.seen).toEqual([1, 0])
 })
 
-test('no projection begins on a node that is stopping, and those that begin are ended', async () => {
+test('shutdown rejects new projections and stops starting ones', async () => {
   const stand = new Stand()
   const node = stand.node()
   const beginning = node.project({ name: 'totals', ...sums })
@@ -466,7 +463,7 @@ test('no projection begins on a node that is stopping, and those that begin are 
   await expect(node.project({ name: 'more', ...sums })).rejects.toMatchObject({ code: 'projection-stopped' })
 })
 
-/** Half of what it does is done when it throws. */
+/** Throws after partly modifying the state. */
 function fragile(state: { sum: number; seen: number[] }, event: RecordedEvent<number>): void {
   sums.on.deposited(state, event)
   if (event.payload === 0) throw new Error('nothing was paid')

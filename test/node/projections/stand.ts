@@ -1,4 +1,4 @@
-// A stand for tests of projections: a journal in memory, whoever appends to it, and nodes that read it one after the other.
+// A fixture for projection tests: an in-memory journal with a writer and successive readers.
 import { BodyCodec } from '../../../node/journal/commit-codec.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
@@ -24,18 +24,18 @@ export class Stand<C extends Clock = ManualClock> {
   readonly codec: BodyCodec = new BodyCodec((path) => path)
   readonly #owners = new Map<string, { readonly epoch: number; seq: number }>()
 
-  /** @param clock default one that is moved by hand */
+  /** @param clock defaults to a manual clock */
   constructor(clock: C = new ManualClock() as unknown as C) {
     this.clock = clock
     this.journal = new MemoryJournal(clock)
   }
 
-  /** What reads the journal in the life of one node; another one for each call. */
+  /** Creates the `Projections` of a new node. */
   node(journal: Journal = this.journal): Projections {
     return new Projections({ clock: this.clock, durability: () => ({ journal, codec: this.codec }) })
   }
 
-  /** Appends one record of an actor, and waits until it is safe. */
+  /** Appends one record and waits until it is durable. */
   async write(id: string, happened: readonly Happened[], options: WriteOptions = {}): Promise<void> {
     const { tags = [], kind = 'commit', keepFrom, commit } = options
     const known = this.#owners.get(id)
@@ -51,13 +51,13 @@ export class Stand<C extends Clock = ManualClock> {
     })
   }
 
-  /** A deposit for each amount, by turns by two actors. */
+  /** One deposit per amount, alternating between two actors. */
   async deposits(...amounts: readonly number[]): Promise<void> {
     for (const [index, amount] of amounts.entries())
       await this.write(index % 2 === 0 ? 'bank/ada' : 'bank/bob', [['deposited', amount]])
   }
 
-  /** The process dies with all that reads, and the next one opens the journal. */
+  /** Simulates a crash and reopens the journal. */
   crash(): Projections {
     this.journal.reboot()
     this.#owners.clear()
@@ -72,7 +72,7 @@ export async function all<T>(iterable: AsyncIterable<T>): Promise<T[]> {
   return list
 }
 
-/** The sum of all that was deposited, with the list of it. */
+/** A projection of the sum and list of deposits. */
 export const sums = {
   state: (): { sum: number; seen: number[] } => ({ sum: 0, seen: [] }),
   on: {
@@ -99,11 +99,11 @@ export interface Counted {
   feeds(): number
   handedOut(): number
   pages(): readonly number[]
-  /** Who listens for what is appended. */
+  /** Current tip listeners. */
   listeners(): number
 }
 
-/** The same journal, with what was read of it. */
+/** Wraps a journal and records its reads. */
 export function counted(journal: Journal): Counted {
   const pages: number[] = []
   let listeners = 0

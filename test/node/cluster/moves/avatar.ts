@@ -1,4 +1,4 @@
-// An avatar: an actor that goes anywhere, and says in which order it was spoken to.
+// A test actor that may run on any node and records message order.
 import { defineActor } from 'troupe'
 
 export const avatar = defineActor('avatar', {

@@ -1,4 +1,4 @@
-// Moves between nodes that are broken off at each step: a node dies, or the network is cut; there is one home in the end, within the bound.
+// Injects a crash or partition at each move step and checks that the root ends up with exactly one home in time.
 import { account } from '../../mirrors/account.ts'
 import { describe, expect, test } from 'vitest'
 import { nodeMoveSteps } from '../../../../node/cluster/moves/move-step.ts'
@@ -9,18 +9,18 @@ import type { ClusterNode } from '../../../../scenarios/testing/test-cluster.ts'
 import type { Ref } from 'troupe'
 import type { MoveStep } from '../../../../node/cluster/moves/move-step.ts'
 
-const load = ['threads/traveller', 'mirrors/account'].map(
-  (file) => new URL(`../../${file}.ts`, import.meta.url).pathname,
+const load = ['../../threads/traveller.ts', '../../mirrors/account.ts'].map(
+  (file) => new URL(file, import.meta.url).pathname,
 )
 
-/** Who moves: how it is told to have more, and asked how much it has. */
+/** How to increment and read the moving actor. */
 const movers = {
   'a root': { definition: traveller, add: 'add', count: 'count' },
   'a durable account': { definition: account, add: 'deposit', count: 'balance' },
 } as const
 type Mover = (typeof movers)[keyof typeof movers]
 
-/** From the trouble until everybody finds the root in its one home, in milliseconds: removal, election and start together. */
+/** Recovery bound, covering removal, election and restart. */
 const boundMs = 8_000
 
 /** The council's leader is a; the root goes from b to c. */
@@ -39,7 +39,7 @@ const troubles = {
   },
 } as const
 
-/** Those that may act, and have it. */
+/** Nodes that hold a lease and host the root. */
 function homesOf(cluster: TestCluster): ClusterNode[] {
   return cluster.running.filter(({ node, cluster: own }) => {
     const cell = node.runtime.cellAt('ada')
@@ -87,10 +87,10 @@ async function story(mover: Mover, step: MoveStep, trouble: (cluster: TestCluste
   const there = refAt(d.node.runtime.host, 'ada')
   const count = await cluster.through(there.ask(mover.count))
   const [home] = homesOf(cluster)
-  // What the root knew is lost only with the one node that had it; what it has persisted is not.
+  // Volatile state is lost only with its sole holder; persisted state is never lost.
   if (home?.name === 'b' || home?.name === 'c' || isDurable) expect(count).toBe(7)
   else expect(count).toBe(0)
-  // Its records go on where it lives.
+  // It can still persist at its new home.
   if (isDurable) expect(await cluster.through(there.ask('deposit', 1, { timeoutMs: boundMs }))).toBe(8)
   expect(cluster.thrown).toEqual([])
   await cluster[Symbol.asyncDispose]()
@@ -112,7 +112,7 @@ const cells = Object.entries(movers).flatMap(([who, mover]) =>
 
 describe.each(cells)('%s at the step %s', (_, step, mover) => {
   test.each(Object.entries(troubles))(
-    '%s: it has one home soon, and its state if a node has it',
+    '%s: converges on one home and keeps any surviving state',
     async (__, trouble) => {
       await story(mover, step, trouble)
     },

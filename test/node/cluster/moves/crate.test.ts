@@ -1,4 +1,4 @@
-// A crate: what was captured of a root, as another node receives it; and what it makes of anything else.
+// Tests serialization and validation of captured subtrees.
 import { expect, test } from 'vitest'
 import { captureOf } from '../../../../node/cluster/moves/captured-shape.ts'
 import { captureContextOf, restoreContextOf } from '../../../../node/threads/move-context.ts'
@@ -17,7 +17,7 @@ import type { TestNode } from 'troupe/testing'
 const load = [new URL('../../threads/traveller.ts', import.meta.url).href]
 const refAt = (path: string): string => `ref of ${path}`
 
-/** An actor with a little of everything, captured. */
+/** A capture that exercises every feature. */
 async function captured(node: TestNode): Promise<Captured> {
   const ada = await node.spawn(traveller, { name: 'ada', place: { thread: 0 } })
   await ada.ask('child')
@@ -41,7 +41,7 @@ async function captured(node: TestNode): Promise<Captured> {
   return taken!
 }
 
-test('what was packed is unpacked as it was, with its large bytes', async () => {
+test('round-trips a capture with attachments', async () => {
   await using node = await startTestNode({ threads: 1, load })
   const root = await captured(node)
   const crate = packCrate(root)
@@ -54,7 +54,7 @@ test('what was packed is unpacked as it was, with its large bytes', async () => 
   expect(copy.cells[0]?.stash[0]?.payload).toEqual(new Uint8Array(20_000).fill(7))
 })
 
-test('a root of an older node, which does not count all that this one does, is taken in', async () => {
+test('accepts a capture from an older node with fewer counters', async () => {
   await using node = await startTestNode({ threads: 1, load })
   const value = unpackCrate(packCrate(await captured(node)), refAt) as Captured
   for (const { counts } of value.cells)
@@ -68,7 +68,7 @@ test('a root of an older node, which does not count all that this one does, is t
   expect(tallyOf(node.runtime.cellAt('ada')!)).toEqual({ good: handled, failed: 0 })
 })
 
-test('a bit that has turned over is found by the checksum', async () => {
+test('detects a flipped bit', async () => {
   await using node = await startTestNode({ threads: 1, load })
   const crate = packCrate(await captured(node))
   const body = crate.body.slice()
@@ -76,7 +76,7 @@ test('a bit that has turned over is found by the checksum', async () => {
   expect(() => unpackCrate({ ...crate, body }, refAt)).toThrow('their checksum differs')
 })
 
-test('whatever another node sends in its place is refused whole, or is a root that can be taken in and away', async () => {
+test('a mutated capture is either rejected or can be restored and disposed', async () => {
   await using node = await startTestNode({ threads: 1, load })
   const crate = packCrate(await captured(node))
   const { host, guardian } = node.runtime
@@ -90,14 +90,14 @@ test('whatever another node sends in its place is refused whole, or is a root th
       restore(host, guardian, captureOf(value, 'ada'), context).dispose()
       restored++
     } catch {
-      // Whoever sent it is told that it was refused.
+      // The rejection must be reportable to the sender.
     }
     expect(node.runtime.cellAt('ada')).toBeUndefined()
   }
   expect(restored).toBeGreaterThan(10)
 })
 
-/** Puts something else in the place of one value, however deep. */
+/** Replaces one value at any depth. */
 function spoil(value: unknown, random: Random): void {
   const others = [undefined, null, -1, 1.5, '', 'x', [], {}, true, Number.NaN, [[]], 2 ** 40]
   let at = value as Record<string, unknown>

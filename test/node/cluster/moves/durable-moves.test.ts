@@ -1,4 +1,4 @@
-// Moves of durable actors between nodes: their records are there before they are, and go on where they live.
+// Tests moving durable actors and their journal records between nodes.
 import { expect, test } from 'vitest'
 import { account } from '../../mirrors/account.ts'
 import { bringStillMsMax } from '../../../../node/mirrors/bring-copies.ts'
@@ -8,7 +8,9 @@ import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode } from '../../../../scenarios/testing/test-cluster.ts'
 import type { MoveStep } from '../../../../node/cluster/moves/move-step.ts'
 
-const load = ['account', 'hall'].map((name) => new URL(`../../mirrors/${name}.ts`, import.meta.url).pathname)
+const load = ['../../mirrors/account.ts', '../../mirrors/hall.ts'].map(
+  (file) => new URL(file, import.meta.url).pathname,
+)
 
 async function town(
   cluster: TestCluster,
@@ -23,42 +25,39 @@ async function town(
   return nodes as [ClusterNode, ClusterNode, ClusterNode]
 }
 
-test.each([0, 1])(
-  'an account goes from node to node with %i threads, and keeps all its deposits',
-  async (threads) => {
-    await using cluster = new TestCluster()
-    const [a, , c] = await town(cluster, threads)
-    const ada = await cluster.through(a.node.spawn(account, 'bank/ada', 'Ada'))
-    let sum = 0
-    for (const node of ['b', 'c', 'a', 'b']) {
-      const deposits = Array.from({ length: 5 }, () =>
-        refAt(c.node.runtime.host, 'bank/ada').ask('deposit', 10),
-      )
-      await cluster.through(a.node.move(ada, { node }))
-      await cluster.through(Promise.all(deposits))
-      sum += 50
-      expect(await cluster.through(ada.ask('balance'))).toBe(sum)
-    }
-    expect(await cluster.through(ada.ask('deposit', 1))).toBe(201)
-    expect(cluster.thrown).toEqual([])
-  },
-)
+test.each([0, 1])('keeps all deposits across node moves with %i threads', async (threads) => {
+  await using cluster = new TestCluster()
+  const [a, , c] = await town(cluster, threads)
+  const ada = await cluster.through(a.node.spawn(account, 'bank/ada', 'Ada'))
+  let sum = 0
+  for (const node of ['b', 'c', 'a', 'b']) {
+    const deposits = Array.from({ length: 5 }, () =>
+      refAt(c.node.runtime.host, 'bank/ada').ask('deposit', 10),
+    )
+    await cluster.through(a.node.move(ada, { node }))
+    await cluster.through(Promise.all(deposits))
+    sum += 50
+    expect(await cluster.through(ada.ask('balance'))).toBe(sum)
+  }
+  expect(await cluster.through(ada.ask('deposit', 1))).toBe(201)
+  expect(cluster.thrown).toEqual([])
+})
 
-test('whoever asks for an account while its records are being taken over is answered once they are', async () => {
+test('answers asks sent while the target claims the journal', async () => {
   await using cluster = new TestCluster()
   const [a, b] = await town(cluster, 0)
   const ada = await cluster.through(a.node.spawn(account, 'bank/ada', 'Ada'))
   expect(await cluster.through(ada.ask('deposit', 10))).toBe(10)
   const answer = Promise.withResolvers<unknown>()
   const ask = (): void => answer.resolve(refAt(b.node.runtime.host, 'bank/ada').ask('balance'))
-  // It is b's from now on, and does not act there yet.
+  // Node b owns it but has not activated it yet.
   const unwatch = b.cluster.agreement.directory.watch(({ type }) => type === 'home-changed' && ask(), ask)
   await cluster.through(a.node.move(ada, { node: 'b' }))
   unwatch()
   expect(await cluster.through(answer.promise)).toBe(10)
 })
 
-test('the deposits before and after a move outlive the node that it has moved to', async () => {
+test('deposits before and after a move survive the loss of the target', async () => {
   await using cluster = new TestCluster()
   const [a, b] = await town(cluster, 0)
   const ada = await cluster.through(a.node.spawn(account, 'bank/ada', 'Ada'))
@@ -71,7 +70,7 @@ test('the deposits before and after a move outlive the node that it has moved to
   expect(await cluster.through(ada.ask('deposit', 1))).toBe(16)
 })
 
-test('who is born durable while the move is prepared comes with what it has persisted', async () => {
+test('transfers the records of a durable child spawned during the move', async () => {
   await using cluster = new TestCluster()
   const [a] = await town(cluster, 0, (step) => {
     if (step === 'booked') south.tell('open', 'late')
@@ -82,7 +81,7 @@ test('who is born durable while the move is prepared comes with what it has pers
   expect(cluster.thrown).toEqual([])
 })
 
-test('who has ended below a root begins again with its records where the root has moved to', async () => {
+test('a stopped child recovers its records on the target', async () => {
   await using cluster = new TestCluster()
   const [a] = await town(cluster, 0)
   const south = await cluster.through(a.node.spawn(hall, 'south'))
@@ -93,7 +92,7 @@ test('who has ended below a root begins again with its records where the root ha
   expect(await cluster.through(south.ask('open', 'till'))).toBe(10)
 })
 
-/** Ada lives in a node, and is to go to one that has no copies of her records. */
+/** Sets up an account and a target without a replica of its records. */
 async function withFullTarget(
   cluster: TestCluster,
   isFull: () => boolean,
@@ -110,7 +109,7 @@ async function withFullTarget(
   return { a, ada, target }
 }
 
-test('a move to a node whose disk is full ends, and the account goes on where it was, until there is room', async () => {
+test('aborts moves while the target disk is full', async () => {
   await using cluster = new TestCluster({ journal: 'disk' })
   let isFull = true
   const { a, ada, target } = await withFullTarget(cluster, () => isFull)
@@ -127,38 +126,35 @@ test('a move to a node whose disk is full ends, and the account goes on where it
 test.each([
   ['taken back', 'move-given-up', 100],
   ['given up', 'copies-refused', Infinity],
-])(
-  'a move for which the disk is full while the account stands still is %s, and the account goes on',
-  async (_, code, recallMs) => {
-    await using cluster = new TestCluster({ journal: 'disk' })
-    const recall = new AbortController()
-    let capturedMs = Infinity
-    const { a, ada, target } = await withFullTarget(
-      cluster,
-      () => capturedMs < Infinity,
-      (step) => {
-        // The first record that is not there yet is the one that is made while the account comes to rest.
-        if (step === 'captured') capturedMs = Math.min(capturedMs, cluster.clock.now())
-        if (step === 'captured' && recallMs < Infinity)
-          cluster.clock.alarm(capturedMs + recallMs, () => recall.abort())
-      },
-    )
-    let sum = 10
-    const deposit = (): void => {
-      if (capturedMs < Infinity) return
-      sum++
-      ada.tell('deposit', 1)
-      cluster.clock.alarm(cluster.clock.now() + 0.1, deposit)
-    }
-    deposit()
-    const move = a.node.move(ada, { node: target.name, signal: recall.signal })
-    await expect(cluster.through(move)).rejects.toMatchObject({ code })
-    expect(cluster.clock.now() - capturedMs).toBeLessThan(Math.min(recallMs, bringStillMsMax) + 500)
-    expect(await cluster.through(ada.ask('deposit', 1))).toBe(sum + 1)
-  },
-)
+])('resumes the account when a paused move to a full disk is %s', async (_, code, recallMs) => {
+  await using cluster = new TestCluster({ journal: 'disk' })
+  const recall = new AbortController()
+  let capturedMs = Infinity
+  const { a, ada, target } = await withFullTarget(
+    cluster,
+    () => capturedMs < Infinity,
+    (step) => {
+      // The first missing record is written while the account quiesces.
+      if (step === 'captured') capturedMs = Math.min(capturedMs, cluster.clock.now())
+      if (step === 'captured' && recallMs < Infinity)
+        cluster.clock.alarm(capturedMs + recallMs, () => recall.abort())
+    },
+  )
+  let sum = 10
+  const deposit = (): void => {
+    if (capturedMs < Infinity) return
+    sum++
+    ada.tell('deposit', 1)
+    cluster.clock.alarm(cluster.clock.now() + 0.1, deposit)
+  }
+  deposit()
+  const move = a.node.move(ada, { node: target.name, signal: recall.signal })
+  await expect(cluster.through(move)).rejects.toMatchObject({ code })
+  expect(cluster.clock.now() - capturedMs).toBeLessThan(Math.min(recallMs, bringStillMsMax) + 500)
+  expect(await cluster.through(ada.ask('deposit', 1))).toBe(sum + 1)
+})
 
-test('an account whose new home is lost goes back to the node that it has left, also if that one drains', async () => {
+test('fails back to the source, even a draining one, when the target is lost', async () => {
   await using cluster = new TestCluster()
   const [a, b] = await town(cluster, 0, (step) => {
     if (step === 'left') cluster.kill('c')

@@ -1,4 +1,4 @@
-// Tests of evacuations: what lives on a node that ends, or is to be free, goes to the others with all that it knows.
+// Tests draining a node.
 import { expect, test } from 'vitest'
 import { account } from '../../../../scenarios/hello/account.ts'
 import { aloneMsMax } from '../../../../node/cluster/membership.ts'
@@ -17,7 +17,7 @@ async function openTown(): Promise<TestCluster> {
   return cluster
 }
 
-test('a node that ends brings away what would start anew elsewhere, and nothing else', async () => {
+test('shutdown moves only the roots that would fail over', async () => {
   await using cluster = await openTown()
   const { node } = cluster.node('a')
   const place = { node: 'c' }
@@ -32,7 +32,7 @@ test('a node that ends brings away what would start anew elsewhere, and nothing 
   expect(exits).toEqual(['own stopped'])
 })
 
-test('whoever is told and asked while its node ends goes on: roots with and without a name, durable ones, and entities', async () => {
+test('named, anonymous and durable roots and entities keep serving during shutdown', async () => {
   await using cluster = await openTown()
   const { node } = cluster.node('a')
   const place = { node: 'c' }
@@ -74,7 +74,7 @@ test('whoever is told and asked while its node ends goes on: roots with and with
 test.each([
   ['that is alone', ['a']],
   ['whose others have died a moment ago', ['a', 'b', 'c']],
-] as const)('a node %s ends at once, and as before', async (_what, names) => {
+] as const)('a node %s stops immediately without draining', async (_what, names) => {
   await using cluster = new TestCluster()
   await cluster.startAll(names, { load: [counterFile] })
   const { node, cluster: own } = cluster.node('a')
@@ -100,7 +100,7 @@ test('a node without a quorum ends in time, and moves nothing', async () => {
   heal()
 })
 
-test('a root that no other node hosts stays, and is told', async () => {
+test('keeps and reports a root that no other node can host', async () => {
   await using cluster = new TestCluster()
   await cluster.start('a')
   const b = await cluster.start('b', { load: [counterFile] })

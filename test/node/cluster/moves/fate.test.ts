@@ -1,4 +1,4 @@
-// The fate of a root that lies in the target of its move, for all that the log can say.
+// Tests the target's decision for each council state.
 import { expect, test } from 'vitest'
 import { fateOf } from '../../../../node/cluster/moves/fate.ts'
 import type { Home } from '../../../../actors/cluster/state/home.ts'

@@ -1,4 +1,4 @@
-// Journeys: who may go anywhere travels between a developer's machine, a relay and trusted nodes, and whoever speaks to it notices nothing.
+// Tests moves between local, proxy and trusted nodes.
 import { avatar } from './avatar.ts'
 import { counter } from '../../../../scenarios/hello/counter.ts'
 import { expect, test } from 'vitest'
@@ -20,7 +20,7 @@ async function three(
   return [home, gate, laptop]
 }
 
-test('from a laptop over a relay to a trusted node, and back, all that is said to it arrives once and in order', async () => {
+test('delivers once and in order across moves from local to proxy to trusted and back', async () => {
   await using cluster = new TestCluster()
   const [home, gate, laptop] = await three(cluster)
   const ada = await cluster.through(laptop.node.spawn(avatar, 'ada'))
@@ -44,7 +44,7 @@ test('from a laptop over a relay to a trusted node, and back, all that is said t
     await cluster.through(from.node.move(ada, { node: to }))
   isOver = true
   await cluster.through(spoken)
-  // What one node has sent last may still be behind a marker when another one asks.
+  // One node's last message may still be behind a flush marker when another asks.
   await cluster.advance(50)
   const heard = (await cluster.through(speakers[0]!.ask('heard'))) as number[]
   expect(said).toBeGreaterThan(10)
@@ -54,7 +54,7 @@ test('from a laptop over a relay to a trusted node, and back, all that is said t
     )
 })
 
-test('who does not go anywhere is neither sent to a node that is not trusted nor taken in from there', async () => {
+test('rejects moving a restricted actor to or from an untrusted node', async () => {
   await using cluster = new TestCluster()
   const [home, , laptop] = await three(cluster)
   const clicks = await cluster.through(laptop.node.spawn(counter, 'clicks'))
@@ -62,7 +62,7 @@ test('who does not go anywhere is neither sent to a node that is not trusted nor
   await expect(cluster.through(laptop.node.move(clicks, { node: 'home' }))).rejects.toMatchObject(refusal)
   const others = await cluster.through(home.node.spawn(counter, 'others'))
   await expect(cluster.through(home.node.move(others, { node: 'laptop' }))).rejects.toMatchObject(refusal)
-  // A laptop that does not ask its own code.
+  // An untrusted source that skips its own check.
   const order = { path: 'clicks', definition: 'counter', version: 1, args: [], options: {} }
   const booking = { id: 7, order, actors: 1, definitions: ['counter@1'], thread: null }
   const { station } = laptop.node.fleet!.resident

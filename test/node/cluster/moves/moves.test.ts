@@ -1,4 +1,4 @@
-// Moves between nodes: a root and all that it has goes from one to another, by the order of any of them.
+// Tests moving roots between nodes.
 import { describe, expect, test } from 'vitest'
 import { Fault } from '../../../../runtime/fault.ts'
 import { refAt } from '../../../../runtime/ref.ts'
@@ -27,7 +27,7 @@ function homesOf(cluster: TestCluster, path: string): string[] {
     .map(({ name }) => name)
 }
 
-test('a root goes to another node with its state, and its ref finds it there', async () => {
+test('moves a root with its state and keeps its ref valid', async () => {
   await using cluster = new TestCluster()
   const [a, b, c] = await trio(cluster)
   const clicks = await cluster.through(a.node.spawn(counter, 'clicks'))
@@ -41,7 +41,7 @@ test('a root goes to another node with its state, and its ref finds it there', a
   expect(b.cluster.facts.home('clicks')?.member).toBe(b.cluster.member)
 })
 
-test('any node may order the move of any root', async () => {
+test('any node can request a move of any root', async () => {
   await using cluster = new TestCluster()
   const [a, , c] = await trio(cluster)
   const clicks = await cluster.through(a.node.spawn(counter, 'clicks'))
@@ -54,7 +54,7 @@ test('any node may order the move of any root', async () => {
   expect(await cluster.through(c.node.find('clicks')!.ask('value'))).toBe(5)
 })
 
-test('one that was born without a name keeps it, and has a home from its first move on', async () => {
+test('an anonymous root keeps its path and is registered on its first move', async () => {
   await using cluster = new TestCluster()
   const [a, b, c] = await trio(cluster)
   const nameless = await cluster.through(a.node.spawn(counter))
@@ -72,7 +72,7 @@ test('one that was born without a name keeps it, and has a home from its first m
   expect(b.cluster.facts.homeCount).toBe(0)
 })
 
-test('one that was born without a name leaves a node that drains', async () => {
+test('moves an anonymous root off a draining node', async () => {
   await using cluster = new TestCluster()
   const [a] = await trio(cluster)
   const nameless = await cluster.through(a.node.spawn(counter))
@@ -81,7 +81,7 @@ test('one that was born without a name leaves a node that drains', async () => {
   expect(homesOf(cluster, nameless.path)).toEqual(['b'])
 })
 
-test('from a thread of one node to a thread of another', async () => {
+test('moves between worker threads of two nodes', async () => {
   await using cluster = new TestCluster()
   const [a, b] = await trio(cluster, { threads: 2 })
   const clicks = await cluster.through(a.node.spawn(counter, { name: 'clicks', place: { thread: 1 } }))
@@ -92,7 +92,7 @@ test('from a thread of one node to a thread of another', async () => {
   expect(await cluster.through(clicks.ask('value'))).toBe(1)
 })
 
-test('a root keeps its bytes when they were sent, and the other node could not take it in', async () => {
+test('keeps buffers intact when the target rejects the transfer', async () => {
   await using cluster = new TestCluster()
   let isBroken = true
   const failpoint = (step: string): void => {
@@ -107,7 +107,7 @@ test('a root keeps its bytes when they were sent, and the other node could not t
   expect(await cluster.through(ref.ask('weight'))).toBe(1_000_000)
 })
 
-describe('what keeps a root where it is is said before it is paused:', () => {
+describe('preconditions are checked before pausing:', () => {
   const codeOf = async (work: Promise<unknown>): Promise<string> => {
     const fault: unknown = await work.then(
       () => undefined,
@@ -116,7 +116,7 @@ describe('what keeps a root where it is is said before it is paused:', () => {
     return Fault.is(fault) ? fault.code : String(fault)
   }
 
-  test('a plan tells it, and moves nothing', async () => {
+  test('a dry run reports them without moving', async () => {
     await using cluster = new TestCluster()
     const [a, b, c] = await trio(cluster)
     const clicks = await cluster.through(a.node.spawn(counter, 'clicks'))
@@ -130,7 +130,7 @@ describe('what keeps a root where it is is said before it is paused:', () => {
     expect(homesOf(cluster, 'clicks')).toEqual(['a'])
   })
 
-  test('a node or an actor that nobody knows', async () => {
+  test('an unknown node or actor', async () => {
     await using cluster = new TestCluster()
     const [a] = await trio(cluster)
     const clicks = await cluster.through(a.node.spawn(counter, 'clicks'))
@@ -148,7 +148,7 @@ describe('what keeps a root where it is is said before it is paused:', () => {
     expect(await cluster.through(codeOf(a.node.move(clicks, { node: 'd' })))).toBe('definition-unhosted')
   })
 
-  test("a developer's machine, whose actors are its own", async () => {
+  test('an untrusted node', async () => {
     await using cluster = new TestCluster()
     const [a] = await trio(cluster)
     const laptop = await cluster.start('laptop', { load, kind: 'local' })
@@ -158,7 +158,7 @@ describe('what keeps a root where it is is said before it is paused:', () => {
     expect(await cluster.through(codeOf(laptop.node.move(own, { node: 'a' })))).toBe('move-refused')
   })
 
-  test('a state that is no data; the actor goes on with it', async () => {
+  test('unserializable state, which stays intact', async () => {
     await using cluster = new TestCluster()
     const [a] = await trio(cluster, { load: [...load, stayerFile] })
     const ref = await cluster.through(a.node.spawn(hoarder, 'hoarder'))
@@ -168,7 +168,7 @@ describe('what keeps a root where it is is said before it is paused:', () => {
     expect(cluster.running.map(({ cluster: own }) => own.moves.arriving)).toEqual([0, 0, 0])
   })
 
-  test('an entity, one that says it stays, and kin', async () => {
+  test('entities, pinned actors and colocated roots', async () => {
     await using cluster = new TestCluster()
     const [a] = await trio(cluster, { load: [...load, stayerFile] })
     const ref = await cluster.through(a.node.spawn(stayer, 'stayer'))
@@ -187,7 +187,7 @@ describe('what keeps a root where it is is said before it is paused:', () => {
   })
 })
 
-test('many are moved at a time, and each stands or falls for itself', async () => {
+test('concurrent moves succeed or fail independently', async () => {
   await using cluster = new TestCluster()
   const [a, b, c] = await trio(cluster)
   const names = Array.from({ length: 300 }, (_, index) => `clicks-${index}`)

@@ -1,11 +1,11 @@
-// Tests of the pace of many moves: others have their share of a busy node, and nobody rests on an idle one.
+// Tests throttling of bulk moves.
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
 import { nextStretch, Pace, paceLookMs, paceWorkMsBounds } from '../../../../node/cluster/moves/pace.ts'
 
 const { min, max } = paceWorkMsBounds
 
-test('moves rest the longer the more others need the loop, and work on and on where nobody does', () => {
+test('pauses longer under load and widens the window when idle', () => {
   expect(nextStretch({ workMs: min }, 0)).toEqual({ restMs: 0, workMs: 2 * min })
   expect(nextStretch({ workMs: max }, 0.1)).toEqual({ restMs: 0, workMs: max })
   const rests = [0.4, 0.7, 1].map((busyShare) => nextStretch({ workMs: max }, busyShare))
@@ -16,7 +16,7 @@ test('moves rest the longer the more others need the loop, and work on and on wh
   expect(rests[2]!.restMs).toBeGreaterThan(2 * min)
 })
 
-/** Moves of one millisecond each, one after the other. @param busyShare of the loop, whatever moves do @returns how many there are in a second */
+/** Runs sequential 1 ms moves. @param busyShare background utilization @returns moves per second */
 async function movesInASecond(busyShare: number | undefined): Promise<number> {
   const clock = new ManualClock()
   const usage = (): { idleMs: number; activeMs: number } => ({
@@ -36,14 +36,14 @@ async function movesInASecond(busyShare: number | undefined): Promise<number> {
   return moves
 }
 
-test('of a loop that others keep busy moves take less than a third, of an idle one nearly all', async () => {
+test('uses under a third of a busy loop and nearly all of an idle one', async () => {
   expect(await movesInASecond(1)).toBeLessThan(1_000 / 3)
   expect(await movesInASecond(1)).toBeGreaterThan(200)
   expect(await movesInASecond(0)).toBeGreaterThan(950)
   expect(await movesInASecond(undefined)).toBe(1_000)
 })
 
-test('nobody who waits is forgotten, and one who fails does not keep the others', async () => {
+test('runs every queued move even if one fails', async () => {
   const clock = new ManualClock()
   const pace = new Pace({ clock, usage: () => ({ idleMs: clock.now(), activeMs: 0 }) })
   const ends = Promise.allSettled(

@@ -4,7 +4,7 @@ import { counter } from '../../../../scenarios/hello/counter.ts'
 import { found, SystemRoom } from '../system-room.ts'
 import type { Ref } from '../../../../runtime/actor.ts'
 
-test('a counter that both nodes tell goes to and fro between them, and counts all', async () => {
+test('loses no messages while a counter moves back and forth', async () => {
   await using room = await SystemRoom.open()
   const [a, b] = await room.startAll(['a', 'b'])
   const here = (await a!.spawn(counter, 'clicks')) as unknown as Ref

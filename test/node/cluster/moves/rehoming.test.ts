@@ -1,4 +1,4 @@
-// The question to the council whose a root is: asked until this node knows, whatever is lost on the way.
+// Tests committing a move when council responses are lost.
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
 import { rehome } from '../../../../node/cluster/moves/rehoming.ts'
@@ -8,7 +8,7 @@ import type { Decided } from '../../../../node/cluster/moves/rehoming.ts'
 
 const refused: Answer = { type: 'refused', code: 'member-draining', why: 'it is draining' }
 
-/** @param answers one after the other; `lost` and `taken` give none, and of the second the command was applied all the same */
+/** @param answers in order; `lost` and `taken` both drop the response, but `taken` applies the command */
 async function asked(
   answers: readonly ('lost' | 'taken' | Answer)[],
   closesAfter = Infinity,
@@ -35,26 +35,26 @@ async function asked(
   return { decided: await work, questions }
 }
 
-test('what the council has taken is known by the answer', async () => {
+test('reports a committed move', async () => {
   expect(await asked([{ type: 'rehomed', epochs: [6] }])).toMatchObject({
     decided: { type: 'gone' },
     questions: 1,
   })
 })
 
-test('a lost answer is asked for again, and decides nothing', async () => {
+test('retries after a lost response', async () => {
   expect(await asked(['lost', 'lost', refused])).toMatchObject({ decided: { type: 'stays' }, questions: 3 })
 })
 
-test('what was taken although the answer was lost is seen in the log', async () => {
+test('detects a commit in the log when the response is lost', async () => {
   expect(await asked(['lost', 'taken'])).toMatchObject({ decided: { type: 'gone' }, questions: 2 })
 })
 
-test('a refusal says why the root stays', async () => {
+test('reports the reason for a rejection', async () => {
   const { decided } = await asked([refused])
   expect(decided).toMatchObject({ type: 'stays', fault: { code: 'member-draining' } })
 })
 
-test('a node that ends concludes nothing', async () => {
+test('returns no outcome on shutdown', async () => {
   expect(await asked([], 3)).toEqual({ decided: undefined, questions: 3 })
 })

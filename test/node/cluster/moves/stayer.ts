@@ -1,16 +1,16 @@
-// A stayer: an actor that does not move; and one that cannot.
+// Test actors for rejected moves.
 import { defineActor } from 'troupe'
 
-/** Says so itself. */
+/** Pinned by its definition. */
 export const stayer = defineActor('stayer', { moves: false, on: {} })
 
-/** Has what is not data. */
+/** Has unserializable state. */
 export const hoarder = defineActor('hoarder', {
   state: () => ({ count: 3, make: () => 1 }),
   on: { count: (self) => self.state.count },
 })
 
-/** Has bytes, which are sent beside the rest. */
+/** Has a buffer that is sent as an attachment. */
 export const album = defineActor('album', {
   state: () => ({ picture: new Uint8Array(1_000_000).fill(1) }),
   on: { weight: (self) => self.state.picture.reduce((sum, byte) => sum + byte, 0) },

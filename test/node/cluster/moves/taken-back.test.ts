@@ -1,4 +1,4 @@
-// Moves that are followed by whoever has ordered them: how far they are, taken back before they are decided, and not after.
+// Tests progress reporting and cancellation of node moves.
 import { describe, expect, test } from 'vitest'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import { traveller } from '../../threads/traveller.ts'
@@ -17,9 +17,9 @@ async function begin(cluster: TestCluster, failpoint?: (step: MoveStep) => void)
   return { nodes: nodes as [ClusterNode, ClusterNode, ClusterNode], ada }
 }
 
-describe('a move that is taken back', () => {
+describe('a move that is cancelled', () => {
   test.each(['booked', 'quiesced', 'captured', 'sent', 'loaded'] as const)(
-    'when it is %s leaves the root where it was, and free to go later',
+    'when it is %s leaves the root in place and movable',
     async (step) => {
       await using cluster = new TestCluster()
       const recall = new AbortController()
@@ -38,7 +38,7 @@ describe('a move that is taken back', () => {
     },
   )
 
-  test('once it is decided succeeds all the same', async () => {
+  test('after the commit still succeeds', async () => {
     await using cluster = new TestCluster()
     const recall = new AbortController()
     const { nodes, ada } = await begin(cluster, (at) => {
@@ -71,7 +71,7 @@ describe('a move that is taken back', () => {
   })
 })
 
-test('whoever has ordered a large move hears how many bytes have arrived', async () => {
+test('reports the progress of a large move', async () => {
   const shape: TestClusterOptions['shape'] = { latencyMs: 1, bytesPerMs: 1_000 }
   await using cluster = new TestCluster({ shape })
   const { nodes, ada } = await begin(cluster)
@@ -86,7 +86,7 @@ test('whoever has ordered a large move hears how many bytes have arrived', async
   expect(told.at(-1)![0]).toBeGreaterThan(bytes / 2)
 })
 
-test('a root that comes and cannot go on to its thread lives in the main one, and that is told', async () => {
+test('reports a failed thread handoff and keeps the root on the main thread', async () => {
   await using cluster = new TestCluster()
   const { nodes, ada } = await begin(cluster)
   const [a, b, c] = nodes

@@ -22,22 +22,19 @@ async function town(
   return nodes
 }
 
-test.each([0, 1])(
-  'a root whose node is lost begins anew where newer code runs, with %i threads',
-  async (threads) => {
-    await using cluster = new TestCluster()
-    const [a, b] = (await town(cluster, { a: 'old', b: 'new', c: 'new' }, threads)) as [
-      ClusterNode,
-      ClusterNode,
-    ]
-    await cluster.through(a.node.spawn(oldBasket, 'one'))
-    cluster.kill('a')
-    await cluster.until(() => b.cluster.facts.memberCount === 2)
-    expect(await cluster.through(refAt(b.node.runtime.host, 'one').ask('add'))).toBe(1)
-  },
-)
+test.each([0, 1])('fails over to a node with newer code, with %i threads', async (threads) => {
+  await using cluster = new TestCluster()
+  const [a, b] = (await town(cluster, { a: 'old', b: 'new', c: 'new' }, threads)) as [
+    ClusterNode,
+    ClusterNode,
+  ]
+  await cluster.through(a.node.spawn(oldBasket, 'one'))
+  cluster.kill('a')
+  await cluster.until(() => b.cluster.facts.memberCount === 2)
+  expect(await cluster.through(refAt(b.node.runtime.host, 'one').ask('add'))).toBe(1)
+})
 
-test('a root that was upgraded comes back when its thread is lost', async () => {
+test('respawns an upgraded root after a thread loss', async () => {
   await using cluster = new TestCluster()
   const [a, b] = (await town(cluster, { a: 'old', b: 'new' }, 2)) as [ClusterNode, ClusterNode]
   const one = await cluster.through(a.node.spawn(oldBasket, 'one'))
@@ -49,7 +46,7 @@ test('a root that was upgraded comes back when its thread is lost', async () => 
   expect(await cluster.through(one.ask('add'))).toBe(1)
 })
 
-test('a root goes back to older code with what it has done since, and its mail', async () => {
+test('downgrades a root with its current state and mailbox', async () => {
   await using cluster = new TestCluster()
   const [a] = (await town(cluster, { a: 'old', b: 'new' })) as [ClusterNode]
   const one = await cluster.through(a.node.spawn(oldBasket, 'one'))
@@ -73,7 +70,7 @@ test('a downgrade that throws leaves the root as it was', async () => {
   expect(await cluster.through(one.ask('add'))).toBe(2)
 })
 
-test('a durable root that went back begins its next life there, whatever newer code has written', async () => {
+test('a downgraded durable root recovers despite records written by newer code', async () => {
   await using cluster = new TestCluster()
   const [a] = (await town(cluster, { a: 'old', b: 'new', c: 'old' })) as [ClusterNode]
   const jar = await cluster.through(a.node.spawn(oldJar, 'jar'))

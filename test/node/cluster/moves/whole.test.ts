@@ -1,4 +1,4 @@
-// What a root has goes along when it moves to another node: mail, questions, stash, timers, watches, children, behaviour.
+// Tests that a node move preserves mailbox, asks, stash, timers, watches, children and behaviour.
 import { expect, test } from 'vitest'
 import { refAt } from '../../../../runtime/ref.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
@@ -15,7 +15,7 @@ interface Stage extends AsyncDisposable {
   readonly c: ClusterNode
   /** Lives on a. */
   readonly ada: LocalRef
-  /** The ref of somebody as a node has it. */
+  /** Returns an actor's ref on a given node. */
   at(node: ClusterNode, path?: string): LocalRef
   move(to: string, path?: string): Promise<void>
 }
@@ -43,7 +43,7 @@ async function staged(threads = 0): Promise<Stage> {
 for (const threads of [0, 1]) {
   const where = threads === 0 ? 'nodes' : 'threads of nodes'
 
-  test(`between ${where}: whoever asked before the move is answered after it, from wherever it asked`, async () => {
+  test(`between ${where}: answers pending asks from any node`, async () => {
     await using stage = await staged(threads)
     const { a, b, c, ada, cluster, at, move } = stage
     const answers = [a, b, c].map((node) => at(node).ask('reached', 3, { timeoutMs: 10_000 }))
@@ -56,7 +56,7 @@ for (const threads of [0, 1]) {
     expect(cluster.thrown).toEqual([])
   })
 
-  test(`between ${where}: timers go on with the time that is left`, async () => {
+  test(`between ${where}: timers keep their remaining time`, async () => {
     await using stage = await staged(threads)
     const { ada, cluster, move } = stage
     ada.tell('later', 500)
@@ -74,7 +74,7 @@ for (const threads of [0, 1]) {
     expect(await cluster.through(ada.ask('count'))).toBe(2)
   })
 
-  test(`between ${where}: nobody who watches hears of a move, and each hears of the end, once`, async () => {
+  test(`between ${where}: watchers see no move and exactly one termination`, async () => {
     await using stage = await staged(threads)
     const { a, b, c, ada, cluster, at, move } = stage
     for (const node of [a, b, c]) {
@@ -99,7 +99,7 @@ for (const threads of [0, 1]) {
     }
   })
 
-  test(`between ${where}: it hears the end of those that it watched before, once`, async () => {
+  test(`between ${where}: its own watches still fire once`, async () => {
     await using stage = await staged(threads)
     const { a, b, c, ada, cluster, at, move } = stage
     for (const node of [a, b, c]) {
@@ -118,7 +118,7 @@ for (const threads of [0, 1]) {
     )
   })
 
-  test(`between ${where}: behaviour, stash and children go along`, async () => {
+  test(`between ${where}: preserves behaviour, stash and children`, async () => {
     await using stage = await staged(threads)
     const { a, b, c, ada, cluster, at, move } = stage
     await cluster.through(ada.ask('child'))
@@ -138,7 +138,7 @@ for (const threads of [0, 1]) {
     expect(await cluster.through(at(a, 'ada/kid').ask('count'))).toBe(5)
   })
 
-  test(`between ${where}: messages of all keep their order while it moves`, async () => {
+  test(`between ${where}: preserves per-sender order`, async () => {
     await using stage = await staged(threads)
     const { a, b, c, cluster, at, move } = stage
     const tell = async (): Promise<void> => {
