@@ -136,7 +136,7 @@ test('the permission check rejects a foreign owner and special files', () => {
   expect(flawOf(mine, 'file', [1000, 0])).toBeUndefined()
   expect(flawOf({ ...mine, owner: 0 }, 'file', [1000, 0])).toBeUndefined()
   expect(flawOf({ ...mine, owner: 1001 }, 'file', [1000, 0])).toContain('user 1001')
-  expect(flawOf({ ...mine, kind: 'other' }, 'file', [1000])).toContain('no file')
+  expect(flawOf({ ...mine, kind: 'other' }, 'file', [1000])).toContain('not a file')
   expect(flawOf({ ...mine, kind: 'folder' }, 'folder', [1000])).toBeUndefined()
   expect(flawOf({ ...mine, mode: 0o666 }, 'file', [])).toBeUndefined()
 })

@@ -158,7 +158,7 @@ test('replacing a committed entry breaks an invariant', () => {
   one.receive(2, { ...head, term: 2, prevIndex: 3, commit: 3, entries: [] }, 10)
   expect(one.commit).toBe(3)
   const other = newEntry(2, 3, { kind: 'command', member: 0, counter: 0, settled: 0, data: Buffer.from('y') })
-  expect(() => one.receive(3, { ...head, term: 3, commit: 3, entries: [other] }, 20)).toThrow('decided')
+  expect(() => one.receive(3, { ...head, term: 3, commit: 3, entries: [other] }, 20)).toThrow('committed')
 })
 
 const change = { kind: 'voters', member: 1, settled: 0 } as const
