@@ -61,7 +61,11 @@ class Shelter {
 test('init creates a cluster only once per folder, and show describes it', async () => {
   const shelter = new Shelter()
   const made = await shelter.run('init a --life 1h')
-  expect(made).toMatchObject({ code: 0, err: '', out: expect.stringMatching(/^✔ cluster [a-z2-7]{16} is/) })
+  expect(made).toMatchObject({
+    code: 0,
+    err: '',
+    out: expect.stringMatching(/^✔ created cluster [a-z2-7]{16}\n/),
+  })
   expect(await shelter.run('init a')).toMatchObject({
     code: 1,
     err: expect.stringMatching(/^trust-taken: /),

@@ -7,7 +7,7 @@ import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 const three = ['a', 'b', 'c'] as const
 
-test('nodes lists each member\'s number, council role and connectivity', async () => {
+test("nodes lists each member's number, council role and connectivity", async () => {
   await using desks = await openDesks(three)
   const { nodes, node, cluster } = (await desks.desk('b').data('nodes')) as {
     nodes: Record<string, unknown>[]
@@ -45,7 +45,7 @@ test('cluster shows the council, lease, homes and shards', async () => {
   })
   const text = await desks.desk('b').run('cluster')
   expect(text).toMatch(/^leader +a$/m)
-  expect(text).toMatch(/^lease +valid for \d+/m)
+  expect(text).toMatch(/^lease +valid for at least \d+/m)
   expect(text).toMatch(/^homes +1$/m)
 })
 
@@ -69,7 +69,7 @@ test('a node that has just joined waits for its lease, and is not called frozen'
   expect(desk.node.cluster?.mayAct).toBe(false)
 })
 
-test('homes shows each root\'s node and applies filters', async () => {
+test("homes shows each root's node and applies filters", async () => {
   await using desks = await openDesks(three)
   const a = desks.desk('a')
   await a.run(
@@ -139,7 +139,9 @@ test('drain moves roots away and blocks placement until undone', async () => {
   const a = desks.desk('a')
   const b = desks.desk('b')
   await a.run('spawn counter clicks --node b', 'tell clicks increment 3')
-  expect(await a.run('drain b --dry-run')).toMatch(/^✔ up {2}b accepts roots; 1 root.*\n {2}clicks {2}→ [ac]$/)
+  expect(await a.run('drain b --dry-run')).toMatch(
+    /^✔ up {2}b accepts roots; 1 root.*\n {2}clicks {2}→ [ac]$/,
+  )
   expect(await a.run('drain b --no-move')).toMatch(
     /^▽ draining {2}b accepts no new roots; 1 root and \d+ shards? there\n {2}clicks {2}→ [ac]$/,
   )
@@ -209,7 +211,7 @@ test('cluster commands fail with the same fault on a standalone node', async () 
   expect(await desk.run('spawn counter clicks', 'ls --node local')).toMatch(/^PATH +DEFINITION/)
 })
 
-test('each cluster command returns one envelope with its table\'s fields', async () => {
+test("each cluster command returns one envelope with its table's fields", async () => {
   await using desks = await openDesks(three)
   const { cluster } = desks
   const a = desks.desk('a')

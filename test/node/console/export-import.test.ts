@@ -123,9 +123,7 @@ test('import restores sequence numbers and bytes exactly', async () => {
   await using source = await openFull()
   expect(await source.run('journal export out')).toMatch(/^✔ 9 records, .* in out$/)
   await using desk = await openEmpty(await textOf(source.durableDisk, 'out'))
-  expect(await desk.run('journal import in')).toBe(
-    '✔ 9 records of 4 actors, 1 actor renumbered',
-  )
+  expect(await desk.run('journal import in')).toBe('✔ 9 records of 4 actors, 1 actor renumbered')
   for (const id of ['bank/ada', 'bank/bob', 'odd']) {
     const [before, after] = [await recordsOf(source, id), await recordsOf(desk, id)]
     expect(after).toEqual(before)
@@ -288,9 +286,7 @@ test('renumbers a truncated history from 1, starting with its snapshot', async (
   ])
   await source.run('journal export out')
   await using desk = await openEmpty(await textOf(source.durableDisk, 'out'))
-  expect(await desk.run('journal import in')).toBe(
-    '✔ 2 records of 1 actor, 1 actor renumbered',
-  )
+  expect(await desk.run('journal import in')).toBe('✔ 2 records of 1 actor, 1 actor renumbered')
   expect((await recordsOf(desk, 'old')).map(({ seq, kind }) => [seq, kind])).toEqual([
     [1, 'whole'],
     [2, 'commit'],
@@ -312,7 +308,7 @@ test('defers a commit that precedes its snapshot and skips one without a snapsho
     record(59, 'commit', 'late'),
   ])
   await using desk = await openEmpty(text)
-  expect(await desk.run('journal import in')).toMatch(/^✔ 3 records of 1 actor, .*, 1 record left out/)
+  expect(await desk.run('journal import in')).toMatch(/^✔ 3 records of 1 actor, .*, 1 record skipped/)
   expect((await recordsOf(desk, 'late')).map(({ seq, kind }) => [seq, kind])).toEqual([
     [1, 'whole'],
     [2, 'commit'],
@@ -325,7 +321,7 @@ test('imports nothing from a truncated file', async () => {
   for (let length = 0; length < bytes.byteLength; length += 97) {
     await using desk = await openEmpty(bytes.subarray(0, length))
     expect(await desk.fail('journal import in')).toMatchObject({ code: 1, fault: { code: 'export-cut' } })
-    expect(await desk.run('journal ls')).toContain('No actor')
+    expect(await desk.run('journal ls')).toContain('No matching actor')
   }
 })
 
@@ -338,7 +334,7 @@ test('a file in which a byte was changed is refused before anything is imported'
     const { code, fault } = await desk.fail('journal import in')
     expect(code).toBe(1)
     expect(fault?.code).toMatch(/^export-(?:cut|malformed|newer)$/)
-    expect(await desk.run('journal ls')).toContain('No actor')
+    expect(await desk.run('journal ls')).toContain('No matching actor')
   }
 })
 

@@ -142,7 +142,7 @@ test('returns a large remote result in full', async () => {
   expect(reply).toHaveLength(900_000)
 })
 
-test('shows and replays a remote actor\'s journal', async () => {
+test("shows and replays a remote actor's journal", async () => {
   const file = new URL('../../../scenarios/hello/account.ts', import.meta.url).pathname
   await using desks = await openDesks(['a', 'b'], { load: [file] })
   const a = desks.desk('a')

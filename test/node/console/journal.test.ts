@@ -163,7 +163,7 @@ test('state --at rebuilds historical state without affecting the actor', async (
   })
 })
 
-test('rebuilds a passivated entity\'s state from its path and key', async () => {
+test("rebuilds a passivated entity's state from its path and key", async () => {
   await using desk = await openLedger()
   await write(desk.node, 'purse/zoe', [{ events: [['paid', 1, 1]] }])
   expect(await desk.run('state purse/zoe --at 1')).toBe(`{ owner: 'zoe', balance: 1 }`)

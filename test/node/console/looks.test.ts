@@ -148,7 +148,7 @@ test('why shows the backoff attempt and next start', async () => {
   expect(why).toMatch(/handler-failed +s +crash/)
 })
 
-test('why shows a stopped actor\'s exit, events and dead letters', async () => {
+test("why shows a stopped actor's exit, events and dead letters", async () => {
   await using desk = await openDesk()
   await desk.run('spawn counter clicks', ...Array.from({ length: 4 }, () => 'tell clicks crash'))
   const why = await desk.run('why clicks')
@@ -190,7 +190,7 @@ test('definitions lists what is loaded with its messages', async () => {
   expect(await desk.run('definitions counter')).toMatch(/counter +1 +crash increment value +\/.*counter\.ts$/)
 })
 
-test('tail streams a subtree\'s retained and live events up to its limit', async () => {
+test("tail streams a subtree's retained and live events up to its limit", async () => {
   await using desk = await openDesk()
   await desk.run('spawn family f 1', 'spawn counter clicks')
   const tailing = await desk.begin('tail f --since 1m --count 4')

@@ -16,7 +16,7 @@ async function openBank(names: readonly string[]): Promise<ClusterDesks> {
   return new ClusterDesks(cluster)
 }
 
-test('lists each node\'s mirror and its progress', async () => {
+test("lists each node's mirror and its progress", async () => {
   await using desks = await openBank(['a', 'b', 'c'])
   const a = desks.desk('a')
   await a.run(`spawn account bank/ada 'Ada'`, 'ask bank/ada deposit 5')
@@ -27,7 +27,7 @@ test('lists each node\'s mirror and its progress', async () => {
   expect(await a.data('mirrors --node b')).toMatchObject({ mirrors: [{ node: 'b', held: 0 }] })
 })
 
-test('shows an actor\'s replicas, including former homes', async () => {
+test("shows an actor's replicas, including former homes", async () => {
   await using desks = await openBank(['a', 'b', 'c'])
   const a = desks.desk('a')
   await a.run(`spawn account bank/ada 'Ada'`, 'ask bank/ada deposit 5', 'ask bank/ada deposit 5')

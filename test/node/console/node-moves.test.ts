@@ -31,7 +31,9 @@ test.each([0, 1])(
       /\nclicks +c +b +planned +"b" sends it (?:99|100|101) messages\/s, "c" \d$/,
     )
     expect(await a.run('cluster rebalance')).toMatch(/\nclicks +c +b +moved /)
-    expect(await a.run('cluster rebalance')).toBe('nothing to move: no root receives more messages from another node')
+    expect(await a.run('cluster rebalance')).toBe(
+      'nothing to move: no root receives more messages from another node',
+    )
   },
 )
 

@@ -22,7 +22,7 @@ test('answers go to one stream, faults to the other, and neither has a prompt, a
   expect(code).toBe(1)
 })
 
-test('continues after a failure and exits with the first failure\'s code', async () => {
+test("continues after a failure and exits with the first failure's code", async () => {
   expect(await piped('ls --limt\ninfo nobody\nspawn counter c')).toMatchObject({ code: 2, out: 'c\n' })
   expect(await piped('info nobody\nls --limt\nspawn counter c')).toMatchObject({ code: 1, out: 'c\n' })
   expect(await piped('# nothing\n\n')).toEqual({ code: 0, out: '', err: '' })

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { MemoryDisk } from '../memory-disk.ts'
 import { historyFile, openTty, readable } from './tty.ts'
 
-test('the banner\'s examples work and the prompt names the node', async () => {
+test("the banner's examples work and the prompt names the node", async () => {
   const tty = await openTty({ input: { name: 'amsterdam' } })
   const first = readable(tty.stdout.text)
   expect(first).toMatch(

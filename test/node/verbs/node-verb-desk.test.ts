@@ -69,7 +69,7 @@ test('validates stream requests', async () => {
   await expect(desk.take(open('ls', {}), 2)).rejects.toMatchObject({ code: 'command-unknown' })
 })
 
-test('keeps limits per caller and cancels a departed caller\'s work', async () => {
+test("keeps limits per caller and cancels a departed caller's work", async () => {
   const { node, desk } = await openDesk()
   await using _ = node
   for (let id = 1; id <= streamsOpenMax; id++) await desk.take(open('tail', {}, id), 2)

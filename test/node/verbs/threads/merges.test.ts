@@ -224,7 +224,7 @@ test('computes rates from two samples in the same thread', () => {
   expect(ratesOf([], after)).toEqual([])
 })
 
-test('attributes remaining traffic to the root\'s own thread', () => {
+test("attributes remaining traffic to the root's own thread", () => {
   const before = parts(shares(0, 0, []), { nowMs: 0, roots: [], sent: [] })
   const after = parts(shares(1_000, 100, []), { nowMs: 1_000, roots: [], sent: [['a', 30] as const] })
   const talk = talkOf({ before, after, roots: ratesOf(before, after) })

@@ -74,7 +74,7 @@ test('limits open streams per thread', async () => {
   for (let id = 0; id <= streamsOpenMax; id++) await desk.take({ act: 'cancel', id })
 })
 
-test('propagates a stream\'s fault', async () => {
+test("propagates a stream's fault", async () => {
   const { node, desk } = await openNode()
   await using _ = node
   const input = { path: 'clicks', sort: 'mailbox', every: 100, count: undefined, limit: 1, once: false }
