@@ -4,13 +4,13 @@ import { runsDefault, workloadNames } from './suite.ts'
 import { nearest } from '../runtime/nearest.ts'
 import type { Suite } from './suite.ts'
 
-/** Repetitions that may be asked for: a thousand of the longest take an hour and a half. */
+/** Upper limit of `--runs`. The longest workload then takes about 90 minutes. */
 const runsMax = 1_000
 
-/** What to run and how to tell of it. */
+/** What to run, and the output format. */
 export interface RunRequest {
   readonly suite: Suite
-  /** Undefined: all of the suite. */
+  /** Undefined runs the whole suite. */
   readonly workload: string | undefined
   readonly isJson: boolean
   readonly runs: number
@@ -21,7 +21,7 @@ export type Arguments =
   | { readonly type: 'help' }
   | { readonly type: 'wrong'; readonly why: string }
 
-/** @param args what stands after the program's name */
+/** @param args the arguments after the program name */
 export function readArguments(args: readonly string[], suites: Readonly<Record<string, Suite>>): Arguments {
   try {
     const { values, positionals } = parseArgs({
@@ -47,14 +47,14 @@ function checked(
   suites: Readonly<Record<string, Suite>>,
 ): Arguments {
   const suiteNames = Object.keys(suites)
-  if (suiteName === undefined) return wrong(`no suite was named; there is: ${suiteNames.join(', ')}`)
+  if (suiteName === undefined) return wrong(`no suite was named; available: ${suiteNames.join(', ')}`)
   const suite = Object.hasOwn(suites, suiteName) ? suites[suiteName] : undefined
   if (suite === undefined) return wrong(unknown('suite', suiteName, suiteNames))
   const workloads = workloadNames(suite)
   if (workload !== undefined && !workloads.includes(workload)) {
     return wrong(unknown(`workload of suite "${suite.name}"`, workload, workloads))
   }
-  if (more.length > 0) return wrong(`"${more.join(' ')}" is one name too many`)
+  if (more.length > 0) return wrong(`unexpected argument "${more.join(' ')}"`)
   const runs = Number(options.runs)
   if (!/^\d+$/.test(options.runs) || runs < 1 || runs > runsMax) {
     return wrong(`--runs ${options.runs} is not a whole number from 1 to ${runsMax}`)
@@ -64,8 +64,8 @@ function checked(
 
 function unknown(what: string, name: string, known: readonly string[]): string {
   const meant = nearest(name, known)
-  const hint = meant === undefined ? `there is: ${known.join(', ')}` : `did you mean "${meant}"?`
-  return `"${name}" is no ${what}; ${hint}`
+  const hint = meant === undefined ? `available: ${known.join(', ')}` : `did you mean "${meant}"?`
+  return `"${name}" is not a ${what}; ${hint}`
 }
 
 function wrong(why: string): Arguments {

@@ -1,4 +1,4 @@
-// The child of a race: one peer of one program, which does a repetition whenever its parent says so.
+// Child process entry: runs one peer's implementation of a program, one repetition per request from the parent.
 import { suites } from './suites.ts'
 import { peers } from './workload.ts'
 
@@ -8,11 +8,11 @@ const peer = peers.find((name) => name === peerName)
 if (program === undefined || peer === undefined) throw new Error('start this file through run.ts')
 
 process.once('disconnect', () => process.exit())
-// What it has made, folders and processes, goes when it exits; a signal alone would leave that behind.
+// Exit explicitly, so that exit handlers remove temporary folders and subprocesses.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1))
 const workload = await program.load()
 const makeReady = workload[peer]
-if (makeReady === undefined) throw new Error(`"${programName}" does not say what ${peer} does`)
+if (makeReady === undefined) throw new Error(`"${programName}" has no implementation for ${peer}`)
 const repeat = await makeReady()
 
 // Garbage is not collected in between: that would shrink the heap each time, and make every repetition pay for its growth.

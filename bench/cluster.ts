@@ -1,17 +1,17 @@
-// The suite `cluster`: actors in several processes that have proven to each other who they are, and what these agree on.
+// The `cluster` suite: messaging, consensus and failover between mutually authenticated processes.
 import { missingInside } from './cluster/inside.ts'
 import type { Peer } from './workload.ts'
 import type { Program, Suite } from './suite.ts'
 
-/** Nobody else has what these measure. */
+/** For workloads without a baseline. */
 const oursAlone: readonly Peer[] = ['troupe']
 const oursAndTls: readonly Peer[] = ['troupe', 'tls']
-/** Of jobs whose one repetition is many rounds, or a start of many nodes. */
+/** For workloads whose repetitions have many rounds or start many nodes. */
 const longRunsMax = 3
-/** Of losses: one repetition is ten of them. */
+/** Each failover repetition has ten rounds. */
 const lossRunsMax = 2
 
-/** The goals are those of the budget for the cluster; docs/benchmarks.md has the reasons. */
+/** docs/benchmarks.md explains the goals. */
 export const cluster: Suite = {
   name: 'cluster',
   peers: ['troupe', 'limit', 'tls'],

@@ -1,9 +1,9 @@
-// An echo: a TCP connection over loopback to ourselves, and how long one byte takes there and back.
+// Measures one-byte TCP round trips over loopback.
 import { connect, createServer } from 'node:net'
 import { once } from 'node:events'
 import type { AddressInfo, Server, Socket } from 'node:net'
 
-/** Both ends live in this process: a round trip needs two turns of the event loop, and suffers whatever delays it. */
+/** Both ends are in this process, so a round trip takes two event loop turns and reveals event loop lag. */
 export class Echo implements AsyncDisposable {
   readonly #server: Server
   readonly #socket: Socket
@@ -24,7 +24,7 @@ export class Echo implements AsyncDisposable {
     return new Echo(server, socket)
   }
 
-  /** One byte after the other for `durationMs`; how long each took, in milliseconds. */
+  /** Measures sequential round trips for `durationMs`. */
   async roundTripsMs(durationMs: number): Promise<number[]> {
     const took: number[] = []
     const endMs = performance.now() + durationMs

@@ -1,9 +1,9 @@
-// A figure: the median of what one peer reached in one workload, as it is printed.
+// A reported result: one peer's median for one metric.
 import { metricOf, workloadOf } from './suite.ts'
 import type { FigureSpec } from './suite.ts'
 import type { Peer } from './workload.ts'
 
-/** One line of `--json`; programs read it, so names and order of the fields stay. */
+/** One line of `--json` output. Field names and order are stable. */
 export interface Figure {
   readonly suite: string
   readonly peer: Peer
@@ -31,7 +31,7 @@ export function figure(
   }
 }
 
-/** Four digits that matter; the rest is noise. */
+/** Rounds to four significant digits. */
 function rounded(value: number): number {
   return Number(value.toPrecision(4))
 }

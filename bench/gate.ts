@@ -1,10 +1,9 @@
-// A gate: where a repetition waits until its actors are done.
+// A reusable latch on which a repetition waits for its actors.
 
-/** Opens for whoever waits at the time; may be used again and again. */
 export class Gate {
   #waiting: PromiseWithResolvers<void> | undefined = undefined
 
-  /** Resolves at the next opening: wait before the last message can have been handled. */
+  /** Resolves at the next `open`. Call it before the last message can be handled. */
   opened(): Promise<void> {
     this.#waiting ??= Promise.withResolvers()
     return this.#waiting.promise

@@ -1,30 +1,29 @@
-// A goal: what a figure ought to be, and whether it is.
+// Performance goals and their evaluation.
 import type { Peer } from './workload.ts'
 
 /** Bounds that must all hold; docs/benchmarks.md says where they come from. */
 export interface Goal {
   readonly min?: number
   readonly max?: number
-  /** At least this share of what somebody else reaches in the same run. */
+  /** Lower bounds, as multiples of a baseline in the same run. */
   readonly minOf?: Shares
-  /** At most so many times what somebody else takes in the same run. */
+  /** Upper bounds, as multiples of a baseline in the same run. */
   readonly maxOf?: Shares
 }
 
 type Rival = Exclude<Peer, 'troupe'>
 type Shares = Readonly<Partial<Record<Rival, number>>>
 
-/** What all who ran have reached. */
+/** Results by peer. */
 export type Values = Readonly<Partial<Record<Peer, number>>>
 
-/** Whether a value reaches its goal, and by how much it does not. */
 export interface Verdict {
   readonly isMet: boolean
-  /** How far beyond the worst of the missed bounds, as a share of it; 0 if all hold. */
+  /** The worst miss, as a fraction of its bound; 0 if all bounds hold. */
   readonly missedBy: number
 }
 
-/** Judges a value of ours; without that of somebody else the share of it is not judged. */
+/** Ignores relative bounds whose baseline did not run. */
 export function judge(goal: Goal, value: number, values: Values): Verdict {
   const missed = [0]
   for (const min of bounds(goal.min, goal.minOf, values)) missed.push(1 - value / min)
@@ -33,15 +32,14 @@ export function judge(goal: Goal, value: number, values: Values): Verdict {
   return { isMet: missedBy === 0, missedBy }
 }
 
-/** With whom a value is compared first. */
+/** The primary baseline of a goal. */
 export function rivalOf({ minOf, maxOf }: Goal): Rival {
   const [rival] = sharesIn({ ...minOf, ...maxOf })
   return rival?.[0] ?? 'limit'
 }
 
-/** Of whom, and what share. */
 export function sharesIn(shares: Shares = {}): (readonly [rival: Rival, share: number])[] {
-  // Whoever is named in shares is a rival.
+  // The keys are always baselines.
   return Object.entries(shares) as [Rival, number][]
 }
 

@@ -1,6 +1,6 @@
-// The heap: what lives in it once all garbage is gone.
+// Measures the live heap.
 
-/** Bytes in use after a full collection. Needs `--expose-gc`, which the children of a race have. */
+/** Bytes in use after a full collection. Requires `--expose-gc`, which benchmark children have. */
 export async function heapBytes(): Promise<number> {
   await collect()
   return process.memoryUsage().heapUsed

@@ -1,8 +1,8 @@
-// The suite `journal`: durable actors, their commits and their recovery, beside LevelDB and a file without anything around them.
+// The `journal` suite: commits and recovery of durable actors, compared with LevelDB and a plain file.
 import type { Peer } from './workload.ts'
 import type { Program, Suite } from './suite.ts'
 
-/** Nobody else has what these measure. */
+/** For workloads without a baseline. */
 const oursAlone: readonly Peer[] = ['troupe']
 
 const acknowledgements: Program = {
@@ -34,7 +34,7 @@ const snapshots: Program = {
   peers: oursAlone,
 }
 
-/** The goals are those of the budget for the journal; docs/benchmarks.md has the reasons. */
+/** docs/benchmarks.md explains the goals. */
 export const journal: Suite = {
   name: 'journal',
   peers: ['troupe', 'classic-level', 'limit'],

@@ -1,7 +1,7 @@
 // The suite `local`: actors on one thread.
 import type { Suite } from './suite.ts'
 
-/** The goals are those of the kernel's budget; docs/benchmarks.md has the reasons. */
+/** docs/benchmarks.md explains the goals. */
 export const local: Suite = {
   name: 'local',
   peers: ['troupe', 'limit'],

@@ -1,14 +1,14 @@
-// The suite `move`: actors go from one process to another, with keys and disks as in earnest, and what others notice of it.
+// The `move` suite: migration between processes with real keys and disks, and its effect on callers.
 import type { Peer } from './workload.ts'
 import type { Program, Suite } from './suite.ts'
 
-/** Nobody else moves a live actor with all that it has. */
+/** There is no baseline for live migration. */
 const oursAlone: readonly Peer[] = ['troupe']
 const sizes = { '1k': [5, 15], '64k': [6, 20], '1m': [15, 50], '16m': [80, 250] } as const
-/** Of jobs whose one repetition is many moves. */
+/** For workloads with many moves per repetition. */
 const longRunsMax = 3
 
-/** The goals are those of the budget for moves between nodes; docs/benchmarks.md has the reasons. */
+/** docs/benchmarks.md explains the goals. */
 export const move: Suite = {
   name: 'move',
   peers: oursAlone,

@@ -1,7 +1,7 @@
-// A quantile: the value below which a given share of the measured ones lie.
+// Quantiles of measured values.
 
 /**
- * Between two neighbours it takes the straight line.
+ * Uses linear interpolation.
  * @param values in any order, at least one
  * @param share 0 for the least, 0.5 for the median, 1 for the greatest
  */
@@ -15,7 +15,6 @@ export function quantile(values: readonly number[], share: number): number {
   return below + (above - below) * (position - Math.floor(position))
 }
 
-/** The value in the middle: what a noisy neighbour moves least. */
 export function median(values: readonly number[]): number {
   return quantile(values, 0.5)
 }

@@ -1,11 +1,11 @@
-// A quantity: a measured value with its unit, written for people.
+// Formats measurements and goals for display.
 import { sharesIn } from './goal.ts'
 import type { Goal } from './goal.ts'
 import type { Unit } from './suite.ts'
 
 const MiB = 2 ** 20
 
-/** Three digits that matter: `18.2 M/s`, `0.543 ms`, `392 B`, `8.50 MiB`, `1.93`. */
+/** Three significant digits: `18.2 M/s`, `0.543 ms`, `392 B`, `8.50 MiB`, `1.93`. */
 export function quantity(value: number, unit: Unit): string {
   return written(value, unit, threeDigits)
 }

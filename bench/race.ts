@@ -1,4 +1,4 @@
-// A race: the peers of one program, each in a process of its own, take turns repetition by repetition.
+// Compares the peers of a program, each in its own process, by interleaving their repetitions.
 import { fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { median } from './quantile.ts'
@@ -7,24 +7,24 @@ import type { ChildProcess } from 'node:child_process'
 import type { FigureSpec, Program, Suite } from './suite.ts'
 import type { Peer, Sample } from './workload.ts'
 
-/** The medians of one figure, of those peers that ran. */
+/** The median of one figure for each peer that ran. */
 export interface Result extends Readonly<Partial<Record<Peer, number>>> {
   readonly spec: FigureSpec
   readonly runs: number
 }
 
-/** How long one repetition may take, in milliseconds: none comes near, and one that hangs must not hold up the others for ever. */
+/** Timeout for a hung repetition. */
 const repetitionMsMax = 180_000
-/** How long a process may take to end once its parent has let it go, in milliseconds. */
+/** Grace period for a child to exit after it is disconnected. */
 const endMsMax = 10_000
 
-/** Hears how far a race has come: repetitions done, of how many. */
+/** Reports completed and total repetitions. */
 export type Progress = (done: number, of: number) => void
 
 /**
- * Runs one program. The peers alternate, and change who goes first, so that a noisy neighbour troubles all alike; while one runs the
- * others sleep. Warm-ups are run and forgotten.
- * @throws if a peer's process ends before its time, or takes too long
+ * Runs one program. Peers run one at a time, in alternating order, so that noise affects them equally. Warm-ups are
+ * discarded.
+ * @throws if a peer's process exits early or times out
  */
 export async function race(
   suite: Suite,
@@ -59,10 +59,10 @@ function valueOf(sample: Sample, name: string): number {
   return value
 }
 
-/** One peer's process, seen from outside. */
+/** Controls one peer's process. */
 class Runner implements AsyncDisposable {
   readonly peer: Peer
-  /** Those that count. */
+  /** Excludes warm-ups. */
   readonly samples: Sample[] = []
   readonly #child: ChildProcess
   readonly #what: string
@@ -82,10 +82,10 @@ class Runner implements AsyncDisposable {
   async repeat(): Promise<Sample> {
     const { promise, resolve, reject } = Promise.withResolvers<Sample>()
     const onExit = (code: number | null): void =>
-      reject(new Error(`${this.#what} ended with code ${code ?? 'none'} in the middle`))
+      reject(new Error(`${this.#what} exited early with code ${code ?? 'none'}`))
     this.#child.once('exit', onExit)
     const late = setTimeout(
-      () => reject(new Error(`${this.#what} takes longer than ${repetitionMsMax / 1_000} s`)),
+      () => reject(new Error(`${this.#what} timed out after ${repetitionMsMax / 1_000} s`)),
       repetitionMsMax,
     )
     // The child sends nothing but samples.

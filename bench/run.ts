@@ -16,10 +16,10 @@ const usage = [
   '  --json    one line of JSON for each figure',
   `  --runs N  repetitions that count, for the median; default ${runsDefault}`,
   '',
-  'Exits with 0 when all was measured, whatever the figures are; with 1 when a workload broke; with 2 when it was called wrongly.',
+  'Exit code: 0 if measurement succeeded, even with missed goals; 1 if a workload failed; 2 for a usage error.',
 ].join('\n')
 
-// Whoever reads may have seen enough, as `head` does.
+// The reader may close the pipe early, as `head` does.
 process.stdout.on('error', () => process.exit(0))
 process.exitCode = await main()
 

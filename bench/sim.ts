@@ -1,10 +1,10 @@
-// The suite `sim`: how quickly whole clusters are simulated, with production code, and how quickly what was seen of them is judged.
+// The `sim` suite: speed of the cluster simulator and the history checker.
 import type { Peer } from './workload.ts'
 import type { Suite } from './suite.ts'
 
 const oursAlone: readonly Peer[] = ['troupe']
 
-/** The goals are those of the budget for proof; docs/benchmarks.md says what is counted. */
+/** docs/benchmarks.md explains the goals and metrics. */
 export const sim: Suite = {
   name: 'sim',
   peers: oursAlone,

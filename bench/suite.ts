@@ -1,8 +1,8 @@
-// A suite: workloads that belong together, the figures that they yield and the goals of these.
+// Defines benchmark suites: their programs, figures and goals.
 import type { Goal } from './goal.ts'
 import type { Peer, Workload } from './workload.ts'
 
-/** The least number of repetitions that a median is taken of, unless somebody asks for fewer. */
+/** Default number of measured repetitions. */
 export const runsDefault = 7
 
 /** One measured quantity; `name` is `workload/metric` and never changes, so that it can be followed over time. */
@@ -12,19 +12,19 @@ export interface FigureSpec {
   readonly goal: Goal
 }
 
-/** Things per second, millions of bytes per second, milliseconds, microseconds, bytes, percent of one core, or one value to another. */
+/** `%` is percent of one core, and MB is a million bytes. */
 export type Unit = '/s' | 'MB/s' | 'ms' | 'µs' | 'B' | '%' | 'ratio'
 
-/** What runs in one process for each peer, so that no workload sees the types and the heap that another has left to the compiler. */
+/** Runs in a fresh process per peer, so that workloads share no JIT or heap state. */
 export interface Program {
   readonly name: string
   readonly figures: readonly FigureSpec[]
-  /** Repetitions that are not counted: until the compiler has seen enough. */
+  /** Unmeasured repetitions that warm up the JIT. */
   readonly warmUps: number
   readonly load: () => Promise<Workload>
-  /** Those of the suite's peers that it means something for; default all. */
+  /** The peers that implement it; default all. */
   readonly peers?: readonly Peer[]
-  /** The most repetitions that count, of a job that takes long or does many rounds itself. */
+  /** Caps the measured repetitions of a slow workload. */
   readonly runsMax?: number
   /** Why it cannot run on this machine; undefined if it can. */
   readonly missing?: (() => string | undefined) | undefined
@@ -32,17 +32,17 @@ export interface Program {
 
 export interface Suite {
   readonly name: string
-  /** Who can run in it, in the order of the columns. */
+  /** In column order. */
   readonly peers: readonly Peer[]
   readonly programs: readonly Program[]
 }
 
-/** Who runs a program of a suite; may be nobody. */
+/** The peers that run a program; may be empty. */
 export function peersOf(suite: Suite, program: Program): Peer[] {
   return suite.peers.filter((peer) => program.peers?.includes(peer) ?? true)
 }
 
-/** The names that can be asked for: those of the workloads, each once. */
+/** The distinct workload names. */
 export function workloadNames(suite: Suite): string[] {
   return [
     ...new Set(suite.programs.flatMap((program) => program.figures.map((figure) => workloadOf(figure.name)))),

@@ -1,4 +1,4 @@
-// A table: the figures of a run for people, one row each, as they come.
+// Formats results as a table, one row per figure.
 import { judge, rivalOf } from './goal.ts'
 import { goalText, quantity } from './quantity.ts'
 import type { Result } from './race.ts'
@@ -16,8 +16,8 @@ export function tableHead(peers: readonly Peer[]): string {
 }
 
 /**
- * The ratio is ours to that of whom the goal speaks, otherwise to the limit's, so that for rates more and for times and bytes less is
- * better.
+ * The ratio is Troupe's value over the goal's baseline (default `limit`): higher is better for rates, lower for
+ * times and sizes.
  */
 export function tableRow(result: Result, peers: readonly Peer[]): string {
   const { spec, troupe } = result
@@ -42,7 +42,7 @@ export function tableFoot(results: readonly Result[]): string {
   return `${judged.length - missed.length} of ${judged.length} goals met; missed: ${missed.map(({ spec }) => spec.name).join(', ')}`
 }
 
-/** Goals are ours alone. */
+/** Goals apply only to Troupe. */
 function verdict(result: Result): string {
   const { spec, troupe } = result
   if (troupe === undefined) return 'not measured'

@@ -2,11 +2,11 @@
 import type { Peer } from './workload.ts'
 import type { Program, Suite } from './suite.ts'
 
-/** Nobody else has what these measure. */
+/** For workloads without a baseline. */
 const oursAlone: readonly Peer[] = ['troupe']
 const oursAndLimit: readonly Peer[] = ['troupe', 'limit']
 
-/** The goals are those of the budget for threads; docs/benchmarks.md has the reasons. */
+/** docs/benchmarks.md explains the goals. */
 export const threads: Suite = {
   name: 'threads',
   peers: ['troupe', 'limit', 'postmessage'],

@@ -1,14 +1,14 @@
-// The workloads `commit` and `claim`: three nodes in three processes agree on settings, and on who has a name; safe on three disks.
+// The `commit` and `claim` workloads: three node processes durably commit settings and root name claims.
 import { BenchCluster } from './bench-cluster.ts'
 import { echo } from '../threads/actors.ts'
 import { perSecond } from '../workload.ts'
 import { quantile } from '../quantile.ts'
 import type { Repetition, Workload } from '../workload.ts'
 
-/** Commands of one repetition, and how many of them are under way at once. */
+/** Commands per repetition, and their concurrency. */
 const commits = 4_096
 const places = 256
-/** Of which the time is taken, one after the other. */
+/** Sequential commits, for measuring latency. */
 const timedCommits = 200
 const claims = 1_024
 
@@ -60,7 +60,7 @@ async function claiming(): Promise<Repetition> {
     })
     const rate = perSecond(claims, startMs)
     if (names.some((name) => cluster.facts.home(name)?.member !== cluster.member))
-      throw new Error('a name that was claimed is not ours')
+      throw new Error('a claimed name is not owned by this node')
     for (const name of names) node.find(name)?.stop()
     await bench.until(() => cluster.facts.homeCount === 0)
     return { 'claim/rate': rate }

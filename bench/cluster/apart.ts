@@ -1,4 +1,4 @@
-// The workloads `start` and `hundred`: a process of its own for each repetition, which measures itself.
+// The `start` and `hundred` workloads. Each repetition measures itself in a fresh process.
 import { execFileSync } from 'node:child_process'
 import { foundCluster } from '../../node/trust/cluster-verbs.ts'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ import type { PartnerOptions } from './partner.ts'
 import type { BenchNodeOptions } from './bench-node.ts'
 import type { Repetition, Sample, Workload } from '../workload.ts'
 
-/** The packages of libp2p that our transport is made of. */
+/** The libp2p packages that the transport imports. */
 const libp2pPackages: readonly string[] = [
   'libp2p',
   '@libp2p/circuit-relay-v2',
@@ -31,7 +31,7 @@ export const hundred: Workload = {
   troupe: () => Promise.resolve(() => measured({ entry: 'hundred-entry', input: 'count' })),
 }
 
-/** The node is the built package, as users have it. The keys are those that `troupe cluster init` makes, as dear to open. */
+/** Uses the built package, and the same key derivation cost as `troupe cluster init`. */
 async function starting(): Promise<Repetition> {
   execFileSync('npm', ['run', '--silent', 'build'], { stdio: 'ignore' })
   const folder = temporaryFolder()

@@ -1,4 +1,4 @@
-// The workloads `ask1` and `ask64`: an actor asks one in another process, one question after the other, or from 64 places at once.
+// The `ask1` and `ask64` workloads: asks between processes, sequentially or 64 at a time.
 import { asker as askerDefinition, echo as echoDefinition } from '../threads/actors.ts'
 import { BarePair } from './bare-pair.ts'
 import { BenchCluster } from './bench-cluster.ts'
@@ -7,7 +7,7 @@ import type { AskFigures } from '../threads/latencies.ts'
 import type { BarePeer } from '../limit/cluster/pipe.ts'
 import type { Sample, Workload } from '../workload.ts'
 
-/** Asks of one repetition, and of how many places at once. */
+/** Concurrency (`places`) and asks per repetition. */
 interface Manner {
   readonly places: number
   readonly asks: number

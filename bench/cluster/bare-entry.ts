@@ -1,4 +1,4 @@
-// The entry of a partner without actors: it opens a door, and counts or echoes what comes over the pipe behind it.
+// Subprocess entry for the baselines: a server without actors that counts or echoes messages.
 import { BareSink, bareEcho, role } from '../threads/bare-roles.ts'
 import { inputOf, tell } from './parent.ts'
 import { openDoor } from '../limit/cluster/pipe.ts'
@@ -14,7 +14,7 @@ export interface BareInput {
   readonly identity: Identity
 }
 
-/** What it counts next. It answers when it is ready for that, and with the sum once it has counted. */
+/** A counting job. The process responds when it is ready, and again with the sum. */
 export interface BareJob {
   readonly payload: PayloadName
   readonly messages: number
@@ -33,7 +33,7 @@ const door = await openDoor(peer, identity, (pipe) => {
 tell(door.address)
 
 process.on('message', ({ payload, messages }: BareJob) => {
-  if (caller === undefined) throw new Error('nobody has called')
+  if (caller === undefined) throw new Error('no client is connected')
   const sink = new BareSink(payload, messages, [caller])
   roles[role.sink] = sink
   tell('ready')

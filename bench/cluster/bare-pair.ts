@@ -1,4 +1,4 @@
-// A bare pair: this process and a partner, with a link between them and no actors.
+// The baseline setup: this process and a subprocess, linked without actors.
 import { BareAsker, BareSource, role } from '../threads/bare-roles.ts'
 import { call } from '../limit/cluster/pipe.ts'
 import { makeIdentities } from '../limit/cluster/identity.ts'
@@ -30,7 +30,7 @@ export class BarePair {
     return new BarePair(partner, new PipeLink(pipe))
   }
 
-  /** Resolves when the partner is ready to count, with what sends and then resolves with the sum. */
+  /** Prepares the sink. Returns a function that sends the messages and resolves with their sum. */
   async ready(job: BareJob): Promise<() => Promise<number>> {
     await this.#partner.order({ ...job })
     return () => {

@@ -1,4 +1,4 @@
-// A bench cluster: its first node in this process, the others in processes of their own, with real keys and real disks.
+// A cluster with real keys and disks. The first node runs in this process and the others in subprocesses.
 import { join } from 'node:path'
 import { callDesk } from '../../node/cluster/call-desk.ts'
 import { foundCluster, joinCluster, makeToken } from '../../node/trust/cluster-verbs.ts'
@@ -16,17 +16,17 @@ import type { Node } from 'troupe'
 type CallOfToken = Parameters<typeof joinCluster>[2]['call']
 
 const passphrase = 'a passphrase of the benchmarks'
-/** How long something in the cluster may take, in milliseconds. */
+/** Timeout of `until`. */
 const untilMsMax = 60_000
 
-/** How a node that joins is reached. */
+/** Network options of a joining node. */
 export interface JoinOptions {
   readonly listen?: readonly string[]
-  /** In a network namespace of its own; the hook is called when that is there, and connects it. */
+  /** If set, the node gets its own network namespace, which this hook must connect. */
   readonly connect?: (pid: number) => void
 }
 
-/** Of the folders; to guess is not made dear, which would only make each start slow. */
+/** Uses the lowest scrypt cost to keep startup fast. */
 function trustOptions() {
   return {
     clock: new SystemClock(),
@@ -66,7 +66,7 @@ export class BenchCluster {
     return new BenchCluster(base, founder, hasJournals)
   }
 
-  /** Starts a process of a node; it is up, as the first node sees it, when this resolves. */
+  /** Starts a node process and resolves when the first node sees it as up. */
   async join(name: string, { listen, connect }: JoinOptions = {}): Promise<Partner> {
     const folder = join(this.#base, name)
     const seeds = this.#addresses()
@@ -96,7 +96,7 @@ export class BenchCluster {
     return partner
   }
 
-  /** Resolves once something is so, of what the cluster agrees on. @throws if that takes too long */
+  /** Resolves when a condition on the cluster state holds. @throws on timeout */
   async until(isSo: () => boolean): Promise<void> {
     if (isSo()) return
     const { promise, resolve, reject } = Promise.withResolvers<void>()
@@ -104,7 +104,7 @@ export class BenchCluster {
       if (isSo()) resolve()
     }
     const unwatch = this.cluster.agreement.directory.watch(look, look)
-    const late = setTimeout(() => reject(new Error('the cluster takes too long to agree')), untilMsMax)
+    const late = setTimeout(() => reject(new Error('timed out waiting for the cluster state')), untilMsMax)
     try {
       await promise
     } finally {
@@ -113,7 +113,7 @@ export class BenchCluster {
     }
   }
 
-  /** The number of the node that has a name now. */
+  /** The current member number of the named node. */
   numberOf(name: string): number {
     const member = this.cluster.facts.memberByName(name)
     if (member === undefined) throw new Error(`there is no node "${name}"`)

@@ -1,11 +1,11 @@
-// A bench node: a node of a cluster as all workloads of the suite want it.
+// Starts a cluster node with the benchmark actors loaded.
 import { startNode } from 'troupe'
 import type { Node } from 'troupe'
 import type { Cluster } from '../../node/cluster/cluster.ts'
 
 export interface BenchNodeOptions {
   readonly name: string
-  /** Of its keys, which are there. */
+  /** Must already contain the node's keys. */
   readonly folder: string
   readonly passphrase: string
   readonly seeds: readonly string[]
@@ -18,7 +18,6 @@ export interface BenchNodeOptions {
 export interface BenchNode {
   readonly node: Node
   readonly cluster: Cluster
-  /** Its number. */
   readonly member: number
 }
 
@@ -28,6 +27,6 @@ export async function startBenchNode({ name, journal, ...cluster }: BenchNodeOpt
     (file) => new URL(`${file}.${extension}`, import.meta.url).href,
   )
   const node = await startNode({ name, load, cluster, ...(journal === undefined ? {} : { journal }) })
-  if (node.cluster === undefined) throw new Error('a node that was started in a cluster is in none')
+  if (node.cluster === undefined) throw new Error('the node started without a cluster')
   return { node, cluster: node.cluster, member: node.cluster.member }
 }

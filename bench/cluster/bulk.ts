@@ -1,4 +1,4 @@
-// The workload `bulk`: how late a signal between two nodes is while large messages fill the link between them.
+// The `bulk` workload: signal latency between two nodes while large messages saturate the link.
 import { execFileSync } from 'node:child_process'
 import { BenchCluster } from './bench-cluster.ts'
 import { hold } from './cargo.ts'
@@ -8,16 +8,16 @@ import type { Sample, Workload } from '../workload.ts'
 
 export const bulk: Workload = { troupe: () => inside('bulk') }
 
-/** Of one message, and how many are under way. */
+/** Message size and concurrency. */
 const cargoBytes = 1_048_576
 const places = 8
 const durationMs = 4_000
 const beatMs = 25
-/** What of the link's rate must be used, or nothing was measured. */
+/** Below this throughput the link is not saturated and the result is invalid. */
 const bytesPerSecondMin = 8e6
 const timeoutMs = 60_000
 
-/** In a network namespace of this process, whose loopback is a link of 200 Mbit/s. */
+/** Must run in its own network namespace: it limits loopback to 200 Mbit/s. */
 export async function measureBulk(): Promise<Sample> {
   for (const words of [
     'ip link set lo mtu 1500 up',
@@ -43,11 +43,11 @@ export async function measureBulk(): Promise<Sample> {
   await Promise.all(loads)
   const rate = (taken * 1_000) / (performance.now() - startMs)
   if (rate < bytesPerSecondMin)
-    throw new Error(`the link carried ${Math.round(rate / 1e6)} MB/s only: it was not full`)
+    throw new Error(`the link was not saturated: it carried only ${Math.round(rate / 1e6)} MB/s`)
   return { 'bulk/heartbeat-p50': quantile(beats, 0.5) }
 }
 
-/** There and back on the lane of the signals, one after the other. */
+/** Measures sequential round trips on the signal lane. */
 async function beatsUntil(endMs: number, beat: () => Promise<unknown>): Promise<number[]> {
   const tookMs: number[] = []
   for (let sentMs = performance.now(); sentMs < endMs; sentMs = performance.now()) {

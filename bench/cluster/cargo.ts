@@ -1,4 +1,4 @@
-// A hold: an actor that takes large cargo and says how much it was.
+// An actor that receives large payloads and replies with their size.
 import { defineActor } from 'troupe'
 
 export const hold = defineActor('hold', {

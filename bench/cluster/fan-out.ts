@@ -1,4 +1,4 @@
-// The workload `fan-out`: actors of one node tell actors in ten others, and what each of these peers costs the one in memory.
+// The `fan-out` workload: throughput from one node to ten others, and memory per peer.
 import { BenchCluster } from './bench-cluster.ts'
 import { Clerk } from '../threads/clerk.ts'
 import { collect } from '../heap.ts'
@@ -8,7 +8,7 @@ import { sink as sinkDefinition, source as sourceDefinition } from '../threads/a
 import type { Repetition, Workload } from '../workload.ts'
 
 const peers = 10
-/** Of them that were there before the memory is looked at: the first ones load what the others find loaded. */
+/** Peers that join before the memory baseline, to exclude one-time costs. */
 const peersBefore = 2
 /** For each peer; a whole number of credits. */
 const messages = 8_192 * 4
@@ -39,12 +39,12 @@ async function troupe(): Promise<Repetition> {
     for (const { source, sink } of pairs) source.tell('start', { payload: '100', messages, sink })
     const sums = await told
     const rate = perSecond(messages * peers, startMs)
-    if (sums.some((sum) => sum !== expected)) throw new Error(`the sinks have read ${sums.join()} in all`)
+    if (sums.some((sum) => sum !== expected)) throw new Error(`wrong checksums: ${sums.join()}`)
     return { 'fan-out/msg': rate, 'peer/memory': bytes }
   }
 }
 
-/** Of objects and buffers, wherever they are kept. */
+/** Heap plus external memory. */
 async function liveBytes(): Promise<number> {
   await collect()
   const { heapUsed, external } = process.memoryUsage()

@@ -1,4 +1,4 @@
-// The workload `handshake`: connections of two processes that prove to each other who they are, a few at a time.
+// The `handshake` workload: the rate of mutual TLS handshakes between two processes.
 import { callTls, openTransport } from '../limit/cluster/pipe.ts'
 import { makeIdentities } from '../limit/cluster/identity.ts'
 import { Partner } from './partner.ts'
@@ -8,14 +8,14 @@ import type { BarePeer } from '../limit/cluster/pipe.ts'
 import type { Identity } from '../limit/cluster/identity.ts'
 import type { Repetition, Workload } from '../workload.ts'
 
-/** Of one repetition, and how many are under way at once. */
+/** Handshakes per repetition, and their concurrency. */
 const handshakes = 320
 const places = 8
 
-/** Opens a connection and lets it go. */
+/** Opens and closes one connection. */
 type Shake = () => Promise<void>
 
-/** Ours is a stream of the transport, as every wire between nodes has one. */
+/** Troupe's variant also opens a transport stream, as every wire between nodes does. */
 export const handshake: Workload = {
   troupe: () => workload('limit', shakerOfTransport),
   tls: () => workload('tls', shakerOfTls),
@@ -49,7 +49,7 @@ async function shakerOfTransport(own: Identity, address: string): Promise<Shake>
     const stream = await transport.dial({ addresses: [address] }, 'main', signal)
     const { promise, resolve } = Promise.withResolvers<void>()
     stream.listen({ data: () => undefined, drained: () => undefined, closed: () => resolve() })
-    stream.abort(new Error('it has shaken hands'))
+    stream.abort(new Error('handshake complete'))
     await promise
   }
 }

@@ -1,4 +1,4 @@
-// The entry of a process with a hundred nodes over wires in memory: how soon all know that all are up, and what that weighs.
+// Subprocess entry: measures convergence time and memory for 100 nodes on an in-memory network.
 import { AddressBook } from '../../node/cluster/address-book.ts'
 import { Cluster } from '../../node/cluster/cluster.ts'
 import { CrashDisk } from '../../scenarios/testing/crash-disk.ts'
@@ -27,7 +27,7 @@ async function started(name: string): Promise<Cluster> {
   const node = new Node({ name, cluster: { folder: name } }, { clock, random })
   await node.openThreads()
   const { fleet, runtime, definitions } = node
-  if (fleet === undefined) throw new Error('a node of a cluster has no fleet')
+  if (fleet === undefined) throw new Error('the node has no thread coordinator')
   const cluster = await Cluster.open({
     name,
     cluster: 'hundred',
@@ -49,7 +49,7 @@ async function started(name: string): Promise<Cluster> {
   return cluster
 }
 
-/** Resolves once a node knows that all are up. */
+/** Resolves when this node sees all members as up. */
 async function converged({ agreement }: Cluster): Promise<void> {
   const { directory } = agreement
   const isSo = (): boolean =>

@@ -1,4 +1,4 @@
-// The entry of a partner in a network namespace of its own.
+// Subprocess entry for jobs that need their own network namespace.
 import { inputOf, tell } from './parent.ts'
 import { measureBulk } from './bulk.ts'
 import { measureCuts } from './losses.ts'

@@ -1,4 +1,4 @@
-// Inside: jobs that run in a process with a network namespace of its own, which they may cut and narrow as they like.
+// Runs jobs in a private network namespace, where they can partition and throttle the network.
 import { spawnSync } from 'node:child_process'
 import { Partner } from './partner.ts'
 import type { Repetition, Sample } from '../workload.ts'
@@ -21,10 +21,10 @@ const trial = [
   'ip link add cable type veth peer name wall',
 ].join(' && ')
 
-/** Why such jobs cannot run on this machine: makes a namespace, and what they need in it, and lets it go. */
+/** Probes with a temporary namespace. Returns the reason if these jobs cannot run here. */
 export function missingInside(): string | undefined {
   const { status } = spawnSync('unshare', ['--net', 'sh', '-c', trial], { stdio: 'ignore' })
   return status === 0
     ? undefined
-    : 'it takes root, unshare, ip and tc, and a kernel with bridges, veth and tbf'
+    : 'it requires root, unshare, ip, tc, and kernel support for bridges, veth and tbf'
 }

@@ -1,4 +1,4 @@
-// The entry of a process that loads what a node stands on, and nothing else: no start can take less.
+// Subprocess entry that only imports a node's dependencies: the lower bound for startup.
 import { inputOf, tell } from './parent.ts'
 import { enableCompileCache } from 'node:module'
 

@@ -1,4 +1,4 @@
-// A loss: a node of three is lost again and again; how soon it is removed, and how soon its root answers elsewhere.
+// Repeatedly fails one of three nodes and measures the time until it is removed and its root serves elsewhere.
 import { echo } from '../threads/actors.ts'
 import { quantile } from '../quantile.ts'
 import type { BenchCluster } from './bench-cluster.ts'
@@ -10,19 +10,19 @@ import type { EchoProtocol } from '../threads/actors.ts'
 export interface Loss {
   readonly workload: 'kill' | 'stop' | 'cut'
   readonly cluster: BenchCluster
-  /** Starts the node that is lost. */
+  /** Starts the node that will fail. */
   start(): Promise<Partner>
-  /** Loses it. */
+  /** Injects the failure. */
   lose(partner: Partner): void
-  /** Makes room for the next one. */
+  /** Cleans up before the next round. */
   bury(partner: Partner): Promise<void>
 }
 
-/** Of one repetition. */
+/** Per repetition. */
 const rounds = 10
-/** The detector learns the rhythm of a new node's heartbeats meanwhile. */
+/** Lets the failure detector sample the new node's heartbeats. */
 const quietMs = 1_500
-/** After which a question is asked again, in milliseconds. */
+/** Ask timeout before a retry. */
 const answerMsMax = 500
 
 export async function measureLosses(loss: Loss): Promise<Sample> {
@@ -56,20 +56,20 @@ async function measureLoss(
   const servingMs = performance.now() - startMs
   const removedMs = await removed
   if (servingMs < removedMs && cluster.cluster.facts.home(name)?.member === lost)
-    throw new Error('somebody answers who is lost')
+    throw new Error('received a reply from the failed node')
   await bury(partner)
   root.stop()
   return { removedMs, servingMs }
 }
 
-/** Who is lost answers nothing: the first answer is the new one's. */
+/** Retries until the new incarnation replies. */
 async function answered(root: Ref<EchoProtocol>): Promise<void> {
   for (;;) {
     try {
       await root.ask('echo', 'after', { timeoutMs: answerMsMax })
       return
     } catch {
-      // Lost with the node, or nobody there yet: ask again in the next turn.
+      // The ask was lost, or the actor has not restarted yet.
       await new Promise((resolve) => setImmediate(resolve))
     }
   }

@@ -1,4 +1,4 @@
-// The workloads `kill`, `stop` and `cut`: a node of three ends without a word, stands still, or is on the other side of a cut.
+// The `kill`, `stop` and `cut` workloads: one of three nodes crashes, pauses or is partitioned.
 import { execFileSync } from 'node:child_process'
 import { BenchCluster } from './bench-cluster.ts'
 import { inside } from './inside.ts'
@@ -24,10 +24,10 @@ function bury(partner: Partner): Promise<void> {
   return partner.kill()
 }
 
-/** Of the first node; the others count on from there. */
+/** The subnet prefix. The first node is host 1. */
 const network = '10.77.0'
 
-/** In a network namespace of this process: nodes in namespaces of their own, each at a cable to the bridge here. */
+/** Must run in its own network namespace. Each other node gets a namespace, with a veth pair to a bridge here. */
 export async function measureCuts(): Promise<Sample> {
   ip('link set lo up')
   ip('link add bridge type bridge')
@@ -41,7 +41,7 @@ export async function measureCuts(): Promise<Sample> {
     start: () => plugged(cluster, 'c', 3),
     lose: () => ip('link set cable3 down'),
     bury: async (partner) => {
-      // A namespace goes some time after its last process, and its end of the cable with it.
+      // Delete the veth pair now: the kernel removes a namespace only some time after its last process.
       ip('link del cable3')
       await partner.kill()
     },

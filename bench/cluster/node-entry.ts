@@ -1,4 +1,4 @@
-// The entry of a partner that is a node of a cluster.
+// Subprocess entry that runs a cluster node.
 import { inputOf, tell } from './parent.ts'
 import { startBenchNode } from './bench-node.ts'
 import type { BenchNodeOptions } from './bench-node.ts'

@@ -1,10 +1,10 @@
-// A parent: the process that has started this one, as an entry sees it.
+// IPC from a benchmark subprocess to its parent.
 
-/** What the parent sends first. This process ends with its parent. */
+/** Waits for the parent's first message, and makes this process exit with its parent. */
 export async function inputOf<T>(): Promise<T> {
   process.once('disconnect', () => process.exit())
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1))
-  // The parent gives each entry what it is for.
+  // The parent sends the input type that each entry expects.
   const input = new Promise<T>((resolve) => process.once('message', (message) => resolve(message as T)))
   tell('listening')
   return await input

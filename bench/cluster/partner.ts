@@ -1,11 +1,11 @@
-// A partner: another process of a benchmark, which ends with this one in any case, also while it is stopped.
+// A benchmark subprocess. It is killed when this process exits, even if it is paused.
 import { fileURLToPath } from 'node:url'
 import { dirname } from 'node:path'
 import { enableCompileCache, getCompileCacheDir } from 'node:module'
 import { spawn } from 'node:child_process'
 import type { ChildProcess, Serializable } from 'node:child_process'
 
-/** Which file of this folder the process runs, and what it is told first. */
+/** The entry file in this folder, and its input. */
 export interface PartnerOptions {
   readonly entry:
     | 'bare-entry'
@@ -15,11 +15,11 @@ export interface PartnerOptions {
     | 'load-entry'
     | 'hundred-entry'
   readonly input: Serializable
-  /** `troupe` is the package as it is built, not its sources. */
+  /** Resolves `troupe` to the built package instead of the sources. */
   readonly isBuilt?: boolean
-  /** In a network namespace of its own, which is gone with the process. Only root may. */
+  /** Runs in a new network namespace. Requires root. */
   readonly isApart?: boolean
-  /** Called before it is told anything. @param pid of the process, and hence of its namespace */
+  /** Called before the input is sent. The pid also identifies the namespace. */
   readonly prepared?: (pid: number) => void
 }
 
@@ -56,23 +56,23 @@ export class Partner implements AsyncDisposable {
     const child = spawn(program, rest, {
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
       serialization: 'advanced',
-      // The entry is no part of the package: what it takes to strip its types is not to be measured.
+      // Cache compilation so that stripping the entry's types is not measured.
       env: isBuilt ? { ...process.env, NODE_COMPILE_CACHE: cacheFolder() } : process.env,
     })
     const partner = new Partner(child, entry)
-    // It asks for it as soon as it listens.
+    // Wait until the child is listening.
     await partner.next()
     prepared?.(partner.pid)
     child.send(input)
     return partner
   }
 
-  /** The next thing that it says. @throws if it ends before */
+  /** The child's next message. @throws if it exits first */
   async next<T>(): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>()
     const onExit = (code: number | null, signal: string | null): void =>
       reject(new Error(`${this.#entry} ended with ${code ?? signal ?? 'nothing'}`))
-    // Each entry says what it is asked for, in that order.
+    // Entries respond to requests in order.
     const onMessage = (message: Serializable): void => resolve(message as T)
     this.#child.once('exit', onExit)
     this.#child.once('message', onMessage)
@@ -108,7 +108,7 @@ export class Partner implements AsyncDisposable {
   }
 }
 
-/** Each version of Node.js has its own in it. */
+/** The parent of the per-version compile cache folders. */
 function cacheFolder(): string | undefined {
   enableCompileCache()
   const folder = getCompileCacheDir()

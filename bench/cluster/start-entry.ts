@@ -1,4 +1,4 @@
-// The entry of a process that starts a node: how long after the process itself it is up, and what that weighs.
+// Subprocess entry: measures the time from process start until a node is up, and its memory.
 import { inputOf, tell } from './parent.ts'
 import { enableCompileCache } from 'node:module'
 import type { BenchNodeOptions } from './bench-node.ts'
@@ -6,7 +6,7 @@ import type { BenchNodeOptions } from './bench-node.ts'
 // As the command `troupe` does.
 enableCompileCache()
 const { startNode } = await import('troupe')
-// What the process has waited for its orders is not the node's.
+// Exclude the time spent waiting for input.
 const beforeMs = performance.now()
 const { name, ...cluster } = await inputOf<BenchNodeOptions>()
 const waitedMs = performance.now() - beforeMs

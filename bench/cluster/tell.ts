@@ -49,7 +49,7 @@ async function bare(payload: PayloadName, peer: BarePeer): Promise<Repetition> {
   return repetition(payload, () => pair.ready({ payload, messages: messagesOf[payload] }))
 }
 
-/** @param ready makes the sink ready and returns what starts the source and waits for the sum that the sink has read */
+/** @param ready prepares the sink, and returns a function that runs the source and resolves with the checksum */
 function repetition(payload: PayloadName, ready: () => Promise<() => Promise<number>>): Repetition {
   const messages = messagesOf[payload]
   const expected = sumOf(payloads[payload], messages)
@@ -58,7 +58,7 @@ function repetition(payload: PayloadName, ready: () => Promise<() => Promise<num
     const startMs = performance.now()
     const sum = await go()
     const rate = perSecond(messages, startMs)
-    if (sum !== expected) throw new Error(`the sink has read ${sum} in all, not ${expected}`)
+    if (sum !== expected) throw new Error(`wrong checksum: got ${sum}, expected ${expected}`)
     return payload === '64k' ? { 'tell-64k/MB': (rate * 65_536) / 1e6 } : { [`tell-${payload}/msg`]: rate }
   }
 }

@@ -1,4 +1,4 @@
-// The workloads `append` and `ack`: so many writers keep one event after the other, each of them told when it is safe.
+// The `append` and `ack` workloads: concurrent writers persist events, each waiting until its last is durable.
 import { startNode } from 'troupe'
 import { BareFile } from './bare-file.ts'
 import { BareLevel } from './bare-level.ts'
@@ -13,11 +13,11 @@ import type { Keep } from './writers.ts'
 import type { NoteSize } from './note.ts'
 import type { Repetition, Sample, Workload } from '../workload.ts'
 
-/** Of one repetition. */
+/** Parameters of one repetition. */
 interface Job {
   readonly size: NoteSize
   readonly writers: number
-  /** Events of each. */
+  /** Events per writer. */
   readonly each: number
 }
 
@@ -49,7 +49,7 @@ function workload(job: Job, measure: Measure): Workload {
   }
 }
 
-/** Each writer is a durable actor that is asked to keep a note. */
+/** Each writer is a durable actor. */
 async function troupe({ size, writers, each }: Job, measure: Measure): Promise<Repetition> {
   const node = await startNode({ journal: temporaryFolder() })
   const notes = new Notes(size)

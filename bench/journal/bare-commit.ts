@@ -1,13 +1,13 @@
-// A bare group commit: what many writers want to keep becomes safe together, as our journal does it, and nothing else is done.
+// A minimal group commit, as a baseline for the journal.
 
-/** What is written and synced at once. */
+/** A batch that is written and synced together. */
 export interface BareGroup {
   add(writer: number, seq: number, body: Uint8Array): void
-  /** Resolves when all of it is safe. */
+  /** Resolves when the batch is durable. */
   commit(): Promise<void>
 }
 
-/** One group is being made safe while the next one gathers. */
+/** Collects the next batch while the previous one commits. */
 export class BareCommit {
   readonly #begin: () => BareGroup
   #gathering: BareGroup | undefined = undefined
@@ -18,13 +18,13 @@ export class BareCommit {
     this.#begin = begin
   }
 
-  /** Resolves when it is safe; the bytes are left alone until then. */
+  /** Resolves when the record is durable. Do not modify `body` until then. */
   write(writer: number, seq: number, body: Uint8Array): Promise<void> {
     this.#gathering ??= this.#begin()
     this.#gathering.add(writer, seq, body)
     if (!this.#isRunning) {
       this.#isRunning = true
-      // All who write in this turn are in the first group.
+      // All writes of this turn join the first batch.
       setImmediate(() => void this.#run())
     }
     return new Promise((resolve) => this.#waiting.push(resolve))
@@ -38,7 +38,7 @@ export class BareCommit {
       this.#waiting = []
       await group.commit()
       for (const tell of told) tell()
-      // Those who were told may write again before the next group goes.
+      // Let the acknowledged writers add to the next batch.
       await new Promise((resolve) => setImmediate(resolve))
     }
     this.#isRunning = false

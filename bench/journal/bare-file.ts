@@ -1,13 +1,13 @@
-// A bare file: records one after the other, synced group by group, and read again from the beginning.
+// Baseline: an append-only file with group commit and sequential replay.
 import { fdatasync, openSync, readSync, write } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { BareCommit } from './bare-commit.ts'
 import type { BareGroup } from './bare-commit.ts'
 
-/** Length of the body, writer and number. */
+/** Body length, writer and sequence number. */
 const headBytes = 16
-/** A buffer begins with so much and doubles; so much is read at once. */
+/** Initial write buffer size, and read size. */
 const windowBytes = 1_048_576
 
 const writeAt = promisify(write)

@@ -1,4 +1,4 @@
-// A bare LevelDB: a record is a pair of key and value, a group one batch that is synced.
+// Baseline: LevelDB with one key per record and one synced batch per group.
 import { ClassicLevel } from 'classic-level'
 import { join } from 'node:path'
 import { BareCommit } from './bare-commit.ts'
@@ -7,7 +7,7 @@ import type { BareGroup } from './bare-commit.ts'
 /** Entries that are read at once. */
 const entriesMax = 1_000
 
-/** As `classic-level` opens it unless one says otherwise. It is closed by the end of the process. */
+/** Uses the defaults of `classic-level`. Closed at process exit. */
 export class BareLevel {
   readonly commit: BareCommit = new BareCommit(() => this.#group())
   readonly #level: ClassicLevel<Uint8Array, Uint8Array>

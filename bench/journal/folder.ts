@@ -1,9 +1,9 @@
-// A temporary folder: where a peer writes, gone when its process ends.
+// Temporary folders that are removed at process exit.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-/** Makes one in the system's folder for such things, which has to be on a disk: in memory a sync costs nothing. */
+/** The system's temporary directory must be on a real disk, since syncs are free on tmpfs. */
 export function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'troupe-bench-'))
   // LevelDB's own thread may still make files meanwhile.

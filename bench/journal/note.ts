@@ -1,4 +1,4 @@
-// A note: what the events of the suite `journal` say, for actors as an object, for bare peers as bytes of the same size.
+// Event payloads of the `journal` suite: objects for actors, and equally sized bytes for the baselines.
 import { randomBytes } from 'node:crypto'
 
 export type NoteSize = '100' | '1k'
@@ -9,14 +9,14 @@ export interface Note {
   readonly text: string
 }
 
-/** The texts repeat after so many: more than any compression of files sees at once. */
+/** Distinct texts: enough to exceed any compression window. */
 const textsMax = 4_096
-/** What the JSON of a note has beside its text, with an index of six digits. */
+/** JSON overhead of a note with a six-digit index. */
 const fieldsBytes = 27
 
 const bytesOf: Readonly<Record<NoteSize, number>> = { '100': 100, '1k': 1_024 }
 
-/** Makes notes of chance, which do not get smaller by compression. */
+/** Generates random, incompressible notes. */
 export class Notes {
   readonly #texts: readonly string[]
   readonly #bodies: readonly Uint8Array[]

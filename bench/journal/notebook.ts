@@ -1,19 +1,19 @@
-// A notebook: the durable actor of the suite `journal`, which keeps notes.
+// The durable actor of the `journal` suite.
 import { defineActor, startNode } from 'troupe'
 import { Notes } from './note.ts'
 import type { RefOf } from 'troupe'
 import type { Note } from './note.ts'
 
-/** As Troupe has it unless one says otherwise. */
+/** Troupe's default snapshot interval. */
 const everyDefault = 1_000
 /** More records than any workload writes for one actor. */
 export const never = 1_000_000
-/** Commits of one actor under way at once while its journal is made. */
+/** Concurrent commits while filling a journal. */
 const aheadMax = 1_000
 /** Longer than any handler. */
 export const timeoutMs = 60_000
 
-/** @param options `every` so many records there is a snapshot; `notesMax` of the last notes are in the state */
+/** @param options `every` is the snapshot interval; the state holds the last `notesMax` notes */
 export function notebookWith(options: { readonly every?: number; readonly notesMax?: number }) {
   const { every = everyDefault, notesMax = 0 } = options
   return defineActor('notebook', {
@@ -26,11 +26,11 @@ export function notebookWith(options: { readonly every?: number; readonly notesM
       },
     },
     on: {
-      /** One commit for each message, as most actors have it. */
+      /** One commit per message, the typical case. */
       async note(self, note: Note) {
         await self.persist('noted', note)
       },
-      /** Many commits under way at once, only to have them soon. */
+      /** Commits concurrently, for fast setup. */
       async fill(self, notes: readonly Note[]) {
         await Promise.all(notes.map((note) => self.persist('noted', note)))
       },
@@ -44,7 +44,7 @@ export const notebook = notebookWith({})
 export type Notebook = typeof notebook
 export type NotebookRef = RefOf<Notebook>
 
-/** Makes a journal in which one notebook has so many notes, one commit each; its path is `notebook/0`. */
+/** Writes `count` notes, one commit each, for the actor `notebook/0`. */
 export async function fillNotebook(journal: string, definition: Notebook, count: number): Promise<void> {
   await using node = await startNode({ journal })
   const notes = new Notes('100')

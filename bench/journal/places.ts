@@ -1,6 +1,6 @@
-// Places: so many jobs under way at once, and the next one begins when one has ended.
+// Runs jobs with bounded concurrency.
 
-/** Does each of the jobs from 0 to before `count` once. */
+/** Runs `job` once for each index below `count`. */
 export async function inPlaces(
   places: number,
   count: number,

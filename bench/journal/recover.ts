@@ -1,4 +1,4 @@
-// The workloads `recover-100k`: a node starts on the journal of 100,000 actors; until one of them answers, and until all have.
+// The `recover-100k` workloads: time from node start until the first, and all, of 100,000 durable actors reply.
 import { startNode } from 'troupe'
 import { inPlaces } from './places.ts'
 import { notebook, timeoutMs } from './notebook.ts'
@@ -20,7 +20,7 @@ export const recover: Workload = {
   troupe: () => troupe('recover-100k', (node, index) => node.spawn(notebook, `notebook/${index}`)),
 }
 
-/** Each is an entity, which its first message wakes. */
+/** Each is an entity, activated by its first message. */
 export const recoverEntities: Workload = {
   troupe: () => troupe('recover-100k-entities', (node, index) => node.entity(notebook, String(index))),
 }

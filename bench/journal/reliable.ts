@@ -1,4 +1,4 @@
-// The workload `reliable`: durable actors tell others reliably; each message is written down twice, by who sends and by who handles it.
+// The `reliable` workload: reliable messages between durable actors, persisted by both sender and receiver.
 import { defineActor, startNode } from 'troupe'
 import { Gate } from '../gate.ts'
 import { keepAll } from './writers.ts'
@@ -10,7 +10,7 @@ import type { Ref } from 'troupe'
 import type { Note } from './note.ts'
 import type { Repetition, Workload } from '../workload.ts'
 
-/** Those who send, each to a receiver of its own. */
+/** Sender and receiver pairs. */
 const pairs = 1_024
 const messagesOfEach = 50
 
@@ -46,7 +46,7 @@ async function troupe(): Promise<Repetition> {
   }
 }
 
-/** Its reply says that the message is written down and will arrive. */
+/** Replies once the outgoing message is durable. */
 const sender = defineActor('sender', {
   state: (to: Ref<Receiver>) => ({ to, count: 0 }),
   events: {

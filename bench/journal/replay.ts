@@ -1,4 +1,4 @@
-// The workload `replay`: an actor is made again of all events that it has ever had.
+// The `replay` workload: recovers an actor from its full event history.
 import { startNode } from 'troupe'
 import { BareFile } from './bare-file.ts'
 import { BareLevel } from './bare-level.ts'
@@ -11,7 +11,7 @@ import type { BareCommit } from './bare-commit.ts'
 import type { Repetition, Workload } from '../workload.ts'
 
 const events = 100_000
-/** Records of a bare peer under way at once while they are made. */
+/** Concurrent writes while filling a baseline. */
 const aheadMax = 1_000
 
 export const replay: Workload = {

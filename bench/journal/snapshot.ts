@@ -1,4 +1,4 @@
-// The workload `snapshot`: what snapshots cost those who write, and what they spare those who are recovered.
+// The `snapshot` workload: the write cost and recovery benefit of snapshots.
 import { startNode } from 'troupe'
 import { fillNotebook, never, notebook, notebookWith, timeoutMs } from './notebook.ts'
 import { keepAll } from './writers.ts'
@@ -13,9 +13,9 @@ const writers = 64
 const eventsOfEach = 500
 /** About 4 KiB of state. */
 const notesMax = 40
-/** Each of them ten times as often as by default. */
+/** Ten times the default snapshot frequency. */
 const every = 100
-/** Of the one that is recovered. */
+/** Events of the recovered actor. */
 const events = 100_000
 
 export const snapshot: Workload = { troupe }

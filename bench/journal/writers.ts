@@ -1,9 +1,9 @@
-// Writers: so many at once, each of which keeps one note after the other and waits for each.
+// Concurrent writers that each append sequentially.
 
-/** Keeps the next note of a writer; resolves when it is safe. */
+/** Appends a writer's next note and resolves when it is durable. */
 export type Keep = (writer: number, seq: number) => Promise<unknown>
 
-/** Each of them keeps so many. */
+/** Appends `each` notes per writer. */
 export async function keepAll(writers: number, each: number, keep: Keep): Promise<void> {
   const writer = async (_: unknown, index: number): Promise<void> => {
     for (let seq = 1; seq <= each; seq++) await keep(index, seq)
@@ -11,7 +11,7 @@ export async function keepAll(writers: number, each: number, keep: Keep): Promis
   await Promise.all(Array.from({ length: writers }, writer))
 }
 
-/** The same, and how long each took, in milliseconds. */
+/** Like `appendAll`, but returns each latency in milliseconds. */
 export async function keepTimed(writers: number, each: number, keep: Keep): Promise<number[]> {
   const tookMs: number[] = []
   await keepAll(writers, each, async (writer, seq) => {

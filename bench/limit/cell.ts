@@ -1,4 +1,4 @@
-// A bare cell: one actor of the limit, a behaviour with a mailbox and its place among its siblings.
+// A minimal actor for the `limit` baseline: a behaviour, a mailbox and sibling links.
 
 /** What handles an actor's messages; one class for each kind of actor. */
 export interface Behaviour {
@@ -7,7 +7,7 @@ export interface Behaviour {
 
 const empty: unknown[] = []
 
-/** The mailbox is part of it: a slot for the first message, and a ring for the rest, made when a second one waits. */
+/** The mailbox is inline: a slot for the first message and a lazily allocated ring for the rest. */
 export class Cell {
   behaviour: Behaviour
   readonly parent: Cell | undefined
@@ -44,7 +44,7 @@ export class Cell {
     return message
   }
 
-  /** Leaves its place; what it was told before is handled, nobody keeps it from being told more. */
+  /** Unlinks the cell from its parent. It still handles queued and later messages. */
   stop(): void {
     const { parent, previous, next } = this
     if (previous !== undefined) previous.next = next

@@ -1,14 +1,14 @@
-// The bare limit: the least that a kernel on one thread has to do, so that the price of all else can be seen.
+// The `limit` scheduler: the minimum work of a single-threaded actor kernel, as a baseline for Troupe's overhead.
 import type { Cell } from './cell.ts'
 
 /** Messages of one turn, as in the real scheduler. */
 const turnMessagesMax = 32
-/** Milliseconds that the pump runs before the event loop has its share, as in the real scheduler. */
+/** Time slice before yielding to the event loop, as in the real scheduler. */
 const pumpMsMax = 0.25
-/** Messages between two looks at the clock while messages are cheap. */
+/** Maximum messages between clock reads. */
 const checkMessagesMax = 32
 
-// One pump for the process: plain variables of a module are the fastest home that state can have.
+// One scheduler per process, because module variables are the fastest to access.
 let first: Cell | undefined
 let last: Cell | undefined
 let isArmed = false
@@ -22,8 +22,8 @@ let crashed: (cell: Cell, message: unknown, error: unknown) => void = (_cell, _m
 }
 
 /**
- * Puts a message into a mailbox. It keeps what no kernel can do without, which is order and fairness: a run queue, short turns, a pump
- * that yields. It has no tree to stop, no bounds, counters, deadlines, names, senders, dead letters or events.
+ * Enqueues a message. Provides only ordering and fairness: no supervision, limits, counters, deadlines, names,
+ * senders, dead letters or events.
  * @param message anything but undefined
  */
 export function tell(cell: Cell, message: unknown): void {
@@ -36,7 +36,7 @@ export function tell(cell: Cell, message: unknown): void {
   if (!isArmed) arm()
 }
 
-/** Decides what happens when a behaviour throws: until it is called, the process ends. */
+/** Sets the handler for errors thrown by a behaviour. By default they crash the process. */
 export function onCrash(decide: typeof crashed): void {
   crashed = decide
 }
@@ -79,7 +79,7 @@ function pump(): void {
   isArmed = false
 }
 
-/** Handles at most `budget` messages; says how many. */
+/** Handles at most `budget` messages and returns the count. */
 function takeTurn(cell: Cell, budget: number): number {
   let count = 0
   let message = cell.slot

@@ -1,4 +1,4 @@
-// The workloads `ask1` and `ask64`: a program asks an actor, one question after the other, or from 64 places at once.
+// The `ask1` and `ask64` workloads: asks to a local actor, sequentially or 64 at a time.
 import { defineActor, startNode } from 'troupe'
 import { Cell } from '../limit/cell.ts'
 import { tell as put } from '../limit/pump.ts'
@@ -6,7 +6,7 @@ import { perSecond } from '../workload.ts'
 import type { Behaviour } from '../limit/cell.ts'
 import type { Repetition, Workload } from '../workload.ts'
 
-/** Asks of one repetition; a whole number for each of the 64 places. */
+/** Asks per repetition; a multiple of 64. */
 const asks = 64 * 6_250
 
 export const ask1: Workload = { troupe: () => troupe('ask1/ask', 1), limit: () => limit('ask1/ask', 1) }

@@ -99,7 +99,7 @@ class BareMember implements Behaviour {
   }
 }
 
-/** Picks members. After Marsaglia's xorshift: good enough to mix, and so cheap that it does not show. */
+/** Picks members with Marsaglia's xorshift, which is too cheap to affect the result. */
 class Dice {
   #bits: number
 

@@ -1,4 +1,5 @@
-// The workload `fairness`: what a TCP echo, a timer and a quiet actor suffer beside 64 pairs of actors that never rest.
+// The `fairness` workload: latency of a TCP echo, a timer and an idle actor while 64 actor pairs saturate the
+// scheduler.
 import { defineActor, startNode } from 'troupe'
 import { Echo } from '../echo.ts'
 import { Cell } from '../limit/cell.ts'
@@ -9,7 +10,7 @@ import type { Behaviour } from '../limit/cell.ts'
 import type { Repetition, Sample, Workload } from '../workload.ts'
 
 const pairs = 64
-/** Balls that one pair throws: a full turn's work for each actor, whenever it has its turn. */
+/** Messages in flight per pair: enough to fill every turn. */
 const ballsPerPair = 32
 /** How long one repetition measures, in milliseconds. */
 const measureMs = 1_000
@@ -17,17 +18,17 @@ const timerMs = 1
 
 export const fairness: Workload = { troupe, limit }
 
-/** What is measured of one peer. */
+/** Drives one peer's implementation. */
 interface Crowd {
   /** Starts the flood; it goes on until `flood.isOn` is false. */
   readonly start: () => void
-  /** Starts the peer's own timer of `timerMs`; `rang` hears it. */
+  /** Starts the peer's timer, which reports to `Flood.rang`. */
   readonly ring: () => void
-  /** Sends the quiet actor a message; `heard` gets what it was sent. */
+  /** Sends a timestamp to the idle actor, which reports to `Flood.heard`. */
   readonly whisper: (sentMs: number) => void
 }
 
-/** What the actors of one peer share with the measuring program. */
+/** State shared between the actors and the measurement loop. */
 class Flood {
   isOn = false
   readonly timerLagsMs: number[] = []

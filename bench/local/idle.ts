@@ -1,4 +1,4 @@
-// The workload `idle`: a million actors that have had one message and wait for the next; what they weigh, and how fast they came.
+// The `idle` workload: memory and spawn rate of a million idle actors that have each handled one message.
 import { defineActor, startNode } from 'troupe'
 import { heapBytes } from '../heap.ts'
 import { Gate } from '../gate.ts'
@@ -45,7 +45,7 @@ async function limit(): Promise<Repetition> {
   return async () => {
     const parent = new Cell(new BareParent(done))
     const sample = await weighed(done, () => put(parent, { left: actors }))
-    // Without this line the million could be collected before it is weighed.
+    // Keeps the actors reachable until the heap is measured.
     if (parent.lastChild === undefined) throw new Error('the children have gone')
     return sample
   }

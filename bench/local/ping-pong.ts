@@ -1,4 +1,4 @@
-// The workload `ping-pong`: two actors throw one ball to and fro, so that each message is a turn of its own.
+// The `ping-pong` workload: two actors exchange one message, so each message takes a turn.
 import { defineActor, startNode } from 'troupe'
 import { Gate } from '../gate.ts'
 import { Cell } from '../limit/cell.ts'

@@ -10,7 +10,7 @@ import type { Repetition, Workload } from '../workload.ts'
 
 /** Restarts of one repetition; a whole number of batches. */
 const restarts = 30_000
-/** Messages that wait while the child falls again and again; they survive its restarts. */
+/** Messages queued at once. They survive the restarts. */
 const batch = 1_000
 
 export const restart: Workload = { troupe, limit }
@@ -68,7 +68,7 @@ async function timed(child: {
   }
   const rate = perSecond(restarts, startMs)
   const lives = child.lives() - livesBefore
-  if (lives !== restarts) throw new Error(`${lives} lives began, ${restarts} should have`)
+  if (lives !== restarts) throw new Error(`counted ${lives} restarts, expected ${restarts}`)
   return { 'restart/restart': rate }
 }
 

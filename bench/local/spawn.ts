@@ -40,7 +40,7 @@ async function troupe(): Promise<Repetition> {
   return async () => {
     const sample = await timed(done, () => ref.tell('start'))
     const left = await ref.ask('left')
-    if (left > 0) throw new Error(`${left} of ${actors} children live when all should have stopped`)
+    if (left > 0) throw new Error(`${left} of ${actors} children did not stop`)
     return sample
   }
 }

@@ -10,9 +10,9 @@ import type { Repetition, Workload } from '../workload.ts'
 
 /** Messages of one repetition; a whole number of credits. */
 const messages = 8_192 * 256
-/** What the source may be ahead; without a bound this would measure a mailbox that only grows. */
+/** Flow-control window. Without it, this would measure mailbox growth. */
 const windowMessages = 512
-/** The sink gives this much back at once. */
+/** Messages per credit grant. */
 const creditMessages = 256
 
 export const tell: Workload = { troupe, limit }

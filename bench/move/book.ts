@@ -1,4 +1,4 @@
-// A book: a durable actor that keeps what it is given, for the figures of mirrors.
+// The durable actor of the replication workloads.
 import { defineActor } from 'troupe'
 
 export const book = defineActor('book', {

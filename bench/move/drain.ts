@@ -1,4 +1,4 @@
-// The workload `drain`: how much other traffic goes on between two processes while 10,000 actors leave one of them.
+// The `drain` workload: throughput of other traffic while 10,000 actors move between two processes.
 import { asker as askerDefinition, echo as echoDefinition } from '../threads/actors.ts'
 import { pairOfNodes } from './pause.ts'
 import { porter } from './porter.ts'
@@ -6,7 +6,7 @@ import { stateBytes } from './moves.ts'
 import type { Repetition, Workload } from '../workload.ts'
 
 const actors = 10_000
-/** Of the other traffic: asks of one batch, from so many places. */
+/** Concurrency and size of one batch of background asks. */
 const batch = { places: 64, asks: 64 * 40 }
 const quietBatches = 20
 const timeoutMs = 60_000
@@ -19,7 +19,7 @@ async function troupe(): Promise<Repetition> {
   await Promise.all(names.map(async (name) => (await node.spawn(porter, name)).ask('carry', stateBytes)))
   const asker = await node.spawn(askerDefinition, 'asker')
   const echo = await node.spawn(echoDefinition, { name: 'echo', place: { node: 'b' } })
-  /** Asks in a second, for as long as it is said. */
+  /** Measures asks per second while the predicate holds. */
   const traffic = async (goesOn: (batches: number) => boolean): Promise<number> => {
     const startMs = performance.now()
     let batches = 0

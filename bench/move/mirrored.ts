@@ -1,4 +1,4 @@
-// The workload `mirrored`: how much longer an acknowledgement takes that waits for another node's disk as well.
+// The `mirrored` workload: the extra commit latency of replicating to another node's disk.
 import { BenchCluster } from '../cluster/bench-cluster.ts'
 import { book } from './book.ts'
 import { keepTimed } from '../journal/writers.ts'
@@ -39,7 +39,7 @@ async function troupe(): Promise<Repetition> {
   let round = 0
   return async () => {
     round++
-    // What waits for its node is on its own disk alone.
+    // Actors with `onNodeLoss: 'wait'` are not replicated.
     const localMs = await p50Of(`local-${round}`, 'wait')
     const mirroredMs = await p50Of(`mirrored-${round}`, 'rehome')
     return { 'mirrored/p50': mirroredMs, 'mirrored/ratio': mirroredMs / localMs }

@@ -1,4 +1,4 @@
-// The workloads `pause-1k` to `pause-16m`: an actor goes to and fro between two processes, and what somebody who keeps asking it notices.
+// The `pause-1k` to `pause-16m` workloads: the pause a caller sees while an actor moves between two processes.
 import { BenchCluster } from '../cluster/bench-cluster.ts'
 import { Caller } from '../threads/caller.ts'
 import { porter } from './porter.ts'
@@ -30,12 +30,12 @@ async function troupe(size: keyof typeof sizes): Promise<Repetition> {
       await caller.answered()
       caller.longestMs = 0
       await node.move(ref, { node: name })
-      // The one that is on its way now was asked before the move had ended.
+      // The ask now in flight was sent before the move finished.
       await caller.answered()
       pausesMs.push(caller.longestMs)
     }
     await caller.stop()
-    if ((await ref.ask('call')) !== entries) throw new Error('the porter has lost something on the way')
+    if ((await ref.ask('call')) !== entries) throw new Error('the actor lost state during a move')
     return {
       [`pause-${size}/p50`]: quantile(pausesMs, 0.5),
       [`pause-${size}/p99`]: quantile(pausesMs, 0.99),
@@ -43,7 +43,7 @@ async function troupe(size: keyof typeof sizes): Promise<Repetition> {
   }
 }
 
-/** Its first node in this process, `a`, and `b` in another. */
+/** Starts node `a` in this process and `b` in a subprocess. */
 export async function pairOfNodes(): Promise<BenchCluster> {
   const cluster = await BenchCluster.found()
   await cluster.join('b')

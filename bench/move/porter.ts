@@ -1,4 +1,4 @@
-// A porter: an actor with as much state as it is told to carry.
+// An actor with a configurable state size.
 import { ballast } from '../threads/ballast.ts'
 import { defineActor } from 'troupe'
 import type { Entry } from '../threads/ballast.ts'
@@ -7,7 +7,7 @@ interface Load {
   entries: (Entry | Uint8Array)[]
 }
 
-/** From here on it carries bytes, as pictures or vectors are: more small records than a payload may have would be needed. */
+/** Larger states use binary data, because small records would exceed a payload's limit on values. */
 const recordBytesMax = 1_048_576
 const pieceBytes = 65_536
 
@@ -22,7 +22,7 @@ export const porter = defineActor('porter', {
       self.state.entries = bytes <= recordBytesMax ? ballast(bytes) : pieces(bytes / pieceBytes)
       return self.state.entries.length
     },
-    /** Whether it has all of it is seen by the number. */
+    /** The entry count shows whether the state is intact. */
     call: (self) => self.state.entries.length,
   },
 })

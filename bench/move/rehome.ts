@@ -1,4 +1,4 @@
-// The workload `rehome`: a node with a thousand durable actors is killed; how long it takes until all of them have answered with all they had acknowledged.
+// The `rehome` workload: kills a node with 1,000 durable actors and times their recovery with all acknowledged events.
 import { book } from './book.ts'
 import { mirroredTrio } from './mirrored.ts'
 import { quantile } from '../quantile.ts'
@@ -8,9 +8,9 @@ import type { Repetition, Workload } from '../workload.ts'
 
 const actors = 1_000
 const notesEach = 3
-/** Of one repetition. */
+/** Per repetition. */
 const rounds = 3
-/** After which a question is asked again, in milliseconds. */
+/** Ask timeout before a retry. */
 const answerMsMax = 500
 
 export const rehome: Workload = { troupe }
@@ -40,19 +40,18 @@ async function lose(bench: BenchCluster, name: string): Promise<number> {
   await partner.kill()
   const counts = await Promise.all(books.map(notesOf))
   const tookMs = performance.now() - startMs
-  if (counts.some((count) => count !== notesEach))
-    throw new Error('an actor has lost what it had acknowledged')
+  if (counts.some((count) => count !== notesEach)) throw new Error('an actor lost acknowledged events')
   for (const one of books) one.stop()
   return tookMs
 }
 
-/** Who is lost answers nothing: the first answer is the new one's. */
+/** Retries until the new incarnation replies. */
 async function notesOf(one: Pick<Ref, 'ask'>): Promise<unknown> {
   for (;;) {
     try {
       return await one.ask('notes', undefined, { timeoutMs: answerMsMax })
     } catch {
-      // Lost with the node, or nobody there yet: ask again in the next turn.
+      // The ask was lost, or the actor has not restarted yet.
       await new Promise((resolve) => setImmediate(resolve))
     }
   }

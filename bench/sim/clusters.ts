@@ -11,9 +11,9 @@ import type { Workload } from '../workload.ts'
 const nodes = ['a', 'b', 'c', 'd', 'e']
 /** With the start, the healing and the checks a run lasts a simulated minute. */
 const troubleMs = 34_000
-/** Deeds of the clients follow each other by so much on average: 100 a second, each with several messages. */
+/** Mean interval between client operations: 100 per second, each with several messages. */
 const busyMs = 10
-/** Of one repetition. */
+/** Seeds per core and repetition. */
 const seedsOfCore = 5
 
 export const load: Workload = {

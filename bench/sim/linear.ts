@@ -1,4 +1,4 @@
-// The workload `linear`: whether 3,000 calls of one register by 20 clients, all at the same time, could have been made of one copy.
+// The `linear` workload: checks linearizability of 3,000 register operations by 20 concurrent clients.
 import { checkLinearizable } from '../../scenarios/testing/checkers/linearizability.ts'
 import { LinearLog } from '../../scenarios/testing/checkers/linearizability-log.ts'
 import { registerModel } from '../../scenarios/testing/checkers/linearizability-models.ts'
@@ -14,7 +14,7 @@ const clientCount = 20
 /** Few, so that a reply fits several orders, and a swap is done now and then. */
 const valueCount = 5
 
-/** What a client waits for; with a reply once it has taken effect. */
+/** A pending operation. `reply` is set once it has taken effect. */
 interface UnderWay {
   readonly call: RegisterCall
   readonly open: OpenCall<RegisterReply>
@@ -25,18 +25,18 @@ export const linear: Workload = {
   troupe: async () => {
     let seed = 0
     return async () => {
-      // Another history each time: the compiler learns the search, and not one answer.
+      // Use a new history each time, so that the JIT cannot specialize for one input.
       const operations = historyOf(seededRandom(`linear ${++seed}`))
       const sinceMs = performance.now()
       const { holds, reason } = checkLinearizable(registerModel, operations)
       const tookMs = performance.now() - sinceMs
-      if (holds !== true) throw new Error(`a history of one copy is taken for another: ${reason}`)
+      if (holds !== true) throw new Error(`a linearizable history was rejected: ${reason}`)
       return { 'linear/time': tookMs }
     }
   },
 }
 
-/** As one copy would have it: each call takes effect at some moment between its beginning and its end. */
+/** Generates a linearizable history. */
 function historyOf(random: Random): readonly Operation<RegisterCall, RegisterReply>[] {
   const log = new LinearLog<RegisterCall, RegisterReply>()
   const clients = new Map<number, UnderWay>()

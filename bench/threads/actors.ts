@@ -8,7 +8,7 @@ import type { Entry } from './ballast.ts'
 import type { AskFigures } from './latencies.ts'
 import type { PayloadName } from './payload.ts'
 
-/** Lives in the main thread and hears when a job is done; clerk.ts has it. */
+/** Receives job results on the main thread; see collector.ts. */
 export type ClerkProtocol = { done(value: number): void }
 export type SourceProtocol = { start(job: SourceJob): void; credit(): void }
 export type SinkProtocol = { begin(job: SinkJob): void; take(payload: unknown): void }
@@ -24,11 +24,11 @@ export interface SinkJob {
   /** From all sources together. */
   readonly messages: number
   readonly sources: readonly Ref<SourceProtocol>[]
-  /** Is told the sum of all that was read. */
+  /** Receives the checksum. */
   readonly clerk: Ref<ClerkProtocol>
 }
 
-/** Sends two shares at once, and another for each credit. */
+/** Sends two batches initially and one more per credit. */
 export const source = defineActor('source', {
   state: () => ({ sent: 0, job: undefined as SourceJob | undefined }),
   on: {
@@ -51,7 +51,7 @@ function sendShare(state: { sent: number }, { payload, messages, sink: to }: Sou
   state.sent = end
 }
 
-/** Counts what comes from its sources, and gives all of them credit at a time. */
+/** Sums the messages and grants credit to all sources together. */
 export const sink = defineActor('sink', {
   state: () => ({
     left: 0,
@@ -69,7 +69,7 @@ export const sink = defineActor('sink', {
       state.read = payloads[job.payload].read
     },
     take({ state }, payload: unknown) {
-      // The sources make what this reads.
+      // The sources send the matching payload type.
       state.sum += state.read(payload as never)
       state.left--
       state.untilCredit--
@@ -139,7 +139,7 @@ export const traveller = defineActor('traveller', {
   },
 })
 
-/** Brings down the thread that it is in. */
+/** Blocks or crashes its thread. */
 export const saboteur = defineActor('saboteur', {
   on: {
     block() {

@@ -1,4 +1,4 @@
-// The workloads `ask1` and `ask64`: an actor asks one in another thread, one question after the other, or from 64 places at once.
+// The `ask1` and `ask64` workloads: asks between threads, sequentially or 64 at a time.
 import { asker as askerDefinition, echo as echoDefinition } from './actors.ts'
 import { BareThreads } from './bare-threads.ts'
 import { quantile } from '../quantile.ts'
@@ -7,7 +7,7 @@ import type { AskFigures } from './latencies.ts'
 import type { BarePeer } from './bare-ends.ts'
 import type { Sample, Workload } from '../workload.ts'
 
-/** Asks of one repetition, and of how many places at once. */
+/** Concurrency (`places`) and asks per repetition. */
 interface Manner {
   readonly places: number
   readonly asks: number

@@ -1,4 +1,4 @@
-// Ballast: state of a given size, plain data as an account has it, for actors that are to be moved.
+// Generates account-like state of a given size for the migration workloads.
 
 export interface Entry {
   readonly id: number
@@ -7,7 +7,7 @@ export interface Entry {
   readonly note: string
 }
 
-/** Entries whose JSON has at least so many bytes, and hardly more. */
+/** Returns entries whose JSON is just over `bytes` long. */
 export function ballast(bytes: number): Entry[] {
   const entries: Entry[] = []
   for (let left = bytes; left > 0; left -= JSON.stringify(entries.at(-1)).length + 1) {

@@ -1,19 +1,19 @@
-// The roles of the bare peers: who sends, counts, asks and answers when there are links and no actors.
+// Source, sink, echo and caller for the baselines, which use links without actors.
 import { payloads } from './payload.ts'
 import { measureAsks } from './latencies.ts'
 import type { AskFigures } from './latencies.ts'
 import type { Link } from './link.ts'
 import type { PayloadName } from './payload.ts'
 
-/** An actor's number. */
+/** Ids that replace actor addresses. */
 export const role = { source: 0, sink: 1, echo: 2, asker: 3 } as const
 
-/** Takes the messages that are for one number. */
+/** Handles the messages for one id. */
 export interface Role {
   hear(kind: number, payload: unknown, from: Link): void
 }
 
-/** Counts what comes from its sources, and gives all of them credit at a time. */
+/** Sums the messages and grants credit to all sources together. */
 export class BareSink implements Role {
   readonly #sources: readonly Link[]
   readonly #read: (payload: never) => number
@@ -39,7 +39,7 @@ export class BareSink implements Role {
   }
 
   hear(_kind: number, payload: unknown): void {
-    // The sources make what this reads.
+    // The sources send the matching payload type.
     this.#sum += this.#read(payload as never)
     if (--this.#left === 0) this.#done.resolve(this.#sum)
     if (--this.#untilCredit > 0) return
@@ -48,7 +48,7 @@ export class BareSink implements Role {
   }
 }
 
-/** Sends two shares at once, and another for each credit. */
+/** Sends two batches initially and one more per credit. */
 export class BareSource implements Role {
   readonly #make: (index: number) => unknown
   readonly #credit: number
@@ -76,14 +76,13 @@ export class BareSource implements Role {
   }
 }
 
-/** Says what it hears. */
 export const bareEcho: Role = {
   hear(place, payload, from) {
     from.tell(role.asker, place, payload)
   },
 }
 
-/** Asks from several places at once; the kind of a message is the place that waits for the answer. */
+/** Sends concurrent requests, using the message kind as the correlation id. */
 export class BareAsker implements Role {
   readonly #echo: Link
   readonly #waiting: ((reply: unknown) => void)[] = []

@@ -1,4 +1,4 @@
-// A bare thread: the entry of a worker that plays the roles it is ordered to play.
+// Worker entry for the baselines: executes commands from the main thread.
 import { parentPort } from 'node:worker_threads'
 import { Cell } from '../limit/cell.ts'
 import { tell } from '../limit/pump.ts'
@@ -11,7 +11,7 @@ import type { Link } from './link.ts'
 import type { Role } from './bare-roles.ts'
 import type { PayloadName } from './payload.ts'
 
-/** What the main thread asks for; each is answered once, when it is done. Threads are named by their numbers, the main one is 0. */
+/** Each command gets one response on completion. The main thread is number 0. */
 export type Order =
   | { readonly name: 'connect'; readonly thread: number; readonly end: BareEnd }
   | { readonly name: 'sink'; readonly from: number; readonly payload: PayloadName; readonly messages: number }
@@ -21,7 +21,7 @@ export type Order =
   | { readonly name: 'answer' }
   | { readonly name: 'crash' }
 
-/** With the number that the order was given. */
+/** A value with its request id. */
 export interface Numbered<T> {
   readonly number: number
   readonly value: T

@@ -1,4 +1,4 @@
-// Bare threads as the main thread sees them: it starts and connects them and gives them orders, over ports of their own.
+// Starts, connects and controls the baseline workers from the main thread.
 import { Worker } from 'node:worker_threads'
 import { newEnds } from './bare-ends.ts'
 import type { BareEnd, BarePeer } from './bare-ends.ts'
@@ -9,7 +9,7 @@ export class BareThreads implements AsyncDisposable {
   /** By their numbers, which begin with 1. */
   readonly #threads: BareThread[]
 
-  /** Threads are of use at once: what they are told waits until they are ready. */
+  /** Usable immediately: commands are queued until a worker is ready. */
   constructor(peer: BarePeer, count: number) {
     this.#peer = peer
     this.#threads = Array.from({ length: count }, () => new BareThread())
@@ -28,12 +28,12 @@ export class BareThreads implements AsyncDisposable {
     return end
   }
 
-  /** Resolves with the answer, which each order has a type of its own for. */
+  /** Sends a command and resolves with its response. */
   order<T>(thread: number, order: Order): Promise<T> {
     return this.#thread(thread).order(order)
   }
 
-  /** Resolves when a thread has ended by itself and another one in its place has answered. */
+  /** Crashes a worker and resolves when its replacement responds. */
   async replace(thread: number): Promise<void> {
     await this.#thread(thread).crash()
     this.#threads[thread - 1] = new BareThread()
@@ -76,7 +76,7 @@ class BareThread {
       this.#waiting.set(number, resolve)
     })
     this.#worker.postMessage({ number, value: order } satisfies Numbered<Order>, transfer)
-    // The thread answers each order with what that order is for.
+    // The response type depends on the command.
     return answer as Promise<T>
   }
 

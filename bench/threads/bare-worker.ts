@@ -1,4 +1,4 @@
-// The least that a thread can be: a worker that says it is there and then waits, with no module of its own.
+// A minimal worker that loads no modules, reports that it is ready and then idles.
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 

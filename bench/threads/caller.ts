@@ -1,4 +1,4 @@
-// A caller: asks again as soon as it is answered; the longest that it waited is a pause and one round trip.
+// Asks an actor in a closed loop and records the longest latency: a move's pause plus one round trip.
 import type { Ref } from 'troupe'
 
 export class Caller {

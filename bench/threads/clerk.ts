@@ -1,4 +1,4 @@
-// A clerk: the actor of the main thread that is told when a job elsewhere is done, so that the measuring program hears of it.
+// A main-thread actor that collects job results for the measurement loop.
 import { defineActor } from 'troupe'
 import type { Node, Ref } from 'troupe'
 import type { ClerkProtocol } from './actors.ts'
@@ -24,7 +24,7 @@ export class Clerk {
     return new Clerk(await node.spawn(definition, { name: 'clerk', place: 'main' }), desk)
   }
 
-  /** Resolves once it has been told so many values; wait before the first of them can have come. */
+  /** Resolves with the next `count` results. Call it before the first can arrive. */
   told(count: number): Promise<readonly number[]> {
     return this.#desk.filled(count)
   }

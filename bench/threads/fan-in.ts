@@ -13,7 +13,7 @@ import type { Repetition, Workload } from '../workload.ts'
 
 const payload = '100'
 const threadNumbers = [1, 2]
-/** Of each source. */
+/** Per source. */
 const messages = payloads[payload].messages / threadNumbers.length
 
 export const fanIn: Workload = {
@@ -72,7 +72,7 @@ function repetition(run: () => Promise<number>): Repetition {
     const startMs = performance.now()
     const sum = await run()
     const figure = perSecond(messages * threadNumbers.length, startMs)
-    if (sum !== expected) throw new Error(`the sink has read ${sum} in all, not ${expected}`)
+    if (sum !== expected) throw new Error(`wrong checksum: got ${sum}, expected ${expected}`)
     return { 'fan-in/msg': figure }
   }
 }

@@ -1,6 +1,6 @@
-// Grinding: work that needs a core and nothing else.
+// Purely CPU-bound work.
 
-/** Jobs of one message each that one actor does, some ten microseconds long. */
+/** Jobs per actor. Each is one message and takes tens of microseconds. */
 export const grindJobs = 20_000
 
 const rounds = 8_000

@@ -1,10 +1,10 @@
-// The workload `idle`: what a node costs whose threads have had something to do and now have nothing.
+// The `idle` workload: CPU use of a node whose threads have become idle.
 import { BareThreads } from './bare-threads.ts'
 import { echo } from './actors.ts'
 import { startThreadedNode } from './troupe-node.ts'
 import type { Repetition, Workload } from '../workload.ts'
 
-/** How long one repetition watches, after a moment in which everything may come to rest. */
+/** Measurement time, and the settling time before it. */
 const watchMs = 2_000
 const restMs = 200
 

@@ -1,4 +1,4 @@
-// The workloads `move-1k` to `move-1m`: an actor goes to and fro between two threads, and what somebody who keeps asking it notices.
+// The `move-1k` to `move-1m` workloads: the pause a caller sees while an actor moves between two threads.
 import { ballast } from './ballast.ts'
 import { Caller } from './caller.ts'
 import { quantile } from '../quantile.ts'
@@ -29,7 +29,7 @@ async function troupe(size: keyof typeof sizes): Promise<Repetition> {
       await caller.answered()
       caller.longestMs = 0
       await node.move(ref, { thread })
-      // The one that is on its way now was asked before the move had ended.
+      // The ask now in flight was sent before the move finished.
       await caller.answered()
       pausesMs.push(caller.longestMs)
     }

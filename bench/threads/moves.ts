@@ -7,7 +7,7 @@ import type { Repetition, Sample, Workload } from '../workload.ts'
 
 /** A small actor's state. */
 const stateBytes = 100
-/** Moves under way at once; a node takes some thousands. */
+/** Concurrent moves. A node accepts several thousand. */
 const placesMax = 1_000
 
 export const moves: Workload = {

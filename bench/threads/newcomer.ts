@@ -1,23 +1,22 @@
-// The child of the workload `thread`: a process that starts threads of one peer, tells what they cost and ends.
+// Subprocess entry of the `thread` workload: starts one peer's threads and reports their cost.
 import { collect } from '../heap.ts'
 import { echo } from './actors.ts'
 import { startBareWorker } from './bare-worker.ts'
 import { startThreadedNode } from './troupe-node.ts'
 
-/** What a newcomer sends to its parent. */
 export interface ThreadCost {
   readonly readyMs: number
-  /** Of one more thread, when there are some already. */
+  /** Marginal memory of one more thread. */
   readonly rssBytes: number
 }
 
-/** Threads that are weighed together. */
+/** Threads to average over. */
 const weighed = 4
 
 const cost = process.argv[2] === 'troupe' ? await troupe() : await limit()
 process.send?.(cost, undefined, {}, () => process.exit())
 
-/** Two nodes of different size stay alive, so that what a node costs once, and its spare thread, cancel each other out. */
+/** Compares two running nodes of different sizes, so that fixed costs and the spare thread cancel out. */
 async function troupe(): Promise<ThreadCost> {
   // The first of all loads the modules of the main thread.
   await startedNode(1, 'first')
@@ -45,7 +44,7 @@ async function limit(): Promise<ThreadCost> {
   return { readyMs: tookMs, rssBytes: bytes / weighed }
 }
 
-/** What the process has gained by something, and how long that took. */
+/** Measures the RSS growth and duration of `start`. */
 async function gained(
   start: () => Promise<unknown>,
 ): Promise<{ readonly bytes: number; readonly tookMs: number }> {

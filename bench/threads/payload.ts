@@ -1,14 +1,14 @@
-// A payload: what the messages of the suite `threads` carry, the same for all peers.
+// Message payloads of the `threads` suite, shared by all peers.
 
 export type PayloadName = '16' | '100' | '1k' | '64k'
 
-/** Something to send, and how it is sent in numbers. */
+/** A payload generator and its flow-control settings. */
 export interface Payload {
-  /** A new one, as a program makes them: only bytes are told again and again, since whoever sends them keeps them. */
+  /** Creates a fresh payload, as an application would. Only binary payloads are reused. */
   readonly make: (index: number) => unknown
-  /** Looks into one that has come, so that it had to be decoded; returns what `make` was given. */
+  /** Reads a field, to force decoding, and returns the payload's contribution to the checksum. */
   readonly read: (payload: never) => number
-  /** Messages after which the receiver gives credit; the sender is two such shares ahead. */
+  /** Messages per credit grant. The sender may be two grants ahead. */
   readonly creditMessages: number
   /** Messages of one repetition; a whole number of credits. */
   readonly messages: number
@@ -42,7 +42,7 @@ interface Item {
 const itemsOfOrder = 12
 const bytes = new Uint8Array(65_536).fill(7)
 
-/** By the name that figures have; sizes are those of their JSON, but of the last, which is bytes. */
+/** Names give the JSON size, except `64k`, which is binary. */
 export const payloads: Readonly<Record<PayloadName, Payload>> = {
   '16': {
     make: (index): Small => ({ to: 1, v: index }),
@@ -88,7 +88,7 @@ function items(index: number): Item[] {
   return list
 }
 
-/** What the receiver must have read in all when it has had so many: a link that drops, doubles or garbles is found out. */
+/** The expected checksum, which detects lost, duplicated or corrupted messages. */
 export function sumOf({ make, read }: Payload, messages: number): number {
   let sum = 0
   // What `make` makes is what `read` reads.

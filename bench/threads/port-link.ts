@@ -1,4 +1,4 @@
-// The naive link: each message is posted by itself, as a program does that has nothing but worker threads.
+// The `postmessage` baseline: one postMessage call per message.
 import type { MessagePort } from 'node:worker_threads'
 import type { Hear, Link } from './link.ts'
 

@@ -9,7 +9,7 @@ import type { Repetition, Workload } from '../workload.ts'
 export const replaceBlocked: Workload = { troupe: () => troupe('block', 'replace-blocked/time') }
 export const replaceCrashed: Workload = { troupe: () => troupe('crash', 'replace-crashed/time'), limit }
 
-/** A node for each repetition: an actor that is lost again and again is given up at last. */
+/** Uses a new node per repetition, because repeated failures would exceed the restart limit. */
 async function troupe(how: 'block' | 'crash', figure: string): Promise<Repetition> {
   return async () => {
     await using node = await startThreadedNode(2)
@@ -23,14 +23,14 @@ async function troupe(how: 'block' | 'crash', figure: string): Promise<Repetitio
   }
 }
 
-/** The first question follows the culprit's last message on the same way, so that the thread that is lost answers none. */
+/** The first ask follows the fatal message on the same link, so only the replacement thread can reply. */
 async function answered(ref: Ref<EchoProtocol>): Promise<void> {
   for (;;) {
     try {
       await ref.ask('echo', 'after')
       return
     } catch {
-      // Lost with the thread, or nobody there yet: ask again in the next turn.
+      // The ask was lost, or the actor has not restarted yet.
       await new Promise((resolve) => setImmediate(resolve))
     }
   }

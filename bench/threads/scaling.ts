@@ -1,4 +1,4 @@
-// The workload `scaling`: work that needs nothing from outside, on two threads at once, against the same on one.
+// The `scaling` workload: speedup of CPU-bound work on two threads over one.
 import { BareThreads } from './bare-threads.ts'
 import { Clerk } from './clerk.ts'
 import { grinder } from './actors.ts'

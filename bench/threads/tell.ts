@@ -48,7 +48,7 @@ async function bare(payload: PayloadName, peer: BarePeer): Promise<Repetition> {
   })
 }
 
-/** @param ready makes the sink ready and returns what starts the source and waits for the sum that the sink has read */
+/** @param ready prepares the sink, and returns a function that runs the source and resolves with the checksum */
 function repetition(payload: PayloadName, ready: () => Promise<() => Promise<number>>): Repetition {
   const { messages } = payloads[payload]
   const expected = sumOf(payloads[payload], messages)
@@ -57,7 +57,7 @@ function repetition(payload: PayloadName, ready: () => Promise<() => Promise<num
     const startMs = performance.now()
     const sum = await go()
     const figure = perSecond(messages, startMs)
-    if (sum !== expected) throw new Error(`the sink has read ${sum} in all, not ${expected}`)
+    if (sum !== expected) throw new Error(`wrong checksum: got ${sum}, expected ${expected}`)
     return { [`tell-${payload}/msg`]: figure }
   }
 }

@@ -1,4 +1,4 @@
-// The workload `thread`: how soon a thread is of use, and what it weighs; each repetition in a process of its own.
+// The `thread` workload: startup time and memory of a thread, measured in a fresh process per repetition.
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
@@ -15,7 +15,7 @@ async function newcomer(peer: Peer): Promise<Repetition> {
     const message = once(child, 'message') as Promise<[ThreadCost]>
     const exit = once(child, 'exit')
     const broken = exit.then(([code]) => {
-      throw new Error(`the newcomer of ${peer} ended with code ${code}`)
+      throw new Error(`the ${peer} subprocess exited with code ${code}`)
     })
     const [{ readyMs, rssBytes }] = await Promise.race([message, broken])
     await exit

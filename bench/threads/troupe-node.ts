@@ -1,4 +1,4 @@
-// A node with threads whose actors come from actors.ts, as all workloads of the suite want it.
+// Starts a multi-threaded node with the benchmark actors loaded.
 import { startNode } from 'troupe'
 import type { Node } from 'troupe'
 

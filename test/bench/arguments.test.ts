@@ -11,7 +11,7 @@ const read = (line: string) =>
   )
 
 describe('a run', () => {
-  test('a suite alone means all of its workloads, for people', () => {
+  test('defaults to all workloads and table output', () => {
     expect(read('local')).toEqual({
       type: 'run',
       suite: suites['local'],
@@ -21,26 +21,26 @@ describe('a run', () => {
     })
   })
 
-  test('options may stand anywhere', () => {
+  test('accepts options in any position', () => {
     const wanted = { type: 'run', workload: 'tell', isJson: true, runs: 3 }
     for (const line of ['local tell --json --runs 3', '--runs=3 local --json tell']) {
       expect(read(line)).toMatchObject(wanted)
     }
   })
 
-  test('help is given whatever else is wrong', () => {
+  test('prefers --help over argument errors', () => {
     expect(read('--help nonsense')).toEqual({ type: 'help' })
     expect(read('-h')).toEqual({ type: 'help' })
   })
 })
 
-describe('what is wrong is named', () => {
+describe('reports invalid arguments', () => {
   for (const [line, why] of [
-    ['', 'no suite was named; there is: local, threads, journal, cluster, move, sim'],
-    ['lokal', '"lokal" is no suite; did you mean "local"?'],
-    ['constructor', '"constructor" is no suite; there is: local, threads, journal, cluster, move, sim'],
-    ['local pingpong', '"pingpong" is no workload of suite "local"; did you mean "ping-pong"?'],
-    ['local tell ring', '"ring" is one name too many'],
+    ['', 'no suite was named; available: local, threads, journal, cluster, move, sim'],
+    ['lokal', '"lokal" is not a suite; did you mean "local"?'],
+    ['constructor', '"constructor" is not a suite; available: local, threads, journal, cluster, move, sim'],
+    ['local pingpong', '"pingpong" is not a workload of suite "local"; did you mean "ping-pong"?'],
+    ['local tell ring', 'unexpected argument "ring"'],
     ['local --runs 0', '--runs 0 is not a whole number from 1 to 1000'],
     ['local --runs 2.5', '--runs 2.5 is not a whole number from 1 to 1000'],
     ['local --runs many', '--runs many is not a whole number from 1 to 1000'],

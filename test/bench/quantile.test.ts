@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { median, quantile } from '../../bench/quantile.ts'
 
 describe('quantile', () => {
-  test('it does not matter in which order the values come, and they are left so', () => {
+  test('accepts unsorted input and does not modify it', () => {
     const values = [3, 1, 2]
     expect([quantile(values, 0), quantile(values, 0.5), quantile(values, 1)]).toEqual([1, 2, 3])
     expect(values).toEqual([3, 1, 2])
@@ -13,7 +13,7 @@ describe('quantile', () => {
     expect(median([9, 10, 100])).toBe(10)
   })
 
-  test('between two values it takes the straight line', () => {
+  test('interpolates linearly', () => {
     expect(quantile([0, 10], 0.99)).toBeCloseTo(9.9)
     expect(median([1, 2, 3, 4])).toBe(2.5)
   })
@@ -22,7 +22,7 @@ describe('quantile', () => {
     expect([0, 0.3, 1].map((share) => quantile([7], share))).toEqual([7, 7, 7])
   })
 
-  test('no values have none', () => {
+  test('throws on empty input', () => {
     expect(() => median([])).toThrow(RangeError)
   })
 })

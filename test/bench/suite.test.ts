@@ -1,4 +1,4 @@
-// Tests of the suites: the names of their figures are a promise, and a workload's figures are found wherever they are made.
+// Tests that figure names are stable and that workload selection finds the right programs.
 import { expect, test } from 'vitest'
 import { cluster } from '../../bench/cluster.ts'
 import { journal } from '../../bench/journal.ts'
@@ -105,7 +105,7 @@ test('the figures of the suite "cluster" keep their names', () => {
   ])
 })
 
-test('a program is run by those of the suite whom it suits', () => {
+test('runs a program only for the peers it lists', () => {
   const program: Program = { name: 'job', figures: [], warmUps: 0, load: async () => ({}) }
   const suite: Suite = { name: 'jobs', peers: ['troupe', 'limit'], programs: [program] }
   expect(peersOf(suite, program)).toEqual(['troupe', 'limit'])
@@ -123,7 +123,7 @@ test('the figures of the suite "sim" keep their names', () => {
 })
 
 for (const suite of [local, threads, journal, cluster, sim]) {
-  test(`each program of the suite "${suite.name}" says what each of its peers does`, async () => {
+  test(`each program of the suite "${suite.name}" implements all of its peers`, async () => {
     for (const program of suite.programs) {
       const known = Object.keys(await program.load())
       expect({ program: program.name, known }).toEqual({
@@ -140,7 +140,7 @@ test('each workload is named once, though two programs measure parts of it', () 
   expect(names).toContain('spawn')
 })
 
-test('a workload takes along each program that measures a part of it, and no other figures', () => {
+test('selecting a workload includes all of its programs and only its figures', () => {
   const programs = programsFor(local, 'spawn')
   expect(programs.map(({ name }) => name)).toEqual(['spawn', 'idle'])
   expect(programs.flatMap(({ figures }) => figures.map(({ name }) => name))).toEqual([

@@ -42,7 +42,7 @@ describe('quantities', () => {
     })
   }
 
-  test('a goal is written with all of its bounds, without zeros that say nothing', () => {
+  test('formats all bounds of a goal without trailing zeros', () => {
     expect(goalText(rate.spec.goal, '/s')).toBe('≥ 15 M/s, ≥ 40 % of limit')
     expect(goalText({ min: 1.5e6 }, '/s')).toBe('≥ 1.5 M/s')
     expect(goalText({ max: 0.8 }, 'ms')).toBe('≤ 0.8 ms')
@@ -53,7 +53,7 @@ describe('quantities', () => {
 })
 
 describe('the table', () => {
-  test('its columns stand under their heads', () => {
+  test('aligns columns with their headers', () => {
     expect(`${tableHead(two)}\n${tableRow(rate, two)}\n${tableRow(time, two)}\n${tableRow(free, two)}`)
       .toMatchInlineSnapshot(`
         "figure                     troupe        limit   ratio  goal
@@ -63,7 +63,7 @@ describe('the table', () => {
       `)
   })
 
-  test('a peer that did not run has a dash, and without ours no goal is judged', () => {
+  test('shows a dash for a missing peer and skips the goal if Troupe did not run', () => {
     const three: readonly Peer[] = [...two, 'postmessage']
     const { troupe: _, ...others } = rate
     const rows = [
@@ -79,7 +79,7 @@ describe('the table', () => {
     expect(tableFoot([others, time])).toBe('0 of 1 goals met; missed: skynet/time')
   })
 
-  test('a goal that speaks of somebody else has the ratio to that one', () => {
+  test('shows the ratio to the baseline of the goal', () => {
     const peers: readonly Peer[] = ['troupe', 'classic-level', 'limit']
     const row = tableRow(
       {
@@ -96,7 +96,7 @@ describe('the table', () => {
     expect(goalText({ maxOf: { 'classic-level': 1.5 } }, 'ms')).toBe('≤ 1.5 × classic-level')
   })
 
-  test('a goal that is missed by a hair is not said to be missed by nothing', () => {
+  test('never rounds a miss down to zero', () => {
     expect(tableRow({ ...time, troupe: 1_201 }, two)).toContain('missed by 1 %')
   })
 
@@ -108,7 +108,7 @@ describe('the table', () => {
   })
 })
 
-test('a figure is one flat record with four digits that matter', () => {
+test('a figure is a flat record with four significant digits', () => {
   const of = { suite: 'local', peer: 'troupe' } as const
   expect(JSON.stringify(figure(rate.spec, of, { value: 18_234_567, runs: 7 }))).toBe(
     '{"suite":"local","peer":"troupe","workload":"tell","metric":"msg","value":18230000,"unit":"/s","runs":7}',

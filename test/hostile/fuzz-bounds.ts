@@ -1,24 +1,23 @@
-// The bounds of a fuzzer's run: nothing stands still, grows or throws, and what the machine does to the clock is not held against it.
+// Checks a fuzz run for stalls, leaks and uncaught errors, tolerating timing noise.
 import { runInNewContext } from 'node:vm'
 import { setFlagsFromString } from 'node:v8'
 
-/** Longest time for what comes at once, and most that may be kept of all that has come. */
+/** Limits on the time per input and on retained memory. */
 export const stallMs = 50
 export const grownBytesMax: number = 32 * 2 ** 20
 
-/** What a fuzzer has seen. */
 export interface FuzzRun {
-  /** Which of all that came took longer than `stallMs`, by their numbers. */
+  /** Indexes of the inputs that took longer than `stallMs`. */
   readonly stalls: readonly number[]
-  /** What lives in the heap at the end and did not when a tenth had come. */
+  /** Heap growth after the first tenth of the inputs. */
   readonly grownBytes: number
-  /** What was thrown where nobody waited. */
+  /** Uncaught errors. */
   readonly thrown: readonly unknown[]
 }
 
 /**
- * Plays a run, and once more if something seemed to stall: the same seed brings the same again, and what stalls by itself does so at the same
- * number. A machine that is shared takes a tenth of a second now and then, also by the clock of the thread.
+ * Repeats a run that stalled: with the same seed, a real stall recurs at the same input. Shared machines
+ * occasionally add 100 ms, even to thread CPU time.
  */
 export async function steady<Run extends FuzzRun>(play: () => Run | Promise<Run>): Promise<Run> {
   const run = await play()
@@ -27,7 +26,6 @@ export async function steady<Run extends FuzzRun>(play: () => Run | Promise<Run>
   return { ...run, stalls: run.stalls.filter((number) => again.stalls.includes(number)) }
 }
 
-/** What a run has done that it must not. */
 export function flawsOf({ stalls, grownBytes, thrown }: FuzzRun): string[] {
   return [
     ...stalls.map((number) => `number ${number} took longer than ${stallMs} ms, each time`),
@@ -36,7 +34,7 @@ export function flawsOf({ stalls, grownBytes, thrown }: FuzzRun): string[] {
   ]
 }
 
-/** Measures one after the other, from its making on. */
+/** Times consecutive inputs, starting at construction. */
 export class StallWatch {
   readonly stalls: number[] = []
   slowestMs = 0
@@ -52,9 +50,9 @@ export class StallWatch {
   }
 }
 
-/** What lives in this thread once all garbage is gone. */
+/** This thread's live heap after a full collection. */
 export function heapBytes(): number {
-  // The collector is given to new contexts alone, and only while the flag is on.
+  // `gc` is exposed only to contexts created while the flag is set.
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
   setFlagsFromString('--no-expose-gc')
@@ -67,7 +65,7 @@ export function mebibytes(bytes: number): string {
   return (bytes / 2 ** 20).toFixed(1)
 }
 
-/** Of this thread: what other programs take of the machine is no stall. */
+/** Thread CPU time, so that other processes do not cause stalls. */
 function cpuMs(): number {
   const { user, system } = process.threadCpuUsage()
   return (user + system) / 1_000

@@ -1,4 +1,5 @@
-// A program: brings as many mutated frames and words to nodes as it is told (a million), and as many units to sessions; fails if anything gives way.
+// Long-running fuzzer: feeds mutated frames and control messages to nodes and packets to sessions, a million by
+// default.
 import { flawsOf, heapBytes, mebibytes, steady } from './fuzz-bounds.ts'
 import { fuzzNode } from './fuzz.ts'
 import { fuzzSession } from '../transports/session/session-fuzz.ts'
@@ -6,7 +7,7 @@ import type { FuzzRun } from './fuzz-bounds.ts'
 
 const count = Number(process.argv[2] ?? 1_000_000)
 const seed = Number(process.argv[3] ?? 1)
-/** One node, or one run of sessions, meets so many; then another one. */
+/** Inputs per node or session run. */
 const chunk = 100_000
 
 interface Played extends FuzzRun {
@@ -27,7 +28,7 @@ function session(own: number, units: number): Played {
   return { ...report, what: `${report.frames} frames handed over, ${ended} streams ended` }
 }
 
-/** @returns how many flaws were found */
+/** @returns the number of violations */
 async function play(
   name: string,
   run: (seed: number, count: number) => Played | Promise<Played>,
@@ -39,7 +40,7 @@ async function play(
     const played = await steady(() => run(own, Math.min(chunk, count - done)))
     const bytes = heapBytes()
     firstBytes ??= bytes
-    // What one leaves behind for good is no less of a leak.
+    // Memory retained across runs is a leak too.
     const found = [
       ...new Set([
         ...flawsOf(played),

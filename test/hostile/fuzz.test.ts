@@ -1,10 +1,10 @@
-// The fuzzer of a whole node, as long as the suite has time: nothing ends, stands still or grows. The program beside goes on for longer.
+// A short run of the node fuzzer. See fuzz-program.ts for longer runs.
 import { expect, test } from 'vitest'
 import { flawsOf, grownBytesMax, steady } from './fuzz-bounds.ts'
 import { fuzzNode } from './fuzz.ts'
 
 test(
-  'no frame or word of a member makes a node throw, stall or grow, or its actors forget how to answer',
+  'a node stays responsive under mutated input, without errors, stalls or leaks',
   { timeout: 300_000 },
   async () => {
     const report = await steady(() => fuzzNode(7, 20_000))
@@ -14,7 +14,7 @@ test(
   },
 )
 
-test('a run that throws, grows or stalls twice at the same place has flaws; one that stalls by chance has none', async () => {
+test('reports errors, leaks and reproducible stalls, but not random stalls', async () => {
   const run = { stalls: [], grownBytes: grownBytesMax, thrown: [] }
   const played = (...stalls: number[][]) => steady(() => ({ ...run, stalls: stalls.shift()! }))
   expect(flawsOf(await played([]))).toEqual([])

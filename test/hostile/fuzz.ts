@@ -1,4 +1,4 @@
-// A fuzzer of a whole node: frames and words of another member that are right but for what chance has changed in them.
+// Fuzzes a node with random mutations of valid frames and control messages from another member.
 import { defineActor } from 'troupe'
 import { frameOf, HostileLink } from './hostile-link.ts'
 import { heapBytes, StallWatch } from './fuzz-bounds.ts'
@@ -18,9 +18,9 @@ export interface NodeFuzzReport extends FuzzRun {
   readonly frames: number
   readonly words: number
   readonly cuts: number
-  /** The longest that a frame or a word has taken. */
+  /** The longest time for one input. */
   readonly slowestMs: number
-  /** What the node's own actor says in the end. */
+  /** The final reply of the node's actor. */
   readonly answer: unknown
 }
 
@@ -50,7 +50,7 @@ export async function fuzzNode(seed: number, frames: number): Promise<NodeFuzzRe
   const report = { frames: 0, words: 0, cuts: 0 }
   const watch = new StallWatch()
   const words = new Words(a)
-  // Nobody's number: what it says has no home to fall back on.
+  // An unused member number, which is home to no root.
   let link = new HostileLink(a, 77)
   let firstBytes = 0
   while (report.frames < frames) {
@@ -76,14 +76,14 @@ export async function fuzzNode(seed: number, frames: number): Promise<NodeFuzzRe
   }
   const grownBytes = heapBytes() - firstBytes
   await cluster.advance(1_000)
-  // Chance may have made a kill of something else: then another one of its kind answers.
+  // A mutation may have produced a kill; a new instance then replies.
   const last = await cluster.through(a.node.spawn(echo, 'last'))
   const answer = await cluster.through(last.ask('get'))
   const { stalls, slowestMs } = watch
   return { ...report, stalls, slowestMs, thrown: [...cluster.thrown], answer, grownBytes }
 }
 
-/** What nodes say to each other besides frames of links. */
+/** Control messages between nodes. */
 class Words {
   readonly #node: ClusterNode
   readonly #groups: Groups
@@ -101,7 +101,7 @@ class Words {
     const { cluster } = this.#node
     const bytes = flipped(this.#word(random), random)
     const kind = random.integer(3)
-    // Of a seat that does not vote: one that does is believed more.
+    // From a non-voter, since voters are trusted more.
     if (kind === 0) cluster.agreement.council.receive(seatOf('nobody'), bytes)
     else if (kind === 1) cluster.vigil?.take(2, bytes)
     else this.#groups.receive(2, bytes)
@@ -158,7 +158,7 @@ const verbs = [
 
 function saidBy(random: Random): Said[] {
   return Array.from({ length: 1 + random.integer(4) }, () => {
-    // Not those that end an actor: the one here is to answer in the end.
+    // Exclude kinds that stop the actor, which must reply at the end.
     const kind = pick(random, [3, 4, 4, 4, 5, 5, 6, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 200])
     const isVerb = kind === 14 || kind === 15
     return {

@@ -1,4 +1,4 @@
-// A hostile link: the other side of a node's link with another member, as a test plays it, record by record.
+// Lets a test act as the remote end of a node's link, record by record.
 import { BodyReader } from '../../transports/codec/body-reader.ts'
 import { BodyWriter } from '../../transports/codec/body-writer.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
@@ -11,7 +11,7 @@ import type { Frame, Lane, Wire, WireListener } from '../../runtime/wire.ts'
 import type { ClusterNode } from '../../scenarios/testing/test-cluster.ts'
 import type { Link } from '../../transports/link/link.ts'
 
-/** A record as a test says it; what is left out is 0 or nothing. */
+/** Omitted fields default to 0 or undefined. */
 export interface Said {
   readonly kind: number
   readonly to?: string
@@ -21,11 +21,11 @@ export interface Said {
   readonly timeoutMs?: number
   readonly hops?: number
   readonly payload?: unknown
-  /** Stands in a record of its own before this one. */
+  /** Sent as a separate, preceding record. */
   readonly beside?: unknown
 }
 
-/** What the node has sent. */
+/** A record sent by the node. */
 export interface Heard {
   readonly lane: Lane
   readonly kind: number
@@ -35,7 +35,7 @@ export interface Heard {
   readonly payload: unknown
 }
 
-/** A wire whose one end a test holds. */
+/** A wire controlled by the test. */
 class HeldWire implements Wire {
   readonly heard: Heard[] = []
   isCut = false
@@ -86,7 +86,7 @@ export class HostileLink {
   readonly bulk: HeldWire = new HeldWire()
   readonly link: Link
 
-  /** Takes the place of the link that the victim has with that member. */
+  /** Replaces the node's link to that member. */
   constructor(victim: ClusterNode, member: number) {
     this.link = victim.node.fleet!.resident.station.link(-member, this.wire, this.bulk)
   }
@@ -109,7 +109,7 @@ export class HostileLink {
   }
 }
 
-/** A frame that stands for itself: it forgets all texts and shapes first, and defines its own. */
+/** Builds a self-contained frame that resets the dictionary and shapes. */
 export function frameOf(said: readonly Said[]): Frame {
   const words: number[] = [record.forget, 0, 0, 0, 0, 0]
   const payloads: unknown[] = [null]
@@ -141,7 +141,7 @@ export function frameOf(said: readonly Said[]): Frame {
   }
 }
 
-/** A frame of one tell whose payload is these bytes, and this text behind them. */
+/** Builds a frame with one tell from raw payload bytes and a text section. */
 export function frameOfBytes(payload: Uint8Array, text = ''): Frame {
   const [to, name] = ['clicks', 'add']
   const body = rawBody([0, shortText + to.length, shortText + name.length, ...payload], to + name + text)

@@ -1,4 +1,4 @@
-// A hostile member on the link: it is cut off, or what it says without right is not believed; honest nodes go on.
+// Tests that a malicious member's records are rejected or its link is cut, without affecting other nodes.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { HostileLink, frameOf, frameOfBytes } from './hostile-link.ts'
@@ -11,7 +11,7 @@ import type { ClusterNode } from '../../scenarios/testing/test-cluster.ts'
 const counter = defineActor('counter', {
   state: (start: number) => ({ count: start }),
   on: {
-    /** Of what has keys it adds how many. */
+    /** For an object payload, adds its key count. */
     add(self, by: number | object) {
       self.state.count += typeof by === 'number' ? by : by instanceof Map ? by.size : Object.keys(by).length
     },
@@ -61,7 +61,7 @@ test.each([
   ['a root of this node', 'clicks'],
   ['a child of it', 'far/child'],
   ['a root without a name of another node', 'b/counter$7'],
-])('of %s it may not speak: the message is refused and counted', async (_what, from) => {
+])('rejects and counts a message sent on behalf of %s', async (_what, from) => {
   await using on = await stage()
   for (const kind of [record.tell, record.ask, record.offer])
     on.link.say('messages', { kind, to: 'clicks', name: 'add', payload: 2, id: 1, timeoutMs: 1_000, from })
@@ -70,14 +70,14 @@ test.each([
   expect(on.a.node.audit().deadLetters).toEqual({ 'sender-elsewhere': 3 })
 })
 
-test('of somebody whom nobody knows it may speak', async () => {
+test('accepts a sender with no known home', async () => {
   await using on = await stage()
   on.link.say('messages', { kind: record.tell, to: 'clicks', name: 'add', payload: 2, from: 'm/x$1' })
   on.link.say('messages', { kind: record.tell, to: 'clicks', name: 'add', payload: 2, from: 'nobody' })
   expect(await clicks(on)).toBe(9)
 })
 
-test('it cannot answer what another was asked, whichever number it guesses', async () => {
+test('ignores a reply to a request sent to another node, for any id', async () => {
   await using on = await stage()
   const answer = on.a.node.find('far')!.ask('count')
   await on.cluster.clock.settle()
@@ -86,7 +86,7 @@ test('it cannot answer what another was asked, whichever number it guesses', asy
   expect(await on.cluster.through(answer)).toBe(7)
 })
 
-test('it cannot have this node answer its own question by a forged way back, nor that of another', async () => {
+test('a forged replyTo cannot complete requests of this or another node', async () => {
   await using on = await stage()
   const own = on.a.node.find('far')!.ask('count')
   await on.cluster.clock.settle()
@@ -101,11 +101,11 @@ test('it cannot have this node answer its own question by a forged way back, nor
         beside: { replyTo: -member },
       })
   expect(await on.cluster.through(own)).toBe(7)
-  // All answers have come to the one that has asked.
+  // All replies went to the actual caller.
   expect(on.link.heard(record.reply).length).toBe(3 * 199)
 })
 
-test('numbers of threads mean nothing when it says them', async () => {
+test('ignores thread ids from another node', async () => {
   await using on = await stage()
   for (const replyTo of [0, 1, 7, NaN, Infinity, 2 ** 53, -(2 ** 40)])
     on.link.say('messages', {
@@ -118,7 +118,7 @@ test('numbers of threads mean nothing when it says them', async () => {
   expect(await clicks(on)).toBe(5)
 })
 
-test('it cannot draw the messages for a root of another to itself', async () => {
+test('a member cannot redirect messages for a root it does not host', async () => {
   await using on = await stage()
   expect(await on.cluster.through(on.a.node.find('far')!.ask('count'))).toBe(7)
   const { member } = on.m.cluster
@@ -130,7 +130,7 @@ test('it cannot draw the messages for a root of another to itself', async () => 
   expect(on.link.heard(record.ask)).toEqual([])
 })
 
-test('homes with nonsense in them are passed over', async () => {
+test('ignores malformed homes', async () => {
   await using on = await stage()
   expect(await on.cluster.through(on.a.node.find('far')!.ask('count'))).toBe(7)
   for (const epoch of [NaN, Infinity, -1, 2 ** 53, '7', null])
@@ -142,7 +142,7 @@ test('homes with nonsense in them are passed over', async () => {
 })
 
 test.each(['far', 'clicks'])(
-  'nobody is made believe that "%s" has ended, of whom it is not the home',
+  'ignores an exit of "%s" reported by a node that is not its home',
   async (path) => {
     await using on = await stage()
     const exits: string[] = []
@@ -167,7 +167,7 @@ test.each([
   ['tell-end', { watcher: 'clicks', path: 'x' }],
   ['lost', 1],
   ['', undefined],
-])('the word "%s" without sense is refused and counted', async (verb, input) => {
+])('rejects and counts a malformed "%s" message', async (verb, input) => {
   await using on = await stage()
   on.link.say('signals', { kind: record.control, payload: [verb, input] })
   expect(on.a.cluster.errands.refused.get('call-refused')).toBe(1)
@@ -215,7 +215,7 @@ test.each([
   expect(on.a.node.find('x')).toBeUndefined()
 })
 
-test('an order of another shape is refused as such', async () => {
+test('rejects a malformed request', async () => {
   await using on = await stage()
   on.link.say('signals', { kind: record.call, id: 5, payload: ['spawn', 7] })
   on.link.say('signals', { kind: record.call, id: 6, payload: ['verb', { act: 'dance', id: 1 }] })
@@ -224,7 +224,7 @@ test('an order of another shape is refused as such', async () => {
   expect(codes).toEqual(['call-invalid', 'call-invalid'])
 })
 
-test('what waits behind large messages that never come is bounded: the link is cut', async () => {
+test('cuts the link when too much is queued behind missing large messages', async () => {
   await using on = await stage()
   const marks = Array.from({ length: 1_000 }, (_, id) => ({ kind: record.parcel, to: 'clicks', id: id + 1 }))
   for (let count = 0; count < 101 && !on.link.isCut; count++) {
@@ -234,7 +234,7 @@ test('what waits behind large messages that never come is bounded: the link is c
   expect(on.link.isCut).toBe(true)
 })
 
-test('large messages that come without a mark are bounded in bytes', async () => {
+test('limits the bytes of large messages without a placeholder', async () => {
   await using on = await stage()
   const body = 'x'.repeat(4_000_000)
   const parcel = (id: number): Parameters<typeof frameOf>[0] => [
@@ -245,7 +245,7 @@ test('large messages that come without a mark are bounded in bytes', async () =>
   expect(sent).toBeLessThan(80)
 })
 
-test('a number of a large message that comes twice costs nobody else anything', async () => {
+test('a duplicate large message id does not affect other traffic', async () => {
   await using on = await stage()
   const tell = { kind: record.tell, to: 'clicks', name: 'add', payload: 1, beside: { parcel: 1 } }
   on.link.say(
@@ -260,7 +260,7 @@ test('a number of a large message that comes twice costs nobody else anything', 
   expect(on.link.isCut).toBe(false)
 })
 
-test('texts of a lane are bounded: the link is cut', async () => {
+test('cuts the link when the dictionary exceeds its limit', async () => {
   await using on = await stage()
   const to = 'y'.repeat(1_000_000)
   const said = Array.from({ length: 40 }, (_, index) => ({
@@ -286,7 +286,7 @@ test.each<[what: string, payload: readonly number[], text?: string]>([
   ['with a list that is not there', [longList, ...endless]],
   ['with a record that is not there', [loose, ...endless]],
   ['with a text that is not there', [longText, ...endless]],
-  ['of a shape that nobody has told', [shape, 0xff, 0xff]],
+  ['of an unknown shape', [shape, 0xff, 0xff]],
   ['with bytes without a kind', [bytes, 1, 0, 0, 0, 0]],
   ['with bytes longer than the body', [tagged, 17, bytes, ...endless]],
   ['with bytes behind its end', [1, 2]],
@@ -327,7 +327,7 @@ test('every tag but those of the codec ends the link', async () => {
   expect(on.cluster.thrown).toEqual([])
 })
 
-test('values that are odd and allowed arrive', async () => {
+test('delivers unusual but valid values', async () => {
   await using on = await stage()
   const odd = [NaN, -0, 2n ** 70n, new Date(NaN), '\0', '\u202e', { then: 1, toString: 2, hasOwnProperty: 3 }]
   for (const payload of odd) on.link.say('messages', { kind: record.tell, to: 'nobody', name: 'x', payload })
@@ -335,7 +335,7 @@ test('values that are odd and allowed arrive', async () => {
   expect([await clicks(on), on.link.isCut]).toEqual([5, false])
 })
 
-test('frames whose words promise what is not there end the link', async () => {
+test('cuts the link when headers refer to missing data', async () => {
   await using on = await stage()
   const { member } = on.m.cluster
   const body = frameOfBytes(Buffer.from([1])).body

@@ -1,4 +1,4 @@
-// What hostile members, and processes that do not know yet that they are none, have shown to be missing; each as small as it can be.
+// Minimal regression tests for bugs exposed by malicious and removed members.
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../scenarios/testing/manual-clock.ts'
 import { ReplyTable } from '../../transports/link/reply-table.ts'
@@ -20,7 +20,7 @@ const home: Home = {
 }
 
 test.each([true, false])(
-  'a root starts here only when it can live nowhere else, asked for (%s) or not',
+  'starts a root only when it cannot be running elsewhere (requested: %s)',
   async (isWanted) => {
     const clock = new ManualClock()
     const started: number[] = []
@@ -47,7 +47,7 @@ test.each([true, false])(
   },
 )
 
-test('a node takes out only what it was asked, a thread what it likes', () => {
+test('a node can complete only requests sent to it, but a thread can complete any', () => {
   const table = new ReplyTable()
   const waiting = { settle: () => undefined, refuse: () => undefined }
   const id = table.open(waiting, -3)
@@ -60,7 +60,7 @@ test('a node takes out only what it was asked, a thread what it likes', () => {
   expect(table.count).toBe(0)
 })
 
-test('questions for others are forgotten once those wait no more', () => {
+test('removes proxied requests whose callers have stopped waiting', () => {
   const table = new ReplyTable()
   let isOver = false
   const asked = { settle: () => undefined, refuse: () => undefined, isOver: () => isOver }

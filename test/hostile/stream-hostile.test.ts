@@ -1,4 +1,4 @@
-// A hostile process on raw streams: slow, greedy, or in another's name. It is turned away with a reason, and the node goes on.
+// Tests that a node rejects slow, flooding or impersonating peers on raw streams and keeps running.
 import { expect, test } from 'vitest'
 import { acknowledge, preamble } from '../../transports/session/unit.ts'
 import { guestsMax, talksOfPeerMax } from '../../node/cluster/peers.ts'
@@ -86,7 +86,7 @@ test('a session for large messages on a stream for small ones is refused', async
   expect(refused(on).get('purpose-unknown')).toBe(1)
 })
 
-test('whoever says no hello, or says it byte by byte for too long, is hung up on', async () => {
+test('disconnects a peer whose hello is missing or too slow', async () => {
   await using on = await stage()
   const [silent, slow] = [await open(on, 'main'), await open(on, 'main')]
   const bytes = hello(sessionName(processOfA(on), `x.${uid}`))
@@ -98,7 +98,7 @@ test('whoever says no hello, or says it byte by byte for too long, is hung up on
   expect(refused(on).get('hello-late')).toBe(2)
 })
 
-test('one node has the room of a few processes, and not that of all others', async () => {
+test('limits the incarnations that one node can connect', async () => {
   await using on = await stage()
   for (let count = 0; count < 60; count++) {
     const { stream } = await open(on, 'main')
@@ -109,7 +109,7 @@ test('one node has the room of a few processes, and not that of all others', asy
   expect(refused(on).get('talks-full')).toBe(52)
 })
 
-test('thousands of streams cost no more than those that may wait', async () => {
+test('bounds the pending streams when thousands are opened', async () => {
   await using on = await stage()
   const opened: Opened[] = []
   for (let count = 0; count < 3_000; count++) {
@@ -134,7 +134,7 @@ test.each([
   ['a card of another cluster', `meet1 {"uid":"${uid}","name":"x","cluster":"other"}\n`, 'cluster-foreign'],
   ['a letter that is too long', '\u{7f}\0\0\0', 'guest-malformed'],
   ['a letter to nobody', '\0\0\0\u{1}x', 'guest-unknown'],
-])('a guest with %s is turned away with a reason', async (_what, text, reason) => {
+])('rejects a joining node with %s and gives a reason', async (_what, text, reason) => {
   await using on = await stage()
   const { stream } = await open(on, 'foyer')
   stream.write(new TextEncoder().encode(text))
@@ -143,7 +143,7 @@ test.each([
 })
 
 test.each(['meet1 7\n', 'meet1 {}\n', `meet1 {"uid":"__proto__","name":"x","cluster":"test"}\n`, 'meet1\n'])(
-  'the card %j is none',
+  'rejects the hello %j',
   async (text) => {
     await using on = await stage()
     const { stream, ends } = await open(on, 'foyer')
@@ -154,7 +154,7 @@ test.each(['meet1 7\n', 'meet1 {}\n', `meet1 {"uid":"__proto__","name":"x","clus
   },
 )
 
-test('a card with the uid of somebody else gives its bearer no more than its own name', async () => {
+test('a hello with the uid of another node does not grant its identity', async () => {
   await using on = await stage()
   const b = await on.cluster.start('b')
   const own = b.cluster.facts.memberByName('b')!
@@ -165,7 +165,7 @@ test('a card with the uid of somebody else gives its bearer no more than its own
   expect([facts.memberCount, facts.memberByUid(own.uid)?.peer]).toEqual([2, 'b'])
 })
 
-test('a letter that comes byte by byte is read once, and a guest that goes on talking is not heard', async () => {
+test('reads a fragmented join request once and ignores further data', async () => {
   await using on = await stage()
   const { stream } = await open(on, 'foyer')
   const letter = new Uint8Array(4 + letterBytesMax)

@@ -1,4 +1,4 @@
-// Hostile words of a member: barriers, council and failure. None ends an honest node's part or has an honest member removed.
+// Tests that malicious barrier, council and failure messages cannot stop or remove a correct member.
 import { expect, test } from 'vitest'
 import { barrierMsMax } from '../../node/cluster/peer-talk.ts'
 import { counter } from '../../scenarios/hello/counter.ts'
@@ -28,7 +28,7 @@ async function five(
   return { cluster, nodes }
 }
 
-/** What m says with a's process, as m's own. */
+/** Sends to a on m's own connection. */
 function talkOf(from: ClusterNode, to: ClusterNode): PeerTalk {
   return from.cluster.talk(to.cluster.member)!
 }
@@ -63,7 +63,7 @@ test('a barrier from the future ends the session after a while, with a reason', 
   expect([talk.isOver, a!.cluster.company.peers.refused.get('barrier-late')]).toEqual([true, 1])
 })
 
-test('barriers behind one that stands are bounded in memory', async () => {
+test('bounds the memory of barriers queued behind a pending one', async () => {
   await using cluster = new TestCluster()
   const [a, m] = await cluster.startAll(['a', 'm'])
   const wire = talkOf(m!, a!)
@@ -75,7 +75,7 @@ test('barriers behind one that stands are bounded in memory', async () => {
   expect(talk.isOver).toBe(true)
 })
 
-test('words that are none, empty ones and unknown ones are counted, and nothing ends', async () => {
+test('counts malformed, empty and unknown control messages without disconnecting', async () => {
   await using cluster = new TestCluster()
   const [a, m] = await cluster.startAll(['a', 'm'])
   const talk = a!.cluster.talk(2)!
@@ -155,7 +155,7 @@ test.each<[string, (term: number) => Message]>([
     }),
   ],
   ['a word to lead', (term) => ({ type: 'lead', term })],
-])('%s, from one that does not vote, changes nothing in the council', async (_what, message) => {
+])('ignores %s from a non-voter', async (_what, message) => {
   const { nodes, ...rest } = await five('local')
   await using cluster = rest.cluster
   const m = nodes[4]!
@@ -207,7 +207,7 @@ function commands(own: number, other: number): [string, Command][] {
   ]
 }
 
-test('a node proposes nothing in another’s name, and no removals', async () => {
+test('rejects proposals on behalf of another node, and proposed removals', async () => {
   const { nodes, ...rest } = await five()
   await using cluster = rest.cluster
   const [a, b, , , m] = nodes as [ClusterNode, ClusterNode, ClusterNode, ClusterNode, ClusterNode]
@@ -236,10 +236,10 @@ test('a node proposes nothing in another’s name, and no removals', async () =>
   ]).toEqual([5, b.cluster.member, undefined, undefined])
 })
 
-test('one liar among five has nobody removed but itself', async () => {
+test('false reports by one of five members remove no other member', async () => {
   const { nodes, ...rest } = await five()
   await using cluster = rest.cluster
-  // Older than most, so that no rule of age is against it.
+  // One of the oldest members, so that age tie-breaks do not count against it.
   const m = nodes[1]!
   const others = nodes.filter((node) => node !== m).toReversed()
   const codec = new FailureCodec()
@@ -287,6 +287,6 @@ test('one liar among five has nobody removed but itself', async () => {
   expect(others.every(({ cluster: own }) => own.mayAct)).toBe(true)
 })
 
-test('words have the numbers that the wire says', () => {
+test('control message ids match the wire documentation', () => {
   expect(words).toEqual({ barrier: 0, council: 1, failure: 2, groups: 3, copies: 4, pointer: 5 })
 })

@@ -1,19 +1,19 @@
-// Tests of the memory wire: the contract on a clock that is moved by hand, and what only a simulator has.
+// Runs the Wire contract on the in-memory wire with a manual clock, and tests simulated delays.
 import { describe, expect, test } from 'vitest'
 import { ManualClock } from '../../scenarios/testing/manual-clock.ts'
 import { memoryWires } from '../../transports/memory/memory-wire.ts'
 import { frameOf, wireContract } from '../contracts/wire.ts'
 import { Ear } from '../contracts/wire-ear.ts'
 
-describe('with its own bounds', () => {
+describe('with default limits', () => {
   wireContract(() => memoryWires(new ManualClock()))
 })
 
-describe('with narrow bounds', () => {
+describe('with small limits', () => {
   wireContract(() => memoryWires(new ManualClock(), { recordsMax: 1_000, bytesMax: 100_000 }))
 })
 
-test('nothing is handed over within the call that writes it', async () => {
+test('never delivers synchronously', async () => {
   const clock = new ManualClock()
   const [near, far] = memoryWires(clock)
   const ear = new Ear(far)
@@ -40,7 +40,7 @@ test('a frame comes when its delay is over, and frames of one lane never overtak
   expect(clock.pendingAlarms).toBe(0)
 })
 
-test('a wire that is cut leaves no alarm behind', async () => {
+test('cutting a wire cancels its timers', async () => {
   const clock = new ManualClock()
   const [near, far] = memoryWires(clock, { delayMs: () => 1_000 })
   const ear = new Ear(far)

@@ -1,4 +1,4 @@
-// Tests of what no writer writes: a reader that finds it in its ring, or on its port, cuts the wire.
+// Tests that corrupt ring or port data cuts the wire.
 import { expect, test } from 'vitest'
 import { SystemClock } from '../../node/system-clock.ts'
 import {
@@ -67,7 +67,7 @@ const garbage: readonly [string, (end: ThreadWireEnd) => void][] = [
   ],
 ]
 
-test.each(garbage)('%s cuts the wire and is not handed over', async (_, writeIt) => {
+test.each(garbage)('%s cuts the wire and is not delivered', async (_, writeIt) => {
   const [own, theirs] = newThreadWire()
   writeIt(theirs)
   const ear = new Ear(openThreadWire(own, clock))
@@ -76,7 +76,7 @@ test.each(garbage)('%s cuts the wire and is not handed over', async (_, writeIt)
   expect(ear.events).toEqual(['closed'])
 })
 
-test('what the port brings in the place of a frame is handed over when it is one', async () => {
+test('delivers a port message only if it is a valid frame', async () => {
   const [own, theirs] = newThreadWire()
   post(theirs, parcel)
   plant(theirs, 26, oneRecord | onPortBit, frameHeadBytes)
@@ -85,7 +85,7 @@ test('what the port brings in the place of a frame is handed over when it is one
   expect(ear.frames('signals')[0]).toEqual({ words: parcel[0], count: 1, body: parcel[1], attachments: [] })
 })
 
-test('a wrap that leads past what was written cuts the wire, whatever stands there', async () => {
+test('a wrap past the write position cuts the wire', async () => {
   const [own, theirs] = newThreadWire()
   const { control, words } = viewsOf(theirs.outgoing)
   post(theirs, parcel)
@@ -98,6 +98,6 @@ test('a wrap that leads past what was written cuts the wire, whatever stands the
   expect(Atomics.load(control, headAt)).toBe(64)
 })
 
-test.each([0, 100, 4_095, 4_097, 2_048, 134_217_728])('a ring of %d bytes is not made', (bytes) => {
-  expect(() => newRing(bytes)).toThrow('size that is not allowed')
+test.each([0, 100, 4_095, 4_097, 2_048, 134_217_728])('rejects a ring size of %d bytes', (bytes) => {
+  expect(() => newRing(bytes)).toThrow('Invalid ring size')
 })

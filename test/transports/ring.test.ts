@@ -1,4 +1,4 @@
-// Tests of a ring: what its writer and its reader tell each other, step by step and without threads.
+// Tests the ring's reader and writer protocol step by step, in one thread.
 import { expect, test } from 'vitest'
 import { newRing } from '../../transports/thread/ring-layout.ts'
 import { RingReader } from '../../transports/thread/ring-reader.ts'
@@ -39,7 +39,7 @@ test('a reader asks to be woken only when it sleeps, and is woken once', () => {
   expect([writer.mustWake(), writer.mustWake()]).toEqual([true, false])
 })
 
-test('a reader does not fall asleep over a frame that has come', () => {
+test('a reader does not sleep with a frame pending', () => {
   const { writer, reader } = ring()
   expect(reader.next()).toBe('nothing')
   writer.write('messages', kibibyte)
@@ -47,7 +47,7 @@ test('a reader does not fall asleep over a frame that has come', () => {
   expect(writer.mustWake()).toBe(false)
 })
 
-test('a reader does not fall asleep over an end that it has not seen', () => {
+test('a reader does not sleep with an unseen close', () => {
   const { writer, reader } = ring()
   const seen = reader.isEnding
   writer.end()
@@ -55,7 +55,7 @@ test('a reader does not fall asleep over an end that it has not seen', () => {
   expect(reader.sleep(true)).toBe(true)
 })
 
-test('a writer that was refused is told when half of the ring has been taken', () => {
+test('notifies a blocked writer when half of the ring is consumed', () => {
   const { writer, reader } = ring()
   fill(writer, 'messages')
   const told: boolean[] = []
@@ -66,7 +66,7 @@ test('a writer that was refused is told when half of the ring has been taken', (
   expect(roomsTold(writer)).toEqual([])
 })
 
-test('a writer that was refused nothing is told nothing', () => {
+test('does not notify a writer that is not blocked', () => {
   const { writer, reader } = ring()
   for (let i = 0; i < 14; i++) writer.write('messages', kibibyte)
   const told: boolean[] = []
@@ -74,7 +74,7 @@ test('a writer that was refused nothing is told nothing', () => {
   expect(told).toEqual(Array(14).fill(false))
 })
 
-test('a signal that waits for room has it before messages', () => {
+test('a blocked signal has priority over messages', () => {
   const { writer, reader } = ring()
   fill(writer, 'messages')
   fill(writer, 'signals')
@@ -90,7 +90,7 @@ test('a signal that waits for room has it before messages', () => {
   expect(writer.write('messages', kibibyte)).toBe(true)
 })
 
-test('frames go round the end of the ring for as long as one likes, and past 4 GiB of position', () => {
+test('wraps around indefinitely, including past position 2^32', () => {
   const { writer, reader } = ring()
   const frame = frameOf(7, 2, 5_000)
   for (let i = 0; i < 1_000_000; i++) {
@@ -103,7 +103,7 @@ test('frames go round the end of the ring for as long as one likes, and past 4 G
   expect([reader.isEmpty, writer.isTaken]).toEqual([true, true])
 })
 
-test('the largest frame of a ring fits into an empty one wherever its head stands', () => {
+test('the largest frame fits an empty ring at any offset', () => {
   for (let offset = 32; offset <= 5_000; offset += 8) {
     const { writer, reader } = ring()
     const first = frameOf(1, 1, offset - 32)

@@ -1,4 +1,4 @@
-// Tests of the thread wire: the contract with both ends in one thread, the same with a real worker, and what no writer writes.
+// Runs the Wire contract on the thread wire, within one thread and with a real worker.
 import { Worker } from 'node:worker_threads'
 import fc from 'fast-check'
 import { afterEach, describe, expect, test } from 'vitest'
@@ -12,7 +12,7 @@ import type { WireWork } from './wire-worker.ts'
 
 const clock = new SystemClock()
 
-/** Between two looks at it a tenth of a millisecond passes. */
+/** A clock that advances 0.1 ms per read. */
 class QuickClock extends SystemClock {
   #nowMs = 0
 
@@ -38,11 +38,11 @@ describe('with a ring of the usual size', () => {
   wireContract(() => connect(0))
 })
 
-describe('with a small ring, looking before it sleeps', () => {
+describe('with a small ring and spinning', () => {
   wireContract(() => connect(0.05, 16_384))
 })
 
-test('one turn of the event loop hands over a bounded number of records', async () => {
+test('limits the records delivered per turn', async () => {
   const [near, far] = connect(0)
   let written = 0
   while (near.write('messages', frameOf(1, 10, 0))) written += 10
@@ -57,7 +57,7 @@ test('one turn of the event loop hands over a bounded number of records', async 
   }
 })
 
-test('one turn of the event loop hands over no longer than its time', async () => {
+test('limits the delivery time per turn', async () => {
   const [near, end] = newThreadWire()
   const wire = openThreadWire(near, clock)
   for (let i = 0; i < 200; i++) wire.write('messages', frameOf(1, 8, 0))
@@ -87,7 +87,7 @@ function employ(work: WireWork['work'], spinMs = 0): { wire: Wire; ear: Ear; exi
 }
 
 describe('to another thread', () => {
-  test('frames of all sizes come back as they went', async () => {
+  test('round-trips frames of all sizes', async () => {
     const { wire, ear } = employ('echo')
     const sizes = [0, 5, 90_000, 100_000, 1, 1_048_576, 3_000, 98_000, 98_304, 64]
     for (const [mark, size] of sizes.entries()) {
@@ -110,20 +110,17 @@ describe('to another thread', () => {
     expect(await ear.closing).toBe('closed')
   })
 
-  test.each([0, 0.05])(
-    'a flood of a million records arrives whole, looking for %d ms before sleep',
-    async (spinMs) => {
-      const { wire, ear } = employ('count', spinMs)
-      const frame = frameOf(5, 8, 20)
-      for (let sent = 0; sent < 1_000_000; sent += 8) {
-        if (!wire.write('messages', frame)) await ear.write('messages', frame)
-      }
-      await ear.write('signals', frameOf(0))
-      await ear.until(() => ear.frames('signals').length === 1)
-      expect(ear.marks('signals')).toEqual([1_000_001])
-      expect(wire.counts('messages')).toEqual({ written: 1_000_000, taken: 1_000_000 })
-    },
-  )
+  test.each([0, 0.05])('delivers a million records with a spin time of %d ms', async (spinMs) => {
+    const { wire, ear } = employ('count', spinMs)
+    const frame = frameOf(5, 8, 20)
+    for (let sent = 0; sent < 1_000_000; sent += 8) {
+      if (!wire.write('messages', frame)) await ear.write('messages', frame)
+    }
+    await ear.write('signals', frameOf(0))
+    await ear.until(() => ear.frames('signals').length === 1)
+    expect(ear.marks('signals')).toEqual([1_000_001])
+    expect(wire.counts('messages')).toEqual({ written: 1_000_000, taken: 1_000_000 })
+  })
 
   test('no wake-up is lost between two threads that fall asleep after each frame', async () => {
     const { wire, ear } = employ('echo')
@@ -167,7 +164,7 @@ describe('to another thread', () => {
     expect(await ear.closing).toBe('closed')
   })
 
-  test('a thread that dies cuts the wire, and what it had taken is known', async () => {
+  test('a crashed thread cuts the wire and leaves an accurate delivery count', async () => {
     const { wire, ear, exit } = employ('count')
     for (let mark = 1; mark <= 3; mark++) wire.write('messages', frameOf(mark, 2))
     wire.write('messages', frameOf(deadlyMark, 1))

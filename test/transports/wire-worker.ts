@@ -1,11 +1,11 @@
-// A worker with one end of a wire: it sends back what it hears, or dies of it.
+// A test worker that echoes or counts frames, or exits on request.
 import { parentPort, workerData } from 'node:worker_threads'
 import { SystemClock } from '../../node/system-clock.ts'
 import { openThreadWire } from '../../transports/thread/thread-wire-ends.ts'
 import type { Frame, Lane } from '../../runtime/wire.ts'
 import type { ThreadWireEnd } from '../../transports/thread/thread-wire-ends.ts'
 
-/** What the worker is told at its start. */
+/** The worker's startup data. */
 export interface WireWork {
   readonly end: ThreadWireEnd
   readonly spinMs: number
@@ -21,7 +21,7 @@ const wire = openThreadWire(end, new SystemClock(), { spinMs })
 const waiting: Record<Lane, Frame[]> = { signals: [], messages: [] }
 let records = 0
 
-// What keeps a thread alive is its own affair; a wire does not.
+// A wire does not keep its thread alive.
 if (work !== 'idle') parentPort!.on('message', () => undefined)
 
 wire.listen({

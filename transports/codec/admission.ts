@@ -1,4 +1,4 @@
-// The slow road: checks a payload as strict mode does, and copies it with every special value tagged.
+// The codec's slow path: validates a payload as strict mode does and copies it, tagging each special value.
 import { types } from 'node:util'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -9,20 +9,20 @@ import { Cargo, payloadBytesMax } from './cargo.ts'
 import { plainBytes, recordKeysMax } from './plain.ts'
 import { Tagged, tags } from './tagged.ts'
 
-/** Bytes that a value takes besides its contents, at most. */
+/** Maximum overhead of one value, in bytes. */
 const headBytes = 9
 /** Characters shown of a property's name. */
 const keyMax = 40
 
-/** One payload on the slow road. */
+/** Normalizes one payload. */
 export class Admission {
   readonly #attempt: string
   readonly #cargo: Cargo
-  /** Where the copy stands, from the payload down. */
+  /** Path from the payload root to the value being copied. */
   readonly #steps: (string | number)[] = []
 
   /**
-   * @param attachFrom bytes from which on a value travels beside the body
+   * @param attachFrom size in bytes from which binary data is sent as an attachment
    * @throws {Fault} `transfer-invalid`
    */
   constructor(attempt: string, transfer: readonly ArrayBuffer[], attachFrom?: number) {
@@ -39,7 +39,10 @@ export class Admission {
     return this.#cargo.attachedBytes
   }
 
-  /** Checks, copies, and only then takes what is moved. @throws {Fault} `payload-unencodable` `payload-too-large` `transfer-invalid` */
+  /**
+   * Validates and copies the payload. Transferred buffers are detached only if both succeed.
+   * @throws {Fault} `payload-unencodable` `payload-too-large` `transfer-invalid`
+   */
   admit(payload: unknown): unknown {
     const flaw = payloadFlaw(payload, isHonestRef)
     if (flaw !== undefined) throw this.#unencodable(flaw.path, flaw.what)
@@ -107,7 +110,7 @@ export class Admission {
   }
 
   #bigint(value: bigint): Tagged {
-    // Four bits a character; what would be too long is not written out at all.
+    // Four bits per hex digit: reject an oversized value before converting it.
     if (BigInt.asIntN(payloadBytesMax * 4, value) !== value) this.#cargo.count(payloadBytesMax)
     const text = value.toString(16)
     this.#cargo.count(text.length)
@@ -132,7 +135,7 @@ export class Admission {
       const record: unknown = Fault.prototype.toJSON.call(fault)
       if (payloadFlaw(record, isHonestRef) === undefined) return record
     } catch {
-      // Refused as what follows.
+      // Fall through to the fault below.
     }
     throw this.#unencodable(this.#path(), 'a Fault that cannot be read')
   }
@@ -142,20 +145,20 @@ export class Admission {
     return `$${steps.join('')}`
   }
 
-  /** In the words of strict mode. */
+  /** Uses the same wording as strict mode. */
   #unencodable(path: string, what: string): Fault {
     return new Fault('payload-unencodable', `Cannot ${this.#attempt}: ${path} is ${what}`, {
-      hint: 'Send plain data, Map, Set, Date, bytes, refs or Faults; functions and class instances stay at home.',
+      hint: 'Send plain data, Map, Set, Date, bytes, refs or Faults; functions and class instances cannot be serialized.',
     })
   }
 }
 
-/** A ref that can be asked without running the traps of a proxy. */
+/** Checks for a ref without triggering proxy traps. */
 function isHonestRef(value: unknown): value is { readonly path: string } {
   return !types.isProxy(value) && isRef(value)
 }
 
-/** A ref's path; undefined of one that only looks like a ref. */
+/** Returns undefined if the value has no valid actor path. */
 function readPath(ref: { readonly path: unknown }): string | undefined {
   try {
     const { path } = ref

@@ -1,4 +1,4 @@
-// A body reader: makes payloads of what a body writer has packed, in one walk, and trusts no byte of it.
+// Decodes the output of `BodyWriter` in one pass, treating every byte as untrusted.
 import { malformed } from './decoder.ts'
 import { revive } from './revival.ts'
 import { isRefusedKey } from './tagged.ts'
@@ -17,11 +17,11 @@ import {
 } from './tokens.ts'
 import type { Surroundings } from './revival.ts'
 
-/** Characters that are made one text, of which the texts of payloads are parts: whoever keeps a part keeps so much at most. */
+/** Characters decoded at once. Payload strings are slices of a block, so a retained string pins at most this many. */
 const blockMax = 4_096
 /**
- * Records of a shape after which a function is made that makes them; for each further shape as many more. To make one takes as long as some
- * hundred records, and a shape is quickly told.
+ * Uses of a shape before a factory is compiled for it. The threshold grows with each factory, because compiling
+ * costs as much as decoding hundreds of records and a sender can define shapes cheaply.
  */
 const makerRecordsMin = 32
 
@@ -40,7 +40,7 @@ export class BodyReader {
   readonly #refAt: (path: string) => unknown
   #shapes: Shape[] = []
   #makers = 0
-  /** After a malformed body nothing makes sense until the shapes begin anew. */
+  /** After a malformed body, decoding fails until the writer resets the shapes. */
   #isLost = false
   #bytes: Buffer = nothing
   #view: DataView = nothingSeen
@@ -49,12 +49,12 @@ export class BodyReader {
   #isWide = false
   #block = ''
   #blockAt = 0
-  /** Where in the bytes the block ends. */
+  /** Byte offset of the end of the block. */
   #textAt = 0
   #depth = 0
   #values = 0
   #around: Surroundings
-  /** For the makers. */
+  /** Passed to compiled factories. */
   readonly #next: () => unknown = () => this.#value()
 
   constructor(options: { refAt: (path: string) => unknown }) {
@@ -72,20 +72,20 @@ export class BodyReader {
       this.#around = { attachments, refAt: this.#refAt }
       const payloads = this.#row(count)
       const isAll = this.#at === this.#end && this.#textAt === body.byteLength
-      if (!isAll || this.#blockAt !== this.#block.length) throw new Error('there is more in it')
+      if (!isAll || this.#blockAt !== this.#block.length) throw new Error('it has trailing data')
       return payloads
     } catch (error) {
       this.#isLost = true
       throw malformed(body.byteLength, error)
     } finally {
-      // The memory is somebody else's.
+      // Do not retain the caller's buffer.
       this.#bytes = nothing
       this.#view = nothingSeen
     }
   }
 
   #begin({ buffer, byteOffset, byteLength }: Uint8Array): void {
-    if (byteLength < bodyHeadBytes) throw new Error('it has no head')
+    if (byteLength < bodyHeadBytes) throw new Error('the header is missing')
     // Buffer takes shared memory as well.
     this.#bytes = Buffer.from(buffer as ArrayBuffer, byteOffset, byteLength)
     this.#view = new DataView(buffer, byteOffset, byteLength)
@@ -95,11 +95,12 @@ export class BodyReader {
       this.#shapes = []
       this.#isLost = false
     }
-    if (this.#isLost) throw new Error('one before it was malformed')
+    if (this.#isLost) throw new Error('an earlier body was malformed')
     this.#isWide = (flags & wideFlag) !== 0
     this.#at = bodyHeadBytes
     this.#end = this.#view.getUint32(1, true)
-    if (this.#end < bodyHeadBytes || this.#end > byteLength) throw new Error('its text begins outside of it')
+    if (this.#end < bodyHeadBytes || this.#end > byteLength)
+      throw new Error('the text offset is out of bounds')
     this.#textAt = this.#end
     this.#block = ''
     this.#blockAt = 0
@@ -154,11 +155,11 @@ export class BodyReader {
       case tokens.tagged:
         return this.#tagged(this.#byte())
       default:
-        throw new Error(`0x${token.toString(16)} stands where a value begins`)
+        throw new Error(`unexpected token 0x${token.toString(16)}`)
     }
   }
 
-  /** Goes on behind so many bytes, and says where they are. */
+  /** Advances by `bytes` and returns the previous offset. */
   #pass(bytes: number): number {
     const at = this.#at
     if (bytes > this.#end - at) throw tooShort()
@@ -182,7 +183,7 @@ export class BodyReader {
     return this.#whole(this.#block.slice(from, to))
   }
 
-  /** A text that is not whole in the block begins the next one; a long one stands alone. */
+  /** Starts a new block for a string that overruns the current one. Long strings are decoded separately. */
   #textBeyond(length: number): string {
     const width = this.#isWide ? 2 : 1
     const bytes = this.#bytes.byteLength
@@ -197,7 +198,7 @@ export class BodyReader {
     return this.#whole(text.slice(0, length))
   }
 
-  /** Half a character is nothing that anybody could send on. */
+  /** Replaces lone surrogates, which could not be encoded again. */
   #whole(text: string): string {
     return this.#isWide ? text.toWellFormed() : text
   }
@@ -205,7 +206,7 @@ export class BodyReader {
   /** Each value takes a byte at least. */
   #enter(values: number): void {
     this.#values += values + 1
-    if (values > this.#end - this.#at) throw new Error('a list or record is longer than the rest of it')
+    if (values > this.#end - this.#at) throw new Error('a list or record is longer than the remaining bytes')
     if (this.#values > bodyValuesMax) throw new Error(`it has more than ${bodyValuesMax} values`)
     this.#depth++
     if (this.#depth > bodyDepthMax) throw new Error(`it is nested deeper than ${bodyDepthMax} levels`)
@@ -226,7 +227,7 @@ export class BodyReader {
 
   #record(number: number): object {
     const shape = this.#shapes[number]
-    if (shape === undefined) throw new Error(`nobody has told shape ${number}`)
+    if (shape === undefined) throw new Error(`unknown shape ${number}`)
     this.#enter(shape.keys.length)
     const record = shape.make === undefined ? this.#slowly(shape) : shape.make(this.#next)
     this.#depth--
@@ -246,14 +247,14 @@ export class BodyReader {
 
   #learn(keys: number): number {
     if (keys > shapeKeysMax || this.#shapes.length === shapesMax)
-      throw new Error('it tells too much of shapes')
+      throw new Error('too many shapes or shape keys')
     this.#shapes.push({ keys: Array.from({ length: keys }, () => this.#key()), records: 0, make: undefined })
     return this.#shapes.length - 1
   }
 
   #key(): string {
     const key = this.#value()
-    if (typeof key !== 'string' || isRefusedKey(key)) throw new Error('it has a key that none may be')
+    if (typeof key !== 'string' || isRefusedKey(key)) throw new Error('it has a forbidden key')
     return key
   }
 
@@ -284,7 +285,7 @@ export class BodyReader {
   }
 }
 
-/** Nothing that could be anything but a key may stand in a text that is run. */
+/** Only identifier-like keys may appear in generated code, to prevent injection. */
 const plainKey = /^[A-Za-z_]\w{0,63}$/
 
 function makerOf(keys: readonly string[]): Maker | undefined {
@@ -294,7 +295,7 @@ function makerOf(keys: readonly string[]): Maker | undefined {
     // oxlint-disable-next-line typescript/no-implied-eval
     return new Function('value', `return{${members.join()}}`) as Maker
   } catch {
-    // Node.js was told to make no code of texts.
+    // Code generation from strings is disabled.
     return undefined
   }
 }

@@ -1,4 +1,5 @@
-// A body writer: packs the payloads of a lane's frames. The keys of records are told once; after that their values are enough.
+// Encodes the payloads of a lane's frames. Each object shape (list of keys) is sent once; later objects send only
+// values.
 import { Fault } from '../../runtime/fault.ts'
 import { ShapeBook } from './shape-book.ts'
 import { firstBytesTag, Tagged } from './tagged.ts'
@@ -18,11 +19,11 @@ import type { Encoded } from './encoder.ts'
 import type { Shape } from './shape-book.ts'
 import type { Bytes } from './tagged.ts'
 
-/** Bytes of the memory that a writer keeps for its next frame. */
+/** Largest scratch buffer kept for the next frame, in bytes. */
 export const scratchKeptMax = 1_048_576
-/** With which it begins. */
+/** Initial size of the scratch buffer. */
 const scratchBytes = 8_192
-/** What a value takes at most beside its text, its bytes and its members. */
+/** Maximum size of a value, excluding its text, binary data and members. */
 const valueBytes = 9
 
 const nothing = Buffer.alloc(0)
@@ -34,7 +35,7 @@ export class BodyWriter {
   #bytes: Buffer = nothing
   #view: DataView = nothingSeen
   #at = 0
-  /** All texts in a row: one long text is written and read much faster than many short ones. */
+  /** All strings, concatenated: one long string encodes and decodes much faster than many short ones. */
   #text = ''
   /** Records of this frame so far. */
   #place = 0
@@ -43,9 +44,10 @@ export class BodyWriter {
   #attachments: ArrayBuffer[] = []
 
   /**
-   * Packs the first `count` of what an encoder has admitted. All frames must reach one reader, in order; attachments are given away.
-   * @throws {Fault} `payload-unencodable` if a payload was changed meanwhile into what cannot be packed; the details have its `index`.
-   *   Nothing was packed then: leave it out and encode again.
+   * Encodes the first `count` payloads returned by `Encoder.admit`. All frames must reach the same reader, in
+   * order. The caller owns the attachments.
+   * @throws {Fault} `payload-unencodable` if a payload was mutated after validation. Nothing was encoded: remove
+   * the payload at `details.index` and retry.
    */
   encode(list: readonly unknown[], count: number): Encoded {
     if (this.#book.isWorn) this.#beginAnew()
@@ -56,7 +58,7 @@ export class BodyWriter {
     try {
       for (; index < count; index++) this.#value(list[index])
     } catch (cause) {
-      // Its reader would not know the shapes that were told in it.
+      // The reader will never see the shapes defined in this frame.
       this.#beginAnew()
       this.#depth = 0
       this.#text = ''
@@ -70,7 +72,7 @@ export class BodyWriter {
     this.#isReset = true
   }
 
-  /** Puts the head in front and the text behind. */
+  /** Writes the header and appends the text section. */
   #closed(): Uint8Array {
     const text = this.#text
     const textAt = this.#at
@@ -85,7 +87,7 @@ export class BodyWriter {
     this.#text = ''
     this.#isReset = false
     this.#book.turnPage()
-    // No Buffer, whose slices are no copies.
+    // Not a Buffer, whose `slice` does not copy.
     return new Uint8Array(whole.buffer, 0, bytes)
   }
 
@@ -122,7 +124,7 @@ export class BodyWriter {
     this.#at += 4
   }
 
-  /** A token that has the size in it, or is followed by one byte of it, or by four: the last two tokens are neighbours. */
+  /** Writes the size inside the token, in one byte after `long`, or in four bytes after `long + 1`. */
   #sized(size: number, short: number, shortMax: number, long: number): void {
     if (size <= shortMax) this.#byte(short + size)
     else if (size <= 0xff) {
@@ -155,7 +157,7 @@ export class BodyWriter {
     if (this.#depth > bodyDepthMax) throw new RangeError(`it is nested deeper than ${bodyDepthMax} levels`)
     if (Array.isArray(value)) this.#list(value)
     else if (value instanceof Tagged) this.#tagged(value)
-    // Admitted, and so a record, unless it was changed since; then it arrives as one.
+    // Validated as a plain object. If it was mutated since, it still arrives as one.
     else this.#record(value as Record<string, unknown>)
     this.#depth--
   }
@@ -183,7 +185,7 @@ export class BodyWriter {
     for (const key of shape.keys) this.#value(record[key])
   }
 
-  /** Writes a record as one of that shape, comparing its keys on the way; takes all back and says false if it has others. */
+  /** Speculatively writes a record with the given shape. Rolls back and returns false if the keys differ. */
   #isLike(record: Record<string, unknown>, { keys, number }: Shape): boolean {
     const at = this.#at
     const text = this.#text
@@ -204,7 +206,7 @@ export class BodyWriter {
     this.#text = text
     this.#place = place
     this.#attachments.length = attached
-    // What was told in between has not been told.
+    // Shapes defined by nested values are rolled back too.
     if (this.#book.count > known) this.#book.untell(known)
     return false
   }
@@ -230,7 +232,7 @@ export class BodyWriter {
     this.#byte(tokens.tagged)
     this.#byte(tag)
     if (tag < firstBytesTag) return this.#value(value)
-    // Only bytes have tags from there on.
+    // Tags from `firstBytesTag` up always hold `Bytes`.
     const { buffer, offset, size, isAttached } = value as Bytes
     if (isAttached) return this.#value([this.#attach(buffer), offset, size])
     this.#reserve(valueBytes + size)
@@ -259,6 +261,6 @@ function changed(index: number, count: number, cause: unknown): Fault {
   return new Fault(
     'payload-unencodable',
     `Cannot encode a frame of ${count} payloads: number ${index} was changed after it was sent`,
-    { hint: 'Leave a payload alone once it was sent, or send a copy.', details: { index }, cause },
+    { hint: 'Do not mutate a payload after sending it, or send a copy.', details: { index }, cause },
   )
 }

@@ -1,4 +1,4 @@
-// The cargo of a payload: its bytes, copied or moved when it is sent, small ones in the body, large ones beside it.
+// Copies or transfers a payload's binary data on send. Small values go in the body; large ones become attachments.
 import { types } from 'node:util'
 import { Fault } from '../../runtime/fault.ts'
 import { bytesKinds, firstBytesTag, Tagged } from './tagged.ts'
@@ -8,14 +8,14 @@ import type { Bytes, BytesKind } from './tagged.ts'
 export const payloadBytesMax = 67_108_864
 /** Bytes of one payload's attachments together. */
 export const attachedBytesMax = 268_435_456
-/** From this size on bytes travel beside the body. */
+/** Binary data of at least this size is sent as an attachment. */
 export const attachmentBytesMin = 16_384
 
-/** Counts what one payload takes, and refuses what is too much before it is copied. */
+/** Tracks the size of one payload and rejects oversized data before copying it. */
 export class Cargo {
   readonly #attempt: string
   readonly #attachFrom: number
-  /** The buffers that are moved, each with the values that lie in it. */
+  /** Each transferred buffer, with the views into it. */
   readonly #moved: Map<ArrayBuffer, Bytes[]> = new Map()
   #bodyBytes = 0
   #attachedBytes = 0
@@ -25,7 +25,7 @@ export class Cargo {
     this.#attempt = attempt
     this.#attachFrom = attachFrom
     for (const buffer of transfer) {
-      if (!types.isArrayBuffer(buffer)) throw this.#untransferable('what is no ArrayBuffer')
+      if (!types.isArrayBuffer(buffer)) throw this.#untransferable('a value that is not an ArrayBuffer')
       if (buffer.detached) throw this.#untransferable('an ArrayBuffer that is detached already')
       if (this.#moved.has(buffer)) throw this.#untransferable('the same ArrayBuffer twice')
       this.#moved.set(buffer, [])
@@ -37,7 +37,6 @@ export class Cargo {
     return this.#bodyBytes
   }
 
-  /** How many travel beside it. */
   get attachedBytes(): number {
     return this.#attachedBytes
   }
@@ -46,28 +45,31 @@ export class Cargo {
   count(bytes: number): void {
     this.#bodyBytes += bytes
     if (this.#bodyBytes > payloadBytesMax) {
-      throw this.#tooLarge(`it takes more than ${payloadBytesMax} bytes beside its attachments`)
+      throw this.#tooLarge(`it takes more than ${payloadBytesMax} bytes, excluding attachments`)
     }
   }
 
-  /** Tags a view or a buffer with its bytes; or says why not, to be read after "is". */
+  /** Returns the tagged bytes, or a description of the problem that completes "the value is …". */
   pack(value: ArrayBufferView | ArrayBuffer): Tagged | string {
     if (disguises.some((key) => Object.hasOwn(value, key)))
-      return 'bytes that say of themselves what they are not'
+      return 'binary data with overridden built-in properties'
     const isView = ArrayBuffer.isView(value)
-    // The check of the payload has refused views of shared memory.
+    // Payload validation has already rejected views of shared memory.
     const buffer = (isView ? value.buffer : value) as ArrayBuffer
-    if (buffer.detached) return 'bytes that have been moved away'
+    if (buffer.detached) return 'binary data with a detached buffer'
     const tag = firstBytesTag + bytesKinds.indexOf(kindOf(value))
     return new Tagged(tag, this.#stow(buffer, isView ? value.byteOffset : 0, value.byteLength))
   }
 
-  /** Takes the moved buffers away from the sender: all or none. @throws {Fault} `transfer-invalid` */
+  /**
+   * Detaches the transferred buffers from the sender, all or none.
+   * @throws {Fault} `transfer-invalid`
+   */
   depart(): void {
     if (this.#moved.size === 0) return
     const buffers = [...this.#moved.keys()]
     for (const lodgers of this.#moved.values()) {
-      if (lodgers.length === 0) throw this.#untransferable('an ArrayBuffer that the payload has not')
+      if (lodgers.length === 0) throw this.#untransferable('an ArrayBuffer that is not in the payload')
     }
     const arrived = this.#transferred(buffers)
     for (const [index, buffer] of buffers.entries()) {
@@ -102,36 +104,36 @@ export class Cargo {
     }
   }
 
-  /** Asks the platform, which refuses what must not be moved, such as the pool of Buffer, before it moves anything. */
+  /** `structuredClone` rejects untransferable buffers, such as the Buffer pool, before it detaches any. */
   #transferred(buffers: readonly ArrayBuffer[]): readonly ArrayBuffer[] {
     try {
       return structuredClone(buffers, { transfer: [...buffers] })
     } catch (error) {
-      throw this.#untransferable('an ArrayBuffer that cannot be moved', error)
+      throw this.#untransferable('an ArrayBuffer that cannot be transferred', error)
     }
   }
 
   #untransferable(what: string, cause?: unknown): Fault {
     return new Fault('transfer-invalid', `Cannot ${this.#attempt}: transfer lists ${what}`, {
-      hint: 'List each ArrayBuffer of the payload that is to be moved once, and none of Buffer.from or shared memory.',
+      hint: 'List each ArrayBuffer of the payload at most once. Pooled (Buffer.from) and shared memory cannot be transferred.',
       ...(cause === undefined ? {} : { cause }),
     })
   }
 
   #tooLarge(how: string): Fault {
     return new Fault('payload-too-large', `Cannot ${this.#attempt}: ${how}`, {
-      hint: 'Send it in several messages, or leave it where it is and send its place.',
+      hint: 'Split it into several messages, or store it and send a reference.',
       details: { payloadBytesMax, attachedBytesMax },
     })
   }
 }
 
-/** Own properties of these names would hide what the bytes are. */
+/** Own properties with these names would shadow the built-in getters. */
 const disguises = ['buffer', 'byteOffset', 'byteLength', 'detached', Symbol.toStringTag] as const
 
 function kindOf(value: ArrayBufferView | ArrayBuffer): BytesKind {
   if (Buffer.isBuffer(value)) return 'Buffer'
-  // Views and buffers answer by what they are inside.
+  // The string tag reflects the internal type.
   const name = Object.prototype.toString.call(value).slice('[object '.length, -1)
   return bytesKinds.find((kind) => kind === name) ?? 'DataView'
 }

@@ -1,30 +1,33 @@
-// A decoder: makes payloads again of a body that stands for itself.
+// Decodes a self-contained MessagePack body into payloads.
 import { Unpackr } from 'msgpackr'
 import { describeThrown } from '../../runtime/thrown.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { unpack } from './extension.ts'
 import { scan } from './scan.ts'
 
-/** What it gives out is nobody else's. */
+/** Decoded values share no memory with the body. */
 export class Decoder {
   readonly #refAt: (path: string) => unknown
-  /** Made with the first body. */
+  /** Created on first use. */
   #unpackr: Unpackr | undefined = undefined
 
   constructor(options: { refAt: (path: string) => unknown }) {
     this.#refAt = options.refAt
   }
 
-  /** The body may be from outside: our own reader walks it first. @throws {Fault} `frame-malformed` */
+  /**
+   * Validates the untrusted body, then decodes it.
+   * @throws {Fault} `frame-malformed`
+   */
   decode(body: Uint8Array, attachments: readonly ArrayBuffer[]): unknown[] {
     try {
       const bytes = readable(body)
       if (bytes[0] !== 0) throw new Error('unknown flags')
       scan(bytes)
-      // `copyBuffers`: or else bytes would be views of the body, which is not ours.
+      // Without `copyBuffers`, binary values would be views into the caller's body.
       this.#unpackr ??= new Unpackr({ mapsAsObjects: true, copyBuffers: true, useRecords: false })
       const list = unpack(this.#unpackr, bytes, { attachments, refAt: this.#refAt })
-      if (!Array.isArray(list)) throw new Error('it is no list')
+      if (!Array.isArray(list)) throw new Error('it is not a list')
       return list
     } catch (error) {
       throw malformed(body.byteLength, error)
@@ -32,7 +35,7 @@ export class Decoder {
   }
 }
 
-/** The body as msgpackr reads it fastest; shared memory is copied, since no native reader may see it change. */
+/** msgpackr is fastest on a Buffer. Shared memory is copied so that it cannot change under native code. */
 function readable(body: Uint8Array): Buffer {
   const { buffer, byteOffset, byteLength } = body
   return buffer instanceof ArrayBuffer ? Buffer.from(buffer, byteOffset, byteLength) : Buffer.from(body)
@@ -41,7 +44,7 @@ function readable(body: Uint8Array): Buffer {
 export function malformed(bytes: number, error: unknown): Fault {
   const { message } = describeThrown(error)
   return new Fault('frame-malformed', `Cannot decode a body of ${bytes} bytes: ${message}`, {
-    hint: 'Close the connection: what sent it is broken, hostile, or of another version.',
+    hint: 'Close the connection: the sender is faulty, malicious or running an incompatible version.',
     cause: error,
   })
 }

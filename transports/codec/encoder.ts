@@ -1,4 +1,4 @@
-// An encoder: admits payloads when they are sent, and packs them into a body that stands for itself, to be kept.
+// Validates payloads on send, and encodes them as a self-contained MessagePack body for storage.
 import { Packr } from 'msgpackr'
 import { Fault } from '../../runtime/fault.ts'
 import { Admission } from './admission.ts'
@@ -6,20 +6,20 @@ import { pack } from './extension.ts'
 import { plainBytes } from './plain.ts'
 import type { Party } from '../../runtime/envelope.ts'
 
-/** Bytes of the memory that an encoder keeps for its next frame. */
+/** Largest scratch buffer kept for the next frame, in bytes. */
 export const scratchKeptMax = 1_048_576
 
-/** With which it begins. */
+/** Initial size of the scratch buffer. */
 const scratchBytes = 8_192
 
 export interface Encoded {
   /** Valid until the next `encode`. */
   readonly bytes: Uint8Array
-  /** Given away: whoever sends the frame moves them. */
+  /** Owned by the caller, who transfers them with the frame. */
   readonly attachments: ArrayBuffer[]
 }
 
-/** A message, as an attempt whose text is made only if it fails. */
+/** Identifies a message, so that its error text is built only on failure. */
 export interface Attempt {
   readonly to: Party
   readonly name: string
@@ -30,32 +30,32 @@ const plainMaps = { useRecords: false, variableMapSize: true, useToJSON: false }
 
 export class Encoder {
   readonly #attachFrom: number | undefined
-  /** Made with the first body, as is the memory for it: many only admit. */
+  /** Created on first use, like the scratch buffer: many encoders only validate. */
   #packr: Packr | undefined = undefined
   #scratch = new Uint8Array(0)
   #admittedBytes = 0
   #attachedBytes = 0
 
-  /** @param options.isWhole for bodies that are kept: nothing travels beside them but what is moved. */
+  /** @param options.isWhole for stored bodies: inline all binary data except transferred buffers */
   constructor(options?: { isWhole?: boolean }) {
     this.#attachFrom = options?.isWhole === true ? Infinity : undefined
   }
 
-  /** About how many bytes of a body the payload takes that was admitted last, never fewer; a frame can be closed before it is too large. */
+  /** Upper bound on the body size of the last admitted payload, used to close a frame before it grows too large. */
   get admittedBytes(): number {
     return this.#admittedBytes
   }
 
-  /** How many of its bytes travel beside the body. */
+  /** Attachment size of the last admitted payload. */
   get attachedBytes(): number {
     return this.#attachedBytes
   }
 
   /**
-   * Checks a payload when it is sent, and returns what stands for it in a list for `encode`: plain data itself, which is read again then;
-   * anything else as a copy with the bytes that it has now.
-   * @param attempt what failed if it fails: `tell "bank/ada" "deposit"`, or the message
-   * @param transfer buffers of the payload that are taken away from the sender instead of being copied
+   * Validates a payload on send and returns the value to pass to `encode`. Plain data is returned as is and read
+   * again by `encode`; anything else is copied now.
+   * @param attempt the operation for error messages, such as `tell "bank/ada" "deposit"`, or the message
+   * @param transfer buffers to detach from the sender instead of copying
    * @throws {Fault} `payload-unencodable` `payload-too-large` `transfer-invalid`
    */
   admit(
@@ -77,9 +77,9 @@ export class Encoder {
   }
 
   /**
-   * Packs the first `count` of what was admitted, which goes into one body only: its attachments are given away with it.
-   * @throws {Fault} `payload-unencodable` if a payload was changed meanwhile into what cannot be packed; the details have its `index`.
-   *   `payload-too-large` if only all together cannot be packed.
+   * Encodes the first `count` admitted payloads. Encode each only once, because its attachments go to the caller.
+   * @throws {Fault} `payload-unencodable` if the payload at `details.index` was mutated after validation;
+   * `payload-too-large` if the payloads fail only in combination
    */
   encode(list: readonly unknown[], count: number): Encoded {
     const attachments: ArrayBuffer[] = []
@@ -92,7 +92,7 @@ export class Encoder {
     }
   }
 
-  /** msgpackr's memory is overwritten by whoever packs next in this thread; so the body is copied out at once. In front stands a zero. */
+  /** Copies the body behind a zero flags byte. msgpackr reuses its buffer for the next `pack` in this thread. */
   #copied(packed: Uint8Array): Uint8Array {
     const size = packed.byteLength + 1
     let room = this.#scratch
@@ -110,7 +110,7 @@ function attemptText(attempt: string | Attempt): string {
   return typeof attempt === 'string' ? attempt : `send "${attempt.name}" to "${attempt.to.path}"`
 }
 
-/** A getter that throws on the fast road is named on the slow one. */
+/** If a getter throws on the fast path, the slow path reports its location. */
 function fastBytes(payload: unknown): number {
   try {
     return plainBytes(payload)
@@ -126,13 +126,13 @@ function unpackable(row: readonly unknown[], error: unknown): Fault {
     return new Fault(
       'payload-unencodable',
       `Cannot encode a frame of ${row.length} payloads: number ${index} was changed after it was sent`,
-      { hint: 'Leave a payload alone once it was sent, or send a copy.', details: { index }, cause: error },
+      { hint: 'Do not mutate a payload after sending it, or send a copy.', details: { index }, cause: error },
     )
   }
   return new Fault(
     'payload-too-large',
-    `Cannot encode a frame of ${row.length} payloads: each alone could be packed, all together could not`,
-    { hint: 'Close a frame before its payloads take too many bytes together.', cause: error },
+    `Cannot encode a frame of ${row.length} payloads: their combined size is too large`,
+    { hint: 'Put fewer payloads in one frame.', cause: error },
   )
 }
 

@@ -1,4 +1,4 @@
-// The extension: the one type of our own that msgpackr is taught, and the calls in which it has a meaning.
+// Registers Troupe's msgpackr extension type and supplies its per-call context.
 import { addExtension, RESET_BUFFER_MODE } from 'msgpackr'
 import { revive } from './revival.ts'
 import { firstBytesTag, Tagged } from './tagged.ts'
@@ -6,15 +6,18 @@ import type { Packr, Unpackr } from 'msgpackr'
 import type { Surroundings } from './revival.ts'
 import type { Bytes } from './tagged.ts'
 
-/** Marks a tagged value: a fixext 1 of this type, a zero, then the list of tag and value. A number that nobody else takes by accident. */
+/**
+ * Marks a tagged value: a fixext 1 of this type, a zero, then `[tag, value]`. Chosen to avoid accidental
+ * collisions.
+ */
 export const extensionType = 0x54
 
-/** msgpackr knows one table of extensions for the whole thread; so it is taught once, and asks here what the present call is about. */
+/** msgpackr has one extension table per thread, so the extension is registered once and reads its context from here. */
 let isTaught = false
 let attachments: ArrayBuffer[] | undefined
 let surroundings: Surroundings | undefined
 
-/** Packs; attached bytes of the list are appended to `attached`. The result is msgpackr's own memory until it packs again. */
+/** Appends the list's attachments to `attached`. The result is valid until msgpackr packs again. */
 export function pack(packr: Packr, list: readonly unknown[], attached: ArrayBuffer[]): Uint8Array {
   teach()
   const before = attachments
@@ -26,10 +29,10 @@ export function pack(packr: Packr, list: readonly unknown[], attached: ArrayBuff
   }
 }
 
-/** Unpacks what follows the first byte, which is not msgpackr's. */
+/** Skips the first byte, which holds the codec's flags. */
 export function unpack(unpackr: Unpackr, body: Uint8Array, around: Surroundings): unknown {
   teach()
-  // Who looks up a ref may decode in turn.
+  // Reentrant: resolving a ref may decode another body.
   const before = surroundings
   surroundings = around
   try {
@@ -47,7 +50,7 @@ function teach(): void {
 
 function write(tagged: Tagged): unknown[] {
   if (tagged.tag < firstBytesTag) return [tagged.tag, tagged.value]
-  // Only bytes have tags from there on.
+  // Tags from `firstBytesTag` up always hold `Bytes`.
   const { buffer, offset, size, isAttached } = tagged.value as Bytes
   if (!isAttached) return [tagged.tag, new Uint8Array(buffer, offset, size)]
   const known = attachments?.indexOf(buffer) ?? -1

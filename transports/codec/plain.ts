@@ -1,18 +1,18 @@
-// The fast road: tells in one walk, without copying it, that a payload is plain data which msgpackr keeps as it is.
+// The codec's fast path: checks in one pass, without copying, that a payload is plain data that round-trips unchanged.
 import { types } from 'node:util'
 import { payloadDepthMax } from '../../runtime/payload.ts'
 import { isRefusedKey } from './tagged.ts'
 
-/** Bytes that a payload may take on the fast road, each value counted as at least 9: so it has fewer values than a payload may have. */
+/** Size limit of the fast path. Each value counts as at least 9 bytes, so this also enforces the limit on values. */
 export const plainBytesMax = 8_000_000
-/** Keys of a record; more make it a dictionary, for which msgpackr's records are a bad bargain. */
+/** Objects with more keys are treated as dictionaries, for which msgpackr's records are inefficient. */
 export const recordKeysMax = 64
-/** Keys that are remembered as sound, and the most characters of one. */
+/** Capacity of the cache of valid keys, and the longest key it holds. */
 const soundKeysMax = 1_024
 const soundKeyMax = 64
-/** Places of keys that are remembered. */
+/** Key positions cached from the previous payload. */
 const placesMax = 256
-/** No text that is shorter reaches the decoder that takes byte order marks away. */
+/** Shorter strings never reach the decoder that strips byte order marks. */
 const markedMin = 16
 
 const { isProxy } = types
@@ -21,18 +21,18 @@ const recordPrototype: unknown = Object.prototype
 const listPrototype: unknown = Array.prototype
 
 /**
- * About how many bytes a plain payload takes, never fewer than it does; -1 if it must take the slow road. What it does not see: accessors
- * (it runs them; what they throw is thrown), properties that are not enumerable or named by a symbol (to ask for those would cost as much
- * as all the rest), and named properties of a list. Strict mode does see them.
+ * Returns an upper bound on the size of a plain payload, or -1 if it needs the slow path. Unlike strict mode, it
+ * does not detect accessors (they run and may throw), named properties of arrays, or non-enumerable and symbol
+ * properties (checking those would double the cost).
  */
 export function plainBytes(value: unknown): number {
   place = 0
   return bytesOf(value, 0)
 }
 
-/** The keys of the last payload in the order in which they were met: most often the next one has the same at the same places. */
+/** The previous payload's keys in visit order. The next payload usually has the same ones. */
 const keysBefore: string[] = []
-/** How many keys were met in this payload. */
+/** Keys visited so far in this payload. */
 let place = 0
 
 function bytesOf(value: unknown, depth: number): number {
@@ -71,7 +71,7 @@ function recordBytes(record: object, depth: number): number {
   let bytes = 9
   let keys = 0
   for (const key in record) {
-    // The walk has just been given the key.
+    // The cast below is safe: the key comes from this record.
     if (keysBefore[place] !== key && !isSoundKey(key)) return -1
     place++
     const member = bytesOf((record as Record<string, unknown>)[key], depth)
@@ -96,7 +96,7 @@ function listBytes(list: readonly unknown[], depth: number): number {
   return bytes
 }
 
-/** Keys are few and come again: to look one up costs less than to look at it. */
+/** Keys repeat, and a lookup is cheaper than validation. */
 const soundKeys = new Set<string>()
 
 function isSoundKey(key: string): boolean {
@@ -106,7 +106,7 @@ function isSoundKey(key: string): boolean {
 }
 
 function learnKey(key: string): boolean {
-  // `__keys__` is a name of msgpackr's own: among its records such a key would end in garbage.
+  // msgpackr reserves `__keys__` and would corrupt a record with that key.
   if (key === '__keys__' || isRefusedKey(key) || textBytes(key) < 0) return false
   if (soundKeys.size >= soundKeysMax) soundKeys.clear()
   if (key.length <= soundKeyMax) soundKeys.add(key)

@@ -1,11 +1,11 @@
-// The revival: makes of a tag and the value beside it again what the sender had.
+// Restores the original value from a tag and its encoded value.
 import { Fault } from '../../runtime/fault.ts'
 import { isPath } from '../../runtime/path.ts'
 import { bytesKinds, firstBytesTag, isRefusedKey, tags } from './tagged.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 import type { BytesKind } from './tagged.ts'
 
-/** What a frame brings besides its body. */
+/** The context needed to decode a body. */
 export interface Surroundings {
   readonly attachments: readonly ArrayBuffer[]
   readonly refAt: (path: string) => unknown
@@ -13,16 +13,15 @@ export interface Surroundings {
 
 const tagCount = firstBytesTag + bytesKinds.length
 
-/** Whether a tag means something. */
 export function isTag(tag: number): boolean {
   return (tag >= tags.map && tag <= tags.ref) || (tag >= firstBytesTag && tag < tagCount)
 }
 
-/** Revives one value; its contents are alive already. @throws {Error} if the two do not go together. */
+/** Decodes one tagged value whose members are already decoded. @throws {Error} if the value does not match the tag */
 export function revive(tagged: unknown, around: Surroundings): unknown {
-  if (!Array.isArray(tagged) || tagged.length !== 2) throw new Error('a tag has one value')
+  if (!Array.isArray(tagged) || tagged.length !== 2) throw new Error('a tag must have exactly one value')
   const [tag, value] = tagged as [unknown, unknown]
-  if (typeof tag !== 'number') throw new Error('a tag is a number')
+  if (typeof tag !== 'number') throw new Error('a tag must be a number')
   if (tag >= firstBytesTag) return reviveBytes(bytesKinds[tag - firstBytesTag], value, around)
   switch (tag) {
     case tags.map:
@@ -34,7 +33,7 @@ export function revive(tagged: unknown, around: Surroundings): unknown {
     case tags.minusZero:
       return -0
     case tags.date:
-      if (typeof value !== 'number') throw new Error('a date is a number')
+      if (typeof value !== 'number') throw new Error('a date must be a number')
       return new Date(value)
     case tags.fault:
       return Fault.from(faultRecord(value))
@@ -44,13 +43,13 @@ export function revive(tagged: unknown, around: Surroundings): unknown {
 }
 
 function reviveText(tag: number, value: unknown, around: Surroundings): unknown {
-  if (typeof value !== 'string') throw new Error('a text is beside this tag')
+  if (typeof value !== 'string') throw new Error('this tag requires a string')
   if (tag === tags.text) return value.slice(1)
   if (tag === tags.ref && isPath(value)) return around.refAt(value)
   if (tag === tags.bigint && /^-?[\da-f]+$/.test(value)) {
     return value.startsWith('-') ? -BigInt(`0x${value.slice(1)}`) : BigInt(`0x${value}`)
   }
-  throw new Error('unknown tag, or not its text')
+  throw new Error('unknown tag or invalid string value')
 }
 
 function reviveMap(row: readonly unknown[]): Map<unknown, unknown> {
@@ -65,7 +64,7 @@ function reviveRecord(row: readonly unknown[]): Record<string, unknown> {
   const record: Record<string, unknown> = {}
   for (let index = 0; index < row.length; index += 2) {
     const key = row[index]
-    if (typeof key !== 'string' || isRefusedKey(key)) throw new Error('no key of a record')
+    if (typeof key !== 'string' || isRefusedKey(key)) throw new Error('invalid record key')
     record[key] = row[index + 1]
   }
   return record
@@ -92,28 +91,29 @@ function viewOf(kind: BytesKind, buffer: ArrayBuffer, offset: number, size: numb
       return new DataView(buffer, offset, size)
     default: {
       const View = globalThis[kind]
-      if (size % View.BYTES_PER_ELEMENT !== 0) throw new Error('half a number at the end')
+      if (size % View.BYTES_PER_ELEMENT !== 0)
+        throw new Error('the byte length is not a multiple of the element size')
       return new View(buffer, offset, size / View.BYTES_PER_ELEMENT)
     }
   }
 }
 
 function rowOf(value: unknown): readonly unknown[] {
-  if (!Array.isArray(value)) throw new Error('a list is beside this tag')
+  if (!Array.isArray(value)) throw new Error('this tag requires a list')
   return value
 }
 
 function faultRecord(value: unknown): FaultRecord {
   const { code, message, hint, outcome, details, cause } = recordOf(value)
   if (typeof code !== 'string' || typeof message !== 'string' || typeof hint !== 'string') {
-    throw new Error('a fault has a code, a message and a hint')
+    throw new Error('a fault must have a code, a message and a hint')
   }
   return {
     code,
     message,
     hint,
     ...(outcome === 'unknown' ? { outcome } : {}),
-    // Fault.from makes details of any record.
+    // Fault.from accepts any record as details.
     ...(details === undefined ? {} : { details: recordOf(details) as NonNullable<FaultRecord['details']> }),
     ...(cause === undefined ? {} : { cause: thrownOf(recordOf(cause)) }),
   }
@@ -121,11 +121,12 @@ function faultRecord(value: unknown): FaultRecord {
 
 function thrownOf({ name, message }: Record<string, unknown>): { name: string; message: string } {
   if (typeof name !== 'string' || typeof message !== 'string')
-    throw new Error('a cause has a name and a message')
+    throw new Error('a cause must have a name and a message')
   return { name, message }
 }
 
 function recordOf(value: unknown): Record<string, unknown> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new Error('no record')
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw new Error('expected a record')
   return { ...value }
 }

@@ -1,21 +1,21 @@
-// The scan: our own reader, which walks a body that was kept before msgpackr sees it and lets through only what our encoder writes.
+// Validates a stored body before msgpackr parses it, accepting only the MessagePack subset that `Encoder` writes.
 import { extensionType } from './extension.ts'
 import { isTag } from './revival.ts'
 import { firstBytesTag, isRefusedKey } from './tagged.ts'
 import { bodyDepthMax, bodyValuesMax } from './tokens.ts'
 
-/** Reads over a body, from its second byte to its end. @throws {Error} that says what is wrong first. */
+/** Validates everything after the flags byte. @throws {Error} describing the first problem */
 export function scan(body: Uint8Array): void {
   new Scan(body).body()
 }
 
-/** The first bytes of the names that are refused, and of a byte order mark: most keys begin otherwise. */
+/** First bytes of the forbidden keys and of a byte order mark: a cheap filter that most keys pass. */
 const refusedStarts: ReadonlySet<number> = new Set([...Buffer.from('_cp'), 0xef])
 
 class Scan {
   readonly #bytes: Uint8Array
   readonly #view: DataView
-  /** The first byte is the codec's own. */
+  /** Skips the codec's flags byte. */
   #position = 1
   #depth = 0
   #values = 0
@@ -41,7 +41,7 @@ class Scan {
     else this.#long(token)
   }
 
-  /** What does not say its size in its first byte. */
+  /** Handles tokens that do not embed their size. */
   #long(token: number): void {
     switch (token) {
       case 0xc0:
@@ -73,7 +73,7 @@ class Scan {
       case 0xdf:
         return this.#map(this.#number(2 << (token - 0xde)))
       default:
-        throw this.#wrong(`0x${token.toString(16)} stands where a value begins`)
+        throw this.#wrong(`unexpected token 0x${token.toString(16)}`)
     }
   }
 
@@ -103,12 +103,12 @@ class Scan {
   #key(): void {
     const token = this.#number(1)
     const isShort = token >= 0xa0 && token < 0xc0
-    if (!isShort && (token < 0xd9 || token > 0xdb)) throw this.#wrong('a key is no text')
+    if (!isShort && (token < 0xd9 || token > 0xdb)) throw this.#wrong('a key is not a string')
     const size = isShort ? token & 0x1f : this.#number(1 << (token - 0xd9))
     const start = this.#position
     this.#skip(size)
     this.#values++
-    // The longest name that is refused has 11 bytes, a byte order mark 3.
+    // The longest forbidden key has 11 bytes, and a byte order mark adds 3.
     if (size > 14 || size < 9 || !refusedStarts.has(this.#bytes[start] ?? 0)) return
     const key = String.fromCharCode(...this.#bytes.subarray(start, this.#position))
     if (isRefusedKey(key.replace(/^\u00EF\u00BB\u00BF/, ''))) throw this.#wrong('a key is refused')
@@ -134,7 +134,7 @@ class Scan {
     return token >= 0xc4 && token <= 0xc6
   }
 
-  /** Bytes stand nowhere else than beside a tag that says their kind. */
+  /** Binary data is allowed only after a tag that gives its type. */
   #bytesValue(): void {
     const token = this.#number(1)
     this.#skip(this.#number(1 << (token - 0xc4)))

@@ -1,11 +1,11 @@
-// A shape book: the lists of keys that the records of a lane have had, each with the number by which its reader knows it.
+// Caches the object shapes (lists of keys) sent on a lane, with the ids by which the reader knows them.
 import { shapeKeysMax, shapesMax } from './tokens.ts'
 
-/** Frames that a full book must have lasted before it begins anew; until then what is new goes without a shape. */
+/** Minimum age, in frames, before a full cache is reset. Until then, new shapes are sent with inline keys. */
 export const bookFramesMin = 256
-/** Places of records in a frame for which the last shape is remembered. */
+/** Record positions in a frame for which the last shape is cached. */
 const placesMax = 256
-/** Keys that were seen behind other keys. */
+/** Maximum number of trie nodes. */
 const stepsMax = shapesMax * 4
 
 export interface Shape {
@@ -13,7 +13,7 @@ export interface Shape {
   readonly keys: readonly string[]
 }
 
-/** A record's keys are followed one by one, so that no list has to be made to look it up. */
+/** A node of the key trie, which allows lookups without allocating a key list. */
 interface Step {
   next: Map<string, Step> | undefined
   shape: Shape | undefined
@@ -23,7 +23,7 @@ export class ShapeBook {
   #before: (Shape | undefined)[] = []
   #first: Step = newStep()
   #steps = 0
-  /** Where the keys of each shape end, by its number. */
+  /** The final trie node of each shape, by id. */
   #ends: Step[] = []
   #frames = 0
   #isFull = false
@@ -32,17 +32,20 @@ export class ShapeBook {
     return this.#ends.length
   }
 
-  /** Full, and has served its time: it is to be forgotten with the next frame. */
+  /** Whether the cache is full and old enough to be reset before the next frame. */
   get isWorn(): boolean {
     return this.#isFull && this.#frames >= bookFramesMin
   }
 
-  /** The shape of the record that stood in a place of the frame before: most often the next one has the same. */
+  /** The shape at this position in the previous frame, which usually repeats. */
   before(place: number): Shape | undefined {
     return this.#before[place]
   }
 
-  /** The shape of a record, which is new if its number is what `count` was; undefined if it has none. */
+  /**
+   * Finds or adds the record's shape; a new one has the previous `count` as its id. Undefined if it cannot be
+   * cached.
+   */
   find(record: object, place: number): Shape | undefined {
     let step = this.#first
     let keys = 0
@@ -57,7 +60,7 @@ export class ShapeBook {
     return shape
   }
 
-  /** Forgets the shapes from a number on: the reader was not told of them after all. */
+  /** Removes the shapes from this id on, because their definitions were not sent. */
   untell(number: number): void {
     for (const step of this.#ends.splice(number)) step.shape = undefined
     this.#before = []

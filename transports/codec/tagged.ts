@@ -1,28 +1,28 @@
-// A tagged value: how a special value (a map, a date, bytes, a ref) stands in a payload on its way through msgpackr.
+// Represents special values (maps, dates, binary data, refs) as a tag and a plain value.
 
-/** What a tag says of the value beside it. The numbers are part of the encoding: they are added to, never changed. */
+/** The numbers are part of the encoding: add new ones, never change existing ones. */
 export const tags = {
-  /** Keys and values in turn. */
+  /** Alternating keys and values. */
   map: 1,
-  /** Members in a row. */
+  /** A list of members. */
   set: 2,
   /** Milliseconds, NaN for an invalid one. */
   date: 3,
   /** Hexadecimal, with a sign: beyond 64 bits. */
   bigint: 4,
-  /** Nothing beside it. */
+  /** Has no value. */
   minusZero: 5,
-  /** With one character in front: a text that begins with a byte order mark, which decoders take away. */
+  /** A string that starts with a byte order mark, prefixed with one character so that decoders do not strip it. */
   text: 6,
-  /** Keys and values in turn: a record with keys that msgpackr cannot keep, or with so many that it is a dictionary. */
+  /** Alternating keys and values, for an object with too many keys or with keys that msgpackr cannot preserve. */
   record: 7,
-  /** Its record. */
+  /** A `FaultRecord`. */
   fault: 8,
-  /** Its path. */
+  /** An actor path. */
   ref: 9,
 } as const
 
-/** Kinds of bytes; the place in the list is the tag, counted from `firstBytesTag`. */
+/** Binary types. The tag is `firstBytesTag` plus the index. */
 export const bytesKinds = [
   'ArrayBuffer',
   'Buffer',
@@ -45,19 +45,19 @@ export type BytesKind = (typeof bytesKinds)[number]
 /** Tags from here on are kinds of bytes; below are those of `tags`. */
 export const firstBytesTag = 16
 
-/** The bytes of a tagged value. They belong to the payload alone. */
+/** The binary data of a tagged value, owned exclusively by the payload. */
 export interface Bytes {
   buffer: ArrayBuffer
   readonly offset: number
   readonly size: number
-  /** Whether the buffer travels beside the body. */
+  /** Whether the buffer is sent as an attachment. */
   readonly isAttached: boolean
 }
 
-/** The one class that msgpackr is told of; nothing outside of this folder sees one. */
+/** The only class registered with msgpackr. Internal to the codec. */
 export class Tagged {
   readonly tag: number
-  /** Plain, tagged in turn, or `Bytes`. */
+  /** A plain value, another `Tagged`, or `Bytes`. */
   readonly value: unknown
 
   constructor(tag: number, value: unknown) {
@@ -66,7 +66,7 @@ export class Tagged {
   }
 }
 
-/** Names that can change what an object is when it is built again. */
+/** Keys that would allow prototype pollution. */
 export function isRefusedKey(key: string): boolean {
   return key === '__proto__' || key === 'constructor' || key === 'prototype'
 }

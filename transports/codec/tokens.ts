@@ -1,18 +1,18 @@
-// The tokens of a body: the byte with which each value in a frame of a link begins. The layout stands in docs/wire.md.
+// The type byte that starts each value in a frame body. See docs/wire.md for the layout.
 
-/** Flags, then where the text begins. */
+/** Flags, then the offset of the text section. */
 export const bodyHeadBytes = 5
-/** In the flags: the shapes that were told before mean nothing any more. */
+/** Flag: discard all previously defined shapes. */
 export const resetFlag = 1
-/** And: the text has two bytes a character. */
+/** Flag: the text section is UTF-16. */
 export const wideFlag = 2
 
-/** Whole numbers up to here are their own token. */
+/** Integers from 0 to this value encode as themselves. */
 export const smallLast = 0x7f
-/** From here on texts, by their length; longer ones have a token of their own. */
+/** Base token for short strings: add the length. */
 export const shortText = 0x80
 export const shortTextLast = 31
-/** From here on records, by the number of their shape. */
+/** Base token for records: add the shape id. */
 export const shortShape = 0xa0
 export const shortShapeLast = 63
 
@@ -30,23 +30,23 @@ export const tokens = {
   longText: 0xe9,
   list: 0xea,
   longList: 0xeb,
-  /** A record: two bytes of its shape's number. */
+  /** A record with a two-byte shape id. */
   shape: 0xec,
-  /** A record whose shape has not been told: the number of its keys, the keys, and then as any other. */
+  /** A record that defines a new shape: key count, keys, values. */
   newShape: 0xed,
-  /** A record without a shape: four bytes of size, then keys and values in turn. */
+  /** A record without a shape: a four-byte size, then alternating keys and values. */
   loose: 0xee,
-  /** The byte after it says what the value behind that stands for. */
+  /** A tag byte, then the value. */
   tagged: 0xef,
-  /** Four bytes of length; only behind the tag of some bytes. */
+  /** A four-byte length, then the data. Valid only after a binary tag. */
   bytes: 0xf0,
 } as const
 
-/** Shapes that a lane remembers at a time; two bytes would do for more. */
+/** Shapes cached per lane. The two-byte id would allow more. */
 export const shapesMax = 1_024
 /** Keys of a shape; records with more are dictionaries. */
 export const shapeKeysMax = 64
 /** Values in one body, keys and tags included. */
 export const bodyValuesMax = 4_194_304
-/** Levels of lists, records and tags in each other: three for each level of a payload, and what a frame and a fault add. */
+/** Maximum nesting of lists, records and tags: three per payload level, plus frame and fault overhead. */
 export const bodyDepthMax = 208

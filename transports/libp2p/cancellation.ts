@@ -1,24 +1,24 @@
-// A cancellation: the AbortSignal that libp2p wants, out of the caller's signal and a time limit by our clock.
+// Combines a caller's signal and a timeout on the injected clock into an AbortSignal for libp2p.
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 
 export interface CancellationOptions {
   readonly clock: Clock
   readonly limitMs: number
-  /** Cancels it too. */
+  /** The caller's signal. */
   readonly outer?: CancelSignal | undefined
 }
 
-/** `end` it in any case, or its alarm stands until it goes off. */
+/** Always call `end`, or the timer stays armed until it fires. */
 export class Cancellation {
   readonly #controller = new AbortController()
   readonly #outer: CancelSignal | undefined
   readonly #alarm: Alarm
-  readonly #onOuter = (): void => this.cancel('the caller has given up')
+  readonly #onOuter = (): void => this.cancel('cancelled by the caller')
 
   constructor({ clock, limitMs, outer }: CancellationOptions) {
     this.#outer = outer
-    this.#alarm = clock.alarm(clock.now() + limitMs, () => this.cancel(`nothing came within ${limitMs} ms`))
+    this.#alarm = clock.alarm(clock.now() + limitMs, () => this.cancel(`timed out after ${limitMs} ms`))
     if (outer?.aborted === true) this.#onOuter()
     else outer?.addEventListener('abort', this.#onOuter, { once: true })
   }
@@ -37,7 +37,6 @@ export class Cancellation {
   }
 }
 
-/** Runs what may take too long. */
 export async function within<T>(
   options: CancellationOptions,
   run: (signal: AbortSignal) => Promise<T>,
@@ -46,7 +45,7 @@ export async function within<T>(
   try {
     return await run(cancellation.signal)
   } catch (error) {
-    // What then fails fails because of it, whatever it says.
+    // After an abort, report its reason instead of the error it caused.
     throw cancellation.signal.aborted ? (cancellation.signal.reason as Error) : error
   } finally {
     cancellation.end()

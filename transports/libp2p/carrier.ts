@@ -1,33 +1,36 @@
-// A carrier: the encrypted connection below libp2p's streams, and what of its bytes has not left the process yet.
+// The encrypted connection underneath libp2p's streams, exposing the verified peer and the send buffer.
 import { invariant } from '../../runtime/invariant.ts'
 import type { Connection } from '@libp2p/interface'
 import type { ProvenPeer } from './identity/verify-peer.ts'
 
 export interface Carrier {
-  /** Who is at the other end. */
+  /** The verified remote peer. */
   readonly proven: ProvenPeer
-  /** Bytes that TLS has not taken yet. What it has taken it has copied. */
+  /** Bytes that TLS has not consumed (and copied) yet. */
   readonly unsentBytes: number
-  /** Called each time that TLS has taken everything. */
+  /** Called whenever the send buffer drains. */
   readonly emptied: Set<() => void>
-  /** Reads nothing for a while. */
+  /** Pauses or resumes reading. */
   rest(isResting: boolean): void
 }
 
 const carriers = new WeakSet<object>()
 
-/** Says that an object is a carrier; what has not been said so is none. */
+/** Registers a connection so that `secureConnectionOf` accepts it. */
 export function asCarrier(carrier: Carrier): void {
   carriers.add(carrier)
 }
 
 /**
- * The carrier of a connection. libp2p has no public way from a connection to the bytes below it; its multiplexer has had a field for them
- * since 3.0, and a version without it ends the dial with a bug instead of reporting bytes as sent that were not.
+ * libp2p has no public accessor for the underlying connection, so this reads a muxer field present since 3.0. If
+ * the field disappears, the invariant fails instead of unsent bytes being reported as sent.
  */
 export function carrierOf(connection: Connection): Carrier {
   const { muxer } = connection as unknown as { readonly muxer?: { readonly maConn?: object } }
   const below = muxer?.maConn
-  invariant(below !== undefined && carriers.has(below), 'A libp2p connection has no carrier of ours below')
+  invariant(
+    below !== undefined && carriers.has(below),
+    'A libp2p connection is not backed by a SecureConnection',
+  )
   return below as Carrier
 }

@@ -1,4 +1,4 @@
-// A circuit transport: libp2p's way through relays, without its search for relays that nobody has named.
+// libp2p's circuit relay transport, restricted to the configured relays.
 import { circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { serviceCapabilities, start, stop, transportSymbol } from '@libp2p/interface'
 import { isRelayed } from './node-address.ts'
@@ -14,15 +14,15 @@ import type {
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Components } from './components.ts'
 
-/** Circuits that end here, and that begin here, over one connection to a relay. */
+/** Circuits in each direction on one relay connection. */
 export const circuitsMax: number = 1_024
 /** How long a relay may take to answer. */
 export const reservationMsMax: number = 5_000
-/** Relays that are asked at once, and that wait to be asked. */
+/** Limits on concurrent and queued reservation requests. */
 export const reservationsAtOnceMax: number = 4
 export const reservationsWaitingMax: number = 64
 
-/** Around the one of libp2p, so that it asks for no service that finds relays, and takes no place at one by itself. */
+/** Wraps libp2p's transport so that it needs no relay discovery service and makes no reservations by itself. */
 export function circuitTransport(components: Components): Transport {
   return new CircuitTransport(components)
 }
@@ -63,7 +63,7 @@ class CircuitTransport implements Transport {
     return this.#inner.createListener(options)
   }
 
-  /** Only `RelaySeats` listens through a relay. */
+  /** Only `RelayReservations` listens through a relay. */
   listenFilter(): Multiaddr[] {
     return []
   }

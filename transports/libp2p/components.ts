@@ -1,11 +1,11 @@
-// The components: what libp2p hands to its services, by the type that it gives away for them.
+// Types and helpers for the components that libp2p injects into services.
 import type { Connection, Stream } from '@libp2p/interface'
 import type { ServiceFactoryMap } from 'libp2p'
 
 export type Components = Parameters<ServiceFactoryMap[string]>[0]
 export type ConnectionManager = Components['connectionManager']
 
-/** The same components with some in place of others. They are a Proxy that knows no list of them, so that a copy cannot be made. */
+/** Overrides components by inheritance: the original is a Proxy without enumerable keys and cannot be spread. */
 export function withParts(components: Components, parts: Partial<Components>): Components {
   const names = Object.keys(parts)
   const own = names.map((name) => [name, { value: parts[name] as unknown, enumerable: true }] as const)
@@ -14,12 +14,12 @@ export function withParts(components: Components, parts: Partial<Components>): C
 
 const ownProtocols = '/troupe/'
 
-/** Whether it carries, or is about to carry, what nodes say to each other; then nothing is relayed over it. */
+/** Whether the connection carries, or is claimed for, a Troupe stream. Such connections are not used for relaying. */
 export function isOwn(connection: Connection): boolean {
   return claimed.has(connection) || connection.streams.some((stream) => isOwnStream(stream))
 }
 
-/** A connection that was dialled for a stream of ours. */
+/** Marks a connection as dialled for a Troupe stream. */
 export function claim(connection: Connection): void {
   claimed.add(connection)
 }

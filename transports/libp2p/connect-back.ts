@@ -1,4 +1,4 @@
-// A connect-back: over a relayed connection one node asks the other to dial it directly; whoever is behind a NAT can dial out, and then the relay is not needed.
+// Connection reversal: asks a peer, over a relay, to dial back directly. A node behind a NAT can still dial out.
 import { within } from './cancellation.ts'
 import { addressCharactersMax, dialAddress, isDirect } from './node-address.ts'
 import { thrownError } from './thrown-error.ts'
@@ -9,14 +9,14 @@ import type { DialTarget, PeerId, Purpose } from '../../runtime/transport.ts'
 
 export const connectBackProtocol = '/troupe/connect-back/1'
 
-/** The addresses that one question names. */
+/** Addresses per request. */
 export const backAddressesMax: number = 8
-/** A question, in bytes: its addresses and their separators. */
+/** Request size, including separators. */
 export const questionBytesMax: number = 8_192
-/** Questions of one connection at once, and of all of them. */
+/** Concurrent requests per connection, and in total. */
 export const questionsMax: number = 1
 export const questionsTogetherMax: number = 64
-/** How long the other side may try. */
+/** Timeout of a connect-back. */
 export const backMsMax: number = 15_000
 
 const no = 0
@@ -25,11 +25,11 @@ const purposes: Readonly<Record<string, Purpose>> = { main: 'main', bulk: 'bulk'
 
 export interface BackInit {
   readonly clock: Clock
-  /** Dials directly, and gives the stream to who listens. */
+  /** Dials directly and passes the stream to the transport's listener. */
   dial(target: DialTarget, purpose: Purpose, signal: CancelSignal): Promise<void>
 }
 
-/** Answers what others ask. */
+/** Serves connect-back requests. */
 export class ConnectBack {
   readonly #init: BackInit
   #count = 0
@@ -38,9 +38,9 @@ export class ConnectBack {
     this.#init = init
   }
 
-  /** Reads one question, tries, and says whether it went well. */
+  /** Reads one request, dials, and responds with the outcome. */
   async answer(stream: Stream, connection: Connection): Promise<void> {
-    if (this.#count >= questionsTogetherMax) return stream.abort(new Error('too many questions'))
+    if (this.#count >= questionsTogetherMax) return stream.abort(new Error('too many connect-back requests'))
     this.#count++
     try {
       await within({ clock: this.#init.clock, limitMs: backMsMax }, async (signal) => {
@@ -55,7 +55,7 @@ export class ConnectBack {
     }
   }
 
-  /** Only whoever asks is dialled: at any other door the certificate is that of somebody else. */
+  /** Only the requester can be reached: any other peer fails the certificate check. */
   async #try({ purpose, addresses }: Question, peer: PeerId, signal: AbortSignal): Promise<number> {
     try {
       await this.#init.dial({ peer, addresses }, purpose, signal)
@@ -71,7 +71,7 @@ export interface Question {
   readonly addresses: readonly string[]
 }
 
-/** Asks; true if the other side has opened a direct stream, which then is `opened` here. */
+/** Sends a request. Returns true if the peer opened a direct stream, which arrives through `opened`. */
 export async function askBack(stream: Stream, question: Question, signal: AbortSignal): Promise<boolean> {
   const lines = [question.purpose, ...question.addresses.slice(0, backAddressesMax)]
   stream.send(new TextEncoder().encode(lines.join('\n')))
@@ -85,24 +85,24 @@ async function readQuestion(stream: Stream, signal: AbortSignal): Promise<Questi
   const [first = '', ...addresses] = text.split('\n')
   const purpose = purposes[first]
   if (purpose === undefined || addresses.length === 0 || addresses.length > backAddressesMax) {
-    throw new Error('the question is malformed')
+    throw new Error('the request is malformed')
   }
   for (const address of addresses) {
     if (address.length > addressCharactersMax || !isDirect(dialAddress(address, undefined))) {
-      throw new Error('the question names an address that is not direct')
+      throw new Error('the request contains an address that is not direct')
     }
   }
   return { purpose, addresses }
 }
 
-/** All that comes until the other side has closed its end. */
+/** Reads until the peer closes its write side. */
 async function readAll(stream: Stream, bytesMax: number, signal: AbortSignal): Promise<Uint8Array> {
   return await new Promise((resolve, reject) => {
     const parts: Uint8Array[] = []
     let bytes = 0
     stream.addEventListener('message', ({ data }) => {
       bytes += data.byteLength
-      if (bytes > bytesMax) reject(new Error(`more than ${bytesMax} bytes came`))
+      if (bytes > bytesMax) reject(new Error(`received more than ${bytesMax} bytes`))
       else parts.push(data instanceof Uint8Array ? data.slice() : data.slice())
     })
     stream.addEventListener('remoteCloseWrite', () => resolve(Buffer.concat(parts)))

@@ -1,7 +1,7 @@
-// Credentials: what a node proves itself with, and whom it believes. They are replaced while connections stand.
+// A node's key, certificate and trusted roots. They can be rotated while connections are open.
 import type { PeerId } from '../../runtime/transport.ts'
 
-/** As of now; a newer one replaces it whole. */
+/** An immutable snapshot, replaced as a whole. */
 export interface Credentials {
   /** The trust domain of the SPIFFE ids: the cluster's id. */
   readonly cluster: string
@@ -9,19 +9,19 @@ export interface Credentials {
   readonly key: string
   /** The leaf certificate in PEM, signed by the cluster's authority. */
   readonly certificate: string
-  /** Certificates of all authorities that are believed, in PEM. While the authority changes there are two. */
+  /** Trusted CA certificates in PEM; two during a CA rotation. */
   readonly roots: readonly string[]
-  /** When the leaf ends, in milliseconds since 1970. */
+  /** Expiry of the leaf certificate, in milliseconds since 1970. */
   readonly endsMs: number
 }
 
-/** Where a transport gets them. */
+/** Supplies credentials to a transport. */
 export interface CredentialSource {
-  /** The node's lasting Ed25519 key, as the protobuf of libp2p; the peer id comes from it. */
+  /** The node's long-term Ed25519 key in libp2p's protobuf format. The peer id derives from it. */
   readonly identityKey: Uint8Array
   readonly current: Credentials
-  /** Whether a peer with a certificate of that serial number (hex) is spoken to at all. Revoked ones are not. */
+  /** Whether to accept this peer and certificate serial number (hex). False if revoked. */
   admits(peer: PeerId, serial: string): boolean
-  /** Calls after each change of what `current` or `admits` say; returns the way to stop that. */
+  /** Subscribes to changes of `current` or `admits`. Returns the unsubscribe function. */
   watch(changed: () => void): () => void
 }

@@ -1,4 +1,4 @@
-// Dialling: the way out to another node, over each of its addresses in turn until a stream stands.
+// Dials a node, trying its addresses in order until a stream opens.
 import { addressesMax, dialAddress } from './node-address.ts'
 import { addressMsMax, connectionsMax, dialMsMax } from './stack.ts'
 import { claim } from './components.ts'
@@ -14,10 +14,10 @@ import type { FailedTry } from './dial-failure.ts'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Stack } from './stack.ts'
 
-/** Dials under way. */
+/** Maximum concurrent dials. */
 export const dialsUnderWayMax: number = 1_024
 
-/** Takes over a stream, and the connection that it has to itself. */
+/** Takes ownership of a stream and its dedicated connection. */
 type Adopt = (stream: Stream, connection: Connection, purpose: Purpose) => PeerStream
 
 export class Dialling {
@@ -37,7 +37,7 @@ export class Dialling {
     const who = target.peer ?? 'a node'
     if (this.#count >= dialsUnderWayMax) {
       throw dialFailed(`dial ${who}`, [
-        { address: 'here', error: new Error(`${dialsUnderWayMax} dials are under way`) },
+        { address: 'here', error: new Error(`${dialsUnderWayMax} dials are already in progress`) },
       ])
     }
     this.#count++
@@ -58,7 +58,7 @@ export class Dialling {
       const address = dialAddress(text, peer)
       try {
         return await within(
-          // One that swallows all must not take the time of those after it.
+          // An unresponsive address must not use up the time of the remaining ones.
           { clock: this.#clock, limitMs: addresses.length > 1 ? addressMsMax : dialMsMax, outer },
           async (signal) => await this.#dialAt(address, purpose, signal),
         )
@@ -72,8 +72,9 @@ export class Dialling {
 
   async #dialAt(address: Multiaddr, purpose: Purpose, signal: AbortSignal): Promise<PeerStream> {
     const { components, node } = this.#stack
-    if (node.getConnections().length >= connectionsMax) throw new Error(`${connectionsMax} connections stand`)
-    // Each stream has a connection of its own, and takes it along when it ends. libp2p's own queue would share a dial between two callers.
+    if (node.getConnections().length >= connectionsMax)
+      throw new Error(`${connectionsMax} connections are already open`)
+    // Each stream owns its connection and closes it. libp2p's dial queue would share one dial between callers.
     const connection = await components.transportManager.dial(address, { signal })
     claim(connection)
     try {

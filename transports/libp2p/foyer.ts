@@ -1,4 +1,4 @@
-// A foyer: where nodes without a certificate are received, a few at a time; how a node that joins knocks, and what it verifies before it speaks.
+// The join endpoint accepts a few connections from nodes that have no certificate yet. Also holds the client side.
 import { verifyByFingerprint } from './identity/verify-peer.ts'
 import { within } from './cancellation.ts'
 import { dialFailed } from './dial-failure.ts'
@@ -11,9 +11,9 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { PeerStream } from '../../runtime/transport.ts'
 import type { Refusals } from './refusals.ts'
 
-/** Guests at once. Each may stay a while, and an honest one leaves after a round trip. */
+/** Maximum concurrent join connections. A well-behaved client needs one round trip. */
 export const guestsMax: number = 32
-/** How long a knock may take until the door is open. */
+/** Timeout for connecting to a join endpoint. */
 export const knockMsMax: number = 10_000
 
 export class Foyer {
@@ -27,12 +27,12 @@ export class Foyer {
     this.#refusals = refusals
   }
 
-  /** Says who talks to the guests; before, nobody is received. */
+  /** Sets the handler for join streams. Connections are rejected until then. */
   listen(opened: (stream: PeerStream) => void): void {
     this.#opened = opened
   }
 
-  /** Says whether there was room. */
+  /** Returns false if the endpoint is full or not listening. */
   receive(socket: TLSSocket, address: string): boolean {
     if (this.#opened === undefined || this.#guests.size >= guestsMax) return false
     const guest: GuestStream = new GuestStream({
@@ -52,12 +52,12 @@ export class Foyer {
   }
 
   close(): void {
-    for (const guest of this.#guests) guest.abort(new Error('the node closes'))
+    for (const guest of this.#guests) guest.abort(new Error('the node is shutting down'))
   }
 }
 
 export interface KnockOptions {
-  /** A direct multiaddr; with a peer id at its end that node has to be there. */
+  /** A direct multiaddr. If it ends in a peer id, the server must have that id. */
   readonly address: string
   /** The cluster's id, from the token. */
   readonly cluster: string
@@ -68,14 +68,15 @@ export interface KnockOptions {
 }
 
 /**
- * Opens a foyer stream to a member, for a node that has no certificate. Nothing was sent when it returns, and the member has proven that the
- * authority of the fingerprint has certified it.
+ * Opens a join stream to a member, for a node without a certificate. Verifies, before sending anything, that the CA
+ * with the given fingerprint signed the member's certificate.
  * @throws {Fault} `address-unusable` · `peer-unreachable` · `peer-refused`
  */
 export async function knock(options: KnockOptions): Promise<GuestStream> {
   const { address, cluster, fingerprint, clock, signal } = options
   const at = dialAddress(address, undefined)
-  if (!isDirect(at)) throw unusable('knock at', address, 'a foyer is not reached through a relay')
+  if (!isDirect(at))
+    throw unusable('join through', address, 'a join endpoint cannot be reached through a relay')
   let socket: TLSSocket | undefined
   try {
     socket = await within(
@@ -89,6 +90,6 @@ export async function knock(options: KnockOptions): Promise<GuestStream> {
     return new GuestStream({ socket, clock, peer: proven.peer, isDialled: true, address })
   } catch (error) {
     socket?.destroy()
-    throw dialFailed(`knock at ${address}`, [{ address, error }])
+    throw dialFailed(`join through ${address}`, [{ address, error }])
   }
 }

@@ -1,19 +1,19 @@
-// A guest's stream: one question and one answer over a TLS socket of its own, between a member and a node that is none yet; bounded in bytes and time.
+// One request and response between a joining node and a member, on a dedicated TLS socket with size and time limits.
 import { Fault } from '../../runtime/fault.ts'
 import { channelBindingBytes, channelBindingLabel } from './identity/tls-options.ts'
 import type { TLSSocket } from 'node:tls'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { PeerId, PeerStream, StreamListener } from '../../runtime/transport.ts'
 
-/** The most bytes that come, and that leave. */
+/** Size limit in each direction. */
 export const guestBytesMax: number = 262_144
-/** How long a guest may stay. */
+/** Maximum lifetime of the stream. */
 export const guestMsMax: number = 15_000
 
 export interface GuestInit {
   readonly socket: TLSSocket
   readonly clock: Clock
-  /** Empty for a guest: it has proven nothing. */
+  /** Empty on the server, because the client is unauthenticated. */
   readonly peer: PeerId
   readonly isDialled: boolean
   readonly address: string
@@ -26,7 +26,7 @@ export class GuestStream implements PeerStream {
   readonly isDialled: boolean
   readonly way = 'direct'
   readonly address: string
-  /** The same 32 bytes at both ends of this connection and of no other: what is signed together with them is good here only. */
+  /** TLS channel binding: 32 bytes unique to this connection. A signature over them cannot be replayed on another. */
   readonly binding: Uint8Array
   readonly #socket: TLSSocket
   readonly #alarm: Alarm
@@ -76,7 +76,7 @@ export class GuestStream implements PeerStream {
     if (this.#isOver) return listener.closed(this.#fault)
     this.#socket.on('data', (bytes: Uint8Array) => {
       this.#receivedBytes += bytes.byteLength
-      if (this.#receivedBytes > guestBytesMax) this.#overrun(`more than ${guestBytesMax} bytes came`)
+      if (this.#receivedBytes > guestBytesMax) this.#overrun(`received more than ${guestBytesMax} bytes`)
       else listener.data(bytes)
     })
   }
@@ -85,7 +85,7 @@ export class GuestStream implements PeerStream {
     if (this.#isOver) return
     this.#isClosing = true
     this.#socket.end()
-    // Whoever does not read is not waited for longer than the guest's time; nothing is listened to meanwhile.
+    // Discard incoming data while closing. The lifetime limit bounds the wait for a peer that does not read.
     if (this.#listener === undefined) this.#socket.resume()
   }
 
@@ -97,8 +97,8 @@ export class GuestStream implements PeerStream {
 
   #overrun(reason: string): void {
     this.abort(
-      new Fault('stream-broken', `Cannot go on with a guest of the foyer at ${this.address}: ${reason}`, {
-        hint: 'Ask one question and give one answer in a foyer, then close it.',
+      new Fault('stream-broken', `Cannot use the join stream with ${this.address}: ${reason}`, {
+        hint: 'Send one request and one response on a join stream, then close it.',
       }),
     )
   }
@@ -107,16 +107,16 @@ export class GuestStream implements PeerStream {
     if (this.#isOver) return
     this.#isOver = true
     this.#alarm.cancel()
-    if (!this.#isClosing && !this.#isPeerDone) this.#fault ??= broken('the connection is gone')
+    if (!this.#isClosing && !this.#isPeerDone) this.#fault ??= broken('the connection was lost')
     const isUnanswered = this.isDialled && this.#receivedBytes === 0
-    if (isUnanswered) this.#fault ??= broken('it was closed without an answer')
+    if (isUnanswered) this.#fault ??= broken('it was closed without a response')
     this.#ended?.(this.#fault)
     this.#listener?.closed(this.#fault)
   }
 }
 
 function broken(reason: string): Fault {
-  return new Fault('stream-broken', `Cannot go on with the foyer stream: ${reason}`, {
-    hint: 'Try again; the token is used up only once the answer was given.',
+  return new Fault('stream-broken', `Cannot use the join stream: ${reason}`, {
+    hint: 'Retry; the token is consumed only when the member responds.',
   })
 }

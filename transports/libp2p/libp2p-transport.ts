@@ -1,4 +1,4 @@
-// The libp2p transport: streams between nodes over js-libp2p, authenticated and encrypted by certificates of the cluster alone.
+// The transport between nodes: js-libp2p streams, authenticated and encrypted with the cluster's certificates.
 import { invariant } from '../../runtime/invariant.ts'
 import { within } from './cancellation.ts'
 import { carrierOf } from './carrier.ts'
@@ -42,49 +42,55 @@ import type { Neighbours } from './neighbours.ts'
 import type { Refusal, RefusalReason } from './refusals.ts'
 import type { Stack } from './stack.ts'
 
-/** Relays that a node may name. */
+/** Maximum configured relays. */
 export const relaysMax: number = 8
 
 export interface Libp2pTransportOptions {
-  /** Without them there is no transport: nothing here speaks without a certificate. */
+  /** Required: the transport has no unauthenticated mode. */
   readonly credentials: CredentialSource
   readonly clock: Clock
   readonly random: Random
-  /** Where to listen, as `/ip4/0.0.0.0/tcp/4001`; port 0 takes any. Default nowhere: such a node dials only, or is reached through a relay. */
+  /**
+   * Listen addresses such as `/ip4/0.0.0.0/tcp/4001`; port 0 picks a free port. Default none: the node only dials
+   * or is reached through a relay.
+   */
   readonly listen?: readonly string[] | undefined
-  /** Where others reach this node, if it is not where it listens. */
+  /** Advertised addresses, if different from the listen addresses. */
   readonly announce?: readonly string[] | undefined
-  /** Relays through which it is to be reached, with their peer ids; two of them are used at a time. */
+  /** Relay addresses with peer ids. Two are used at a time. */
   readonly relays?: readonly string[] | undefined
   /** Whether it relays for others. Default false. */
   readonly isRelay?: boolean | undefined
   /** Default 67,108,864 for each peer. */
   readonly relayBytesPerSecond?: number | undefined
-  /** Whether nodes without a certificate are received, as `foyer` streams of peer `''`. Default false. */
+  /** Whether to accept joining nodes, as `foyer` streams with peer `''`. Default false. */
   readonly takesGuests?: boolean | undefined
-  /** Hears of nodes on the same network; left out, none are looked for. */
+  /** Enables mDNS discovery and receives its results. */
   readonly found?: NeighbourListener | undefined
   readonly refused?: ((refusal: Refusal) => void) | undefined
-  /** Hears of credentials that cannot be used; those before stay in use. */
+  /** Called when new credentials are unusable. The previous ones stay in use. */
   readonly untrusted?: ((error: Error) => void) | undefined
 }
 
-/** A transport with what only this one can do. */
+/** `Transport` plus libp2p-specific operations. */
 export interface Libp2pTransport extends Transport {
-  /** How often something was turned away, by reason. */
+  /** Rejection counts by reason. */
   readonly refusals: ReadonlyMap<RefusalReason, number>
   /**
-   * Over a relayed stream asks the other side to dial this node directly, for the same purpose. If it does, that stream is `opened` here and
-   * there, and true is given; the relayed one stays until somebody closes it.
+   * Asks the peer of a relayed stream to dial this node directly, with the same purpose. On success, returns true
+   * and both sides get the new stream through `opened`. The relayed stream stays open.
    */
   connectBack(stream: PeerStream, signal: CancelSignal): Promise<boolean>
-  /** When the certificate ends that the other side of a stream has shown, in milliseconds since 1970; the stream ends then at the latest. */
+  /** Expiry of the peer's certificate, in milliseconds since 1970. The stream closes by then. */
   certificateEndsMs(stream: PeerStream): number | undefined
-  /** Cuts all connections with a node, a place at it as a relay too: it was removed, or does not answer. It may be dialled again, and dial. */
+  /** Aborts all connections to a removed or unresponsive peer, including relay reservations. Either side may redial. */
   drop(peer: PeerId, why: Error): void
 }
 
-/** Opens the transport. It dials at once, and accepts streams once it is told to listen. @throws {Fault} `address-unusable` */
+/**
+ * Opens the transport. It can dial immediately and accepts streams after `listen`.
+ * @throws {Fault} `address-unusable`
+ */
 export async function openLibp2pTransport(options: Libp2pTransportOptions): Promise<Libp2pTransport> {
   const plan = readAddresses(options)
   const refusals = new Refusals(options.refused)
@@ -166,12 +172,13 @@ class NodeTransport implements Libp2pTransport {
   }
 
   async listen(listener: TransportListener): Promise<void> {
-    invariant(this.#listener === undefined, 'A transport was told to listen twice')
+    invariant(this.#listener === undefined, 'Transport.listen was called twice')
     this.#listener = listener
     const { stack, plan, options } = this.#parts
     await this.#answer()
     for (const address of plan.listen) await this.#listenAt(address)
-    // libp2p tells nobody of an address on a public network until somebody has dialled it; a relay tells its own to those it holds a place for.
+    // libp2p advertises a public address only once it is confirmed, but a relay must send its addresses with each
+    // reservation.
     for (const address of options.isRelay === true ? this.#ownAddresses() : []) {
       stack.components.addressManager.confirmObservedAddr(address, { type: 'transport' })
     }
@@ -179,7 +186,7 @@ class NodeTransport implements Libp2pTransport {
     await this.#lookAround()
   }
 
-  /** Loaded only where others are looked for. */
+  /** Imports mDNS only if discovery is enabled. */
   async #lookAround(): Promise<void> {
     const { options, stack, contexts } = this.#parts
     if (options.found === undefined) return
@@ -237,9 +244,9 @@ class NodeTransport implements Libp2pTransport {
     contexts.close()
   }
 
-  /** Hands a stream to whoever listens. */
+  /** Passes a stream to the listener. */
   open(stream: PeerStream): void {
-    if (this.#listener === undefined || this.#isClosed) stream.abort(new Error('the node does not listen'))
+    if (this.#listener === undefined || this.#isClosed) stream.abort(new Error('the node is not listening'))
     else this.#listener.opened(stream)
   }
 
@@ -256,11 +263,11 @@ class NodeTransport implements Libp2pTransport {
     try {
       await this.#parts.stack.components.transportManager.listen([address])
     } catch (error) {
-      throw unusable('listen at', address.toString(), 'this machine does not have it, or it is taken', error)
+      throw unusable('listen at', address.toString(), 'the address is not local or is already in use', error)
     }
   }
 
-  /** Takes the streams that others open. */
+  /** Registers the handlers for inbound streams. */
   async #answer(): Promise<void> {
     const { stack, options } = this.#parts
     const limits = {
@@ -305,7 +312,7 @@ class NodeTransport implements Libp2pTransport {
     return adopted
   }
 
-  /** A connection that carries nothing any more is closed; the other side does the same. */
+  /** Closes the connection after its last stream. The peer does the same. */
   #ended(stream: PeerStream, connection: Connection): void {
     this.#streams.delete(stream)
     this.#leaving.get(stream)?.()
@@ -319,7 +326,11 @@ class NodeTransport implements Libp2pTransport {
 
 function readAddresses({ listen = [], announce = [], relays = [] }: Libp2pTransportOptions): AddressPlan {
   if (relays.length > relaysMax)
-    throw unusable('use the relays', relays.join(' '), `there are ${relays.length} of ${relaysMax}`)
+    throw unusable(
+      'use the relays',
+      relays.join(' '),
+      `${relays.length} relays exceed the limit of ${relaysMax}`,
+    )
   return {
     listen: listen.map(listenAddress),
     announce: announce.map(announceAddress),

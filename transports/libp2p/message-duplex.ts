@@ -1,17 +1,17 @@
-// A message duplex: a stream of libp2p as Node.js's Duplex, so that TLS can run over it.
+// Adapts a libp2p stream to a Node.js Duplex so that TLS can run over it.
 import { Duplex } from 'node:stream'
 import { thrownError } from './thrown-error.ts'
 import type { MessageStream } from '@libp2p/interface'
 import type { Clock } from '../../runtime/clock.ts'
 
-/** Bytes below TLS that wait to leave, from which on no more are handed over. */
+/** High-water mark of the underlying send queue. */
 export const duplexQueueBytesMax: number = 262_144
-/** Bytes that came and that TLS has not taken. It takes them at once, so that more means that nobody reads. */
+/** Limit on unread input. TLS reads immediately, so exceeding it means that the reader has stopped. */
 export const duplexUnreadBytesMax: number = 4_194_304
 
 /**
- * It waits for `idle` alone: `drain` comes for all streams of a connection, also for one whose own window is used up, and a queue that goes
- * by it grows without end. Nothing is ever paused: a paused stream can be reset.
+ * Uses only `idle` for backpressure: `drain` fires for all streams of a connection, even those with an exhausted
+ * window, so the queue would grow without bound. Never pauses, because a paused stream can be reset.
  */
 export function messageDuplex(stream: MessageStream, clock: Clock): Duplex {
   const lowest = lowestOf(stream)
@@ -40,13 +40,13 @@ export function messageDuplex(stream: MessageStream, clock: Clock): Duplex {
     read: () => undefined,
     final: (done) => void closed(stream, done),
   })
-  // What is sent within the event stays in the queue.
+  // Deferred, because data sent inside the event stays queued.
   const onIdle = (): void => clock.soon(goOn)
   stream.addEventListener('idle', onIdle)
   lowest.addEventListener('idle', onIdle)
   stream.addEventListener('message', ({ data }) => {
     for (const bytes of data instanceof Uint8Array ? [data] : data) duplex.push(bytes)
-    if (duplex.readableLength > duplexUnreadBytesMax) duplex.destroy(new Error('nobody reads what comes'))
+    if (duplex.readableLength > duplexUnreadBytesMax) duplex.destroy(new Error('the read buffer overflowed'))
   })
   stream.addEventListener('remoteCloseWrite', () => duplex.push(null))
   stream.addEventListener('close', ({ error }) => {

@@ -1,4 +1,5 @@
-// A muxed stream: a stream of libp2p as a PeerStream. It is the one place that sends, and it goes by `idle` and `writeBufferLength` alone.
+// Adapts a libp2p stream to PeerStream. All sends go through here; backpressure uses only `idle` and
+// `writeBufferLength`.
 import { Fault } from '../../runtime/fault.ts'
 import { thrownError } from './thrown-error.ts'
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
@@ -6,12 +7,12 @@ import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { NodeKind, PeerId, PeerStream, Purpose, StreamListener } from '../../runtime/transport.ts'
 import type { Carrier } from './carrier.ts'
 
-/** Bytes in libp2p's own queue, from which on the rest waits here. */
+/** High-water mark of libp2p's queue. Further data is buffered here. */
 export const handedBytesMax: number = 262_144
-/** Smaller pieces are copied together, up to `togetherBytesMax`: libp2p handles a list of many pieces badly, and loses bytes of very many. */
+/** Smaller chunks are coalesced: libp2p handles long chunk lists badly and loses data on very long ones. */
 export const pieceBytesMin: number = 4_096
 export const togetherBytesMax: number = 65_536
-/** How long the other side may take to close its end, or to take what was written before a close. */
+/** Timeout for the peer to read the remaining data and close its side. */
 export const closeMsMax: number = 5_000
 
 export interface MuxedInit {
@@ -23,7 +24,7 @@ export interface MuxedInit {
   readonly isDialled: boolean
   readonly way: 'direct' | 'relayed'
   readonly address: string
-  /** Called once, after the listener has heard of it. */
+  /** Called once, after the listener's `closed`. */
   ended(): void
 }
 
@@ -44,7 +45,7 @@ export class MuxedStream implements PeerStream {
   }
   #waiting: Uint8Array[] = []
   #waitingBytes = 0
-  /** At most so many have not left of those that libp2p was given. */
+  /** Upper bound on the bytes passed to libp2p and not yet sent. */
   #handedBytes = 0
   #isPumpDue = false
   #owesDrained = false
@@ -66,7 +67,7 @@ export class MuxedStream implements PeerStream {
     this.#clock = init.clock
     this.#ended = () => init.ended()
     this.#carrier.emptied.add(this.#onEmptied)
-    // Not within the event: what is sent there is queued, and libp2p does not look at its queue again.
+    // Deferred: libp2p queues data sent inside the event and does not recheck its queue.
     this.#stream.addEventListener('idle', () => this.#pumpSoon())
     this.#stream.addEventListener('remoteCloseWrite', () => {
       this.#isPeerDone = true
@@ -78,7 +79,7 @@ export class MuxedStream implements PeerStream {
 
   get queuedBytes(): number {
     if (this.#isOver) return 0
-    // The carrier also has what libp2p itself sends.
+    // The connection's buffer also holds libp2p's own traffic.
     const below = this.#stream.writeBufferLength + this.#carrier.unsentBytes
     return this.#waitingBytes + Math.min(this.#handedBytes, below)
   }
@@ -88,7 +89,7 @@ export class MuxedStream implements PeerStream {
     this.#waiting.push(bytes)
     this.#waitingBytes += bytes.byteLength
     this.#owesDrained = true
-    // A large piece leaves at once; small ones of the same turn leave together.
+    // Send large chunks immediately and batch small ones per turn.
     if (this.#waitingBytes >= pieceBytesMin) this.#pump()
     else this.#pumpSoon()
   }
@@ -98,7 +99,7 @@ export class MuxedStream implements PeerStream {
     if (this.#stream.readBufferLength > 0 || !this.#isOver) {
       this.#stream.addEventListener('message', (event) => this.#hand(event))
     }
-    // What has come before is handed over in a microtask, and the end stands behind it.
+    // Buffered data is delivered in a microtask, and `closed` must follow it.
     if (this.#isOver) this.#clock.later(() => listener.closed(this.#fault))
     else if (this.#owesDrained) this.#clock.soon(() => this.#tellDrained())
   }
@@ -141,7 +142,7 @@ export class MuxedStream implements PeerStream {
         this.#handedBytes += piece.byteLength
         stream.send(piece)
       } catch {
-        // It has ended under us; the event for it comes, or has come.
+        // The stream has closed; the close event handles cleanup.
         return
       }
     }
@@ -150,7 +151,7 @@ export class MuxedStream implements PeerStream {
     this.#tellDrained()
   }
 
-  /** The next piece, or several small ones as one. */
+  /** Returns the next chunk, coalescing small ones. */
   #take(): Uint8Array {
     let bytes = 0
     let count = 0
@@ -184,7 +185,11 @@ export class MuxedStream implements PeerStream {
     if (this.#isOver) return
     const isOrderly = error === undefined && (this.#isPeerDone || this.#closing !== undefined)
     if (!isOrderly)
-      this.#fault ??= broken(this, isLocal ? (error?.message ?? 'it was ended here') : reasonOf(error), error)
+      this.#fault ??= broken(
+        this,
+        isLocal ? (error?.message ?? 'it was closed locally') : reasonOf(error),
+        error,
+      )
     this.#isOver = true
     this.#closing?.cancel()
     this.#waiting = []
@@ -208,17 +213,13 @@ function join(pieces: readonly Uint8Array[], count: number, bytes: number): Uint
 }
 
 function reasonOf(error: Error | undefined): string {
-  if (error === undefined) return 'the connection is gone'
-  return error.name === 'StreamResetError' ? 'the other side ended it' : error.message
+  if (error === undefined) return 'the connection was lost'
+  return error.name === 'StreamResetError' ? 'it was reset by the peer' : error.message
 }
 
 function broken({ purpose, peer, address }: PeerStream, reason: string, cause?: Error): Fault {
-  return new Fault(
-    'stream-broken',
-    `Cannot go on with the ${purpose} stream to ${peer} at ${address}: ${reason}`,
-    {
-      hint: 'Dial again; what was not acknowledged has to be sent again.',
-      ...(cause === undefined ? {} : { cause }),
-    },
-  )
+  return new Fault('stream-broken', `Cannot use the ${purpose} stream to ${peer} at ${address}: ${reason}`, {
+    hint: 'Reconnect and resend any unacknowledged data.',
+    ...(cause === undefined ? {} : { cause }),
+  })
 }

@@ -1,5 +1,5 @@
-// A neighbour listener: hears of nodes on the same network.
+// The callback for nodes discovered on the local network.
 import type { PeerId } from '../../runtime/transport.ts'
 
-/** Called each time that somebody answers, so again and again for the same node; nothing is kept, and nothing of it is proven. */
+/** Called for every mDNS response, without deduplication or authentication. */
 export type NeighbourListener = (peer: PeerId, addresses: readonly string[]) => void

@@ -1,14 +1,14 @@
-// Neighbours: nodes on the same network that say so by multicast DNS. Nothing of it is believed: who they are they prove when they are dialled.
+// Discovers nodes on the local network with mDNS. Results are untrusted; peers authenticate when dialled.
 import { mdns } from '@libp2p/mdns'
 import { addressesMax, isDirect } from './node-address.ts'
 import type { PeerInfo } from '@libp2p/interface'
 import type { Components } from './components.ts'
 import type { NeighbourListener } from './neighbour-listener.ts'
 
-/** How often a node asks who is there. */
+/** Query interval. */
 export const neighbourMsDefault: number = 10_000
 
-/** What is asked of mdns; its own type has nothing but a tag. */
+/** The mdns methods used here, which its own type omits. */
 interface Discovery extends EventTarget {
   start(): Promise<void>
   stop(): Promise<void>
@@ -17,7 +17,7 @@ interface Discovery extends EventTarget {
 export class Neighbours {
   readonly #discovery: Discovery
 
-  /** @param cluster its id: other clusters on the same network are not heard */
+  /** @param cluster the cluster id; nodes of other clusters are ignored */
   constructor(components: Components, cluster: string, found: NeighbourListener) {
     const make = mdns({ interval: neighbourMsDefault, serviceTag: `_${cluster}._troupe._udp.local` })
     this.#discovery = make(components) as unknown as Discovery

@@ -1,4 +1,4 @@
-// A node's address: the multiaddrs that this transport understands, checked before anything is done with them.
+// Parses and validates the multiaddrs that this transport supports.
 import { multiaddr } from '@multiformats/multiaddr'
 import { Fault } from '../../runtime/fault.ts'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -9,7 +9,7 @@ export const addressCharactersMax: number = 512
 /** The most addresses of one list. */
 export const addressesMax: number = 32
 
-/** The names of a multiaddr's parts, in order. `/tls` is implied: there is nothing else on the port. */
+/** Allowed protocol sequences. `/tls` is optional because the port always uses TLS. */
 const directForm = /^(?:ip4|ip6|dns|dns4|dns6),tcp(?:,tls)?(?:,p2p)?$/
 const relayForm = /^(?:ip4|ip6|dns|dns4|dns6),tcp(?:,tls)?,p2p$/
 const relayedForm = /^(?:ip4|ip6|dns|dns4|dns6),tcp(?:,tls)?,p2p,p2p-circuit(?:,p2p)?$/
@@ -28,19 +28,19 @@ export function isRelayed(address: Multiaddr): boolean {
   return relayedForm.test(formOf(address))
 }
 
-/** Of a direct address, or of the relay of a relayed one. */
+/** For a relayed address, returns the relay's host and port. */
 export function hostPort(address: Multiaddr): HostPort {
   const [host, port] = address.getComponents()
   return { host: host?.value ?? '', port: Number(port?.value) }
 }
 
-/** Whose address it is, if it says so: the last peer id, behind the relay. */
+/** The trailing peer id, if any. */
 export function peerOf(address: Multiaddr): PeerId | undefined {
   const last = address.getComponents().at(-1)
   return last?.name === 'p2p' ? last.value : undefined
 }
 
-/** An address of the node with its id at the end. */
+/** Appends the peer id unless it is already present. */
 export function withPeer(address: Multiaddr, peer: PeerId): Multiaddr {
   return peerOf(address) === peer ? address : address.encapsulate(`/p2p/${peer}`)
 }
@@ -59,7 +59,10 @@ export function relayAddress(text: string): Multiaddr {
   throw unusable('use the relay', text, 'it is not of the form /ip4/<address>/tcp/<port>/p2p/<peer id>')
 }
 
-/** An address that others are told. @throws {Fault} `address-unusable` */
+/**
+ * Parses an advertised address.
+ * @throws {Fault} `address-unusable`
+ */
 export function announceAddress(text: string): Multiaddr {
   const address = parsed(text, 'announce')
   if (isDirect(address)) return address
@@ -73,34 +76,34 @@ export function dialAddress(text: string, peer: PeerId | undefined): Multiaddr {
     throw unusable(
       'dial',
       text,
-      'it is neither /ip4/<address>/tcp/<port> nor that of a relay with /p2p-circuit behind',
+      'it is neither /ip4/<address>/tcp/<port> nor a relay address followed by /p2p-circuit',
     )
   }
   const named = peerOf(address)
   if (named === undefined && peer === undefined && isRelayed(address)) {
-    throw unusable('dial', text, 'a relay has to be told whom it should reach')
+    throw unusable('dial', text, 'a relayed address requires a target peer id')
   }
   if (named !== undefined && peer !== undefined && named !== peer) {
-    throw unusable('dial', text, `it is the address of another node than ${peer}`)
+    throw unusable('dial', text, `its peer id is not ${peer}`)
   }
   return peer === undefined ? address : withPeer(address, peer)
 }
 
 export function unusable(attempted: string, text: string, reason: string, cause?: unknown): Fault {
   return new Fault('address-unusable', `Cannot ${attempted} ${JSON.stringify(shown(text))}: ${reason}`, {
-    hint: 'Write the address as /ip4/<address>/tcp/<port>, and take one that this machine has.',
+    hint: 'Use the form /ip4/<address>/tcp/<port>, with an address of this machine.',
     ...(cause === undefined ? {} : { cause }),
   })
 }
 
 function parsed(text: string, attempted: string): Multiaddr {
   if (text.length > addressCharactersMax) {
-    throw unusable(attempted, text, `it has ${text.length} characters of ${addressCharactersMax}`)
+    throw unusable(attempted, text, `it has ${text.length} characters; the limit is ${addressCharactersMax}`)
   }
   try {
     return multiaddr(text)
   } catch (error) {
-    throw unusable(attempted, text, 'it is no multiaddr', error)
+    throw unusable(attempted, text, 'it is not a multiaddr', error)
   }
 }
 

@@ -1,4 +1,4 @@
-// Purpose protocols: the names by which libp2p tells the streams of each purpose apart.
+// The libp2p protocol id for each stream purpose.
 import type { Purpose } from '../../runtime/transport.ts'
 
 /** Streams of one purpose over one connection. */

@@ -1,11 +1,16 @@
-// Refusals: what was turned away at the door of a node, counted by reason, and told to whoever wants to hear of it.
+// Counts rejected connections by reason and reports them to an optional listener.
 
 /**
- * `handshakes-full` more handshakes under way than allowed · `handshake-failed` no TLS of ours, or none in time · `protocol-unknown` another
- * protocol than the node speaks · `peer-refused` no certificate that is believed · `peer-connections-full` one peer holds too many
- * connections · `foyer-full` · `foyer-overrun` a guest of the foyer said or stayed too much · `upgrade-failed` libp2p would not have it ·
- * `relay-overrun` a relayed connection whose receiver does not keep up · `certificate-dropped` a connection that stood when its peer
- * stopped being admitted.
+ * - `handshakes-full`: too many concurrent handshakes
+ * - `handshake-failed`: the TLS handshake failed or timed out
+ * - `protocol-unknown`: unsupported ALPN protocol
+ * - `peer-refused`: no trusted certificate
+ * - `peer-connections-full`: too many connections from one peer
+ * - `foyer-full`: too many join connections
+ * - `foyer-overrun`: a join connection exceeded its size or time limit
+ * - `upgrade-failed`: libp2p rejected the connection
+ * - `relay-overrun`: the receiver of a relayed connection is too slow
+ * - `certificate-dropped`: the certificate of an open connection expired or was revoked
  */
 export type RefusalReason =
   | 'handshakes-full'
@@ -21,12 +26,12 @@ export type RefusalReason =
 
 export interface Refusal {
   readonly reason: RefusalReason
-  /** Where it came from, as far as it is known. */
+  /** The remote address, if known. */
   readonly address: string
   readonly cause: Error | undefined
 }
 
-/** Counts; keeps nothing else of what was refused. */
+/** Stores only counts. */
 export class Refusals {
   readonly #counts = new Map<RefusalReason, number>()
   readonly #heard: ((refusal: Refusal) => void) | undefined

@@ -1,11 +1,11 @@
-// Relay connections: the connections that circuits go over, which are never those that carry streams between the two nodes at their ends.
+// Keeps relay circuits off the connections that carry Troupe streams.
 import { isOwn } from './components.ts'
 import type { Connection } from '@libp2p/interface'
 import type { Components, ConnectionManager } from './components.ts'
 
 /**
- * What libp2p's circuits see of the connections. On a shared one a circuit would stand in front of the heartbeats of the relay itself, and end
- * with the stream beside it.
+ * The connection manager as seen by libp2p's relay code. On a shared connection, a circuit would delay the relay's
+ * own heartbeats and would close with the Troupe stream.
  */
 export function relayConnections({ connectionManager }: Components): ConnectionManager {
   const view: Pick<ConnectionManager, 'getConnections' | 'openConnection'> = {

@@ -1,4 +1,4 @@
-// A relay's desk: libp2p's relay server for the members of the cluster, with limits of ours: bytes a second for each peer, and bytes that wait in a circuit.
+// libp2p's relay server for cluster members, with a rate limit per peer and a buffer limit per circuit.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { circuitRelayServer } from '@libp2p/circuit-relay-v2'
 import { carrierOf } from './carrier.ts'
@@ -12,13 +12,13 @@ import type { Refusals } from './refusals.ts'
 
 /** Nodes that are reached through this relay. */
 export const reservationsMax: number = 1_000
-/** How long a place holds; the node renews it before. */
+/** Reservation lifetime. Nodes renew before expiry. */
 export const reservationMsDefault: number = 86_400_000
-/** How long a node has to say whom it wants to reach. */
+/** Timeout for a hop request. */
 export const hopMsMax: number = 10_000
-/** Circuits that come over one connection, and that go out over one. */
+/** Circuits in each direction on one connection. */
 export const relayedCircuitsMax: number = 1_024
-/** Bytes in a circuit whose receiver does not take them; twice what the credits of a session allow at most. */
+/** Buffer limit of a circuit: twice the most that a session's credit allows. */
 export const circuitBytesMax: number = 16_777_216
 
 export interface DeskInit {
@@ -59,8 +59,8 @@ export function relayDesk(
 type Registrar = Components['registrar']
 
 /**
- * libp2p joins the two streams of a circuit by a queue without a bound, and has no way to hear of it. So both are caught where they are opened:
- * the first one here, the second one in what is called on its behalf.
+ * libp2p pipes a circuit's two streams through an unbounded queue and offers no hook. This intercepts both as they
+ * open: the inbound stream in the protocol handler, and the outbound one in that handler's async context.
  */
 class Desk {
   readonly #init: DeskInit
@@ -124,7 +124,7 @@ class Desk {
       waitingBytes += data.byteLength
       this.#quota.take(carrier, data.byteLength)
       if (waitingBytes + to.writeBufferLength <= circuitBytesMax) return
-      cut(new Error(`more than ${circuitBytesMax} bytes wait in a circuit`))
+      cut(new Error(`more than ${circuitBytesMax} bytes are buffered in a circuit`))
     })
   }
 }

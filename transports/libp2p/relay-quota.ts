@@ -1,13 +1,13 @@
-// A relay's quota: how many bytes a second it carries for each peer. Whoever sends more waits; nothing is lost.
+// A token bucket per peer for relayed traffic. A peer over its quota is paused; no data is dropped.
 import type { Clock } from '../../runtime/clock.ts'
 import type { PeerId } from '../../runtime/transport.ts'
 import type { Carrier } from './carrier.ts'
 
 /** Bytes a second for each peer that sends through a relay. */
 export const relayBytesPerSecondDefault: number = 67_108_864
-/** Seconds of it that may be used at once. */
+/** Burst size, in seconds of quota. */
 export const relayBurstSecondsMax: number = 1
-/** Peers whose use is remembered. Who has used nothing for a second is forgotten first. */
+/** Maximum tracked peers. The least recently used is evicted. */
 export const relayPeersMax: number = 10_000
 
 interface Purse {
@@ -26,7 +26,7 @@ export class RelayQuota {
     this.#bytesPerSecond = bytesPerSecond
   }
 
-  /** Takes bytes that have come from a peer already; its connection rests until they are paid for. */
+  /** Charges bytes already received, and pauses the connection until any deficit is refilled. */
   take(carrier: Carrier, bytes: number): void {
     const { peer } = carrier.proven
     const purse = this.#purse(peer)
@@ -47,7 +47,7 @@ export class RelayQuota {
     const purse = this.#purses.get(peer) ?? { bytes: most, atMs: nowMs }
     purse.bytes = Math.min(most, purse.bytes + ((nowMs - purse.atMs) / 1_000) * this.#bytesPerSecond)
     purse.atMs = nowMs
-    // The order of the map is that of use.
+    // Reinsert to keep the map in LRU order.
     this.#purses.delete(peer)
     this.#purses.set(peer, purse)
     if (this.#purses.size > relayPeersMax) this.#forgetFirst()

@@ -1,4 +1,4 @@
-// Relay seats: the relays that hold a place for this node, so that others reach it; when one is lost another is taken.
+// Maintains this node's relay reservations and replaces lost ones.
 import { withPeer } from './node-address.ts'
 import type { Listener, Transport, Upgrader } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -6,9 +6,9 @@ import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { Random } from '../../runtime/random.ts'
 import type { PeerId } from '../../runtime/transport.ts'
 
-/** Relays that hold a place at once: with two, the death of one leaves the node within reach. */
+/** Concurrent reservations. With two, the node stays reachable when one relay fails. */
 export const relaySeatsMax: number = 2
-/** How long a relay that has failed is left alone. */
+/** Backoff range after a relay fails. */
 export const relayRetryMsBounds: readonly [number, number] = [500, 30_000]
 
 export interface SeatsInit {
@@ -41,7 +41,7 @@ export class RelaySeats {
     this.#seats = init.relays.map((relay) => this.#seat(relay))
   }
 
-  /** Where this node is reached through relays; first as each relay was named here, then as it names itself. */
+  /** This node's relayed addresses: for each relay, the configured address, then those the relay advertises. */
   get addresses(): readonly Multiaddr[] {
     const held = this.#seats.filter(({ state }) => state === 'held')
     const found = held.flatMap(({ relay, listener }) =>
@@ -51,7 +51,7 @@ export class RelaySeats {
     return [...new Map(whole.map((address) => [address.toString(), address])).values()]
   }
 
-  /** Resolves when the first relays have answered, whatever they say. */
+  /** Resolves when the initial reservation attempts have succeeded or failed. */
   async start(): Promise<void> {
     await Promise.all(this.#fill())
   }
@@ -97,7 +97,7 @@ export class RelaySeats {
     const { circuits, upgrader } = this.#init
     const listener = circuits.createListener({ upgrader })
     const seat: Seat = { relay, listener, state: 'free', failures: 0, alarm: undefined }
-    // It tells both of a place that it has and of one that is gone.
+    // The event fires both when a reservation is made and when it is lost.
     listener.addEventListener('listening', () => {
       if (seat.state !== 'held' || this.#isOver || listener.getAddrs().length > 0) return
       this.#rest(seat)

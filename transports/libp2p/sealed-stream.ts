@@ -1,4 +1,4 @@
-// A sealed stream: what a TLS socket carries over a stream of libp2p, as a stream of libp2p again.
+// Exposes a TLS socket that runs over a libp2p stream as a libp2p stream again.
 import { AbstractMessageStream } from '@libp2p/utils'
 import { asCarrier } from './carrier.ts'
 import { thrownError } from './thrown-error.ts'
@@ -11,14 +11,14 @@ import type { Carrier } from './carrier.ts'
 import type { ProvenPeer } from './identity/verify-peer.ts'
 
 export interface SealedInit {
-  /** Below TLS. */
+  /** The stream underneath TLS. */
   readonly stream: MessageStream
   readonly socket: TLSSocket
   readonly proven: ProvenPeer
   readonly clock: Clock
 }
 
-/** It inherits because libp2p's streams are made that way. The same rules as in tls-carrier.ts hold. */
+/** libp2p requires the base class. The constraints documented in tls-connection.ts apply here too. */
 export class SealedStream extends AbstractMessageStream implements Carrier {
   readonly proven: ProvenPeer
   readonly emptied: Set<() => void> = new Set()

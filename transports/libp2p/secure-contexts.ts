@@ -1,4 +1,4 @@
-// The secure contexts of a node: made of its credentials as of now, and made anew under traffic whenever those change.
+// Builds a node's TLS contexts from its credentials and rebuilds them on rotation.
 import { createSecureContext } from 'node:tls'
 import { clientOptions, joinContextOptions, serverOptions } from './identity/tls-options.ts'
 import { verifyLeaf } from './identity/verify-peer.ts'
@@ -14,11 +14,11 @@ import type { PeerCheck } from './identity/verify-peer.ts'
 export interface ContextsInit {
   readonly source: CredentialSource
   readonly clock: Clock
-  /** New credentials of which no context can be made; the old ones stay in use. */
+  /** Called when new credentials are unusable. The previous ones stay in use. */
   refused(error: Error): void
 }
 
-/** What is true of all connections that are made from now on. Those that stand keep what they were made with. */
+/** Changes affect only new connections. */
 export class SecureContexts {
   readonly #source: CredentialSource
   readonly #clock: Clock
@@ -41,7 +41,7 @@ export class SecureContexts {
     return this.#credentials.cluster
   }
 
-  /** For who dials. The parsed context is shared by all dials until the next change. */
+  /** All dials share the parsed context until the credentials change. */
   client(): ClientOptions & { readonly secureContext: SecureContext } {
     return { ...clientOptions(this.#credentials), secureContext: this.#client }
   }
@@ -50,7 +50,7 @@ export class SecureContexts {
     return serverOptions(this.#credentials, options)
   }
 
-  /** The context for a node that joins: it shows the certificate of the authority too. */
+  /** The context served to joining nodes, which includes the CA certificate. */
   forJoiners(): ContextOptions {
     return joinContextOptions(this.#credentials, this.#ownRoot())
   }
@@ -63,7 +63,7 @@ export class SecureContexts {
     return this.#source.admits(peer, serial)
   }
 
-  /** Calls after each change; returns the way to stop that. */
+  /** Subscribes to changes. Returns the unsubscribe function. */
   watch(changed: () => void): () => void {
     this.#listeners.add(changed)
     return () => this.#listeners.delete(changed)
@@ -87,7 +87,7 @@ export class SecureContexts {
     for (const listener of this.#listeners) listener()
   }
 
-  /** The root that has signed our own certificate: while authorities change there are two. */
+  /** The root that signed this node's certificate. There are two roots during a CA rotation. */
   #ownRoot(): string {
     const { certificate, cluster, roots } = this.#credentials
     const leaf = certificateFromPem(certificate)

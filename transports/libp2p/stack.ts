@@ -1,4 +1,4 @@
-// The stack: js-libp2p as this transport uses it, with each of its limits set. It has nothing that encrypts but what is ours.
+// Configures js-libp2p with explicit limits and with Troupe's TLS as its only encryption.
 import { privateKeyFromProtobuf } from '@libp2p/crypto/keys'
 import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
@@ -14,18 +14,18 @@ import type { TlsTransportInit } from './tls-transport.ts'
 
 /** Streams of one connection, from each side. Only connections to a relay have more than two. */
 export const connectionStreamsMax: number = 1_024
-/** What a stream may send before the other side answers, at first and at most. */
+/** Initial and maximum flow-control window of a stream. */
 export const windowBytesDefault: number = 262_144
 export const windowBytesMax: number = 4_194_304
-/** What comes and nobody takes: twice the window, or a stream that waits would be reset. */
+/** Read buffer limit. Twice the window, or a waiting stream would be reset. */
 export const unreadBytesMax: number = 8_388_608
-/** What one stream may have queued. Our own writers stay far below; a relay's queue ends here. */
+/** Write buffer limit per stream. Troupe's writers stay far below it; it bounds a relay's queue. */
 export const queuedBytesMax: number = 16_777_216
-/** Streams that come before libp2p looks. */
+/** Streams that may arrive before libp2p attaches its handler. */
 export const earlyStreamsMax: number = 64
-/** Connections of a node, both ways. */
+/** Inbound and outbound connections together. */
 export const connectionsMax: number = 10_000
-/** Connections that are being made, both ways. */
+/** Limits on pending inbound and outbound connections. */
 export const incomingConnectionsMax: number = 1_024
 export const dialsMax: number = 256
 export const dialQueueMax: number = 10_000
@@ -33,16 +33,16 @@ export const dialQueueMax: number = 10_000
 export const relayAddressesMax: number = 32
 export const dialMsMax: number = 10_000
 export const addressMsMax: number = 5_000
-/** From a socket to a connection, and from a stream to a protocol. */
+/** Timeouts for the connection upgrade and for protocol negotiation. */
 export const upgradeMsMax: number = 10_000
 export const protocolMsMax: number = 5_000
 /** How long a connection may take to close before it is cut. */
 export const connectionCloseMsMax: number = 1_000
 export interface StackInit extends Omit<TlsTransportInit, 'muxer' | 'log'> {
   readonly identityKey: Uint8Array
-  /** What libp2p tells others of this node's addresses; if there are none, those that it listens at. */
+  /** Advertised addresses. If empty, the listen addresses are used. */
   readonly announce: readonly string[]
-  /** Bytes a second that the node relays for each peer; left out where it relays nothing. */
+  /** Relay quota per peer; undefined if this node is not a relay. */
   readonly relayBytesPerSecond: number | undefined
 }
 
@@ -52,7 +52,7 @@ export interface Stack {
   readonly circuits: Transport
 }
 
-/** Makes a stack that has not been started. It listens nowhere until it is told to. */
+/** Creates a libp2p node that is neither started nor listening. */
 export async function makeStack(init: StackInit): Promise<Stack> {
   const muxer = makeMuxer()
   const { relayBytesPerSecond } = init
@@ -64,7 +64,7 @@ export async function makeStack(init: StackInit): Promise<Stack> {
     addresses: { listen: [], announce: [...init.announce] },
     transports: [
       (inner: LoggerHolder) => tlsTransport({ ...init, muxer, log: inner.logger.forComponent('troupe:tls') }),
-      // libp2p says less of what it hands to a transport than it does.
+      // libp2p passes more components to a transport than its type declares.
       (inner) => (circuits = circuitTransport(inner as unknown as Components)),
     ],
     connectionEncrypters: [() => tlsEncrypter({ ...init, muxer })],
@@ -83,7 +83,7 @@ export async function makeStack(init: StackInit): Promise<Stack> {
           }),
     },
   })
-  invariant(components !== undefined && circuits !== undefined, 'libp2p has not made its parts')
+  invariant(components !== undefined && circuits !== undefined, 'libp2p did not initialize its components')
   return { node, components, circuits }
 }
 
@@ -107,13 +107,13 @@ const connectionManager: ConnectionManagerInit = {
   reconnectRetries: 0,
 }
 
-/** One multiplexer for all connections: it keeps nothing between them. */
+/** The muxer factory is stateless, so all connections share it. */
 function makeMuxer(): StreamMuxerFactory {
   const make = yamux({
     maxInboundStreams: connectionStreamsMax,
     maxOutboundStreams: connectionStreamsMax,
     maxEarlyStreams: earlyStreamsMax,
-    // It only writes to a log whether the other side answers.
+    // Yamux only logs keep-alive failures.
     enableKeepAlive: false,
     streamOptions: {
       initialStreamWindowSize: windowBytesDefault,

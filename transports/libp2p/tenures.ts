@@ -1,4 +1,4 @@
-// Tenures: how long a connection may stand. As long as its peer is admitted, and no longer than the certificate that it has shown.
+// Closes a connection when the peer's certificate expires or is revoked.
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { Carrier } from './carrier.ts'
 import type { Refusals } from './refusals.ts'
@@ -10,8 +10,8 @@ export interface Tenant extends Carrier {
 }
 
 /**
- * Whoever keeps a connection for longer than a certificate lasts replaces it before; this is for those who do not. A change of authorities
- * ends nothing by itself: what was proven under the old one holds until then.
+ * A backstop: owners normally replace a connection before expiry. A CA rotation alone closes nothing; connections
+ * verified under the old CA stay open until their certificates expire.
  */
 export class Tenures {
   readonly #contexts: SecureContexts
@@ -28,7 +28,7 @@ export class Tenures {
 
   begin(tenant: Tenant): void {
     const leftMs = tenant.proven.endsMs - this.#clock.wall()
-    const end = (): void => this.#drop(tenant, 'the certificate of the peer has ended')
+    const end = (): void => this.#drop(tenant, "the peer's certificate has expired")
     this.#tenants.set(tenant, this.#clock.alarm(this.#clock.now() + leftMs, end))
     tenant.addEventListener('close', () => {
       this.#tenants.get(tenant)?.cancel()
@@ -39,7 +39,7 @@ export class Tenures {
   #look(): void {
     for (const tenant of this.#tenants.keys()) {
       const { peer, serial } = tenant.proven
-      if (!this.#contexts.admits(peer, serial)) this.#drop(tenant, 'the peer is not admitted any more')
+      if (!this.#contexts.admits(peer, serial)) this.#drop(tenant, 'the peer is no longer admitted')
     }
   }
 

@@ -1,4 +1,4 @@
-// A thrown error: whatever was thrown as the Error that libp2p's `abort` wants.
+// Converts a thrown value to the Error that libp2p's `abort` requires.
 
 export function thrownError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown))

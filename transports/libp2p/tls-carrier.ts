@@ -1,4 +1,4 @@
-// A TLS carrier: a TLS socket as libp2p wants to see it. It takes all bytes at once, and says when they have left.
+// Adapts a TLS socket to a libp2p connection that accepts whole writes and reports when they are flushed.
 import { AbstractMultiaddrConnection } from '@libp2p/utils'
 import { asCarrier } from './carrier.ts'
 import { WindowUpdates } from './window-updates.ts'
@@ -14,7 +14,7 @@ export interface TlsCarrierInit extends AbstractMultiaddrConnectionInit {
   readonly clock: Clock
 }
 
-/** It inherits because libp2p's connections are made that way. */
+/** libp2p requires the base class. */
 export class TlsCarrier extends AbstractMultiaddrConnection implements Carrier {
   readonly proven: ProvenPeer
   readonly emptied: Set<() => void> = new Set()
@@ -30,7 +30,7 @@ export class TlsCarrier extends AbstractMultiaddrConnection implements Carrier {
     this.proven = init.proven
     this.#socket = socket
     this.#clock = init.clock
-    // Whether the other side still lives is for the failure detector to say, not for a timer of the socket.
+    // The failure detector decides liveness, so the socket has no idle timeout.
     socket.setTimeout(0)
     socket.on('data', (bytes: Uint8Array) => this.onData(bytes))
     socket.on('error', (error) => this.abort(error))
@@ -50,15 +50,15 @@ export class TlsCarrier extends AbstractMultiaddrConnection implements Carrier {
   }
 
   /**
-   * Everything is taken, never a part: what is left over the class above puts back in front with one argument for each buffer, and with a
-   * hundred thousand of them the stack overflows and the bytes are lost.
+   * Always accepts the whole list. The base class requeues a remainder with one argument per buffer, which
+   * overflows the stack and loses data at about 100,000 buffers.
    */
   sendData(list: Iterable<Uint8Array>): SendResult {
     const pieces = [...list]
     const sentBytes = pieces.reduce((sum, { byteLength }) => sum + byteLength, 0)
     if (this.#updates.keep(pieces)) return { sentBytes, canSendMore: true }
     const socket = this.#socket
-    // One call of the system, hence few TLS records, for all that this turn sends.
+    // Batch this turn's writes into one system call and few TLS records.
     if (socket.writableCorked === 0) {
       socket.cork()
       this.#clock.soon(this.#uncork)

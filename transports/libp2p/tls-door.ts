@@ -1,4 +1,4 @@
-// A door: one listening port, where handshakes are bounded in number and time, members go on to libp2p and guests to the foyer.
+// A listening TLS port. Limits handshakes, and passes members to libp2p and joining nodes to the join endpoint.
 import { createServer } from 'node:tls'
 import { joinProtocol, joinServerName, peerProtocol } from './identity/tls-options.ts'
 import { verifyPeer } from './identity/verify-peer.ts'
@@ -11,11 +11,11 @@ import type { Refusals } from './refusals.ts'
 import type { SecureContexts } from './secure-contexts.ts'
 import type { ProvenPeer } from './identity/verify-peer.ts'
 
-/** Handshakes under way at once. */
+/** Maximum concurrent handshakes. */
 export const handshakesMax: number = 1_024
-/** Of those from one address; nodes behind one NAT share it. */
+/** Nodes behind one NAT share this limit. */
 export const handshakesPerAddressMax: number = 256
-/** Connections of one door, proven or not. */
+/** Connections per listener, authenticated or not. */
 export const doorConnectionsMax: number = 10_000
 /** Connections that wait for the process to accept them. */
 export const backlogMax: number = 511
@@ -23,9 +23,9 @@ export const backlogMax: number = 511
 export interface DoorInit {
   readonly contexts: SecureContexts
   readonly refusals: Refusals
-  /** Takes a guest without a certificate; left out where nobody joins. Says whether there was room. */
+  /** Accepts a joining node, or returns false if full. Undefined if joining is disabled. */
   readonly receive: ((socket: TLSSocket, address: string) => boolean) | undefined
-  /** Takes a member. Says whether there was room; only then it is told that it is welcome. */
+  /** Accepts a member and calls `welcome`, or returns false if full. */
   admit(socket: TLSSocket, proven: ProvenPeer, welcome: () => void): boolean
 }
 
@@ -33,9 +33,9 @@ export class TlsDoor {
   readonly #init: DoorInit
   readonly #server: Server
   readonly #sockets = new Set<Socket>()
-  /** Handshakes under way: the address by address and port. */
+  /** The remote address of each pending handshake, keyed by address and port. */
   readonly #pending = new Map<string, string>()
-  /** Their number by address. */
+  /** Pending handshake count by address. */
   readonly #handshakes = new Map<string, number>()
   readonly #stopWatching: () => void
 
@@ -45,7 +45,7 @@ export class TlsDoor {
     const takesJoiners = init.receive !== undefined
     this.#server = createServer({
       ...contexts.server({ takesJoiners }),
-      // A handshake that OpenSSL ends leaves the client without a reason; `verifyPeer` refuses the same, and says so.
+      // OpenSSL would reject without giving the client a reason. `verifyPeer` rejects the same clients, with a status.
       rejectUnauthorized: false,
       noDelay: true,
       keepAlive: true,
@@ -58,7 +58,7 @@ export class TlsDoor {
     }
     if (takesJoiners) renew()
     this.#stopWatching = contexts.watch(renew)
-    // Whoever is turned away costs no TLS: its own listener comes only behind ours.
+    // Run the TLS server's own listener after the limit check, so that rejected connections cost no TLS work.
     const shakers = this.#server.listeners('connection')
     this.#server.removeAllListeners('connection')
     this.#server.on('connection', (socket: Socket) => {
@@ -72,7 +72,7 @@ export class TlsDoor {
     this.#server.on('drop', (from) => init.refusals.add('handshakes-full', from?.remoteAddress ?? 'unknown'))
   }
 
-  /** The port; it was 0 if any would do. */
+  /** The bound port, or 0 if not listening. */
   get port(): number {
     const at = this.#server.address()
     return typeof at === 'object' && at !== null ? at.port : 0
@@ -95,7 +95,7 @@ export class TlsDoor {
     await new Promise((resolve) => this.#server.close(resolve))
   }
 
-  /** Before the first byte is read; says whether the handshake may begin. */
+  /** Checks the handshake limits before any byte is read. */
   #begin(socket: Socket): boolean {
     const address = socket.remoteAddress ?? 'unknown'
     const count = this.#handshakes.get(address) ?? 0
@@ -115,7 +115,7 @@ export class TlsDoor {
     return true
   }
 
-  /** A handshake is over, one way or the other. */
+  /** Releases the slot of a completed or failed handshake. */
   #settle(key: string): void {
     const address = this.#pending.get(key)
     if (address === undefined) return

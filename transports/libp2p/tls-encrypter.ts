@@ -1,4 +1,4 @@
-// A TLS encrypter: the same handshake as on the port, over any stream of libp2p; so that two nodes are alone with each other through a relay too.
+// Runs the mutual TLS handshake over any libp2p stream, giving relayed connections end-to-end encryption.
 import { connect, createServer } from 'node:tls'
 import { serviceCapabilities } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
@@ -24,7 +24,7 @@ export interface EncrypterInit {
   readonly contexts: SecureContexts
   readonly clock: Clock
   readonly tenures: Tenures
-  /** Both sides have the same, so that nothing is negotiated. */
+  /** Both sides use the same muxer, so it is not negotiated. */
   readonly muxer: StreamMuxerFactory
 }
 
@@ -56,7 +56,7 @@ class TlsEncrypter implements ConnectionEncrypter {
         return { socket, proven }
       } catch (error) {
         giveVerdict(socket, 'refused')
-        // Ended at once, the verdict would be lost with what is queued.
+        // Aborting now would discard the queued status byte.
         if (!socket.destroyed) await new Promise((resolve) => socket.once('close', resolve))
         throw error
       }
@@ -101,9 +101,9 @@ class TlsEncrypter implements ConnectionEncrypter {
     }
   }
 
-  /** A server that never listens: the public way to have the side of the server, with all its checks, on a Duplex. */
+  /** A server that never listens is the only public API for server-side TLS, with all its checks, on a Duplex. */
   async #serve(below: Duplex): Promise<TLSSocket> {
-    // Judged by `verifyPeer`, as at the door.
+    // `verifyPeer` authenticates the client, as in `TlsListener`.
     const server = createServer({
       ...this.#init.contexts.server({ takesJoiners: false }),
       rejectUnauthorized: false,

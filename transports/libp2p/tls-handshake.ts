@@ -1,4 +1,4 @@
-// A TLS handshake by the side that dials: from a host and a port to a socket whose other end has proven who it is.
+// The client side of the TLS handshake: connects to a host and port and authenticates the server.
 import { connect } from 'node:tls'
 import { handshakeFault } from './identity/handshake-fault.ts'
 import { isRefusal } from './dial-failure.ts'
@@ -11,12 +11,12 @@ import type { ProvenPeer } from './identity/verify-peer.ts'
 import type { HostPort } from './node-address.ts'
 import type { SecureContexts } from './secure-contexts.ts'
 
-/** How long a connection may be silent before the system asks whether the other side is there; ten unanswered questions, a second each, end it. */
+/** Idle time before TCP keep-alive starts. Ten unanswered probes, one second apart, close the connection. */
 export const keepAliveMsDefault: number = 5_000
 
 export interface HandshakeOptions {
   readonly contexts: SecureContexts
-  /** Who has to be there; undefined if anybody of the cluster may be. */
+  /** The required peer id; undefined accepts any node of the cluster. */
   readonly expected: PeerId | undefined
   readonly signal: AbortSignal
 }
@@ -45,7 +45,7 @@ export async function dialTls(
   }
 }
 
-/** Connects as somebody who has no certificate yet. The caller verifies who is there before a byte is sent. */
+/** Connects without a certificate. The caller must verify the server before sending anything. */
 export async function dialFoyer(at: HostPort, signal: AbortSignal): Promise<TLSSocket> {
   return await secured({ ...at, ...joinClientOptions() }, signal)
 }
@@ -55,14 +55,14 @@ async function secured(options: ConnectionOptions, signal: AbortSignal): Promise
   const socket = connect(options)
   socket.setNoDelay(true)
   socket.setKeepAlive(true, keepAliveMsDefault)
-  // Whoever takes the socket over listens as well; an error in between must not end the process.
+  // An error must not crash the process before the socket's next owner adds its handler.
   socket.on('error', ignored)
   const onAbort = (): void => void socket.destroy(signal.reason as Error)
   signal.addEventListener('abort', onAbort, { once: true })
   try {
     await new Promise<void>((resolve, reject) => {
       socket.once('secureConnect', resolve)
-      // What is no word of OpenSSL about certificates or channels stays as it is: it says whether there is a machine.
+      // Pass non-TLS errors through unchanged: their code shows whether the host is up.
       socket.once('error', (error) => reject(isRefusal(error) ? handshakeFault(error) : error))
       socket.once('close', () => reject(new Error('the other side closed the connection in the handshake')))
     })

@@ -1,4 +1,4 @@
-// A TLS transport: libp2p's Transport for TCP, with mutual TLS straight on the socket; encryption stays in native code, and nothing is negotiated.
+// A libp2p TCP transport with mutual TLS directly on the socket, so encryption stays native and needs no negotiation.
 import { networkInterfaces } from 'node:os'
 import { serviceCapabilities, transportSymbol, TypedEventEmitter } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
@@ -32,7 +32,7 @@ import type { Refusals } from './refusals.ts'
 import type { SecureContexts } from './secure-contexts.ts'
 import type { Tenures } from './tenures.ts'
 
-/** Connections that one peer may have opened to this node. `main`, `bulk`, one for relaying, one for each of them while it is replaced. */
+/** Inbound connections per peer. Covers `main`, `bulk` and relaying, plus a replacement for each. */
 export const peerConnectionsMax: number = 16
 
 export interface TlsTransportInit {
@@ -41,12 +41,12 @@ export interface TlsTransportInit {
   readonly muxer: StreamMuxerFactory
   readonly refusals: Refusals
   readonly tenures: Tenures
-  /** Left out where nobody joins. */
+  /** Undefined if joining is disabled. */
   readonly foyer: Foyer | undefined
   readonly log: Logger
 }
 
-/** All direct connections, whoever has opened them. */
+/** Handles all direct connections, inbound and outbound. */
 export function tlsTransport(init: TlsTransportInit): Transport {
   return new TlsTransport(init)
 }
@@ -147,7 +147,7 @@ class TlsTransport implements Transport {
 interface Admission {
   readonly socket: TLSSocket
   readonly proven: ProvenPeer
-  /** Ends what is being made of it when the port closes. */
+  /** Aborts the upgrade when the listener closes. */
   readonly signal: AbortSignal
   welcome(): void
 }
@@ -159,7 +159,7 @@ interface CarrierInit {
   readonly direction: MultiaddrConnection['direction']
 }
 
-/** It inherits because libp2p's listeners are made that way. */
+/** libp2p requires the base class. */
 class TlsListener extends TypedEventEmitter<ListenerEvents> implements Listener {
   readonly #door: TlsDoor
   readonly #stop = new AbortController()
@@ -191,13 +191,13 @@ class TlsListener extends TypedEventEmitter<ListenerEvents> implements Listener 
   updateAnnounceAddrs(): void {}
 
   async close(): Promise<void> {
-    this.#stop.abort(new Error('the port closes'))
+    this.#stop.abort(new Error('the listener is closing'))
     await this.#door.close()
     this.safeDispatchEvent('close')
   }
 }
 
-/** Where a listening host is reached: itself, or every address of this machine; its loopback only if it has no other. */
+/** Expands a wildcard host to this machine's addresses, using loopback only if there is no other. */
 function ownAddresses(host: string, port: number): Multiaddr[] {
   const family = host.includes(':') ? 'ip6' : 'ip4'
   const isAny = host === '0.0.0.0' || host === '::'

@@ -1,8 +1,9 @@
-// A verdict: the first byte from the side that was dialled, so that who was refused hears so. TLS 1.3 lets a client begin before its certificate was judged.
+// The status byte that a server sends after the handshake. A TLS 1.3 client finishes before its certificate is checked,
+// so it needs this to learn of a rejection.
 import { Fault } from '../../runtime/fault.ts'
 import type { TLSSocket } from 'node:tls'
 
-/** What a verdict can be. The reason goes to whoever has shown a certificate or none; it says nothing that they do not know. */
+/** Also sent to unauthenticated clients, so it must reveal nothing sensitive. */
 export type Verdict = 'welcome' | 'refused' | 'full'
 
 const bytes: Readonly<Record<Verdict, number>> = { welcome: 1, refused: 2, full: 3 }
@@ -18,7 +19,7 @@ export function giveVerdict(socket: TLSSocket, verdict: Verdict): void {
 }
 
 /**
- * Waits for it.
+ * Waits for the server's status byte.
  * @throws {Fault} `peer-refused`
  */
 export async function awaitVerdict(socket: TLSSocket, signal: AbortSignal): Promise<void> {
@@ -26,10 +27,10 @@ export async function awaitVerdict(socket: TLSSocket, signal: AbortSignal): Prom
   if (byte === bytes.welcome) return
   const how =
     byte === bytes.full
-      ? 'it has as many connections of this node as it takes'
+      ? 'its limit on connections from this node is reached'
       : 'it does not accept the certificate of this node'
   throw new Fault('peer-refused', `Cannot connect to the node at ${socket.remoteAddress}: ${how}`, {
-    hint: 'Look what "cluster" says on that node that it has refused, and renew the certificate of this one or let it join anew.',
+    hint: 'Run "cluster" on that node to see its refusals, then renew this node\'s certificate or join it again.',
   })
 }
 

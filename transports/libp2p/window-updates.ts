@@ -1,25 +1,25 @@
-// Window updates: yamux announces each piece that was read in a message of its own, though the other side could write on for long. Here they are gathered.
+// Coalesces yamux window updates. Yamux sends one per chunk read, even when the peer has plenty of window left.
 
-/** Bytes that were read and not announced: a quarter of the window that a stream has at first, so that nobody ever waits for them. */
+/** Maximum withheld credit: a quarter of the initial window, so the sender never stalls on it. */
 export const unannouncedBytesMax: number = 65_536
 
 const headerBytes = 12
 const windowUpdate = 1
 
-/** Of one connection. */
+/** One instance per connection. */
 export class WindowUpdates {
   #stream = 0
   #bytes = 0
 
   /**
-   * Keeps what is about to be sent, if it is an update that can wait for the next thing that is.
-   * @returns false: it has to be sent, behind what `take` gives
+   * Withholds the data if it is a window update that can go out with the next write.
+   * @returns false if the caller must send it, after the result of `take`
    */
   keep(pieces: readonly Uint8Array[]): boolean {
     const [header] = pieces
     if (pieces.length !== 1 || header?.byteLength !== headerBytes) return false
     const view = new DataView(header.buffer, header.byteOffset, headerBytes)
-    // One with flags opens or ends a stream.
+    // An update with flags opens or closes a stream.
     if (view.getUint8(1) !== windowUpdate || view.getUint16(2) !== 0) return false
     const stream = view.getUint32(4)
     const bytes = view.getUint32(8)
@@ -30,7 +30,7 @@ export class WindowUpdates {
     return true
   }
 
-  /** What was kept, as one update; nothing if there is none. */
+  /** Returns the withheld credit as one update, if there is any. */
   take(): readonly Uint8Array[] {
     if (this.#bytes === 0) return []
     const header = new Uint8Array(headerBytes)

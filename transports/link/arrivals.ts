@@ -1,4 +1,4 @@
-// Arrivals: what a runtime does with each record that comes over one of its links.
+// Handles each record that a runtime receives on its links.
 import { Cell } from '../../runtime/cell.ts'
 import { absent, settling } from '../../runtime/cell-flags.ts'
 import { Clearing } from './clearing.ts'
@@ -22,15 +22,14 @@ import type { ReplyTable } from './reply-table.ts'
 import type { Traveller } from './traveller.ts'
 import type { Roads } from './roads.ts'
 
-/** No question ever has this number: an answer to it is late. */
+/** Never assigned to a request, so a reply with this id counts as late. */
 const nobodysQuestion = 0
 
-/** What arrivals are made from. */
 export interface ArrivalParts extends AskerParts {
   readonly askers: Askers
-  /** Of a main thread whose node is in a cluster. */
+  /** Set on the main thread of a cluster node. */
   readonly border?: Border | undefined
-  /** Whether another node may say that of that sender, itself or through one that has sent it on; it is counted where it may not. */
+  /** Whether `node` may send on behalf of `sender`, directly or through a forwarding node. Rejections are counted. */
   maySpeak?(node: number, sender: string, sentOnBy: number, to: string): boolean
 }
 
@@ -72,14 +71,17 @@ export class Arrivals {
     else this.#reception.take(link, arrival)
   }
 
-  /** Also an honest node may be late: its actor has moved on while the message was on its way. Nobody is named as the sender, nor answered. */
+  /**
+   * Makes a dead letter with no sender and no reply. Correct nodes can cause this too, if the sender moved while
+   * the message was in flight.
+   */
   #bury({ kind, to, name, payload }: Arrival<Far>): void {
     const isMessage = kind === record.tell || kind === record.ask || kind === record.offer
     if (to === undefined || !isMessage) return
     deliverToNobody(this.#host, new Envelope(to, name, payload, undefined, undefined), 'sender-elsewhere')
   }
 
-  /** Reads what another node means by its numbers; says whether it may say that at all. */
+  /** Translates another node's runtime ids and returns whether the record is authorized. */
   #crossesIn(node: number, arrival: Arrival<Far>): boolean {
     const { kind, from, to, beside } = arrival
     if (beside !== undefined) arrival.beside = this.#border?.besideIn(beside, node)
@@ -93,8 +95,8 @@ export class Arrivals {
   }
 
   /**
-   * Whoever sends a question on asks it anew: so it is the sender's own, or one of this node's that comes back. Of those nobody may wait any
-   * more: the number is this node's, and among the sender's it may be that of another question.
+   * A node proxies any request it forwards, so the request is either the sender's own or one of ours coming back.
+   * If ours is no longer pending, its id is cleared, because it could match an unrelated request on the sender.
    */
   #askedBy(node: number, arrival: Arrival<Far>, beside: Beside): void {
     const isOwn = beside.replyTo === this.#thread
@@ -176,7 +178,7 @@ export class Arrivals {
     }
   }
 
-  /** The cell that lives here, a settling one included, which senders in this thread must not reach directly yet. */
+  /** The local cell, including a settling one that local senders must not reach directly yet. */
   #cellOf(to: Far): Cell | undefined {
     const known = to.road
     if (known instanceof Cell && isHere(known)) return known
@@ -186,20 +188,26 @@ export class Arrivals {
     return here
   }
 
-  /** Whether it would overtake what the same sender sent before: that was sent on from here, and is on its way back. */
+  /**
+   * Whether delivery would overtake earlier messages of the same sender that were forwarded from here and are
+   * returning.
+   */
   #isEarly(cell: Cell, to: Far, via: readonly number[] | undefined): boolean {
     if ((cell.flags & settling) === 0) return false
     const isBack = via?.includes(this.#thread) === true
     return isBack ? this.#roads.holdsBack(to, via.at(-1)) : this.#roads.isHeld(to)
   }
 
-  /** It is early. What has come from another node has to be known as that, also if nobody has sent it on: this node may be removed meanwhile. */
+  /**
+   * Queues an early message. Records a remote origin even if it was not forwarded, because this node may be removed
+   * meanwhile.
+   */
   #wait({ thread }: Link, traveller: Traveller): void {
     const isNamed = traveller.type === 'flush' || !isNode(thread)
     this.#roads.route(isNamed ? traveller : { ...traveller, via: this.#trailOf(thread, traveller.via) })
   }
 
-  /** By whose hands something has come, this runtime's last. */
+  /** Appends this runtime to the forwarding trail. */
   #trailOf(from: number, via: readonly number[] = [from]): number[] {
     return [...via, this.#thread]
   }
@@ -219,7 +227,6 @@ function isHere(cell: Cell): boolean {
   return (cell.flags & (absent & ~settling)) === 0
 }
 
-/** Whatever the other side sent as a fault. */
 function faultOf(payload: unknown): Fault {
-  return Fault.wrap(payload, 'call-failed', 'Cannot do what was asked of another thread')
+  return Fault.wrap(payload, 'call-failed', 'Cannot complete a request in another thread')
 }

@@ -1,4 +1,4 @@
-// Askers: who waits for an answer across runtimes, here or elsewhere, and the way back to each.
+// Routes replies to the local or remote caller that awaits them.
 import { Ask } from '../../runtime/ask.ts'
 import { FarOrigin } from './far-origin.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -9,10 +9,9 @@ import type { Links } from './links.ts'
 import type { ReplyTable, Waiting } from './reply-table.ts'
 import type { FarOffer } from './traveller.ts'
 
-/** What askers are found by. */
 export interface AskerParts {
   readonly host: Host
-  /** This runtime's own number. */
+  /** This runtime's id. */
   readonly thread: number
   readonly replies: ReplyTable
 }
@@ -30,23 +29,23 @@ export class Askers implements FarAnswers {
     this.#links = links
   }
 
-  /** In whole milliseconds, as old as the scheduler's last look at the clock: at worst an ask is handled that has just expired. */
+  /** The scheduler's cached time in whole milliseconds. At worst, an ask that has just expired is still handled. */
   nowMs(): number {
     return this.#host.scheduler.recordMs
   }
 
-  /** What stands behind a message whose asker waits elsewhere; or here after all, if the message has come back. */
+  /** The reply target of a received ask: a remote origin, or the local ask if the message came back. */
   originOf(ask: FarAsk): FarOrigin | Ask {
     return (ask.thread === this.#thread ? this.ownAsk(ask.id) : undefined) ?? new FarOrigin(ask, this)
   }
 
-  /** The ask of somebody here; undefined if that one waits no more. */
+  /** A local ask, or undefined if it is no longer pending. */
   ownAsk(id: number): Ask | undefined {
     const asked = this.#replies.peek(id)
     return asked instanceof Ask ? asked : undefined
   }
 
-  /** An offer whose sender hears what becomes of it, wherever that one waits. */
+  /** Builds an offer that reports its outcome to its local or remote sender. */
   offerOf(offer: Omit<FarOffer, 'settle' | 'refuse'>): FarOffer {
     const ask = { thread: offer.replyTo, id: offer.id, dueMs: offer.dueMs, chain: [] }
     return {
@@ -56,7 +55,7 @@ export class Askers implements FarAnswers {
     }
   }
 
-  /** Takes out who waits here for an answer; one that comes too late is counted. @param from who answers */
+  /** Removes a pending request, and counts the reply as late if there is none. @param from the replying runtime */
   take(id: number, from: number = this.#thread): Waiting | undefined {
     const waiting = this.#replies.take(id, from)
     if (waiting === undefined) this.#host.asks.late++

@@ -1,4 +1,4 @@
-// Asking the way: what is asked for somebody on its way to a path that is not known, and who has to ask more.
+// Looks up the home of a message's target and decides which queued messages need another lookup.
 import type { DeadReason } from '../../runtime/dead-letters.ts'
 import type { Guide } from './guide.ts'
 import type { Links } from './links.ts'
@@ -6,7 +6,7 @@ import type { Home } from './record.ts'
 import type { Road } from './road.ts'
 import type { Traveller } from './traveller.ts'
 
-/** Asks for the first that waits for the answer: a message may wake its receiver, anything else finds out whether somebody lives there. */
+/** Starts the lookup for the first queued item. Messages may activate their target; other items only resolve it. */
 export function askTheWay(
   guide: Guide,
   traveller: Traveller,
@@ -17,13 +17,13 @@ export function askTheWay(
   else guide.awaken(traveller.to.path, waitOf(traveller, nowMs), answer)
 }
 
-/** Whether one that was waiting for the answer to another's question would have had another answer to its own. */
+/** Whether `one`, which shared the lookup made for `asked`, could get a different result from its own lookup. */
 export function asksForMore(one: Traveller, asked: Traveller, found: Home | DeadReason | undefined): boolean {
   if (found === undefined) return isMessage(one) && !isMessage(asked)
   return found === 'entities-full' && one.type === 'offer' && asked.type !== 'offer'
 }
 
-/** Tells the runtime that something came from of the way that was found: otherwise it would go on sending here. Returns the same. */
+/** Sends the resolved home to the previous hop so that it stops sending here. Returns `one`. */
 export function tellTheWay(road: Road, one: Traveller, links: Links): Traveller {
   const from = one.type === 'flush' ? undefined : one.via?.at(-2)
   if (from === undefined || !road.isOpen || road.told.has(from)) return one
@@ -36,7 +36,7 @@ function isMessage({ type }: Traveller): boolean {
   return type === 'message' || type === 'offer'
 }
 
-/** An offer waits for room, as long as it has time. */
+/** An offer waits for capacity until its deadline. */
 function waitOf(traveller: Traveller, nowMs: number): number {
   return traveller.type === 'offer' ? Math.max(0, traveller.offer.dueMs - nowMs) : 0
 }

@@ -1,33 +1,31 @@
-// A border: how one node's numbers of runtimes read in another.
-// From 0 up they are its own threads, of which 0 speaks for all; below zero they are other nodes, each by its number as a member. The main
-// thread stands on the border; behind it nobody knows of other nodes.
+// Translates runtime ids between nodes. Ids from 0 up are this node's threads; negative ids are other nodes, by member
+// number. Only the main thread (0) talks to other nodes, and workers see them as the main thread.
 import { farChainMax } from './far-origin.ts'
 import type { Beside, Home } from './record.ts'
 
-/** Runtimes that something may say it came by; more than it can have been sent on. */
+/** Longest `via` trail accepted. Larger than the hop limit. */
 const viaKept = 32
 
-/** Whether that is another node. */
 export function isNode(runtime: number): boolean {
   return runtime < 0
 }
 
-/** Whether a question and the answer to it would have to cross from a thread of this node to another node, or back. */
+/** Whether exactly one of the two runtimes is another node. */
 export function crosses(from: number, to: number): boolean {
   return isNode(from) !== isNode(to)
 }
 
 export class Border {
-  /** This node's number as a member of its cluster, from 1 up; 0 while it is none. */
+  /** This node's member number, from 1 up; 0 while it is not a member. */
   member = 0
 
-  /** A number as whoever is on the other side of a link to `to` has to read it. */
+  /** Translates a local id for the runtime `to`. */
   out(runtime: number, to: number): number {
     if (isNode(to)) return isNode(runtime) ? runtime : -this.member
     return isNode(runtime) ? 0 : runtime
   }
 
-  /** What another node means by a number; undefined where it speaks of threads, which are none of its business. */
+  /** Translates an id from another node. Returns undefined for thread ids, which are invalid between nodes. */
   in(runtime: number): number | undefined {
     if (!isNode(runtime)) return undefined
     return runtime === -this.member ? 0 : runtime
@@ -37,7 +35,7 @@ export class Border {
     return { ...home, thread: this.out(home.thread, to) }
   }
 
-  /** @returns undefined for what is no home */
+  /** @returns undefined if the value is not a valid home */
   homeIn(value: unknown): Home | undefined {
     const { top, thread, epoch } = Object(value) as Partial<Record<keyof Home, unknown>>
     if (typeof top !== 'string' || !Number.isSafeInteger(thread) || !Number.isSafeInteger(epoch))
@@ -57,7 +55,7 @@ export class Border {
     }
   }
 
-  /** @param from the node that sent it, which is meant where it means nobody else */
+  /** @param from the sending node, which replaces any invalid id */
   besideIn({ replyTo, chain, via }: Beside, from: number): Beside {
     const read = (one: number): number => this.in(one) ?? from
     return {

@@ -1,4 +1,4 @@
-// Delivery here: what came from elsewhere, or was sent elsewhere and is for somebody here, is handed over as if it had been sent here.
+// Delivers a routed message to a local actor as if it had been sent locally.
 import { checkChain } from '../../runtime/ask-chain.ts'
 import { absent, closed } from '../../runtime/cell-flags.ts'
 import { kill, requestStop } from '../../runtime/ending.ts'
@@ -11,13 +11,13 @@ import type { Cell, Host } from '../../runtime/cell.ts'
 import type { Far } from '../../runtime/far.ts'
 import type { FarOffer, Traveller } from './traveller.ts'
 
-/** Whoever lives here at a path, and may be sent to from here. */
+/** The local cell at a path, if it accepts local sends. */
 export function cellFor(host: Host, { path }: Far): Cell | undefined {
   const cell = host.cellAt(path)
   return cell === undefined || (cell.flags & absent) !== 0 ? undefined : cell
 }
 
-/** Hands over to a cell, or to nobody; says false of a flush, which is for neither. */
+/** Delivers to the cell, or to dead letters if there is none. Returns false for a flush, which the caller handles. */
 export function deliverHere(host: Host, cell: Cell | undefined, traveller: Traveller): boolean {
   switch (traveller.type) {
     case 'message':

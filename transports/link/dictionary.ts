@@ -1,23 +1,23 @@
-// A dictionary: the texts of one lane in one direction as small numbers, so that a path crosses a wire once.
+// Interns strings as small ids for one direction of a lane, so that each path crosses the wire once.
 
-/** Texts of one lane that have numbers; when all numbers are used up they are forgotten, and numbering begins anew. */
+/** Interned strings per lane. When the ids run out, the dictionary is reset. */
 export const dictionaryTextsMax = 65_536
-/** Characters of them all that a reader keeps: as many as paths of the greatest length have, and names of messages are shorter. */
+/** Total characters a reader keeps: enough for a dictionary full of maximum-length paths. */
 export const dictionaryCharactersMax = 33_554_432
-/** Texts that one record may name. */
+/** Strings per record. */
 const recordTexts = 3
 
-/** What remembers its number in the dictionary that it was used with last. */
+/** An object that caches its id in the most recently used dictionary. */
 export interface Numbered {
   readonly path: string
   /** The dictionary, undefined before the first use. */
   dictionary: object | undefined
-  /** Good only for that dictionary and generation. */
+  /** Valid only for that dictionary and generation. */
   number: number
   generation: number
 }
 
-/** The sender's side. Numbers start at 1; 0 stands for nothing. */
+/** The sender's side. Ids start at 1; 0 means none. */
 export class Dictionary {
   #numbers = new Map<string, number>()
   readonly #onDefine: (number: number, text: string) => void
@@ -27,15 +27,15 @@ export class Dictionary {
   #lastNumber = 0
 
   /**
-   * @param on.define sends a text with its number, before any record that uses it
-   * @param on.forget sends that all numbers are free again; until it returns they mean what they meant
+   * @param on.define sends a string and its id, before any record that uses it
+   * @param on.forget sends a reset; the old ids stay valid until it returns
    */
   constructor(on: { define: (number: number, text: string) => void; forget: () => void }) {
     this.#onDefine = on.define
     this.#onForget = on.forget
   }
 
-  /** The number of a party's path. The party remembers it: one that is used with one wire only is looked up once. */
+  /** The id of a party's path, cached on the party so that use with a single wire needs one lookup. */
   ofParty(party: Numbered): number {
     if (party.dictionary === this && party.generation === this.#generation) return party.number
     const number = this.of(party.path)
@@ -45,7 +45,7 @@ export class Dictionary {
     return number
   }
 
-  /** The number of a message's name; most often it is the name of the message before. */
+  /** The id of a message name. The last name is cached because it usually repeats. */
   ofName(name: string): number {
     if (name === this.#lastName) return this.#lastNumber
     const number = this.of(name)
@@ -63,16 +63,16 @@ export class Dictionary {
     return number
   }
 
-  /** The numbers by their texts, until all are forgotten. */
+  /** Ids by string for the current generation. */
   get numbers(): ReadonlyMap<string, number> {
     return this.#numbers
   }
 
-  /** Called before the texts of a record are looked up, since numbers must not be forgotten between two of them. */
+  /** Call before interning a record's strings, because a reset must not happen between them. */
   makeRoom(): void {
     if (this.#numbers.size + recordTexts <= dictionaryTextsMax) return
     this.#onForget()
-    // A new one: what has not been sent yet may still be told by the old one.
+    // Replace the map instead of clearing it: unsent batches still refer to the old one.
     this.#numbers = new Map()
     this.#generation++
     this.#lastName = ''

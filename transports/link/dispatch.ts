@@ -1,4 +1,4 @@
-// A dispatch: puts travellers on links, each as the record that it is, or gives them an end if they cannot go.
+// Writes routed messages to links as records, or fails them if they cannot be sent.
 import { Ask } from '../../runtime/ask.ts'
 import { chainOf, FarOrigin } from './far-origin.ts'
 import { Encoder } from '../codec/encoder.ts'
@@ -16,14 +16,14 @@ import type { Link } from './link.ts'
 import type { ReplyTable } from './reply-table.ts'
 import type { FarOffer, Trail, Traveller } from './traveller.ts'
 
-/** How often a message may be sent on: each move of its receiver while it is on its way costs one. */
+/** Maximum forwarding hops. Each move of the target while a message is in flight costs one. */
 export const hopsMax = 16
 
-/** A payload that may cross, and about how many bytes it will take. */
+/** A validated payload and its approximate size. */
 interface Body {
   readonly payload: unknown
   readonly bytes: number
-  /** And how many travel beside it. */
+  /** Attachment size in bytes. */
   readonly attached: number
 }
 
@@ -32,24 +32,27 @@ export class Dispatch {
   readonly #thread: number
   readonly #replies: ReplyTable
   readonly #admitter = new Encoder()
-  /** Offers that wait for room on a link. */
+  /** Offers waiting for capacity on a link. */
   readonly #crowded = new Map<Link, Traveller[]>()
 
-  /** @param thread this runtime's own number */
+  /** @param thread this runtime's id */
   constructor(host: Host, thread: number, replies: ReplyTable) {
     this.#host = host
     this.#thread = thread
     this.#replies = replies
   }
 
-  /** Sends a tell, the most frequent of all. @throws {Fault} `payload-unencodable` `payload-too-large` `transfer-invalid` */
+  /**
+   * Sends a tell (the hot path).
+   * @throws {Fault} `payload-unencodable` `payload-too-large` `transfer-invalid`
+   */
   tell(link: Link, envelope: Envelope, transfer?: readonly ArrayBuffer[]): void {
     const payload = this.#admitter.admit(envelope.payload, envelope, transfer)
     const { admittedBytes, attachedBytes } = this.#admitter
     link.tell(envelope, payload, admittedBytes, attachedBytes)
   }
 
-  /** Throws what would be thrown if the payload were to cross now. */
+  /** Throws if the payload cannot be serialized. */
   check(envelope: Envelope): void {
     this.#admitter.admit(envelope.payload, envelope)
   }
@@ -77,7 +80,7 @@ export class Dispatch {
     }
   }
 
-  /** Ends what cannot be delivered. */
+  /** Fails an undeliverable message or offer. */
   refuse(traveller: Traveller, reason: DeadReason): void {
     if (traveller.type === 'message') this.bury(traveller.envelope, reason)
     else if (traveller.type === 'offer') traveller.offer.refuse(deathFault(messageOf(traveller), reason))
@@ -87,14 +90,14 @@ export class Dispatch {
     deliverToNobody(this.#host, envelope, reason, fault)
   }
 
-  /** Takes out the offers that wait for room on a link, which has some now or is closed. */
+  /** Removes the offers blocked on a link that has drained or closed. */
   takeCrowded(link: Link): Traveller[] {
     const waiting = this.#crowded.get(link) ?? []
     this.#crowded.delete(link)
     return waiting
   }
 
-  /** An offer waits where a tell would be refused. */
+  /** Offers wait on a full link, whereas tells are rejected. */
   #wait(link: Link, traveller: Traveller): void {
     const waiting = this.#crowded.get(link) ?? []
     this.#crowded.set(link, waiting)
@@ -190,7 +193,7 @@ export class Dispatch {
     return { own: this.#thread, offer, nowMs: () => this.#host.clock.now() }
   }
 
-  /** Admits the payload again: it may have been changed while it waited. */
+  /** Revalidates the payload, which may have been mutated while queued. */
   #bodyOf(
     envelope: Envelope,
     refuse: (fault: Fault) => void = (fault) => this.bury(envelope, 'payload-unencodable', fault),
@@ -206,7 +209,7 @@ export class Dispatch {
   }
 
   #leftMs(dueMs: number): number {
-    // By whole milliseconds: a look at the clock for each ask would cost as much as the rest of this.
+    // Use the cached time: reading the clock per ask would double the cost of sending.
     return Math.max(1, Math.ceil(dueMs - this.#host.scheduler.recordMs))
   }
 }

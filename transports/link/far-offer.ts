@@ -1,4 +1,4 @@
-// A far offer: waits here until there is room in a mailbox elsewhere.
+// Offers a message to a remote actor and waits until its mailbox accepts it.
 import { Deadline } from '../../runtime/deadline.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { deathFault } from '../../runtime/router.ts'
@@ -8,10 +8,10 @@ import type { Host } from '../../runtime/cell.ts'
 import type { ReplyTable } from './reply-table.ts'
 import type { FarOffer } from './traveller.ts'
 
-/** How long after its deadline an offer waits to be told that it was refused, in milliseconds: the far mailbox is the one to judge. */
+/** Extra wait after the deadline, so that the remote mailbox decides whether the offer expired. */
 export const offerGraceMsMax = 1_000
 
-/** Ends once: the message was taken, or a fault says why not. */
+/** Resolves when the message is accepted; otherwise rejects with a fault. */
 export async function makeFarOffer(
   waits: { readonly host: Host; readonly replies: ReplyTable; readonly thread: number },
   message: { readonly to: Far; readonly envelope: Envelope; readonly timeoutMs: number },
@@ -41,12 +41,12 @@ export async function makeFarOffer(
   })
 }
 
-/** The fault of an offer for which no way was found in time. */
+/** The fault for an offer that expired before it could be sent. */
 export function offerLate({ to, envelope }: FarOffer): Fault {
   return new Fault(
     'offer-expired',
-    `Cannot offer "${envelope.name}" to "${to.path}": there was no way to its thread in time`,
-    { hint: 'Look with "threads" why that thread is slow, or give the offer more time.' },
+    `Cannot offer "${envelope.name}" to "${to.path}": timed out waiting for a route to its thread`,
+    { hint: 'Run "threads" to see why that thread is slow, or increase the timeout.' },
   )
 }
 
@@ -55,7 +55,7 @@ function expired(to: Far, name: string, timeoutMs: number): Fault {
     'offer-expired',
     `Cannot offer "${name}" to "${to.path}": no answer from its thread within ${timeoutMs} ms, the outcome is unknown`,
     {
-      hint: 'Look at that thread with "threads"; offer again only if that does no harm.',
+      hint: 'Inspect that thread with "threads"; retry only if a duplicate is harmless.',
       outcome: 'unknown',
     },
   )

@@ -1,24 +1,24 @@
-// A far origin: stands behind a message whose asker waits in another runtime.
+// The reply target of an ask whose caller is in another runtime.
 import { Ask } from '../../runtime/ask.ts'
 import type { Envelope, Origin } from '../../runtime/envelope.ts'
 import type { Fault } from '../../runtime/fault.ts'
 
-/** Which ask of which runtime, and until when it waits. */
+/** Identifies a remote ask and its deadline. */
 export interface FarAsk {
   readonly thread: number
   readonly id: number
-  /** By the clock of this runtime. */
+  /** On this runtime's clock. */
   readonly dueMs: number
-  /** The far asks that led to it, the nearest first: runtime and number by turns. */
+  /** The remote asks that led to this one, most recent first, as flattened (runtime, id) pairs. */
   readonly chain: readonly number[]
 }
 
-/** What a far origin needs of the runtime that it is in. */
+/** The runtime services that a remote origin uses. */
 export interface FarAnswers {
   nowMs(): number
   reply(ask: FarAsk, reply: unknown): void
   refuse(ask: FarAsk, fault: Fault): void
-  /** If one of the asks in the chain was sent from this runtime: the message that was being handled then. */
+  /** If this runtime sent an ask in the chain, returns the message that was being handled at the time. */
   causeOf(chain: readonly number[]): Envelope | undefined
 }
 
@@ -32,7 +32,7 @@ export class FarOrigin implements Origin {
     this.#answers = answers
   }
 
-  /** Looked up when its receiver asks in turn. A chain that passes through this runtime is followed on through its own envelopes. */
+  /** Evaluated when the receiver makes a nested ask. A chain through this runtime continues along local envelopes. */
   get cause(): Envelope | undefined {
     return this.#answers.causeOf(this.ask.chain)
   }
@@ -50,10 +50,10 @@ export class FarOrigin implements Origin {
   }
 }
 
-/** Far asks that one record names; a longer chain is cut, and then a cycle ends at the deadline. */
+/** Longest call chain in a record. Longer chains are truncated, so a cycle in them ends by timeout. */
 export const farChainMax = 64
 
-/** The far asks that led to a message, the nearest first. */
+/** The remote asks that led to a message, most recent first. */
 export function chainOf(cause: Envelope | undefined): readonly number[] {
   let step = cause
   while (step?.origin instanceof Ask) step = step.origin.cause

@@ -1,15 +1,15 @@
-// A guide: who knows where the roots live, and who watches whom.
+// The directory interface that routing uses to locate roots and watch remote actors.
 import type { Watcher } from '../../runtime/elsewhere.ts'
 import type { DeadReason } from '../../runtime/dead-letters.ts'
 import type { Exit } from '../../runtime/exit.ts'
 import type { Home } from './record.ts'
 
 export interface Guide {
-  /** Says where a path leads, at once or later; undefined where no root's path is a beginning of it. */
+  /** Resolves a path to its root's home, synchronously or later. Yields undefined if no root contains the path. */
   resolve(path: string, answer: (home: Home | undefined) => void): void
   /**
-   * The same for a message, which wakes whoever sleeps under the path; or the reason why that cannot be. While there is no room for one
-   * more the answer takes up to `waitMs`. Absent where nobody sleeps.
+   * Like `resolve`, but activates a passivated entity, or yields the reason it cannot. Waits up to `waitMs` for
+   * capacity. Absent if there are no entities.
    */
   awaken?(path: string, waitMs: number, answer: (found: Home | DeadReason | undefined) => void): void
   watch(path: string, watcher: Watcher): () => void

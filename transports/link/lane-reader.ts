@@ -1,4 +1,4 @@
-// A lane reader: one lane of a link inward. It decodes frames and hands over their records, each with the texts behind its numbers.
+// The inbound side of a lane: decodes frames into records and resolves their dictionary ids.
 import { Fault } from '../../runtime/fault.ts'
 import { recordWords } from '../../runtime/wire.ts'
 import { dictionaryCharactersMax, dictionaryTextsMax } from './dictionary.ts'
@@ -7,7 +7,7 @@ import type { BodyReader } from '../codec/body-reader.ts'
 import type { Frame } from '../../runtime/wire.ts'
 import type { Beside } from './record.ts'
 
-/** One record as it arrives; good until the call that brings it returns. */
+/** A received record, valid only during the callback. */
 export interface Arrival<P> {
   kind: number
   hops: number
@@ -20,13 +20,12 @@ export interface Arrival<P> {
   beside: Beside | undefined
 }
 
-/** What a reader needs of the link. */
 export interface ReaderParts<P> {
   readonly body: BodyReader
-  /** Makes what stands for a path: once for each text of the dictionary that is used as a path. */
+  /** Creates the object for a path. Called once per dictionary entry used as a path. */
   partyAt(path: string): P
   arrived(arrival: Arrival<P>): void
-  /** A record was taken out of its frame before it left; this stood beside it. */
+  /** Called with the header extension of a record that the sender removed from its frame. */
   missing?(beside: Beside): void
 }
 
@@ -40,7 +39,7 @@ export class LaneReader<P> {
   #entries: (Entry<P> | undefined)[] = []
   #characters = 0
   #beside: Beside | undefined = undefined
-  /** The same object for all records, since each is handed on at once. */
+  /** Reused for every record, since each is consumed synchronously. */
   readonly #arrival: Arrival<P> = {
     kind: 0,
     hops: 0,
@@ -88,7 +87,7 @@ export class LaneReader<P> {
   }
 
   #takeOwn(kind: number, number: number, payload: unknown): void {
-    // Nothing stands where a message was taken out of the frame, with what stood beside it.
+    // A `nothing` record replaces a removed message; drop its header extension too.
     if (kind === record.nothing) {
       if (this.#beside !== undefined) this.#parts.missing?.(this.#beside)
       this.#beside = undefined

@@ -1,4 +1,4 @@
-// A lane writer: one lane of a link outward. It gathers the records of a turn, encodes them as one frame and keeps what finds no room.
+// The outbound side of a lane: batches a turn's records into frames and queues them while the wire is full.
 import { Far } from '../../runtime/far.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { recordWords } from '../../runtime/wire.ts'
@@ -12,9 +12,9 @@ import type { Frame, Lane, Wire } from '../../runtime/wire.ts'
 import type { Numbered } from './dictionary.ts'
 import type { Beside, Route } from './record.ts'
 
-/** Records in one frame of questions or answers. */
+/** Records per frame when it contains requests or replies. */
 export const urgentRecordsMax = 16
-/** Records in one frame: 8 to 1,024 measured alike, and the first of a batch should not wait long for the last. */
+/** Records per frame. 8 to 1,024 measured the same throughput, and smaller batches have lower latency. */
 export const frameRecordsMax = 64
 
 /** Bytes of payload after which a frame is closed; a larger payload has a frame of its own. */
@@ -25,7 +25,7 @@ interface Batch {
   readonly words: Int32Array
   readonly payloads: unknown[]
   readonly count: number
-  /** Of the dictionary's generation. */
+  /** The dictionary generation that the records use. */
   readonly numbers: ReadonlyMap<string, number>
 }
 
@@ -35,11 +35,11 @@ export interface Unsent extends Omit<Route, 'to' | 'name' | 'from'> {
   readonly to: string
   readonly name: string
   readonly from: string
-  /** As it was admitted. */
+  /** As returned by `Encoder.admit`. */
   readonly payload: unknown
 }
 
-/** Where a record goes; what it has no use for is left out. */
+/** A record's header fields. Omit those that its kind does not use. */
 export interface Routing {
   readonly to?: Party | undefined
   readonly name?: string | undefined
@@ -49,13 +49,12 @@ export interface Routing {
   readonly hops?: number | undefined
 }
 
-/** What a lane is made from. */
 export interface LaneParts {
   readonly lane: Lane
   readonly wire: Wire
   readonly clock: Clock
   readonly body: BodyWriter
-  /** Hears of a record that cannot be encoded any more. */
+  /** Called for a record whose payload can no longer be encoded. */
   spoilt?(unsent: Unsent, fault: Fault): void
 }
 
@@ -63,19 +62,19 @@ export class LaneWriter {
   readonly dictionary: Dictionary = new Dictionary({
     define: (number, text) => this.#put(record.define, number, text),
     forget: () => {
-      // No batch has numbers of two generations.
+      // A batch must not mix ids from two generations.
       this.flush()
       this.#put(record.forget, 0, null)
     },
   })
   readonly #parts: LaneParts
-  /** Of the records that are gathered; made with the first of them, since many lanes never carry one. */
+  /** Headers of the current batch. Allocated lazily, since many lanes are never used. */
   #words = new Int32Array(0)
   #payloads: unknown[] = []
   #count = 0
   #bytes = 0
   #isFlushDue = false
-  /** Encoded, but there was no room: it has to be the next. */
+  /** An encoded frame that the wire rejected. It must be sent next. */
   #stuck: { readonly frame: Frame; readonly batch: Batch } | undefined = undefined
   #batches: Batch[] = []
   #waiting = 0
@@ -88,7 +87,7 @@ export class LaneWriter {
     this.#parts = parts
   }
 
-  /** Records that wait for room. */
+  /** Records waiting for capacity. */
   get waiting(): number {
     return this.#waiting
   }
@@ -129,23 +128,23 @@ export class LaneWriter {
     this.#push(payload)
   }
 
-  /** Says how large the payload was that was added last, so that a frame is sent before it gets too large. */
+  /** Counts the size of the last added payload and flushes when the frame is large enough. */
   grew(bytes: number): void {
     this.#bytes += bytes
     if (this.#bytes >= frameBytesMax) this.flush()
   }
 
-  /** Somebody waits for what was added last: fewer records make a frame, so that the other side begins while this one goes on. */
+  /** Flushes at a smaller batch size because a caller is waiting, so that both sides work in parallel. */
   urge(): void {
     if (this.#count >= urgentRecordsMax) this.flush()
   }
 
-  /** Belongs to the record that is added next; the dictionary may put records of its own between the two. */
+  /** Adds a header extension for the next record. Dictionary records may come between the two. */
   beside(more: Beside): void {
     this.#put(record.beside, 0, more)
   }
 
-  /** Sends what has been gathered; called by itself at the end of the turn. */
+  /** Sends the current batch. Runs automatically at the end of the turn. */
   flush(): void {
     if (this.#count === 0) return
     const batch = this.#gathered()
@@ -162,7 +161,7 @@ export class LaneWriter {
     this.#waiting += batch.count
   }
 
-  /** The wire has room again. */
+  /** Resumes writing after the wire has drained. */
   room(): void {
     const stuck = this.#stuck
     if (stuck !== undefined) {
@@ -182,9 +181,7 @@ export class LaneWriter {
     this.#batches.splice(0, done)
   }
 
-  /**
-   * Takes back all that has found no room, in order: the other side is gone. What stands beside a record comes with it.
-   */
+  /** Removes all unsent records in order, including header extensions, after the peer is lost. */
   takeUnsent(): Unsent[] {
     const stuck = this.#stuck === undefined ? [] : [this.#stuck.batch]
     const batches = [...stuck, ...this.#batches, this.#gathered()]
@@ -250,7 +247,7 @@ export class LaneWriter {
     this.#waiting += batch.count
   }
 
-  /** A payload that was changed after it was sent and cannot be encoded any more is taken out; the rest of the frame goes without it. */
+  /** Drops any payload that was mutated into an unencodable value, and encodes the rest of the frame. */
   #encode(batch: Batch): Encoded | undefined {
     for (;;) {
       try {

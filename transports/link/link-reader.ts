@@ -1,4 +1,4 @@
-// A link's reader: turns the frames of its wires into records, each in its place, and cuts a wire that cannot be read.
+// Decodes the frames of a link's wires into ordered records, and cuts a wire that delivers a malformed frame.
 import { BodyReader } from '../codec/body-reader.ts'
 import { Far } from '../../runtime/far.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -34,14 +34,14 @@ export class LinkReader {
       messages: reader((arrival) => this.#parcels.take(arrival)),
       signals: reader((arrival) => parts.arrived(arrival)),
       bulk: reader((arrival) => {
-        // It is for nobody behind whose messages it would have a place.
+        // A call has no target actor, so it needs no ordering against messages.
         if (arrival.kind === record.call) parts.arrived(arrival)
         else this.#parcels.came(arrival)
       }),
     }
   }
 
-  /** @param wire is cut if the frame cannot be read: numbers and shapes build on each other, and no other could be either */
+  /** @param wire cut if the frame is malformed, because later frames depend on its dictionary and shapes */
   take(lane: Lane | 'bulk', frame: Frame, wire: Wire): void {
     const { body, attachments } = frame
     this.#parcels.frameBytes = attachments.reduce((sum, one) => sum + one.byteLength, body.byteLength)

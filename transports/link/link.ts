@@ -1,4 +1,4 @@
-// A link: what two runtimes say to each other over a wire, as records on two lanes.
+// A connection between two runtimes, which carries records over a wire on a message lane and a signal lane.
 import { BodyWriter } from '../codec/body-writer.ts'
 import { Encoder } from '../codec/encoder.ts'
 import { Far } from '../../runtime/far.ts'
@@ -16,14 +16,13 @@ import type { Unsent } from './lane-writer.ts'
 import type { Beside, Home } from './record.ts'
 import type { Trail } from './traveller.ts'
 
-/** Messages that may wait for room on one link; more become dead letters. About what one mailbox may hold. */
+/** Messages queued per link, about one mailbox's capacity. Further messages become dead letters. */
 export const linkMessagesWaitingMax = 100_000
-/** Signals that may wait. Each answers something that is bounded itself, so more of them mean that the other side no longer reads. */
+/** Signals queued per link. Their causes are bounded, so exceeding this means that the peer has stopped reading. */
 export const linkSignalsWaitingMax = 1_000_000
 
-/** Hears what comes over a link. */
 export interface LinkListener {
-  /** Called before anything comes over it: what has waited for the link comes at once, and may have to be answered over it. */
+  /** Called before any record arrives. Buffered records arrive immediately and may need replies on this link. */
   opening?(link: Link): void
   arrived(link: Link, arrival: Arrival<Far>): void
   closed(link: Link): void
@@ -33,21 +32,20 @@ export interface LinkListener {
   spoilt(link: Link, unsent: Unsent, fault: Fault): void
 }
 
-/** What a link is made from. */
 export interface LinkParts {
-  /** The runtime on the other side; below zero another node. */
+  /** The remote runtime's id; negative for another node. */
   readonly thread: number
   readonly wire: Wire
   readonly clock: Clock
-  /** Of a main thread. */
+  /** Set on the main thread. */
   readonly border?: Border | undefined
-  /** For large messages, so that nothing waits behind them; closed with the other one. */
+  /** A separate wire for large messages, to avoid head-of-line blocking. Closed together with `wire`. */
   readonly bulk?: Wire | undefined
-  /** Makes the ref of a path that stands in a payload. */
+  /** Creates the ref for a path in a payload. */
   refAt(path: string): unknown
 }
 
-/** What an envelope needs beside its route. */
+/** Additional header fields of a request. */
 export interface AskRoute {
   readonly id: number
   readonly timeoutMs: number
@@ -56,10 +54,10 @@ export interface AskRoute {
 
 export class Link {
   readonly thread: number
-  /** How all has come that nobody has sent on to the other side. */
+  /** The `via` trail shared by all messages that come directly from the peer. */
   readonly way: readonly number[]
   readonly wire: Wire
-  /** Where large messages travel; undefined where they go with the others. */
+  /** The wire for large messages; undefined if they use the main wire. */
   readonly bulk: Wire | undefined
   readonly #messages: LaneWriter
   readonly #signals: LaneWriter
@@ -70,7 +68,7 @@ export class Link {
   readonly #border: Border | undefined
   #isClosed = false
   #frameMs: number | undefined = undefined
-  /** Messages written and read: what was sent and not yet read is on its way. */
+  /** Message counts. The difference to the peer's counts is the number in flight. */
   messagesSent = 0
   messagesRead = 0
 
@@ -131,12 +129,12 @@ export class Link {
         this.#large?.room()
         listener.room(this)
       },
-      // Without it no large message arrives any more, and what waits behind one would wait for ever.
+      // Without the bulk wire, messages queued behind a large one would wait forever.
       closed: () => this.wire.cut(),
     })
   }
 
-  /** When the frame came whose records are arriving: one look at the clock for all of them. */
+  /** Arrival time of the current frame, read from the clock once per frame. */
   get frameMs(): number {
     this.#frameMs ??= this.#clock.now()
     return this.#frameMs
@@ -146,7 +144,7 @@ export class Link {
     return this.#isClosed
   }
 
-  /** Whether so many messages wait for room that no more may. */
+  /** Whether the link is closed or its send queue is at the limit. */
   get isFull(): boolean {
     const waiting = this.#messages.waiting + (this.#large?.waiting ?? 0)
     return this.#isClosed || waiting >= linkMessagesWaitingMax
@@ -183,13 +181,13 @@ export class Link {
     if (kind === record.ask) this.#messages.urge()
   }
 
-  /** Comes behind all messages, and is answered with a reply. */
+  /** Sends a barrier behind all queued messages. The peer answers with a reply. */
   echo(of: Party, id: number, depth: number): void {
     this.#messages.add(record.echo, { to: of, id, hops: depth })
     this.#messages.flush()
   }
 
-  /** Keeps its place among messages. */
+  /** Uses the message lane, so it is ordered with messages. */
   stop(to: Party, { hops, via }: Trail): void {
     if (via !== undefined) this.#beside({ via })
     this.#messages.add(record.stop, { to, hops })
@@ -200,7 +198,7 @@ export class Link {
     this.#messages.add(record.flush, { to, id })
   }
 
-  /** Sends the signals gathered so far at once, without waiting for the end of the turn. */
+  /** Flushes signals without waiting for the end of the turn. */
   hurry(): void {
     this.#signals.flush()
   }
@@ -229,7 +227,7 @@ export class Link {
     this.#signal(record.call, { id }, [verb, input])
   }
 
-  /** The same for what may be large: it travels beside all else, and in the order of such calls. */
+  /** Like `call`, for large inputs. Uses the bulk wire and is ordered only with other bulk calls. */
   callInBulk(id: number, verb: string, input: unknown, transfer: readonly ArrayBuffer[]): void {
     if (this.#large === undefined) {
       this.call(id, verb, input)
@@ -244,14 +242,14 @@ export class Link {
     this.#signal(record.control, {}, [verb, input])
   }
 
-  /** Takes back the messages that have found no room; the other side is gone. */
+  /** Removes the unsent messages after the peer is lost. */
   takeUnsent(): Unsent[] {
     const unsent = [...this.#messages.takeUnsent(), ...(this.#large?.takeUnsent() ?? [])]
     this.messagesSent -= unsent.filter(({ kind }) => isMessage(kind)).length
     return unsent
   }
 
-  /** What is large travels beside the others, and a mark keeps its place. */
+  /** Sends large payloads on the bulk wire, with a placeholder on the message lane to keep their order. */
   #laneFor(to: Party, bytes: number): { readonly writer: LaneWriter; readonly parcel?: number } {
     if (bytes < parcelBytesMin || this.#large === undefined) return { writer: this.#messages }
     this.#lastParcel = (this.#lastParcel % 0x7fff_ffff) + 1

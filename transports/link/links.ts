@@ -1,12 +1,15 @@
-// Links: those of one runtime, by the thread on the other side, and what waits for one that is still being laid.
+// A runtime's links by remote runtime id, with callbacks waiting for links that are not connected yet.
 import type { Link } from './link.ts'
 
-/** Words that may wait for one link. It is laid within a turn or two of a new thread's start; more is a bug, and the first are kept. */
+/**
+ * Callbacks queued per link. A link connects within a turn or two of a thread's start, so overflow is a bug; the
+ * oldest are kept.
+ */
 export const linkWordsMax = 10_000
 
 export class Links {
   readonly #links = new Map<number, Link>()
-  /** Threads that are known to be no more. */
+  /** Runtimes known to be lost. */
   readonly #lost = new Set<number>()
   readonly #awaited = new Map<number, ((link: Link | undefined) => void)[]>()
 
@@ -27,7 +30,7 @@ export class Links {
   }
 
   set(link: Link): void {
-    // A node that was thrown out meets the others again, under their old numbers.
+    // A removed node that rejoins reconnects to its peers under their old ids.
     this.#lost.delete(link.thread)
     this.#links.set(link.thread, link)
     this.#tell(link.thread, link)
@@ -38,7 +41,7 @@ export class Links {
     this.#tell(thread, undefined)
   }
 
-  /** There is no such thread any more, and never will be. */
+  /** Marks a runtime as lost. */
   lose(thread: number): void {
     this.#lost.add(thread)
     if (!this.#links.has(thread)) this.#tell(thread, undefined)
@@ -48,7 +51,7 @@ export class Links {
     return this.#lost.has(thread)
   }
 
-  /** Calls once there is a link, or with nothing once it is known that there will be none; at once where there is one. */
+  /** Calls `run` with the link as soon as it exists, or with undefined if the runtime is lost. */
   when(thread: number, run: (link: Link | undefined) => void): void {
     const link = this.#links.get(thread)
     if (link !== undefined || this.#lost.has(thread)) {

@@ -1,16 +1,16 @@
-// Local roots: those that live in one runtime, and what becomes of the ways to them as they leave and come.
+// Tracks the roots hosted by this runtime and updates their routes as they move in and out.
 import { Road } from './road.ts'
 import type { Flushes } from './flushes.ts'
 import type { Home } from './record.ts'
 import type { RoadMap } from './road-map.ts'
 
-/** The roads of the runtime in which they live. */
+/** The router operations used here. */
 export interface LocalRoads {
   readonly map: RoadMap
   readonly flushes: Flushes
-  /** Opens a road to its home. */
+  /** Opens a route to its home. */
   open(road: Road): void
-  /** Nobody needs it any more. */
+  /** Removes a route. */
   end(road: Road | undefined): void
 }
 
@@ -22,37 +22,37 @@ export class LocalRoots {
     this.#roads = roads
   }
 
-  /** Of a root that lives here. */
+  /** Undefined unless the root is local. */
   epochOf(top: string): number | undefined {
     return this.#epochs.get(top)
   }
 
-  /** One has left: what comes for it waits until it is known where it went. */
+  /** A root is moving out: queue its messages until the new home is known. */
   leaving(home: Home): void {
     this.#epochs.delete(home.top)
     this.#roads.map.add(new Road(home))
   }
 
-  /** It went there, and lives. */
+  /** The move has completed. */
   left(home: Home): void {
     const { map, flushes } = this.#roads
     const road = map.get(home.top)
     if (road === undefined || road.isOpen) return
     road.home = home
     this.#roads.open(road)
-    // It has ended there before that was known here.
+    // The root stopped at its new home before the move was confirmed here.
     if (road.isLeaving && road.isOpen && road.link !== undefined) flushes.leave(road, road.link)
   }
 
-  /** It stays: what has waited is for somebody here. */
+  /** The move was aborted: deliver the queued messages locally. */
   stayed(top: string, epoch: number): void {
     this.#epochs.set(top, epoch)
     this.#roads.end(this.#roads.map.get(top))
   }
 
   /**
-   * One lives here now. What was sent to it from here before may be on its way still, and comes back here behind all else: until then
-   * whoever sends from here has to wait, and so has what comes here and was not sent on from here. Says whether there is such a way.
+   * A root has moved in. Messages sent on its old route may still be in flight and will be forwarded back, so all
+   * other messages must wait for them. Returns whether such a route is being flushed.
    */
   came(home: Home): boolean {
     this.#epochs.set(home.top, home.epoch)
@@ -64,20 +64,20 @@ export class LocalRoots {
       flushes.begin(road, road.link)
       return true
     }
-    // Held for another reason: a flush of its own is on its way already, or nothing was ever sent.
+    // The route is already held: either a flush is in flight or nothing was ever sent.
     if (road.flushId !== undefined && road.link?.isClosed === false) return true
     this.#roads.end(road)
     return false
   }
 
-  /** Calls when everything that was sent on from here to one that lives here now has come back; at once if nothing is on its way. */
+  /** Calls `run` once all messages sent on the root's old route have returned; immediately if there are none. */
   whenSettled(top: string, run: () => void): void {
     const road = this.#roads.map.get(top)
     if (road === undefined) run()
     else road.whenOver.push(run)
   }
 
-  /** One has ended. */
+  /** A root has stopped. */
   gone(top: string): void {
     this.#epochs.delete(top)
   }

@@ -1,4 +1,4 @@
-// An outlet: takes what the actors of one runtime send to others elsewhere, and puts it on its road.
+// The kernel's entry point for sends to remote actors: validates messages and passes them to the router.
 import { makeFarOffer } from './far-offer.ts'
 import { Road } from './road.ts'
 import type { Elsewhere, Watcher } from '../../runtime/elsewhere.ts'
@@ -30,7 +30,7 @@ export class Outlet implements Elsewhere {
 
   send(to: Far, envelope: Envelope): void {
     const { road } = to
-    // On an open road the dispatch looks at the payload itself.
+    // On an open route, the dispatcher validates the payload.
     if (!(road instanceof Road && road.isOpen && road.link !== undefined))
       try {
         this.roads.dispatch.check(envelope)
@@ -38,7 +38,7 @@ export class Outlet implements Elsewhere {
         this.roads.dispatch.bury(envelope, 'payload-unencodable', fault as Fault)
         return
       }
-    // What waited for an actor that has left was sent on by it.
+    // A message from the mailbox of a moved actor counts as forwarded.
     const via = envelope.via === undefined ? undefined : [...envelope.via, this.#parts.thread]
     this.roads.route({ type: 'message', to, envelope, hops: 0, via })
   }

@@ -1,15 +1,15 @@
-// Parcels: messages of a link that are so large that they travel on a wire of their own; here each gets back its place among the others.
+// Restores the order between large messages, which use the bulk wire, and a link's other messages.
 import * as record from './record.ts'
 import type { Arrival } from './lane-reader.ts'
 
-/** Bytes of a payload from which a message is a parcel: a tenth of a millisecond of a fast network. */
+/** Payloads of at least this size use the bulk wire: about 0.1 ms on a fast network. */
 export const parcelBytesMin = 131_072
-/** Records that wait behind parcels of one link; whoever sends more is cut off. */
+/** Records buffered per link. Exceeding this cuts the link. */
 export const parcelsHeldMax = 100_000
-/** Bytes of frames whose records wait behind parcels, or are parcels before their turn. */
+/** Total size of the frames that have buffered records. */
 export const parcelsHeldBytesMax = 268_435_456
 
-/** A parcel's number where it is to be handed over, or what waits behind it. */
+/** A placeholder (the id of a large message) or a record queued behind one. */
 type Place<P> = number | Kept<P>
 
 interface Kept<P> extends Arrival<P> {
@@ -17,37 +17,38 @@ interface Kept<P> extends Arrival<P> {
 }
 
 /**
- * Two wires have no common order. On the one for messages a mark says where the parcel belongs; what comes behind the mark for the same receiver
- * waits until the parcel has come, and a parcel that comes before its mark waits for that. All others go on.
+ * The two wires are not ordered with each other, so a placeholder on the main wire marks each large message's
+ * position. Later records for the same target wait for the large message, and a large message waits for its
+ * placeholder. Other targets are not blocked.
  */
 export class Parcels<P extends { readonly path: string }> {
   readonly #deliver: (arrival: Arrival<P>) => void
-  /** What waits, by the receiver's path. */
+  /** Queues by target path. */
   readonly #queues = new Map<string, Place<P>[]>()
-  /** Parcels that came before their turn. */
+  /** Large messages that cannot be delivered yet. */
   readonly #early = new Map<number, Kept<P> | 'missing'>()
-  /** Whose a parcel is whose mark has come. */
+  /** The target path of each pending placeholder. */
   readonly #marked = new Map<number, string>()
-  /** What comes behind all messages, and so behind all parcels. */
+  /** Barriers, which wait for all pending large messages. */
   readonly #last: Arrival<P>[] = []
   #held = 0
-  /** What waits costs so much; set anew whenever nothing waits. */
+  /** Reset whenever nothing is buffered. */
   #heldBytes = 0
-  /** Bytes of the frame that is read, until one of its records is kept: that one stands for all. */
+  /** Size of the current frame, charged to the first of its records that is buffered. */
   frameBytes = 0
 
   constructor(deliver: (arrival: Arrival<P>) => void) {
     this.#deliver = deliver
   }
 
-  /** Whether so much waits that this can be no honest sender. */
+  /** Whether the buffer exceeds limits that a correct sender never reaches. */
   get isCrowded(): boolean {
     const waiting = this.#held + this.#early.size + this.#marked.size + this.#last.length
     if (waiting === 0) this.#heldBytes = 0
     return waiting >= parcelsHeldMax || this.#heldBytes > parcelsHeldBytesMax
   }
 
-  /** A record on the wire for messages. */
+  /** Handles a record from the main wire. */
   take(arrival: Arrival<P>): void {
     const { kind, to, id } = arrival
     if (kind === record.parcel) this.#mark(to?.path ?? '', id)
@@ -63,14 +64,14 @@ export class Parcels<P extends { readonly path: string }> {
     }
   }
 
-  /** A parcel, on the wire for those. */
+  /** Handles a record from the bulk wire. */
   came(arrival: Arrival<P>): void {
     const parcel = arrival.beside?.parcel
     if (parcel === undefined) return
     this.#arrive(parcel, this.#kept(arrival))
   }
 
-  /** A parcel that was marked and does not come: it could not be packed any more. */
+  /** Skips a large message that the sender failed to encode. */
   missing(parcel: number): void {
     this.#arrive(parcel, 'missing')
   }
@@ -96,7 +97,7 @@ export class Parcels<P extends { readonly path: string }> {
     this.#goOn(path)
   }
 
-  /** Hands over what no parcel is missing before. */
+  /** Delivers records up to the first large message that has not arrived. */
   #goOn(path: string): void {
     const queue = this.#queues.get(path) ?? []
     let done = 0

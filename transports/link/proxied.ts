@@ -1,4 +1,4 @@
-// The proxied: questions that cross the border of this node. The main thread asks in its own name and hands the answer on.
+// Proxies requests that enter or leave this node: the main thread sends them under its own id and relays the reply.
 import { farChainMax } from './far-origin.ts'
 import { offerGraceMsMax } from './far-offer.ts'
 import { isNode } from './border.ts'
@@ -8,7 +8,7 @@ import type { Link } from './link.ts'
 import type { ReplyTable, Waiting } from './reply-table.ts'
 import type { FarOffer } from './traveller.ts'
 
-/** Stands in the reply table for whoever asked on the other side of the border. */
+/** The reply table entry for the original caller. */
 export class Proxied implements Waiting {
   readonly origin: FarOrigin
 
@@ -21,7 +21,7 @@ export class Proxied implements Waiting {
   }
 
   refuse(fault: unknown): void {
-    // Replies and refusals come as faults, out of the link's own reader.
+    // The link's reader always passes a Fault.
     this.origin.refuse(fault as Fault)
   }
 
@@ -30,18 +30,18 @@ export class Proxied implements Waiting {
   }
 }
 
-/** A node answers only what it was asked: so a question that is sent on from one to another is asked anew, in this one's name. */
+/** A node may reply only to requests sent to it, so forwarding to or from a node needs a proxy. */
 function isAskedAnew(from: number, to: number): boolean {
   return from !== to && (isNode(from) || isNode(to))
 }
 
-/** Opens a question of this runtime's own for an ask that crosses; undefined for one that does not, null where no more may be open. */
+/** Registers a proxy for an ask and returns its id; undefined if none is needed, null if the table is full. */
 export function proxyAsk(replies: ReplyTable, origin: FarOrigin, link: Link): number | null | undefined {
   if (!isAskedAnew(origin.ask.thread, link.thread)) return undefined
   return replies.isFull ? null : replies.open(new Proxied(origin), link.thread)
 }
 
-/** The same for an offer. */
+/** Like `proxyAsk`, for an offer. */
 export function proxyOffer(
   replies: ReplyTable,
   { own, offer, nowMs }: { readonly own: number; readonly offer: FarOffer; nowMs(): number },
@@ -57,7 +57,7 @@ export function proxyOffer(
   return replies.open(waiting, link.thread)
 }
 
-/** A call chain with what stands behind the questions that were opened here, so that those behind the border find their own in it. */
+/** Replaces this runtime's proxies in a call chain with the original asks, so that their callers can detect cycles. */
 export function followed(chain: readonly number[], own: number, replies: ReplyTable): readonly number[] {
   const steps: number[] = []
   for (let at = 0; at + 1 < chain.length; at += 2) {

@@ -1,4 +1,4 @@
-// Questions: what waits in one runtime until it is known where a path leads.
+// Queues messages by path while their home lookup is pending.
 import { isMarkerAmong } from './traveller.ts'
 import type { Traveller } from './traveller.ts'
 
@@ -6,17 +6,17 @@ export class Questions {
   readonly #waiting = new Map<string, Traveller[]>()
   #held = 0
 
-  /** Messages that wait. */
+  /** Number of queued messages. */
   get held(): number {
     return this.#held
   }
 
-  /** Whether something waits of which `of` says yes. */
+  /** Whether any queued message matches. */
   holds(of: (traveller: Traveller) => boolean): boolean {
     return this.#waiting.values().some((travellers) => travellers.some(of))
   }
 
-  /** Takes out all that wait of which `of` says yes; the questions stay open. */
+  /** Removes the matching messages. Their lookups stay pending. */
   takeOut(of: (traveller: Traveller) => boolean): Traveller[] {
     const taken: Traveller[] = []
     for (const travellers of this.#waiting.values()) {
@@ -29,7 +29,7 @@ export class Questions {
     return taken
   }
 
-  /** Opens a question, with the first that waits for its answer; that one knows it by its list. */
+  /** Registers a lookup with its first message. The returned array identifies the lookup in `close`. */
   open(path: string, traveller: Traveller): readonly Traveller[] {
     const travellers = [traveller]
     this.#waiting.set(path, travellers)
@@ -37,7 +37,7 @@ export class Questions {
     return travellers
   }
 
-  /** Lets one more wait for the answer; false if nobody has asked. */
+  /** Adds a message to a pending lookup. Returns false if there is none. */
   join(path: string, traveller: Traveller): boolean {
     const travellers = this.#waiting.get(path)
     if (travellers === undefined) return false
@@ -47,14 +47,14 @@ export class Questions {
     return true
   }
 
-  /** Whether that question was still open; it is not after this. */
+  /** Completes a lookup. Returns false if it was already completed. */
   close(path: string, travellers: readonly Traveller[]): boolean {
     if (this.#waiting.get(path) !== travellers) return false
     this.#held -= travellers.length
     return this.#waiting.delete(path)
   }
 
-  /** The open questions about a path and what is below it. */
+  /** Pending lookups for a root and its descendants. */
   about(top: string): [path: string, travellers: readonly Traveller[]][] {
     return [...this.#waiting].filter(([path]) => path === top || path.startsWith(`${top}/`))
   }

@@ -1,4 +1,4 @@
-// Reception: takes what is said to a runtime itself, and not to an actor in it.
+// Handles records addressed to the runtime itself: RPC calls, control messages and routing updates.
 import { Fault } from '../../runtime/fault.ts'
 import { isNode } from './border.ts'
 import { Hints } from './hints.ts'
@@ -11,7 +11,7 @@ import type { Host } from '../../runtime/cell.ts'
 import type { Link } from './link.ts'
 import type { Roads } from './roads.ts'
 
-/** Answers what is asked of the runtime itself. */
+/** Serves RPC calls and control messages. */
 export interface Desk {
   /** @returns the reply, or a promise of it; what it throws is sent back as a fault */
   call(link: Link, verb: string, input: unknown): unknown
@@ -58,12 +58,12 @@ export class Reception {
     try {
       link.reply(id, await this.#desk.call(link, verb, input))
     } catch (error) {
-      link.refuse(id, Fault.wrap(error, 'call-failed', `Cannot do "${verb}" in another thread`))
+      link.refuse(id, Fault.wrap(error, 'call-failed', `Cannot run "${verb}" in another thread`))
     }
   }
 }
 
-/** A verb and its input; a verb of no name, which no desk knows, for what is none. */
+/** Parses `[method, input]`. A malformed payload yields the empty method name, which no handler accepts. */
 function wordOf(payload: unknown): [verb: string, input: unknown] {
   const [verb, input] = Array.isArray(payload) ? (payload as unknown[]) : []
   return typeof verb === 'string' ? [verb, input] : ['', undefined]

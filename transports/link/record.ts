@@ -1,44 +1,44 @@
-// A record: one entry of a frame, six words in front of one payload; what the words mean depends on its kind.
+// Record kinds and headers. A record is one entry of a frame: six 32-bit header words and a payload.
 
-/** Means nothing: what stood there was taken out. */
+/** Replaces a record that was removed from its frame. */
 export const nothing = 0
-/** Introduces a text: word 1 is its number in the lane's dictionary, the payload the text. */
+/** Defines a dictionary entry: word 1 is the id and the payload is the string. */
 export const define = 1
-/** All numbers of the lane's dictionary are free again. */
+/** Resets the lane's dictionary. */
 export const forget = 2
-/** Adds to the record after it: who waits for the reply, the call chain of an ask, and by whom it was sent on. */
+/** A `HeaderExtension` for the next record. */
 export const beside = 3
 /** A message: to, name, from. */
 export const tell = 4
-/** The same, with the number of the ask and the milliseconds that are left of its time. */
+/** Like `tell`, plus the request id and the remaining timeout in milliseconds. */
 export const ask = 5
 export const offer = 6
-/** To. Keeps its place among messages, as a stop within one runtime does. */
+/** Stops `to`. Ordered with messages, like a local stop. */
 export const stop = 7
-/** To. */
+/** Kills `to`. */
 export const kill = 8
-/** The number of an ask, offer or call; the payload is the reply. */
+/** Completes the ask, offer or call `id`. The payload is the reply. */
 export const reply = 9
-/** The same; the payload is the fault. */
+/** Fails the request `id`. The payload is the fault. */
 export const refusal = 10
-/** To, which is a root. Comes behind everything that was sent there on this road; whoever has the root answers with `flushed`. */
+/** A marker behind all messages sent on the route to the root `to`. The root's host answers with `flushed`. */
 export const flush = 11
-/** The number of a flush; the payload says where its root lives. */
+/** Acknowledges the flush `id`. The payload is the root's home. */
 export const flushed = 12
-/** The payload says where a root lives now. */
+/** The payload is a root's new home. */
 export const moved = 13
-/** Asks the other runtime itself: the payload is [verb, input]. */
+/** An RPC call to the remote runtime. The payload is [method, input]. */
 export const call = 14
-/** Tells the other runtime itself. */
+/** A one-way message to the remote runtime. */
 export const control = 15
 
-/** Answered with a reply once all that was sent before on its lane has been read; the depth of the question stands where hops do. */
+/** A barrier, answered once all earlier records on its lane are read. The hops field holds its recursion depth. */
 export const echo = 16
 
-/** To. A message so large that it travels on a wire of its own is to be handed over here; `id` is its number there. */
+/** A placeholder for the large message `id` to `to`, which arrives on the bulk wire. */
 export const parcel = 17
 
-/** How often a message has been sent on, in the bits 8 to 15 of the first word. */
+/** The forwarding count, in bits 8 to 15 of the first word. */
 export function hopsOf(word: number): number {
   return (word >>> 8) & 0xff
 }
@@ -47,30 +47,30 @@ export function kindOf(word: number): number {
   return word & 0xff
 }
 
-/** Words of a record: `to`, `name` and `from` are numbers of the lane's dictionary, 0 for none. */
+/** `to`, `name` and `from` are ids in the lane's dictionary; 0 means none. */
 export interface Route {
   readonly to: number
   readonly name: number
   readonly from: number
-  /** Of the ask, offer, call or flush. */
+  /** Identifies the ask, offer, call or flush. */
   readonly id: number
   readonly timeoutMs: number
   readonly hops: number
 }
 
-/** What the record after it needs besides. */
+/** Optional header fields, sent as a separate record before the one they belong to. */
 export interface Beside {
   /** The runtime that waits for the reply, if it is not the one that sent the record. */
   readonly replyTo?: number
-  /** The far asks that led to this one, the nearest first: runtime and number by turns. */
+  /** The remote asks that led to this one, most recent first, as flattened (runtime, id) pairs. */
   readonly chain?: readonly number[]
-  /** The runtimes that it was sent from and sent on by, if it was sent on. */
+  /** For a forwarded message, the origin and each forwarding runtime. */
   readonly via?: readonly number[] | undefined
-  /** The number of a message that travels on a wire of its own. */
+  /** The id of a large message on the bulk wire. */
   readonly parcel?: number | undefined
 }
 
-/** Where a root lives; each new home has the next epoch. */
+/** A root's location. The epoch increases with each new home. */
 export interface Home {
   readonly top: string
   readonly thread: number

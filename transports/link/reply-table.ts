@@ -1,24 +1,24 @@
-// A reply table: who waits in this runtime for the answers of others, by the numbers that travel with the questions.
+// A runtime's pending requests, by request id.
 import { isNode } from './border.ts'
 
-/** Questions that may be open at once in one runtime. */
+/** Maximum pending requests per runtime. */
 export const repliesOpenMax = 1_000_000
-/** Numbers go up to here and begin anew: they travel as one word. */
+/** Ids wrap here to fit in one header word. */
 const numberMax = 0x7fff_ffff
-/** Questions asked for others that may be open before it is looked for the first time whose askers wait no more. */
+/** Table size that triggers the first sweep for expired proxies. */
 const sweepFrom = 1_024
 
-/** Whoever waits. It ends once: by what comes first. */
+/** A pending request. The first outcome wins. */
 export interface Waiting {
   settle(reply: unknown): void
   refuse(fault: unknown): void
-  /** Of a question asked for somebody else: whether that one waits no more, and no answer need come. */
+  /** For a proxied request: whether the original caller has stopped waiting. */
   isOver?(): boolean
 }
 
 interface Open {
   readonly waiting: Waiting
-  /** The runtime that the question was sent to last. */
+  /** The runtime that the request was last sent to. */
   thread: number
 }
 
@@ -27,7 +27,7 @@ export class ReplyTable {
   #last: number
   #sweepAt = sweepFrom
 
-  /** @param last the number after which it begins */
+  /** @param last ids start after this value */
   constructor(last: number = 0) {
     this.#last = last
   }
@@ -36,17 +36,16 @@ export class ReplyTable {
     return this.#open.size
   }
 
-  /** Whether so many questions are open that no further ask or offer may cross. */
   get isFull(): boolean {
     return this.#open.size >= repliesOpenMax
   }
 
-  /** Whether somebody else is still to be answered through this runtime. */
+  /** Whether any proxied request still awaits its reply. */
   get owesOthers(): boolean {
     return this.#open.values().some(({ waiting }) => waiting.isOver?.() === false)
   }
 
-  /** Opens a question; its number is free again once somebody has taken it. */
+  /** Registers a request and returns its id, which can be reused after removal. */
   open(waiting: Waiting, thread: number): number {
     do this.#last = this.#last === numberMax ? 1 : this.#last + 1
     while (this.#open.has(this.#last))
@@ -55,19 +54,22 @@ export class ReplyTable {
     return this.#last
   }
 
-  /** The question is sent again, elsewhere. */
+  /** Records that the request was resent to another runtime. */
   sentTo(id: number, thread: number): void {
     const open = this.#open.get(id)
     if (open !== undefined) open.thread = thread
   }
 
-  /** @param from who says the number; another node may only if it was asked: numbers are easy to guess */
+  /** @param from the replying runtime. Ids are guessable, so another node matches only requests sent to it. */
   peek(id: number, from: number = 0): Waiting | undefined {
     const open = this.#open.get(id)
     return open !== undefined && isNode(from) && open.thread !== from ? undefined : open?.waiting
   }
 
-  /** Takes out whoever waits under a number. @param from as for `peek` */
+  /**
+   * Removes and returns a pending request.
+   * @param from as for `peek`
+   */
   take(id: number, from: number = 0): Waiting | undefined {
     const waiting = this.peek(id, from)
     if (waiting !== undefined) this.#open.delete(id)
@@ -78,14 +80,14 @@ export class ReplyTable {
     this.#open.delete(id)
   }
 
-  /** Takes all that were sent to a thread, but those with numbers in `kept`. */
+  /** Removes all requests sent to a runtime, except the ids in `kept`. */
   takeAll(thread: number, kept: ReadonlySet<number>): Waiting[] {
     const found = [...this.#open].filter(([id, open]) => open.thread === thread && !kept.has(id))
     for (const [id] of found) this.#open.delete(id)
     return found.map(([, open]) => open.waiting)
   }
 
-  /** Forgets those whose askers wait no more; each time when there are twice as many as were left, so that each question pays for its part. */
+  /** Removes expired proxies. Runs each time the table doubles, for amortized constant cost. */
   #sweep(): void {
     for (const [id, { waiting }] of this.#open) if (waiting.isOver?.() === true) this.#open.delete(id)
     this.#sweepAt = Math.max(sweepFrom, this.#open.size * 2)

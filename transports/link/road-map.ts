@@ -1,16 +1,16 @@
-// A road map: all roads of one runtime, by the root that each leads to.
+// Caches a runtime's routes by root path and manages their queues.
 import { Road } from './road.ts'
 import { upwards } from '../../runtime/path.ts'
 import type { Far } from '../../runtime/far.ts'
 import type { Link } from './link.ts'
 import type { Traveller } from './traveller.ts'
 
-/** Roads that one runtime remembers; the oldest is forgotten for a new one, and asked for again at need. */
+/** Routes cached per runtime. The oldest is evicted and resolved again on demand. */
 export const roadsMax = 100_000
 
 export class RoadMap {
   readonly #roads = new Map<string, Road>()
-  /** The roads on which something waits. */
+  /** Routes with queued messages. */
   readonly #waiting = new Set<Road>()
   #held = 0
 
@@ -18,7 +18,7 @@ export class RoadMap {
     return this.#roads.size >= roadsMax
   }
 
-  /** Messages that wait on all of them. */
+  /** Total number of queued messages. */
   get held(): number {
     return this.#held
   }
@@ -27,7 +27,7 @@ export class RoadMap {
     return this.#roads.get(top)
   }
 
-  /** The road to whoever has that path, remembered by the party itself. */
+  /** The route for a target, cached on the target itself. */
   to(far: Far): Road | undefined {
     if (far.road instanceof Road && !far.road.isOver) return far.road
     far.road = this.#roads.size === 0 ? undefined : upwards(far.path, (top) => this.#roads.get(top))
@@ -38,7 +38,7 @@ export class RoadMap {
     this.#roads.set(road.top, road)
   }
 
-  /** Nobody may use it any more; returns what has waited on it. */
+  /** Removes a route and returns its queued messages. */
   delete(road: Road): Traveller[] {
     this.#roads.delete(road.top)
     return this.release(road)
@@ -48,14 +48,14 @@ export class RoadMap {
     return this.#roads.values()
   }
 
-  /** Lets something wait, behind what waits on that road already unless it has another place. */
+  /** Queues a message on a route, at the end by default. */
   hold(road: Road, traveller: Traveller, place: number = road.held.length): void {
     road.held.splice(place, 0, traveller)
     this.#held++
     this.#waiting.add(road)
   }
 
-  /** Lets what never left wait in front of what waits on its road; returns what has none. */
+  /** Requeues unsent messages at the front of their held routes. Returns those without a held route. */
   holdFirst(unsent: readonly Traveller[]): Traveller[] {
     const others: Traveller[] = []
     const behind = new Map<Road, Traveller[]>()
@@ -71,7 +71,7 @@ export class RoadMap {
     return others
   }
 
-  /** Takes out all that waits on a road. */
+  /** Removes and returns a route's queued messages. */
   release(road: Road): Traveller[] {
     const { held } = road
     road.held = []
@@ -80,7 +80,7 @@ export class RoadMap {
     return held
   }
 
-  /** Takes out all that wait of which `of` says yes. */
+  /** Removes and returns the matching messages. */
   takeOut(of: (traveller: Traveller) => boolean): Traveller[] {
     return [...this.#waiting].flatMap((road) => {
       const held = this.release(road)
@@ -89,12 +89,12 @@ export class RoadMap {
     })
   }
 
-  /** Whether something waits of which `of` says yes. */
+  /** Whether any queued message matches. */
   holds(of: (traveller: Traveller) => boolean): boolean {
     return this.#waiting.values().some(({ held }) => held.some(of))
   }
 
-  /** The one that has been open for longest, and its link. */
+  /** The oldest open route and its link. */
   oldestOpen(): { readonly road: Road; readonly link: Link } | undefined {
     for (const road of this.#roads.values()) {
       const { link } = road

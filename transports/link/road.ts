@@ -1,4 +1,4 @@
-// A road: the way from one runtime to a root that lives in another, and what waits while nobody knows which way that is.
+// The route from this runtime to one remote root, with the messages queued while it is unusable.
 import { crosses, isNode } from './border.ts'
 import type { Link } from './link.ts'
 import type { Links } from './links.ts'
@@ -7,33 +7,33 @@ import { cameBy, senderOf } from './traveller.ts'
 import type { Traveller } from './traveller.ts'
 
 /**
- * Open, it sends at once. Held, it keeps what comes in order: while its root moves, while what was sent on the old way may still be on
- * it, or while there is no link yet.
+ * An open route sends immediately. A held route queues in order: while the root moves, while messages may be in
+ * flight on the old link, or until a link exists.
  */
 export class Road {
   readonly top: string
   home: Home
   link: Link | undefined = undefined
   isOpen = false
-  /** Nobody may use it any more; there may be another by now. */
+  /** The route was removed and may have been replaced. */
   isOver = false
-  /** What waits on it; the road map's to change. */
+  /** Queued messages. Only `RouteCache` modifies this. */
   held: Traveller[] = []
-  /** Called once, when nobody may use it any more. */
+  /** Called once, when the route is removed. */
   whenOver: (() => void)[] = []
-  /** The number of the flush that has to come back before it opens. */
+  /** The flush that must be acknowledged before the route opens. */
   flushId: number | undefined = undefined
-  /** To be forgotten once that flush is back. */
+  /** Remove the route once the flush is acknowledged. */
   isLeaving = false
-  /** Messages sent, for placement to learn from. */
+  /** Messages sent; an input to placement. */
   sent = 0
-  /** How many of them had arrived, or were lost, when it was opened. */
+  /** The value of `sent` when the route last opened. Those messages have arrived or are lost. */
   #settled = 0
-  /** The other runtimes for which something was sent on since. */
+  /** Runtimes whose messages were forwarded since the route opened. */
   readonly #sentFor = new Set<number>()
-  /** The links on which something went past it while it was held. */
+  /** Links on which messages bypassed the held route. */
   readonly #past = new Set<Link>()
-  /** The runtimes that have been told of this home. */
+  /** Runtimes already notified of this home. */
   readonly told: Set<number> = new Set()
 
   constructor(home: Home) {
@@ -41,7 +41,6 @@ export class Road {
     this.home = home
   }
 
-  /** From now on what comes is sent at once. */
   open(link: Link): void {
     this.link = link
     this.isOpen = true
@@ -50,7 +49,7 @@ export class Road {
     this.#sentFor.clear()
   }
 
-  /** Something goes on it, or past it on another link. */
+  /** Records a message sent on the route's link or on a bypass link. */
   count(traveller: Traveller, link: Link): void {
     this.sent++
     const from = senderOf(traveller)
@@ -58,10 +57,7 @@ export class Road {
     else if (from !== undefined) this.#sentFor.add(from)
   }
 
-  /**
-   * A link on which something went past it, and may be on its way still, while what is sent now would go another way; each is named once.
-   * @param next what is sent now goes on that one
-   */
+  /** Removes and returns a bypass link that must be flushed before switching to `next`. */
   takePast(next: Link | undefined): Link | undefined {
     const past = this.#past.values().find((link) => link !== next && !link.isClosed)
     if (past === undefined) this.#past.clear()
@@ -69,12 +65,12 @@ export class Road {
     return past
   }
 
-  /** Whether nothing was sent on it for a runtime since it was opened: what waits here from there overtakes nothing. */
+  /** Whether nothing was forwarded for `from` since the route opened, so its queued messages cannot overtake any. */
   isNewTo(from: number): boolean {
     return !this.#sentFor.has(from)
   }
 
-  /** Whether nothing was sent on it since it was opened: then nobody has to wait for a marker. */
+  /** Whether nothing was sent since the route opened, so no flush is needed. */
   get isIdle(): boolean {
     return this.sent === this.#settled
   }
@@ -84,10 +80,10 @@ export class Road {
   }
 
   /**
-   * A flush that must not wait on this road: the road's own, back where it began; or that of another, when the root came here and ended
-   * before the road's own was back. They would wait for ever, the second for one that waits for it. But it stays behind what waits here
+   * Whether a flush must be answered because queueing it would deadlock: it is this route's own marker, or the root
+   * moved here and stopped while our marker was in flight. In the second case it still waits behind queued messages
    * from the same runtime.
-   * @param own this runtime's number
+   * @param own this runtime's id
    */
   answers(traveller: Traveller, own: number): boolean {
     if (traveller.type !== 'flush') return false
@@ -98,9 +94,9 @@ export class Road {
   }
 
   /**
-   * The link on which something goes now; undefined if it waits. What another node has sent back does not wait for the marker, unless that node, or
-   * the one that the marker went to, is all that is known of the way: there it would come behind the marker.
-   * @param own this runtime's number
+   * The link to send on now, or undefined to queue. A message returned by another node bypasses the flush, unless
+   * the best known home is that node or the flush target, where it would arrive behind the marker.
+   * @param own this runtime's id
    */
   wayFor(traveller: Traveller, own: number, links: Links): Link | undefined {
     if (this.isOpen) return this.link
@@ -113,16 +109,16 @@ export class Road {
       : next
   }
 
-  /**
-   * Whether what comes back now from a runtime has to wait: behind what has come back and waits already, or for what has come back from there before
-   * and was sent round again.
-   */
+  /** Whether a returned message must wait for earlier ones that are queued here or were forwarded again. */
   holdsBack(own: number, from: number | undefined): boolean {
     const [first] = this.held
     return (first !== undefined && this.#isBack(first, own)) || (from !== undefined && !this.isNewTo(from))
   }
 
-  /** Where something has to wait among the others: what has come back is older than all that is from here, and the older the more often it was here. */
+  /**
+   * The queue position: returned messages precede local ones, and those that passed through here most often are
+   * oldest.
+   */
   placeFor(traveller: Traveller, own: number): number {
     const { held } = this
     if (!this.#isBack(traveller, own)) return held.length
@@ -138,25 +134,25 @@ export class Road {
   }
 
   /**
-   * Whether it was sent on from here before the marker that has to come back, and was sent back, by whatever way. A thread that gives back what an
-   * entity had brought along from here does not say how that had come, so all that it sends counts: its own messages may go first as well.
+   * Whether the message was sent from here before the pending flush and has returned. A thread that returns an
+   * entity's mailbox omits the trail, so everything it sends counts; its own messages may safely go first too.
    */
   #isBack(traveller: Traveller, own: number): boolean {
     const { link } = this
     if (this.flushId === undefined || link === undefined || traveller.type === 'flush') return false
     const { via = [] } = traveller
     if (!isNode(link.thread) && via.at(-2) === link.thread) return true
-    // From whatever thread of this node something has come, after it was in another one that reads as the main thread.
+    // After a message has visited another node, every local thread in its trail appears as the main thread.
     return via.some((one, at) => (one === own || one === 0) && via[at + 1] === link.thread)
   }
 
-  /** Whether it leads across the border between nodes, seen from `from`: whatever comes from there later takes this road too. */
+  /** Whether messages from `from` cross the node boundary on this route, so that later ones also take it. */
   isAcross(from: number, own: number): boolean {
     return !this.isLeaving && this.home.thread !== own && crosses(from, this.home.thread)
   }
 }
 
-/** How often it was in a runtime of this node, all of which may read as the main one once it was in another. */
+/** How often the message passed through this runtime, which appears as thread 0 after a visit to another node. */
 function roundsOf(traveller: Traveller, own: number): number {
   const { via = [] } = traveller.type === 'flush' ? {} : traveller
   return via.filter((one) => one === own || one === 0).length

@@ -1,4 +1,4 @@
-// Roads: the ways from one runtime to all roots that live elsewhere; they keep the order of each sender's messages while roots move.
+// Routes messages to remote roots, preserving each sender's order while roots move.
 import { Answers } from './answers.ts'
 import { cellFor, deliverHere } from './deliver-here.ts'
 import { crosses, isNode } from './border.ts'
@@ -22,10 +22,9 @@ import type { Home } from './record.ts'
 import { isMarkerAmong, markersLast } from './traveller.ts'
 import type { Traveller } from './traveller.ts'
 
-/** Messages that may wait for their way in one runtime; more become dead letters. About what one mailbox may hold. */
+/** Messages awaiting a route per runtime, about one mailbox's capacity. Further messages become dead letters. */
 export const heldMax = 100_000
 
-/** What roads are made from. */
 export interface RoadParts extends AskerParts {
   readonly guide: Guide
 }
@@ -47,53 +46,53 @@ export class Roads {
     this.dispatch = new Dispatch(parts.host, parts.thread, parts.replies)
   }
 
-  /** Roads that wait until what was sent on them before has arrived. */
+  /** Number of routes with a pending flush. */
   get flushing(): number {
     return this.flushes.count
   }
 
-  /** Messages that wait for a way. */
+  /** Number of messages awaiting a route. */
   get held(): number {
     return this.#questions.held + this.map.held
   }
 
-  /** Whether something waits here for its way of which `of` says yes. */
+  /** Whether any queued message matches. */
   holds(of: (traveller: Traveller) => boolean): boolean {
     return this.map.holds(of) || this.#questions.holds(of)
   }
 
-  /** Takes out all that wait for their way of which `of` says yes. */
+  /** Removes and returns the matching queued messages. */
   takeOut(of: (traveller: Traveller) => boolean): Traveller[] {
     return [...this.map.takeOut(of), ...this.#questions.takeOut(of)]
   }
 
-  /** Says where a path leads, at once or later; undefined where no root's path is a beginning of it. */
+  /** See `Resolver.resolve`. */
   resolve(path: string, answer: (home: Home | undefined) => void): void {
     this.#parts.guide.resolve(path, answer)
   }
 
-  /** All that are remembered. */
+  /** All cached routes. */
   all(): IterableIterator<Road> {
     return this.map.values()
   }
 
-  /** Puts something on its way: along a road, into the hands of somebody here, or behind the question where its receiver lives. */
+  /** Sends a message on its route, delivers it locally, or queues it behind a lookup. */
   route(traveller: Traveller): void {
     const { host } = this.#parts
     const { to } = traveller
     const road = this.map.to(to)
     if (road !== undefined) this.#along(road, traveller)
-    // Whoever lives here, or would live below a root that does: the main thread need not be asked who else might have it.
+    // A local actor, or any path under a local root, needs no lookup.
     else if ((cellFor(host, to) ?? upwards(to.path, (top) => this.local.epochOf(top))) !== undefined)
       this.#arrive(traveller)
     else this.#ask(to.path, traveller)
   }
 
-  /** Somebody sent here what is not for anybody here. It goes on, and the sender hears of a better way. */
+  /** The target is not local: forward the message and tell the sender the current home. */
   strayed(link: Link, traveller: Traveller): void {
     const road = this.map.to(traveller.to)
     const leadsBack = road?.isOpen === true && road.link === link
-    // Whatever the marker's owner had sent here has gone back there, in front of it.
+    // Earlier messages from the marker's owner have already been returned ahead of it.
     const isFirst = leadsBack && traveller.type === 'flush' && traveller.replyTo === link.thread
     if (isFirst) this.route(traveller)
     if (leadsBack) doubtTheWay(this.#parts, road, this.flushes, (home) => this.moved(home))
@@ -105,16 +104,19 @@ export class Roads {
     if (!isFirst) this.route(traveller)
   }
 
-  /** It is known now where a root lives: what has waited for that goes first, before anything newer finds the way. */
+  /** A root's home is now known: route its queued messages before any newer ones. */
   placed(top: string): void {
     for (const marker of this.#routeAllTo(top)) this.route(marker)
   }
 
-  /** The same, but for the markers: each stands for all that was sent before it to the root and to those below, which have waited for other answers. */
+  /**
+   * Routes the queued messages for a root and its descendants. Returns the flush markers, which must follow them
+   * all.
+   */
   #routeAllTo(top: string): Traveller[] {
     const markers: Traveller[] = []
     for (const [path, travellers] of this.#questions.about(top)) {
-      // What goes first may end the root, and with that answer the others.
+      // An earlier message may stop the root and thereby complete the other lookups.
       if (!this.#questions.close(path, travellers)) continue
       for (const one of travellers)
         if (one.type === 'flush') markers.push(one)
@@ -123,7 +125,10 @@ export class Roads {
     return markers
   }
 
-  /** A root has ended in another thread, to which it may have moved unseen. The next may live in another node: nobody must be told to come here. */
+  /**
+   * Invalidates the route to a root that stopped in another thread, possibly after an unobserved move. Its next
+   * incarnation may be on another node.
+   */
   endedAt({ top, epoch }: Home): void {
     const road = this.map.get(top)
     if (road === undefined || road.home.epoch > epoch) return
@@ -132,17 +137,17 @@ export class Roads {
     else if (!isNode(link.thread)) this.flushes.leave(road, link)
   }
 
-  /** Whether what is sent to it from here has to wait now. */
+  /** Whether local sends to the target are being queued. */
   isHeld(to: Far): boolean {
     return this.map.to(to)?.isOpen === false
   }
 
-  /** Whether what comes back for it now from a runtime has to wait. */
+  /** Whether a message returned by `from` must be queued. */
   holdsBack(to: Far, from: number | undefined): boolean {
     return this.map.to(to)?.holdsBack(this.#parts.thread, from) === true
   }
 
-  /** Somebody says where a root lives; the newest home counts. */
+  /** Applies a home update. The highest epoch wins. */
   moved(home: Home): void {
     const road = this.map.get(home.top)
     if (road === undefined || home.epoch <= road.home.epoch || home.thread === this.#parts.thread) return
@@ -153,7 +158,7 @@ export class Roads {
     else this.flushes.begin(road, road.link)
   }
 
-  /** A flush came back: all that was sent on the old way has arrived there. */
+  /** A flush was acknowledged: everything sent on the old link has arrived. */
   flushed(id: number, home: Home | undefined): void {
     const road = this.flushes.take(id)
     if (road === undefined) return
@@ -169,13 +174,13 @@ export class Roads {
     }
   }
 
-  /** A link has room again. */
+  /** Retries blocked offers after a link has drained. */
   room(link: Link): void {
     if (link.isFull) return
     for (const traveller of this.dispatch.takeCrowded(link)) this.route(traveller)
   }
 
-  /** A link is closed: whatever went that way needs another, and what never left goes first. */
+  /** Resolves the routes of a closed link again. Its unsent messages go first. */
   lost(link: Link, unsent: readonly Traveller[]): void {
     this.links.delete(link.thread)
     for (const road of this.map.values()) {
@@ -189,18 +194,18 @@ export class Roads {
     for (const traveller of [...others, ...this.dispatch.takeCrowded(link)]) this.route(traveller)
   }
 
-  /** A thread is no more, and the main thread knows what becomes of its roots: roads that led there ask again. */
+  /** Resolves the routes to a lost thread again, once the main thread has decided where its roots go. */
   threadLost(thread: number): void {
     this.links.lose(thread)
     this.#askAgainAbout(thread)
   }
 
-  /** Opens a road to its home, once there is a link. */
+  /** Opens a route, or holds it until a link to its home exists. */
   open(road: Road): void {
     const link = this.links.get(road.home.thread)
     if (link === undefined || link.isClosed) {
       road.hold()
-      // The answer was on its way when the thread was lost.
+      // The thread was lost while the lookup response was in flight.
       if (this.links.isLost(road.home.thread)) this.#askAgain(road)
       return
     }
@@ -209,7 +214,7 @@ export class Roads {
     for (const traveller of this.map.release(road)) this.#sendAlong(road, link, traveller)
   }
 
-  /** Nobody needs this road any more: what waits looks for another way. */
+  /** Removes a route and reroutes its queued messages. */
   end(road: Road | undefined): void {
     if (road === undefined) return
     road.isOver = true
@@ -230,14 +235,14 @@ export class Roads {
     this.#parts.guide.resolve(road.top, (home) => {
       if (road.isOver || road.isOpen) return
       if (home !== undefined && home.epoch >= road.home.epoch) road.home = home
-      // Also to one who sleeps: what is on the old way wakes it, and goes first.
+      // Flush even for a passivated entity: messages on the old link activate it and must arrive first.
       const isOnOldWay = home === undefined || road.link?.thread !== road.home.thread
       if (road.link?.isClosed === false && isOnOldWay) this.flushes.begin(road, road.link)
       else this.#settle(road, home !== undefined)
     })
   }
 
-  /** Opens a road to its home or ends it, once that has arrived as well which went past it while it was held. */
+  /** Opens or removes a route, after flushing any bypass links. */
   #settle(road: Road, isNeeded: boolean): void {
     const isOpening = isNeeded && road.home.thread !== this.#parts.thread
     const past = road.takePast(isOpening ? this.links.get(road.home.thread) : undefined)
@@ -253,13 +258,13 @@ export class Roads {
     if (road.answers(traveller, this.#parts.thread)) this.#answer(road, traveller)
     else if (link !== undefined) this.#sendAlong(road, link, traveller)
     else if (isMarkerAmong(road.held, traveller)) return
-    // A marker is one for each road, and has to arrive.
+    // Markers are exempt from the limit: there is one per route, and it must arrive.
     else if (this.held < heldMax || traveller.type === 'flush')
       this.map.hold(road, traveller, road.placeFor(traveller, this.#parts.thread))
     else this.dispatch.refuse(traveller, 'wire-full')
   }
 
-  /** A marker has come to a road that must not hold it; one that was sent on it may be given back by one that waits for this runtime. */
+  /** Handles a marker that must not be queued. It may be our own, returned by a runtime that is waiting for us. */
   #answer(road: Road, traveller: Traveller): void {
     const { link, home, flushId } = road
     const here = this.#parts.thread
@@ -271,7 +276,7 @@ export class Roads {
   }
 
   #sendAlong(road: Road, link: Link, traveller: Traveller): void {
-    // A marker that has waited at the border goes no further either: on the other side nobody knows whose it is.
+    // Answer a marker at the node boundary, because its owner cannot be identified beyond it.
     if (traveller.type === 'flush' && crosses(traveller.replyTo, link.thread)) {
       if (road.isLeaving) this.answers.nobody(traveller)
       else this.answers.here(traveller.to.path, traveller)
@@ -287,13 +292,13 @@ export class Roads {
     const travellers = this.#questions.open(path, traveller)
     const { guide, host, thread } = this.#parts
     askTheWay(guide, traveller, host.clock.now(), (found) => {
-      // Nobody waits for this answer any more: they were seen to when it became known otherwise.
+      // The lookup was already completed by another event.
       if (!this.#questions.close(path, travellers)) return
       const markers = typeof found === 'object' && found.thread !== thread ? this.#buildTo(found) : []
       let asksAgain = false
       for (const one of [...travellers, ...markers].toSorted(markersLast)) {
         const road = this.map.to(one.to)
-        // A marker stays behind those that ask once more.
+        // A marker stays behind messages that need another lookup.
         const asks: boolean = one.type === 'flush' ? asksAgain : asksForMore(one, traveller, found)
         asksAgain ||= asks
         if (road !== undefined) this.#along(road, tellTheWay(road, one, this.links))
@@ -304,18 +309,18 @@ export class Roads {
     })
   }
 
-  /** Makes a road, unless there is one; returns the markers that are to go on it behind all else. */
+  /** Creates a route if none exists. Returns the markers to send after all other messages. */
   #buildTo(home: Home): Traveller[] {
     if (this.map.get(home.top) !== undefined) return []
     const road = new Road(home)
     if (this.map.isFull) this.#forgetOldest()
     this.map.add(road)
     this.open(road)
-    // What waits for the way to other paths below the same root goes first, before anything newer finds the road.
+    // Messages queued for other paths under this root must precede newer ones.
     return this.#routeAllTo(home.top)
   }
 
-  /** What was sent on it must have arrived before anybody looks for the way anew. */
+  /** Flushes before eviction, so that messages on a new route cannot overtake those in flight. */
   #forgetOldest(): void {
     const oldest = this.map.oldestOpen()
     if (oldest !== undefined) this.flushes.leave(oldest.road, oldest.link)
@@ -328,7 +333,7 @@ export class Roads {
     })
   }
 
-  /** Nobody elsewhere has its path: it is for somebody here, or for nobody. */
+  /** The path has no remote home: deliver locally or to dead letters. */
   #arrive(traveller: Traveller): void {
     const { host } = this.#parts
     const cell = cellFor(host, traveller.to)

@@ -1,4 +1,4 @@
-// The unsent: records that were taken back from a link whose other side has died, as travellers again.
+// Converts the unsent records of a closed link back into routed messages.
 import { Decoder } from '../codec/decoder.ts'
 import { Encoder } from '../codec/encoder.ts'
 import { Envelope } from '../../runtime/envelope.ts'
@@ -14,12 +14,11 @@ import type { Unsent } from './lane-writer.ts'
 import type { Beside } from './record.ts'
 import type { Traveller } from './traveller.ts'
 
-/** What is needed to make a traveller of a record. */
 export interface UnsentParts extends Pick<AskerParts, 'host' | 'thread'> {
   readonly askers: Askers
 }
 
-/** Makes travellers of records, in their order; a `beside` record is put together with the one after it. */
+/** Preserves order, and merges each header extension into the record that follows it. */
 export function travellersOf(unsent: readonly Unsent[], parts: UnsentParts): Traveller[] {
   const travellers: Traveller[] = []
   let beside: Beside | undefined
@@ -50,7 +49,7 @@ function travellerOf(unsent: Unsent, beside: Beside | undefined, parts: UnsentPa
       return { type: 'message', to, envelope: envelope(undefined), hops, via }
     case record.ask: {
       const ask = { thread: replyTo, id, dueMs, chain: beside?.chain ?? [] }
-      // Somebody here may wait no more.
+      // A local ask may no longer be pending.
       const origin = replyTo === thread ? askers.ownAsk(id) : askers.originOf(ask)
       return origin === undefined ? undefined : { type: 'message', to, envelope: envelope(origin), hops, via }
     }
@@ -71,14 +70,14 @@ function travellerOf(unsent: Unsent, beside: Beside | undefined, parts: UnsentPa
   }
 }
 
-/** An admitted payload is in the codec's own form: encoded and decoded it is what was sent. */
+/** Restores the original payload from its normalized form by encoding and decoding it. */
 function revived(admitted: unknown, host: Host): unknown {
   const { bytes, attachments } = new Encoder().encode([admitted], 1)
   const decoder = new Decoder({ refAt: (path) => refAt(host, path) })
   return decoder.decode(bytes, attachments)[0]
 }
 
-/** Ends a message whose payload was changed after it was sent, so that it cannot be encoded any more. */
+/** Fails a message whose payload was mutated into an unencodable value after sending. */
 export function endSpoilt(
   { host, replies }: Pick<AskerParts, 'host' | 'replies'>,
   { kind, to, name, from, id }: Unsent,

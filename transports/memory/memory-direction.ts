@@ -1,11 +1,11 @@
-// A memory direction: what goes one way between two memory wires, with the credit of its lanes.
+// One direction of an in-memory wire, with flow control for its lanes.
 import { MemoryLane, bytesOf } from './memory-lane.ts'
 import type { Frame, Lane } from '../../runtime/wire.ts'
 import type { FlightSize } from './memory-lane.ts'
 
-/** Records of the messages lane that are on their way in one direction. */
+/** Message records in flight per direction. */
 export const memoryRecordsDefault = 16_384
-/** Bytes that are on their way in one direction; messages use seven eighths of them. */
+/** Bytes in flight per direction. Messages may use seven eighths. */
 export const memoryBytesDefault = 67_108_864
 
 export interface MemoryWireOptions {
@@ -13,7 +13,7 @@ export interface MemoryWireOptions {
   readonly recordsMax?: number
   /** Default `memoryBytesDefault`. */
   readonly bytesMax?: number
-  /** How many milliseconds a frame is on its way; without it, until the next turn. Lanes overtake each other, frames of one lane do not. */
+  /** Latency of a frame; by default it arrives next turn. Order is preserved only within a lane. */
   readonly delayMs?: (lane: Lane) => number
 }
 
@@ -23,7 +23,7 @@ export class MemoryDirection {
   /** Signals first. */
   readonly lanes: readonly MemoryLane[] = [this.signals, this.messages]
   readonly options: MemoryWireOptions
-  /** Its writer writes no more. */
+  /** The writer has closed its side. */
   isEnding = false
 
   constructor(options: MemoryWireOptions) {
@@ -34,7 +34,7 @@ export class MemoryDirection {
     return this.lanes.every(({ next }) => next === undefined)
   }
 
-  /** When the next frame may be handed over; undefined if there is none. */
+  /** Delivery time of the next frame, if any. */
   get nextMs(): number | undefined {
     const [first, ...rest] = this.lanes.flatMap(({ next }) => (next === undefined ? [] : [next.atMs]))
     return first === undefined ? undefined : Math.min(first, ...rest)
@@ -56,7 +56,7 @@ export class MemoryDirection {
     return false
   }
 
-  /** True once for a lane that has said no, when what it was asked for would be taken. */
+  /** Returns true once when a previously rejected frame would fit. */
   hasRoomAgain(lane: MemoryLane): boolean {
     const { wanted } = lane
     if (wanted === undefined) return false
@@ -66,7 +66,7 @@ export class MemoryDirection {
     return false
   }
 
-  /** The lane whose next frame is to be handed over now. */
+  /** The lane with a frame due for delivery. */
   dueLane(nowMs: number): MemoryLane | undefined {
     return this.lanes.find(({ next }) => next !== undefined && next.atMs <= nowMs)
   }
@@ -75,12 +75,12 @@ export class MemoryDirection {
     for (const lane of this.lanes) lane.lose()
   }
 
-  /** What is larger than a bound is allowed alone, since otherwise it never would be. */
+  /** An oversized frame is allowed on an empty lane, or it could never be sent. */
   #allows(lane: MemoryLane, size: FlightSize): boolean {
     const { recordsMax = memoryRecordsDefault, bytesMax = memoryBytesDefault } = this.options
     const bytes = this.signals.bytes + this.messages.bytes + size.bytes
     if (lane === this.signals) return lane.bytes === 0 || bytes <= bytesMax
-    // A signal that waits for room gets the next.
+    // A blocked signal has priority.
     if (this.signals.wanted !== undefined) return false
     if (lane.records > 0 && lane.records + size.records > recordsMax) return false
     return lane.bytes === 0 || bytes <= bytesMax - bytesMax / 8

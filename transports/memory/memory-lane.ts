@@ -1,4 +1,4 @@
-// A memory lane: the frames of one lane that are on their way in one direction, and what they count.
+// The frames in flight on one lane of an in-memory wire, and their counters.
 import { recordWords } from '../../runtime/wire.ts'
 import type { Frame, Lane, WireCounts } from '../../runtime/wire.ts'
 
@@ -7,19 +7,18 @@ export interface FlightSize {
   readonly bytes: number
 }
 
-/** A frame on its way. */
 export interface Flight {
   readonly frame: Frame
   readonly bytes: number
-  /** When it may be handed over. */
+  /** Earliest delivery time. */
   readonly atMs: number
 }
 
 export class MemoryLane {
   readonly name: Lane
-  /** The size of a frame that was refused; whoever wrote it is told of room. */
+  /** Size of the last rejected frame. The writer is notified when it fits. */
   wanted: FlightSize | undefined = undefined
-  /** On their way, in records and in bytes. */
+  /** Records and bytes in flight. */
   records = 0
   bytes = 0
   #flights: Flight[] = []
@@ -37,7 +36,7 @@ export class MemoryLane {
     return this.#flights[0]
   }
 
-  /** Copies a frame as it is now, all but its attachments, which are taken away from whoever has them. */
+  /** Copies the frame and transfers its attachments. */
   put(frame: Frame, atMs: number): void {
     const copy: Frame = {
       words: frame.words.slice(0, frame.count * recordWords),
@@ -46,7 +45,7 @@ export class MemoryLane {
       attachments: frame.attachments.map((attachment) => attachment.transfer()),
     }
     const bytes = bytesOf(copy)
-    // A lane keeps its order, whatever the delay of the next frame is.
+    // Preserve FIFO order regardless of the frame's delay.
     this.#flights.push({ frame: copy, bytes, atMs: Math.max(atMs, this.#flights.at(-1)?.atMs ?? 0) })
     this.#written += copy.count
     this.records += copy.count
@@ -57,13 +56,13 @@ export class MemoryLane {
     return this.#flights.shift()
   }
 
-  /** A frame has been handed over, and gives its room back. */
+  /** Releases the credit of a delivered frame. */
   handedOver({ frame, bytes }: Flight): void {
     this.records -= frame.count
     this.bytes -= bytes
   }
 
-  /** Loses what is on its way. It stays counted as written and never taken. */
+  /** Drops the frames in flight. They remain counted as written but not taken. */
   lose(): void {
     this.#flights = []
   }

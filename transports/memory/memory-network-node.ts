@@ -1,4 +1,4 @@
-// A memory network's node: the transport of one node in it.
+// The transport of one node in an in-memory network.
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
@@ -15,12 +15,12 @@ import type {
 import type { MemoryStreamPair, MemoryStreamParts } from './memory-stream.ts'
 import type { PipeShape } from './memory-stream-pipe.ts'
 
-/** What a node needs of its network. */
+/** The network operations that a node uses. */
 export interface MemoryWays {
-  /** What a dial waits for an answer where nobody answers. */
+  /** Dial timeout. */
   readonly dialMs: number
   at(address: string): MemoryNode | undefined
-  /** Whether a dial is refused at once, or never answered. */
+  /** Whether a dial succeeds, times out or is reset. */
   way(from: PeerId, to: PeerId): 'free' | 'drop' | 'reset'
   shapeOf(from: PeerId, to: PeerId): PipeShape
   streams(peer: PeerId): readonly MemoryStreamPair[]
@@ -28,17 +28,17 @@ export interface MemoryWays {
 }
 
 export interface MemoryNodeOptions {
-  /** Of the node's own; default the network's. */
+  /** Defaults to the network's clock. */
   readonly clock?: Clock
   /** Default `memory/PEER`. One that ends in `/p2p-circuit` is reached through a relay. */
   readonly addresses?: readonly string[]
-  /** What its keys say that it is. Default `trusted`. */
+  /** The node kind in its simulated certificate. Default `trusted`. */
   readonly kind?: NodeKind
-  /** Whether a peer is spoken to; both sides are asked. Default all. */
+  /** Whether to accept a peer; checked on both sides. Accepts all by default. */
   admits?(peer: PeerId): boolean
 }
 
-/** What became of one address. */
+/** The result of dialling one address. */
 type Found = PeerStream | 'unreachable' | 'closed' | 'refused'
 
 export class MemoryNode implements Transport {
@@ -98,7 +98,7 @@ export class MemoryNode implements Transport {
     await Promise.resolve()
   }
 
-  /** Moves the node: it is reached there from now on. */
+  /** Changes the node's addresses. */
   readdress(addresses: readonly string[]): void {
     this.#addresses = addresses
     this.clock.later(() => {
@@ -113,11 +113,11 @@ export class MemoryNode implements Transport {
   accept(stream: PeerStream): void {
     this.clock.later(() => {
       if (this.isListening) this.#listener?.opened(stream)
-      else stream.abort(new Error('nobody listens any more'))
+      else stream.abort(new Error('the peer is no longer listening'))
     })
   }
 
-  /** The node is dead, and hears nothing more. */
+  /** Simulates a crash: the node receives no further events. */
   fallSilent(): void {
     this.#isOver = true
   }
@@ -128,7 +128,7 @@ export class MemoryNode implements Transport {
     return ways.reduce((sum, { latencyMs = 0 }) => sum + latencyMs, 0)
   }
 
-  /** One address: a round trip to whoever is there, or the time of a dial where nobody answers. */
+  /** Dials one address. Takes a round trip, or the dial timeout if packets are dropped. */
   async #reach(
     address: string,
     peer: PeerId | undefined,
@@ -140,7 +140,7 @@ export class MemoryNode implements Transport {
     const isSilent = way === 'drop'
     await this.#pass(isSilent ? this.#ways.dialMs : this.#roundTripMs(other), signal)
     if (signal.aborted || this.#isOver) return 'unreachable'
-    // Nobody listens there: the system of that machine says so at once.
+    // Connection refused.
     if (other === undefined || (!other.isListening && !isSilent)) return 'closed'
     if (isSilent || this.#ways.way(this.peer, other.peer) !== 'free') return 'unreachable'
     if (peer !== undefined && other.peer !== peer) return 'refused'
@@ -169,23 +169,19 @@ export class MemoryNode implements Transport {
 }
 
 function nameOf({ peer, addresses }: DialTarget): string {
-  return `${peer ?? 'whoever answers'} at ${addresses.length === 0 ? 'no address' : addresses.join(', ')}`
+  return `${peer ?? 'a node'} at ${addresses.length === 0 ? 'no address' : addresses.join(', ')}`
 }
 
 function unreachableFault(target: DialTarget, isRefused: boolean): Fault {
-  return new Fault('peer-unreachable', `Cannot dial ${nameOf(target)}: nobody answered`, {
-    hint: 'Look whether the node runs and the way to it is open.',
+  return new Fault('peer-unreachable', `Cannot dial ${nameOf(target)}: no response`, {
+    hint: 'Check that the node is running and reachable.',
     details: { peer: target.peer, addresses: target.addresses, isRefused },
   })
 }
 
 function refusedFault(target: DialTarget): Fault {
-  return new Fault(
-    'peer-refused',
-    `Cannot dial ${nameOf(target)}: one side does not accept who the other is`,
-    {
-      hint: 'Look whether both nodes belong to the same cluster and neither was revoked.',
-      details: { peer: target.peer, addresses: target.addresses },
-    },
-  )
+  return new Fault('peer-refused', `Cannot dial ${nameOf(target)}: one side rejected the other's identity`, {
+    hint: 'Check that both nodes belong to the same cluster and that neither is revoked.',
+    details: { peer: target.peer, addresses: target.addresses },
+  })
 }

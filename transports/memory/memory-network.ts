@@ -1,4 +1,4 @@
-// A memory network: nodes that reach each other in one process, with latency, partitions and breaks, all from a clock and a seed.
+// A deterministic in-process network with latency, partitions and resets, driven by a clock and a seed.
 import { MemoryNode } from './memory-network-node.ts'
 import { MemoryStreamPair } from './memory-stream.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -8,28 +8,28 @@ import type { PeerId } from '../../runtime/transport.ts'
 import type { MemoryStreamParts } from './memory-stream.ts'
 import type { PipeShape } from './memory-stream-pipe.ts'
 
-/** What a dial waits for an answer where nobody answers. */
+/** Dial timeout. */
 export const dialMsDefault = 5_000
 
 export interface MemoryNetworkOptions {
   readonly clock: Clock
   readonly random: Random
-  /** Of all ways for which `shapeOf` says nothing else. */
+  /** The default where `shapeOf` returns undefined. */
   readonly shape?: PipeShape
-  /** Of the way from one node to another; the same each time. */
+  /** Network conditions from one node to another. Must return the same for each call. */
   shapeOf?(from: PeerId, to: PeerId): PipeShape | undefined
   /** Default `dialMsDefault`. */
   readonly dialMs?: number
-  /** Called for each stream before its ends hear of each other. */
+  /** Called for each new stream before either end receives it. */
   opened?(pair: MemoryStreamPair): void
 }
 
 export interface Partition {
   readonly from: readonly PeerId[]
   readonly to: readonly PeerId[]
-  /** Only what goes from one to the other is stopped. */
+  /** Blocks only traffic from `from` to `to`. */
   readonly isOneWay?: boolean
-  /** `drop`: what is sent stays on its way until the partition heals · `reset`: streams break and dials fail at once. */
+  /** `drop` delays traffic until the partition heals; `reset` breaks streams and fails dials immediately. */
   readonly flavour: 'drop' | 'reset'
 }
 
@@ -69,7 +69,7 @@ export class MemoryNetwork implements MemoryWays {
     for (const pair of this.streams(one, other)) pair.break()
   }
 
-  /** @returns what heals it */
+  /** @returns a function that heals the partition */
   partition(partition: Partition): () => void {
     this.#partitions.add(partition)
     if (partition.flavour === 'reset') {
@@ -81,25 +81,25 @@ export class MemoryNetwork implements MemoryWays {
     }
   }
 
-  /** All that a node sends and gets takes so much longer, where ways have a latency. @returns what heals it */
+  /** Adds `ms` to a node's traffic on paths that have latency. Returns a function that removes the delay. */
   clog(peer: PeerId, ms: number): () => void {
     const clog = { peer, ms }
     this.#clogs.add(clog)
     return () => void this.#clogs.delete(clog)
   }
 
-  /** The node stands still, as with SIGSTOP: its streams fall silent. */
+  /** Pauses the node's traffic, as SIGSTOP would. */
   stop(peer: PeerId): void {
     this.#stopped.add(peer)
   }
 
-  /** A node that was stopped goes on. */
+  /** Undoes `stop`. */
   resume(peer: PeerId): void {
     this.#stopped.delete(peer)
     this.#go()
   }
 
-  /** The node is dead: it hears nothing more, and the others that its streams broke. */
+  /** Kills a node: it receives no further events and its peers see their streams break. */
   crash(peer: PeerId): void {
     this.#nodes.get(peer)?.fallSilent()
     this.#nodes.delete(peer)
@@ -121,7 +121,7 @@ export class MemoryNetwork implements MemoryWays {
     return this.#find(from, to) !== undefined
   }
 
-  /** Whether a dial is refused at once, or, with `drop` or a node that stands still, never answered. */
+  /** Whether a dial succeeds, is reset, or times out (a `drop` partition or a stopped node). */
   way(from: PeerId, to: PeerId): 'free' | 'drop' | 'reset' {
     if (this.#stopped.has(from) || this.#stopped.has(to)) return 'drop'
     return (this.#find(from, to) ?? this.#find(to, from))?.flavour ?? 'free'

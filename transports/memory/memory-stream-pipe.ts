@@ -1,22 +1,22 @@
-// A memory stream's pipe: one direction of it, with its latency, its bandwidth and the byte at which it breaks.
+// One direction of an in-memory stream, with latency, bandwidth and an optional break offset.
 import { PipeQueue } from './memory-stream-queue.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { Random } from '../../runtime/random.ts'
 
-/** Bytes that have left one side and not reached the other: what the buffers of two systems hold together. */
+/** Bytes in flight. Models the socket buffers of both hosts. */
 export const pipeBytesMax = 1_048_576
-/** Bytes that are handed over in one turn. */
+/** Bytes delivered per turn. */
 export const pipeTurnBytesMax = 262_144
 
-/** What a way through the network is like. */
+/** Network conditions in one direction. */
 export interface PipeShape {
-  /** One way, in milliseconds. Default 0: bytes come in the next turn. */
+  /** One-way latency. Default 0: bytes arrive next turn. */
   readonly latencyMs?: number | undefined
-  /** Up to so many more milliseconds for each write, by chance. */
+  /** Maximum random extra delay per write. */
   readonly jitterMs?: number | undefined
   /** Default: no limit. */
   readonly bytesPerMs?: number | undefined
-  /** Bytes come in pieces of 1 up to so many, by chance; 1 for single bytes. */
+  /** Splits data into random chunks of up to this size. */
   readonly pieceBytesMax?: number | undefined
 }
 
@@ -24,20 +24,20 @@ export interface PipeParts {
   readonly clock: Clock
   readonly random: Random
   readonly shape: PipeShape
-  /** How much longer bytes take now, where they take any time. */
+  /** Current extra delay. Ignored on pipes without latency. */
   delayMs(): number
-  /** Nothing gets through now, and nothing is lost either. */
+  /** Whether delivery is suspended. No data is lost. */
   isBlocked(): boolean
-  /** Whoever gets the bytes is there. */
+  /** Whether the receiver is listening. */
   isOpen(): boolean
   deliver(bytes: Uint8Array): void
-  /** All that was written has left. */
+  /** The send buffer is empty. */
   drained(): void
-  /** Nothing more will be written, and all that was has left. */
+  /** The writer has closed and the send buffer is empty. */
   left(): void
-  /** The same, and all has arrived. */
+  /** The writer has closed and all data is delivered. */
   ended(): void
-  /** The byte has come at which the stream breaks. */
+  /** `breakAfterBytes` was reached. */
   broke(): void
 }
 
@@ -52,7 +52,7 @@ export class MemoryPipe {
   /** Bytes that have arrived. */
   arrivedBytes = 0
   readonly #parts: PipeParts
-  /** Without latency bytes leave when they arrive, and are not copied, if somebody is there to take them. */
+  /** Without latency, bytes go to a listening receiver without being copied. */
   readonly #isDirect: boolean
   readonly #waiting: PipeQueue<Uint8Array> = new PipeQueue()
   #waitingBytes = 0
@@ -91,7 +91,7 @@ export class MemoryPipe {
     this.go()
   }
 
-  /** Loses everything. */
+  /** Discards all data and closes the pipe. */
   lose(): void {
     this.#isOver = true
     this.#waiting.clear()
@@ -100,14 +100,14 @@ export class MemoryPipe {
     this.#alarm?.cancel()
   }
 
-  /** Looks in the next turn what can be done: the way is free again, somebody listens, or something was written. */
+  /** Schedules a turn after a write, a new listener or a healed partition. */
   go(): void {
     if (this.#isDue || this.#isOver) return
     this.#isDue = true
     this.#parts.clock.later(() => this.#turn())
   }
 
-  /** An alarm is a turn of its own, unless one is due anyway. */
+  /** Runs a turn from the timer, unless one is already scheduled. */
   #ring(): void {
     if (!this.#isDue && !this.#isOver) this.#turn()
   }
@@ -135,7 +135,7 @@ export class MemoryPipe {
     return this.#waiting.length === 0 && this.#flying.length === 0
   }
 
-  /** What waits goes straight to whoever takes it. */
+  /** Whether buffered data can go straight to the receiver. */
   get #isDirectNow(): boolean {
     return this.#isDirect && this.#flying.length === 0 && this.#parts.isOpen()
   }
@@ -149,7 +149,7 @@ export class MemoryPipe {
     this.#parts.ended()
   }
 
-  /** What leaves is copied: whoever wrote it may use its memory again. */
+  /** Copies data into flight so that the writer can reuse its buffer. */
   #leave(): void {
     const { clock, random, shape } = this.#parts
     const { latencyMs = 0, jitterMs = 0, bytesPerMs = Infinity } = shape
@@ -205,7 +205,7 @@ export class MemoryPipe {
     }
   }
 
-  /** Waits for what comes next in time; what is blocked goes on when somebody calls `go`. */
+  /** Schedules the next send or delivery. A blocked pipe waits for `schedule`. */
   #goOn(): void {
     this.#alarm?.cancel()
     this.#alarm = undefined

@@ -1,6 +1,6 @@
-// A memory stream's queue: what waits in a pipe, first in, first out, without moving the rest for each that leaves.
+// A FIFO queue with amortized constant-time `shift`.
 
-/** Places that may be empty at the front before the rest is moved up. */
+/** Empty leading slots tolerated before compaction. */
 export const emptyPlacesMax = 1_024
 
 export class PipeQueue<T> {

@@ -1,4 +1,4 @@
-// A memory stream: two ends in one process, as a transport opens them between two nodes.
+// An in-process stream between two nodes of an in-memory network.
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { MemoryPipe } from './memory-stream-pipe.ts'
@@ -9,17 +9,17 @@ import type { PipeShape } from './memory-stream-pipe.ts'
 
 export interface MemoryStreamParts {
   readonly random: Random
-  /** Of the way from one to the other; the way back may be another. */
+  /** Network conditions, which may differ by direction. */
   shapeOf(from: PeerId, to: PeerId): PipeShape
   readonly purpose: Purpose
   readonly way: 'direct' | 'relayed'
-  /** The one that dials first. */
+  /** The dialling side comes first. */
   readonly ends: readonly [StreamSide, StreamSide]
-  /** Whether bytes from one get through to the other now. */
+  /** Whether this direction is currently blocked. */
   isBlocked(from: PeerId, to: PeerId): boolean
-  /** How much longer than by its shape bytes from one to the other take now. */
+  /** Current delay on top of the configured latency. */
   delayMs(from: PeerId, to: PeerId): number
-  /** Both ends are over. */
+  /** Called when both ends have closed. */
   over(pair: MemoryStreamPair): void
 }
 
@@ -30,7 +30,7 @@ export interface StreamSide {
   readonly address: string
 }
 
-/** Both ends of a stream, for whoever disturbs them. */
+/** Both ends of a stream, exposed for fault injection. */
 export class MemoryStreamPair {
   readonly dialler: MemoryStream
   readonly acceptor: MemoryStream
@@ -61,18 +61,18 @@ export class MemoryStreamPair {
     return this.#parts.ends.some((end) => end.peer === peer)
   }
 
-  /** Breaks when the bytes that `peer` has sent on it come to be so many. */
+  /** Breaks the stream once this many bytes from `peer` have arrived. */
   breakAfter(peer: PeerId, bytes: number): void {
     const end = this.dialler.self === peer ? this.dialler : this.acceptor
     end.pipe.breakAfterBytes = bytes
   }
 
-  /** Breaks now: what is on its way is lost, and both ends hear of it. */
+  /** Drops the data in flight and reports a fault to both ends. */
   break(): void {
     for (const end of this.ends) end.finish(brokenFault(end))
   }
 
-  /** Bytes may get through again. */
+  /** Resumes delivery. */
   go(): void {
     for (const end of this.ends) end.pipe.go()
   }
@@ -94,9 +94,9 @@ export class MemoryStream implements PeerStream {
   readonly #parts: MemoryStreamParts
   readonly #clock: Clock
   #listener: StreamListener | undefined = undefined
-  /** It ended, for this reason, before anybody listened. */
+  /** The close reason, kept for a listener that attaches later. */
   #end: { readonly fault: Error | undefined } | undefined = undefined
-  /** This side has closed it; what it wrote is still leaving. */
+  /** Closed locally, with data still being sent. */
   #isClosing = false
 
   constructor(pair: MemoryStreamPair, parts: MemoryStreamParts, self: StreamSide, other: StreamSide) {
@@ -136,7 +136,7 @@ export class MemoryStream implements PeerStream {
     return this.#end !== undefined
   }
 
-  /** Bytes may be handed over; to an end that is over they may too, and are lost there. */
+  /** Whether data can be delivered. A closed end accepts and discards it. */
   get isListening(): boolean {
     return this.#listener !== undefined || this.isOver
   }
@@ -176,14 +176,14 @@ export class MemoryStream implements PeerStream {
     if (!this.#isClosing && !this.isOver) this.#listener?.data(bytes)
   }
 
-  /** Ends here without a word: the node is dead. */
+  /** Closes without notifying the listener, as in a crash. */
   fallSilent(): void {
     this.pipe.lose()
     this.#end ??= { fault: undefined }
     this.#listener = { data: () => undefined, drained: () => undefined, closed: () => undefined }
   }
 
-  /** Ends here, with all that was written and has not arrived. */
+  /** Closes this end and discards its undelivered data. */
   finish(fault: Error | undefined): void {
     this.pipe.lose()
     this.#over(fault)
@@ -208,9 +208,9 @@ export class MemoryStream implements PeerStream {
 export function brokenFault({ peer, address }: PeerStream): Fault {
   return new Fault(
     'stream-broken',
-    `Cannot go on with the stream to ${peer} at ${address}: the connection was lost`,
+    `Cannot use the stream to ${peer} at ${address}: the connection was lost`,
     {
-      hint: 'Wait: the line dials anew, and nothing is lost until the session ends.',
+      hint: 'The session reconnects automatically and loses nothing unless it ends.',
       details: { peer, address },
     },
   )

@@ -1,4 +1,4 @@
-// A memory wire: one of two ends in one JavaScript thread, for a whole node in a simulator; it knows neither chance nor real time.
+// A deterministic wire within one JavaScript thread, used to simulate a multi-threaded node.
 import { invariant } from '../../runtime/invariant.ts'
 import { MemoryDirection } from './memory-direction.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
@@ -6,12 +6,12 @@ import type { Frame, Lane, Wire, WireCounts, WireListener } from '../../runtime/
 import type { MemoryWireOptions } from './memory-direction.ts'
 import type { MemoryLane } from './memory-lane.ts'
 
-/** Records that are handed over in one turn. */
+/** Records delivered per turn. */
 export const turnRecordsMax = 1_024
 
 /**
- * A pair of connected ends. What is on its way when one of them is cut is lost in both directions.
- * @param clock of both ends, or one for each: an end calls its listener by its own
+ * Creates two connected ends. Cutting either drops the frames in flight in both directions.
+ * @param clock shared, or one per end; each end calls its listener on its own clock
  */
 export function memoryWires(
   clock: Clock | readonly [Clock, Clock],
@@ -34,7 +34,7 @@ class MemoryWire implements Wire {
   #other: MemoryWire = this
   #listener: WireListener | undefined = undefined
   #ended: 'closed' | 'cut' | undefined = undefined
-  /** A turn is due, and another one when the next frame is. */
+  /** Whether a turn is scheduled. The alarm schedules another when the next frame is due. */
   #isDue = false
   #alarm: Alarm | undefined = undefined
 
@@ -116,7 +116,7 @@ class MemoryWire implements Wire {
     return flight.frame.count
   }
 
-  /** The other side has had a turn: what it has been handed gave its room back. */
+  /** Notifies the writer of credit released by the peer. */
   #tellRoom(): void {
     for (const lane of this.#outgoing.lanes) {
       if (this.#ended !== undefined || this.#outgoing.isEnding) return
@@ -133,7 +133,7 @@ class MemoryWire implements Wire {
     else this.#alarm = this.#clock.alarm(atMs, () => this.turnLater())
   }
 
-  /** The other side writes no more and all was handed over: then this side writes no more either, and its last is handed over. */
+  /** Once the peer has closed and its frames are delivered, closes this side after its remaining frames. */
   #endIfDone(): void {
     if (!this.#incoming.isEnding || !this.#incoming.isEmpty) return
     this.#outgoing.isEnding = true

@@ -1,4 +1,4 @@
-// An assembly: a frame that comes in several pieces.
+// Reassembles a frame that arrives in several chunks.
 import { recordWords } from '../../runtime/wire.ts'
 import { Growing } from './growing.ts'
 import { mainBytesOf, readHead } from './frame-head.ts'
@@ -9,21 +9,24 @@ import type { Slab } from './slab.ts'
 import type { SlabPool } from './slab-pool.ts'
 import type { Malformed } from './unit.ts'
 
-/** Its parts come one after the other, each into memory of its own: head, rest of the head, words and body, then length and bytes by turns. */
+/**
+ * Parts arrive in this order, each into its own buffer: header, unknown header fields, words and body, then a
+ * length and data per attachment.
+ */
 type Part = 'head' | 'unknown' | 'main' | 'length' | 'attachment'
 
 export class Assembly {
-  /** Known once it has come. */
+  /** Set once the header has arrived. */
   head: FrameHead | undefined = undefined
   readonly #pool: SlabPool
-  /** Asked when the head is known. */
+  /** Validates the header. */
   readonly #check: (head: FrameHead) => Malformed | undefined
   #slab: Slab | undefined = undefined
   #part: Part = 'head'
   #growing: Growing = new Growing(frameHeadBytes)
   #main: Uint8Array<ArrayBuffer> = new Uint8Array(0)
   readonly #attachments: ArrayBuffer[] = []
-  /** Bytes that are left of the whole frame, by its head. */
+  /** Bytes remaining, according to the header. */
   #left = 0
   #isWhole = false
 
@@ -50,7 +53,7 @@ export class Assembly {
     return undefined
   }
 
-  /** When it is whole: good until `release`, its attachments for good. */
+  /** The completed frame, valid until `release`. Its attachments stay valid. */
   frame(): Frame {
     const count = this.head?.count ?? 0
     const words = new Int32Array(this.#main.buffer, this.#main.byteOffset, count * recordWords)
@@ -63,7 +66,7 @@ export class Assembly {
     this.#slab = undefined
   }
 
-  /** Goes on to the next part, and over those that are empty. */
+  /** Moves to the next non-empty part. */
   #advance(): Malformed | undefined {
     while (this.#growing.left === 0 && !this.#isWhole) {
       const reason = this.#finish(this.#growing.done())

@@ -1,4 +1,4 @@
-// A frame's head: what stands in front of its words, body and attachments on a stream.
+// The header that precedes a frame's words, body and attachments on a stream.
 import { recordWords } from '../../runtime/wire.ts'
 import { frameHeadBytes, sessionFrameBytesMax } from './unit.ts'
 import type { Frame } from '../../runtime/wire.ts'
@@ -7,12 +7,12 @@ import type { Frame } from '../../runtime/wire.ts'
 export const frameAttachmentsMax = 65_536
 
 export interface FrameHead {
-  /** The head itself; a later version may have a longer one. */
+  /** Header size, which may grow in later versions. */
   readonly headBytes: number
   readonly count: number
   readonly bodyBytes: number
   readonly attachments: number
-  /** Of all, the head included: this is what a frame costs of the credit. */
+  /** Total size including the header: the credit that the frame consumes. */
   readonly bytes: number
 }
 
@@ -37,7 +37,10 @@ export function writeHead(head: FrameHead, words: Int32Array, at: number): void 
   words[at + 4] = head.bytes
 }
 
-/** Undefined if the numbers do not go together. @param bytes at least `frameHeadBytes` from `at` */
+/**
+ * Returns undefined if the sizes are inconsistent.
+ * @param bytes at least `frameHeadBytes` from `at`
+ */
 export function readHead(bytes: Uint8Array, at: number): FrameHead | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset + at, frameHeadBytes)
   const head = {

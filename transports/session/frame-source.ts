@@ -1,4 +1,4 @@
-// A frame's bytes as they go out: head, words, body, then each attachment behind its length, read piece by piece.
+// Serializes a frame incrementally: header, words, body, then length-prefixed attachments.
 import { recordWords } from '../../runtime/wire.ts'
 import { writeHead } from './frame-head.ts'
 import { frameHeadBytes } from './unit.ts'
@@ -14,7 +14,10 @@ export class FrameSource {
   #part = 0
   #at = 0
 
-  /** @param isLasting read after the call that brings the frame has ended, so words and body are copied; attachments are taken away */
+  /**
+   * @param isLasting copy the words and body because they are read after the write returns. Attachments are always
+   * transferred.
+   */
   constructor(frame: Frame, head: FrameHead, isLasting: boolean) {
     const { words, count, body, attachments } = frame
     this.left = head.bytes
@@ -33,7 +36,7 @@ export class FrameSource {
     ]
   }
 
-  /** Copies the next `count` bytes, which are left, to `target` at `at`. */
+  /** Copies the next `count` bytes (at most `left`) to `target` at `at`. */
   read(target: Uint8Array, at: number, count: number): void {
     this.isFresh = false
     this.left -= count

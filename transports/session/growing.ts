@@ -1,6 +1,6 @@
-// A growing buffer: takes bytes up to an announced length, and memory only as they come.
+// A buffer for a declared length that allocates only as data arrives.
 
-/** Memory that is taken at once on somebody's word. */
+/** The most that is allocated up front for an untrusted length. */
 export const trustedBytesMax = 262_144
 
 export class Growing {
@@ -8,7 +8,7 @@ export class Growing {
   #bytes: Uint8Array<ArrayBuffer>
   #used = 0
 
-  /** @param memory to begin with, if it is large enough for all; else it takes its own */
+  /** @param memory used instead of allocating if it holds `length` bytes */
   constructor(length: number, memory?: Uint8Array<ArrayBuffer>) {
     this.#length = length
     const isEnough = memory !== undefined && memory.byteLength >= length
@@ -19,7 +19,7 @@ export class Growing {
     return this.#length - this.#used
   }
 
-  /** No more bytes than are left. */
+  /** Appends at most `left` bytes. */
   put(bytes: Uint8Array): void {
     const needed = this.#used + bytes.byteLength
     if (needed > this.#bytes.byteLength) {
@@ -30,7 +30,7 @@ export class Growing {
     this.#used = needed
   }
 
-  /** All of them; a view of the memory it was given, or a whole buffer of its own. */
+  /** Returns the contents without copying. */
   done(): Uint8Array<ArrayBuffer> {
     return this.#bytes.subarray(0, this.#length)
   }

@@ -1,12 +1,12 @@
-// A hello: what each side of a stream says first, so that the stream goes on where the one before it broke.
+// The first packet on a stream, which lets a session resume where its previous stream broke.
 import { kinds, word, wordBytesMax } from './unit.ts'
 
-/** What an owner has to say to the other one. */
+/** Size limit of the application's greeting. */
 export const greetingBytesMax = 2_048
-/** The name of a session, in bytes. */
+/** Size limit of a session id. */
 export const sessionIdBytesMax = 256
 
-/** Records and bytes of one lane that may be on their way. */
+/** A lane's flow-control window: the records and bytes allowed in flight. */
 export interface Room {
   readonly records: number
   readonly bytes: number
@@ -15,21 +15,21 @@ export interface Room {
 export interface Hello {
   /** The same on both sides. */
   readonly session: string
-  /** Random; tells this end of the session from one of the same name that was lost with its process. 16 hex digits. */
+  /** 16 random hex digits that distinguish this endpoint from one with the same session id in an earlier process. */
   readonly end: string
-  /** The other side's end, if it is known. */
+  /** The peer's endpoint id, if known. */
   readonly otherEnd: string | undefined
-  /** Counts the streams of the session: the newest is the one in use. */
+  /** Increases with each stream of the session; the newest wins. */
   readonly generation: number
-  /** What this side takes. */
+  /** This side's receive windows. */
   readonly room: { readonly signals: Room; readonly messages: Room }
-  /** The owner's own words. */
+  /** Opaque application data. */
   readonly greeting: Uint8Array
 }
 
 const tags = { session: 1, end: 2, otherEnd: 3, generation: 4, room: 5, greeting: 6 } as const
 
-/** The unit. */
+/** Encodes a hello packet. */
 export function helloBytes(hello: Hello): Uint8Array {
   const room = [hello.room.signals, hello.room.messages].flatMap(({ records, bytes }) => [records, bytes])
   const fields = [
@@ -43,7 +43,7 @@ export function helloBytes(hello: Hello): Uint8Array {
   return word(kinds.hello, joined(fields))
 }
 
-/** Undefined if it is no hello. Fields with unknown tags are passed over. */
+/** Returns undefined if malformed. Ignores fields with unknown tags. */
 export function helloOf(payload: Uint8Array): Hello | undefined {
   const fields = fieldsOf(payload)
   const session = fields?.get(tags.session)
@@ -65,12 +65,12 @@ export function helloOf(payload: Uint8Array): Hello | undefined {
       signals: { records: room[0] ?? 0, bytes: room[1] ?? 0 },
       messages: { records: room[2] ?? 0, bytes: room[3] ?? 0 },
     },
-    // What a stream brings is good until the call returns, and an owner may keep this.
+    // Copy: the stream's buffer is valid only during the callback.
     greeting: greeting.slice(),
   }
 }
 
-/** Undefined where a field is cut short or comes twice. */
+/** Returns undefined for a truncated or duplicate field. */
 function fieldsOf(payload: Uint8Array): Map<number, Uint8Array> | undefined {
   const fields = new Map<number, Uint8Array>()
   if (payload.byteLength > wordBytesMax) return undefined
@@ -101,7 +101,7 @@ function words(numbers: readonly number[]): Uint8Array {
   return bytes
 }
 
-/** More than `count` are of a later version. */
+/** Ignores extra words from later versions. */
 function wordsOf(bytes: Uint8Array | undefined, count: number): number[] | undefined {
   if (bytes === undefined || bytes.byteLength < count * 4) return undefined
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)

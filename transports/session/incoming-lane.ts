@@ -1,4 +1,4 @@
-// An incoming lane: segments of one lane in their order, each once, put together to frames and handed over.
+// The receiving side of a session lane: deduplicates segments, reassembles frames and delivers them in order.
 import { recordWords } from '../../runtime/wire.ts'
 import { Assembly } from './assembly.ts'
 import { readHead } from './frame-head.ts'
@@ -13,13 +13,13 @@ export interface IncomingParts {
   readonly lane: Lane
   readonly room: Room
   readonly pool: SlabPool
-  /** Nobody listens yet: what comes is kept. */
+  /** True while there is no listener and frames must be buffered. */
   isHeld(): boolean
-  /** Is handed a frame that is good until it returns. */
+  /** The frame is valid only during the call. */
   deliver(lane: Lane, frame: Frame): void
 }
 
-/** A copy of a frame that came before anybody listened. */
+/** A copy of a frame that arrived before there was a listener. */
 interface Held {
   readonly frame: Frame
   readonly cost: number
@@ -27,24 +27,24 @@ interface Held {
 
 export class IncomingLane {
   readonly #parts: IncomingParts
-  /** Segments that have come whole, and the bytes of them that the other side was not told of. */
+  /** Complete segments received, and their unacknowledged bytes. */
   #received = 0
   #receivedUntold = 0
-  /** Records and bytes of frames that have come whole, of those that were handed over, and of those that the other side was told of. */
+  /** Record and byte counts of frames received, delivered and acknowledged. */
   #records = 0
   #bytes = 0
   #recordsTaken = 0
   #bytesTaken = 0
   #told: LaneState = { received: 0, records: 0, bytes: 0 }
   #assembly: Assembly | undefined = undefined
-  /** Of the segment that comes. */
+  /** State of the current segment. */
   #flags = 0
   #length = 0
   #left = 0
-  /** Bytes of it that are in the assembly: also those that came on a stream that broke, which are passed over when they come again. */
+  /** Bytes of it already reassembled, including from a broken stream. They are skipped on retransmission. */
   #put = 0
   #again = 0
-  /** It was here before. */
+  /** The current segment is a duplicate. */
   #isKnown = false
   #copied = new Int32Array(0)
   #held: Held[] = []
@@ -58,17 +58,17 @@ export class IncomingLane {
     return { received: this.#received, records: this.#recordsTaken, bytes: this.#bytesTaken }
   }
 
-  /** All that came whole was handed over. */
+  /** Whether all complete frames were delivered. */
   get isTaken(): boolean {
     return this.#held.length === 0
   }
 
-  /** The other side was not told of all. */
+  /** Whether anything is unacknowledged. */
   get isNews(): boolean {
     return this.#told.received !== this.#received || this.#told.bytes !== this.#bytesTaken
   }
 
-  /** The other side was not told of so much that it may wait for it. */
+  /** Whether so much is unacknowledged that the sender may block. */
   get isBigNews(): boolean {
     const { records, bytes } = this.#parts.room
     if (this.#receivedUntold >= bytes / 8 || this.#bytesTaken - this.#told.bytes >= bytes / 8) return true
@@ -80,7 +80,7 @@ export class IncomingLane {
     this.#receivedUntold = 0
   }
 
-  /** A new stream is there: what came in part comes again from the beginning of its segment. */
+  /** On a new stream, a partial segment is retransmitted from its start. */
   restart(): void {
     this.#left = 0
     this.#again = 0
@@ -117,7 +117,7 @@ export class IncomingLane {
     return this.#takePart(bytes)
   }
 
-  /** Hands over what was held, until `isOver`. */
+  /** Delivers buffered frames until `isOver`. */
   handOver(isOver: () => boolean): void {
     const held = this.#held
     this.#held = []
@@ -173,7 +173,7 @@ export class IncomingLane {
     return undefined
   }
 
-  /** A frame that began with nonsense is read anew when it comes again; one that went wrong later has to be. */
+  /** Discards a frame whose first segment was malformed, so that it is read afresh on retransmission. */
   #forget(reason: Malformed): Malformed {
     if ((this.#flags & firstFlag) === 0) return reason
     this.#assembly?.release()
@@ -182,7 +182,7 @@ export class IncomingLane {
     return reason
   }
 
-  /** By what the other side was told: what is larger than the room is allowed alone. */
+  /** Checks against the acknowledged credit. An oversized frame is allowed if nothing else is in flight. */
   #overrun({ count, bytes }: FrameHead): Malformed | undefined {
     const { room } = this.#parts
     const waiting = this.#bytes - this.#told.bytes
@@ -198,14 +198,14 @@ export class IncomingLane {
     else this.#deliver(frame, cost)
   }
 
-  /** Counted first: who is handed a frame and cuts the wire has been handed it. */
+  /** Counts first, so that a frame whose listener cuts the wire still counts as delivered. */
   #deliver(frame: Frame, cost: number): void {
     this.#recordsTaken += frame.count
     this.#bytesTaken += cost
     this.#parts.deliver(this.#parts.lane, frame)
   }
 
-  /** Words that do not lie where words may. */
+  /** Copies unaligned words into an aligned buffer. */
   #wordsOf(bytes: Uint8Array): Int32Array {
     if (this.#copied.byteLength < bytes.byteLength) this.#copied = new Int32Array(bytes.byteLength >> 2)
     new Uint8Array(this.#copied.buffer).set(bytes)

@@ -1,4 +1,4 @@
-// A line: keeps a session attached. It dials, dials again, and swaps one stream for a better one without a pause.
+// Keeps a session connected: dials, reconnects with backoff, and switches to a better stream without a pause.
 import { Fault } from '../../runtime/fault.ts'
 import { redialMs, redialMsBounds } from './backoff.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
@@ -10,9 +10,9 @@ import type { Session } from './session.ts'
 import type { SessionWatcher } from './session-options.ts'
 import type { SessionStream } from './session-stream.ts'
 
-/** For one try, whatever the transport's own limits are. */
+/** Timeout per attempt, regardless of the transport's own. */
 export const lineDialMsMax = 10_000
-/** How much later the node with the higher peer id dials: most often the other one is through by then. */
+/** The node with the higher peer id delays its dial by this much, which usually avoids a simultaneous open. */
 export const headStartMsDefault = 250
 
 export interface LineOptions {
@@ -21,7 +21,7 @@ export interface LineOptions {
   readonly transport: Transport
   readonly session: Session
   readonly purpose: Purpose
-  /** Where the other side may be reached now; without addresses, or undefined, this side does not dial. Asked for each try. */
+  /** The peer's current addresses, read for each attempt. Without any, this side does not dial. */
   target(): DialTarget | undefined
   /** Default `headStartMsDefault`. */
   readonly headStartMs?: number
@@ -30,18 +30,17 @@ export interface LineOptions {
 }
 
 export interface RenewOptions {
-  /** A relayed stream will not do. */
+  /** Rejects relayed streams. */
   readonly isDirectOnly?: boolean
 }
 
-/** A dial under way. */
 interface Try {
   readonly controller: AbortController
   readonly alarm: Alarm
   readonly isRenewal: boolean
 }
 
-/** A line ends with its session. */
+/** Stops when its session ends. */
 export class Line {
   readonly session: Session
   readonly #options: LineOptions
@@ -78,40 +77,36 @@ export class Line {
     return this.session.stream !== undefined
   }
 
-  /** Tries in a row that came to nothing. */
+  /** Consecutive failed attempts. */
   get failures(): number {
     return this.#failures
   }
 
-  /** Begins to tell how the session fares. */
+  /** Sets the listener for session events. */
   watch(watcher: SessionWatcher): void {
     this.#watcher = watcher
   }
 
-  /** Begins to dial. */
   start(): void {
     this.#dialAfter(this.#headStartMs)
   }
 
-  /** Dials at once if it waits to: there are new addresses, or the other side was heard of. */
+  /** Skips the current backoff delay, for example after the peer's addresses change. */
   hurry(): void {
     if (this.#alarm !== undefined) this.#dialAfter(0)
   }
 
-  /** Goes on with a stream that the other side has opened. */
+  /** Resumes the session on an inbound stream. */
   accept(stream: SessionStream, hello: Hello): void {
     this.session.accept(stream, hello)
   }
 
-  /**
-   * Opens another stream and goes on there once it stands; until then the old one is used. If it cannot be opened nothing changes, and
-   * `missed` tells why.
-   */
+  /** Opens a new stream and switches to it once it is ready. On failure, keeps the current one and calls `missed`. */
   renew(options: RenewOptions = {}): void {
     if (this.#try === undefined) void this.#dial(this.isAttached, options.isDirectOnly ?? false)
   }
 
-  /** Dials no more; the stream in use is left alone. */
+  /** Stops dialling but leaves the current stream open. */
   stop(): void {
     this.#isOver = true
     this.#alarm?.cancel()
@@ -181,7 +176,7 @@ export class Line {
 
   #opened(own: Try, stream: PeerStream, isDirectOnly: boolean): void {
     const isWanted = this.#try === own && !own.controller.signal.aborted
-    // There is nothing left to call off.
+    // The dial has completed, so it must not be aborted.
     own.alarm.cancel()
     if (this.#try === own) this.#try = undefined
     if (isWanted && !(isDirectOnly && stream.way === 'relayed')) this.session.join(stream)
@@ -215,7 +210,7 @@ function faultOf(error: unknown, { peer, addresses }: DialTarget): Fault {
     'peer-unreachable',
     `Cannot dial ${peer ?? 'a node'} at ${addresses.join(', ')}: the transport failed`,
     {
-      hint: 'Look whether the node runs and the way to it is open.',
+      hint: 'Check that the node is running and reachable.',
       details: { peer, addresses },
       cause: error,
     },
@@ -225,7 +220,7 @@ function faultOf(error: unknown, { peer, addresses }: DialTarget): Fault {
 function lateFault({ peer, addresses }: DialTarget): Fault {
   return new Fault(
     'peer-unreachable',
-    `Cannot dial ${peer ?? 'a node'} at ${addresses.join(', ')}: no stream stood after ${lineDialMsMax} ms`,
-    { hint: 'Look whether the node runs and the way to it is open.', details: { peer, addresses } },
+    `Cannot dial ${peer ?? 'a node'} at ${addresses.join(', ')}: timed out after ${lineDialMsMax} ms`,
+    { hint: 'Check that the node is running and reachable.', details: { peer, addresses } },
   )
 }

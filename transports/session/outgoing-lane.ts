@@ -1,4 +1,5 @@
-// An outgoing lane: frames of one lane as numbered segments in slabs, kept until the other side has them, and the credit for more.
+// The sending side of a session lane: splits frames into numbered segments, retains them until acknowledged, and tracks
+// credit.
 import { invariant } from '../../runtime/invariant.ts'
 import { recordWords } from '../../runtime/wire.ts'
 import { headOf, writeHead } from './frame-head.ts'
@@ -21,29 +22,29 @@ import type { Slab } from './slab.ts'
 import type { SlabPool } from './slab-pool.ts'
 import type { LaneState, Malformed } from './unit.ts'
 
-/** Slabs on their way of a frame larger than the room of its lane, if that has not room for more. */
+/** Minimum slabs in flight for a frame larger than the window. */
 export const longSlabsMin = 2
-/** Bytes of a frame that begins a new slab rather than to be cut; so much of a slab may stay empty. */
+/** Frames up to this size start a new slab instead of being split, so this much of a slab may be unused. */
 export const wholeBytesMax = 8_192
-/** Records up to which a loop copies their words faster than a call. */
+/** Up to this many records, a loop copies faster than `set`. */
 const fewRecords = 16
 
 export class OutgoingLane {
   readonly lane: Lane
-  /** What was refused for want of room; whoever wrote it is told of room. */
+  /** The last frame rejected for lack of credit. The writer is notified when it fits. */
   wanted: FrameHead | undefined = undefined
   readonly #room: Room
   readonly #pool: SlabPool
   readonly #laneFlag: number
-  /** Slabs on their way of a frame larger than the room; the rest of it waits outside of them. */
+  /** Slabs in flight for a frame larger than the window. The rest is segmented later. */
   readonly #longSlabs: number
   /** The oldest first; the last one is open. */
   readonly #slabs: Slab[] = []
   /** Index of the first slab that may have bytes to send. */
   #next = 0
-  /** A frame larger than the credit, which is cut as the other side takes it. Nothing is behind it. */
+  /** A frame larger than the window, segmented as acknowledgements arrive. Always last in the queue. */
   #long: FrameSource | undefined = undefined
-  /** Segments made, and segments that the other side has. */
+  /** Segments created and segments acknowledged. */
   #segments = 0
   #received = 0
   #records = 0
@@ -64,12 +65,12 @@ export class OutgoingLane {
     return { written: this.#records, taken: this.#recordsTaken, bytesLeft }
   }
 
-  /** The other side's listener was handed all frames. */
+  /** Whether all frames were delivered to the peer's listener. */
   get isTaken(): boolean {
     return this.#bytes === this.#bytesTaken
   }
 
-  /** The other side has all segments. */
+  /** Whether all segments are acknowledged. */
   get isReceived(): boolean {
     return this.#segments === this.#received && this.#long === undefined
   }
@@ -79,14 +80,14 @@ export class OutgoingLane {
     return this.#long === undefined && this.#slabs.every(({ used, sent }) => used === sent)
   }
 
-  /** Something was refused, and so little is on its way that the other side does not tell by itself that it was taken. */
+  /** Whether a write is blocked while too little is in flight to trigger an immediate acknowledgement. */
   get isStarved(): boolean {
     if (this.wanted === undefined) return false
     const { records, bytes } = this.#room
     return this.#records - this.#recordsTaken < records / 4 && this.#bytes - this.#bytesTaken < bytes / 4
   }
 
-  /** What is larger than the room is allowed alone, since otherwise it never would be. */
+  /** An oversized frame is allowed if nothing else is in flight, or it could never be sent. */
   allows({ count, bytes }: FrameHead): boolean {
     const waiting = this.#bytes - this.#bytesTaken
     if (waiting === 0) return true
@@ -95,10 +96,10 @@ export class OutgoingLane {
     )
   }
 
-  /** Takes a frame, or says false. */
+  /** Queues a frame. Returns false if there is not enough credit. */
   take(frame: Frame): boolean {
     const head = headOf(frame)
-    invariant(head.bytes <= sessionFrameBytesMax, 'A frame is larger than any that a session carries')
+    invariant(head.bytes <= sessionFrameBytesMax, 'A frame exceeds the session frame size limit')
     if (!this.allows(head)) return this.refuse(frame)
     const isLong = head.bytes > this.#room.bytes
     this.#records += head.count
@@ -113,7 +114,7 @@ export class OutgoingLane {
     return false
   }
 
-  /** Bytes for the stream, which must not change until they have left; undefined if there are none. */
+  /** The next bytes to write, if any. They must not change until the stream has sent them. */
   next(): Uint8Array | undefined {
     for (;;) {
       const slab = this.#slabs[this.#next]
@@ -128,12 +129,12 @@ export class OutgoingLane {
     }
   }
 
-  /** The other side has said what it has. */
+  /** Applies an acknowledgement. */
   acknowledged(state: LaneState): Malformed | undefined {
     const received = forward(this.#received, state.received)
     const records = forward(this.#recordsTaken, state.records)
     const bytes = forward(this.#bytesTaken, state.bytes)
-    // An older one was overtaken by a newer one on another stream.
+    // Stale: a newer acknowledgement arrived on another stream.
     if (received === undefined || records === undefined || bytes === undefined) return undefined
     if (received > this.#segments || records > this.#records || bytes > this.#bytes) return 'acknowledgement'
     this.#received = received
@@ -143,7 +144,7 @@ export class OutgoingLane {
     return undefined
   }
 
-  /** A new stream is there: what the other side does not have is sent again. */
+  /** Rewinds to retransmit unacknowledged segments on a new stream. */
   restart(): void {
     for (const slab of this.#slabs) {
       if (slab.sent > 0) slab.isShared = true
@@ -152,7 +153,7 @@ export class OutgoingLane {
     this.#next = 0
   }
 
-  /** @param isInOrder the other side's listener was handed everything, though it could not say so */
+  /** @param isInOrder the session closed gracefully, so all frames count as delivered even if unacknowledged */
   finish(isInOrder: boolean): void {
     if (isInOrder) {
       this.#recordsTaken = this.#records
@@ -179,7 +180,7 @@ export class OutgoingLane {
     slab.used += padded(head.bytes)
   }
 
-  /** Cuts a frame into segments: all of it, or while there are slabs for it. */
+  /** Splits a frame into segments. An oversized frame stops at its slab limit. */
   #cut(source: FrameSource, isLong: boolean): void {
     this.#long = undefined
     while (source.left > 0) {
@@ -214,13 +215,13 @@ export class OutgoingLane {
     return open !== undefined && open.room >= bytes ? open : this.#openSlab(bytes)
   }
 
-  /** An idle lane begins with little: most of them have only a heartbeat to carry. */
+  /** An idle lane starts with a small slab, since most carry only heartbeats. */
   #openSlab(bytes = slabBytesMax): Slab {
     const isSmall = this.#slabs.length === 0 && bytes <= smallSlabBytesMax
     const slab = isSmall ? this.#pool.takeSmall() : this.#pool.take()
     const [first] = this.#slabs
     const hasOutgrown = this.#slabs.length === 1 && first?.bytes.byteLength === smallSlabBytesMax
-    // A turn's frames leave together, also if there are more of them than were expected.
+    // Move unsent data to the larger slab so that a turn's frames go out in one write.
     if (hasOutgrown && first.sent === 0) {
       slab.copy(first)
       this.#pool.give(first)
@@ -230,7 +231,7 @@ export class OutgoingLane {
     return slab
   }
 
-  /** Slabs whose segments the other side has all: also the open one, so that an idle lane holds no memory. */
+  /** Releases fully acknowledged slabs, including the open one, so that an idle lane holds no memory. */
   #recycle(): void {
     let done = 0
     for (const slab of this.#slabs) {

@@ -1,4 +1,4 @@
-// A reception: takes in streams that other nodes have opened, until their hello says which session they are for.
+// Holds inbound streams until their hello identifies a session.
 import { SessionStream } from './session-stream.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { PeerStream } from '../../runtime/transport.ts'
@@ -6,27 +6,27 @@ import type { Hello } from './hello.ts'
 import type { StreamOwner } from './session-stream.ts'
 import type { Malformed } from './unit.ts'
 
-/** Streams that have not said hello. */
+/** Maximum streams awaiting a hello. */
 export const callersMax = 1_000
 
-/** Why a stream is not taken. */
+/** The reason for rejecting a stream. */
 export interface Refusal {
-  /** As of a fault: `noun-state`. */
+  /** In fault code form: `noun-state`. */
   readonly code: string
-  /** Not later either: the other side gives the session up. */
+  /** If true, the peer ends the session instead of retrying. */
   readonly isFinal: boolean
 }
 
-/** A line, or a session without one. */
+/** A `Reconnector` or a bare `Session`. */
 export interface Host {
   accept(stream: SessionStream, hello: Hello): void
 }
 
 export interface ReceptionOptions {
   readonly clock: Clock
-  /** Whose stream it is. The peer's id is proven, what its hello says is not. */
+  /** Finds the session for a stream. The peer id is authenticated; the hello's contents are not. */
   welcome(hello: Hello, stream: PeerStream): Host | Refusal
-  /** A stream was given up before its session was known. */
+  /** A stream was aborted before its session was known. */
   malformed?(reason: Malformed, stream: PeerStream): void
 }
 
@@ -38,7 +38,7 @@ export class Reception {
     this.#options = options
   }
 
-  /** Streams that have not said hello. */
+  /** Number of streams awaiting a hello. */
   get waiting(): number {
     return this.#callers.size
   }
@@ -74,7 +74,7 @@ export class Reception {
   }
 }
 
-/** Nothing of this comes before a hello, and after it the stream is another's. */
+/** Unused: these events matter only after the hello, when the stream has a new owner. */
 const unasked = {
   acknowledged: () => undefined,
   segment: () => undefined,

@@ -1,4 +1,4 @@
-// A session's options: its name, its room, and what its owner says to the other one.
+// Session options and event callbacks.
 import type { Clock } from '../../runtime/clock.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type { Random } from '../../runtime/random.ts'
@@ -8,26 +8,26 @@ import type { Room } from './hello.ts'
 import type { SlabPool } from './slab-pool.ts'
 import type { Malformed } from './unit.ts'
 
-/** Records and bytes on their way in one direction, for each lane. Together well below the 4 MiB window of a libp2p stream. */
+/** Flow-control windows per lane and direction. Their sum is well below a libp2p stream's 4 MiB window. */
 export const sessionRoomDefault: Readonly<Record<Lane, Room>> = {
   signals: { records: 65_536, bytes: 262_144 },
   messages: { records: 16_384, bytes: 2_097_152 },
 }
 
-/** Streams that broke the protocol before the owner hears that the other side cannot be trusted with it. */
+/** Protocol violations per `distrusted` event. */
 export const badStreamsMax = 5
 
-/** Hears how a session fares. Must not throw. */
+/** Receives session events. Must not throw. */
 export interface SessionWatcher {
-  /** Frames travel: by a first stream, by one after a break, or by one that has taken another's place. */
+  /** A stream is ready: the first, a reconnect or a replacement. */
   attached?(stream: PeerStream): void
-  /** The stream broke. What was on its way is kept. */
+  /** The stream broke. Frames in flight are retained. */
   detached?(why: Fault): void
-  /** A stream that was dialled came to nothing. */
+  /** A dial or its handshake failed. */
   missed?(why: Fault): void
-  /** The other side does not want the session: not now, or, if that is final, never; then the session is cut. */
+  /** The peer rejected the stream. A final rejection cuts the session. */
   refused?(code: string, isFinal: boolean): void
-  /** A stream was given up. @param count how many were for this reason */
+  /** A stream was aborted. @param count the total for this reason */
   malformed?(reason: Malformed, count: number): void
   /** The `count`th stream broke the protocol, a multiple of `badStreamsMax`. */
   distrusted?(count: number): void
@@ -37,7 +37,7 @@ export interface SessionWatcher {
 export interface SessionOptions {
   readonly clock: Clock
   readonly random: Random
-  /** Of the node. */
+  /** Shared by the node's sessions. */
   readonly pool: SlabPool
   /** The same on both sides; it names the two incarnations and the purpose. 1 to `sessionIdBytesMax` bytes. */
   readonly id: string
@@ -45,8 +45,8 @@ export interface SessionOptions {
   readonly peer: PeerId
   /** Default `sessionRoomDefault`. The other side must have the same or more. */
   readonly room?: Readonly<Record<Lane, Room>>
-  /** What the other owner is told with each stream, at most `greetingBytesMax` bytes. */
+  /** Application data sent in each hello, at most `greetingBytesMax` bytes. */
   greeting?(): Uint8Array
-  /** Looks at what the other owner says. A code (`noun-state`) refuses the stream. */
+  /** Validates the peer's greeting. Return a code (`noun-state`) to reject the stream. */
   admits?(greeting: Uint8Array, stream: PeerStream): string | undefined
 }

@@ -1,4 +1,4 @@
-// A session's stream: one stream between two nodes while a session talks on it, and the watch over what has to come on it.
+// Runs the session protocol on one stream: dispatches packets and enforces the hello and read timeouts.
 import { Fault } from '../../runtime/fault.ts'
 import { helloOf } from './hello.ts'
 import { acknowledgementOf, codeOf, kinds, preamble, refuse } from './unit.ts'
@@ -9,28 +9,28 @@ import type { Hello } from './hello.ts'
 import type { Acknowledgement, Malformed } from './unit.ts'
 import type { UnitListener } from './unit-reader.ts'
 
-/** From the stream's beginning to its hello. */
+/** Timeout for the hello. */
 export const helloMsMax = 5_000
-/** Without a byte, where a unit has begun or an answer is due. */
+/** Read timeout while a packet is incomplete or an acknowledgement is due. */
 export const silenceMsMax = 10_000
 
-/** Hears what a stream says, after its hello. */
+/** Receives a stream's packets and events. */
 export interface StreamOwner {
   hello(stream: SessionStream, hello: Hello): void
   acknowledged(state: Acknowledgement): Malformed | undefined
   segment(flags: number, number: number, length: number): Malformed | undefined
   piece(bytes: Uint8Array): Malformed | undefined
-  /** The other side writes nothing more. */
+  /** The peer has finished writing. */
   end(): void
-  /** The other side waits for room. */
+  /** The peer is blocked on credit and requests an acknowledgement. */
   prompt(): void
   refused(stream: SessionStream, code: string, isFinal: boolean): void
-  /** A piece of the stream has been read. */
+  /** A chunk has been processed. */
   read(): void
   drained(): void
   /** Called once, unless this side has ended it. */
   lost(stream: SessionStream, why: Fault | undefined, reason: Malformed | undefined): void
-  /** An answer is due. */
+  /** Whether an acknowledgement is outstanding. */
   isWaiting(): boolean
 }
 
@@ -43,10 +43,10 @@ export class SessionStream implements UnitListener {
   #isOver = false
   #hasBegun = false
   #alarm: Alarm | undefined = undefined
-  /** Pieces that came; compared at an alarm with what it was when the alarm was set. */
+  /** Chunks received. The read timeout fires if this has not changed since it was armed. */
   #heard = 0
 
-  /** @param owner until `own` gives it another one */
+  /** @param owner the initial owner; see `setOwner` */
   constructor(stream: PeerStream, clock: Clock, owner: StreamOwner) {
     this.stream = stream
     this.#clock = clock
@@ -81,7 +81,7 @@ export class SessionStream implements UnitListener {
     this.stream.write(bytes)
   }
 
-  /** An answer is due, or a part of a unit has come: what does not come in time ends the stream. */
+  /** Aborts the stream if an acknowledgement or the rest of a packet does not arrive in time. */
   watch(): void {
     if (this.#alarm !== undefined || this.#isOver) return
     const heard = this.#heard
@@ -93,20 +93,20 @@ export class SessionStream implements UnitListener {
     })
   }
 
-  /** Says why, and ends it. */
+  /** Sends a rejection and closes the stream. */
   refuse(code: string, isFinal: boolean): void {
     this.write(refuse(code, isFinal))
     this.close()
   }
 
-  /** Ends it in order: what was written still leaves. */
+  /** Closes gracefully, after sending buffered data. */
   close(): void {
     if (this.#isOver) return
     this.#stop()
     this.stream.close()
   }
 
-  /** Ends it at once: whatever was written and has not left comes again on another stream. */
+  /** Closes immediately. Unsent data is retransmitted on the next stream. */
   abort(why: Error): void {
     if (this.#isOver) return
     this.#stop()
@@ -114,9 +114,9 @@ export class SessionStream implements UnitListener {
   }
 
   /**
-   * Listens no more, and leaves it to the other side to end it: who has dialled a better stream goes on with this one until the answer is
-   * there. What it writes here meanwhile it writes there again.
-   * @returns ends it now
+   * Stops reading and lets the peer close the stream. A peer that dialled a replacement keeps using this one until
+   * its hello is answered, then retransmits.
+   * @returns a function that aborts the stream now
    */
   retire(): () => void {
     const { stream } = this
@@ -206,55 +206,47 @@ export class SessionStream implements UnitListener {
   }
 }
 
-/** What a stream is told that is not needed any more. */
+/** The abort reason of a superseded stream. */
 export function replacedError(): Error {
-  return new Error('another stream has taken its place')
+  return new Error('replaced by another stream')
 }
 
 function malformedFault(reason: Malformed, { peer, address }: PeerStream): Fault {
   if (reason === 'silence' || reason === 'hello-late') {
-    return new Fault(
-      'stream-silent',
-      `Cannot wait for ${peer} at ${address} any longer: ${whatWas[reason]}`,
-      {
-        hint: 'Look whether the other node is alive and the way to it is open; the line dials anew.',
-        details: { peer, address, reason },
-      },
-    )
+    return new Fault('stream-silent', `Cannot read from ${peer} at ${address}: ${whatWas[reason]}`, {
+      hint: 'Check that the other node is running and reachable; the session reconnects automatically.',
+      details: { peer, address, reason },
+    })
   }
-  return new Fault('stream-malformed', `Cannot read on from ${peer} at ${address}: ${whatWas[reason]}`, {
-    hint: 'Look whether both nodes run versions that speak with each other; the line dials anew.',
+  return new Fault('stream-malformed', `Cannot read from ${peer} at ${address}: ${whatWas[reason]}`, {
+    hint: 'Check that both nodes run compatible versions; the session reconnects automatically.',
     details: { peer, address, reason },
   })
 }
 
 function brokenBy(cause: Error, { peer, address }: PeerStream): Fault {
   if (Fault.is(cause)) return cause
-  return new Fault(
-    'stream-broken',
-    `Cannot go on with the stream to ${peer} at ${address}: ${cause.message}`,
-    {
-      hint: 'Wait: the line dials anew, and nothing is lost until the session ends.',
-      details: { peer, address },
-      cause,
-    },
-  )
+  return new Fault('stream-broken', `Cannot use the stream to ${peer} at ${address}: ${cause.message}`, {
+    hint: 'The session reconnects automatically and loses nothing unless it ends.',
+    details: { peer, address },
+    cause,
+  })
 }
 
 const whatWas: Readonly<Record<Malformed, string>> = {
-  magic: 'it does not begin as a stream of a session does',
-  version: 'the other side speaks no version of the protocol that is spoken here',
-  kind: 'a unit is of an unknown kind',
+  magic: 'the session preamble is invalid',
+  version: 'there is no common protocol version',
+  kind: 'a packet has an unknown kind',
   flags: 'a segment has unknown flags',
-  head: 'the head of a unit is too short or too long',
-  length: 'a unit is too short or too long',
-  hello: 'its hello is none, or its second one',
-  order: 'a unit came where it may not',
+  head: 'a packet header has an invalid length',
+  length: 'a packet has an invalid length',
+  hello: 'the hello is malformed or repeated',
+  order: 'a packet arrived out of order',
   sequence: 'segments are missing',
-  frame: 'the parts of a frame do not make a whole',
-  trailing: 'a frame has bytes behind its end',
-  credit: 'more came than there was room for',
-  acknowledgement: 'it acknowledges what was never sent',
-  'hello-late': `no hello came within ${helloMsMax} ms`,
-  silence: `nothing came for ${silenceMsMax} ms, where something was due`,
+  frame: 'a frame has inconsistent sizes',
+  trailing: 'a frame has trailing bytes',
+  credit: 'the flow-control window was exceeded',
+  acknowledgement: 'the peer acknowledged data that was never sent',
+  'hello-late': `no hello was received within ${helloMsMax} ms`,
+  silence: `timed out after ${silenceMsMax} ms waiting for data`,
 }

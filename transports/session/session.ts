@@ -1,4 +1,4 @@
-// A session: a wire between two incarnations of nodes over one stream after the other. What a stream loses the next one brings.
+// A reliable wire between two node incarnations. It survives broken streams by retransmitting on the next one.
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { helloBytes } from './hello.ts'
@@ -15,27 +15,27 @@ import type { StreamRank } from './stream-choice.ts'
 import type { Malformed } from './unit.ts'
 
 /**
- * Frames may be written before there is a stream, as many as there is credit for. The session lives until one side closes or cuts it, or
- * the other side no longer knows it: a stream that breaks ends nothing.
+ * Frames may be written before a stream is attached, up to the available credit. A session ends only when one side
+ * closes or cuts it, or when the peer no longer knows it.
  */
 export class Session implements Wire {
   readonly #options: SessionOptions
   readonly #room: Readonly<Record<Lane, Room>>
   readonly #traffic: Traffic
-  /** Tells this end from one of the same name in a process before. */
+  /** Distinguishes this endpoint from one with the same session id in an earlier process. */
   readonly #end: string
   #otherEnd: string | undefined = undefined
   #listener: WireListener | undefined = undefined
   #watcher: SessionWatcher = {}
   #current: SessionStream | undefined = undefined
   #rank: StreamRank | undefined = undefined
-  /** Ends the stream before, which the other side uses until it hears of the current one. */
+  /** Aborts the previous stream, which the peer uses until it learns of the current one. */
   #endRetired: () => void = () => undefined
-  /** Dialled, and not answered yet; with their generations. */
+  /** Outbound streams awaiting the peer's hello, with their generations. */
   readonly #joining = new Map<SessionStream, number>()
-  /** The newest stream's that was heard of. */
+  /** The highest generation seen. */
   #generation = 0
-  /** This side, or the other one, writes nothing more. */
+  /** Whether this side and the peer have finished writing. */
   #isEnding = false
   #isOtherEnding = false
   #ended: 'closed' | 'cut' | undefined = undefined
@@ -62,7 +62,7 @@ export class Session implements Wire {
     return this.#options.id
   }
 
-  /** The stream that frames travel by; undefined while there is none. */
+  /** The active stream; undefined while disconnected. */
   get stream(): PeerStream | undefined {
     return this.#traffic.isReady ? this.#current?.stream : undefined
   }
@@ -71,12 +71,12 @@ export class Session implements Wire {
     return this.#ended
   }
 
-  /** How many streams were given up, by reason. */
+  /** Aborted streams, counted by reason. */
   get malformed(): ReadonlyMap<Malformed, number> {
     return this.#malformed
   }
 
-  /** Begins to tell how the session fares. */
+  /** Sets the listener for session events. */
   watch(watcher: SessionWatcher): void {
     this.#watcher = watcher
   }
@@ -114,7 +114,7 @@ export class Session implements Wire {
     return this.#traffic.counts(lane)
   }
 
-  /** Says hello on a stream that this node has opened; the session goes on there once it is answered. */
+  /** Sends a hello on an outbound stream. The session switches to it when the peer responds. */
   join(stream: PeerStream): void {
     if (this.#ended !== undefined) return stream.close()
     const joining = new SessionStream(stream, this.#options.clock, this.#owner)
@@ -123,7 +123,7 @@ export class Session implements Wire {
     this.#sayHello(joining, this.#generation)
   }
 
-  /** Goes on with a stream that the other node has opened and said hello on. */
+  /** Resumes the session on an inbound stream whose hello has arrived. */
   accept(stream: SessionStream, hello: Hello): void {
     if (this.#ended !== undefined) return stream.refuse(`session-${this.#ended}`, true)
     const refusal = this.#refusalOf(hello, stream.stream)
@@ -135,7 +135,7 @@ export class Session implements Wire {
     this.#sayHello(stream, hello.generation)
   }
 
-  /** Gives the stream in use up; the other side hears of it as a break. */
+  /** Aborts the current stream. The peer sees a broken connection. */
   drop(why: Fault): void {
     const stream = this.#current
     if (stream === undefined) return
@@ -182,7 +182,7 @@ export class Session implements Wire {
     stream.write(this.#traffic.acknowledgement())
   }
 
-  /** The other side has answered on a stream that was dialled. */
+  /** Handles the peer's hello on an outbound stream. */
   #answered(stream: SessionStream, hello: Hello): void {
     const generation = this.#joining.get(stream)
     this.#joining.delete(stream)
@@ -197,7 +197,7 @@ export class Session implements Wire {
     else stream.close()
   }
 
-  /** Why a stream cannot be the session's; undefined if it can. */
+  /** The code with which to reject the stream, or undefined to accept it. */
   #refusalOf(hello: Hello, stream: PeerStream): string | undefined {
     const { id, admits } = this.#options
     const isOther = this.#otherEnd !== undefined && hello.end !== this.#otherEnd
@@ -244,9 +244,10 @@ export class Session implements Wire {
     if (stream === this.#current) this.#leave()
     if (this.#ended !== undefined) return
     if (!isFinal) return this.#watcher.refused?.(code, false)
-    // What still comes on a stream from before, as after a cut that was mended, is nobody's any more.
+    // Abort all streams so that late data, for example after a partition heals, is not delivered.
     const streams = [this.#current, ...this.#joining.keys()]
-    // The other side ends in order only once it has everything, which includes the end of this side; its last word may be lost.
+    // The peer closes gracefully only after receiving everything, including our end packet; its last acknowledgement
+    // may be lost.
     this.#finish(code === 'session-closed' && this.#isOtherEnding ? 'closed' : 'cut')
     for (const other of streams) other?.abort(new Error('the session is over'))
     this.#watcher.refused?.(code, true)
@@ -259,7 +260,7 @@ export class Session implements Wire {
     this.#endIfDone()
   }
 
-  /** Both sides write nothing more, and both were handed everything. */
+  /** Closes once both sides have finished writing and all frames are delivered. */
   #endIfDone(): void {
     const traffic = this.#traffic
     if (this.#ended !== undefined || !this.#isOtherEnding || !traffic.isTaken || !traffic.isHandedOver) return
@@ -299,12 +300,8 @@ function isNarrower(theirs: Room, ours: Room): boolean {
 }
 
 function endedFault({ peer, address }: PeerStream): Fault {
-  return new Fault(
-    'stream-broken',
-    `Cannot go on with the stream to ${peer} at ${address}: the other side has closed it`,
-    {
-      hint: 'Wait: the line dials anew, and nothing is lost until the session ends.',
-      details: { peer, address },
-    },
-  )
+  return new Fault('stream-broken', `Cannot use the stream to ${peer} at ${address}: the peer closed it`, {
+    hint: 'The session reconnects automatically and loses nothing unless it ends.',
+    details: { peer, address },
+  })
 }

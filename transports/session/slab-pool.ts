@@ -1,14 +1,14 @@
-// A slab pool: memory of two sizes that sessions write into and give back, so that traffic does not feed the collector.
+// Pools session buffers of two sizes to reduce garbage collection.
 import { Slab } from './slab.ts'
 
-/** One write to a stream: above it libp2p gains nothing. */
+/** Size of one stream write. libp2p is no faster with larger ones. */
 export const slabBytesMax = 65_536
-/** The first slab of an idle lane: enough for heartbeats and answers, of which a node has one with each of its peers at the same time. */
+/** The first slab of an idle lane. Small, because a node has a heartbeat or reply in flight to every peer at once. */
 export const smallSlabBytesMax = 4_096
-/** Slabs of each size that are kept for the next who needs one. */
+/** Free slabs kept per size. */
 export const slabsKeptMax = 256
 
-/** Shared by all sessions of a node; each takes what it needs now, and an idle one holds nothing. */
+/** Shared by all sessions of a node. An idle session holds no slab. */
 export class SlabPool {
   readonly #kept: Slab[] = []
   readonly #smallKept: Slab[] = []
@@ -29,7 +29,7 @@ export class SlabPool {
     return this.#smallKept.pop() ?? new Slab(smallSlabBytesMax)
   }
 
-  /** The caller has no view of it left, and nor has a stream. */
+  /** Neither the caller nor a stream may still hold a view of the slab. */
   give(slab: Slab): void {
     const kept = slab.bytes.byteLength === slabBytesMax ? this.#kept : this.#smallKept
     if (kept.length >= slabsKeptMax || slab.isShared) return

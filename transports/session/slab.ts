@@ -1,4 +1,4 @@
-// A slab: a stretch of memory with segments of one lane, kept until the other side has them.
+// A buffer of one lane's segments, retained until they are acknowledged.
 
 export class Slab {
   readonly bytes: Uint8Array<ArrayBuffer>
@@ -9,7 +9,7 @@ export class Slab {
   sent = 0
   /** The number of the last segment in it. */
   last = 0
-  /** Was handed to a stream that broke, which may look at it for a while: it is not used again. */
+  /** A broken stream may still reference this slab, so it must not be reused. */
   isShared = false
 
   constructor(bytesMax: number) {
@@ -18,7 +18,7 @@ export class Slab {
     this.words = new Int32Array(buffer)
   }
 
-  /** Takes over what is in another one, of which nothing was sent. */
+  /** Copies the contents of an unsent slab. */
   copy({ bytes, used, last }: Slab): void {
     this.bytes.set(bytes.subarray(0, used))
     this.used = used

@@ -1,4 +1,4 @@
-// The traffic of a session: its lanes both ways, and what of them goes over the stream in use, when.
+// Multiplexes a session's lanes onto its current stream and schedules acknowledgements.
 import { IncomingLane } from './incoming-lane.ts'
 import { OutgoingLane } from './outgoing-lane.ts'
 import { acknowledge, kinds, word } from './unit.ts'
@@ -9,11 +9,14 @@ import type { SessionStream } from './session-stream.ts'
 import type { SlabPool } from './slab-pool.ts'
 import type { Acknowledgement, Malformed } from './unit.ts'
 
-/** Bytes that wait in a stream: a signal waits behind no more. */
+/** Limits the stream's send queue, and so the data that a signal can be stuck behind. */
 export const sendQueueBytesMax = 262_144
-/** How long news of messages may wait that the other side does not need for its credit: it counts as lost what it was not told of. */
+/**
+ * Maximum acknowledgement delay for messages. Short, because the sender counts unacknowledged ones as lost on a
+ * cut.
+ */
 export const ackMsMax = 20
-/** How long news of signals may wait, which come all the time and are counted by nobody. */
+/** Maximum acknowledgement delay for signals, which are frequent and not counted. */
 export const signalAckMsMax = 1_000
 
 export interface TrafficParts {
@@ -31,18 +34,18 @@ export class Traffic {
   #coming: IncomingLane
   #listener: WireListener | undefined = undefined
   #stream: SessionStream | undefined = undefined
-  /** The other side has said on the stream what it has. */
+  /** The peer's first acknowledgement has arrived on this stream. */
   #isReady = false
   #isEnding = false
   #isEndSent = false
   #isOver = false
   #isFlushDue = false
-  /** The other side waits for room. */
+  /** The peer requested an acknowledgement. */
   #isAsked = false
-  /** The other side was asked for room. */
+  /** This side requested an acknowledgement. */
   #hasAsked = false
   #ackAlarm: Alarm | undefined = undefined
-  /** The wait that it was set for. */
+  /** The delay that `#ackAlarm` was set with. */
   #ackWaitMs = Infinity
   readonly #flushNow: () => void = () => {
     this.#isFlushDue = false
@@ -70,24 +73,24 @@ export class Traffic {
     return this.#isReady
   }
 
-  /** Something was sent that the other side has not said to have. */
+  /** Whether any segment is unacknowledged. */
   get isWaiting(): boolean {
     return this.#isReady && !(this.#outSignals.isReceived && this.#outMessages.isReceived)
   }
 
-  /** Nothing more is written, and the other side was handed all. */
+  /** Whether writing has finished and the peer has delivered all frames. */
   get isTaken(): boolean {
     return this.#isEndSent && this.#outSignals.isTaken && this.#outMessages.isTaken
   }
 
-  /** All that came was handed over. */
+  /** Whether all received frames were delivered. */
   get isHandedOver(): boolean {
     return this.#inSignals.isTaken && this.#inMessages.isTaken
   }
 
   write(name: Lane, frame: Frame): boolean {
     const lane = name === 'signals' ? this.#outSignals : this.#outMessages
-    // A signal that waits for room gets the next.
+    // A blocked signal has priority.
     const isTaken =
       name === 'messages' && this.#outSignals.wanted !== undefined ? lane.refuse(frame) : lane.take(frame)
     this.#flushLater()
@@ -98,7 +101,7 @@ export class Traffic {
     return lane === 'signals' ? this.#outSignals.counts : this.#outMessages.counts
   }
 
-  /** Hands over what was held, and from now on what comes. */
+  /** Sets the listener and delivers buffered frames. */
   listen(listener: WireListener): void {
     this.#listener = listener
     for (const lane of [this.#inSignals, this.#inMessages]) lane.handOver(() => this.#isOver)
@@ -107,7 +110,7 @@ export class Traffic {
     this.tellRoom()
   }
 
-  /** Goes on with a stream, once the other side has said on it what it has. */
+  /** Switches to a stream. Sending resumes after the peer's first acknowledgement on it. */
   adopt(stream: SessionStream): void {
     this.leave()
     this.#stream = stream
@@ -153,12 +156,12 @@ export class Traffic {
     return this.#coming.piece(bytes)
   }
 
-  /** The other side waits for room: it is told of the next news at once. */
+  /** The peer is blocked: send the next acknowledgement without delay. */
   asked(): void {
     this.#isAsked = true
   }
 
-  /** A piece of the stream was read: tells the other side what it has to know. */
+  /** Sends or schedules an acknowledgement after a chunk was read. */
   read(): void {
     const { isBigNews: isBigSignals, isNews: isNewSignals } = this.#inSignals
     const { isBigNews, isNews } = this.#inMessages
@@ -177,7 +180,7 @@ export class Traffic {
     })
   }
 
-  /** What is here, for the other side. */
+  /** Encodes the receive state and marks it as acknowledged. */
   acknowledgement(): Uint8Array {
     const bytes = acknowledge({ signals: this.#inSignals.state, messages: this.#inMessages.state })
     this.#inSignals.told()
@@ -186,7 +189,6 @@ export class Traffic {
     return bytes
   }
 
-  /** Tells the other side what is here. */
   tell(): void {
     if (this.#stream !== undefined) this.#stream.write(this.acknowledgement())
   }
@@ -210,7 +212,7 @@ export class Traffic {
     }
   }
 
-  /** The lanes that were refused and have room again. */
+  /** Notifies the listener of blocked lanes that have credit again. */
   tellRoom(): void {
     if (this.#listener === undefined) return
     for (const lane of [this.#outSignals, this.#outMessages]) {
@@ -222,7 +224,7 @@ export class Traffic {
     }
   }
 
-  /** Nothing more comes or goes. @param isInOrder the other side was handed everything */
+  /** Shuts down all lanes. @param isInOrder the peer delivered every frame */
   finish(isInOrder: boolean): void {
     this.leave()
     this.#isOver = true
@@ -232,7 +234,7 @@ export class Traffic {
     this.#inMessages.finish()
   }
 
-  /** Something has not gone yet, and may go once the other side has taken what was before it. */
+  /** Whether an acknowledgement may unblock unsent data. */
   get #isHeldUp(): boolean {
     const lanes = [this.#outSignals, this.#outMessages]
     return this.#isEnding || lanes.some(({ isSent, wanted }) => !isSent || wanted !== undefined)

@@ -1,4 +1,4 @@
-// A unit reader: cuts what a stream brings, in pieces of any size, into units. It copies a head or a word that straddles, never a segment.
+// Parses arbitrary chunks into packets. Copies headers and control packets that span chunks, but never segments.
 import {
   kinds,
   magic,
@@ -14,11 +14,11 @@ import {
 } from './unit.ts'
 import type { Malformed } from './unit.ts'
 
-/** Hears what a stream says. What it is given is good until it returns; it answers with what is wrong with it. */
+/** Arguments are valid only during the call. Return a reason to reject the packet. */
 export interface UnitListener {
-  /** A unit other than a segment. */
+  /** A control packet: any packet other than a segment. */
   word(kind: number, flags: number, payload: Uint8Array): Malformed | undefined
-  /** A segment begins, with `length` bytes in one piece or many. */
+  /** Starts a segment whose `length` bytes follow in one or more `piece` calls. */
   segment(flags: number, number: number, length: number): Malformed | undefined
   piece(bytes: Uint8Array): Malformed | undefined
   malformed(reason: Malformed): void
@@ -28,18 +28,18 @@ const nothing = new Uint8Array(0)
 
 export class UnitReader {
   readonly #listener: UnitListener
-  /** A head that has come in part; the first one is the preamble. */
+  /** Buffers a partial header, or initially the preamble. */
   readonly #head = new Uint8Array(unitHeadBytesMax)
   #headHeld = 0
   #isBegun = false
-  /** What of the unit has not come yet, after its head. */
+  /** Payload bytes remaining in the current packet. */
   #left = 0
   #padding = 0
   #isSegment = false
   #isSkipped = false
   #kind = 0
   #flags = 0
-  /** A word that has come in part. */
+  /** Buffers a partial control packet. */
   #word = nothing
   #wordHeld = 0
   #isStopped = false
@@ -48,7 +48,6 @@ export class UnitReader {
     this.#listener = listener
   }
 
-  /** A unit has begun to come and is not whole. */
   get isAmid(): boolean {
     return this.#headHeld > 0 || this.#left + this.#padding > 0
   }
@@ -62,7 +61,7 @@ export class UnitReader {
     }
   }
 
-  /** Looks at nothing that comes from now on. */
+  /** Ignores all further input. */
   stop(): void {
     this.#isStopped = true
   }
@@ -87,7 +86,7 @@ export class UnitReader {
     return taken
   }
 
-  /** What is no length of a head is found when it is parsed. */
+  /** Clamps the header length; `#parse` rejects an invalid one. */
   #headWanted(): number {
     if (!this.#isBegun) return preambleBytes
     if (this.#headHeld < unitHeadBytes) return unitHeadBytes

@@ -1,42 +1,42 @@
-// A unit: the smallest thing that a session says on a stream. Its layout, byte by byte, stands in docs/wire.md.
+// Packet formats of the session protocol. See docs/wire.md for the byte layout.
 import type { Lane } from '../../runtime/wire.ts'
 
-/** The protocol versions spoken here. */
+/** Supported protocol versions. */
 export const versions = { min: 1, max: 1 } as const
 
 /** The first four bytes of each direction of a stream, "TRPE". */
 export const magic = 0x45_50_52_54
 /** Magic and versions. */
 export const preambleBytes = 8
-/** Kind, flags, bytes of the head, bytes after it. */
+/** Kind, flags, header length, payload length. */
 export const unitHeadBytes = 8
-/** The same, and the number of the segment. */
+/** The packet header plus a sequence number. */
 export const segmentHeadBytes = 12
-/** At the beginning of a frame: bytes of the head, records, bytes of the body, attachments, bytes of all. */
+/** Header length, record count, body length, attachment count, total length. */
 export const frameHeadBytes = 20
-/** Bytes of an acknowledgement after its head. */
+/** Payload size of an acknowledgement. */
 export const ackBytes = 24
 
-/** Heads and payloads of units together. */
+/** Maximum packet size, including the header. */
 export const unitBytesMax = 65_536
-/** A head may have fields that this version does not know. */
+/** Allows for header fields of later versions. */
 export const unitHeadBytesMax = 64
-/** All units but segments. */
+/** Maximum payload of a control packet. */
 export const wordBytesMax = 4_096
-/** Of a refusal. */
+/** Maximum length of a rejection code. */
 export const codeCharactersMax = 64
-/** A payload with its attachments, and what else a frame had gathered when it came. */
+/** Fits the largest payload with its attachments, plus the rest of its batch. */
 export const sessionFrameBytesMax = 402_653_184
 
 export const kinds = { hello: 1, segment: 2, acknowledge: 3, end: 4, prompt: 5, refuse: 6 } as const
-/** Units of these kinds and above may be skipped by who does not know them. */
+/** A receiver may skip unknown kinds from this value up. */
 export const skippableKind = 128
 
 export const messagesFlag = 1
 export const firstFlag = 2
 export const lastFlag = 4
 
-/** Why a stream was given up: what the other side said, or failed to say. */
+/** The protocol violation or timeout for which a stream was aborted. */
 export type Malformed =
   | 'magic'
   | 'version'
@@ -54,18 +54,18 @@ export type Malformed =
   | 'hello-late'
   | 'silence'
 
-/** What one side has of one lane, numbers modulo 2^32. */
+/** A lane's receive counters, modulo 2^32. */
 export interface LaneState {
-  /** The number of the last segment that has come whole. */
+  /** Sequence number of the last complete segment. */
   readonly received: number
-  /** Records and bytes of frames that the listener was handed. */
+  /** Records and bytes delivered to the listener. */
   readonly records: number
   readonly bytes: number
 }
 
 export type Acknowledgement = Readonly<Record<Lane, LaneState>>
 
-/** What each side says before its first unit. */
+/** Sent by each side before its first packet. */
 export function preamble(): Uint8Array {
   const bytes = new Uint8Array(preambleBytes)
   const view = new DataView(bytes.buffer)
@@ -75,7 +75,7 @@ export function preamble(): Uint8Array {
   return bytes
 }
 
-/** A unit that has no head of its own. */
+/** Encodes a packet with only the common header. */
 export function word(kind: number, payload: Uint8Array = new Uint8Array(0), flags = 0): Uint8Array {
   const length = payload.byteLength
   const bytes = new Uint8Array(unitHeadBytes + padded(length))
@@ -119,7 +119,7 @@ export function refuse(code: string, isFinal: boolean): Uint8Array {
   return word(kinds.refuse, new TextEncoder().encode(code.slice(0, codeCharactersMax)), isFinal ? 1 : 0)
 }
 
-/** Undefined if it is no code. */
+/** Returns undefined if the payload is not a valid code. */
 export function codeOf(payload: Uint8Array): string | undefined {
   const code = new TextDecoder('latin1').decode(payload)
   return /^[a-z][a-z0-9-]{0,63}$/.test(code) ? code : undefined

@@ -1,29 +1,27 @@
-// A lane's credit: what a writer has sent on it, what of that the reader has taken, and what of it was refused for want of room.
+// Writer-side flow control for one lane of a thread wire.
 import { portTakenAt, takenAt } from './ring-layout.ts'
 import type { Lane } from '../../runtime/wire.ts'
 
-/** Records of the messages lane that were written and not handed over, in one direction of a wire. */
+/** Undelivered message records per direction. */
 export const wireRecordsMax = 16_384
-/** Bytes of one lane that are on their way by the port, in one direction. */
+/** Bytes in flight through the MessagePort, per lane and direction. */
 export const portBytesMax = 67_108_864
 
-/** What a frame needs to be taken. */
+/** The capacity that a frame requires. */
 export interface FrameNeed {
   readonly records: number
-  /** In the ring. */
   readonly ringBytes: number
-  /** Besides, by the port. */
   readonly portBytes: number
 }
 
-/** The numbers a writer reads of the other side are as old as the last `refresh`; the truth can only be more room. */
+/** The reader's counters are cached until `refresh`. Stale values only underestimate the credit. */
 export class LaneCredit {
   readonly lane: Lane
-  /** Bytes of the ring that must not be exceeded by a frame of this lane. */
+  /** The most of the ring that may be in use after a write on this lane. */
   readonly ringBytesMax: number
   /** Records. */
   written = 0
-  /** What a frame needs that was refused; whoever wrote it is told of room. */
+  /** The last rejected frame. The writer is notified when it fits. */
   wanted: FrameNeed | undefined = undefined
   readonly #control: Int32Array
   readonly #recordsMax: number
@@ -40,12 +38,12 @@ export class LaneCredit {
     this.#control = control
   }
 
-  /** Records that were taken until the last `refresh`. */
+  /** Records delivered as of the last `refresh`. */
   get taken(): number {
     return this.#taken
   }
 
-  /** Whether the bounds of the lane allow it. What is larger than a bound is allowed alone, since otherwise it never would be. */
+  /** An oversized frame is allowed if nothing else is in flight, or it could never be sent. */
   allows(records: number, portBytes: number): boolean {
     const waiting = this.written - this.#taken
     if (waiting > 0 && waiting + records > this.#recordsMax) return false

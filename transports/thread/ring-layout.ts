@@ -1,37 +1,36 @@
-// A ring's layout: where the control words of a shared buffer stand, and how frames lie in the bytes behind them.
+// Layout of a shared-memory ring buffer: control words, followed by frames.
 //
-//   frame:  Int32 body bytes | Int32 count << 2 | form << 1 | lane | count * recordWords words | body | up to the next multiple of 8
-//   wrap:   Int32 -1, then nothing up to the end of the bytes; the next frame is at their beginning
-//   form 1: the frame itself comes by the port, and keeps its place here with the two words alone; the first says how many bytes it is
+//   frame:  Int32 body bytes | Int32 count << 2 | form << 1 | lane | count * recordWords words | body | padding to 8
+//   wrap:   Int32 -1; the next frame is at the start of the ring
+//   form 1: a two-word placeholder for a frame sent through the port; the first word is its size
 //
-// Positions only grow, modulo 2^32; the place in the ring is their low bits. Each word has one owner who stores it, but for `sleeping`
-// and `wants`, which one side sets and whoever acts on it clears by an exchange. All of them are read and stored with Atomics: they are
-// sequentially consistent, so of two sides that each store and then look, one sees the other.
+// Positions only grow, modulo 2^32, and their low bits are the offset. Each word has a single writer, except `sleeping`
+// and `wants`, which one side sets and either clears with an exchange. Atomics are sequentially consistent, so if both
+// sides store and then load, at least one sees the other's store.
 import { invariant } from '../../runtime/invariant.ts'
 import { recordWords } from '../../runtime/wire.ts'
 
-/** Of one direction of a wire. */
+/** Ring size per direction. */
 export const ringBytesDefault = 262_144
-/** A power of two within it. */
+/** The size must also be a power of two. */
 export const ringBytesBounds: readonly [number, number] = [4_096, 67_108_864]
 
-/** The writer's line: how far it has written, and whether it will write no more. */
+/** The writer's cache line: write position and closed flag. */
 export const headAt = 0
 export const endingAt = 1
-/** The reader's line: how far it has read, and what of each lane it has handed over, in records and in bytes that came by the port. */
+/** The reader's cache line: read position, and the records and port bytes delivered per lane. */
 export const tailAt = 32
 export const takenAt = { signals: 33, messages: 34 } as const
 export const portTakenAt = { signals: 35, messages: 36 } as const
 /** Set by a reader that waits to be woken through the port. */
 export const sleepingAt = 64
-/** Set by a writer that wants to hear through the port when the tail has come to the position in `spaceAt`. */
+/** Set by a writer to request a notification when the tail reaches the position in `spaceAt`. */
 export const wantsAt = 96
 export const spaceAt = 97
 
 /** 128 bytes for each line: processors fetch cache lines of 64 in pairs. */
 const controlBytes = 512
 
-/** In front of each frame. */
 export const frameHeadBytes = 8
 export const wrapMark = -1
 export const onPortBit = 2
@@ -49,7 +48,7 @@ export interface RingViews {
 export function newRing(bytes: number): SharedArrayBuffer {
   const [min, max] = ringBytesBounds
   const isPower = (bytes & (bytes - 1)) === 0
-  invariant(isPower && bytes >= min && bytes <= max, 'A ring was made with a size that is not allowed')
+  invariant(isPower && bytes >= min && bytes <= max, 'Invalid ring size')
   return new SharedArrayBuffer(controlBytes + bytes)
 }
 
@@ -62,7 +61,7 @@ export function viewsOf(ring: SharedArrayBuffer): RingViews {
   }
 }
 
-/** What a frame takes up in the ring. */
+/** A frame's padded size in the ring. */
 export function frameBytes(count: number, bodyBytes: number): number {
   return (frameHeadBytes + count * recordWords * 4 + bodyBytes + 7) & ~7
 }

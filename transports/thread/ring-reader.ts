@@ -1,4 +1,4 @@
-// A ring reader: the only consumer of a ring, which looks at one frame after the other and gives their room back.
+// The single consumer of a ring buffer.
 import { recordWords } from '../../runtime/wire.ts'
 import {
   endingAt,
@@ -19,15 +19,15 @@ import {
 import type { Frame, Lane } from '../../runtime/wire.ts'
 import type { RingViews } from './ring-layout.ts'
 
-/** What `next` has found: nothing, a frame, the place of one that comes by the port, or what no writer writes. */
+/** `place` is a placeholder for a frame sent through the port; `garbage` means that the ring is corrupt. */
 export type Found = 'nothing' | 'frame' | 'place' | 'garbage'
 
-/** So many are copied sooner than viewed: a new view costs about 100 ns. */
+/** Up to this many records, copying is faster than creating a view (about 100 ns). */
 const fewRecords = 4
 
 const noAttachments: readonly ArrayBuffer[] = []
 
-/** A frame as views over the ring, filled anew for each; good until the next. */
+/** Views into the ring, valid until the next frame. */
 class RingFrame implements Frame {
   words: Int32Array = new Int32Array(0)
   count = 0
@@ -36,18 +36,18 @@ class RingFrame implements Frame {
 }
 
 export class RingReader {
-  /** After `frame`. */
+  /** Valid after `next` returns `frame`. */
   readonly frame: RingFrame = new RingFrame()
-  /** After `frame` and `place`. */
+  /** Valid after `next` returns `frame` or `place`. */
   lane: Lane = 'signals'
   count = 0
-  /** After `place`: what comes by the port. */
+  /** Size of the port frame, after `next` returns `place`. */
   portBytes = 0
   readonly #ring: RingViews
   #tail = 0
-  /** As it was when the reader last looked. */
+  /** Cached write position. */
   #head = 0
-  /** What the frame at hand takes up. */
+  /** Size of the current frame in the ring. */
   #ringBytes = 0
   readonly #fewWords = new Int32Array(fewRecords * recordWords)
   readonly #taken = { signals: 0, messages: 0 }
@@ -57,7 +57,7 @@ export class RingReader {
     this.#ring = viewsOf(ring)
   }
 
-  /** The writer will write no more than a look from now on can find. */
+  /** The writer has closed, so any later read sees all of its frames. */
   get isEnding(): boolean {
     return Atomics.load(this.#ring.control, endingAt) !== 0
   }
@@ -66,7 +66,7 @@ export class RingReader {
     return Atomics.load(this.#ring.control, headAt) === this.#tail
   }
 
-  /** Looks at the frame that is next. `done` goes past it. */
+  /** Peeks at the next frame. `done` consumes it. */
   next(): Found {
     if (this.#tail === this.#head) {
       this.#head = Atomics.load(this.#ring.control, headAt)
@@ -83,7 +83,7 @@ export class RingReader {
     return this.#look(0, available - (size - offset))
   }
 
-  /** The frame at hand has been handed over. True if the writer is to be told that there is space. */
+  /** Consumes the current frame. Returns true if the writer must be notified of free space. */
   done(): boolean {
     const { control } = this.#ring
     const { lane } = this
@@ -101,8 +101,8 @@ export class RingReader {
   }
 
   /**
-   * True if the writer will wake this side; false if something has come in the meantime, and nobody will.
-   * @param hasSeenEnd whether the end of the writing is known, so that it is nothing to wake up for
+   * Returns true if the writer will wake this side, or false if there is new input and the caller must poll again.
+   * @param hasSeenEnd whether the writer's close was already handled
    */
   sleep(hasSeenEnd: boolean): boolean {
     const { control } = this.#ring

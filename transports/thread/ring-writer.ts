@@ -1,4 +1,4 @@
-// A ring writer: the only producer of a ring, which puts frames into it while the lane has credit.
+// The single producer of a ring buffer. Writes frames while their lane has credit.
 import { recordWords } from '../../runtime/wire.ts'
 import {
   endingAt,
@@ -25,9 +25,9 @@ export class RingWriter {
   readonly #signals: LaneCredit
   readonly #messages: LaneCredit
   #head = 0
-  /** As it was when the writer last looked. */
+  /** Cached read position. */
   #tail = 0
-  /** The reader was asked to tell of space and has not yet been heard. */
+  /** A free-space notification was requested and has not arrived. */
   #isArmed = false
 
   constructor(ring: SharedArrayBuffer) {
@@ -36,12 +36,15 @@ export class RingWriter {
     this.#messages = new LaneCredit('messages', this.#ring.control, this.#ring.size)
   }
 
-  /** The reader has taken all there is. */
+  /** Whether the reader has consumed everything. */
   get isTaken(): boolean {
     return Atomics.load(this.#ring.control, tailAt) === this.#head
   }
 
-  /** A larger frame comes by the port. Three eighths fit into an empty ring wherever its head is, and 64 KiB with their head into 256. */
+  /**
+   * Larger frames use the port. Three eighths fit an empty ring at any offset, and let 64 KiB plus headers use the
+   * default ring.
+   */
   isSmall({ count, body }: Frame): boolean {
     const bytes = frameHeadBytes + count * recordWords * 4 + body.byteLength
     return bytes <= (this.#ring.size >> 3) * 3
@@ -62,7 +65,10 @@ export class RingWriter {
     return true
   }
 
-  /** Keeps the place of a frame that comes by the port. `post` is called when it may go, before the reader can know of it. */
+  /**
+   * Writes a placeholder for a port frame. If there is credit, calls `post` before the reader can see the
+   * placeholder.
+   */
   writeOnPort(lane: Lane, count: number, portBytes: number, post: () => void): boolean {
     const credit = this.#creditOf(lane)
     if (!this.#isAllowed(credit, count, frameHeadBytes, portBytes)) return false
@@ -75,18 +81,18 @@ export class RingWriter {
     return true
   }
 
-  /** Says that nothing more will be written. */
+  /** Marks the ring as closed for writing. */
   end(): void {
     Atomics.store(this.#ring.control, endingAt, 1)
   }
 
-  /** True if the reader sleeps and the caller has to wake it; nobody else will. */
+  /** Clears the reader's sleep flag. If this returns true, the caller must wake the reader. */
   mustWake(): boolean {
     const { control } = this.#ring
     return Atomics.load(control, sleepingAt) !== 0 && Atomics.exchange(control, sleepingAt, 0) !== 0
   }
 
-  /** The reader has told of space. Calls `room` for each lane that was refused and is worth another try. */
+  /** Handles a free-space notification: calls `room` for each blocked lane whose frame now fits. */
   spaceCame(room: (lane: Lane) => void): void {
     this.#isArmed = false
     for (const credit of [this.#signals, this.#messages]) {
@@ -122,9 +128,9 @@ export class RingWriter {
     return false
   }
 
-  /** By what was last read of the other side. */
+  /** Uses the cached reader state. */
   #fits(credit: LaneCredit, records: number, ringBytes: number, portBytes: number): boolean {
-    // A signal that waits for room gets the next; else a flood of small messages could take it away for ever.
+    // A blocked signal has priority, or a flood of small messages could starve it.
     if (credit === this.#messages && this.#signals.wanted !== undefined) return false
     if (!credit.allows(records, portBytes)) return false
     const used = (this.#head - this.#tail) | 0
@@ -136,7 +142,7 @@ export class RingWriter {
     credit.refresh()
   }
 
-  /** Asks to be told once half of what is in the ring has been taken. Whoever asks looks again afterwards. */
+  /** Requests a notification when half of the ring's contents are consumed. The caller must recheck afterwards. */
   #arm(): void {
     const { control } = this.#ring
     this.#isArmed = true
@@ -144,20 +150,20 @@ export class RingWriter {
     Atomics.store(control, wantsAt, 1)
   }
 
-  /** The reader may have come past the place before it could see that it was asked: then it says nothing, unless it saw it after all. */
+  /** The reader may have passed the threshold before seeing the request. Withdraws it unless the reader claimed it. */
   #disarmIfPassed(): void {
     const { control } = this.#ring
     if (((this.#tail - Atomics.load(control, spaceAt)) | 0) < 0) return
     if (Atomics.exchange(control, wantsAt, 0) !== 0) this.#isArmed = false
   }
 
-  /** Bytes up to the end of the ring, if the frame does not fit in front of it. */
+  /** Bytes to skip if the frame does not fit before the end of the ring. */
   #skipFor(ringBytes: number): number {
     const left = this.#ring.size - (this.#head & (this.#ring.size - 1))
     return ringBytes > left ? left : 0
   }
 
-  /** The index of the first word of a frame that fits. */
+  /** Reserves space for a frame that fits and returns its first word index. */
   #place(ringBytes: number): number {
     const { size, words } = this.#ring
     const skip = this.#skipFor(ringBytes)

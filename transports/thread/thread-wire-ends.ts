@@ -1,4 +1,4 @@
-// A thread wire's ends: they are made together, sent to two threads, and opened there.
+// Creates the two ends of a thread wire and opens each in its own thread.
 import { newRing, ringBytesDefault } from './ring-layout.ts'
 import { ThreadWire } from './thread-wire.ts'
 import { newPorts } from './wire-port.ts'
@@ -6,7 +6,7 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { RingPair, ThreadWireOptions } from './thread-wire.ts'
 import type { PortHandle } from './wire-port.ts'
 
-/** Plain data to send to a thread; the port has to stand in the list of what is transferred. */
+/** Can be posted to a thread, with the port in the transfer list. */
 export interface ThreadWireEnd extends RingPair {
   readonly port: PortHandle
 }

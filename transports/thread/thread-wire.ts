@@ -1,4 +1,4 @@
-// A thread wire: frames between two threads through a ring for each direction, and a port to wake each other.
+// A wire between two threads: a shared-memory ring per direction, and a MessagePort for wake-ups.
 import { invariant } from '../../runtime/invariant.ts'
 import { recordWords } from '../../runtime/wire.ts'
 import { RingReader } from './ring-reader.ts'
@@ -8,13 +8,13 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { Frame, Lane, Wire, WireCounts, WireListener } from '../../runtime/wire.ts'
 import type { PortHandle } from './wire-port.ts'
 
-/** How long a reader looks for more before it sleeps: a sleeping thread is woken in 30 to 80 µs, a looking one sees it in 5. */
+/** How long a reader polls before sleeping. A wake-up takes 30 to 80 µs; a polling reader reacts in 5. */
 export const spinMsDefault = 0.05
-/** Records that are handed over in one turn of the event loop. */
+/** Records delivered per event loop turn. */
 export const drainRecordsMax = 4_096
-/** How long one turn hands over. */
+/** Time budget for delivery per turn. */
 export const drainMsMax = 0.25
-/** Records between two looks at the clock while handing over. */
+/** Records delivered between clock reads. */
 export const lookRecordsMax = 64
 
 export interface ThreadWireOptions {
@@ -29,8 +29,8 @@ export interface RingPair {
 }
 
 /**
- * The wire never keeps its thread alive. What the other thread has written when it dies, and this one has not been handed, is lost.
- * Closing waits until the other side listens.
+ * The wire never keeps its thread alive. If the other thread dies, its undelivered frames are lost. Closing
+ * completes only once the other side listens.
  */
 export class ThreadWire implements Wire {
   readonly #clock: Clock
@@ -39,12 +39,12 @@ export class ThreadWire implements Wire {
   readonly #writer: RingWriter
   readonly #port: WirePort
   #listener: WireListener | undefined = undefined
-  /** Writes nothing more. */
+  /** Closed for writing. */
   #isEnding = false
   #ended: 'closed' | 'cut' | undefined = undefined
-  /** Told of space before anybody listened. */
+  /** A free-space notification arrived before there was a listener. */
   #hasSpace = false
-  /** A look at the ring is due in the next turn. */
+  /** A poll is scheduled for the next turn. */
   #isDue = false
   #busyUntilMs = 0
   readonly #look: () => void = () => this.#turn()
@@ -106,7 +106,7 @@ export class ThreadWire implements Wire {
   #turn(): void {
     this.#isDue = false
     if (this.#ended !== undefined) return
-    // Looked at first: what was written before the end was said is then found.
+    // Read the flag before draining, so that all frames written before the close are seen.
     const { isEnding } = this.#reader
     if (this.#drain()) {
       if (this.#spinMs > 0) this.#busyUntilMs = this.#clock.now() + this.#spinMs
@@ -116,14 +116,14 @@ export class ThreadWire implements Wire {
     else if (!this.#reader.sleep(false)) this.#lookLater()
   }
 
-  /** Hands over what has come, within the bounds of a turn. False if there was nothing. */
+  /** Delivers frames within the turn's budget. Returns false if there were none. */
   #drain(): boolean {
     const startMs = this.#clock.now()
     let records = 0
     let nextLook = lookRecordsMax
     while (this.#ended === undefined && records < drainRecordsMax) {
       if (!this.#handOverNext()) break
-      // Something of the port, or without records, is work too.
+      // Port frames and empty frames count against the budget too.
       records += this.#reader.portBytes > 0 ? lookRecordsMax : Math.max(this.#reader.count, 1)
       if (records < nextLook) continue
       nextLook = records + lookRecordsMax
@@ -160,7 +160,7 @@ export class ThreadWire implements Wire {
     })
   }
 
-  /** The other side writes no more, and all it has written was handed over: then this side writes no more either. */
+  /** The peer has closed and its frames are delivered: close this side too. */
   #handedOver(): void {
     if (!this.#isEnding) this.#stopWriting()
     if (this.#isAllHandedOver()) this.#end('closed')
@@ -190,7 +190,7 @@ export class ThreadWire implements Wire {
   }
 }
 
-/** What a frame counts that goes by the port; never nothing, and what no number of 31 bits can say counts as its largest. */
+/** The credit that a port frame consumes, clamped to a positive Int32. */
 function portBytesOf({ count, body, attachments }: Frame): number {
   const beside = attachments.reduce((sum, { byteLength }) => sum + byteLength, 0)
   return Math.min(Math.max(count * recordWords * 4 + body.byteLength + beside, 1), 2_147_483_647)

@@ -1,13 +1,12 @@
-// A wire's port: wakes the other thread, tells it of space, and carries the frames that are too large for a ring.
+// A thread wire's MessagePort, which carries wake-ups, free-space notifications and frames too large for the ring.
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads'
 import { recordWords } from '../../runtime/wire.ts'
 import type { MessagePort } from 'node:worker_threads'
 import type { Frame } from '../../runtime/wire.ts'
 
-/** As it goes to another thread: in the message and in its list of what is transferred. */
+/** Must be in the transfer list when posted to another thread. */
 export type PortHandle = MessagePort
 
-/** Hears what the other end says. */
 export interface PortListener {
   /** There is something to read. */
   woken(): void
@@ -32,7 +31,7 @@ export function newPorts(): [PortHandle, PortHandle] {
 export class WirePort {
   readonly #port: MessagePort
   readonly #listener: PortListener
-  /** Frames that the event loop brought before their place in the ring was read. */
+  /** Frames received before their placeholder was read from the ring. */
   readonly #early: unknown[] = []
 
   constructor(port: PortHandle, listener: PortListener) {
@@ -51,7 +50,7 @@ export class WirePort {
     this.#say(spaceWord)
   }
 
-  /** Copies the words and the body, and takes the attachments away. */
+  /** Copies the words and body, and transfers the attachments. */
   post(frame: Frame): void {
     const words = frame.words.slice(0, frame.count * recordWords)
     const body = new Uint8Array(frame.body)
@@ -59,7 +58,7 @@ export class WirePort {
     this.#port.postMessage(parcel, [words.buffer, body.buffer, ...frame.attachments])
   }
 
-  /** The frame that is next; it was posted before its place could be read, so it is there. Undefined if not, or if it is no frame. */
+  /** Takes the next frame, which was posted before its placeholder. Returns undefined if it is missing or malformed. */
   takeFrame(count: number): Frame | undefined {
     const parcel = this.#take()
     if (!isParcel(parcel)) return undefined
@@ -88,7 +87,7 @@ export class WirePort {
     for (;;) {
       const received = receiveMessageOnPort(this.#port)
       if (received === undefined) return undefined
-      // Being awake, it need not be woken.
+      // Ignore wake-ups: the reader is already running.
       if (received.message === spaceWord) this.#listener.space()
       else if (received.message !== wakeWord) return received.message
     }

@@ -1,4 +1,4 @@
-// An identity of the bare peers: the same keys, certificates and contexts that nodes of a cluster have, without their folders.
+// In-memory keys, certificates and TLS contexts for the baselines, equivalent to those of real nodes.
 import { Authority } from '../../../node/trust/authority.ts'
 import { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts'
 import { issueOwnLeaf } from '../../../node/trust/leaf.ts'
@@ -14,7 +14,7 @@ export interface Identity {
   readonly credentials: Credentials
 }
 
-/** Two of one cluster. */
+/** Creates two identities in the same cluster. */
 export function makeIdentities(): readonly [Identity, Identity] {
   const nowMs = Date.now()
   const authority = Authority.make('benchmarkbenchma', nowMs)

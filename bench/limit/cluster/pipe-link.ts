@@ -1,18 +1,18 @@
-// The limit's link between processes: messages in frames of 64, the frames of a turn in one slab, their payloads as lists that remember shapes.
+// The `limit` link between processes: 64 messages per frame, one slab per turn, and cached payload shapes.
 import { Packr, Unpackr } from 'msgpackr'
 import type { Hear, Link } from '../../threads/link.ts'
 import type { Pipe } from './pipe.ts'
 
 /** Messages of one frame; a turn that ends sooner sends fewer. */
 const frameMessagesMax = 64
-/** Bytes that are handed over at once. */
+/** Bytes per write. */
 const slabBytes = 65_536
-/** In front of each frame: its bytes and its messages. */
+/** Frame header: byte length and message count. */
 const headBytes = 8
-/** To whom a message is, and of which kind. */
+/** Target and kind of each message. */
 const columnWords = 2
 
-/** Both ends remember what was sent before, and each takes a copy of what it is given. */
+/** The codec is stateful, and each end gets its own copy of these options. */
 const codecOptions = { sequential: true, copyBuffers: true }
 
 export class PipeLink implements Link {
@@ -49,7 +49,7 @@ export class PipeLink implements Link {
     let missing = 0
     let parts: Buffer[] = []
     this.#pipe.listen((bytes) => {
-      // What a pipe brings is good until the call returns only.
+      // Copy: the chunk is valid only during the callback.
       parts.push(Buffer.from(bytes))
       missing -= bytes.byteLength
       if (missing > 0) return
@@ -62,7 +62,7 @@ export class PipeLink implements Link {
     })
   }
 
-  /** @returns what is left of a frame that has not come whole */
+  /** @returns the incomplete trailing frame */
   #takeAll(bytes: Buffer = Buffer.alloc(0), hear: Hear): Buffer {
     let at = 0
     while (at + headBytes <= bytes.byteLength) {
@@ -80,7 +80,7 @@ export class PipeLink implements Link {
     return bytes.subarray(at)
   }
 
-  /** Puts what was told into the slab as a frame. */
+  /** Writes the pending messages to the slab as one frame. */
   #seal(): void {
     const count = this.#payloads.length
     if (count === 0) return

@@ -1,4 +1,4 @@
-// A pipe: bytes to another process and back, over a TLS socket of Node.js or over a stream of our libp2p transport.
+// A byte stream to another process, over a plain TLS socket or Troupe's libp2p transport.
 import { connect, createServer } from 'node:tls'
 import { once } from 'node:events'
 import { contextsOf, credentialsOf } from './identity.ts'
@@ -13,18 +13,17 @@ import type { PeerStream } from '../../../runtime/transport.ts'
 
 export type BarePeer = 'limit' | 'tls'
 
-/** What is written is not changed afterwards. */
+/** Do not modify bytes after writing them. */
 export interface Pipe {
   write(bytes: Uint8Array): void
   listen(hear: (bytes: Uint8Array) => void): void
 }
 
-/** Somebody who can be called. */
 export interface Door {
   readonly address: string
 }
 
-/** Opens a door; whoever calls is handed to `take`. */
+/** Listens on loopback and passes each connection to `take`. */
 export async function openDoor(
   peer: BarePeer,
   identity: Identity,
@@ -49,7 +48,7 @@ export async function call(peer: BarePeer, identity: Identity, address: string):
   return pipeOver(await transport.dial({ addresses: [address] }, 'main', new AbortController().signal))
 }
 
-/** Resolves when the other side has proven who it is, as far as OpenSSL sees to that. */
+/** Resolves once OpenSSL has verified the server's certificate. */
 export async function callTls(identity: Identity, address: string): Promise<TLSSocket> {
   const socket = connect({ port: Number(address), host: '127.0.0.1', ...contextsOf(identity).client() })
   socket.setNoDelay(true)

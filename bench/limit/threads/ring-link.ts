@@ -1,4 +1,4 @@
-// The limit's link: messages in frames of 64 over two rings, their payloads as one list that remembers the shapes it has seen.
+// The `limit` link between threads: two rings, 64 messages per frame, and cached payload shapes.
 import { Packr, RESET_BUFFER_MODE, REUSE_BUFFER_MODE, Unpackr } from 'msgpackr'
 import { columnWords } from './ring.ts'
 import { RingReader } from './ring-reader.ts'
@@ -9,11 +9,11 @@ import type { BareFrame } from './ring-writer.ts'
 
 /** Messages of one frame; a turn that ends sooner sends fewer. */
 const frameMessagesMax = 64
-/** Bytes from which on they travel beside the ring, and how many such payloads one frame holds. */
+/** Size from which payloads use the port, and how many of those fit in a frame. */
 const largeBytesMin = 16_384
 const frameLargeMax = 8
 
-/** Both ends of a ring remember what was sent before: a frame lost or encoded twice would be the end. Each takes a copy, and keeps it. */
+/** The codec is stateful, so no frame may be lost or encoded twice. Each end gets its own copy of these options. */
 const codecOptions = { sequential: true, copyBuffers: true }
 
 const packMode = REUSE_BUFFER_MODE | RESET_BUFFER_MODE
@@ -58,7 +58,7 @@ export class RingLink implements Link {
       if (this.#payloads.push(payload) === frameMessagesMax) this.#send()
       return
     }
-    // The sender keeps its own; the copy is given away.
+    // Transfer a copy, so that the sender keeps its buffer.
     const copy = payload.slice()
     this.#buffers.push(copy.buffer)
     if (this.#payloads.push(copy) === frameLargeMax) this.#send()
@@ -90,7 +90,7 @@ export class RingLink implements Link {
   }
 
   #sendInRing(count: number): void {
-    // The encoder gives its own buffer, and says where in it the list lies.
+    // The encoder returns its own buffer, with the offsets of the result.
     const body = this.#packr.pack(this.#payloads, packMode) as Buffer & { start: number; end: number }
     const { start, end } = body
     this.#payloads.length = 0
@@ -114,7 +114,7 @@ export class RingLink implements Link {
     this.#goOn()
   }
 
-  /** Writes what waits, until the ring is full again. */
+  /** Writes queued frames until the ring is full. */
   #goOn(): void {
     let done = 0
     do {

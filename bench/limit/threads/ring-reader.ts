@@ -1,4 +1,4 @@
-// The reading end of a ring: hands over its frames, looks for more for a moment, then parks until the writer wakes it.
+// Baseline ring consumer: delivers frames, spins briefly, then parks until the writer wakes it.
 import { receiveMessageOnPort } from 'node:worker_threads'
 import {
   columnWords,
@@ -16,11 +16,11 @@ import {
 } from './ring.ts'
 import type { MessagePort } from 'node:worker_threads'
 
-/** Milliseconds that it looks for more before it parks: to be woken costs the other side about as much. */
+/** Spin time before parking, about the cost of a wake-up. */
 const spinMs = 0.05
 
 export interface RingListener {
-  /** The body lies in the ring: it is good until the call returns. */
+  /** The body is a view into the ring, valid only during the call. */
   frame(columns: Int32Array, count: number, body: Uint8Array): void
   /** A frame that came over the port. */
   onPort(frame: unknown): void
@@ -32,7 +32,7 @@ export class RingReader {
   readonly #ring: RingView
   readonly #port: MessagePort
   readonly #listener: RingListener
-  /** Frames that the event loop brought before their marks were read. */
+  /** Port frames received before their placeholders were read. */
   readonly #early: unknown[] = []
   readonly #look = (): void => this.#turn()
   #read = 0
@@ -68,7 +68,7 @@ export class RingReader {
     if (!isEmpty && Atomics.exchange(head, parkedWord, 0) !== 0) setImmediate(this.#look)
   }
 
-  /** Hands over what is there; false if there was nothing. */
+  /** Delivers the available frames. Returns false if there were none. */
   #drain(): boolean {
     const { head, size } = this.#ring
     const written = Atomics.load(head, writtenWord)
@@ -84,7 +84,7 @@ export class RingReader {
     return true
   }
 
-  /** How many bytes the frame at an offset took, or what was skipped. */
+  /** Returns the number of bytes consumed. */
   #handOver(offset: number): number {
     const { words, bytes, size } = this.#ring
     const first = offset >> 2
@@ -105,11 +105,11 @@ export class RingReader {
     return padded(frameHeadBytes + length)
   }
 
-  /** The writer posted it before it wrote its mark. */
+  /** The writer posts a frame before writing its placeholder. */
   #fromPort(): unknown {
     while (this.#early.length === 0) {
       const received = receiveMessageOnPort(this.#port)
-      if (received === undefined) throw new Error('a frame is marked and not on the port')
+      if (received === undefined) throw new Error('a placeholder has no frame on the port')
       if (received.message === room) this.#listener.room()
       else if (received.message !== wake) return received.message
     }

@@ -1,4 +1,4 @@
-// The writing end of a ring: puts frames into it as long as there is room, and wakes the reader if it sleeps.
+// Baseline ring producer: writes frames while there is space and wakes a parked reader.
 import {
   columnWords,
   frameHeadBytes,
@@ -14,26 +14,26 @@ import {
 } from './ring.ts'
 import type { MessagePort } from 'node:worker_threads'
 
-/** A batch of messages: what each is in the columns, and all payloads as one encoded list. */
+/** A batch of messages: headers in `columns`, and payloads as one encoded list. */
 export interface BareFrame {
   /** `columnWords` for each message; may be longer. */
   readonly columns: Int32Array
   readonly count: number
-  /** Those from `start` to `end`. */
+  /** Valid from `start` to `end`. */
   readonly body: Buffer
   readonly start: number
   readonly end: number
 }
 
 /**
- * Each side of Dekker's handshake writes its own word and then reads the other's: the reader parks and looks once more for a frame, the
- * writer publishes one and then looks whether the reader has parked. Atomics are in one order for all, so that one of them sees it.
+ * Dekker's handshake: the reader parks and then rechecks for frames; the writer publishes and then checks for a
+ * parked reader. Atomics are sequentially consistent, so at least one sees the other.
  */
 export class RingWriter {
   readonly #ring: RingView
   readonly #port: MessagePort
   #written = 0
-  /** What was last seen of the reader's position: looked up anew only when the ring seems full. */
+  /** Cached read position, refreshed only when the ring seems full. */
   #read = 0
 
   constructor(ring: SharedArrayBuffer, port: MessagePort) {
@@ -41,7 +41,7 @@ export class RingWriter {
     this.#port = port
   }
 
-  /** Copies a frame and shows it to the reader; false, and nothing done, if there is no room. */
+  /** Copies and publishes a frame. Returns false if it does not fit. */
   write({ columns, count, body, start, end }: BareFrame): boolean {
     const length = count * columnWords * 4 + end - start
     const offset = this.#reserve(frameHeadBytes + length)
@@ -56,7 +56,7 @@ export class RingWriter {
     return true
   }
 
-  /** A frame that is too large to be copied: the port carries it, and the ring keeps its place in the order. */
+  /** Sends a large frame through the port, with a placeholder in the ring to keep the order. */
   writeOnPort(frame: unknown, transfer: ArrayBuffer[]): boolean {
     const offset = this.#reserve(frameHeadBytes)
     if (offset < 0) return false
@@ -66,7 +66,7 @@ export class RingWriter {
     return true
   }
 
-  /** After a false: true if the reader will tell when half of the ring is free, false if it is free already. */
+  /** Requests a notification when half of the ring is free. Returns false if it already is. */
   wantRoom(): boolean {
     const { head, size } = this.#ring
     Atomics.store(head, fullWord, 1)

@@ -1,8 +1,8 @@
-// A ring of bytes that two threads share: one writes frames, the other reads them; this is how they lie in it.
+// Layout of the baseline's single-producer, single-consumer ring buffer.
 
 /**
- * Words of the head of a ring, as indexes of Int32; each has a cache line of its own, so that writer and reader do not fight over one.
- * The two positions count bytes and only grow; they wrap at 2^32, and their low bits are the place in the ring.
+ * Int32 indexes of the control words, each on its own cache line to avoid false sharing. Positions count bytes
+ * modulo 2^32, and their low bits are the offset.
  */
 export const writtenWord = 0
 export const readWord = 16
@@ -13,17 +13,17 @@ export const fullWord = 48
 
 const headBytes = 256
 
-/** Instead of a frame's length: go on at the beginning of the ring. */
+/** Length sentinel: continue at the start of the ring. */
 export const wrapMark = -1
-/** Instead of a frame's length: the frame is the next one that the port brings. */
+/** Length sentinel: read the next frame from the port. */
 export const portMark = -2
 
-/** What stands before a frame's columns: its length in bytes, and how many messages it holds. */
+/** Frame header: byte length and message count. */
 export const frameHeadBytes = 8
-/** One message in the columns: to whom, and which kind. */
+/** Target and kind of each message. */
 export const columnWords = 2
 
-/** What the port carries besides large frames. */
+/** Port notifications. */
 export const wake = 0
 export const room = 1
 

@@ -1,4 +1,4 @@
-// Tests of the limit's link between processes: what is told arrives once and in order, however the pipe cuts it.
+// Tests that the baseline link delivers each message once and in order for any chunking.
 import { expect, test } from 'vitest'
 import { PipeLink } from '../../../bench/limit/cluster/pipe-link.ts'
 import type { Pipe } from '../../../bench/limit/cluster/pipe.ts'
@@ -35,7 +35,7 @@ test('a message larger than a slab arrives between its neighbours', async () => 
   expect(heard.map((bytes) => [...(bytes as Uint8Array)])).toEqual(told.map((bytes) => [...bytes]))
 })
 
-/** What one end writes the other hears, in pieces of so many bytes. */
+/** Connects two ends, delivering data in chunks of the given size. */
 function pipes(pieceBytes: number): readonly [Pipe, Pipe] {
   let hear: (bytes: Uint8Array) => void = () => undefined
   const one: Pipe = {

@@ -1,4 +1,4 @@
-// Tests of the bare group commit and of the bare file: the limit of the suite `journal` keeps what it says it keeps.
+// Tests the group commit and file baselines of the `journal` suite.
 import { expect, test } from 'vitest'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,7 +7,7 @@ import { BareCommit } from '../../../bench/journal/bare-commit.ts'
 import { BareFile } from '../../../bench/journal/bare-file.ts'
 import { keepAll } from '../../../bench/journal/writers.ts'
 
-/** Groups as lists of numbers, each of which is safe when it is told so. */
+/** Fake batches that commit when the test says so. */
 function groups() {
   const begun: { readonly seqs: number[]; safe: () => void }[] = []
   const commit = new BareCommit(() => {
@@ -26,7 +26,7 @@ function groups() {
 
 const body = new Uint8Array(0)
 
-test('all who write in one turn are in one group, and what comes while it is being written is the next one', async () => {
+test('batches the writes of a turn and puts later writes in the next batch', async () => {
   const { commit, begun, turn } = groups()
   const first = [commit.write(0, 1, body), commit.write(1, 2, body)]
   await turn()
@@ -44,7 +44,7 @@ test('all who write in one turn are in one group, and what comes while it is bei
   ])
 })
 
-test('nobody is told before the group is safe', async () => {
+test('acknowledges no write before its batch is durable', async () => {
   const { commit, begun, turn } = groups()
   let isTold = false
   const write = commit.write(0, 1, body).then(() => (isTold = true))
@@ -56,7 +56,7 @@ test('nobody is told before the group is safe', async () => {
   expect(isTold).toBe(true)
 })
 
-test('a bare file gives back what was kept, also records that are cut by the end of what is read at once', async () => {
+test('reads back all records, including those that span read buffers', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'bare-file-'))
   const file = new BareFile(folder)
   const lengthOf = (writer: number, seq: number) => (writer * 7_919 + seq * 104_729) % 60_000

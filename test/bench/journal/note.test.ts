@@ -1,4 +1,4 @@
-// Tests of what the events of the suite `journal` carry, and of how its jobs are spread.
+// Tests the payloads and job scheduling of the `journal` suite.
 import { describe, expect, test } from 'vitest'
 import { gzipSync } from 'node:zlib'
 import { inPlaces } from '../../../bench/journal/places.ts'
@@ -9,7 +9,7 @@ describe('notes', () => {
     ['100', 90, 100],
     ['1k', 1_010, 1_024],
   ] as const) {
-    test(`one of "${size}" has ${least} to ${most} bytes as JSON, whichever it is`, () => {
+    test(`"${size}" is always ${least} to ${most} bytes of JSON`, () => {
       const notes = new Notes(size)
       for (const index of [0, 204_799]) {
         const { length } = JSON.stringify(notes.make(index))
@@ -20,14 +20,14 @@ describe('notes', () => {
     })
   }
 
-  test('many of them cannot be packed into much less', () => {
+  test('are nearly incompressible', () => {
     const notes = new Notes('100')
     const bodies = Buffer.concat(Array.from({ length: 1_000 }, (_, index) => notes.bytes(index)))
     expect(gzipSync(bodies).length).toBeGreaterThan(bodies.length * 0.99)
   })
 })
 
-test('each job is done once, and no more are under way than there are places', async () => {
+test('runs each job once within the concurrency limit', async () => {
   const done: number[] = []
   let underWay = 0
   let most = 0

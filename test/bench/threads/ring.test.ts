@@ -1,4 +1,4 @@
-// Tests of the limit's ring: frames come out as they went in, in order, round the end of it, and a full ring says so.
+// Tests ordering, wraparound and backpressure of the baseline ring.
 import { MessageChannel } from 'node:worker_threads'
 import { expect, test } from 'vitest'
 import {
@@ -25,7 +25,7 @@ function frame(size: number, mark: number) {
   return { columns, count: 1, body: Buffer.alloc(size, mark), start: 0, end: size }
 }
 
-/** What has come by now; `next` resolves with what comes next. */
+/** Frames received so far. `next` resolves with the following ones. */
 function read(ring: SharedArrayBuffer, port: MessagePort) {
   const got: unknown[] = []
   let next = Promise.withResolvers<unknown>()
@@ -34,7 +34,7 @@ function read(ring: SharedArrayBuffer, port: MessagePort) {
     next.resolve(what)
     next = Promise.withResolvers()
   }
-  // Its first look is done when it has been made.
+  // The constructor performs the first read.
   const reader = new RingReader(ring, port, {
     frame: (columns, count, body) => take([columns[0], count, body.length, body[0]]),
     onPort: take,
@@ -43,7 +43,7 @@ function read(ring: SharedArrayBuffer, port: MessagePort) {
   return { reader, got, next: () => next.promise }
 }
 
-test('what is written is read in order, with the frames that the port carries in their places', () => {
+test('delivers ring and port frames in order', () => {
   const { writer, ring, port1, port2 } = pair()
   expect(writer.write(frame(10, 1))).toBe(true)
   expect(writer.writeOnPort('large', [])).toBe(true)
@@ -52,7 +52,7 @@ test('what is written is read in order, with the frames that the port carries in
   port1.close()
 })
 
-test('a full ring takes nothing, and takes more when it has been read, also round its end', async () => {
+test('rejects writes when full and wraps around after a read', async () => {
   const { writer, ring, port1, port2 } = pair()
   const size = 60_000
   const taken = [1, 2, 3, 4, 5, 6].filter((mark) => writer.write(frame(size, mark)))
@@ -65,7 +65,7 @@ test('a full ring takes nothing, and takes more when it has been read, also roun
   port1.close()
 })
 
-test('whoever waits for room is told when half of the ring is free', async () => {
+test('notifies a blocked writer when half of the ring is free', async () => {
   const { writer, view, ring, port1, port2 } = pair()
   while (writer.write(frame(60_000, 1)));
   expect(writer.wantRoom()).toBe(true)

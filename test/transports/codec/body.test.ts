@@ -1,4 +1,4 @@
-// Tests of the bodies of frames: keys are told once, whatever comes between; what no writer writes is refused, and changed frames do no harm.
+// Tests frame bodies: shape caching and rejection of malformed or mutated input.
 import { isDeepStrictEqual } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import {
@@ -20,7 +20,7 @@ const malformed = expect.objectContaining({ code: 'frame-malformed' })
 const endless = [0xff, 0xff, 0xff, 0xff]
 const { list, longList, longText, float, int16, shape, newShape, loose, tagged, bytes } = tokens
 
-describe('a body is refused that has', () => {
+describe('rejects a body with', () => {
   test.each<[what: string, body: Uint8Array]>([
     ['no head', Uint8Array.of(0, 5, 0)],
     ['flags that nobody knows', rawBody([0], '', 4)],
@@ -40,8 +40,8 @@ describe('a body is refused that has', () => {
     ['a long text that is not there', rawBody([longText, ...endless], 'x')],
     ['a list longer than itself', rawBody([longList, ...endless])],
     ['a record longer than itself', rawBody([loose, ...endless])],
-    ['a shape that nobody has told', rawBody([shortShape])],
-    ['a far shape that nobody has told', rawBody([shape, 0xff, 0xff])],
+    ['an unknown shape', rawBody([shortShape])],
+    ['an unknown two-byte shape', rawBody([shape, 0xff, 0xff])],
     ['a shape with too many keys', rawBody([newShape, 65, ...Array.from({ length: 130 }, () => shortText)])],
     ['a key that is no text', rawBody([newShape, 1, 7, 7])],
     ['the key __proto__ in a shape', rawBody([newShape, 1, shortText + 9, 7], '__proto__')],
@@ -60,19 +60,19 @@ describe('a body is refused that has', () => {
   })
 })
 
-test('a body may be as deep as the deepest payload makes it', () => {
+test('accepts the deepest valid payload', () => {
   let value: unknown = new Fault('a-b', 'm', { hint: 'h', details: { a: [[[[1]]]] } })
   for (let level = 0; level < payloadDepthMax; level++) value = new Map([[1, value]])
   expect(send(new Lane(), value)).toEqual([value])
 })
 
-test('keys travel once, also those of records in records', () => {
+test('sends keys once, including those of nested records', () => {
   const lane = new Lane()
   const sizes = [1, 2, 3].map((amount) => lane.pack([{ user: 'ada', by: { desk: amount } }]).bytes.length)
   expect(sizes).toEqual([27, 12, 12])
 })
 
-test('texts of any length and alphabet keep their borders', () => {
+test('preserves string boundaries for any length and alphabet', () => {
   const lane = new Lane()
   for (const letter of ['x', 'é', 'ж', '🙂']) {
     const texts = [0, 1, 31, 32, 255, 256, 1_023, 1_024, 1_025, 3_000, 5_000, 2, 4_096, 70_000, 3].map(
@@ -82,7 +82,7 @@ test('texts of any length and alphabet keep their borders', () => {
   }
 })
 
-test('half a character arrives as none', () => {
+test('replaces lone surrogates', () => {
   const { reader } = new Lane()
   expect(reader.decode(rawBody([shortText + 1, shortText + 1], '=\u00D8B\u00DE', 2), [], 2)).toEqual([
     '\uFFFD',
@@ -92,7 +92,7 @@ test('half a character arrives as none', () => {
 })
 
 describe('the shapes of a lane', () => {
-  test('begin anew, and the frame says so, after a frame that could not be packed', () => {
+  test('are reset, with a flag, after an encoding failure', () => {
     const lane = new Lane()
     send(lane, { a: 1 })
     const changed: Record<string, unknown> = {}
@@ -106,15 +106,15 @@ describe('the shapes of a lane', () => {
     expect(lane.pack([{ b: 1 }]).bytes[0]).toBe(0)
   })
 
-  test('are worth nothing after a malformed frame, until they begin anew', () => {
+  test('are unusable after a malformed frame until they are reset', () => {
     const lane = new Lane()
     send(lane, { a: 1 })
     expect(() => lane.unpack(rawBody([float]), [], 1)).toThrow(malformed)
-    expect(() => lane.unpack(lane.pack([{ a: 2 }]).bytes, [], 1)).toThrow('one before it was malformed')
+    expect(() => lane.unpack(lane.pack([{ a: 2 }]).bytes, [], 1)).toThrow('an earlier body was malformed')
     expect(lane.unpack(rawBody([7], '', resetFlag), [], 1)).toEqual([7])
   })
 
-  test('begin anew when there are too many, but not often', () => {
+  test('are reset when the cache is full, at a limited rate', () => {
     const lane = new Lane()
     let resets = 0
     for (let frame = 0; frame < shapesMax + bookFramesMin * 4; frame++) {
@@ -127,7 +127,7 @@ describe('the shapes of a lane', () => {
     expect(resets).toBeLessThanOrEqual(6)
   })
 
-  test('hold for any records in any order, over thousands of frames', () => {
+  test('stay consistent over thousands of random frames', () => {
     for (let seed = 0; seed < 20; seed++) {
       const random = seededRandom(seed)
       const lane = new Lane()
@@ -140,7 +140,7 @@ describe('the shapes of a lane', () => {
   })
 })
 
-/** Records whose keys begin alike and end differently, some with others inside that are new. */
+/** Records with shared key prefixes, some containing new nested shapes. */
 function valueOf(random: Random, depth: number): unknown {
   if (depth === 0 || random.integer(4) === 0) return random.integer(2) === 0 ? random.integer(1_000) : 'text'
   if (random.integer(6) === 0) return [valueOf(random, depth - 1), valueOf(random, depth - 1)]
@@ -151,7 +151,7 @@ function valueOf(random: Random, depth: number): unknown {
   return record
 }
 
-test('thirty thousand changed frames are malformed or not, and leave no trace', () => {
+test('decodes or rejects 30,000 mutated frames without side effects', () => {
   const random = seededRandom('changed frames')
   const lane = new Lane()
   const payloads: unknown[] = [

@@ -1,4 +1,4 @@
-// Tests of both codecs: what arrives is what was sent, with its types, in each frame of a lane, and nobody else's memory.
+// Tests that both codecs preserve values and types and return unshared memory.
 import { inspect, isDeepStrictEqual } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
@@ -86,7 +86,7 @@ describe.each(kinds)('a $kind', ({ Trip }) => {
       `${index} ${inspect(value, { depth: 1, breakLength: Infinity }).slice(0, 40)}`,
       value,
     ]),
-  )('brings %s as it was', (_, value) => {
+  )('round-trips %s', (_, value) => {
     const lane = new Trip()
     for (let frame = 0; frame < 4; frame++) {
       const [arrived] = send(lane, value)
@@ -95,7 +95,7 @@ describe.each(kinds)('a $kind', ({ Trip }) => {
     }
   })
 
-  test('brings a fault with all it has, its cause by name', () => {
+  test('round-trips a fault, including the name of its cause', () => {
     const cause = new TypeError('q')
     const fault = new Fault('a-b', 'm', { hint: 'h', details: { n: [1] }, outcome: 'unknown', cause })
     const [arrived, bare] = send(new Trip(), fault, new Fault('c-d', 'm', { hint: 'h' }))
@@ -103,19 +103,19 @@ describe.each(kinds)('a $kind', ({ Trip }) => {
     expect(Fault.is(bare) && 'cause' in bare).toBe(false)
   })
 
-  test('brings a ref by its path', () => {
+  test('encodes a ref as its path', () => {
     // A ref that is only asked for its path needs no host.
     const ref = new LocalRef({} as Host, undefined, 'bank/ada')
     expect(send(new Trip(), { to: [ref] })).toEqual([{ to: [{ found: 'bank/ada' }] }])
   })
 
-  test('brings a record without a prototype as one with the usual one', () => {
+  test('decodes a null-prototype object as a plain object', () => {
     const record: object = Object.assign(Object.create(null), { toJSON: 1 })
     const [arrived] = send(new Trip(), record)
     expect(isDeepStrictEqual(arrived, { toJSON: 1 })).toBe(true)
   })
 
-  test('brings many frames in a row, whatever their shapes', () => {
+  test('round-trips consecutive frames with different shapes', () => {
     const lane = new Trip()
     for (let frame = 0; frame < 1_000; frame++) {
       const payloads = [
@@ -128,7 +128,7 @@ describe.each(kinds)('a $kind', ({ Trip }) => {
     }
   })
 
-  test('brings a frame with hundreds of shapes', () => {
+  test('round-trips a frame with hundreds of shapes', () => {
     const lane = new Trip()
     const payloads = Array.from({ length: 300 }, (_, index) => ({
       [`k${index}`]: { inner: index, [`n${index}`]: 1 },
@@ -136,7 +136,7 @@ describe.each(kinds)('a $kind', ({ Trip }) => {
     for (let frame = 0; frame < 5; frame++) expect(send(lane, ...payloads)).toEqual(payloads)
   })
 
-  test('gives out bytes that are neither the sender’s nor the body’s', () => {
+  test('returns bytes that share no memory with the sender or the body', () => {
     const trip = new Trip()
     const sent = new Uint8Array([1, 2, 3])
     const admitted = admit([sent, sent.buffer])
@@ -171,13 +171,13 @@ test.each([
   ['a ref whose path is none', [0, 0x91, 0xd4, 0x54, 0, 0x92, 9, 0xa1, 0x2f]],
   ['a fault without a code', [0, 0x91, 0xd4, 0x54, 0, 0x92, 8, 0x80]],
   ['numbers out of their rows', [0, 0x91, 0xd4, 0x54, 0, 0x92, 22, 0xc4, 1, 0]],
-])('a shelf refuses %s as frame-malformed', (_, body) => {
+])('the storage codec rejects %s as frame-malformed', (_, body) => {
   expect(() => new Shelf().unpack(new Uint8Array(body), [])).toThrow(
     expect.objectContaining({ code: 'frame-malformed' }),
   )
 })
 
-test('two lanes in one thread do not know of each other', () => {
+test('two lanes in one thread are independent', () => {
   const [first, second] = [new Lane(), new Lane()]
   for (let frame = 0; frame < 50; frame++) {
     expect(send(first, { a: frame }, { b: { c: frame } })).toEqual([{ a: frame }, { b: { c: frame } }])
@@ -185,7 +185,7 @@ test('two lanes in one thread do not know of each other', () => {
   }
 })
 
-test('attachments that two values share arrive shared, and views of moved buffers keep their place', () => {
+test('preserves shared attachments and the offsets of transferred views', () => {
   const lane = new Lane()
   const buffer = new ArrayBuffer(16)
   new Uint8Array(buffer).set([1, 2, 3, 4])
@@ -198,7 +198,7 @@ test('attachments that two values share arrive shared, and views of moved buffer
   expect(arrived.part.buffer).toBe(arrived.whole)
 })
 
-test('looking up a ref may decode something else', () => {
+test('decoding is reentrant from a ref lookup', () => {
   const ref = new LocalRef({} as Host, undefined, 'bank/ada')
   const found = new Map([[1, new Date(0)]])
   const refAt = (): unknown => send(new Shelf(), found)[0]

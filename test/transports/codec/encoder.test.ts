@@ -1,4 +1,4 @@
-// Tests of the encoder: what it admits as it is, what it refuses and in which words, and what it takes away.
+// Tests payload validation, its error messages and buffer transfer.
 import { describe, expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
 import { LocalRef } from '../../../runtime/ref.ts'
@@ -38,7 +38,7 @@ function trapped(): object {
 
 const record: object = Object.assign(Object.create(null), { a: 1 })
 
-describe('what is plain', () => {
+describe('plain data', () => {
   const payloads: unknown[] = [
     undefined,
     null,
@@ -64,7 +64,7 @@ describe('what is plain', () => {
     },
   )
 
-  test('never takes more than it was counted for', () => {
+  test('never exceeds its size estimate', () => {
     for (const payload of ['é🙂\u0800'.repeat(20), [1.5, 2n, true, null], { 'a key': { b: ['c'] } }]) {
       expect(admit(payload)).toBe(payload)
       expect(new Encoder().encode([payload], 1).bytes.length).toBeLessThanOrEqual(encoder.admittedBytes + 6)
@@ -72,7 +72,7 @@ describe('what is plain', () => {
   })
 })
 
-describe('what is refused, by its place', () => {
+describe('reports the path of an invalid value', () => {
   class Account {
     balance = 1
   }
@@ -112,10 +112,10 @@ describe('what is refused, by its place', () => {
     [{ '\uDC00': 1 }, 'is a name with half a character in it (a lone surrogate)'],
     [[, 1], '$[1] is preceded by a hole in the list'],
     [Object.assign([1], { length: 2 }), '$ is a list with a hole at its end'],
-    [{ list: [{ 'odd key': detached }] }, '$.list[0]["odd key"] is bytes that have been moved away'],
+    [{ list: [{ 'odd key': detached }] }, '$.list[0]["odd key"] is binary data with a detached buffer'],
     [
       [Object.defineProperty(new Uint8Array(1), 'byteLength', { value: 1e9 })],
-      '$[0] is bytes that say of themselves what they are not',
+      '$[0] is binary data with overridden built-in properties',
     ],
     [Object.create(LocalRef.prototype), '$ is a ref without a path'],
   ]
@@ -126,7 +126,7 @@ describe('what is refused, by its place', () => {
     expect(fault.message.endsWith(flaw)).toBe(true)
   })
 
-  test('a getter is run and its value taken, unless the payload takes the slow road', () => {
+  test('evaluates getters on the fast path only', () => {
     const payload = {
       get at() {
         return 1
@@ -136,32 +136,32 @@ describe('what is refused, by its place', () => {
     expect(faultOf(() => admit([payload, new Date()])).message).toContain('$[0].at is an accessor property')
   })
 
-  test('a thousand ways to the same lists are refused before they are walked', () => {
+  test('rejects heavily shared lists without expanding them', () => {
     let value: unknown = 1
     for (let level = 0; level < 60; level++) value = [value, value]
     expect(faultOf(() => admit(value)).message).toContain('is too big')
   })
 })
 
-describe('what is too large', () => {
-  test('is a text, before it is encoded', () => {
+describe('the size limit', () => {
+  test('rejects a string before encoding it', () => {
     const text = 'x'.repeat(70_000_000)
     expect(faultOf(() => admit({ text })).code).toBe('payload-too-large')
     expect(faultOf(() => admit(Array.from({ length: 1_000 }, () => 'é'.repeat(50_000)))).message).toBe(
-      'Cannot tell "bank/ada" "deposit": it takes more than 67108864 bytes beside its attachments',
+      'Cannot tell "bank/ada" "deposit": it takes more than 67108864 bytes, excluding attachments',
     )
   })
 
-  test('is a buffer of 500 MB, before it is copied', () => {
+  test('rejects a 500 MB buffer before copying it', () => {
     const fault = faultOf(() => admit({ image: new ArrayBuffer(500_000_000) }))
     expect(fault.message).toContain('its attachments take more than 268435456 bytes')
   })
 
-  test('is a bigint of a hundred megabytes, before it is written out', () => {
+  test('rejects a 100 MB bigint before converting it', () => {
     expect(faultOf(() => admit(1n << 800_000_000n)).code).toBe('payload-too-large')
   })
 
-  test('does not take moved buffers away', () => {
+  test('leaves transferred buffers attached', () => {
     const buffer = new ArrayBuffer(300_000_000)
     expect(faultOf(() => admit([buffer], [buffer])).code).toBe('payload-too-large')
     expect(buffer.detached).toBe(false)
@@ -169,7 +169,7 @@ describe('what is too large', () => {
 })
 
 describe('transfer', () => {
-  test('takes the buffer away when the payload is admitted, and carries the very memory', () => {
+  test('detaches the buffer on admission without copying it', () => {
     const buffer = new ArrayBuffer(4)
     const admitted = admit({ buffer }, [buffer])
     expect(buffer.detached).toBe(true)
@@ -182,44 +182,44 @@ describe('transfer', () => {
   const own = new ArrayBuffer(1)
   const pool = Buffer.from('pooled').buffer
   test.each([
-    ['that the payload has not', {}, [new ArrayBuffer(1)]],
+    ['that is not in the payload', {}, [new ArrayBuffer(1)]],
     ['twice', own, [own, own]],
     ['that is detached already', detached, [detached]],
-    ['what is no ArrayBuffer', {}, [new Uint8Array(1) as unknown as ArrayBuffer]],
-    ['that cannot be moved', { pool, own }, [own, pool]],
-  ])('refuses a buffer %s, and takes none', (what, payload, transfer) => {
+    ['that is not an ArrayBuffer', {}, [new Uint8Array(1) as unknown as ArrayBuffer]],
+    ['that cannot be transferred', { pool, own }, [own, pool]],
+  ])('rejects a buffer %s and detaches none', (what, payload, transfer) => {
     const fault = faultOf(() => admit(payload, transfer as ArrayBuffer[]))
     expect([fault.code, fault.message]).toEqual(['transfer-invalid', expect.stringContaining(what)])
     expect(own.detached).toBe(false)
   })
 
-  test('takes none when the payload is refused', () => {
+  test('detaches nothing when the payload is rejected', () => {
     const buffer = new ArrayBuffer(1)
     expect(faultOf(() => admit({ buffer, act: () => 1 }, [buffer])).code).toBe('payload-unencodable')
     expect(buffer.detached).toBe(false)
   })
 })
 
-test('bodies stand for themselves, so that equal payloads make equal ones', () => {
+test('encodes equal payloads as equal, self-contained bodies', () => {
   const body = (): string => Buffer.from(encoder.encode([{ a: 1 }], 1).bytes).toString('hex')
   expect([body(), body()]).toEqual(['009181a16101', '009181a16101'])
 })
 
-test('a body is kept until the next, whatever other encoders pack meanwhile', () => {
+test('a body stays valid while other encoders run', () => {
   const { bytes } = encoder.encode([{ a: 'mine' }], 1)
   const before = Buffer.from(bytes).toString('hex')
   for (let body = 0; body < 100; body++) new Encoder().encode(['x'.repeat(1_000)], 1)
   expect(Buffer.from(bytes).toString('hex')).toBe(before)
 })
 
-test('a payload that was changed after it was admitted is named by its place', () => {
+test('reports the index of a payload mutated after admission', () => {
   const changed: Record<string, unknown> = { a: 1 }
   changed['self'] = changed
   const fault = faultOf(() => encoder.encode([{ b: 1 }, changed], 2))
   expect([fault.code, fault.details]).toEqual(['payload-unencodable', { index: 1 }])
 })
 
-test('a refused message is named by its receiver when no text of the attempt was given', () => {
+test('names the target of a rejected message by default', () => {
   const message = { to: { path: 'bank/ada' }, name: 'deposit' }
   expect(faultOf(() => encoder.admit(() => 1, message)).message).toBe(
     'Cannot send "deposit" to "bank/ada": $ is a function',

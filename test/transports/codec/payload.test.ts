@@ -1,4 +1,4 @@
-// Properties of the codec, for all payloads: what strict mode lets through survives, what it refuses is refused.
+// Property tests: the codec accepts exactly the payloads that strict mode accepts.
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -57,7 +57,7 @@ describe.each([
   { kind: 'a lane', trip: new Lane() },
   { kind: 'a shelf', trip: new Shelf() },
 ])('over $kind', ({ trip }) => {
-  test('sound data arrives deeply equal, types, signs and orders included', () => {
+  test('round-trips valid data, preserving types, signs and order', () => {
     fc.assert(
       fc.property(fc.array(sound, { maxLength: 5 }), (payloads) => {
         expect(isDeepStrictEqual(send(trip, ...payloads), payloads)).toBe(true)
@@ -66,7 +66,7 @@ describe.each([
     )
   })
 
-  test('anything at all arrives, or is refused at the place that strict mode names', () => {
+  test('round-trips any value or rejects it at the same path as strict mode', () => {
     fc.assert(
       fc.property(anything, (payload) => {
         const flaw = payloadFlaw(payload, noRefs)

@@ -1,4 +1,4 @@
-// Round trips for tests: payloads admitted, packed as one frame or as one body that is kept, and unpacked on the other side.
+// Round-trip helpers for the lane codec and the storage codec.
 import { BodyReader } from '../../../transports/codec/body-reader.ts'
 import { BodyWriter } from '../../../transports/codec/body-writer.ts'
 import { Decoder } from '../../../transports/codec/decoder.ts'
@@ -7,7 +7,7 @@ import type { Encoded } from '../../../transports/codec/encoder.ts'
 
 export const attempt = 'tell "bank/ada" "deposit"'
 
-/** Stands for a ref where a frame arrives. */
+/** A stub for a decoded ref. */
 export interface Found {
   readonly found: string
 }
@@ -34,7 +34,7 @@ export class Lane implements Trip {
   }
 }
 
-/** A shelf of bodies: each stands for itself. */
+/** Encodes self-contained bodies. */
 export class Shelf implements Trip {
   readonly encoder: Encoder = new Encoder()
   readonly decoder: Decoder = new Decoder({ refAt })
@@ -59,7 +59,7 @@ export function send(trip: Trip, ...payloads: unknown[]): unknown[] {
   return trip.unpack(bytes, attachments, payloads.length)
 }
 
-/** The body of a frame as a stranger writes one. */
+/** Builds a frame body from raw bytes. */
 export function rawBody(values: readonly number[], text = '', flags = 0): Uint8Array {
   const head = Buffer.alloc(5)
   head.writeUInt8(flags)

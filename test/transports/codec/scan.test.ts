@@ -1,4 +1,4 @@
-// Tests of the scan: bodies from outside are refused before msgpackr builds anything of them, and mutated ones do no harm.
+// Tests that malformed and mutated bodies are rejected before msgpackr parses them.
 import { describe, expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
 import { seededRandom } from '../../../runtime/random.ts'
@@ -47,19 +47,19 @@ const refused: [what: string, body: number[]][] = [
   ['too many levels', [...Array.from({ length: bodyDepthMax + 1 }, () => 0x91), 0xc0]],
 ]
 
-describe('a body is refused that has', () => {
+describe('rejects a body with', () => {
   test.each(refused)('%s', (_, body) => {
     expect(() => scan(new Uint8Array([0, ...body]))).toThrow(/^at byte \d+: /)
   })
 })
 
-test('a body may be as deep as the deepest payload makes it', () => {
+test('accepts the deepest valid payload', () => {
   let value: unknown = new Fault('a-b', 'm', { hint: 'h', details: { a: [[[[1]]]] } })
   for (let level = 0; level < payloadDepthMax; level++) value = new Map([[1, value]])
   expect(send(new Shelf(), value)).toEqual([value])
 })
 
-test('a hundred thousand mutated frames are malformed or not, and leave no trace', () => {
+test('decodes or rejects 100,000 mutated frames without side effects', () => {
   const random = seededRandom('mutated frames')
   const shelf = new Shelf()
   const payloads: unknown[] = [

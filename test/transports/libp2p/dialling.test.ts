@@ -1,4 +1,4 @@
-// Tests of dialling and listening: addresses that cannot be used, peers that are not there, two that dial each other at once, what a dial proves.
+// Tests dialling and listening: invalid addresses, unreachable peers, simultaneous dials and authentication.
 import { createServer } from 'node:net'
 import { expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
@@ -18,7 +18,7 @@ test.each([
   '/dns4/node.example/tcp/4001',
   '/ip4/300.0.0.1/tcp/4001',
   `/ip4/127.0.0.1/tcp/4001/${'x'.repeat(addressCharactersMax)}`,
-])('a node does not open with %s to listen at', async (address) => {
+])('rejects %s as a listen address', async (address) => {
   await using town = new Town()
   await expect(town.node({ listen: [address] })).rejects.toMatchObject({ code: 'address-unusable' })
 })
@@ -37,7 +37,7 @@ test.each([
   await expect(town.node(options)).rejects.toMatchObject({ code: 'address-unusable' })
 })
 
-test('a port that is taken is named with its hint', async () => {
+test('reports a port in use with a hint', async () => {
   await using town = new Town()
   const one = await town.node()
   const taken = one.address.split('/p2p/')[0]!
@@ -56,7 +56,7 @@ test('a port that is taken is named with its hint', async () => {
   expect((fault as Fault).hint).toContain('/tcp/')
 })
 
-test('a node that listens nowhere has no address, and dials all the same', async () => {
+test('a node without listen addresses can dial', async () => {
   await using town = new Town()
   const [silent, other] = [await town.node({ listen: [] }), await town.node()]
   expect(silent.transport.addresses).toEqual([])
@@ -64,13 +64,13 @@ test('a node that listens nowhere has no address, and dials all the same', async
   expect(taken.peer).toBe(silent.transport.peer)
 })
 
-test('an announced address stands in place of those that are listened at', async () => {
+test('announced addresses replace listen addresses', async () => {
   await using town = new Town()
   const node = await town.node({ announce: ['/dns4/node.example/tcp/4001'] })
   expect(node.transport.addresses).toEqual([`/dns4/node.example/tcp/4001/p2p/${node.transport.peer}`])
 })
 
-test('a dial to a port where nobody listens is peer-unreachable, and says that the machine is there', async () => {
+test('reports a closed port as peer-unreachable with connection refused', async () => {
   await using town = new Town()
   const [near, gone] = [await town.node(), await town.node()]
   const { peer, addresses } = gone.transport
@@ -83,7 +83,7 @@ test('a dial to a port where nobody listens is peer-unreachable, and says that t
   await expect(near.transport.dial(target, 'main', caller)).rejects.toMatchObject(given)
 })
 
-test('a dial to a port that answers nothing ends when the caller gives up', async () => {
+test('cancels a dial to an unresponsive port', async () => {
   await using town = new Town()
   const near = await town.node()
   const silent = createServer()
@@ -106,14 +106,14 @@ test('addresses are tried in their order until one answers', async () => {
   expect([stream.peer, stream.address]).toEqual([far.transport.peer, far.address])
 })
 
-test('a dial without an id reaches whoever is there, and says who that is', async () => {
+test('a dial without a peer id reports the peer it reached', async () => {
   await using town = new Town()
   const [near, far] = [await town.node(), await town.node()]
   const stream = await near.transport.dial({ addresses: [far.address.split('/p2p/')[0]!] }, 'main', never())
   expect(stream.peer).toBe(far.transport.peer)
 })
 
-test('a dial of somebody else at a node of the cluster is peer-refused', async () => {
+test('reports an unexpected peer id as peer-refused', async () => {
   await using town = new Town()
   const [near, far, third] = [await town.node(), await town.node(), await town.node()]
   const target = { peer: third.transport.peer, addresses: [far.address.split('/p2p/')[0]!] }
@@ -170,7 +170,7 @@ test('each stream has a connection of its own, which ends with it', async () => 
   expect(farBulk.purpose).toBe('bulk')
 })
 
-test('closing a transport ends its streams in order on both sides', async () => {
+test('closing a transport closes its streams gracefully on both sides', async () => {
   await using town = new Town()
   const [near, far] = [await town.node(), await town.node()]
   const ears = (await town.pair(near, far)).map((stream) => new StreamEar(stream))

@@ -1,4 +1,4 @@
-// Tests of the foyer: a node without a certificate asks one question and gets one answer, and nothing more.
+// Tests the join endpoint, which allows a node without a certificate one request and response.
 import { connect as connectTls } from 'node:tls'
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
@@ -17,7 +17,7 @@ function tokenOf(town: Town, node: TestNode) {
   return { address: node.address, cluster: clusterId, fingerprint: fingerprintOf(town.authority.root), clock }
 }
 
-test('a guest asks and is answered, and both ends hold the same bytes to sign', async () => {
+test('exchanges a request and response with the same channel binding at both ends', async () => {
   await using town = new Town()
   const node = await town.node({ takesGuests: true })
   const asker = await knock(tokenOf(town, node))
@@ -39,7 +39,7 @@ test('a guest asks and is answered, and both ends hold the same bytes to sign', 
   expect(near.bytes).toEqual(patternOf(60_000, 1))
 })
 
-test('two guests never hold the same bytes to sign', async () => {
+test('each connection has a different channel binding', async () => {
   await using town = new Town()
   const node = await town.node({ takesGuests: true })
   const [one, other] = [await knock(tokenOf(town, node)), await knock(tokenOf(town, node))]
@@ -48,7 +48,7 @@ test('two guests never hold the same bytes to sign', async () => {
   other.abort(new Error('done'))
 })
 
-test('a knock at a node of another authority is peer-refused before a byte was sent', async () => {
+test('rejects a server from another CA before sending anything', async () => {
   await using town = new Town()
   const node = await town.node({ takesGuests: true })
   const fingerprint = fingerprintOf(new TestAuthority().root)
@@ -58,7 +58,7 @@ test('a knock at a node of another authority is peer-refused before a byte was s
   })
 })
 
-test('a knock where nobody is received, through a relay, or at nothing fails with a fault', async () => {
+test('fails if joining is disabled, the address is relayed or the port is closed', async () => {
   await using town = new Town()
   const node = await town.node()
   const token = tokenOf(town, node)
@@ -69,7 +69,7 @@ test('a knock where nobody is received, through a relay, or at nothing fails wit
   await expect(knock(token)).rejects.toMatchObject({ code: 'peer-unreachable' })
 })
 
-test('a guest that says too much is turned away, and counted', async () => {
+test('rejects and counts an oversized request', async () => {
   await using town = new Town()
   const node = await town.node({ takesGuests: true })
   const socket = connectTls({
@@ -86,7 +86,7 @@ test('a guest that says too much is turned away, and counted', async () => {
   socket.destroy()
 })
 
-test('so many guests are received at once, and the next one when one has left', async () => {
+test('limits concurrent join streams and frees a slot on close', async () => {
   await using town = new Town()
   const node = await town.node({ takesGuests: true })
   const guests: StreamEar[] = []
@@ -104,7 +104,7 @@ test('so many guests are received at once, and the next one when one has left', 
   asker.abort(new Error('done'))
 })
 
-test('a guest that stays too long is sent away', async () => {
+test('closes a join stream after its timeout', async () => {
   await using town = new Town()
   const manual = new ManualClock()
   const alarms: Clock = {
@@ -126,7 +126,7 @@ test('a guest that stays too long is sent away', async () => {
   expect(await asker.closing).toMatchObject({ code: 'stream-broken' })
 })
 
-test('a member with a certificate has its foyer stream through libp2p', async () => {
+test('a member opens its join stream through libp2p', async () => {
   await using town = new Town()
   const [near, far] = [await town.node(), await town.node()]
   const [asked, taken] = await town.pair(near, far, 'foyer')

@@ -1,4 +1,4 @@
-// Tests of hostile peers: whatever comes at the port, or from a member gone bad, ends that connection with a counted reason and leaves all others alone.
+// Tests that invalid input closes only the offending connection and is counted by reason.
 import { connect, createServer } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { yamux } from '@libp2p/yamux'
@@ -25,7 +25,7 @@ function portOf(node: TestNode): number {
   return Number(/\/tcp\/(\d+)/.exec(node.address)![1])
 }
 
-/** A node, and a way to wait for what it refuses. */
+/** A node, with a helper that waits for rejections. */
 async function watched(
   town: Town,
   options: NodeOptions = {},
@@ -54,7 +54,7 @@ async function closing(socket: Socket): Promise<void> {
   if (!socket.destroyed) await new Promise((resolve) => socket.once('close', resolve))
 }
 
-/** Proves that a node still does what it is there for. */
+/** Asserts that the node still works. */
 async function isWell(town: Town, node: TestNode): Promise<boolean> {
   const friend = await town.node({ listen: [] })
   const [one, other] = await town.pair(friend, node)
@@ -65,7 +65,7 @@ async function isWell(town: Town, node: TestNode): Promise<boolean> {
   return reader.byteCount === 3
 }
 
-/** A member whose libp2p does as it likes. */
+/** A member with direct access to libp2p. */
 async function rogue(town: Town): Promise<Libp2p> {
   const credentials = new TestCredentials(town.authority)
   const contexts = new SecureContexts({ source: credentials, clock, refused: () => {} })
@@ -108,7 +108,7 @@ test('garbage instead of TLS is refused and counted', async () => {
   expect(await isWell(town, node)).toBe(true)
 })
 
-test('a handshake that breaks off after each of its first bytes is counted, and nothing stays', async () => {
+test('counts and cleans up handshakes truncated at any early byte', async () => {
   await using town = new Town()
   const { node, until } = await watched(town)
   const hello = await helloOf(town)
@@ -123,7 +123,7 @@ test('a handshake that breaks off after each of its first bytes is counted, and 
   expect(await isWell(town, node)).toBe(true)
 })
 
-test('a thousand connections that say nothing leave room for nobody else from there, and go when they are closed', async () => {
+test('idle connections use up the limit of their address until they close', async () => {
   await using town = new Town()
   const { node, until } = await watched(town)
   const sockets = Array.from({ length: 1_000 }, () => connect(portOf(node), '127.0.0.1'))
@@ -136,7 +136,7 @@ test('a thousand connections that say nothing leave room for nobody else from th
   expect(await isWell(town, node)).toBe(true)
 })
 
-test('a connection that says nothing is closed when the time of a handshake is over', async () => {
+test('closes an idle connection after the handshake timeout', async () => {
   await using town = new Town()
   const { node, until } = await watched(town)
   const socket = connect(portOf(node), '127.0.0.1')
@@ -144,7 +144,7 @@ test('a connection that says nothing is closed when the time of a handshake is o
   expect((await until(1))[0]!.reason).toBe('handshake-failed')
 })
 
-test('a member has so many connections and no more', async () => {
+test('limits connections per member', async () => {
   await using town = new Town()
   const { node } = await watched(town)
   const { current } = new TestCredentials(town.authority)
@@ -174,7 +174,7 @@ test('a member that sends garbage after the handshake loses its connection', asy
   expect(await isWell(town, node)).toBe(true)
 })
 
-test('of ten thousand streams that a member opens at once so many as its bound stand, the others are reset, and peers go on', async () => {
+test('resets streams over the limit when a member opens 10,000, without affecting other peers', async () => {
   await using town = new Town()
   const { node } = await watched(town)
   const { current } = new TestCredentials(town.authority)
@@ -248,7 +248,7 @@ test.each([
   await member.stop()
 })
 
-/** What begins with its length, as libp2p's HopMessage does, and is none. */
+/** Length-prefixed data that is not a valid HopMessage. */
 const hopless: readonly (readonly [what: string, bytes: readonly number[]])[] = [
   ['a length of eleven bytes', [...new Uint8Array(10).fill(0xff), 1]],
   ['a length of two gigabytes', [0xff, 0xff, 0xff, 0xff, 7]],
@@ -260,7 +260,7 @@ const hopless: readonly (readonly [what: string, bytes: readonly number[]])[] = 
   ['garbage', Array.from({ length: 200 }, (_, index) => (index * 89 + 40) % 256)],
 ]
 
-test('a relay refuses each message that is none, also of who does not wait for that, and relays on', async () => {
+test('a relay rejects malformed messages and keeps working, even if the sender does not wait', async () => {
   await using town = new Town()
   const relay = await town.node({ isRelay: true })
   const member = await rogue(town)
@@ -282,7 +282,7 @@ test('a relay refuses each message that is none, also of who does not wait for t
   })
   // Five bytes: type 2 (status), status 400 (malformed).
   expect(await Promise.all(answers)).toEqual(hopless.map(([what]) => [what, '050802289003']))
-  // A length in more bytes than it needs is read as what it says: a place is wanted, and given.
+  // A non-minimal length is accepted, so this reservation succeeds.
   const sloppy = await ask([0x82, 0x80, 0, 0x08, 0])
   await new Promise((resolve) => sloppy.addEventListener('message', resolve, { once: true }))
   const local = await town.node({ listen: [], relays: [relay.address] })
@@ -291,7 +291,7 @@ test('a relay refuses each message that is none, also of who does not wait for t
   await member.stop()
 })
 
-test('a member that pours into a circuit whose other end takes nothing is cut before it fills the relay', async () => {
+test('cuts a circuit whose receiver does not read before it fills the relay', async () => {
   await using town = new Town()
   const { node: relay, until } = await watched(town, { isRelay: true })
   const sockets: Socket[] = []
@@ -310,7 +310,7 @@ test('a member that pours into a circuit whose other end takes nothing is cut be
   const connection = await member.dial(multiaddr(relay.address))
   const stream = await connection.newStream('/libp2p/circuit/relay/0.2.0/hop')
   const answered = new Promise((resolve) => stream.addEventListener('message', resolve, { once: true }))
-  // libp2p's HopMessage: its length, type 1 (connect), and whom to reach.
+  // libp2p's HopMessage: length, type 1 (connect), target peer.
   const id = peerIdFromString(local.transport.peer).toMultihash().bytes
   stream.send(Uint8Array.of(id.length + 6, 0x08, 1, 0x12, id.length + 2, 0x0a, id.length, ...id))
   await answered

@@ -1,4 +1,4 @@
-// Tests of neighbours: nodes on one network find each other by multicast DNS, if they are of one cluster.
+// Tests mDNS discovery.
 import { expect, test } from 'vitest'
 import { never, TestAuthority, TestCredentials, Town } from './town.ts'
 
@@ -7,7 +7,7 @@ interface Found {
   readonly addresses: readonly string[]
 }
 
-test('a node hears of another one of its cluster, at addresses where it is reached, and of none of another cluster', async () => {
+test('discovers reachable addresses of nodes in the same cluster only', async () => {
   await using town = new Town()
   const heard: Found[] = []
   const first = Promise.withResolvers<Found>()

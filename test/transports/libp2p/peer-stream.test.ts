@@ -1,4 +1,4 @@
-// Tests of the streams of libp2p: they keep the contract directly and through a relay, and what upstream does wrong does not reach them.
+// Runs the PeerStream contract over direct and relayed libp2p connections.
 import { afterAll, beforeAll, describe } from 'vitest'
 import { peerStreamContract } from '../../contracts/peer-stream-contract.ts'
 import { Town } from './town.ts'

@@ -1,4 +1,5 @@
-// A relay's story: numbered messages through a stream, sent with a limit and checked one by one; for the loopback here and for network namespaces elsewhere.
+// Sends numbered messages over a stream with backpressure and verifies them. Used on loopback and in network
+// namespaces.
 import { StreamEar } from '../../contracts/stream-ear.ts'
 import type { PeerStream } from '../../../runtime/transport.ts'
 
@@ -29,7 +30,7 @@ export async function sendMessages(stream: PeerStream, count: number): Promise<v
 }
 
 export interface Heard {
-  /** Resolves when so many have come. */
+  /** Resolves when that many messages have arrived. */
   until(count: number): Promise<{ readonly count: number; readonly bad: number }>
 }
 

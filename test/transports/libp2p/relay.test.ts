@@ -1,4 +1,4 @@
-// Tests of nodes behind a relay: reached though they listen nowhere, moved when their relay dies, and brought together directly when one can dial.
+// Tests relayed connections, relay failover and upgrades to direct connections.
 import { expect, test } from 'vitest'
 import { StreamEar } from '../../contracts/stream-ear.ts'
 import { Town } from './town.ts'
@@ -30,7 +30,7 @@ test('a node that listens only through a relay is reached, and reaches others', 
   expect([out.way, back.way]).toEqual(['direct', 'direct'])
 })
 
-test('fifty thousand messages come through a relay as they were', async () => {
+test('relays 50,000 messages intact', async () => {
   await using town = new Town()
   const { local, far } = await behindRelays(town, 1)
   const [dialled, taken] = await town.pair(far, local)
@@ -39,7 +39,7 @@ test('fifty thousand messages come through a relay as they were', async () => {
   expect(await heard.until(50_000)).toEqual({ count: 50_000, bad: 0 })
 })
 
-test('the death of a relay is told, another takes its place, and the node is reached through it', async () => {
+test('reports a lost relay and fails over to another', async () => {
   await using town = new Town()
   const { relays, local, far } = await behindRelays(town, 3)
   const [first, second, third] = relays as [TestNode, TestNode, TestNode]
@@ -56,7 +56,7 @@ test('the death of a relay is told, another takes its place, and the node is rea
   expect(again.way).toBe('relayed')
 })
 
-test('a relay that is dropped because it does not answer gives way to another', async () => {
+test('replaces an unresponsive relay after it is dropped', async () => {
   await using town = new Town()
   const { relays, local, far } = await behindRelays(town, 3)
   const [first, , third] = relays as [TestNode, TestNode, TestNode]
@@ -84,7 +84,7 @@ test('a relay that comes back is used again', async () => {
   expect(addresses[0]).toContain(relay.transport.peer)
 })
 
-test('over a relayed stream the node behind the relay is asked to dial back, and both have a direct stream', async () => {
+test('connect-back gives both nodes a direct stream', async () => {
   await using town = new Town()
   const { local, far } = await behindRelays(town, 1)
   const [dialled, taken] = await town.pair(far, local)
@@ -104,7 +104,7 @@ test('over a relayed stream the node behind the relay is asked to dial back, and
   expect(reader.bytes).toEqual(Uint8Array.of(7))
 })
 
-test('a connect-back to where nobody listens says no, and the relayed stream goes on', async () => {
+test('a failed connect-back leaves the relayed stream open', async () => {
   await using town = new Town()
   const { local } = await behindRelays(town, 1)
   const far = await town.node({ announce: ['/ip4/127.0.0.1/tcp/1'] })
@@ -116,14 +116,14 @@ test('a connect-back to where nobody listens says no, and the relayed stream goe
   expect(reader.byteCount).toBe(1)
 })
 
-test('a node that is no relay relays nothing', async () => {
+test('does not relay unless configured to', async () => {
   await using town = new Town()
   const plain = await town.node()
   const local = await town.node({ listen: [], relays: [plain.address] })
   expect(local.transport.addresses).toEqual([])
 })
 
-test('whoever sends more than the quota of a relay waits, and nothing is lost', async () => {
+test('throttles a sender over the relay quota without losing data', async () => {
   await using town = new Town()
   const relay = await town.node({ isRelay: true, relayBytesPerSecond: 4_000_000 })
   const local = await town.node({ listen: [], relays: [relay.address] })

@@ -1,4 +1,4 @@
-// The wire between nodes as it really is: a session over a stream of libp2p keeps the contract of a wire, as in memory and between threads.
+// Runs the Wire contract on a session over libp2p.
 import { afterAll, beforeAll, describe } from 'vitest'
 import { Reception } from '../../../transports/session/reception.ts'
 import { seededRandom } from '../../../runtime/random.ts'
@@ -27,7 +27,7 @@ afterAll(async () => {
   await town[Symbol.asyncDispose]()
 })
 
-/** Two ends at once; their stream comes when it stands. */
+/** Returns both ends immediately; the stream attaches later. */
 function connect(): [Wire, Wire] {
   const id = `session ${count++}`
   const pool = new SlabPool()
@@ -48,7 +48,7 @@ function connect(): [Wire, Wire] {
   void town.pair(near, far).then(([dialled, accepted]) => {
     reception.accept(accepted)
     one.join(dialled)
-    // A session that was cut before it had a stream can tell nobody: whoever owns both ends does.
+    // A session cut before it has a stream cannot notify its peer, so the fixture does.
     if (one.ended === 'cut') other.cut()
     if (other.ended === 'cut') one.cut()
   })

@@ -1,4 +1,4 @@
-// A town: an authority, and nodes on the loopback with certificates of it, for the tests of the libp2p transport.
+// Fixture: a CA and libp2p nodes on loopback.
 import { seededRandom } from '../../../runtime/random.ts'
 import { SystemClock } from '../../../node/system-clock.ts'
 import { pemOf } from '../../../transports/libp2p/identity/certificate-reader.ts'
@@ -15,7 +15,6 @@ export const clusterId = 'abcdefghijklmnop'
 export const clock: SystemClock = new SystemClock()
 const dayMs = 86_400_000
 
-/** An authority of nodes. */
 export class TestAuthority {
   readonly key: PrivateKey = PrivateKey.make('ml-dsa-65')
   readonly name: string
@@ -27,7 +26,7 @@ export class TestAuthority {
     this.root = pemOf(writeAuthority({ name, ...life }, this.key), 'CERTIFICATE')
   }
 
-  /** @param options what is wrong with it */
+  /** @param options overrides that make the certificate invalid */
   certify(identity: IdentityKey, options: CertifyOptions = {}): Credentials {
     const {
       cluster = clusterId,
@@ -54,7 +53,7 @@ export class TestAuthority {
 
 export interface CertifyOptions {
   readonly cluster?: string
-  /** Whom the certificate names. */
+  /** The certificate's subject. */
   readonly peer?: PeerId
   readonly endsMs?: number
   readonly roots?: readonly string[]
@@ -93,11 +92,11 @@ export class TestCredentials implements CredentialSource {
   }
 }
 
-/** A node of the town, with what has come to it. */
+/** A node that records its inbound streams and events. */
 export class TestNode implements TransportListener {
   readonly credentials: TestCredentials
   readonly transport: Libp2pTransport
-  /** Streams that others have opened and nobody has taken. */
+  /** Inbound streams not yet taken by the test. */
   readonly #arrived: PeerStream[] = []
   readonly #waiting: ((stream: PeerStream) => void)[] = []
   readonly #readdressed: (() => void)[] = []
@@ -121,12 +120,12 @@ export class TestNode implements TransportListener {
     for (const go of this.#readdressed.splice(0)) go()
   }
 
-  /** The next stream that somebody opens. */
+  /** The next inbound stream. */
   async next(): Promise<PeerStream> {
     return this.#arrived.shift() ?? (await new Promise((resolve) => this.#waiting.push(resolve)))
   }
 
-  /** Streams that came and that nobody has asked for. */
+  /** Unclaimed inbound streams. */
   get untaken(): number {
     return this.#arrived.length
   }

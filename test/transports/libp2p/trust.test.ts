@@ -1,4 +1,4 @@
-// Tests of trust on the wire: who is refused and how both sides hear of it, what is negotiated, and credentials that change under traffic.
+// Tests peer rejection, TLS negotiation and credential rotation under load.
 import { connect, createServer } from 'node:net'
 import { constants } from 'node:crypto'
 import { connect as connectTls } from 'node:tls'
@@ -36,7 +36,7 @@ describe.each(['direct', 'relayed'] as const)('%s', (way) => {
       'that names another node',
       (town: Town) => new TestCredentials(town.authority, { peer: IdentityKey.make().peer }),
     ],
-  ])('a node with a certificate %s is refused, and hears so', async (_, make) => {
+  ])('rejects and notifies a node with a certificate %s', async (_, make) => {
     await using town = new Town()
     const node = await target(town)
     const stranger = await town.node({ credentials: make(town) })
@@ -46,7 +46,7 @@ describe.each(['direct', 'relayed'] as const)('%s', (way) => {
     expect(node.untaken).toBe(0)
   })
 
-  test('who dials a node that it does not trust is told peer-refused', async () => {
+  test('dialling an untrusted node fails with peer-refused', async () => {
     await using town = new Town()
     const node = await target(town)
     const credentials = new TestCredentials(town.authority)
@@ -63,7 +63,7 @@ test.each<[string, ConnectionOptions]>([
   ['another cipher', { ciphers: 'TLS_CHACHA20_POLY1305_SHA256' }],
   ['no protocol', { ALPNProtocols: [] }],
   ['another protocol', { ALPNProtocols: ['h2'] }],
-])('a client that offers %s is not let in', async (_, offered) => {
+])('rejects a client that offers %s', async (_, offered) => {
   await using town = new Town()
   const refused = Promise.withResolvers<string>()
   const node = await town.node({ refused: ({ reason }) => refused.resolve(reason) })
@@ -76,7 +76,7 @@ test.each<[string, ConnectionOptions]>([
   expect([...node.transport.refusals.values()]).toEqual([1])
 })
 
-test('a client without a certificate is no member, also where guests are received', async () => {
+test('rejects a client without a certificate as a member, even if joining is enabled', async () => {
   await using town = new Town()
   for (const takesGuests of [false, true]) {
     const node = await town.node({ takesGuests })
@@ -138,7 +138,7 @@ test('certificates and authorities change under traffic, and no stream is droppe
     await reader.untilBytes(sent * 10_000)
   }
   await talk()
-  // First everybody believes both, then each shows a certificate of the new one, then the old one is forgotten.
+  // Trust both CAs, switch to certificates from the new one, then drop the old one.
   for (const { credentials } of [near, far]) credentials.change({ ...credentials.current, roots })
   await talk()
   for (const { credentials } of [near, far]) {
@@ -158,7 +158,7 @@ test('certificates and authorities change under traffic, and no stream is droppe
   expect(reader.isOver).toBe(false)
 })
 
-test('credentials that cannot be used are told, and those before stay in use', async () => {
+test('reports unusable credentials and keeps the previous ones', async () => {
   await using town = new Town()
   const told: Error[] = []
   const near = await town.node({ untrusted: (error) => told.push(error) })
@@ -170,7 +170,7 @@ test('credentials that cannot be used are told, and those before stay in use', a
   expect([taken.peer, back.peer]).toEqual([near.transport.peer, far.transport.peer])
 })
 
-test('a stream ends when the certificate of its peer does', async () => {
+test('closes a stream when the peer certificate expires', async () => {
   await using town = new Town()
   const far = await town.node()
   const endsMs = Math.ceil(Date.now() / 1_000) * 1_000 + 2_000
@@ -182,7 +182,7 @@ test('a stream ends when the certificate of its peer does', async () => {
   expect(far.transport.refusals.get('certificate-dropped')).toBe(1)
 })
 
-test('a peer that is not admitted any more loses its relayed streams as well', async () => {
+test('revocation closes relayed streams', async () => {
   await using town = new Town()
   const relay = await town.node({ isRelay: true })
   const local = await town.node({ listen: [], relays: [relay.address] })
@@ -195,7 +195,7 @@ test('a peer that is not admitted any more loses its relayed streams as well', a
   expect(local.transport.refusals.get('certificate-dropped')).toBe(1)
 })
 
-test('a peer that is not admitted any more loses its connections at once, and gets no new one', async () => {
+test('revocation closes connections immediately and blocks new ones', async () => {
   await using town = new Town()
   const [near, far, other] = [await town.node(), await town.node(), await town.node()]
   const ears = (await town.pair(near, far)).map((stream) => new StreamEar(stream))
@@ -208,7 +208,7 @@ test('a peer that is not admitted any more loses its connections at once, and ge
   await new StreamEar(kept).write(Uint8Array.of(1))
 })
 
-test('the protocol that members speak has a name of its own', () => {
+test('members use a dedicated ALPN protocol', () => {
   expect(peerProtocol).toBe('troupe/1')
 })
 
@@ -219,7 +219,7 @@ interface Hello {
   readonly shares: readonly number[]
 }
 
-/** The first message of a side, as it stands on the wire: in TLS 1.3 it is not encrypted. */
+/** A side's first handshake message, which TLS 1.3 does not encrypt. */
 function helloOf(bytes: Buffer): Hello {
   const isClient = bytes[5] === 1
   // Record header, handshake header, version, random.

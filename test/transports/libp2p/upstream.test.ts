@@ -1,4 +1,4 @@
-// Tests of what js-libp2p does wrong: each fault is shown where it is, and then that our streams are not hit by it.
+// Reproduces js-libp2p bugs and checks that Troupe's streams avoid them.
 import { AbstractMessageStream } from '@libp2p/utils'
 import { defaultLogger } from '@libp2p/logger'
 import { expect, test } from 'vitest'
@@ -10,7 +10,7 @@ import { Town } from './town.ts'
 import type { SendResult } from '@libp2p/utils'
 import type { TestNode } from './town.ts'
 
-/** libp2p's own base of all streams, over nothing: it takes as much as it is told to. */
+/** A stub on libp2p's stream base class that accepts a configurable number of bytes. */
 class BareStream extends AbstractMessageStream {
   takes = Infinity
   readonly sent: number[] = []
@@ -49,7 +49,7 @@ test('upstream: a stream whose sink takes a part of a million buffers throws', (
   }).toThrow(RangeError)
 })
 
-test('two hundred thousand small buffers that wait for a window come whole', async () => {
+test('delivers 200,000 small buffers queued behind the window', async () => {
   await using town = new Town()
   const [near, far] = await mains(town)
   const count = 200_000
@@ -72,7 +72,7 @@ test('upstream: what is sent within `idle` stays in the queue', () => {
   expect([stream.sent.length, stream.writeBufferLength]).toEqual([1, 1])
 })
 
-test('upstream: the promise of onDrain is made once, and a second wait is none', async () => {
+test('upstream: onDrain reuses its promise, so a second wait returns immediately', async () => {
   const stream = new BareStream()
   stream.takes = 1
   stream.send(Uint8Array.of(1))
@@ -84,7 +84,7 @@ test('upstream: the promise of onDrain is made once, and a second wait is none',
   expect(stream.writableNeedsDrain).toBe(true)
 })
 
-test('a writer that goes on and on is told of each drain, with a bounded queue', async () => {
+test('a continuous writer gets every drain event and has a bounded queue', async () => {
   await using town = new Town()
   const [near, far] = await mains(town)
   far.keeps = false
@@ -122,7 +122,7 @@ test('eight streams that write at once to one peer have bounded queues, whatever
   expect(most).toBeLessThanOrEqual(262_144 + 65_536)
 })
 
-test('eight relayed streams that write at once share one connection to the relay, and come whole', async () => {
+test('eight concurrent relayed streams share one relay connection and arrive intact', async () => {
   await using town = new Town()
   const relay = await town.node({ isRelay: true })
   const local = await town.node({ listen: [], relays: [relay.address] })
@@ -147,7 +147,7 @@ test('eight relayed streams that write at once share one connection to the relay
   expect(relay.transport.refusals.size).toBe(0)
 })
 
-test('a reader that nobody listens to holds no more than its bound, and the stream ends with a fault instead of growing', async () => {
+test('a stream without a listener faults at its read buffer limit', async () => {
   await using town = new Town()
   const [near, far] = [await town.node(), await town.node()]
   const [writer, silent] = await town.pair(near, far)
@@ -164,7 +164,7 @@ test('a reader that nobody listens to holds no more than its bound, and the stre
   expect(silent.queuedBytes).toBe(0)
 })
 
-test('a stream that waits for its listener is not reset by less than its bound', async () => {
+test('a stream without a listener is not reset below its limit', async () => {
   await using town = new Town()
   const [near, far] = [await town.node(), await town.node()]
   const [writer, silent] = await town.pair(near, far)
@@ -178,6 +178,6 @@ test('a stream that waits for its listener is not reset by less than its bound',
   expect(ear.isOver).toBe(false)
 })
 
-test('the window of a stream is at most half of what may wait unread, so that a pause would never reset it', () => {
+test('the window is at most half the read buffer limit, so a pause cannot reset a stream', () => {
   expect(windowBytesMax * 2).toBeLessThanOrEqual(unreadBytesMax)
 })

@@ -1,4 +1,4 @@
-// Tests of window updates: small ones wait for what is sent next, none is lost, and whatever opens or ends a stream goes at once.
+// Tests coalescing of yamux window updates.
 import { expect, test } from 'vitest'
 import { unannouncedBytesMax, WindowUpdates } from '../../../transports/libp2p/window-updates.ts'
 import { windowBytesDefault } from '../../../transports/libp2p/stack.ts'
@@ -13,7 +13,7 @@ function header(type: number, flags: number, stream: number, length: number): Ui
   return bytes
 }
 
-test('updates are added up, and announced once', () => {
+test('sums updates and sends them once', () => {
   const updates = new WindowUpdates()
   expect(updates.take()).toEqual([])
   expect([updates.keep([header(1, 0, 3, 100)]), updates.keep([header(1, 0, 3, 7)])]).toEqual([true, true])
@@ -21,7 +21,7 @@ test('updates are added up, and announced once', () => {
   expect(updates.take()).toEqual([])
 })
 
-test('nobody is left with less than most of the window', () => {
+test('withholds only a small part of the window', () => {
   const updates = new WindowUpdates()
   expect(updates.keep([header(1, 0, 1, unannouncedBytesMax - 1)])).toBe(true)
   expect(updates.keep([header(1, 0, 1, 1)])).toBe(false)
@@ -38,7 +38,7 @@ test.each([
   expect(new WindowUpdates().keep(pieces)).toBe(false)
 })
 
-test('an update of another stream sends the one before', () => {
+test('an update for another stream flushes the pending one', () => {
   const updates = new WindowUpdates()
   updates.keep([header(1, 0, 1, 5)])
   expect(updates.keep([header(1, 0, 3, 5)])).toBe(false)

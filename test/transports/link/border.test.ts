@@ -1,4 +1,4 @@
-// Tests of a border: numbers of threads never leave their node, and what another node says of threads is not believed.
+// Tests that thread ids are neither sent to nor accepted from other nodes.
 import { expect, test } from 'vitest'
 import { Border, crosses, isNode } from '../../../transports/link/border.ts'
 import { farChainMax } from '../../../transports/link/far-origin.ts'
@@ -11,21 +11,21 @@ function borderOf(member: number): Border {
 
 const own = borderOf(4)
 
-test('only a question between a thread and another node crosses', () => {
+test('only requests between a thread and another node cross the boundary', () => {
   expect([crosses(0, 2), crosses(-1, -2), crosses(2, -1), crosses(-1, 0)]).toEqual([false, false, true, true])
   expect([isNode(0), isNode(3), isNode(-3)]).toEqual([false, false, true])
 })
 
-test('to another node all threads are this node, to a thread all other nodes are the main one', () => {
+test('maps threads to this node for peers, and peers to the main thread for workers', () => {
   expect([0, 3, -7].map((one) => own.out(one, -2))).toEqual([-4, -4, -7])
   expect([0, 3, -7].map((one) => own.out(one, 1))).toEqual([0, 3, 0])
 })
 
-test('this node, said by another, is its main thread; a thread, said by another, is nobody', () => {
+test('maps the id of this node to the main thread and rejects remote thread ids', () => {
   expect([-4, -7, 0, 3].map((one) => own.in(one))).toEqual([0, -7, undefined, undefined])
 })
 
-test('what one node says the other reads as the same runtime', () => {
+test('both nodes resolve an id to the same runtime', () => {
   const other = borderOf(9)
   expect(other.in(own.out(3, -9))).toBe(-4)
   expect(other.in(own.out(-9, -9))).toBe(0)
@@ -45,11 +45,11 @@ test.each([
   [{ top: 'x', thread: -4, epoch: '1' }],
   [{ top: 'x', thread: 0, epoch: 1 }],
   [{ top: 'x', thread: 3, epoch: 1 }],
-])('%j is no home', (value) => {
+])('rejects the home %j', (value) => {
   expect(own.homeIn(value)).toBe(undefined)
 })
 
-test('of a call chain the runtimes are read anew and the numbers of asks are left alone', () => {
+test('translates the runtime ids of a call chain but not its request ids', () => {
   const said = { replyTo: 3, chain: [2, 77, -9, 4], via: [0, -9] }
   expect(own.besideOut(said, -2)).toEqual({ replyTo: -4, chain: [-4, 77, -9, 4], via: [-4, -9] })
   expect(borderOf(9).besideIn({ replyTo: -4, chain: [-4, 77, -9, 4], via: [-4, -9] }, -4)).toEqual({
@@ -59,7 +59,7 @@ test('of a call chain the runtimes are read anew and the numbers of asks are lef
   })
 })
 
-test('who says that somebody waits in a thread of this node is meant itself', () => {
+test('replaces a thread id in replyTo with the sending node', () => {
   expect(own.besideIn({ replyTo: 2, chain: [3, 1], via: [1] }, -8)).toEqual({
     replyTo: -8,
     chain: [-8, 1],
@@ -67,13 +67,13 @@ test('who says that somebody waits in a thread of this node is meant itself', ()
   })
 })
 
-test('a chain from another node is cut where an honest one ends', () => {
+test('truncates an overlong remote chain', () => {
   const chain = Array.from({ length: farChainMax * 4 }, () => -9)
   const read = own.besideIn({ chain, via: chain }, -9)
   expect([read.chain?.length, (read.via?.length ?? 0) <= farChainMax]).toEqual([farChainMax * 2, true])
 })
 
-test('what is left out stays out, and a parcel is not taken from another node by its number', () => {
+test('keeps absent fields absent and drops the large message id', () => {
   expect(own.besideOut({}, -2)).toEqual({})
   expect(own.besideOut({ parcel: 5 }, -2)).toEqual({ parcel: 5 })
   expect(own.besideIn({ parcel: 5 }, -2)).toEqual({})

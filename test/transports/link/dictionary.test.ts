@@ -1,4 +1,4 @@
-// Tests of the dictionary: each text of a lane has one number at a time, and whoever reads the lane knows the same.
+// Tests string interning on a lane.
 import { expect, test } from 'vitest'
 import { Dictionary, dictionaryTextsMax } from '../../../transports/link/dictionary.ts'
 import { Far } from '../../../runtime/far.ts'
@@ -19,7 +19,7 @@ function fill({ dictionary, told }: ReturnType<typeof make>, count: number): voi
   told.length = 0
 }
 
-test('a text is defined once, with the next number, and 0 is nobody', () => {
+test('defines each string once, with sequential ids from 1', () => {
   const { dictionary, told } = make()
   expect(['a', 'b', 'a', '', 'b'].map((text) => dictionary.of(text))).toEqual([1, 2, 1, 3, 2])
   expect(told).toEqual([
@@ -29,7 +29,7 @@ test('a text is defined once, with the next number, and 0 is nobody', () => {
   ])
 })
 
-test('a party remembers its number, and only for the dictionary that gave it', () => {
+test('a cached id is valid only for the dictionary that assigned it', () => {
   const [one, two] = [make(), make()]
   const party = new Far('bank/ada')
   two.dictionary.of('other')
@@ -41,12 +41,12 @@ test('a party remembers its number, and only for the dictionary that gave it', (
   ])
 })
 
-test('a name, a party and a text that are the same have one number', () => {
+test('equal names, paths and strings share one id', () => {
   const { dictionary } = make()
   expect([dictionary.ofName('a'), dictionary.ofParty(new Far('a')), dictionary.of('a')]).toEqual([1, 1, 1])
 })
 
-test('nothing is forgotten while one more record finds its three numbers', () => {
+test('does not reset while three ids remain', () => {
   const made = make()
   fill(made, dictionaryTextsMax - 3)
   made.dictionary.makeRoom()
@@ -54,7 +54,7 @@ test('nothing is forgotten while one more record finds its three numbers', () =>
   expect(['x', 'y', 'z'].map((text) => made.dictionary.of(text)).at(-1)).toBe(dictionaryTextsMax)
 })
 
-test('when the numbers run out all are forgotten at once, and what is used then begins at 1', () => {
+test('resets when ids run out and restarts at 1', () => {
   const made = make()
   const { dictionary, told } = made
   const party = new Far('bank/ada')
@@ -69,7 +69,7 @@ test('when the numbers run out all are forgotten at once, and what is used then 
   expect(told).toEqual(['forget', [1, 'deposit'], [2, 'bank/ada'], [3, 'text 1']])
 })
 
-test('whoever holds its numbers goes on holding them when they are forgotten', () => {
+test('a reset leaves the previous id map intact', () => {
   const made = make()
   fill(made, dictionaryTextsMax)
   const before = made.dictionary.numbers

@@ -1,4 +1,4 @@
-// Tests of far origins: an ask knows the asks that led to it, in whatever runtimes those were sent.
+// Tests ask chains across runtimes.
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { chainOf, farChainMax, FarOrigin } from '../../../transports/link/far-origin.ts'
@@ -8,7 +8,7 @@ import { Yard } from './yard.ts'
 import type { FarAnswers } from '../../../transports/link/far-origin.ts'
 import type { Ref } from 'troupe'
 
-/** Asks along a road of refs; the last one answers. */
+/** Asks through a list of refs; the last one replies. */
 const walker = defineActor('walker', {
   on: {
     async walk(_self, road: readonly Ref[]): Promise<unknown> {
@@ -21,7 +21,7 @@ const walker = defineActor('walker', {
   },
 })
 
-/** One walker in each runtime named; the first asks along the road. */
+/** Spawns one actor per listed runtime and starts the chain at the first. */
 async function walk(homes: readonly number[], steps: string): Promise<unknown> {
   const yard = new Yard(Math.max(...homes) + 1)
   const names = [...'abcdefg'].slice(0, homes.length)
@@ -39,7 +39,7 @@ async function walk(homes: readonly number[], steps: string): Promise<unknown> {
   return await end
 }
 
-describe('whoever would wait for itself is told at once', () => {
+describe('detects an ask cycle immediately', () => {
   test.each([
     ['across two runtimes', [1, 2], 'aba'],
     ['across three runtimes', [1, 2, 3], 'abca'],
@@ -55,7 +55,7 @@ describe('whoever would wait for itself is told at once', () => {
   })
 })
 
-describe('whoever waits for somebody else is not', () => {
+describe('allows chains without a cycle', () => {
   test.each([
     ['across two runtimes', [1, 2], 'ab'],
     ['along a chain that passes the same runtimes again and again', [1, 2, 1, 2, 1, 2, 1], 'abcdefg'],
@@ -65,7 +65,7 @@ describe('whoever waits for somebody else is not', () => {
   })
 })
 
-test('a tell on the way ends the chain: nobody waits for it', async () => {
+test('a tell ends the chain', async () => {
   const yard = new Yard(2)
   await yard.spawn(1, 'a', walker)
   await yard.spawn(0, 'b', walker)
@@ -74,7 +74,7 @@ test('a tell on the way ends the chain: nobody waits for it', async () => {
   for (const thread of [0, 1]) expect(yard.dead(thread)).toEqual([])
 })
 
-test('the asks that led to one are named the nearest first, and no more than a record may have', () => {
+test('lists the most recent ask first and limits the length', () => {
   const answers: FarAnswers = {
     nowMs: () => 0,
     reply: () => undefined,
@@ -91,7 +91,7 @@ test('the asks that led to one are named the nearest first, and no more than a r
   expect(chainOf(asked(long))).toEqual([8, 9, ...long.slice(0, -2)])
 })
 
-test('a message from elsewhere is wanted until its time is over by the clock of this runtime', () => {
+test('a remote ask expires by the local clock', () => {
   let nowMs = 0
   const answers: FarAnswers = {
     nowMs: () => nowMs,

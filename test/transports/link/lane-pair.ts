@@ -1,4 +1,4 @@
-// A lane pair: the writer of a lane and its reader with a wire between them, and all that arrived.
+// Fixture: a connected lane writer and reader that records what arrives.
 import { BodyReader } from '../../../transports/codec/body-reader.ts'
 import { BodyWriter } from '../../../transports/codec/body-writer.ts'
 import { Encoder } from '../../../transports/codec/encoder.ts'
@@ -18,7 +18,7 @@ export class LanePair {
   readonly writer: LaneWriter
   readonly near: Wire
   readonly far: Wire
-  /** Records of each frame that came. */
+  /** Record count of each received frame. */
   readonly frames: number[] = []
   readonly arrived: Arrival<Far>[] = []
   readonly spoilt: { readonly unsent: Unsent; readonly fault: Fault }[] = []
@@ -39,7 +39,7 @@ export class LanePair {
     near.listen({ frame: () => undefined, room: () => this.writer.room(), closed: () => undefined })
   }
 
-  /** Begins to read; until then what is written stays on its way. */
+  /** Starts reading. Frames stay in flight until then. */
   read(): void {
     const reader = new LaneReader<Far>({
       body: new BodyReader({ refAt: (path) => path }),

@@ -1,4 +1,4 @@
-// Tests of the lane reader: it has the texts that the writer has, and reads nothing that no writer writes.
+// Tests that the lane reader mirrors the writer's dictionary and rejects malformed frames.
 import { describe, expect, test } from 'vitest'
 import { BodyReader } from '../../../transports/codec/body-reader.ts'
 import { BodyWriter } from '../../../transports/codec/body-writer.ts'
@@ -10,7 +10,7 @@ import { recordWords } from '../../../runtime/wire.ts'
 import * as record from '../../../transports/link/record.ts'
 import type { Arrival } from '../../../transports/link/lane-reader.ts'
 
-test('reader and writer agree about 200,000 texts, over all generations of numbers', async () => {
+test('reader and writer agree on 200,000 strings across dictionary resets', async () => {
   const pair = new LanePair()
   pair.read()
   const count = 200_000
@@ -33,7 +33,7 @@ test('reader and writer agree about 200,000 texts, over all generations of numbe
   expect(wrong).toEqual([])
 })
 
-test('a path is one party as long as it has its number', async () => {
+test('reuses the object for a path while its id is valid', async () => {
   const pair = new LanePair()
   pair.read()
   for (let index = 0; index < 3; index++) pair.tell('a', index)
@@ -41,7 +41,7 @@ test('a path is one party as long as it has its number', async () => {
   expect(new Set(pair.arrived.map(({ to }) => to)).size).toBe(1)
 })
 
-test('hops, number, time and what stands beside come with their record', async () => {
+test('decodes hops, id, timeout and header extension', async () => {
   const pair = new LanePair()
   pair.read()
   const beside = { replyTo: 4, chain: [1, 2, 3, 4] }
@@ -57,7 +57,7 @@ test('hops, number, time and what stands beside come with their record', async (
   ])
 })
 
-describe('nothing is read', () => {
+describe('does not accept', () => {
   const take = (words: readonly number[][], payloads: readonly unknown[]): Arrival<Far>[] => {
     const arrived: Arrival<Far>[] = []
     const reader = new LaneReader<Far>({
@@ -89,11 +89,11 @@ describe('nothing is read', () => {
       ['a', 'b'],
     ],
     ['a text that is none', [[record.define, 1]], [7]],
-  ] as const)('of %s', (_, words, payloads) => {
+  ] as const)('%s', (_, words, payloads) => {
     expect(() => take(words as unknown as number[][], payloads)).toThrow(malformed)
   })
 
-  test('of a text beyond the last number', () => {
+  test('a dictionary id over the limit', () => {
     const count = dictionaryTextsMax
     const words = Array.from({ length: count + 1 }, (_, index) => [record.define, index + 1])
     const texts = words.map(([, number]) => `text ${number}`)
@@ -101,7 +101,7 @@ describe('nothing is read', () => {
     expect(() => take(words, texts)).toThrow(malformed)
   })
 
-  test('of what stands beside a record and is not what it has to be', () => {
+  test('invalid header extension fields', () => {
     const arrived = take(
       [[record.define, 1], [record.beside], [record.tell, 1], [record.beside], [record.tell, 1]],
       ['a', { replyTo: 'x', chain: [1, 'y'] }, null, null, null],

@@ -1,4 +1,4 @@
-// Tests of the lane writer: what is written in a turn goes as one frame, in order, and what finds no room is kept.
+// Tests batching, ordering and backpressure in the lane writer.
 import { expect, test } from 'vitest'
 import { frameBytesMax, frameRecordsMax } from '../../../transports/link/lane-writer.ts'
 import { dictionaryTextsMax } from '../../../transports/link/dictionary.ts'
@@ -8,13 +8,13 @@ import * as record from '../../../transports/link/record.ts'
 
 const upTo = (count: number): number[] => [...Array(count).keys()]
 
-test('what is told in one turn comes in one frame, after the turn', async () => {
+test('sends the records of a turn as one frame at the end of the turn', async () => {
   const pair = new LanePair()
   pair.read()
   for (const number of upTo(10)) pair.tell('a', number)
   expect(pair.near.counts('messages').written).toBe(0)
   await pair.clock.settle()
-  // Two texts are introduced: the path and the name.
+  // Two dictionary definitions: the path and the name.
   expect(pair.frames).toEqual([12])
   expect(pair.payloads).toEqual(upTo(10))
 })
@@ -29,7 +29,7 @@ test('a frame of 64 records does not wait for the end of the turn', async () => 
   expect(pair.payloads).toEqual(upTo(200))
 })
 
-test('a frame is closed behind the payload with which it is too large', async () => {
+test('closes a frame after the payload that exceeds its size limit', async () => {
   const pair = new LanePair()
   pair.read()
   const text = 'x'.repeat(frameBytesMax / 6)
@@ -39,7 +39,7 @@ test('a frame is closed behind the payload with which it is too large', async ()
   expect(pair.payloads).toEqual(upTo(5).map((number) => [number, text]))
 })
 
-test('what finds no room waits and is counted, and comes in order once there is some', async () => {
+test('queues and counts records while the wire is full, then sends them in order', async () => {
   const pair = new LanePair({ recordsMax: 100 })
   for (const number of upTo(300)) pair.tell('a', number)
   await pair.clock.settle()
@@ -51,19 +51,19 @@ test('what finds no room waits and is counted, and comes in order once there is 
   expect(pair.payloads).toEqual(upTo(300))
 })
 
-test('a frame that found no room is the next, before all that was told after it', async () => {
+test('sends a blocked frame before later records', async () => {
   const pair = new LanePair({ recordsMax: 64 })
   for (const number of upTo(62)) pair.tell('a', number)
   pair.tell('a', 'stuck')
   await pair.clock.settle()
   pair.read()
-  // The turn in which the room is found has words of its own.
+  // The turn in which the wire drains has its own header buffer.
   for (const number of upTo(130)) pair.tell('b', -number)
   await pair.clock.settle()
   expect(pair.payloads).toEqual([...upTo(62), 'stuck', ...upTo(130).map((number) => -number)])
 })
 
-test('a payload that was changed after it was sent is left out, and the rest of its frame comes', async () => {
+test('drops a mutated payload and sends the rest of its frame', async () => {
   const pair = new LanePair()
   pair.read()
   const changed: Record<string, unknown> = { a: 1 }
@@ -81,7 +81,7 @@ test('a payload that was changed after it was sent is left out, and the rest of 
   ])
 })
 
-test('frames after a spoilt one are read as if it had never been', async () => {
+test('an encoding failure does not affect later frames', async () => {
   const pair = new LanePair()
   pair.read()
   const changed: Record<string, unknown> = { a: 1, b: 2 }
@@ -98,7 +98,7 @@ test('frames after a spoilt one are read as if it had never been', async () => {
   ])
 })
 
-test('what stood beside a spoilt message is not for the one after it', async () => {
+test('does not apply the header extension of a dropped message to the next', async () => {
   const pair = new LanePair()
   pair.read()
   const changed: unknown[] = []
@@ -110,7 +110,7 @@ test('what stood beside a spoilt message is not for the one after it', async () 
   expect(pair.arrived).toMatchObject([{ id: 2, payload: 'mine', beside: undefined }])
 })
 
-test('all that has found no room is taken back in order, as what it was', async () => {
+test('returns unsent records in order', async () => {
   const pair = new LanePair({ recordsMax: 64 })
   for (const number of upTo(62)) pair.tell('gone', number)
   for (const number of upTo(100)) pair.tell('kept', number)
@@ -137,7 +137,7 @@ test('all that has found no room is taken back in order, as what it was', async 
   expect(pair.writer.takeUnsent()).toEqual([])
 })
 
-test('what waits is taken back with the texts that it was told with, also when they are forgotten', async () => {
+test('unsent records keep their strings across a dictionary reset', async () => {
   const pair = new LanePair({ recordsMax: 64 })
   const count = dictionaryTextsMax + 1_000
   for (const number of upTo(count)) pair.tell(`actor ${number}`, number)

@@ -1,4 +1,4 @@
-// Tests of the link: what two runtimes say to each other arrives, or whoever said it hears why not.
+// Tests that a link delivers messages or reports the failure to the sender.
 import { describe, expect, test } from 'vitest'
 import { BodyWriter } from '../../../transports/codec/body-writer.ts'
 import { linkMessagesWaitingMax } from '../../../transports/link/link.ts'
@@ -23,7 +23,7 @@ test('a tell, an ask, an offer and a stop reach an actor in another runtime, in 
   expect(yard.dead(1)).toEqual([{ reason: 'actor-stopped', name: 'note' }])
 })
 
-test('a ref in a payload is the ref of the same actor on the other side, and who sends is known', async () => {
+test('preserves refs in payloads and the sender', async () => {
   const yard = new Yard(2)
   const log = await yard.root(1, 'a')
   const mine = await yard.root(0, 'b')
@@ -35,7 +35,7 @@ test('a ref in a payload is the ref of the same actor on the other side, and who
   expect(mine).toEqual(['back'])
 })
 
-test('what cannot cross is refused where it is sent, and nothing else is held up', async () => {
+test('rejects an unserializable payload at the sender without blocking others', async () => {
   const yard = new Yard(2)
   const log = await yard.root(1, 'a')
   const ref = yard.ref(0, 'a')
@@ -73,7 +73,7 @@ test('a tell that was changed after it was sent becomes a dead letter, an ask en
   })
 })
 
-test('an offer that was changed while it waited for its way ends with the fault at once', async () => {
+test('fails an offer that was mutated while awaiting a route', async () => {
   const yard = new Yard(2)
   await yard.root(1, 'a')
   yard.holdAnswers()
@@ -85,7 +85,7 @@ test('an offer that was changed while it waited for its way ends with the fault 
   expect(yard.station(0).replies.count).toBe(0)
 })
 
-test('a reply that cannot cross is told to the asker as the fault that it is', async () => {
+test('reports an unserializable reply to the caller', async () => {
   const yard = new Yard(2)
   const { defineActor } = await import('troupe')
   const bad = defineActor('bad', { on: { get: () => ({ f: () => 1 }) } })
@@ -93,7 +93,7 @@ test('a reply that cannot cross is told to the asker as the fault that it is', a
   await expect(yard.ref(0, 'bad').ask('get')).rejects.toMatchObject({ code: 'payload-unencodable' })
 })
 
-describe('of a link that is full', () => {
+describe('when the link is full', () => {
   async function full(): Promise<{ yard: Yard; log: unknown[]; told: number }> {
     const yard = new Yard(2, { recordsMax: 64 })
     const log = await yard.root(1, 'a')
@@ -120,7 +120,7 @@ describe('of a link that is full', () => {
     expect(log.at(-1)).toBe('room again')
   })
 
-  test('offers wait for room, and then come in their order', async () => {
+  test('offers wait for capacity and arrive in order', async () => {
     const { yard, log, told } = await full()
     const ref = yard.ref(0, 'a')
     const offers = upTo(3).map((number) => ref.offer('note', `offer ${number}`))
@@ -130,7 +130,7 @@ describe('of a link that is full', () => {
     expect(yard.dead(0)).toEqual([])
   })
 
-  test('offers that wait when the other side is lost end, and do not wait on', async () => {
+  test('blocked offers fail when the peer is lost', async () => {
     const { yard } = await full()
     const offered = yard.ref(0, 'a').offer('note', 'late')
     yard.homes.delete('a')
@@ -140,7 +140,7 @@ describe('of a link that is full', () => {
   })
 })
 
-describe('a frame that no writer writes', () => {
+describe('a frame that is malformed', () => {
   const cases: readonly (readonly [what: string, words: readonly number[], body: unknown])[] = [
     ['has a number that was never introduced', [record.tell, 999], [null]],
     ['has fewer payloads than records', [record.tell, 0], []],
@@ -162,7 +162,7 @@ describe('a frame that no writer writes', () => {
     expect(logs).toEqual([[], ['still', 'there']])
   })
 
-  test('and has no head cuts its wire', async () => {
+  test('and has no header cuts its wire', async () => {
     const yard = new Yard(2)
     yard.wire(0, 1).write('signals', {
       words: new Int32Array(recordWords),
@@ -192,7 +192,7 @@ describe('when the other side is lost', () => {
     await expect(yard.station(0).call(1, 'echo', 1)).rejects.toEqual(lost)
   })
 
-  test('what was written and not read is counted', async () => {
+  test('counts messages that were sent but not read', async () => {
     const yard = new Yard(2, { delayMs: () => 10 })
     const log = await yard.root(1, 'a')
     for (const number of upTo(5)) yard.ref(0, 'a').tell('note', number)
@@ -206,7 +206,7 @@ describe('when the other side is lost', () => {
   })
 })
 
-test('a call of the other runtime is answered, or refused with what its desk threw', async () => {
+test('an RPC call returns the result or error of its handler', async () => {
   const yard = new Yard(2)
   const { stations } = yard
   expect(await stations[0]!.call(1, 'echo', { a: [1] })).toEqual({ a: [1] })

@@ -1,4 +1,4 @@
-// Tests of links: who needs one that is still being laid has it once it is there, or hears that there will be none.
+// Tests waiting for a link in the link registry.
 import { expect, test } from 'vitest'
 import { Links, linkWordsMax } from '../../../transports/link/links.ts'
 import type { Link } from '../../../transports/link/link.ts'
@@ -7,7 +7,7 @@ function link(thread: number): Link {
   return { thread } as Link
 }
 
-test('whoever waits is called in order once there is a link, and at once from then on', () => {
+test('runs queued callbacks in order on connect, and later ones immediately', () => {
   const links = new Links()
   const heard: unknown[] = []
   const one = link(1)
@@ -20,7 +20,7 @@ test('whoever waits is called in order once there is a link, and at once from th
   expect(heard).toEqual(['first', 'second', 'third'].map((who) => [who, one]))
 })
 
-test('whoever waits for a thread that is lost hears that there is no link, then and later', () => {
+test('passes undefined to current and later callbacks for a lost thread', () => {
   const links = new Links()
   const heard: unknown[] = []
   links.when(1, (found) => void heard.push(found))
@@ -29,7 +29,7 @@ test('whoever waits for a thread that is lost hears that there is no link, then 
   expect([heard, links.isLost(1), links.isLost(2)]).toEqual([[undefined, undefined], true, false])
 })
 
-test('a number that was lost and is linked again is not lost any more', () => {
+test('reconnecting clears the lost state', () => {
   const links = new Links()
   const heard: unknown[] = []
   links.lose(-1)
@@ -39,7 +39,7 @@ test('a number that was lost and is linked again is not lost any more', () => {
   expect([heard, links.isLost(-1)]).toEqual([[again], false])
 })
 
-test('no more wait than may, and those who do are not forgotten', () => {
+test('limits queued callbacks and keeps the oldest', () => {
   const links = new Links()
   let early = 0
   let late = 0

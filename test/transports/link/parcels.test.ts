@@ -1,4 +1,4 @@
-// Parcels: large messages have a wire of their own, and their place among the others of their receiver.
+// Tests ordering between large messages and other messages to the same target.
 import { expect, test } from 'vitest'
 import fc from 'fast-check'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
@@ -20,7 +20,7 @@ function arrival(kind: number, path: string, id: number, parcel?: number): Arriv
   return { kind, hops: 0, to: { path }, name: 'm', from: undefined, id, timeoutMs: 0, payload: id, beside }
 }
 
-test('what comes behind a mark waits for its parcel, for the same receiver alone', () => {
+test('a placeholder blocks only messages to the same target', () => {
   const got: number[] = []
   const parcels = new Parcels<To>(({ id }) => got.push(id))
   parcels.take(arrival(record.parcel, 'a', 1))
@@ -31,7 +31,7 @@ test('what comes behind a mark waits for its parcel, for the same receiver alone
   expect(got).toEqual([12, 10, 11])
 })
 
-test('a parcel that comes before its mark waits for that, and one that cannot come lets the others go on', () => {
+test('a large message waits for its placeholder, and a missing one unblocks the queue', () => {
   const got: number[] = []
   const parcels = new Parcels<To>(({ id }) => got.push(id))
   parcels.came(arrival(record.tell, 'a', 10, 1))
@@ -43,7 +43,7 @@ test('a parcel that comes before its mark waits for that, and one that cannot co
   expect(got).toEqual([10, 11])
 })
 
-test('an echo comes behind all parcels that were marked before it', () => {
+test('a barrier waits for all earlier large messages', () => {
   const got: number[] = []
   const parcels = new Parcels<To>(({ id }) => got.push(id))
   parcels.take(arrival(record.parcel, 'a', 1))
@@ -53,7 +53,7 @@ test('an echo comes behind all parcels that were marked before it', () => {
   expect(got).toEqual([10, 99])
 })
 
-test('each receiver gets all its messages once and in order, however the two wires run', async () => {
+test('delivers once and in order for any interleaving of the two wires', async () => {
   const message = fc.record({ to: fc.constantFrom('a', 'b', 'c'), isLarge: fc.boolean() })
   const programs = fc.tuple(fc.array(message, { maxLength: 40 }), fc.integer({ min: 0, max: 1_000_000 }))
   await fc.assert(
@@ -81,7 +81,7 @@ test('each receiver gets all its messages once and in order, however the two wir
       for (const [id, { to, isLarge }] of messages.entries()) {
         sent[to]?.push(id)
         const envelope = new Envelope(new Far(to), 'm', undefined, undefined, undefined)
-        // The size is what the link goes by; the bytes themselves are of no interest here.
+        // The link uses only the declared size.
         sender.tell(envelope, { id }, 20, isLarge ? parcelBytesMin : 0)
         if (random.integer(3) === 0) await clock.advance(random.integer(10))
       }

@@ -1,4 +1,4 @@
-// Tests of the proxied: a question that crosses the border is asked anew, in this node's name, and its answer handed back.
+// Tests proxying of requests across the node boundary.
 import { expect, test } from 'vitest'
 import { FarOrigin, farChainMax } from '../../../transports/link/far-origin.ts'
 import { followed, Proxied, proxyAsk, proxyOffer } from '../../../transports/link/proxied.ts'
@@ -7,7 +7,7 @@ import { ReplyTable, repliesOpenMax } from '../../../transports/link/reply-table
 import type { Link } from '../../../transports/link/link.ts'
 import type { FarOffer } from '../../../transports/link/traveller.ts'
 
-// Of a link nothing but its number is looked at.
+// Only the link's runtime id is used.
 const linkTo = (thread: number): Link => ({ thread }) as unknown as Link
 
 class Asker {
@@ -44,7 +44,7 @@ test.each([
   expect([typeof id === 'number', replies.count]).toEqual([isAnew, isAnew ? 1 : 0])
 })
 
-test('the answer goes to whoever asked, under that one’s own number', () => {
+test('relays the reply with the original request id', () => {
   const asker = new Asker()
   const replies = new ReplyTable()
   const id = proxyAsk(replies, asker.origin(-3), linkTo(1)) ?? 0
@@ -53,7 +53,7 @@ test('the answer goes to whoever asked, under that one’s own number', () => {
   expect(asker.heard).toEqual([[-3, 5, 'yes']])
 })
 
-test('who waits no more is over, an offer only after its grace', () => {
+test('expires with the caller, and for an offer after the grace period', () => {
   const asker = new Asker()
   const replies = new ReplyTable()
   const ask = proxyAsk(replies, asker.origin(-3), linkTo(1)) ?? 0
@@ -67,13 +67,13 @@ test('who waits no more is over, an offer only after its grace', () => {
   expect(over()).toEqual([true, true])
 })
 
-test('an offer of this runtime’s own is not asked anew', () => {
+test('does not proxy a local offer', () => {
   const asker = new Asker()
   const parts = { own: 0, offer: asker.offer(0), nowMs: () => 0 }
   expect(proxyOffer(new ReplyTable(), parts, linkTo(-3))).toBe(undefined)
 })
 
-test('where no more questions may be open none is opened', () => {
+test('registers nothing when the reply table is full', () => {
   const full = { isFull: true, open: () => repliesOpenMax } as unknown as ReplyTable
   const asker = new Asker()
   expect(proxyAsk(full, asker.origin(-3), linkTo(1))).toBe(null)
@@ -81,14 +81,14 @@ test('where no more questions may be open none is opened', () => {
   expect(proxyOffer(full, parts, linkTo(1))).toBe(null)
 })
 
-test('a chain through this node is followed to those that it asked for, so that they find themselves in it', () => {
+test('expands proxies in a chain to the original asks', () => {
   const replies = new ReplyTable()
   const id = replies.open(new Proxied(new Asker().origin(2, [1, 9])), -3)
   const plain = replies.open({ settle: () => undefined, refuse: () => undefined }, -3)
   expect(followed([-3, 8, 0, id, 0, plain], 0, replies)).toEqual([-3, 8, 2, 5, 1, 9, 0, plain])
 })
 
-test('a chain that is followed grows no longer than a chain may be', () => {
+test('limits the length of an expanded chain', () => {
   const replies = new ReplyTable()
   const chain = Array.from({ length: farChainMax * 2 }, () => 1)
   const id = replies.open(new Proxied(new Asker().origin(2, chain)), -3)

@@ -1,4 +1,4 @@
-// Records: the page of the wire names each kind by its number, and no other.
+// Checks the record kinds against docs/wire.md.
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import * as record from '../../../transports/link/record.ts'

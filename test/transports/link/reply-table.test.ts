@@ -1,4 +1,4 @@
-// Tests of the reply table: whoever waits is found by a number, once.
+// Tests the table of pending requests.
 import { expect, test } from 'vitest'
 import { repliesOpenMax, ReplyTable } from '../../../transports/link/reply-table.ts'
 import type { Waiting } from '../../../transports/link/reply-table.ts'
@@ -7,7 +7,7 @@ function waiting(): Waiting {
   return { settle: () => undefined, refuse: () => undefined }
 }
 
-test('whoever waits is taken once, by its number', () => {
+test('a request can be taken only once', () => {
   const table = new ReplyTable()
   const [one, two] = [waiting(), waiting()]
   const ids = [table.open(one, 1), table.open(two, 1)]
@@ -19,21 +19,21 @@ test('whoever waits is taken once, by its number', () => {
   expect(table.count).toBe(0)
 })
 
-test('a number is not used again while others are open', () => {
+test('does not reuse an id while requests are pending', () => {
   const table = new ReplyTable()
   const first = table.open(waiting(), 1)
   table.delete(first)
   expect(table.open(waiting(), 1)).not.toBe(first)
 })
 
-test('numbers begin anew where a word ends, without those that are open', () => {
+test('wraps ids at 31 bits and skips pending ones', () => {
   const table = new ReplyTable(0x7fff_fffe)
   const last = table.open(waiting(), 1)
   expect(last).toBe(0x7fff_ffff)
   expect([table.open(waiting(), 1), table.open(waiting(), 1)]).toEqual([1, 2])
 })
 
-test('all that were sent to a lost thread are taken, but for those that never left', () => {
+test('takes the requests sent to a lost thread, except unsent ones', () => {
   const table = new ReplyTable()
   const [lost, kept, other, forwarded] = [waiting(), waiting(), waiting(), waiting()]
   table.open(lost, 1)
@@ -44,7 +44,7 @@ test('all that were sent to a lost thread are taken, but for those that never le
   expect([table.peek(keptId), table.peek(otherId), table.count]).toEqual([kept, other, 2])
 })
 
-test('it is full when as many wait as may, and not before', () => {
+test('is full exactly at its limit', () => {
   const table = new ReplyTable()
   const one = waiting()
   for (let open = 1; open < repliesOpenMax; open++) table.open(one, 1)

@@ -1,14 +1,14 @@
-// Tests of a road: where goes what another node has sent back.
+// Tests how a route handles returned messages.
 import { expect, test } from 'vitest'
 import { Links } from '../../../transports/link/links.ts'
 import { Road } from '../../../transports/link/road.ts'
 import type { Link } from '../../../transports/link/link.ts'
 import type { Traveller } from '../../../transports/link/traveller.ts'
 
-/** A road, to -2 if nothing else is said, that waits for its marker; its root lives somewhere else by now. */
+/** A route (to -2 by default) with a pending flush, whose root has moved. */
 function heldRoad(home: number, former = -2): { readonly road: Road; readonly links: Links } {
   const links = new Links()
-  // What is not given here is not used.
+  // Omitted members are unused.
   for (const thread of [-2, -3, -4, 0, 1, 2]) links.set({ thread } as unknown as Link)
   const road = new Road({ top: 'a', thread: home, epoch: 1 })
   road.open(links.get(former)!)
@@ -24,12 +24,12 @@ function message(...via: readonly number[]): Traveller {
 test.each([
   ['goes on to the new home at once', -3, -3],
   ['waits where no other home is known: there it would come behind the marker', -2, undefined],
-])('what a node has sent back %s', (_, home, way) => {
+])('a message returned by a node %s', (_, home, way) => {
   const { road, links } = heldRoad(home)
   expect(road.wayFor(message(0, -2, 0), 0, links)?.thread).toBe(way)
 })
 
-test('what has come back by way of a third node waits before all that is from here, and so does what comes after it', () => {
+test('queues messages returned through a third node before local ones', () => {
   const { road, links } = heldRoad(-3)
   const [around, straight] = [message(0, -2, -3, 0), message(0, -2, 0)]
   expect(road.wayFor(around, 0, links)).toBeUndefined()
@@ -41,7 +41,7 @@ test('what has come back by way of a third node waits before all that is from he
   expect(road.placeFor(straight, 0)).toBe(1)
 })
 
-test('what a thread gives back of the mail of an entity waits before all that is from here, whatever it had come by', () => {
+test('queues entity mail returned by a thread before local messages, for any trail', () => {
   const { road, links } = heldRoad(-3, 1)
   road.held.push(message(), message(2, 0))
   const mail = message(1, 0)
@@ -51,7 +51,7 @@ test('what a thread gives back of the mail of an entity waits before all that is
   expect([road.placeFor(mail, 0), road.placeFor(message(2, 0), 0)]).toEqual([1, 3])
 })
 
-test('in a thread what it had sent to another node, and comes back, waits before what is newer', () => {
+test('a worker queues messages returned by another node before newer ones', () => {
   const { road } = heldRoad(1, 0)
   road.held.push(message(-4, 0))
   const [farther, nearer] = [message(0, 0, -4, 0), message(1, 0)]
@@ -60,7 +60,7 @@ test('in a thread what it had sent to another node, and comes back, waits before
   expect([road.holdsBack(1, 1), road.placeFor(nearer, 1)]).toEqual([true, 1])
 })
 
-test('what comes back waits for what came back before it and was sent round again, and behind that', () => {
+test('a returned message waits behind earlier ones that were forwarded again', () => {
   const { road, links } = heldRoad(-4)
   const [older, newer] = [message(0, -2, -3, 0, -2, 0), message(0, -2, -3, 0)]
   expect(road.wayFor(message(0, -2, 0), 0, links)?.thread).toBe(-4)
@@ -70,7 +70,7 @@ test('what comes back waits for what came back before it and was sent round agai
   expect([road.placeFor(older, 0), road.placeFor(newer, 0)]).toEqual([0, 1])
 })
 
-test('what went past a road has to arrive before anybody goes another way, but not before it is followed', () => {
+test('flushes a bypass link only before switching to a different link', () => {
   const { road, links } = heldRoad(-3)
   const next = links.get(-3)!
   road.count(message(0, -2, 0), next)
@@ -79,7 +79,7 @@ test('what went past a road has to arrive before anybody goes another way, but n
   expect([road.takePast(undefined), road.takePast(undefined)]).toEqual([next, undefined])
 })
 
-test('a marker waits behind the messages of its runtime, where the root came to and ended', () => {
+test('a marker waits behind messages from its runtime after the root moved in and stopped', () => {
   const { road } = heldRoad(0)
   const marker = (replyTo: number): Traveller => ({ type: 'flush', replyTo }) as unknown as Traveller
   road.held.push(message(-3, -4, 0))

@@ -1,4 +1,4 @@
-// Tests of roads: messages find whoever lives elsewhere, each sender's in its order, while homes change and wires end.
+// Tests remote delivery and per-sender ordering across moves and link failures.
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { hopsMax } from '../../../transports/link/dispatch.ts'
@@ -15,7 +15,7 @@ import type { Traveller } from '../../../transports/link/traveller.ts'
 
 const upTo = (count: number): number[] => [...Array(count).keys()]
 
-/** How it was refused. */
+/** The rejection reason. */
 function codeOf(promise: Promise<unknown>): Promise<unknown> {
   return promise.then(
     () => 'kept',
@@ -27,8 +27,8 @@ function tellAll(ref: LocalRef, payloads: readonly unknown[]): void {
   for (const payload of payloads) ref.tell('note', payload)
 }
 
-describe('while nobody knows where a path leads', () => {
-  test('messages wait in order, and it is asked for once', async () => {
+describe('while a lookup is pending', () => {
+  test('queues messages in order behind a single lookup', async () => {
     const yard = new Yard(2)
     const log = await yard.root(1, 'a')
     yard.holdAnswers()
@@ -44,12 +44,12 @@ describe('while nobody knows where a path leads', () => {
     expect(yard.station(0).roads.held).toBe(0)
   })
 
-  test('the marker of another node waits too, and is answered at the border: behind it nobody knows whose it is', async () => {
+  test('queues a marker from another node and answers it at the node boundary', async () => {
     const yard = new Yard(2)
     await yard.root(1, 'a')
     const { roads } = yard.station(0)
     const answers: unknown[] = []
-    // What is not given here is not used.
+    // Omitted members are unused.
     const answering = { thread: -2, flushed: (id: number, { thread }: Home) => answers.push([id, thread]) }
     roads.links.set(answering as unknown as Link)
     yard.holdAnswers()
@@ -60,7 +60,7 @@ describe('while nobody knows where a path leads', () => {
     expect(answers).toEqual([[7, 0]])
   })
 
-  test('a marker waits behind a message that asks once more, as it may wake somebody, and is not answered with nobody', async () => {
+  test('a marker waits behind a message whose second lookup may activate the target', async () => {
     let looks = 0
     class Late extends Yard {
       override homeFor(thread: number, path: string): Home | undefined {
@@ -86,7 +86,7 @@ describe('while nobody knows where a path leads', () => {
     expect([log, answers]).toEqual([[1], [0]])
   })
 
-  test('a marker goes back where the way is about to be forgotten, and into no thread', async () => {
+  test('returns a marker instead of passing it to a thread when the route is being removed', async () => {
     const yard = new Yard(2)
     const { roads } = yard.station(0)
     const sent: unknown[] = []
@@ -102,7 +102,7 @@ describe('while nobody knows where a path leads', () => {
     roads.endedAt(there)
     roads.local.left(there)
     await yard.root(1, 'a')
-    // That node waits for the answer, too: its own marker is there.
+    // That node's marker is also waiting for the lookup.
     roads.route({ type: 'flush', to: new Far('a'), id: 7, replyTo: -2 })
     await yard.settle()
     expect(sent).toEqual([1])
@@ -110,7 +110,7 @@ describe('while nobody knows where a path leads', () => {
     expect(sent).toEqual([1, 7, 1])
   })
 
-  test('no more wait than may', async () => {
+  test('limits queued messages', async () => {
     const yard = new Yard(2)
     const log = await yard.root(1, 'a')
     yard.holdAnswers()
@@ -122,7 +122,7 @@ describe('while nobody knows where a path leads', () => {
     expect(log).toEqual(upTo(heldMax))
   })
 
-  test('no more wait than may for all paths together', async () => {
+  test('applies the limit across all paths', async () => {
     const yard = new Yard(2)
     yard.holdAnswers()
     for (const index of upTo(10)) tellAll(yard.ref(0, `a${index}`), upTo(heldMax / 10 + 1))
@@ -130,7 +130,7 @@ describe('while nobody knows where a path leads', () => {
     expect(yard.station(0).runtime.host.deadLetters.counts()).toEqual({ 'wire-full': 10 })
   })
 
-  test('an ask and an offer that wait end at their time', async () => {
+  test('queued asks and offers time out', async () => {
     const yard = new Yard(2)
     const log = await yard.root(1, 'a')
     yard.holdAnswers()
@@ -146,7 +146,7 @@ describe('while nobody knows where a path leads', () => {
   })
 })
 
-describe('where nobody lives', () => {
+describe('when the target does not exist', () => {
   const unknown = expect.objectContaining({ code: 'actor-unknown' })
 
   test('a tell is a dead letter where it was sent, an ask and an offer end at once', async () => {
@@ -160,7 +160,7 @@ describe('where nobody lives', () => {
     expect(yard.dead(0).map(({ reason }) => reason)).toEqual(['actor-unknown', 'actor-unknown'])
   })
 
-  test('below a root that lives elsewhere it is a dead letter there', async () => {
+  test('a path under a remote root becomes a dead letter at its home', async () => {
     const yard = new Yard(2)
     await yard.root(1, 'a')
     const ref = yard.ref(0, 'a/nobody')
@@ -171,7 +171,7 @@ describe('where nobody lives', () => {
     expect(yard.dead(1)).toHaveLength(2)
   })
 
-  test('below a root that lives here nobody else is asked', async () => {
+  test('a path under a local root needs no lookup', async () => {
     const yard = new Yard(2)
     await yard.root(0, 'a')
     yard.ref(0, 'a/nobody').tell('note', 1)
@@ -179,7 +179,7 @@ describe('where nobody lives', () => {
     expect(yard.dead(0)).toHaveLength(1)
   })
 
-  test('a root that comes to be there later gets what is sent from then on', async () => {
+  test('a root spawned later receives subsequent messages', async () => {
     const yard = new Yard(2)
     const ref = yard.ref(0, 'a')
     ref.tell('note', 'early')
@@ -211,7 +211,7 @@ describe('a root that has moved', () => {
     yard.station(from).roads.local.left(home)
   }
 
-  test('has what comes during the move wait, in order', async () => {
+  test('has its messages queued in order during the move', async () => {
     const { yard, log, ref } = await moved()
     tellAll(ref, [1, 2])
     await yard.settle()
@@ -225,7 +225,7 @@ describe('a root that has moved', () => {
     expect(log).toHaveLength(5)
   })
 
-  test('has one marker of each road wait, however often that is sent again', async () => {
+  test('has retransmitted markers deduplicated', async () => {
     const { yard, log, ref } = await moved()
     tellAll(ref, [1])
     yard.station(0).roads.moved({ top: 'a', thread: 2, epoch: 2 })
@@ -236,7 +236,7 @@ describe('a root that has moved', () => {
     expect([yard.station(0).roads.flushing, log]).toEqual([0, ['before', 1]])
   })
 
-  test('is asked for with one marker of each road while nobody knows where it went', async () => {
+  test('has one marker per route queued while its home is unknown', async () => {
     const { yard, log, ref } = await moved()
     tellAll(ref, [1])
     yard.station(1).roads.local.stayed('a', 0)
@@ -251,7 +251,7 @@ describe('a root that has moved', () => {
     expect([yard.station(0).roads.flushing, log]).toEqual([0, ['before', 1]])
   })
 
-  test('is sent to on a new way once that has arrived as well which went past the old one', async () => {
+  test('gets a new route only after bypassing messages have arrived', async () => {
     const { yard } = await moved()
     yard.homes.clear()
     const { roads } = yard.station(0)
@@ -265,7 +265,7 @@ describe('a root that has moved', () => {
     expect([roads.flushing, road.isOver]).toEqual([0, true])
   })
 
-  test('is reached straight away by who has heard of it', async () => {
+  test('is reached directly once the sender knows its home', async () => {
     const { yard, log, ref } = await moved()
     await come(yard, log)
     tellAll(ref, [1])
@@ -277,11 +277,11 @@ describe('a root that has moved', () => {
     expect(forwarded.messagesSent).toBe(1)
     expect(yard.station(0).roads.links.get(2)!.messagesSent).toBe(2)
     expect(log).toEqual(['before', 1, 2, 3])
-    // Nobody was asked but at the beginning.
+    // Only the initial lookup was made.
     expect(yard.questions).toEqual(['a'])
   })
 
-  test('stays where it is if the move is given up, and has its mail', async () => {
+  test('receives its queued messages if the move is aborted', async () => {
     const { yard, log, ref } = await moved()
     tellAll(ref, [1, 2])
     await yard.settle()
@@ -292,7 +292,7 @@ describe('a root that has moved', () => {
     expect(cell).toEqual(['before', 1, 2, 3])
   })
 
-  test('is asked and offered as before', async () => {
+  test('still accepts asks and offers', async () => {
     const { yard, log, ref } = await moved()
     const asked = ref.ask('count')
     const offered = ref.offer('note', 'offered')
@@ -304,7 +304,7 @@ describe('a root that has moved', () => {
     for (const station of yard.stations) expect(station.replies.count).toBe(0)
   })
 
-  test('is believed to live where it went last, whatever old hints come', async () => {
+  test('keeps its latest home despite stale hints', async () => {
     const { yard, log, ref } = await moved()
     await come(yard, log)
     tellAll(ref, [1])
@@ -318,7 +318,7 @@ describe('a root that has moved', () => {
     expect(yard.station(1).roads.links.get(2)!.messagesSent).toBe(1)
   })
 
-  test('keeps the order of each sender while it moves, however long frames are on their way', async () => {
+  test('keeps per-sender order for any frame delay', async () => {
     for (const seed of upTo(40)) {
       const random = seededRandom(seed)
       const { yard, log } = await moved({ delayMs: () => random.integer(20) })
@@ -349,7 +349,7 @@ describe('a root that has moved', () => {
   })
 })
 
-test('what was sent where nobody lives any more, and comes back, goes before what was sent since', async () => {
+test('messages returned by an old home precede newer ones', async () => {
   const yard = new Yard(2, { delayMs: () => 10 })
   const log = await yard.root(1, 'a')
   const ref = yard.ref(0, 'a')
@@ -358,7 +358,7 @@ test('what was sent where nobody lives any more, and comes back, goes before wha
   yard.leave(1, 'a')
   yard.homes.set('a', { top: 'a', thread: 0, epoch: 2 })
   yard.station(1).roads.local.left(yard.homes.get('a')!)
-  // The third one is told when the first is back, and the second is not.
+  // Send the third after the first has returned but before the second.
   for (const [payload, thenMs] of [
     [1, 15],
     [2, 7],
@@ -373,7 +373,7 @@ test('what was sent where nobody lives any more, and comes back, goes before wha
   expect(log).toEqual([0, 1, 2, 3])
 })
 
-test('the marker behind what was sent to a child goes on behind it, though both have waited for different answers', async () => {
+test('a marker stays behind a message to a child that had a separate lookup', async () => {
   const yard = new Yard(2)
   const log: unknown[] = []
   const child = defineActor('child', { on: { note: (_self, payload: number) => void log.push(payload) } })
@@ -398,7 +398,7 @@ test('the marker behind what was sent to a child goes on behind it, though both 
   expect(log).toEqual([1, 2])
 })
 
-test('the way to a root that has ended where it went is forgotten, though its end is known before its way is', async () => {
+test('removes the route to a root that stopped before its move was confirmed', async () => {
   const yard = new Yard(2)
   const log = await yard.root(0, 'a')
   yard.leave(0, 'a')
@@ -411,7 +411,7 @@ test('the way to a root that has ended where it went is forgotten, though its en
   expect([log, roads.map.get('a')]).toEqual([[1], undefined])
 })
 
-test('the way to a root is forgotten when it has ended in a thread to which it had moved unseen', async () => {
+test('removes the route to a root that stopped after an unobserved move', async () => {
   const yard = new Yard(3)
   const log = await yard.root(1, 'a')
   tellAll(yard.ref(0, 'a'), [1])
@@ -422,15 +422,15 @@ test('the way to a root is forgotten when it has ended in a thread to which it h
   expect([log, roads.map.get('a')]).toEqual([[1], undefined])
 })
 
-describe('a message that finds nobody for ever', () => {
+describe('a message in a forwarding loop', () => {
   class Carousel extends Yard {
-    /** Each of the two believes that the other one has it. */
+    /** Each runtime resolves the root to the other. */
     override homeFor(thread: number, path: string): Home | undefined {
       return path === 'lost' ? { top: path, thread: 1 - thread, epoch: 1 } : super.homeFor(thread, path)
     }
   }
 
-  test(`has an end after ${hopsMax} times that it was sent on`, async () => {
+  test(`is dropped after ${hopsMax} hops`, async () => {
     const yard = new Carousel(2)
     const ref = yard.ref(0, 'lost')
     ref.tell('note', 1)
@@ -447,14 +447,14 @@ describe('a message that finds nobody for ever', () => {
 })
 
 describe('when a wire is lost', () => {
-  test('what never left goes another way, in order, and before what is sent then', async () => {
+  test('reroutes unsent messages in order, before newer ones', async () => {
     const yard = new Yard(3, { recordsMax: 64 })
     const log = await yard.root(1, 'a')
     const ref = yard.ref(0, 'a')
     tellAll(ref, [-1])
     await yard.settle()
     await yard.root(2, 'a', log)
-    // The first frame is on its way, and dies there; the others have found no room.
+    // The first frame is lost in flight; the others are still queued.
     tellAll(ref, upTo(500))
     yard.wire(1, 0).cut()
     tellAll(ref, [500])
@@ -465,7 +465,7 @@ describe('when a wire is lost', () => {
     expect(yard.station(0).lostRecords).toBe(64)
   })
 
-  test('what waits behind a flush that never left comes after what was sent before it', async () => {
+  test('keeps the order of messages around an unsent flush', async () => {
     const yard = new Yard(3, { recordsMax: 64 })
     const log = await yard.root(1, 'a')
     const ref = yard.ref(0, 'a')
@@ -474,7 +474,7 @@ describe('when a wire is lost', () => {
     yard.leave(1, 'a')
     const home = await yard.come(2, 'a', log)
     tellAll(ref, upTo(200))
-    // The news overtakes the messages: from now on they wait for the flush, which has found no room either.
+    // The home update overtakes the messages, so new ones wait for a flush that is also queued.
     yard.station(0).roads.moved(home)
     tellAll(ref, [200, 201])
     expect(yard.station(0).roads.held).toBe(2)
@@ -483,7 +483,7 @@ describe('when a wire is lost', () => {
     expect(log).toEqual([-1, ...upTo(202).slice(64)])
   })
 
-  test('an ask that never left is asked again elsewhere, and answered once', async () => {
+  test('reroutes an unsent ask, which gets one reply', async () => {
     const yard = new Yard(3, { recordsMax: 64 })
     const log = await yard.root(1, 'a')
     const ref = yard.ref(0, 'a')
@@ -500,7 +500,7 @@ describe('when a wire is lost', () => {
     expect(log.at(-1)).toBe('offered')
   })
 
-  test('messages wait until there is a way to the new home', async () => {
+  test('queues messages until the new home is reachable', async () => {
     const yard = new Yard(2)
     await yard.root(1, 'a')
     const ref = yard.ref(0, 'a')
@@ -532,7 +532,7 @@ describe('when a wire is lost', () => {
   })
 })
 
-test(`of more than ${roadsMax} ways the oldest is forgotten, and found again without a message lost or overtaken`, async () => {
+test(`evicts the oldest of more than ${roadsMax} routes without losing or reordering messages`, async () => {
   const yard = new Yard(2)
   const log = await yard.root(1, 'top')
   const oldest = yard.ref(0, 'top')

@@ -1,4 +1,4 @@
-// A yard: runtimes with wires between all of them, and a table that says where roots live, as the test wishes.
+// Fixture: fully connected runtimes with a directory that the test controls.
 import { defineActor } from 'troupe'
 import { away } from '../../../runtime/cell-flags.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
@@ -14,7 +14,7 @@ import type { LocalRef } from '../../../runtime/ref.ts'
 import type { MemoryWireOptions } from '../../../transports/memory/memory-direction.ts'
 import type { Wire } from '../../../runtime/wire.ts'
 
-/** Notes all that it is told; asked, it says how much that is. */
+/** Records its messages and reports their count. */
 export const recorder: object = defineActor('recorder', {
   state: (log: unknown[]) => ({ log }),
   on: {
@@ -30,19 +30,19 @@ export const recorder: object = defineActor('recorder', {
 export class Yard {
   readonly clock: ManualClock = new ManualClock()
   readonly stations: Station[] = []
-  /** Where each root lives, for all who ask. */
+  /** The home of each root. */
   readonly homes: Map<string, Home> = new Map()
-  /** The paths that were asked for. */
+  /** Paths that were looked up. */
   readonly questions: string[] = []
   readonly #wires = new Map<string, Wire>()
-  /** Answers that are held back. */
+  /** Delayed lookup responses. */
   #answers: (() => void)[] | undefined = undefined
 
   constructor(count: number, options: MemoryWireOptions = {}) {
     for (let thread = 0; thread < count; thread++) this.#open(thread, options)
   }
 
-  /** Where a runtime thinks that a root lives; all know the same unless a test says otherwise. */
+  /** A runtime's view of a root's home; the same everywhere unless overridden. */
   homeFor(_thread: number, path: string): Home | undefined {
     return upwards(path, (top) => this.homes.get(top))
   }
@@ -51,12 +51,12 @@ export class Yard {
     return this.stations[thread]!
   }
 
-  /** The wire's end in the first one. */
+  /** The first runtime's end of the wire. */
   wire(one: number, other: number): Wire {
     return this.#wires.get(`${one} ${other}`)!
   }
 
-  /** Starts an actor that is known to all; `log` is what it has noted. */
+  /** Spawns and registers a recorder; `log` holds its messages. */
   async root(thread: number, path: string, log: unknown[] = []): Promise<unknown[]> {
     await this.spawn(thread, path, recorder, [log])
     return log
@@ -85,7 +85,7 @@ export class Yard {
     return letters.map(({ reason, envelope }) => ({ reason, name: envelope.name }))
   }
 
-  /** From now on nobody is answered who asks where a path leads. */
+  /** Delays all further lookup responses. */
   holdAnswers(): void {
     this.#answers = []
   }
@@ -96,7 +96,7 @@ export class Yard {
     for (const answer of answers) answer()
   }
 
-  /** Takes a root out of a runtime, as a move does: who looks for it there has to look elsewhere, and waits. */
+  /** Detaches a root as a move does, so that its messages are queued. */
   leave(from: number, path: string): void {
     const { runtime, roads } = this.station(from)
     const cell = runtime.cellAt(path)!
@@ -106,7 +106,7 @@ export class Yard {
     cell.parent!.unlink(cell)
   }
 
-  /** It lives there now; the one it left hears of it when the test says so. */
+  /** Attaches the root at its new home. The test decides when the old home is notified. */
   async come(to: number, path: string, log: unknown[]): Promise<Home> {
     await this.root(to, path, log)
     const home = this.homes.get(path)!

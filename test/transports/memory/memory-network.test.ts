@@ -1,4 +1,4 @@
-// Tests of the memory network: the contract of its streams, and what the network does to them.
+// Tests the in-memory network's stream contract and fault injection.
 import { describe, expect, test } from 'vitest'
 import { SystemClock } from '../../../node/system-clock.ts'
 import { seededRandom } from '../../../runtime/random.ts'
@@ -15,7 +15,7 @@ function networkOf(clock: Clock, shape: PipeShape = {}): MemoryNetwork {
   return new MemoryNetwork({ clock, random: seededRandom(7), shape })
 }
 
-/** A node that keeps the streams that others open. */
+/** A node that collects inbound streams. */
 function listening(network: MemoryNetwork, peer: string): { node: MemoryNode; opened: PeerStream[] } {
   const node = network.node(peer)
   const opened: PeerStream[] = []
@@ -32,7 +32,7 @@ async function connected(network: MemoryNetwork): Promise<[PeerStream, PeerStrea
   return await Promise.all([near, accepting.promise])
 }
 
-describe('on a clock that is moved by hand', () => {
+describe('with a manual clock', () => {
   peerStreamContract(async () => await connected(networkOf(new ManualClock())))
 })
 
@@ -68,7 +68,7 @@ test('bytes come after the latency, in pieces, and never overtake each other', a
   expect(pieces).toEqual(Array(200).fill(1))
 })
 
-test('a way and the way back may take as long as each likes', async () => {
+test('supports asymmetric latency', async () => {
   const clock = new ManualClock()
   const shapeOf = (from: string): PipeShape => ({ latencyMs: from === 'a' ? 30 : 5 })
   const network = new MemoryNetwork({ clock, random: seededRandom(7), shapeOf })
@@ -91,7 +91,7 @@ test('bandwidth holds bytes back, and they count as queued', async () => {
   expect([far.byteCount, near.stream.queuedBytes]).toEqual([10_000, 0])
 })
 
-test('a stream breaks at the byte that was named, and both ends hear of it', async () => {
+test('breaks a stream at the given offset and notifies both ends', async () => {
   const clock = new ManualClock()
   const network = networkOf(clock)
   const [near, far] = await pairOn(network, clock)
@@ -104,7 +104,7 @@ test('a stream breaks at the byte that was named, and both ends hear of it', asy
   expect(network.streams()).toEqual([])
 })
 
-test('a partition that drops holds bytes and dials until it heals; one way it lets the other way through', async () => {
+test('a drop partition holds data and dials until it heals, and can be one-way', async () => {
   const clock = new ManualClock()
   const network = networkOf(clock)
   const [near, far] = await pairOn(network, clock)
@@ -135,7 +135,7 @@ test('a partition that resets breaks streams, and dials fail at once', async () 
   expect((await node.dial({ addresses: ['memory/b'] }, 'main', never)).peer).toBe('b')
 })
 
-test('a dial that nobody answers fails when its time is over, or when it is called off', async () => {
+test('an unanswered dial fails on timeout or cancellation', async () => {
   const clock = new ManualClock()
   const network = networkOf(clock)
   const { node } = listening(network, 'a')
@@ -152,7 +152,7 @@ test('a dial that nobody answers fails when its time is over, or when it is call
   expect(clock.pendingAlarms).toBe(0)
 })
 
-test('addresses are tried in their order, and who answers under another name is refused', async () => {
+test('tries addresses in order and rejects an unexpected peer', async () => {
   const network = networkOf(new ManualClock())
   const { node } = listening(network, 'a')
   listening(network, 'b')
@@ -162,7 +162,7 @@ test('addresses are tried in their order, and who answers under another name is 
   await expect(mistaken).rejects.toMatchObject({ code: 'peer-refused' })
 })
 
-test('a node that stands still says nothing and goes on where it was', async () => {
+test('a stopped node is silent until resumed', async () => {
   const clock = new ManualClock()
   const network = networkOf(clock)
   const [near, far] = await pairOn(network, clock)
@@ -176,7 +176,7 @@ test('a node that stands still says nothing and goes on where it was', async () 
   expect([near.byteCount, far.byteCount]).toEqual([10, 10])
 })
 
-test('a node that crashes hears nothing more, and the others that their streams broke', async () => {
+test('a crashed node gets no events and its peers see broken streams', async () => {
   const clock = new ManualClock()
   const network = networkOf(clock, { latencyMs: 3 })
   const [near, far] = await pairOn(network, clock)

@@ -1,4 +1,4 @@
-// A hostile stream: the other side of a session as a test plays it, byte by byte.
+// Lets a test act as the remote end of a session, byte by byte.
 import { helloBytes } from '../../../transports/session/hello.ts'
 import { acknowledge, kinds, padded, preamble, word } from '../../../transports/session/unit.ts'
 import { headOf, writeHead } from '../../../transports/session/frame-head.ts'
@@ -9,7 +9,7 @@ import type { Frame } from '../../../runtime/wire.ts'
 import type { Hello } from '../../../transports/session/hello.ts'
 import type { Acknowledgement } from '../../../transports/session/unit.ts'
 
-/** A stream whose bytes a test puts in by hand. */
+/** A stream whose input the test supplies. */
 export class HostileStream implements PeerStream {
   readonly peer: string = 'a'
   readonly purpose = 'main' as const
@@ -18,7 +18,7 @@ export class HostileStream implements PeerStream {
   readonly address = 'memory/a'
   readonly queuedBytes = 0
   readonly written: Uint8Array[] = []
-  /** What the session gave it up for; null if it closed it in order. */
+  /** The abort reason; null after a graceful close. */
   ended: Error | null | undefined = undefined
   #listener: StreamListener | undefined = undefined
 
@@ -30,7 +30,7 @@ export class HostileStream implements PeerStream {
     return Buffer.concat(this.written)
   }
 
-  /** Brings bytes to the session. */
+  /** Feeds bytes to the session. */
   bring(...parts: readonly Uint8Array[]): void {
     for (const bytes of parts) if (this.ended === undefined) this.#listener?.data(bytes)
   }
@@ -74,7 +74,7 @@ export function ack(changes: Partial<Acknowledgement> = {}): Uint8Array {
   return acknowledge({ signals: none, messages: none, ...changes })
 }
 
-/** What stands before the first segment. */
+/** The bytes that precede the first segment. */
 export function opening(): Uint8Array {
   return Buffer.concat([preamble(), helloWith(), ack()])
 }

@@ -1,4 +1,4 @@
-// Tests of the line: who dials, when it dials again, which of several streams stays, and the swap without a pause.
+// Tests dialling, backoff, stream selection and stream replacement.
 import { expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
 import { seededRandom } from '../../../runtime/random.ts'
@@ -10,7 +10,7 @@ import { Ear } from '../../contracts/wire-ear.ts'
 import { sessionPair } from './session-pair.ts'
 import type { Line } from '../../../transports/session/line.ts'
 
-/** What the owner of a line hears. */
+/** Records session events. */
 function logOf(line: Line): string[] {
   const log: string[] = []
   line.watch({
@@ -23,7 +23,7 @@ function logOf(line: Line): string[] {
   return log
 }
 
-test('of two streams dialled at once the one of the lower peer id stays, and the other one is closed', async () => {
+test('keeps the stream of the lower peer id after a simultaneous dial', async () => {
   for (const shape of [{}, { latencyMs: 5 }, { latencyMs: 5, jitterMs: 30 }]) {
     for (let seed = 0; seed < 20; seed++) {
       const clock = new ManualClock()
@@ -60,7 +60,7 @@ test('the node with the higher peer id dials if the other one does not come thro
   expect([near.line.isAttached, far.line.isAttached]).toEqual([true, true])
 })
 
-test('a stream that breaks is replaced at once, and the owner hears of both', async () => {
+test('replaces a broken stream immediately and reports both events', async () => {
   const clock = new ManualClock()
   const { network, near } = sessionPair({ clock, bothDial: false })
   const log = logOf(near.line)
@@ -70,7 +70,7 @@ test('a stream that breaks is replaced at once, and the owner hears of both', as
   expect(log).toEqual(['attached direct dialled', 'detached stream-broken', 'attached direct dialled'])
 })
 
-test('the waits between dials grow up to a bound, with chance in them, and begin anew after a success', async () => {
+test('backs off with jitter up to a limit and resets after a success', async () => {
   const random = seededRandom(1)
   for (let failures = 0; failures < 40; failures++) {
     const wholeMs = Math.min(100 * 2 ** failures, 15_000)
@@ -92,7 +92,7 @@ test('the waits between dials grow up to a bound, with chance in them, and begin
   expect([near.line.isAttached, near.line.failures]).toEqual([true, 0])
 })
 
-test('a dial that nobody answers is given up after ten seconds and begun again', async () => {
+test('retries a dial that times out after ten seconds', async () => {
   const clock = new ManualClock()
   const { network, near } = sessionPair({ clock, bothDial: false, dialMs: 60_000 })
   const log = logOf(near.line)
@@ -104,7 +104,7 @@ test('a dial that nobody answers is given up after ten seconds and begun again',
   expect(near.line.isAttached).toBe(true)
 })
 
-test('a line is told to hurry when it waits', async () => {
+test('retryNow skips the backoff delay', async () => {
   const clock = new ManualClock()
   const { network, near } = sessionPair({
     clock,
@@ -121,7 +121,7 @@ test('a line is told to hurry when it waits', async () => {
   expect(near.line.isAttached).toBe(true)
 })
 
-test('a stream that the owner gives up is replaced at once, also if it only stands still', async () => {
+test('replaces a dropped stream immediately, even if it was only stalled', async () => {
   const clock = new ManualClock()
   const { network, near, far } = sessionPair({ clock, bothDial: false, dialMs: 100 })
   const ear = new Ear(far.session)
@@ -142,7 +142,7 @@ test('a stream that the owner gives up is replaced at once, also if it only stan
   expect(network.streams()).toHaveLength(1)
 })
 
-test('a renewal takes the place of the stream in use without a pause', async () => {
+test('a renewal replaces the stream without a pause', async () => {
   const clock = new ManualClock()
   const { network, near, far } = sessionPair({ clock, bothDial: false, shape: { latencyMs: 10 } })
   const ear = new Ear(far.session)
@@ -164,7 +164,7 @@ test('a renewal takes the place of the stream in use without a pause', async () 
   expect(network.streams()[0]).not.toBe(old)
 })
 
-test('a renewal that comes to nothing leaves the stream in use alone', async () => {
+test('a failed renewal keeps the current stream', async () => {
   const clock = new ManualClock()
   const { network, near, far } = sessionPair({ clock, bothDial: false })
   const ear = new Ear(far.session)
@@ -183,7 +183,7 @@ test('a renewal that comes to nothing leaves the stream in use alone', async () 
   expect(ear.marks('signals')).toEqual([4])
 })
 
-test('a direct way is tried before a relayed one, and takes its place when it is there', async () => {
+test('prefers a direct address and upgrades a relayed stream', async () => {
   const clock = new ManualClock()
   const addresses = ['memory/relay/p2p-circuit', 'memory/b']
   const { near, far } = sessionPair({
@@ -204,7 +204,7 @@ test('a direct way is tried before a relayed one, and takes its place when it is
   expect(log.at(-1)).toBe('attached direct dialled')
 })
 
-test('a session that one side has cut is refused to the other one for good', async () => {
+test('a cut session permanently rejects the peer', async () => {
   const clock = new ManualClock()
   const { network, near, far } = sessionPair({ clock, bothDial: false })
   await clock.settle()
@@ -217,7 +217,7 @@ test('a session that one side has cut is refused to the other one for good', asy
   expect([near.session.ended, clock.pendingAlarms]).toEqual(['cut', 0])
 })
 
-test('an end in order whose last word was lost is an end in order on both sides', async () => {
+test('both sides close gracefully even if the last packet is lost', async () => {
   const outcomes = new Set<string>()
   for (let bytes = 0; bytes < 400; bytes += 4) {
     for (const peer of ['a', 'b']) {
@@ -240,7 +240,7 @@ test('an end in order whose last word was lost is an end in order on both sides'
   expect([...outcomes]).toEqual(['closed closed'])
 })
 
-test('whatever two sides rank, they choose the same stream', () => {
+test('both sides always choose the same stream', () => {
   const ranks = [1, 2, 3].flatMap((generation) =>
     [true, false].map((isByLower) => ({ generation, isByLower })),
   )

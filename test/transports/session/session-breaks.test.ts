@@ -1,4 +1,4 @@
-// Tests of a session over streams that break: at each byte, amid each piece, and at any moment that chance finds.
+// Tests sessions over streams that break at every offset and at random times.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { recordWords } from '../../../runtime/wire.ts'
@@ -41,7 +41,7 @@ async function runBreaking(peer: string, bytes: number, pieceBytesMax: number): 
     bothDial: false,
     opened: (stream) => {
       opened++
-      // The second one breaks later, so that it breaks in what is sent again.
+      // The second stream breaks later, during retransmission.
       if (opened <= 2) stream.breakAfter(peer, bytes * opened)
     },
   })
@@ -56,14 +56,14 @@ async function runBreaking(peer: string, bytes: number, pieceBytesMax: number): 
   expect(clock.pendingAlarms).toBe(0)
 }
 
-test('at whatever byte a stream breaks, each frame comes once and in order', async () => {
+test('delivers each frame once and in order for a break at any offset', async () => {
   for (const peer of ['a', 'b']) {
     for (let bytes = 0; bytes < 400; bytes++) await runBreaking(peer, bytes, 0)
     for (let bytes = 400; bytes < 130_000; bytes += 1_997) await runBreaking(peer, bytes, 0)
   }
 })
 
-test('bytes that come one by one make the same frames, wherever a stream breaks', async () => {
+test('reassembles single-byte chunks across a break at any offset', async () => {
   for (const bytes of [Infinity, 0, 1, 7, 8, 100, 333, 21_000, 50_001]) await runBreaking('a', bytes, 1)
 })
 
@@ -110,7 +110,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
 )
 
-/** Numbers what it writes, and checks that the other side hears the numbers in turn. */
+/** Numbers its frames and checks that the peer receives them in sequence. */
 class Ledger {
   readonly written: Record<string, number> = {}
   readonly heard: Record<string, number> = {}
@@ -203,7 +203,7 @@ async function runProgram(steps: readonly Step[], seed: number): Promise<void> {
   }
 }
 
-test('whatever is written, and whatever happens to the streams, each frame comes once and in order on its lane', async () => {
+test('delivers each frame once and in lane order under random writes and faults', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 40 }), fc.nat(1_000_000), runProgram),
     { numRuns: 1_000 },

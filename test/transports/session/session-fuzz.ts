@@ -1,4 +1,4 @@
-// A fuzzer of the session: streams that are right but for what chance has changed in them, structure and bytes alike.
+// Fuzzes a session with structural and byte-level mutations of valid streams.
 import { seededRandom } from '../../../runtime/random.ts'
 import { Session } from '../../../transports/session/session.ts'
 import { Reception } from '../../../transports/session/reception.ts'
@@ -14,15 +14,15 @@ import type { Random } from '../../../runtime/random.ts'
 export interface FuzzReport extends FuzzRun {
   readonly units: number
   readonly streams: number
-  /** How many streams were given up, by reason. */
+  /** Aborted streams by reason. */
   readonly reasons: Readonly<Record<string, number>>
-  /** Frames that were handed over. */
+  /** Delivered frames. */
   readonly frames: number
   /** The longest that one stream's bytes took. */
   readonly slowestMs: number
 }
 
-/** @param units how many to bring at least */
+/** @param units the minimum number of packets to send */
 export function fuzzSession(seed: number, units: number): FuzzReport {
   const random = seededRandom(seed)
   const pool = new SlabPool()
@@ -32,7 +32,7 @@ export function fuzzSession(seed: number, units: number): FuzzReport {
   let firstBytes = 0
   while (report.units < units) {
     const victim = newVictim(random, pool, report)
-    // One session meets several streams: what one leaves behind the next one finds.
+    // Reuse a session across streams to exercise leftover state.
     for (let count = 1 + random.integer(4); count > 0; count--) {
       const parts = mutated(validStream(random), random)
       report.units += parts.length
@@ -47,7 +47,7 @@ export function fuzzSession(seed: number, units: number): FuzzReport {
   return { ...report, stalls, slowestMs, grownBytes: heapBytes() - firstBytes, thrown: [] }
 }
 
-/** Calls what was put off when it is told to; its time stands still. */
+/** A frozen clock that runs deferred callbacks on demand. */
 class HandClock implements Clock {
   #due: (() => void)[] = []
 
@@ -116,7 +116,7 @@ function newVictim(random: Random, pool: SlabPool, tally: Tally): Victim {
   return { session, clock, meet }
 }
 
-/** Units of a stream that breaks no rule. */
+/** The packets of a valid stream. */
 function validStream(random: Random): Uint8Array[] {
   const parts = [preamble(), helloWith({ generation: 1 + random.integer(3) }), ack()]
   const numbers = [0, 0]
@@ -172,7 +172,7 @@ function mutated(parts: Uint8Array[], random: Random): Uint8Array[] {
   return changed
 }
 
-/** What stands where the unit was. */
+/** The mutated replacement for a packet. */
 function mutation(part: Buffer, parts: readonly Uint8Array[], random: Random): Uint8Array[] {
   const at = random.integer(Math.max(1, part.byteLength - 4))
   switch (random.integer(9)) {
@@ -191,7 +191,7 @@ function mutation(part: Buffer, parts: readonly Uint8Array[], random: Random): U
         part.writeUInt32LE(odds[random.integer(odds.length)]!, at & ~3 & (part.byteLength - 4))
       return [part]
     case 6:
-      // The head of a unit, or of a frame, field by field.
+      // Mutate one field of a packet or frame header.
       if (part.byteLength >= 32) part.writeUInt32LE(odds[random.integer(odds.length)]!, 4 * random.integer(8))
       return [part]
     case 7:

@@ -1,4 +1,4 @@
-// Tests of what no session says: each breach of the protocol ends its stream for a named reason, and nothing else.
+// Tests that each protocol violation aborts only its stream, with a specific reason.
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../runtime/random.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
@@ -140,36 +140,33 @@ const breaches: readonly (readonly [string, string, readonly Uint8Array[]])[] = 
   ],
 ]
 
-test.each(breaches)(
-  '%s is found as a breach of "%s", and the session lives on',
-  async (name, reason, parts) => {
-    for (const size of [Infinity, 1]) {
-      const { log, meet, marks, hears, clock, session } = victimOf()
-      hears()
-      await clock.settle()
-      const bytes = Buffer.concat(parts)
-      const pieces = size === 1 ? [...bytes].map((byte) => Uint8Array.of(byte)) : [bytes]
-      const stream = meet(...pieces)
-      expect(log.filter((entry) => entry !== 'stream-malformed')).toEqual([reason])
-      expect(stream.ended).toMatchObject({ code: 'stream-malformed', details: { reason } })
-      const before = marks.length
-      // What has come whole does not come again: these frames go on behind their first segment.
-      const isBegun = name.startsWith('a frame that begins') || name.endsWith('in parts')
-      const rest = isBegun ? segment(2, content.subarray(40), 5) : segment(2, content)
-      const next = meet(preamble(), helloWith({ generation: 5 }), ack(), segment(1, content), rest)
-      expect(session.ended).toBeUndefined()
-      if (reason !== 'trailing' || !isBegun) {
-        expect(next.ended).toBeUndefined()
-        expect(marks.length).toBeGreaterThan(before)
-      }
-      session.cut()
-      await clock.settle()
-      expect(clock.pendingAlarms).toBe(0)
+test.each(breaches)('reports %s as "%s" and keeps the session', async (name, reason, parts) => {
+  for (const size of [Infinity, 1]) {
+    const { log, meet, marks, hears, clock, session } = victimOf()
+    hears()
+    await clock.settle()
+    const bytes = Buffer.concat(parts)
+    const pieces = size === 1 ? [...bytes].map((byte) => Uint8Array.of(byte)) : [bytes]
+    const stream = meet(...pieces)
+    expect(log.filter((entry) => entry !== 'stream-malformed')).toEqual([reason])
+    expect(stream.ended).toMatchObject({ code: 'stream-malformed', details: { reason } })
+    const before = marks.length
+    // Complete segments are not resent, so these frames resume after their first.
+    const isBegun = name.startsWith('a frame that begins') || name.endsWith('in parts')
+    const rest = isBegun ? segment(2, content.subarray(40), 5) : segment(2, content)
+    const next = meet(preamble(), helloWith({ generation: 5 }), ack(), segment(1, content), rest)
+    expect(session.ended).toBeUndefined()
+    if (reason !== 'trailing' || !isBegun) {
+      expect(next.ended).toBeUndefined()
+      expect(marks.length).toBeGreaterThan(before)
     }
-  },
-)
+    session.cut()
+    await clock.settle()
+    expect(clock.pendingAlarms).toBe(0)
+  }
+})
 
-test('more than there is room for is a breach, whoever listens', () => {
+test('exceeding the window is a violation, with or without a listener', () => {
   const room = { signals: { records: 10, bytes: 1_000 }, messages: { records: 10, bytes: 1_000 } }
   const { log, meet } = victimOf({ room })
   const frames = Array.from({ length: 20 }, (_, index) => segment(index + 1, content))
@@ -187,7 +184,7 @@ test('no hello within five seconds ends a stream', async () => {
   expect([log, reception.waiting, clock.pendingAlarms]).toEqual([['hello-late'], 0, 0])
 })
 
-test('a stream that falls silent amid a segment is given up', async () => {
+test('aborts a stream that stalls within a segment', async () => {
   const { log, meet, clock } = victimOf()
   const stream = meet(opening(), good.subarray(0, 30))
   await clock.advance(9_000)
@@ -197,7 +194,7 @@ test('a stream that falls silent amid a segment is given up', async () => {
   expect(log).toEqual(['silence', 'stream-silent'])
 })
 
-test('a stream on which nothing is acknowledged is given up', async () => {
+test('aborts a stream that acknowledges nothing', async () => {
   const { log, meet, clock, session } = victimOf()
   expect(session.write('messages', frameOf(1))).toBe(true)
   const stream = meet(opening())
@@ -215,7 +212,7 @@ test('an idle stream is left alone', async () => {
   expect([stream.ended, marks, log, clock.pendingAlarms]).toEqual([undefined, [5], [], 0])
 })
 
-test('fields and units of a later version are passed over', async () => {
+test('skips fields and packets of later versions', async () => {
   const { marks, meet, hears, clock } = victimOf()
   hears()
   await clock.settle()
@@ -247,18 +244,18 @@ test('fields and units of a later version are passed over', async () => {
   expect(split.marks).toEqual([5, 5])
 })
 
-test('versions are agreed on where their ranges meet', () => {
+test('accepts overlapping version ranges', () => {
   const { meet } = victimOf()
   expect(meet(u16(4, 0)(u16(6, 7)(opening()))).ended).toBeUndefined()
 })
 
-test('each fifth breach is told to the owner of the session', () => {
+test('reports every fifth violation to the session owner', () => {
   const { log, meet } = victimOf()
   for (let count = 0; count < 10; count++) meet(opening(), word(99))
   expect(log.filter((entry) => entry.startsWith('distrusted'))).toEqual(['distrusted 5', 'distrusted 10'])
 })
 
-test('segments that came before are passed over', async () => {
+test('skips duplicate segments', async () => {
   const { meet, marks, hears, clock } = victimOf()
   hears()
   await clock.settle()
@@ -312,7 +309,7 @@ test.each(refusals)(
   },
 )
 
-test('a refusal that is final ends the session, another does not', () => {
+test('only a final rejection ends the session', () => {
   for (const isFinal of [false, true]) {
     const { log, session } = victimOf()
     const stream = new HostileStream(true)
@@ -323,7 +320,7 @@ test('a refusal that is final ends the session, another does not', () => {
   }
 })
 
-test('once a refusal that is final has come on a new stream, nothing that comes on the old one is handed over', async () => {
+test('delivers nothing from the old stream after a final rejection on a new one', async () => {
   const { clock, marks, hears, meet, session } = victimOf()
   hears()
   await clock.settle()
@@ -336,7 +333,7 @@ test('once a refusal that is final has come on a new stream, nothing that comes 
   expect([session.ended, marks.length, used.ended instanceof Error]).toEqual(['cut', 1, true])
 })
 
-test('a refusal that is no code is a breach', () => {
+test('an invalid rejection code is a violation', () => {
   const { log, meet } = victimOf()
   meet(opening(), word(kinds.refuse, new TextEncoder().encode('\u001b[31m')))
   expect(log).toEqual(['frame', 'stream-malformed'])

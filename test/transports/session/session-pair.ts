@@ -1,4 +1,4 @@
-// A pair of sessions: two nodes of a memory network with a line between them, for tests.
+// Fixture: two sessions with reconnectors on an in-memory network.
 import { seededRandom } from '../../../runtime/random.ts'
 import { MemoryNetwork } from '../../../transports/memory/memory-network.ts'
 import { Line } from '../../../transports/session/line.ts'

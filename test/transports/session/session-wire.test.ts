@@ -1,4 +1,4 @@
-// Tests of the session as a wire: the contract over a memory network that is quiet, slices what it carries, or breaks streams all the time.
+// Runs the Wire contract on sessions over reliable, fragmenting and failing in-memory networks.
 import { describe } from 'vitest'
 import { seededRandom } from '../../../runtime/random.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
@@ -17,15 +17,15 @@ const narrow = {
   messages: { records: 1_000, bytes: 100_000 },
 }
 
-describe('over a quiet network', () => {
+describe('over a reliable network', () => {
   wireContract(() => wires())
 })
 
-describe('with narrow room', () => {
+describe('with small windows', () => {
   wireContract(() => wires({ session: { room: narrow } }))
 })
 
-describe('over a network that slices', () => {
+describe('over a network that fragments data', () => {
   wireContract(() => wires({ shape: { pieceBytesMax: 3_000 } }))
 })
 

@@ -1,4 +1,4 @@
-// Tests of the session beyond the contract: what it writes and when, what it holds, and what mutated streams do to it.
+// Tests session batching, acknowledgements, memory use and handling of mutated input.
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../runtime/random.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
@@ -42,7 +42,7 @@ test('all frames of a turn leave in one write for each 64 KiB', async () => {
   expect(stream.written).toHaveLength(4)
 })
 
-test('what no peer acknowledges stays well below the window of a libp2p stream, whatever is written', async () => {
+test('keeps unacknowledged data well below the libp2p window', async () => {
   const frames: readonly Frame[] = [
     frameOf(1, 1, 0),
     frameOf(1, 64, 6_000),
@@ -70,14 +70,14 @@ test('a signal overtakes a large frame between its segments', async () => {
   const startMs = clock.now()
   near.session.write('signals', frameOf(2))
   while (ear.frames('signals').length === 0) await clock.advance(1)
-  // The stream's own queue, what is on its way, and the latency.
+  // The stream's queue, the data in flight, and the latency.
   expect(clock.now() - startMs).toBeLessThan(180)
   expect(ear.frames('messages')).toEqual([])
   await clock.advance(5_000)
   expect(ear.frames('messages')[0]?.body.byteLength).toBe(20_000_000)
 })
 
-test('what has come is acknowledged soon if it was a message, and once in a while if it was a signal', async () => {
+test('acknowledges messages promptly and signals lazily', async () => {
   const { clock, session, stream } = unanswered()
   const ear = new Ear(session)
   await clock.settle()
@@ -113,7 +113,7 @@ test('an idle session holds no slab', async () => {
   expect([kept > 12, pool.kept]).toEqual([true, 0])
 })
 
-test('slabs that a broken stream may still look at are not written to again', async () => {
+test('does not reuse slabs that a broken stream may reference', async () => {
   const { clock, session, stream } = unanswered()
   session.write('messages', frameOf(1, 1, 100))
   const lent: Uint8Array[] = []
@@ -137,7 +137,7 @@ test('slabs that a broken stream may still look at are not written to again', as
   session.cut()
 })
 
-test('what was sent is sent again on the next stream, from the first segment that the other side does not have', async () => {
+test('retransmits from the first unacknowledged segment on the next stream', async () => {
   const { clock, session, stream } = unanswered()
   for (let mark = 0; mark < 3; mark++) {
     session.write('messages', frameOf(mark, 1, 65_000))
@@ -154,7 +154,7 @@ test('what was sent is sent again on the next stream, from the first segment tha
   session.cut()
 })
 
-test('the greeting reaches the other owner, who may refuse it', async () => {
+test('delivers the greeting to the peer, which may reject it', async () => {
   const clock = new ManualClock()
   const heard: string[] = []
   const { near, far } = sessionPair({
@@ -179,7 +179,7 @@ test('the greeting reaches the other owner, who may refuse it', async () => {
   expect([near.session.ended, near.line.isAttached]).toEqual([undefined, true])
 })
 
-test('fifty thousand mutated units end streams, and nothing else', async () => {
+test('50,000 mutated packets only abort streams', async () => {
   const report = await steady(() => fuzzSession(42, 50_000))
   expect(flawsOf(report)).toEqual([])
   expect(report.units).toBeGreaterThanOrEqual(50_000)

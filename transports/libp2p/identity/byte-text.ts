@@ -1,4 +1,4 @@
-// Bytes as text: hexadecimal digits and Base64, read strictly: one text for the same bytes.
+// Hex and Base64 encoding. Decoding accepts only the canonical form.
 
 /** In lower case. */
 export function toHex(bytes: Uint8Array): string {
@@ -11,7 +11,7 @@ export function fromHex(text: string): Uint8Array | undefined {
   return toHex(bytes) === text ? bytes : undefined
 }
 
-/** `base64url` has no signs that a shell or an address minds, and no padding. */
+/** `base64url` is unpadded and safe in shells and URLs. */
 export function toBase64(bytes: Uint8Array, alphabet: 'base64' | 'base64url' = 'base64'): string {
   return viewOf(bytes).toString(alphabet)
 }

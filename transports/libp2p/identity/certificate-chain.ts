@@ -1,4 +1,4 @@
-// A certificate chain: which authority has signed a certificate, and whether both are within their lives.
+// Finds the CA that signed a certificate and checks validity periods.
 import { certificateFromPem, readCertificate } from './certificate-reader.ts'
 import { outsideItsLife } from './handshake-fault.ts'
 import { isSignedBy } from './keys.ts'
@@ -16,5 +16,5 @@ export function signerOf(leaf: Certificate, roots: readonly string[]): string | 
 export function verifyLife({ startsMs, endsMs }: Certificate, nowMs: number): void {
   if (nowMs >= startsMs && nowMs < endsMs) return
   const life = `${new Date(startsMs).toISOString()} to ${new Date(endsMs).toISOString()}`
-  throw outsideItsLife(`it is good from ${life}, and now is ${new Date(nowMs).toISOString()}`)
+  throw outsideItsLife(`it is valid from ${life}, but the time is ${new Date(nowMs).toISOString()}`)
 }

@@ -1,4 +1,4 @@
-// The object identifiers of a certificate: algorithms and extensions by their dotted names.
+// Object identifiers of the algorithms and extensions used in certificates.
 
 export const oids = {
   commonName: '2.5.4.3',
@@ -11,6 +11,6 @@ export const oids = {
   subjectKeyId: '2.5.29.14',
   authorityKeyId: '2.5.29.35',
   subjectAltName: '2.5.29.17',
-  /** The proof of libp2p that a peer's key belongs to the certificate. */
+  /** libp2p's extension that binds a peer's identity key to the certificate. */
   libp2pProof: '1.3.6.1.4.1.53594.1.1',
 } as const

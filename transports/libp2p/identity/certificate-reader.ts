@@ -1,12 +1,12 @@
-// A certificate reader: what stands in an X.509 certificate of a node or an authority, read strictly and bounded.
+// A strict, size-limited parser for the X.509 certificates of nodes and CAs.
 import { fromBase64, toBase64 } from './byte-text.ts'
 import { oids } from './certificate-oids.ts'
 import { certificateBytesMax, DerReader, malformed } from './der-reader.ts'
 import { derOid, tag } from './der-writer.ts'
 
-/** A certificate, read but not believed. */
+/** A parsed certificate that has not been verified. */
 export interface Certificate {
-  /** The part that is signed, and by what. */
+  /** The TBSCertificate, which `signature` covers. */
   readonly signed: Uint8Array
   readonly signature: Uint8Array
   /** In lower-case hexadecimal digits. */
@@ -16,9 +16,9 @@ export interface Certificate {
   readonly endsMs: number
   /** In DER (SubjectPublicKeyInfo). */
   readonly publicKey: Uint8Array
-  /** Whether it may sign others. */
+  /** Whether this is a CA certificate. */
   readonly isAuthority: boolean
-  /** The names in it; other kinds of names are not allowed. */
+  /** Subject alternative names. Only URIs are allowed. */
   readonly uris: readonly string[]
   /** See writeProof. */
   readonly proof: Uint8Array | undefined
@@ -38,13 +38,13 @@ export function readCertificate(bytes: Uint8Array): Certificate {
 
 /** One certificate of a PEM text, as DER. @throws {Fault} `certificate-invalid` there is none, or more than one */
 export function certificateFromPem(pem: string): Uint8Array {
-  // Base64 is longer than what it stands for by a third, and has line breaks and two lines around it.
+  // The factor allows for Base64 expansion, line breaks and the PEM header and footer.
   const [, body] =
     pem.length <= certificateBytesMax * 2
       ? (/^-----BEGIN CERTIFICATE-----\n([A-Za-z0-9+/=\n]+)-----END CERTIFICATE-----\n?$/.exec(pem) ?? [])
       : []
   const bytes = body === undefined ? undefined : fromBase64(body.replaceAll('\n', ''))
-  if (bytes === undefined) throw malformed('it is not one certificate in PEM')
+  if (bytes === undefined) throw malformed('expected exactly one PEM certificate')
   return bytes
 }
 
@@ -67,7 +67,7 @@ type Signed = Omit<Certificate, 'signed' | 'signature'>
 
 function readSigned(reader: DerReader): Signed {
   const version = reader.within(0xa0)
-  if (version.integer() !== version3) throw malformed('it is not of version 3')
+  if (version.integer() !== version3) throw malformed('it is not X.509 version 3')
   version.end()
   const serial = reader.integer()
   readAlgorithm(reader)
@@ -91,14 +91,14 @@ function readSigned(reader: DerReader): Signed {
   }
 }
 
-/** ML-DSA-65 has no parameters, and nothing else signs here. */
+/** Only ML-DSA-65 is accepted, and it has no parameters. */
 function readAlgorithm(reader: DerReader): void {
   const algorithm = reader.within(tag.sequence)
   if (algorithm.oid() !== mlDsa65) throw malformed('it is not signed with ML-DSA-65')
   algorithm.end()
 }
 
-/** Values by the digits of their identifiers. A critical one that is not known here forbids the certificate, as RFC 5280 wants it. */
+/** Returns extension values by hex OID. Rejects unknown critical extensions, as RFC 5280 requires. */
 function readExtensions(reader: DerReader): ReadonlyMap<string, Uint8Array> {
   const wrapped = reader.within(0xa3)
   const list = wrapped.within(tag.sequence)
@@ -108,9 +108,9 @@ function readExtensions(reader: DerReader): ReadonlyMap<string, Uint8Array> {
     const one = list.within(tag.sequence)
     const id = one.oid()
     const isCritical = readTrue(one)
-    if (found.has(id)) throw malformed('it has an extension twice')
+    if (found.has(id)) throw malformed('it has a duplicate extension')
     if (isCritical && id !== basicConstraints && id !== keyUsage && id !== subjectAltName) {
-      throw malformed('it has a critical extension that is not known')
+      throw malformed('it has an unknown critical extension')
     }
     found.set(id, one.read(tag.octets))
     one.end()
@@ -118,23 +118,24 @@ function readExtensions(reader: DerReader): ReadonlyMap<string, Uint8Array> {
   return found
 }
 
-/** A flag is there if it is true, and left out if it is not. */
+/** DER omits a boolean that has its default value, false. */
 function readTrue(reader: DerReader): boolean {
   if (reader.nextTag !== tag.boolean) return false
   const value = reader.read(tag.boolean)
-  if (value.byteLength !== 1 || value[0] !== 0xff) throw malformed('a flag is neither true nor left out')
+  if (value.byteLength !== 1 || value[0] !== 0xff) throw malformed('a boolean must be true or omitted')
   return true
 }
 
-/** Both extensions have to say the same. */
+/** basicConstraints and keyUsage must agree. */
 function readIsAuthority(extensions: ReadonlyMap<string, Uint8Array>): boolean {
   const constraints = extensions.get(basicConstraints)
   const usage = extensions.get(keyUsage)
-  if (constraints === undefined || usage === undefined) throw malformed('it does not say what it is for')
+  if (constraints === undefined || usage === undefined)
+    throw malformed('basicConstraints or keyUsage is missing')
   const saysAuthority = readTrue(new DerReader(constraints).within(tag.sequence))
   const bits = new DerReader(usage).read(tag.bits)
   const maySign = ((bits[1] ?? 0) & 0x04) !== 0
-  if (saysAuthority !== maySign) throw malformed('it contradicts itself about what it is for')
+  if (saysAuthority !== maySign) throw malformed('basicConstraints and keyUsage disagree')
   return saysAuthority
 }
 

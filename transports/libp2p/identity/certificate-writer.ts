@@ -1,4 +1,4 @@
-// A certificate writer: X.509 certificates of authorities and of nodes, signed with ML-DSA-65.
+// Builds X.509 certificates for CAs and nodes, signed with ML-DSA-65.
 import { oids } from './certificate-oids.ts'
 import {
   der,
@@ -14,43 +14,42 @@ import {
 import { secretBytes, sha256 } from './keys.ts'
 import type { PrivateKey } from './keys.ts'
 
-/** From when to when, in milliseconds since 1970; seconds count. */
+/** The validity period in milliseconds since 1970, truncated to seconds. */
 export interface Life {
   readonly startsMs: number
   readonly endsMs: number
 }
 
 export interface AuthorityOrder extends Life {
-  /** The common name, for people and for OpenSSL, which finds issuers by it. */
+  /** The common name. OpenSSL uses it to find the issuer. */
   readonly name: string
 }
 
 export interface LeafOrder extends Life {
-  /** The common name, for people. */
+  /** The common name, for display only. */
   readonly name: string
   /** The node's public key, ML-DSA-65, in DER. */
   readonly publicKey: Uint8Array
-  /** Names of the node; a certificate that is believed has one. */
+  /** Subject alternative names. A valid certificate has exactly one. */
   readonly uris: readonly string[]
   /** See writeProof; undefined leaves it out. */
   readonly proof: Uint8Array | undefined
-  /** 1 to 16 bytes that no other certificate of the authority has; drawn if left out. */
+  /** 1 to 16 bytes, unique within the CA. Random by default. */
   readonly serial?: Uint8Array
 }
 
-/** An authority as its certificates name it. */
 export interface Issuer {
   readonly name: string
   readonly key: PrivateKey
 }
 
-/** A certificate that signs itself, and others. @returns DER */
+/** Builds a self-signed CA certificate. @returns DER */
 export function writeAuthority(order: AuthorityOrder, key: PrivateKey): Uint8Array {
   return write({ name: order.name, key }, order, {
     publicKey: key.publicKey,
     serial: drawSerial(),
     extensions: [
-      // An authority of nodes, not of authorities: the path ends below it.
+      // Path length 0: no intermediate CAs.
       extension(oids.basicConstraints, derSequence(derTrue(), derInteger(Uint8Array.of(0))), true),
       extension(oids.keyUsage, derBits(Uint8Array.of(keyCertSign), 1), true),
       subjectKeyId(key.publicKey),
@@ -79,7 +78,7 @@ export function writeLeaf(order: LeafOrder, issuer: Issuer): Uint8Array {
   })
 }
 
-/** 15 random bytes after one that is neither zero nor makes it negative. */
+/** 16 random bytes, with the first adjusted so that the integer is positive and has no leading zero. */
 export function drawSerial(): Uint8Array {
   const bytes = secretBytes(16)
   bytes[0] = ((bytes[0] ?? 0) & 0x3f) | 0x40

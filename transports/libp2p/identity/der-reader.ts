@@ -1,4 +1,4 @@
-// A DER reader: goes through the values of a certificate one after the other, and believes none of them.
+// A sequential reader for untrusted DER.
 import { Fault } from '../../../runtime/fault.ts'
 import { toHex } from './byte-text.ts'
 import { tag } from './der-writer.ts'
@@ -7,10 +7,10 @@ import { tag } from './der-writer.ts'
 export const certificateBytesMax: number = 16_384
 
 /**
- * Reads values in order. There is one form for each: lengths are definite and as short as can be, tags have one byte. It never looks into a
- * value by itself, so that neither depth nor number of what is inside costs anything until it is asked for.
+ * Accepts only canonical DER: definite, minimal lengths and one-byte tags. Nested values are parsed on request, so
+ * their depth and number cost nothing until then.
  *
- * All methods throw `certificate-invalid` where the bytes are something else than what is asked for.
+ * All methods throw `certificate-invalid` if the bytes are not of the requested type.
  */
 export class DerReader {
   readonly #bytes: Uint8Array
@@ -19,7 +19,7 @@ export class DerReader {
   /** @throws {Fault} `certificate-invalid` it is longer than `certificateBytesMax` */
   constructor(bytes: Uint8Array) {
     if (bytes.byteLength > certificateBytesMax) {
-      throw malformed(`it has ${bytes.byteLength} bytes, and ${certificateBytesMax} are the most`)
+      throw malformed(`it has ${bytes.byteLength} bytes; the limit is ${certificateBytesMax}`)
     }
     this.#bytes = bytes
   }
@@ -47,7 +47,7 @@ export class DerReader {
     return this.#bytes.subarray(from, this.#at)
   }
 
-  /** A reader of what is in the next value. */
+  /** Returns a reader over the contents of the next value. */
   within(wanted: number): DerReader {
     return new DerReader(this.read(wanted))
   }
@@ -66,7 +66,7 @@ export class DerReader {
     return bytes.subarray(1)
   }
 
-  /** Text of ASCII characters without controls. */
+  /** Reads printable ASCII. */
   ascii(wanted: number): string {
     const bytes = this.read(wanted)
     if (bytes.some((byte) => byte < 0x20 || byte > 0x7e)) throw malformed('a text is not printable ASCII')
@@ -82,12 +82,12 @@ export class DerReader {
       /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(whole) ?? []
     const iso = `${year}-${month}-${day}T${hour}:${minute}:${second}.000Z`
     const ms = Date.parse(iso)
-    // A day that does not exist is counted on into the next month.
-    if (Number.isNaN(ms) || new Date(ms).toISOString() !== iso) throw malformed('a time is none')
+    // Date.parse rolls an invalid day over into the next month.
+    if (Number.isNaN(ms) || new Date(ms).toISOString() !== iso) throw malformed('a timestamp is invalid')
     return ms
   }
 
-  /** A whole number that is not negative, as hexadecimal digits without a zero byte in front. */
+  /** Reads a non-negative integer as hex, without the leading zero byte. */
   integer(): string {
     const bytes = this.read(tag.integer)
     const [first = 0x80, second = 0] = bytes
@@ -96,20 +96,21 @@ export class DerReader {
     return toHex(bytes.subarray(isPadded ? 1 : 0))
   }
 
-  /** Nothing may follow. */
+  /** Rejects trailing bytes. */
   end(): void {
-    if (!this.isEmpty) throw malformed(`${this.#bytes.byteLength - this.#at} bytes follow after its end`)
+    if (!this.isEmpty) throw malformed(`it has ${this.#bytes.byteLength - this.#at} trailing bytes`)
   }
 
   #header(wanted: number): { readonly start: number; readonly end: number } {
     const found = this.nextTag
-    if (found !== wanted) throw malformed(`at byte ${this.#at} is tag ${found ?? 'none'}, not ${wanted}`)
+    if (found !== wanted)
+      throw malformed(`expected tag ${wanted} at byte ${this.#at}, found ${found ?? 'none'}`)
     const first = this.#bytes[this.#at + 1]
-    if (first === undefined) throw malformed('it is cut off')
+    if (first === undefined) throw malformed('it is truncated')
     const start = this.#at + 2 + (first < 0x80 ? 0 : first & 0x7f)
     const length = first < 0x80 ? first : this.#longLength(start)
     const end = start + length
-    if (end > this.#bytes.byteLength) throw malformed('it is cut off')
+    if (end > this.#bytes.byteLength) throw malformed('it is truncated')
     return { start, end }
   }
 
@@ -124,9 +125,9 @@ export class DerReader {
   }
 }
 
-/** The fault of a certificate that cannot be read. @param reason how things stood */
+/** The fault for a certificate that cannot be parsed. */
 export function malformed(reason: string): Fault {
   return new Fault('certificate-invalid', `Cannot read the certificate: ${reason}`, {
-    hint: 'Give the node a certificate of this cluster: let it join with a new token.',
+    hint: 'Join the node with a new token to get a certificate for this cluster.',
   })
 }

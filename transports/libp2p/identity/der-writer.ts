@@ -1,7 +1,7 @@
-// A DER writer: the few ASN.1 values that a certificate is made of, as bytes.
+// DER encoding of the ASN.1 types used in certificates.
 import { invariant } from '../../../runtime/invariant.ts'
 
-/** ASN.1 tags, with the bit that says whether there are values inside. */
+/** ASN.1 tags, including the constructed bit. */
 export const tag = {
   boolean: 0x01,
   integer: 0x02,
@@ -33,7 +33,7 @@ export function derSequence(...content: readonly Uint8Array[]): Uint8Array {
   return der(tag.sequence, ...content)
 }
 
-/** @param bytes a whole number that is not negative, the highest byte first */
+/** @param bytes a non-negative big-endian integer */
 export function derInteger(bytes: Uint8Array): Uint8Array {
   const first = bytes.findIndex((byte) => byte !== 0)
   const digits = first === -1 ? Uint8Array.of(0) : bytes.subarray(first)
@@ -54,7 +54,10 @@ export function derBits(bytes: Uint8Array, unusedBits = 0): Uint8Array {
   return der(tag.bits, Uint8Array.of(unusedBits), bytes)
 }
 
-/** A moment, to the second below; the form depends on the year as RFC 5280 wants it. @param ms since 1970 */
+/**
+ * Encodes a time, truncated to seconds, in the form RFC 5280 requires for its year.
+ * @param ms since 1970
+ */
 export function derTime(ms: number): Uint8Array {
   const text = new Date(ms)
     .toISOString()
@@ -72,7 +75,7 @@ export function derOid(dotted: string): Uint8Array {
   return der(tag.oid, Uint8Array.from([first * 40 + second, ...rest.flatMap(base128)]))
 }
 
-/** Seven bits a byte, the highest first; all but the last have the eighth bit. */
+/** Big-endian base 128, with the high bit set on all but the last byte. */
 function base128(value: number): number[] {
   const digits = [value & 0x7f]
   for (let rest = value >>> 7; rest > 0; rest >>>= 7) digits.unshift((rest & 0x7f) | 0x80)
@@ -80,7 +83,7 @@ function base128(value: number): number[] {
 }
 
 function lengthBytes(length: number): number[] {
-  invariant(length < 2 ** 24, 'A DER value was written that is longer than 16 MiB')
+  invariant(length < 2 ** 24, 'A DER value exceeds 16 MiB')
   if (length < 0x80) return [length]
   if (length < 0x100) return [0x81, length]
   if (length < 0x1_0000) return [0x82, length >>> 8, length & 0xff]

@@ -1,15 +1,16 @@
-// The faults of a handshake: what OpenSSL says about a chain or a channel, in codes that can be counted.
+// Maps OpenSSL handshake errors to fault codes.
 import { Fault } from '../../../runtime/fault.ts'
 import { malformed } from './der-reader.ts'
 
 const hints = {
-  expired: 'Compare the clocks of both machines; let the node renew its certificate, or join anew.',
+  expired: 'Check the clocks of both machines, then renew the certificate or join the node again.',
   channel: 'Use the same version of Troupe, and a Node.js with OpenSSL 3.5 or later, on both ends.',
 }
 
 /**
- * What a failed handshake means: of 'tlsClientError' on a server, with its socket, or of 'error' on a client.
- * @returns a fault `certificate-invalid` · `certificate-expired` · `group-classical` · `handshake-failed` for all else
+ * Classifies a server's 'tlsClientError' (pass its socket) or a client's 'error'.
+ * @returns a fault `certificate-invalid` · `certificate-expired` · `group-classical` · `handshake-failed` for all
+ * else
  */
 export function handshakeFault(
   error: unknown,
@@ -22,24 +23,22 @@ export function handshakeFault(
     return refusedChain(code)
   if (channels.some((part) => code.includes(part))) return classicalChannel(code)
   return new Fault('handshake-failed', `Cannot finish the TLS handshake: it ended with ${code}`, {
-    hint: 'Look at the fault on the other end, and check that the address is that of a node.',
+    hint: 'Check the fault on the peer, and that the address belongs to a Troupe node.',
     details: { code },
     cause: error,
   })
 }
 
-/** The fault of a chain that OpenSSL has refused, by its code. */
+/** The fault for a certificate chain that OpenSSL rejected. */
 export function refusedChain(reason: unknown): Fault {
-  const code = reasonOf(reason) ?? 'none was shown'
-  return lives.has(code) ? outsideItsLife(code) : malformed(`OpenSSL refuses its chain: ${code}`)
+  const code = reasonOf(reason) ?? 'no certificate was presented'
+  return lives.has(code) ? outsideItsLife(code) : malformed(`OpenSSL rejected its chain: ${code}`)
 }
 
-/** @param state how things stood */
 export function outsideItsLife(state: string): Fault {
-  return new Fault('certificate-expired', `Cannot believe the certificate: ${state}`, { hint: hints.expired })
+  return new Fault('certificate-expired', `Cannot verify the certificate: ${state}`, { hint: hints.expired })
 }
 
-/** @param state how things stood */
 export function classicalChannel(state: string): Fault {
   return new Fault(
     'group-classical',
@@ -73,7 +72,7 @@ const chains = new Set([
   'CERT_REJECTED',
 ])
 
-/** Parts of the codes of OpenSSL for a peer that has no group, version or signature in common with us. */
+/** Substrings of the OpenSSL codes that mean no shared group, version or signature algorithm. */
 const channels = [
   'NO_SUITABLE_KEY_SHARE',
   'NO_SUITABLE_GROUPS',

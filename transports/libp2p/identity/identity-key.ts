@@ -1,10 +1,10 @@
-// An identity key: the lasting Ed25519 key of a node, which its peer id is derived from.
+// A node's long-term Ed25519 key, from which its peer id is derived.
 import { PrivateKey } from './keys.ts'
 import { proofText, writeProof } from './identity-proof.ts'
 import { peerIdOf, privateProtobuf, readPrivateProtobuf } from './node-name.ts'
 import type { PeerId } from '../../../runtime/transport.ts'
 
-/** What stands before the 32 bytes of an Ed25519 public key in DER. */
+/** Length of the DER prefix of an Ed25519 public key. */
 const headBytes = 12
 
 export class IdentityKey {
@@ -28,7 +28,7 @@ export class IdentityKey {
     return new IdentityKey(PrivateKey.read(readPrivateProtobuf(protobuf), 'ed25519'))
   }
 
-  /** The private key as libp2p keeps it. A secret. */
+  /** The private key in libp2p's format. Keep it secret. */
   protobuf(): Uint8Array {
     return privateProtobuf(this.#key.pkcs8(), this.raw)
   }

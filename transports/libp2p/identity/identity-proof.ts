@@ -1,4 +1,5 @@
-// An identity proof: the extension of a certificate in which a node's Ed25519 key signs the certificate's key. After libp2p's TLS specification.
+// The certificate extension, from libp2p's TLS specification, in which a node's Ed25519 key signs the certificate's
+// key.
 import { DerReader, malformed } from './der-reader.ts'
 import { der, derSequence, tag } from './der-writer.ts'
 import { ed25519PublicKey, isSignedBy } from './keys.ts'
@@ -27,7 +28,7 @@ export function provenKey(proof: Uint8Array, leafKey: Uint8Array): Uint8Array {
   const raw = readPublicProtobuf(inner.read(tag.octets))
   const signature = inner.read(tag.octets)
   inner.end()
-  if (raw === undefined) throw malformed('its libp2p key is not of the kind Ed25519')
+  if (raw === undefined) throw malformed('its libp2p key is not Ed25519')
   if (!isSignedBy('ed25519', ed25519PublicKey(raw), proofText(leafKey), signature)) {
     throw malformed('its libp2p key has not signed the key of the certificate')
   }

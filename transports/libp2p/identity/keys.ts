@@ -1,4 +1,4 @@
-// Keys: the pairs of ML-DSA-65 and Ed25519 that a node and an authority sign with, in the forms they are kept and sent in.
+// ML-DSA-65 and Ed25519 signing keys, their encodings, and hash helpers.
 import {
   createHash,
   createHmac,
@@ -13,10 +13,10 @@ import {
 import { Fault } from '../../../runtime/fault.ts'
 import type { KeyObject } from 'node:crypto'
 
-/** What a key signs with. */
+/** The signature algorithm. */
 export type KeyKind = 'ml-dsa-65' | 'ed25519'
 
-/** The parts before the key itself of a public key in DER (SubjectPublicKeyInfo): with them its kind and length are known. */
+/** SubjectPublicKeyInfo prefixes, which determine a key's algorithm and length. */
 const publicKeyHeads: Readonly<Record<KeyKind, Uint8Array>> = {
   'ml-dsa-65': Buffer.from('308207b2300b0609608648016503040312038207a100', 'hex'),
   ed25519: Buffer.from('302a300506032b6570032100', 'hex'),
@@ -24,7 +24,7 @@ const publicKeyHeads: Readonly<Record<KeyKind, Uint8Array>> = {
 
 const publicKeyBytes: Readonly<Record<KeyKind, number>> = { 'ml-dsa-65': 1_952, ed25519: 32 }
 
-/** A private key that this process has. Its secret leaves by `pkcs8` only. */
+/** The key material is exposed only through `pkcs8`. */
 export class PrivateKey {
   readonly kind: KeyKind
   /** The public key in DER (SubjectPublicKeyInfo). */
@@ -43,16 +43,16 @@ export class PrivateKey {
     return new PrivateKey(privateKey, kind)
   }
 
-  /** @throws {Fault} `key-unreadable` it is no private key of that kind */
+  /** @throws {Fault} `key-unreadable` if the bytes are not a private key of that kind */
   static read(pkcs8: Uint8Array, kind: KeyKind): PrivateKey {
     try {
       const key = createPrivateKey({ key: Buffer.from(pkcs8), format: 'der', type: 'pkcs8' })
       if (key.asymmetricKeyType === kind) return new PrivateKey(key, kind)
     } catch {
-      // Told below; what OpenSSL says about it helps nobody.
+      // Reported below; OpenSSL's message adds nothing.
     }
-    throw new Fault('key-unreadable', `Cannot read the private key: it is no key of kind ${kind}`, {
-      hint: 'Put the file back from a copy, or let the node join anew.',
+    throw new Fault('key-unreadable', `Cannot read the private key: it is not an ${kind} key`, {
+      hint: 'Restore the file from a backup, or join the node again.',
     })
   }
 
@@ -76,7 +76,7 @@ export function kindOfPublicKey(publicKey: Uint8Array): KeyKind | undefined {
   })
 }
 
-/** Whether a key of that kind has signed the bytes; never throws. @param publicKey in DER, whatever it is */
+/** Verifies a signature; never throws. @param publicKey untrusted DER */
 export function isSignedBy(
   kind: KeyKind,
   publicKey: Uint8Array,
@@ -103,17 +103,17 @@ export function sha256(...parts: readonly Uint8Array[]): Uint8Array {
   return Uint8Array.from(hash.digest())
 }
 
-/** HMAC with SHA-256: only who has the key can make it. */
+/** HMAC-SHA-256. */
 export function macOf(key: Uint8Array, bytes: Uint8Array): Uint8Array {
   return Uint8Array.from(createHmac('sha256', key).update(bytes).digest())
 }
 
-/** Bytes that nobody can guess or repeat. */
+/** Cryptographically secure random bytes. */
 export function secretBytes(count: number): Uint8Array {
   return Uint8Array.from(randomBytes(count))
 }
 
-/** Whether they are the same, in a time that says nothing of where they differ. */
+/** Constant-time comparison. */
 export function isSameSecret(one: Uint8Array, other: Uint8Array): boolean {
   return one.byteLength === other.byteLength && timingSafeEqual(one, other)
 }

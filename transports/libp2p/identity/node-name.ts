@@ -1,23 +1,23 @@
-// A node's name: its peer id, what it is derived from, and the SPIFFE id that stands in its certificate.
+// Peer ids, libp2p key encodings and the SPIFFE id in a node's certificate.
 import { publicKeyFromRaw } from '@libp2p/crypto/keys'
 import { peerIdFromPublicKey } from '@libp2p/peer-id'
 import { Fault } from '../../../runtime/fault.ts'
 import type { NodeKind, PeerId } from '../../../runtime/transport.ts'
 
-/** What stands before the 32 bytes of an Ed25519 public key in libp2p's protobuf, and before the 64 of a private one. */
+/** libp2p's protobuf prefixes for an Ed25519 public key (32 bytes) and private key (64 bytes). */
 const publicHead = Uint8Array.of(0x08, 0x01, 0x12, 0x20)
 const privateHead = Uint8Array.of(0x08, 0x01, 0x12, 0x40)
 const rawBytes = 32
 
-/** Before the 32 secret bytes of an Ed25519 private key in DER (PKCS #8). */
+/** The PKCS #8 prefix of a 32-byte Ed25519 private key. */
 const pkcs8Head = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 const spiffeForm = /^spiffe:\/\/([^/]*)\/(initial|trusted|local|proxy)\/([1-9A-HJ-NP-Za-km-z]{1,128})$/
 
-/** What a SPIFFE id says. */
+/** The parts of a SPIFFE id. */
 export interface NodeName {
   readonly cluster: string
-  /** What the node may be in it. */
+  /** The node's role in the cluster. */
   readonly kind: NodeKind
   readonly peer: PeerId
 }
@@ -26,10 +26,10 @@ export function spiffeId({ cluster, kind, peer }: NodeName): string {
   return `spiffe://${cluster}/${kind}/${peer}`
 }
 
-/** Undefined if it is not the SPIFFE id of a node. Whether that node exists is another question. */
+/** Checks syntax only. Returns undefined if the URI is not a node's SPIFFE id. */
 export function readSpiffeId(uri: string): NodeName | undefined {
   const [, cluster, kind, peer] = spiffeForm.exec(uri) ?? []
-  // The form names the kinds that there are.
+  // The pattern matches only valid kinds.
   return cluster === undefined || peer === undefined ? undefined : { cluster, kind: kind as NodeKind, peer }
 }
 
@@ -42,23 +42,29 @@ export function publicProtobuf(raw: Uint8Array): Uint8Array {
   return Uint8Array.from([...publicHead, ...raw])
 }
 
-/** The 32 bytes in it; undefined if it is anything else than an Ed25519 public key. */
+/** Returns the raw 32 bytes, or undefined if this is not an Ed25519 public key. */
 export function readPublicProtobuf(bytes: Uint8Array): Uint8Array | undefined {
   return bytes.byteLength === publicHead.byteLength + rawBytes && startsWith(bytes, publicHead)
     ? bytes.subarray(publicHead.byteLength)
     : undefined
 }
 
-/** libp2p's form of a private key, of the form that Node.js has. @param raw the public key */
+/**
+ * Converts a PKCS #8 private key to libp2p's format.
+ * @param raw the public key
+ */
 export function privateProtobuf(pkcs8: Uint8Array, raw: Uint8Array): Uint8Array {
   return Uint8Array.from([...privateHead, ...pkcs8.subarray(pkcs8Head.byteLength), ...raw])
 }
 
-/** And back. @throws {Fault} `key-unreadable` */
+/**
+ * Converts a libp2p private key to PKCS #8.
+ * @throws {Fault} `key-unreadable`
+ */
 export function readPrivateProtobuf(bytes: Uint8Array): Uint8Array {
   if (bytes.byteLength !== privateHead.byteLength + 2 * rawBytes || !startsWith(bytes, privateHead)) {
-    throw new Fault('key-unreadable', 'Cannot read the private key: it is no Ed25519 key of libp2p', {
-      hint: 'Put the file back from a copy, or let the node join anew.',
+    throw new Fault('key-unreadable', 'Cannot read the private key: it is not a libp2p Ed25519 key', {
+      hint: 'Restore the file from a backup, or join the node again.',
     })
   }
   const secret = bytes.subarray(privateHead.byteLength, privateHead.byteLength + rawBytes)

@@ -1,16 +1,17 @@
-// The TLS options of the wire between nodes: TLS 1.3, one group, one signature, one cipher, no tickets, so that there is nothing to fall back to.
+// TLS options between nodes: TLS 1.3 with one group, signature algorithm and cipher and no tickets, so no downgrade is
+// possible.
 import { constants } from 'node:crypto'
 import type { Credentials } from '../credentials.ts'
 
 /** The only key exchange: X25519 and ML-KEM-768 together. */
 export const tlsGroup = 'X25519MLKEM768'
-/** What members of a cluster speak (ALPN). */
+/** ALPN protocol between members. */
 export const peerProtocol = 'troupe/1'
-/** What a node speaks that wants to become one; see node/trust. */
+/** ALPN protocol of a joining node; see node/trust. */
 export const joinProtocol = 'troupe-join/1'
-/** The server name a joining node asks for: then the server shows the authority's certificate too. */
+/** SNI name sent by a joining node, which makes the server include the CA certificate. */
 export const joinServerName = 'join.troupe.invalid'
-/** The label under which both ends derive the same bytes from a channel (exportKeyingMaterial), and how many. */
+/** Label and length of the channel binding (exportKeyingMaterial). */
 export const channelBindingLabel = 'EXPORTER-troupe-join-1'
 export const channelBindingBytes = 32
 
@@ -22,14 +23,14 @@ export interface ContextOptions {
   readonly ecdhCurve: string
   readonly sigalgs: string
   readonly secureOptions: number
-  /** Every connection proves its certificate: nothing is resumed. */
+  /** Sessions are never resumed, so every connection presents its certificate. */
   readonly sessionTimeout: number
   readonly key?: string
   readonly cert?: string
   readonly ca: string[]
 }
 
-/** Beside the context: for tls.createServer. A socket is a peer's only once `verifyPeer` has returned. */
+/** For tls.createServer. A socket is authenticated only after `verifyPeer` returns. */
 export interface ServerOptions extends ContextOptions {
   readonly ALPNProtocols: string[]
   readonly requestCert: true
@@ -37,11 +38,11 @@ export interface ServerOptions extends ContextOptions {
   readonly handshakeTimeout: number
 }
 
-/** Beside the context: for tls.connect. */
+/** For tls.connect. */
 export interface ClientOptions extends ContextOptions {
   readonly ALPNProtocols: string[]
   readonly rejectUnauthorized: boolean
-  /** The SPIFFE id takes the place of host names: `verifyPeer` looks at it. */
+  /** `verifyPeer` checks the SPIFFE id instead of a host name. */
   readonly checkServerIdentity: () => undefined
   readonly servername?: string
 }
@@ -60,17 +61,17 @@ export function contextOptions(credentials: Credentials): ContextOptions {
 }
 
 /**
- * The same with the authority's certificate in the chain: for whoever asks for `joinServerName`, see `verifyByFingerprint`.
- * @param root the one that has signed the leaf, see `signerOf`
+ * The context for `joinServerName`, with the CA certificate in the chain; see `verifyByFingerprint`.
+ * @param root the CA that signed the leaf; see `signerOf`
  */
 export function joinContextOptions(credentials: Credentials, root: string): ContextOptions {
   return { ...contextOptions(credentials), cert: `${credentials.certificate}${root}` }
 }
 
 /**
- * A server for members. With `takesJoiners` the handshake succeeds without a certificate too, since a node that joins has none: then a socket
- * whose `alpnProtocol` is `joinProtocol` gets one question and one answer, and every other one has to pass `verifyPeer`, which looks at
- * what OpenSSL has found.
+ * With `takesJoiners`, the handshake also succeeds without a client certificate. A socket that negotiated
+ * `joinProtocol` then gets one request and response; every other socket must pass `verifyPeer`, which checks
+ * OpenSSL's result.
  */
 export function serverOptions(
   credentials: Credentials,
@@ -86,7 +87,7 @@ export function serverOptions(
   }
 }
 
-/** A member that dials a member. */
+/** Options for a member dialling another member. */
 export function clientOptions(credentials: Credentials): ClientOptions {
   return {
     ...contextOptions(credentials),
@@ -96,7 +97,7 @@ export function clientOptions(credentials: Credentials): ClientOptions {
   }
 }
 
-/** A node that has nothing yet. It must call `verifyByFingerprint` before it sends a byte. */
+/** Options for a joining node, which must call `verifyByFingerprint` before sending anything. */
 export function joinClientOptions(): ClientOptions {
   return {
     ...strict,

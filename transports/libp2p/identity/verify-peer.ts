@@ -1,4 +1,4 @@
-// Verifying a peer: from a TLS socket, or a certificate alone, to the peer id that it has proven, or a fault that says what is wrong.
+// Verifies a TLS socket or a certificate and returns the authenticated peer.
 import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { toHex } from './byte-text.ts'
@@ -12,7 +12,7 @@ import { tlsGroup } from './tls-options.ts'
 import type { NodeKind, PeerId } from '../../../runtime/transport.ts'
 import type { Certificate } from './certificate-reader.ts'
 
-/** What of a tls.TLSSocket is looked at, once its handshake is done. */
+/** The subset of tls.TLSSocket used after the handshake. */
 export interface PeerSocket {
   readonly authorized: boolean
   readonly authorizationError?: Error | string | null
@@ -22,7 +22,7 @@ export interface PeerSocket {
   getPeerX509Certificate(): PeerX509 | undefined
 }
 
-/** What of a crypto.X509Certificate is looked at. */
+/** The subset of crypto.X509Certificate used here. */
 export interface PeerX509 {
   readonly raw: Uint8Array
   readonly issuerCertificate?: PeerX509 | undefined
@@ -31,26 +31,27 @@ export interface PeerX509 {
 export interface PeerCheck {
   /** The trust domain, the cluster's id. */
   readonly cluster: string
-  /** Who it has to be; undefined if anybody of the cluster may be there. */
+  /** The required peer id; undefined accepts any node of the cluster. */
   readonly expected?: PeerId | undefined
   /** See CredentialSource. */
   admits(peer: PeerId, serial: string): boolean
 }
 
-/** Who a peer has proven to be. */
+/** An authenticated peer. */
 export interface ProvenPeer {
   readonly peer: PeerId
   readonly kind: NodeKind
-  /** Of the certificate, in lower-case hexadecimal digits. */
+  /** The certificate's serial number, in lower-case hex. */
   readonly serial: string
-  /** When the certificate ends, in milliseconds since 1970: a connection that is older must be replaced. */
+  /** Certificate expiry, in milliseconds since 1970. The connection must be replaced by then. */
   readonly endsMs: number
 }
 
 /**
- * Says who is at the other end of a socket: OpenSSL has verified the chain, its dates and the possession of the leaf's key; this looks at
- * the channel, at the name in the certificate, and at its proof that the libp2p key belongs to it. Fits both ends.
- * @throws {Fault} `group-classical` the channel is not TLS 1.3 with `tlsGroup` · `certificate-invalid` · `certificate-expired` ·
+ * Authenticates the remote end of a client or server socket. OpenSSL has verified the chain, the dates and
+ * possession of the leaf key; this checks the channel, the SPIFFE id and the libp2p key proof.
+ * @throws {Fault} `group-classical` the channel is not TLS 1.3 with `tlsGroup` · `certificate-invalid` ·
+ * `certificate-expired` ·
  * `cluster-foreign` · `peer-unexpected` · `peer-revoked`
  */
 export function verifyPeer(socket: PeerSocket, check: PeerCheck): ProvenPeer {
@@ -60,22 +61,23 @@ export function verifyPeer(socket: PeerSocket, check: PeerCheck): ProvenPeer {
   return provenPeer(readCertificate(shown.raw), check)
 }
 
-/** Where there is no handshake that OpenSSL has judged. */
+/** Inputs for verifying a certificate outside a handshake. */
 export interface LeafCheck extends PeerCheck {
-  /** Certificates of the authorities that are believed, in PEM. */
+  /** Trusted CA certificates, in PEM. */
   readonly roots: readonly string[]
   /** Milliseconds since 1970. */
   readonly nowMs: number
 }
 
 /**
- * Says whose a leaf certificate is, by the signature of a root. It does not say who holds its key.
- * @throws {Fault} `certificate-invalid` · `certificate-expired` · `cluster-foreign` · `peer-unexpected` · `peer-revoked`
+ * Verifies a leaf certificate against the roots. Does not prove possession of its key.
+ * @throws {Fault} `certificate-invalid` · `certificate-expired` · `cluster-foreign` · `peer-unexpected` ·
+ * `peer-revoked`
  */
 export function verifyLeaf(leaf: Uint8Array, check: LeafCheck): ProvenPeer {
   const certificate = readCertificate(leaf)
   const root = signerOf(certificate, check.roots)
-  if (root === undefined) throw refusedLeaf('no authority of the cluster has signed it')
+  if (root === undefined) throw refusedLeaf('it is not signed by an authority of this cluster')
   verifyLife(readCertificate(certificateFromPem(root)), check.nowMs)
   verifyLife(certificate, check.nowMs)
   return provenPeer(certificate, check)
@@ -90,15 +92,16 @@ export interface FingerprintCheck {
 }
 
 /**
- * For a node that joins: it knows no root, only the fingerprint in its token. The server has shown the root in its chain, see
- * `joinContextOptions`.
- * @throws {Fault} `authority-foreign` the fingerprint is another · those of `verifyLeaf` · `group-classical`
+ * Authenticates the server for a joining node, which knows only the CA fingerprint in its token. The server
+ * includes the root in its chain; see `joinContextOptions`.
+ * @throws {Fault} `authority-foreign` if the fingerprint differs · those of `verifyLeaf` · `group-classical`
  */
 export function verifyByFingerprint(socket: PeerSocket, check: FingerprintCheck): ProvenPeer {
   verifyChannel(socket)
   const leaf = socket.getPeerX509Certificate()
   const root = leaf?.issuerCertificate
-  if (leaf === undefined || root === undefined) throw refusedLeaf('it came without that of its authority')
+  if (leaf === undefined || root === undefined)
+    throw refusedLeaf('the CA certificate is missing from the chain')
   const found = toHex(sha256(root.raw))
   if (found !== check.fingerprint) {
     throw new Fault(
@@ -126,22 +129,22 @@ export function fingerprintOf(pem: string): string {
 function verifyChannel(socket: PeerSocket): void {
   const version = socket.getProtocol() ?? 'no TLS'
   if (version !== 'TLSv1.3') throw classicalChannel(version)
-  // Only a client can ask; on a server the context has no other group.
+  // Available only on clients. A server's context allows no other group.
   const exchange = socket.getEphemeralKeyInfo()
   if (exchange === null) return
   const { name } = exchange as { readonly name?: unknown }
   if (name !== tlsGroup) throw classicalChannel(typeof name === 'string' ? name : 'no key exchange')
 }
 
-/** The questions that no chain answers: is it a node's, of this cluster, the one that was wanted, and still welcome? */
+/** Checks what the chain does not: that this is a node certificate, for this cluster and peer, and not revoked. */
 function provenPeer(certificate: Certificate, check: PeerCheck): ProvenPeer {
   const { serial, endsMs, publicKey, uris, proof } = certificate
-  if (certificate.isAuthority) throw refusedLeaf('it is that of an authority, not of a node')
-  if (kindOfPublicKey(publicKey) !== 'ml-dsa-65') throw refusedLeaf('its key is not of the kind ML-DSA-65')
+  if (certificate.isAuthority) throw refusedLeaf('it is a CA certificate, not a node certificate')
+  if (kindOfPublicKey(publicKey) !== 'ml-dsa-65') throw refusedLeaf('its key is not ML-DSA-65')
   const [uri] = uris
   const name = uri === undefined || uris.length > 1 ? undefined : readSpiffeId(uri)
   if (name === undefined)
-    throw refusedLeaf(`it has ${uris.length} names, and wants one, the SPIFFE id of a node`)
+    throw refusedLeaf(`it has ${uris.length} names; expected exactly one, the SPIFFE id of a node`)
   if (name.cluster !== check.cluster) throw foreign(name.cluster, check.cluster)
   if (proof === undefined) throw refusedLeaf('it does not prove the libp2p key')
   const peer = peerIdOf(provenKey(proof, publicKey))
@@ -152,8 +155,8 @@ function provenPeer(certificate: Certificate, check: PeerCheck): ProvenPeer {
 }
 
 function refusedLeaf(reason: string): Fault {
-  return new Fault('certificate-invalid', `Cannot believe the certificate: ${reason}`, {
-    hint: 'Give the node a certificate of this cluster: let it join with a new token.',
+  return new Fault('certificate-invalid', `Cannot verify the certificate: ${reason}`, {
+    hint: 'Join the node with a new token to get a certificate for this cluster.',
   })
 }
 
@@ -161,7 +164,7 @@ function foreign(found: string, wanted: string): Fault {
   const shown = escapeText(found, 64)
   return new Fault(
     'cluster-foreign',
-    `Cannot speak to the node: it is of cluster "${shown}", not of "${wanted}"`,
+    `Cannot connect to the node: it belongs to cluster "${shown}", not "${wanted}"`,
     {
       hint: 'Check the address; a node that changes clusters has to join with a token of the new one.',
       details: { found, wanted },
@@ -170,15 +173,19 @@ function foreign(found: string, wanted: string): Fault {
 }
 
 function unexpected(found: PeerId, wanted: PeerId): Fault {
-  return new Fault('peer-unexpected', `Cannot speak to ${wanted}: at its address is ${found}`, {
+  return new Fault('peer-unexpected', `Cannot connect to ${wanted}: found ${found} at its address`, {
     hint: 'Look up the address of the node again; it may have moved.',
     details: { found, wanted },
   })
 }
 
 function revoked(peer: PeerId, serial: string): Fault {
-  return new Fault('peer-revoked', `Cannot speak to ${peer}: it, or its certificate ${serial}, is revoked`, {
-    hint: 'Let the machine join as a new node, with a new identity key and a new token, if it is trusted again.',
-    details: { peer, serial },
-  })
+  return new Fault(
+    'peer-revoked',
+    `Cannot connect to ${peer}: the node or its certificate ${serial} is revoked`,
+    {
+      hint: 'Let the machine join as a new node, with a new identity key and a new token, if it is trusted again.',
+      details: { peer, serial },
+    },
+  )
 }

@@ -1,4 +1,4 @@
-// Certificates: ours and OpenSSL's reading of them agree, and a changed one is never believed.
+// Tests that certificate parsing agrees with OpenSSL and that modified certificates are rejected.
 import { X509Certificate } from 'node:crypto'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -15,7 +15,7 @@ const nowMs = Date.parse('2026-06-01T12:00:00Z')
 const cluster = new TestCluster(nowMs)
 const node = cluster.node()
 
-test('OpenSSL reads in a certificate what was written into it', () => {
+test('OpenSSL reads back the written fields', () => {
   const seen = new X509Certificate(node.certificate)
   const root = new X509Certificate(cluster.root)
   expect(seen.subjectAltName).toBe(`URI:spiffe://${testCluster}/trusted/${node.peer}`)
@@ -28,7 +28,7 @@ test('OpenSSL reads in a certificate what was written into it', () => {
   expect(seen.keyUsage).toEqual(['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'])
 })
 
-test('the reader finds the same serial number, life and key as OpenSSL', () => {
+test('reads the same serial number, validity and key as OpenSSL', () => {
   const seen = new X509Certificate(node.certificate)
   const read = readCertificate(node.certificate)
   expect(read.serial).toBe(seen.serialNumber.toLowerCase())
@@ -45,7 +45,7 @@ test('two certificates have two serial numbers', () => {
   expect(new Set(serials).size).toBe(20)
 })
 
-test('a certificate in PEM is read if it stands alone in it', () => {
+test('accepts PEM only with exactly one certificate', () => {
   const pem = pemOf(node.certificate, 'CERTIFICATE')
   expect(certificateFromPem(pem)).toEqual(node.certificate)
   for (const text of ['', pem + pem, pem.slice(0, -30), pem.replace('BEGIN', 'BEGUN'), `x${pem}`]) {
@@ -53,7 +53,7 @@ test('a certificate in PEM is read if it stands alone in it', () => {
   }
 })
 
-test('a certificate with one byte changed is never believed', () => {
+test('rejects a certificate with any byte changed', () => {
   const roots = [cluster.root]
   fc.assert(
     fc.property(

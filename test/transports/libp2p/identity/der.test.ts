@@ -1,4 +1,4 @@
-// DER: what the writer writes the reader reads, and no other bytes do it any harm.
+// Tests DER round trips and rejection of malformed input.
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { certificateBytesMax, DerReader } from '../../../../transports/libp2p/identity/der-reader.ts'
@@ -16,7 +16,7 @@ import { Fault } from '../../../../runtime/fault.ts'
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const bytesOf = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'))
 
-/** The code of the fault that it throws; anything else that is thrown goes on. */
+/** Returns the fault code and rethrows other errors. */
 function codeOf(act: () => unknown): string | undefined {
   try {
     act()
@@ -27,7 +27,7 @@ function codeOf(act: () => unknown): string | undefined {
   return undefined
 }
 
-test('a value of any length comes back, with the shortest length there is', () => {
+test('round-trips any length in minimal form', () => {
   for (const length of [0, 1, 127, 128, 255, 256, 5_000, certificateBytesMax - 4]) {
     const whole = der(tag.octets, new Uint8Array(length).fill(7))
     const reader = new DerReader(whole)
@@ -78,7 +78,7 @@ test('numbers that are negative, empty or padded are refused', () => {
   }
 })
 
-test('a day that does not exist is no time', () => {
+test('rejects an invalid date', () => {
   const time = (text: string): Uint8Array => der(tag.utcTime, new TextEncoder().encode(text))
   for (const text of [
     '260230000000Z',
@@ -92,13 +92,13 @@ test('a day that does not exist is no time', () => {
   }
 })
 
-test('what follows after the last value is refused', () => {
+test('rejects trailing bytes', () => {
   const reader = new DerReader(bytesOf('040100ff'))
   reader.read(tag.octets)
   expect(codeOf(() => reader.end())).toBe('certificate-invalid')
 })
 
-test('more bytes than a certificate may have are not even looked at', () => {
+test('rejects oversized input without parsing it', () => {
   expect(codeOf(() => new DerReader(new Uint8Array(certificateBytesMax + 1)))).toBe('certificate-invalid')
 })
 
@@ -106,7 +106,7 @@ test('a bit string that does not end with a whole byte is refused', () => {
   expect(codeOf(() => new DerReader(derBits(Uint8Array.of(8), 3)).bits())).toBe('certificate-invalid')
 })
 
-test('any bytes end in a value or in a fault, and what is read can be written again as it was', () => {
+test('arbitrary input either faults or re-encodes identically', () => {
   const verbs = ['read', 'oid', 'bits', 'time', 'integer', 'ascii'] as const
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), fc.constantFrom(...verbs), (bytes, verb) => {
@@ -125,7 +125,7 @@ function derAgain(bytes: Uint8Array, length: number): boolean {
   return hex(der(bytes[0] ?? 0, bytes.subarray(2, 2 + length))) === hex(bytes.subarray(0, 2 + length))
 }
 
-test('a sequence that holds itself a thousand times costs nothing until somebody looks into it', () => {
+test('parses deeply nested sequences lazily', () => {
   let nested = derSequence()
   for (let depth = 0; depth < 1_000; depth++) nested = derSequence(nested)
   const reader = new DerReader(nested)

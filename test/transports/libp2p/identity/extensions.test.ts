@@ -1,4 +1,4 @@
-// The extensions of a certificate: those that OpenSSL would let pass and that are refused here all the same.
+// Tests certificate extensions that OpenSSL accepts but Troupe rejects.
 import { expect, test } from 'vitest'
 import { DerReader } from '../../../../transports/libp2p/identity/der-reader.ts'
 import {
@@ -41,7 +41,7 @@ function verify(certificate: Uint8Array): unknown {
   return verifyLeaf(certificate, { ...check(), roots: [cluster.root], nowMs })
 }
 
-/** The extension of an identifier is replaced. */
+/** Replaces the extension with this OID. */
 function replaced(dotted: string, value: Uint8Array | undefined): (extensions: Uint8Array[]) => Uint8Array[] {
   const head = Buffer.from(derOid(dotted))
   return (extensions) =>
@@ -54,7 +54,7 @@ const mayHaveOthers = extension(oid.constraints, derTrue(), octets(derSequence(d
 const maySign = extension(oid.usage, derTrue(), octets(derBits(Uint8Array.of(0x84), 2)))
 const name = new TextEncoder().encode(spiffeId({ cluster: testCluster, kind: 'trusted', peer: node.peer }))
 
-test('a certificate that is taken apart and put together again is still believed', () => {
+test('accepts a certificate that was rebuilt unchanged', () => {
   expect(verify(withExtensions((extensions) => extensions))).toMatchObject({ peer: node.peer })
   const harmless = extension(oid.unknown, octets(derInteger(Uint8Array.of(1))))
   expect(verify(withExtensions((extensions) => [...extensions, harmless]))).toMatchObject({ peer: node.peer })

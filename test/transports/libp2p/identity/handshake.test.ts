@@ -1,4 +1,4 @@
-// The handshake between nodes, over real sockets: who is let in, who is not, and why.
+// Tests the TLS handshake between nodes over real sockets.
 import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
 import { connect, createServer } from 'node:tls'
@@ -33,7 +33,7 @@ const cluster = new TestCluster(nowMs)
 const server = cluster.node()
 const client = cluster.node()
 
-test('two nodes of one cluster know each other by their peer ids', async () => {
+test('two nodes of a cluster authenticate each other', async () => {
   const met = await meet({
     server: serverOptions(server.credentials),
     client: clientOptions(client.credentials),
@@ -64,7 +64,7 @@ test('the wire shows one group, one version, one signature and one cipher on off
   })
 })
 
-test('a peer that offers X25519 alone gets no connection, on neither side', async () => {
+test('rejects a client or server that offers only X25519', async () => {
   const classical = { ...clientOptions(client.credentials), ecdhCurve: 'X25519' }
   const dialled = await meet({ server: serverOptions(server.credentials), client: classical })
   expect(dialled.server).toBe('group-classical')
@@ -74,14 +74,14 @@ test('a peer that offers X25519 alone gets no connection, on neither side', asyn
   expect(asked).toMatchObject({ client: expect.not.stringContaining('12D3'), server: 'group-classical' })
 })
 
-test('a peer that prefers X25519 is moved to the only group there is', async () => {
+test('negotiates the hybrid group with a peer that prefers X25519', async () => {
   const both = { ...clientOptions(client.credentials), ecdhCurve: 'X25519:X25519MLKEM768' }
   const met = await meet({ server: serverOptions(server.credentials), client: both })
   expect(readClientHello(met.sent).shares).toContain(0x1d)
   expect(met).toMatchObject({ client: server.peer, server: client.peer })
 })
 
-test('a peer that speaks TLS 1.2 alone gets no connection, on neither side', async () => {
+test('rejects a client or server that supports only TLS 1.2', async () => {
   const old = { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2', ciphers: 'DEFAULT' } as const
   const dialled = await meet({
     server: serverOptions(server.credentials),
@@ -137,7 +137,7 @@ function flawed(flaw: Flaw): TestNode {
   return cluster.node(flaw)
 }
 
-/** Believes the real authority, whoever signed its own certificate. */
+/** Trusts the real CA, regardless of its own issuer. */
 function credentialsOf(node: TestNode): TestNode['credentials'] {
   return { ...node.credentials, roots: [cluster.root] }
 }
@@ -167,7 +167,7 @@ test.each(bad)(
   },
 )
 
-test('a client without a certificate is refused, with or without a door for joiners', async () => {
+test('rejects a client without a certificate, whether or not joining is enabled', async () => {
   const { key: _key, cert: _cert, ...bare } = clientOptions(client.credentials)
   for (const takesJoiners of [true, false]) {
     const met = await meet({ server: serverOptions(server.credentials, { takesJoiners }), client: bare })
@@ -182,7 +182,7 @@ test('a certificate with an Ed25519 key does not get through the handshake', asy
   const key = pemOf(Uint8Array.from(pair.privateKey.export({ type: 'pkcs8', format: 'der' })), 'PRIVATE KEY')
   const classical = { ...clientOptions({ ...credentials, key }), sigalgs: 'ed25519:mldsa65' }
   const met = await meet({ server: serverOptions(server.credentials), client: classical })
-  // It has no certificate that the server would take, and shows none.
+  // The client has no acceptable certificate, so it sends none.
   expect(met.server).toBe('certificate-invalid')
 })
 
@@ -193,7 +193,7 @@ test('the key of another node does not fit a stolen certificate', () => {
   )
 })
 
-test('a revoked peer is refused, and so is another than the expected one', async () => {
+test('rejects revoked and unexpected peers', async () => {
   const options = { server: serverOptions(server.credentials), client: clientOptions(client.credentials) }
   const admits = (peer: string): boolean => peer !== client.peer
   const met = await meet({
@@ -215,7 +215,7 @@ test('no session is resumed: every connection proves its certificate', async () 
   expect(second.server).toBe(client.peer)
 })
 
-test('who joins knows the server by the fingerprint of its authority alone', async () => {
+test('a joining node verifies the server by its CA fingerprint', async () => {
   const seen: unknown[] = []
   const met = await meet({
     server: serverOptions(server.credentials, { takesJoiners: true }),
@@ -228,7 +228,7 @@ test('who joins knows the server by the fingerprint of its authority alone', asy
     },
   })
   expect(seen).toEqual([joinProtocol])
-  // What the server would do with it as a member.
+  // The server's result if it treated the client as a member.
   expect(met).toMatchObject({ client: server.peer, server: 'certificate-invalid' })
   expect(readClientHello(met.sent).groups).toEqual([0x11ec])
 })
@@ -244,7 +244,7 @@ const impostors: readonly (readonly [string, () => TestNode, () => string, strin
   ['that shows another authority', () => server, () => new TestCluster(nowMs).root, 'authority-foreign'],
 ]
 
-test.each(impostors)('who joins refuses a server %s', async (_, make, root, code) => {
+test.each(impostors)('a joining node rejects a server %s', async (_, make, root, code) => {
   const { credentials } = make()
   const met = await meet({
     server: serverOptions(credentials, { takesJoiners: true }),
@@ -257,9 +257,9 @@ test.each(impostors)('who joins refuses a server %s', async (_, make, root, code
   expect(met.client).toBe(code)
 })
 
-test('who joins refuses a server that does not show its authority', async () => {
+test('a joining node rejects a server that omits its CA certificate', async () => {
   const met = await meet({
-    // OpenSSL would complete the chain from the roots that are believed.
+    // OpenSSL would complete the chain from the trusted roots.
     server: serverOptions(
       { ...server.credentials, roots: [new TestCluster(nowMs, 'unrelated').root] },
       { takesJoiners: true },
@@ -271,7 +271,7 @@ test('who joins refuses a server that does not show its authority', async () => 
   expect(met.client).toBe('certificate-invalid')
 })
 
-test('a connection stands while the server changes its certificate and its authority, and the next one gets the new ones', async () => {
+test('certificate and CA rotation keeps open connections and applies to new ones', async () => {
   const next = new TestCluster(nowMs, 'the next one')
   const roots = [cluster.root, next.root]
   const listens = createServer(serverOptions({ ...server.credentials, roots }))
@@ -306,7 +306,7 @@ test('a connection stands while the server changes its certificate and its autho
   await new Promise((resolve) => listens.close(resolve))
 })
 
-test('both ends derive the same bytes from a channel, and other bytes from another channel', async () => {
+test('the channel binding matches at both ends and differs between connections', async () => {
   const listens = createServer(serverOptions(server.credentials))
   const bindings: string[] = []
   const binding = (socket: TLSSocket): string =>
@@ -329,7 +329,7 @@ test('both ends derive the same bytes from a channel, and other bytes from anoth
   expect(near).not.toBe(nextNear)
 })
 
-test('a handshake that ends for no reason of ours says so', () => {
+test('reports other failures as handshake-failed', () => {
   expect(handshakeFault(Object.assign(new Error('reset'), { code: 'ECONNRESET' }))).toMatchObject({
     code: 'handshake-failed',
     details: { code: 'ECONNRESET' },

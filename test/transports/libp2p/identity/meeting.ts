@@ -1,4 +1,4 @@
-// A meeting: two ends of a real TLS connection on the loopback, and what each of them makes of the other.
+// Runs a TLS handshake over loopback and reports each side's verification result.
 import { once } from 'node:events'
 import { connect as connectTcp, createServer as createTcpServer } from 'node:net'
 import { connect, createServer, createSecureContext } from 'node:tls'
@@ -17,7 +17,7 @@ export type Outcome = string
 export interface Meeting {
   readonly client: Outcome
   readonly server: Outcome
-  /** Of the client, as it was once the handshake was done. */
+  /** The client's state after the handshake. */
   readonly channel:
     | { readonly protocol: string | null; readonly cipher: string; readonly isReused: boolean }
     | undefined
@@ -34,7 +34,7 @@ export interface Sides {
   readonly clientCheck?: PeerCheck
   /** In place of `verifyPeer` on the client. */
   readonly look?: (socket: TLSSocket) => string
-  /** The context that is shown to who asks for `joinServerName`. */
+  /** The context served for `joinServerName`. */
   readonly joinContext?: TlsOptions
 }
 
@@ -104,7 +104,7 @@ async function listening(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port
 }
 
-/** Stands between both and records. */
+/** A recording proxy. */
 class Tape {
   readonly #server: Server
   readonly #sent: Buffer[] = []

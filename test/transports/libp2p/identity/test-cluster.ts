@@ -1,4 +1,4 @@
-// A cluster for tests of certificates: an authority, and nodes whose certificates can be wrong in one way each.
+// A test CA that issues valid or deliberately invalid node certificates.
 import { pemOf } from '../../../../transports/libp2p/identity/certificate-reader.ts'
 import { writeAuthority, writeLeaf } from '../../../../transports/libp2p/identity/certificate-writer.ts'
 import { IdentityKey } from '../../../../transports/libp2p/identity/identity-key.ts'
@@ -9,11 +9,11 @@ import type { LeafOrder } from '../../../../transports/libp2p/identity/certifica
 import type { Credentials } from '../../../../transports/libp2p/credentials.ts'
 import type { PeerCheck } from '../../../../transports/libp2p/identity/verify-peer.ts'
 
-/** What is wrong with a certificate, by what the authority writes into it instead. */
+/** Overrides that make a certificate invalid. */
 export interface Flaw extends Partial<LeafOrder> {
   /** The trust domain in the SPIFFE id. */
   readonly cluster?: string
-  /** Whose peer id stands in it. */
+  /** The peer id in the SPIFFE id. */
   readonly peer?: string
   readonly identity?: IdentityKey
 }

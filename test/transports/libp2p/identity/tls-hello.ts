@@ -1,4 +1,4 @@
-// A TLS hello: what two ends offer and choose, read from the bytes on the wire without any library.
+// Parses ClientHello and ServerHello from captured bytes, independently of any TLS library.
 
 export interface ClientHello {
   readonly groups: readonly number[]

@@ -1,4 +1,4 @@
-// Verifying a leaf: each way in which a certificate can be wrong has its refusal.
+// Tests each reason for rejecting a leaf certificate.
 import { expect, test } from 'vitest'
 import { certificateFromPem } from '../../../../transports/libp2p/identity/certificate-reader.ts'
 import { writeProof } from '../../../../transports/libp2p/identity/identity-proof.ts'
@@ -19,7 +19,7 @@ function verify(certificate: Uint8Array, more: Partial<LeafCheck> = {}): unknown
   return verifyLeaf(certificate, { ...check(), roots: [cluster.root], nowMs, ...more })
 }
 
-test('a good certificate says which peer, of which kind, which serial number and until when', () => {
+test('returns the peer, kind, serial number and expiry of a valid certificate', () => {
   expect(verify(victim.certificate, { expected: victim.peer })).toEqual({
     peer: victim.peer,
     kind: 'trusted',
@@ -72,7 +72,7 @@ test('a certificate of another authority is refused, even of the same name', () 
   expect(() => verify(certificate)).toThrow(expect.objectContaining({ code: 'certificate-invalid' }))
 })
 
-test('a certificate of an authority that is over is refused', () => {
+test('rejects a certificate from an expired CA', () => {
   const old = new TestCluster(nowMs - 48 * hourMs)
   const { certificate } = old.node({ startsMs: nowMs - hourMs, endsMs: nowMs + hourMs })
   expect(() => verify(certificate, { roots: [old.root] })).toThrow(
@@ -80,7 +80,7 @@ test('a certificate of an authority that is over is refused', () => {
   )
 })
 
-test("an authority's certificate is not that of a node", () => {
+test('rejects a CA certificate as a leaf', () => {
   expect(() => verify(certificateFromPem(cluster.root))).toThrow(
     expect.objectContaining({ code: 'certificate-invalid' }),
   )
@@ -94,7 +94,7 @@ test('a node cannot certify another node', () => {
   )
 })
 
-test('another peer than the one that is expected is refused', () => {
+test('rejects an unexpected peer', () => {
   expect(() => verify(victim.certificate, { expected: stranger.peer })).toThrow(
     expect.objectContaining({
       code: 'peer-unexpected',
@@ -112,14 +112,14 @@ test('a peer or a serial number that is not admitted is refused', () => {
   expect(seen).toEqual([victim.peer, expect.stringMatching(/^[0-9a-f]{32}$/)])
 })
 
-test('while the authority changes certificates of both are believed', () => {
+test('trusts both CAs during a rotation', () => {
   const next = new TestCluster(nowMs, 'the next one')
   const roots = [next.root, cluster.root]
   expect(verify(victim.certificate, { roots })).toBeDefined()
   expect(verify(next.node().certificate, { roots })).toBeDefined()
 })
 
-test('an identity key survives as the protobuf of libp2p, and its peer id is that of libp2p', async () => {
+test('identity keys and peer ids are compatible with libp2p', async () => {
   const { privateKeyFromProtobuf } = await import('@libp2p/crypto/keys')
   const { peerIdFromPrivateKey } = await import('@libp2p/peer-id')
   const protobuf = stranger.protobuf()
@@ -137,7 +137,7 @@ test('a private key of another kind is not read', () => {
   )
 })
 
-test('a SPIFFE id is read as it was written, and nothing else is one', () => {
+test('round-trips SPIFFE ids and rejects other URIs', () => {
   for (const kind of ['initial', 'trusted', 'local', 'proxy'] as const) {
     const name = { cluster: testCluster, kind, peer: victim.peer }
     expect(readSpiffeId(spiffeId(name))).toEqual(name)
