@@ -14,8 +14,10 @@ const entries = [
   'scenarios/testing/index.ts',
   'scenarios/chaos/index.ts',
   'scenarios/chaos/attach/guest.ts',
-  'scenarios/chaos/ground/weather-switch.ts',
-  ...globSync('scenarios/chaos/members/{member,intruder,witness,ledger,saboteur}.ts', { cwd: root }),
+  'scenarios/chaos/hosts/packet-switch.ts',
+  ...globSync('scenarios/chaos/members/{member,intruder,recording-actors,ledger,thread-crasher}.ts', {
+    cwd: root,
+  }),
   ...globSync('scenarios/*/*.ts', { cwd: root, exclude: ['scenarios/{chaos,sim,stage,testing}/**'] }),
 ]
 

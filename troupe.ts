@@ -2,10 +2,10 @@
 // Entry point of the `troupe` command.
 // Default import: on an old Node.js a missing named export would fail before the version check.
 import module from 'node:module'
-import type { FurtherProgram } from './node/console/further-program.ts'
+import type { ExtensionProgram } from './node/console/further-program.ts'
 
 /** Subcommand groups, loaded on demand. */
-const programs: readonly FurtherProgram[] = [
+const programs: readonly ExtensionProgram[] = [
   {
     name: 'scenario',
     tells: 'covers running scenarios on a cluster',

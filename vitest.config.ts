@@ -8,7 +8,7 @@ const report = process.env['TEST_REPORT']
 const timeless = [
   'test/{actors,contracts,properties,runtime,supervisors}/**/*.test.ts',
   'test/scenarios/{sim,testing}/**/*.test.ts',
-  'test/transports/{codec,link,session}/**/*.test.ts',
+  'test/transports/{codec,link,routing,rpc,session}/**/*.test.ts',
 ]
 
 export default defineConfig({

@@ -1,7 +1,7 @@
 // The arguments of a benchmark run, read from the command line.
 import { parseArgs } from 'node:util'
 import { runsDefault, workloadNames } from './suite.ts'
-import { nearest } from '../runtime/nearest.ts'
+import { suggestName } from '../runtime/nearest.ts'
 import type { Suite } from './suite.ts'
 
 /** Upper limit of `--runs`. The longest workload then takes about 90 minutes. */
@@ -63,7 +63,7 @@ function checked(
 }
 
 function unknown(what: string, name: string, known: readonly string[]): string {
-  const meant = nearest(name, known)
+  const meant = suggestName(name, known)
   const hint = meant === undefined ? `available: ${known.join(', ')}` : `did you mean "${meant}"?`
   return `"${name}" is not a ${what}; ${hint}`
 }

@@ -1,10 +1,10 @@
 // The `cluster` suite: messaging, consensus and failover between mutually authenticated processes.
-import { missingInside } from './cluster/inside.ts'
+import { netnsUnavailable } from './cluster/inside.ts'
 import type { Peer } from './workload.ts'
 import type { Program, Suite } from './suite.ts'
 
 /** For workloads without a baseline. */
-const oursAlone: readonly Peer[] = ['troupe']
+const troupeOnly: readonly Peer[] = ['troupe']
 const oursAndTls: readonly Peer[] = ['troupe', 'tls']
 /** For workloads whose repetitions have many rounds or start many nodes. */
 const longRunsMax = 3
@@ -15,7 +15,7 @@ const lossRunsMax = 2
 export const cluster: Suite = {
   name: 'cluster',
   peers: ['troupe', 'limit', 'tls'],
-  programs: [...tells(), ...talks(), ...agreements(), ...losses(), ...crowds()],
+  programs: [...tells(), ...requests(), ...consensus(), ...failovers(), ...scale()],
 }
 
 function tells(): Program[] {
@@ -35,7 +35,7 @@ function tells(): Program[] {
   return [...small, large]
 }
 
-function talks(): Program[] {
+function requests(): Program[] {
   return [
     {
       name: 'ask1',
@@ -57,9 +57,9 @@ function talks(): Program[] {
       figures: [{ name: 'bulk/heartbeat-p50', unit: 'ms', goal: { max: 30 } }],
       warmUps: 0,
       load: async () => (await import('./cluster/bulk.ts')).bulk,
-      peers: oursAlone,
+      peers: troupeOnly,
       runsMax: longRunsMax,
-      missing: missingInside,
+      missing: netnsUnavailable,
     },
     {
       name: 'handshake',
@@ -71,7 +71,7 @@ function talks(): Program[] {
   ]
 }
 
-function agreements(): Program[] {
+function consensus(): Program[] {
   return [
     {
       name: 'commit',
@@ -81,19 +81,19 @@ function agreements(): Program[] {
       ],
       warmUps: 1,
       load: async () => (await import('./cluster/agree.ts')).commit,
-      peers: oursAlone,
+      peers: troupeOnly,
     },
     {
       name: 'claim',
       figures: [{ name: 'claim/rate', unit: '/s', goal: {} }],
       warmUps: 1,
       load: async () => (await import('./cluster/agree.ts')).claim,
-      peers: oursAlone,
+      peers: troupeOnly,
     },
   ]
 }
 
-function losses(): Program[] {
+function failovers(): Program[] {
   const goals = { kill: [1_500, 2_500], stop: [3_000, 4_000], cut: [3_000, 4_000] } as const
   return (['kill', 'stop', 'cut'] as const).map((how): Program => ({
     name: how,
@@ -103,13 +103,13 @@ function losses(): Program[] {
     ],
     warmUps: 0,
     load: async () => (await import('./cluster/losses.ts'))[how],
-    peers: oursAlone,
+    peers: troupeOnly,
     runsMax: lossRunsMax,
-    missing: how === 'cut' ? missingInside : undefined,
+    missing: how === 'cut' ? netnsUnavailable : undefined,
   }))
 }
 
-function crowds(): Program[] {
+function scale(): Program[] {
   return [
     {
       name: 'fan-out',
@@ -119,7 +119,7 @@ function crowds(): Program[] {
       ],
       warmUps: 1,
       load: async () => (await import('./cluster/fan-out.ts')).fanOut,
-      peers: oursAlone,
+      peers: troupeOnly,
       runsMax: longRunsMax,
     },
     {
@@ -130,7 +130,7 @@ function crowds(): Program[] {
       ],
       warmUps: 0,
       load: async () => (await import('./cluster/apart.ts')).hundred,
-      peers: oursAlone,
+      peers: troupeOnly,
       runsMax: longRunsMax,
     },
     {

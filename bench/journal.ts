@@ -48,13 +48,13 @@ function appends(): Program[] {
       { writers: 1, each: 1_000 },
       { writers: 64, each: 500 },
       { writers: 1_024, each: size === '100' ? 200 : 50 },
-    ].map((manner): Program => {
-      const name = `append-${size}-c${manner.writers}`
+    ].map((config): Program => {
+      const name = `append-${size}-c${config.writers}`
       return {
         name,
         figures: [{ name: `${name}/event`, unit: '/s', goal: shares }],
         warmUps: 2,
-        load: async () => (await import('./journal/append.ts')).append({ size, ...manner }),
+        load: async () => (await import('./journal/append.ts')).append({ size, ...config }),
       }
     }),
   )

@@ -3,7 +3,7 @@ import type { Peer } from './workload.ts'
 import type { Program, Suite } from './suite.ts'
 
 /** There is no baseline for live migration. */
-const oursAlone: readonly Peer[] = ['troupe']
+const troupeOnly: readonly Peer[] = ['troupe']
 const sizes = { '1k': [5, 15], '64k': [6, 20], '1m': [15, 50], '16m': [80, 250] } as const
 /** For workloads with many moves per repetition. */
 const longRunsMax = 3
@@ -11,8 +11,8 @@ const longRunsMax = 3
 /** docs/benchmarks.md explains the goals. */
 export const move: Suite = {
   name: 'move',
-  peers: oursAlone,
-  programs: [...pauses(), ...crowds(), ...losses()],
+  peers: troupeOnly,
+  programs: [...pauses(), ...bulkMoves(), ...failovers()],
 }
 
 function pauses(): Program[] {
@@ -28,7 +28,7 @@ function pauses(): Program[] {
   }))
 }
 
-function crowds(): Program[] {
+function bulkMoves(): Program[] {
   return [
     {
       name: 'moves',
@@ -46,7 +46,7 @@ function crowds(): Program[] {
   ]
 }
 
-function losses(): Program[] {
+function failovers(): Program[] {
   return [
     {
       name: 'mirrored',

@@ -15,7 +15,7 @@ export function goalText(goal: Goal, unit: Unit): string {
   const parts: string[] = []
   if (goal.min !== undefined) parts.push(`≥ ${written(goal.min, unit, asGiven)}`)
   if (goal.max !== undefined) parts.push(`≤ ${written(goal.max, unit, asGiven)}`)
-  for (const [rival, share] of sharesIn(goal.minOf)) parts.push(`≥ ${share * 100} % of ${rival}`)
+  for (const [baseline, share] of sharesIn(goal.minOf)) parts.push(`≥ ${share * 100} % of ${baseline}`)
   for (const [rival, share] of sharesIn(goal.maxOf)) parts.push(`≤ ${share} × ${rival}`)
   return parts.join(', ')
 }

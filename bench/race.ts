@@ -26,7 +26,7 @@ export type Progress = (done: number, of: number) => void
  * discarded.
  * @throws if a peer's process exits early or times out
  */
-export async function race(
+export async function compare(
   suite: Suite,
   program: Program,
   options: { readonly runs: number; readonly onProgress?: Progress },

@@ -1,7 +1,7 @@
 // The benchmark's entry: `npm run bench -- SUITE [WORKLOAD] [--json] [--runs N]`.
 import { readArguments } from './arguments.ts'
 import { figure } from './figure.ts'
-import { race } from './race.ts'
+import { compare } from './race.ts'
 import { programsFor, runsDefault, workloadNames } from './suite.ts'
 import { suites } from './suites.ts'
 import { tableFoot, tableHead, tableRow } from './table.ts'
@@ -48,7 +48,7 @@ async function run(request: RunRequest): Promise<number> {
       continue
     }
     try {
-      const found = await race(request.suite, program, {
+      const found = await compare(request.suite, program, {
         runs: request.runs,
         onProgress: (done, of) => showProgress(`${program.name}: ${done} of ${of}`),
       })

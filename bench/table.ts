@@ -1,5 +1,5 @@
 // Formats results as a table, one row per figure.
-import { judge, rivalOf } from './goal.ts'
+import { evaluateGoal, baselineOf } from './goal.ts'
 import { goalText, quantity } from './quantity.ts'
 import type { Result } from './race.ts'
 import type { Peer } from './workload.ts'
@@ -21,13 +21,13 @@ export function tableHead(peers: readonly Peer[]): string {
  */
 export function tableRow(result: Result, peers: readonly Peer[]): string {
   const { spec, troupe } = result
-  const rival = result[rivalOf(spec.goal)]
+  const baseline = result[baselineOf(spec.goal)]
   const goal = goalText(spec.goal, spec.unit)
   const values = peers.map((peer) => {
     const value = result[peer]
     return value === undefined ? '–' : quantity(value, spec.unit)
   })
-  const ratio = troupe === undefined || !rival ? '' : (troupe / rival).toFixed(2)
+  const ratio = troupe === undefined || !baseline ? '' : (troupe / baseline).toFixed(2)
   return row([spec.name, values, ratio, goal === '' ? 'none' : goal, goal === '' ? '' : verdict(result)])
 }
 
@@ -46,13 +46,13 @@ export function tableFoot(results: readonly Result[]): string {
 function verdict(result: Result): string {
   const { spec, troupe } = result
   if (troupe === undefined) return 'not measured'
-  const { isMet: met, missedBy } = judge(spec.goal, troupe, result)
+  const { isMet: met, missedBy } = evaluateGoal(spec.goal, troupe, result)
   return met ? 'met' : `missed by ${Math.max(1, Math.round(missedBy * 100))} %`
 }
 
 function isMet(result: Result): boolean {
   const { spec, troupe } = result
-  return troupe !== undefined && judge(spec.goal, troupe, result).isMet
+  return troupe !== undefined && evaluateGoal(spec.goal, troupe, result).isMet
 }
 
 type Row = readonly [name: string, values: readonly string[], ratio: string, goal: string, verdict: string]

@@ -3,14 +3,14 @@ import type { Peer } from './workload.ts'
 import type { Program, Suite } from './suite.ts'
 
 /** For workloads without a baseline. */
-const oursAlone: readonly Peer[] = ['troupe']
+const troupeOnly: readonly Peer[] = ['troupe']
 const oursAndLimit: readonly Peer[] = ['troupe', 'limit']
 
 /** docs/benchmarks.md explains the goals. */
 export const threads: Suite = {
   name: 'threads',
   peers: ['troupe', 'limit', 'postmessage'],
-  programs: [...tells(), ...talks(), ...moves(), ...lives()],
+  programs: [...tells(), ...requests(), ...moves(), ...lifecycle()],
 }
 
 function tells(): Program[] {
@@ -42,7 +42,7 @@ function tells(): Program[] {
   ]
 }
 
-function talks(): Program[] {
+function requests(): Program[] {
   return [
     {
       name: 'fan-in',
@@ -85,7 +85,7 @@ function moves(): Program[] {
       ],
       warmUps: 2,
       load: async () => (await import('./threads/move.ts')).move('1k'),
-      peers: oursAlone,
+      peers: troupeOnly,
     },
     {
       name: 'move-64k',
@@ -95,7 +95,7 @@ function moves(): Program[] {
       ],
       warmUps: 2,
       load: async () => (await import('./threads/move.ts')).move('64k'),
-      peers: oursAlone,
+      peers: troupeOnly,
     },
     {
       name: 'move-1m',
@@ -105,33 +105,33 @@ function moves(): Program[] {
       ],
       warmUps: 2,
       load: async () => (await import('./threads/move.ts')).move('1m'),
-      peers: oursAlone,
+      peers: troupeOnly,
     },
     {
       name: 'moves',
       figures: [{ name: 'moves/move', unit: '/s', goal: { min: 20_000 } }],
       warmUps: 2,
       load: async () => (await import('./threads/moves.ts')).moves,
-      peers: oursAlone,
+      peers: troupeOnly,
     },
     {
       name: 'moves-10k',
       figures: [{ name: 'moves-10k/time', unit: 'ms', goal: {} }],
       warmUps: 1,
       load: async () => (await import('./threads/moves.ts')).moves10k,
-      peers: oursAlone,
+      peers: troupeOnly,
     },
   ]
 }
 
-function lives(): Program[] {
+function lifecycle(): Program[] {
   return [
     {
       name: 'replace-blocked',
       figures: [{ name: 'replace-blocked/time', unit: 'ms', goal: { max: 2_000 } }],
       warmUps: 1,
       load: async () => (await import('./threads/replace.ts')).replaceBlocked,
-      peers: oursAlone,
+      peers: troupeOnly,
     },
     {
       name: 'replace-crashed',

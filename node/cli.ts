@@ -7,7 +7,7 @@ import { program, programHelp } from './console/program.ts'
 import { Style } from './console/style.ts'
 import { tokensFrom } from './console/tokens.ts'
 import { inputOf } from './verbs/input.ts'
-import type { FurtherProgram } from './console/further-program.ts'
+import type { ExtensionProgram } from './console/further-program.ts'
 import type { ProgramInput } from './console/program.ts'
 import type { SessionOptions } from './console/session.ts'
 import type { AnyCommand } from './console/command.ts'
@@ -26,61 +26,64 @@ const { stdin, stdout, stderr, env } = process
 let hasOpened = false
 
 /** A closed output pipe (as with `head`) is a normal exit. A session replaces this with a graceful shutdown. */
-let onReaderGone = (): void => process.exit(0)
+let onOutputClosed = (): void => process.exit(0)
 /** Prints notices. A session replaces this so that they do not overwrite the prompt. */
-let tellPeople = (line: string): void => void stderr.write(`${line}\n`)
+let printNotice = (line: string): void => void stderr.write(`${line}\n`)
 
 /** Runs `troupe` with the given arguments, then exits the process. */
 export async function runCommandLine(
-  words: readonly string[],
-  further: readonly FurtherProgram[],
+  args: readonly string[],
+  subcommands: readonly ExtensionProgram[],
 ): Promise<void> {
-  stdout.on('error', () => onReaderGone())
+  stdout.on('error', () => onOutputClosed())
   stderr.on('error', () => {})
   try {
-    const options = await optionsFrom(words, further)
-    if (options !== undefined) await leave(await runnerOf(options, further)(options))
+    const options = await optionsFrom(args, subcommands)
+    if (options !== undefined) await flushAndExit(await runnerOf(options, subcommands)(options))
   } catch (error) {
-    await tell(Fault.wrap(error, 'start-failed', 'Cannot start the node'), words.includes('--json'))
-    await leave(hasOpened ? 1 : 2)
+    await printFault(Fault.wrap(error, 'start-failed', 'Cannot start the node'), args.includes('--json'))
+    await flushAndExit(hasOpened ? 1 : 2)
   }
 }
 
 /** Parses the command line. Returns undefined after printing help or the version. */
 async function optionsFrom(
-  words: readonly string[],
-  further: readonly FurtherProgram[],
+  args: readonly string[],
+  subcommands: readonly ExtensionProgram[],
 ): Promise<SessionOptions | undefined> {
-  const { values, isJson, isHelp, rest } = await readArguments(program, tokensFrom(words), {
+  const { values, isJson, isHelp, rest } = await readArguments(program, tokensFrom(args), {
     stopsAtPosition: true,
   })
   // The parameters of `program` are those of ProgramInput.
   const input = inputOf(program, values) as unknown as ProgramInput
   if (input.version) {
-    await tellVersion(isJson)
+    await printVersion(isJson)
     return undefined
   }
   if (!isHelp) return { input, isJson, words: rest }
   const style = new Style({ env, isTerminal: stdout.isTTY, columns: stdout.columns })
-  stdout.write(`${programHelp(style, further)}\n`)
+  stdout.write(`${programHelp(style, subcommands)}\n`)
   return undefined
 }
 
 /** Selects a subcommand by the first argument; the default is the node console. */
 function runnerOf(
-  { input, words }: SessionOptions,
-  further: readonly FurtherProgram[],
+  { input, words: args }: SessionOptions,
+  subcommands: readonly ExtensionProgram[],
 ): (options: SessionOptions) => Promise<number> {
-  const first = words[0]?.text
-  const called = further.find(({ name }) => name === first)
-  if (called !== undefined) return (options) => runFurther(called, options)
-  if (first === 'journal' && input.journal === undefined) return tend
-  if (first === 'cluster' && input.cluster === undefined) return tendTrust
-  return first === 'up' && input.cluster === undefined ? startAll : hold
+  const first = args[0]?.text
+  const called = subcommands.find(({ name }) => name === first)
+  if (called !== undefined) return (options) => runSubcommand(called, options)
+  if (first === 'journal' && input.journal === undefined) return runJournalCommand
+  if (first === 'cluster' && input.cluster === undefined) return runClusterCommand
+  return first === 'up' && input.cluster === undefined ? runLocalCluster : runSession
 }
 
 /** Runs a console session. The kernel is imported lazily to keep `--help` fast. */
-async function hold(options: SessionOptions, moreCommands: readonly AnyCommand[] = []): Promise<number> {
+async function runSession(
+  options: SessionOptions,
+  moreCommands: readonly AnyCommand[] = [],
+): Promise<number> {
   const { Session: SessionClass } = await import('./console/session.ts')
   const { SystemClock: Clock } = await import('./system-clock.ts')
   const { SystemDisk } = await import('./system-disk.ts')
@@ -111,7 +114,7 @@ async function hold(options: SessionOptions, moreCommands: readonly AnyCommand[]
     enterCluster,
     moreCommands,
   })
-  tellPeople = (text) => session.notice(text)
+  printNotice = (text) => session.notice(text)
   hasOpened = true
   let code: number | undefined
   const interrupt = (endCode: number): void => {
@@ -124,14 +127,14 @@ async function hold(options: SessionOptions, moreCommands: readonly AnyCommand[]
     process.on(signal, () => interrupt(signalCode))
   // The parent has exited, possibly by crashing.
   if (process.connected) process.on('disconnect', () => interrupt(0))
-  onReaderGone = () => interrupt(0)
+  onOutputClosed = () => interrupt(0)
   process.on('uncaughtException', (error) => session.uncaught(error))
   const ended = await session.run()
   return code ?? ended
 }
 
 /** Runs `troupe journal` on a stopped node's journal. */
-async function tend(options: SessionOptions): Promise<number> {
+async function runJournalCommand(options: SessionOptions): Promise<number> {
   const { runJournalProgram } = await import('./console/journal-program.ts')
   const { openLevelTable } = await import('./journal/level-table.ts')
   const { SystemClock: Clock } = await import('./system-clock.ts')
@@ -140,33 +143,33 @@ async function tend(options: SessionOptions): Promise<number> {
   const clock = new Clock()
   const disk = new SystemDurableDisk()
   const offline = { clock, disk, table: openLevelTable, random: new SystemRandom() }
-  return await runJournalProgram(options, { stdout, stderr, env, offline, signal: untilEnough() })
+  return await runJournalProgram(options, { stdout, stderr, env, offline, signal: shutdownSignal() })
 }
 
 /** Runs `troupe cluster` (key management). The node must be stopped, except for tokens and revocations. */
-async function tendTrust(options: SessionOptions): Promise<number> {
+async function runClusterCommand(options: SessionOptions): Promise<number> {
   const { runClusterProgram } = await import('./console/cluster-program.ts')
-  const { systemTrustDesk } = await import('./console/trust-desk.ts')
+  const { systemTrustContext: systemTrustDesk } = await import('./console/trust-desk.ts')
   const { SystemClock: Clock } = await import('./system-clock.ts')
   const desk = systemTrustDesk(new Clock(), { stdin, env })
-  return await runClusterProgram(options, { stdout, stderr, env, desk, signal: untilEnough() })
+  return await runClusterProgram(options, { stdout, stderr, env, desk, signal: shutdownSignal() })
 }
 
 /** Runs a subcommand supplied by a higher layer. */
-async function runFurther(called: FurtherProgram, options: SessionOptions): Promise<number> {
-  const { runFurtherProgram } = await import('./console/further-program.ts')
+async function runSubcommand(called: ExtensionProgram, options: SessionOptions): Promise<number> {
+  const { runExtensionProgram: runFurtherProgram } = await import('./console/further-program.ts')
   const { SystemClock: Clock } = await import('./system-clock.ts')
   return await runFurtherProgram(called, options, {
     stdout,
     stderr,
     env,
     clock: new Clock(),
-    signal: untilEnough(),
+    signal: shutdownSignal(),
   })
 }
 
 /** Runs `troupe up`: starts a local cluster and a console node in it. */
-async function startAll(options: SessionOptions): Promise<number> {
+async function runLocalCluster(options: SessionOptions): Promise<number> {
   const { readUp, runUp } = await import('./console/up.ts')
   const { SystemClock: Clock } = await import('./system-clock.ts')
   const style = new Style({ env, isTerminal: stdout.isTTY, columns: stdout.columns })
@@ -176,26 +179,26 @@ async function startAll(options: SessionOptions): Promise<number> {
     return 0
   }
   hasOpened = true
-  const signal = untilEnough()
+  const signal = shutdownSignal()
   return await runUp(order, options, {
     clock: new Clock(),
     signal,
-    tell: (text) => tellPeople(text),
-    hold: (own, commands) => hold(own, commands),
+    tell: (text) => printNotice(text),
+    hold: (own, commands) => runSession(own, commands),
   })
 }
 
 /** Aborts on the first termination signal; the second exits the process. */
-function untilEnough(): AbortSignal {
-  const enough = new AbortController()
+function shutdownSignal(): AbortSignal {
+  const shutdown = new AbortController()
   for (const [signal, code] of Object.entries(signalCodes)) {
     process.on(signal, () => {
-      if (enough.signal.aborted) process.exit(code)
-      enough.abort()
+      if (shutdown.signal.aborted) process.exit(code)
+      shutdown.abort()
     })
   }
-  onReaderGone = () => enough.abort()
-  return enough.signal
+  onOutputClosed = () => shutdown.abort()
+  return shutdown.signal
 }
 
 /** Imports worker support only if threads were requested. */
@@ -218,7 +221,7 @@ async function journalOf(
   return await systemJournal(journal, { name, clock })
 }
 
-async function tellVersion(isJson: boolean): Promise<void> {
+async function printVersion(isJson: boolean): Promise<void> {
   const { packageVersion } = await import('./version.ts')
   const { SystemDisk } = await import('./system-disk.ts')
   const { SystemClock } = await import('./system-clock.ts')
@@ -231,7 +234,7 @@ async function tellVersion(isJson: boolean): Promise<void> {
   )
 }
 
-async function tell(fault: Fault, isJson: boolean): Promise<void> {
+async function printFault(fault: Fault, isJson: boolean): Promise<void> {
   if (!isJson) {
     stderr.write(`${faultText(fault, new Style({ env, isTerminal: stderr.isTTY }))}\n`)
     return
@@ -241,7 +244,7 @@ async function tell(fault: Fault, isJson: boolean): Promise<void> {
 }
 
 /** Flushes stdout and exits, even if user code left timers or sockets open. */
-async function leave(code: number): Promise<void> {
+async function flushAndExit(code: number): Promise<void> {
   await new Promise<void>((resolve) => stdout.write('', () => resolve()))
   process.exit(code)
 }

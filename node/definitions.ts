@@ -2,10 +2,10 @@
 import { pathToFileURL } from 'node:url'
 import { resolve } from 'node:path'
 import { ActorDefinition, compiled } from '../runtime/definition.ts'
-import { envoy } from '../runtime/envoy.ts'
+import { remoteChildProxy } from '../runtime/envoy.ts'
 import { escapeText } from '../runtime/escape.ts'
 import { Fault } from '../runtime/fault.ts'
-import { nearest } from '../runtime/nearest.ts'
+import { suggestName } from '../runtime/nearest.ts'
 import { describeThrown } from '../runtime/thrown.ts'
 import { resolveOwnName } from './module-hooks.ts'
 
@@ -15,7 +15,9 @@ export const definitionsMax = 10_000
 const shownMax = 50
 
 /** Built-in definitions. */
-const own: ReadonlyMap<string, ActorDefinition> = new Map([[envoy.name, compiled(envoy)]])
+const builtIn: ReadonlyMap<string, ActorDefinition> = new Map([
+  [remoteChildProxy.name, compiled(remoteChildProxy)],
+])
 
 /** One definition and the module that it was loaded from. */
 export interface LoadedDefinition {
@@ -24,7 +26,7 @@ export interface LoadedDefinition {
 }
 
 /** An imported module whose definitions are not registered yet. */
-export interface Prepared {
+export interface PreparedModule {
   readonly url: string
   /**
    * Registers the definitions and returns their sorted names.
@@ -55,11 +57,11 @@ export class Definitions {
 
   /** The definition of that name, if it is loaded. */
   find(name: string): ActorDefinition | undefined {
-    return this.#byName.get(name)?.definition ?? own.get(name)
+    return this.#byName.get(name)?.definition ?? builtIn.get(name)
   }
 
   /** Whether a definition may run on, and be accepted from, untrusted nodes. */
-  goesAnywhere(name: string): boolean {
+  allowsUntrustedNodes(name: string): boolean {
     return this.find(name)?.spec.moves === 'anywhere'
   }
 
@@ -68,7 +70,7 @@ export class Definitions {
     const found = this.find(name)
     if (found !== undefined) return found
     const known = [...this.#byName.keys()].toSorted()
-    const near = nearest(name, known)
+    const near = suggestName(name, known)
     const all =
       known.length === 0
         ? 'None is loaded: load a file with "load FILE".'
@@ -104,7 +106,7 @@ export class Definitions {
    * Like `load`, but defers registration so that other threads can import the module first.
    * @throws {Fault} as `load`
    */
-  async prepare(file: string): Promise<Prepared> {
+  async prepare(file: string): Promise<PreparedModule> {
     const url = file.startsWith('file:') ? file : pathToFileURL(resolve(file)).href
     const exported = await this.#import(file, url)
     const found = Object.values(exported).filter((value) => value instanceof ActorDefinition)

@@ -1,11 +1,11 @@
 // Maps system error codes to disk faults.
 import { constants } from 'node:os'
 import { diskFault } from '../runtime/disk-fault.ts'
-import type { DiskTrouble } from '../runtime/disk.ts'
+import type { DiskErrorKind } from '../runtime/disk.ts'
 import type { Fault, FaultOutcome } from '../runtime/fault.ts'
 
 /** Unlisted codes map to `other`. */
-const troubles: ReadonlyMap<string, DiskTrouble> = new Map([
+const errorKinds: ReadonlyMap<string, DiskErrorKind> = new Map([
   ['ENOENT', 'missing'],
   ['EEXIST', 'exists'],
   ['EACCES', 'forbidden'],
@@ -28,7 +28,7 @@ export function systemDiskFault(
   outcome: FaultOutcome = 'known',
 ): Fault {
   const code = codeOf(error) ?? 'unknown'
-  const trouble = troubles.get(code) ?? 'other'
+  const trouble = errorKinds.get(code) ?? 'other'
   return diskFault(attempted, path, trouble, {
     ...(trouble === 'other' ? { reason: `system error ${code}` } : {}),
     details: { code },

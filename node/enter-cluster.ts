@@ -25,10 +25,10 @@ export async function enterCluster(node: Node, options: ClusterOptions, clock: C
   const keys = await openKeys(options)
   const { openSystemCluster } = await loadCluster()
   const random = new SystemRandom()
-  const seat = { name, runtime, fleet, definitions, keeper, clock, random }
-  const cluster = await openSystemCluster(options, keys, seat)
+  const nodeDeps = { name, runtime, fleet, definitions, keeper, clock, random }
+  const cluster = await openSystemCluster(options, keys, nodeDeps)
   node.enter(cluster)
-  serveVerbsOnDemand(node, cluster)
+  serveCommandsOnDemand(node, cluster)
 }
 
 async function openKeys(options: ClusterOptions): Promise<TrustFolder> {
@@ -43,12 +43,14 @@ async function openKeys(options: ClusterOptions): Promise<TrustFolder> {
 }
 
 /** Imports the admin commands on the first remote request. */
-function serveVerbsOnDemand(node: Node, cluster: Cluster): void {
+function serveCommandsOnDemand(node: Node, cluster: Cluster): void {
   const { errands } = cluster
   let serving: Promise<void> | undefined
-  errands.onVerb = async (order, member) => {
-    serving ??= import('./verbs/node-verb-desk.ts').then(({ serveVerbs }) => serveVerbs(node, cluster))
+  errands.onCommand = async (order, member) => {
+    serving ??= import('./verbs/node-verb-desk.ts').then(({ serveAdminCommands: serveVerbs }) =>
+      serveVerbs(node, cluster),
+    )
     await serving
-    return await errands.onVerb(order, member)
+    return await errands.onCommand(order, member)
   }
 }

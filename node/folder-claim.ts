@@ -1,5 +1,5 @@
 // The lock-file protocol: at most one process holds a folder, and a dead holder's lock can be taken over.
-import type { ProcessName } from './process-life.ts'
+import type { ProcessIdentity } from './process-life.ts'
 
 /** Bounds the attempts and the chain of dead successors. Each step requires another process to start or die. */
 export const lockTriesMax = 64
@@ -19,7 +19,7 @@ export interface LockFiles {
   names(): Promise<string[]>
 }
 
-export interface Claimant extends ProcessName {
+export interface Claimant extends ProcessIdentity {
   /** Globally unique. */
   readonly token: string
 }
@@ -42,23 +42,23 @@ type Step = ClaimResult | { readonly kind: 'again' }
  * becomes the successor and *then* finds `lock` unchanged is the only one that can replace it. A slower process
  * finds another token and backs off.
  */
-export class FolderClaim {
+export class LockProtocol {
   readonly #files: LockFiles
   readonly #me: Claimant
-  readonly #isRunning: (other: ProcessName) => Promise<boolean>
+  readonly #isRunning: (other: ProcessIdentity) => Promise<boolean>
 
-  constructor(files: LockFiles, me: Claimant, isRunning: (other: ProcessName) => Promise<boolean>) {
+  constructor(files: LockFiles, me: Claimant, isRunning: (other: ProcessIdentity) => Promise<boolean>) {
     this.#files = files
     this.#me = me
     this.#isRunning = isRunning
   }
 
-  async take(): Promise<ClaimResult> {
+  async acquire(): Promise<ClaimResult> {
     const own = `lock.${this.#me.token}`
     try {
       for (let i = 0; i < lockTriesMax; i++) {
         const step = await this.#try(own)
-        if (step.kind === 'mine') await this.#settle()
+        if (step.kind === 'mine') await this.#cleanUpOrRelease()
         if (step.kind !== 'again') return step
       }
       return { kind: 'busy' }
@@ -77,34 +77,34 @@ export class FolderClaim {
     if ((await this.#files.read(own)) === undefined) await this.#files.make(own, JSON.stringify(this.#me))
     if (await this.#files.link(own, 'lock')) return { kind: 'mine' }
     const text = await this.#files.read('lock')
-    return text === undefined ? { kind: 'again' } : this.#inherit(text, own)
+    return text === undefined ? { kind: 'again' } : this.#takeOver(text, own)
   }
 
-  async #inherit(text: string, own: string): Promise<Step> {
-    const last = await this.#lastHeir(text)
+  async #takeOver(text: string, own: string): Promise<Step> {
+    const last = await this.#lastSuccessor(text)
     if ('kind' in last) return last
-    const title = `lock.after.${last.token}`
-    if (!(await this.#files.link(own, title))) return { kind: 'again' }
+    const successorFile = `lock.after.${last.token}`
+    if (!(await this.#files.link(own, successorFile))) return { kind: 'again' }
     const isStill = (await this.#files.read('lock')) === text
     if (isStill && (await this.#files.rename(own, 'lock'))) return { kind: 'mine' }
-    await this.#files.unlink(title)
+    await this.#files.unlink(successorFile)
     return { kind: 'again' }
   }
 
   /** Follows the successor chain to its dead end or to a live process. */
-  async #lastHeir(text: string): Promise<Claimant | Step> {
+  async #lastSuccessor(text: string): Promise<Claimant | Step> {
     let last = claimantOf(text, 0)
     for (let i = 1; i < lockTriesMax; i++) {
       if (last.pid > 0 && (await this.#isRunning(last))) return { kind: 'held', pid: last.pid }
-      const heir = await this.#files.read(`lock.after.${last.token}`)
-      if (heir === undefined) return last
-      last = claimantOf(heir, i)
+      const successor = await this.#files.read(`lock.after.${last.token}`)
+      if (successor === undefined) return last
+      last = claimantOf(successor, i)
     }
     return { kind: 'busy' }
   }
 
   /** Releases the lock if cleanup fails, since the caller sees a failure. */
-  async #settle(): Promise<void> {
+  async #cleanUpOrRelease(): Promise<void> {
     try {
       await this.#sweep()
     } catch (error) {

@@ -4,7 +4,7 @@ import { link, readdir, readFile, rename, unlink, writeFile } from 'node:fs/prom
 import { join } from 'node:path'
 import { folderLocked } from '../runtime/disk-fault.ts'
 import { codeOf } from './disk-trouble.ts'
-import { FolderClaim } from './folder-claim.ts'
+import { LockProtocol } from './folder-claim.ts'
 import { isRunning, thisProcess } from './process-life.ts'
 import type { DiskLock } from '../runtime/disk.ts'
 import type { LockFiles } from './folder-claim.ts'
@@ -16,8 +16,8 @@ import type { LockFiles } from './folder-claim.ts'
  */
 export async function lockFolder(folder: string): Promise<DiskLock> {
   const me = { ...(await thisProcess()), token: crypto.randomUUID() }
-  const claim = new FolderClaim(new SystemLockFiles(folder), me, isRunning)
-  const result = await claim.take()
+  const claim = new LockProtocol(new SystemLockFiles(folder), me, isRunning)
+  const result = await claim.acquire()
   if (result.kind !== 'mine') throw folderLocked(folder, result.kind === 'held' ? result.pid : undefined)
   let released: Promise<void> | undefined
   return { release: () => (released ??= claim.release()) }

@@ -5,33 +5,33 @@ import { fileURLToPath } from 'node:url'
 /** Timeout for `node --check`. */
 const checkMsMax = 10_000
 
-export interface LoadPlace {
+export interface SourceLocation {
   readonly file: string
   readonly line: number
 }
 
 /** Returns the stack location in the loaded file, or else the first one outside this package, if any. */
-export async function placeOf(error: unknown, url: string): Promise<LoadPlace | undefined> {
+export async function placeOf(error: unknown, url: string): Promise<SourceLocation | undefined> {
   const stack = Error.isError(error) ? (error.stack ?? '') : ''
-  const place = placeIn(stack, fileURLToPath(url))
+  const place = locationIn(stack, fileURLToPath(url))
   if (place !== undefined || !(error instanceof SyntaxError)) return place
-  return placeIn(await checkOutput(url), fileURLToPath(url))
+  return locationIn(await checkOutput(url), fileURLToPath(url))
 }
 
-const places = /(file:\/\/[^\s()?]+?|(?<![\w:/])\/[^\s()?]+?)(?:\?[^\s():]*)?:(\d+)/g
+const locationPattern = /(file:\/\/[^\s()?]+?|(?<![\w:/])\/[^\s()?]+?)(?:\?[^\s():]*)?:(\d+)/g
 /** In the built package, all internal modules are in `shared`. */
-const ownFloors = ['runtime', 'supervisors', 'node', 'shared'].map((floor) =>
-  fileURLToPath(new URL(`../${floor}/`, import.meta.url)),
+const internalFolders = ['runtime', 'supervisors', 'node', 'shared'].map((folder) =>
+  fileURLToPath(new URL(`../${folder}/`, import.meta.url)),
 )
 
-function placeIn(text: string, wanted: string): LoadPlace | undefined {
-  const found = [...text.matchAll(places)].map(([, file = '', line]) => ({
+function locationIn(text: string, wanted: string): SourceLocation | undefined {
+  const found = [...text.matchAll(locationPattern)].map(([, file = '', line]) => ({
     file: file.startsWith('file:') ? fileURLToPath(file) : file,
     line: Number(line),
   }))
   return (
     found.find(({ file }) => file === wanted) ??
-    found.find(({ file }) => !ownFloors.some((floor) => file.startsWith(floor)))
+    found.find(({ file }) => !internalFolders.some((folder) => file.startsWith(folder)))
   )
 }
 

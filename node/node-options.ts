@@ -1,12 +1,12 @@
 // Options for starting a node and spawning roots, and the node's injectable dependencies.
 import type { ClusterPlace, SpawnOptions } from '../runtime/actor.ts'
 import type { Journal } from '../runtime/journal.ts'
-import type { JournalUpkeep } from './journal/upkeep.ts'
+import type { JournalMaintenance } from './journal/upkeep.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Random } from '../runtime/random.ts'
 import type { Threads } from '../runtime/threads.ts'
 import type { ClusterOptions } from './cluster/cluster-options.ts'
-import type { LossWish } from '../actors/cluster/state/home.ts'
+import type { LossPolicy } from '../actors/cluster/state/home.ts'
 import type { QuarantinePolicy } from './threads/quarantine.ts'
 import type { MoveStep } from './threads/mover.ts'
 import type { Place } from './threads/place.ts'
@@ -50,7 +50,7 @@ export interface RootOptions extends SpawnOptions {
    * releases its name. Default `rehome`, or `stop` for temporary roots. A durable root fails over to a node with
    * its records.
    */
-  readonly onNodeLoss?: LossWish
+  readonly onNodeLoss?: LossPolicy
   /** Makes it a cluster singleton: spawning it again returns the existing ref. Default false. */
   readonly isSingleton?: boolean
 }
@@ -64,9 +64,9 @@ export interface NodeContracts {
   /** Storage for durable actors. The node closes it on stop. */
   readonly journal?: Journal
   /** Maintenance operations on the journal. */
-  readonly journalUpkeep?: JournalUpkeep
+  readonly journalUpkeep?: JournalMaintenance
   /** Creates worker threads. */
   readonly threads?: Threads
   /** For tests: called at each step of each move in the main thread. */
-  readonly failpoint?: (thread: number, step: MoveStep, top: string) => void
+  readonly failpoint?: (thread: number, step: MoveStep, rootPath: string) => void
 }

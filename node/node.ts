@@ -1,39 +1,39 @@
 // One Troupe process: owns the definitions and the runtime, and exposes the public node API.
 import { Definitions } from './definitions.ts'
-import { booksOf, mergeBooks } from './threads/books.ts'
+import { countersOf, mergeCounters } from './threads/books.ts'
 import { BodyCodec } from './journal/commit-codec.ts'
 import { checkName, checkPath } from '../runtime/path.ts'
 import { compiled } from '../runtime/definition.ts'
-import { EntityKeeper } from './entities/entity-keeper.ts'
-import { evacuateOwn } from './cluster/moves/evacuation.ts'
+import { EntityManager } from './entities/entity-keeper.ts'
+import { drainBeforeShutdown } from './cluster/moves/evacuation.ts'
 import { Fault } from '../runtime/fault.ts'
-import { Fleet } from './threads/fleet.ts'
+import { ThreadCoordinator } from './threads/fleet.ts'
 import { MirroredJournal } from './mirrors/mirrored-journal.ts'
 import { Operator } from './operator.ts'
-import { aloneInMain } from './threads/refused-journey.ts'
+import { noMoveTarget } from './threads/refused-journey.ts'
 import { place, readPlace } from './threads/place.ts'
 import { Projections } from './projections/projections.ts'
-import { QuarantineWatch } from './threads/quarantine-watch.ts'
+import { QuarantineMonitor } from './threads/quarantine-watch.ts'
 import { readQuarantine } from './threads/quarantine.ts'
 import { refAt } from '../runtime/ref.ts'
 import { noThreads } from './threads/no-threads.ts'
-import { Waker } from './entities/waker.ts'
+import { ReminderPoller } from './entities/waker.ts'
 import { Runtime } from '../runtime/runtime.ts'
 import { checkThreadOptions, threadCount } from './threads/thread-options.ts'
-import { Tree } from '../supervisors/tree.ts'
+import { SupervisionTree } from '../supervisors/tree.ts'
 import type { Definition, DefinitionProtocol, Ref } from '../runtime/actor.ts'
 import type { NodeContracts, NodeOptions, RootOptions } from './node-options.ts'
 import type { Audit } from '../runtime/accounting.ts'
 import type { Durability } from '../runtime/durable/durable-life.ts'
 import type { Journal } from '../runtime/journal.ts'
-import type { JournalUpkeep } from './journal/upkeep.ts'
+import type { JournalMaintenance } from './journal/upkeep.ts'
 import type { LocalRef } from '../runtime/ref.ts'
 import type { Cluster } from './cluster/cluster.ts'
 import type { EntityOptions } from './entities/entity-options.ts'
 import type { NodeAudit } from './threads/books.ts'
 import type { EventOptions, EventStream } from './projections/event-stream.ts'
-import type { MoveWish } from './threads/journeys.ts'
-import type { Placement, PlaceWish } from './threads/place.ts'
+import type { MoveTarget } from './threads/journeys.ts'
+import type { Placement, PlaceRequest } from './threads/place.ts'
 import type { Projection } from './projections/projection.ts'
 import type { ProjectionSpec } from './projections/projection-spec.ts'
 
@@ -43,13 +43,13 @@ export class Node implements AsyncDisposable {
   readonly definitions: Definitions = new Definitions()
   /** Actor operations for the console and inspector. */
   readonly operator: Operator = new Operator()
-  readonly entityKeeper: EntityKeeper
+  readonly entityKeeper: EntityManager
   /** Projections and event streams over the journal. */
   readonly projections: Projections
   readonly #options: NodeOptions
   readonly #contracts: NodeContracts
-  readonly #waker: Waker | undefined
-  #fleet: Fleet | undefined
+  readonly #reminderPoller: ReminderPoller | undefined
+  #fleet: ThreadCoordinator | undefined
   #cluster: Cluster | undefined
   #stopping: Promise<void> | undefined
   #closing: () => void = () => {}
@@ -63,28 +63,28 @@ export class Node implements AsyncDisposable {
     checkThreadOptions(options)
     this.runtime = new Runtime({
       name: this.name,
-      supervision: new Tree(),
+      supervision: new SupervisionTree(),
       isStrict: options.strict ?? false,
       durability: this.#durability(contracts.journal),
       ...contracts,
     })
-    this.entityKeeper = new EntityKeeper(this.runtime, options.residentMax)
-    this.#waker = this.#wakerOf(contracts.journal)
+    this.entityKeeper = new EntityManager(this.runtime, options.residentMax)
+    this.#reminderPoller = this.#createReminderPoller(contracts.journal)
     this.projections = new Projections({
       clock: contracts.clock,
       durability: () => this.runtime.host.durability,
     })
   }
 
-  #wakerOf(journal: Journal | undefined): Waker | undefined {
+  #createReminderPoller(journal: Journal | undefined): ReminderPoller | undefined {
     if (journal === undefined) return undefined
     const { host } = this.runtime
     const wake = (path: string): void => {
       if (this.entityKeeper.register.find(path) === undefined) return
-      if (this.#fleet === undefined) host.awakener?.awaken(path)
+      if (this.#fleet === undefined) host.activator?.activate(path)
       else this.#fleet.office.awaken(path, 0, () => undefined)
     }
-    return new Waker({ clock: host.clock, journal, wake })
+    return new ReminderPoller({ clock: host.clock, journal, wake })
   }
 
   #durability(journal: Journal | undefined): Durability | undefined {
@@ -129,16 +129,16 @@ export class Node implements AsyncDisposable {
         args,
       })
     }
-    const wish = readPlace(asked)
+    const requested = readPlace(asked)
     if (this.#fleet === undefined) {
-      const placement = placeAlone(wish, options.name)
+      const placement = placeAlone(requested, options.name)
       if (Fault.is(placement)) throw placement
       return await this.runtime.spawn({ ...request, options })
     }
     const { name, ...rest } = options
     const definition = compiled(request.definition)
     if (name !== undefined) checkPath(name)
-    return await this.#fleet.spawn({ definition, name, wish, options: rest, args: request.args })
+    return await this.#fleet.spawn({ definition, name, wish: requested, options: rest, args: request.args })
   }
 
   /**
@@ -166,7 +166,7 @@ export class Node implements AsyncDisposable {
     options?: EntityOptions,
   ): Ref<DefinitionProtocol<H, B>> {
     const path = this.entityKeeper.pathOf(definition, key, options)
-    this.#waker?.start()
+    this.#reminderPoller?.start()
     return refAt(this.runtime.host, path) as unknown as Ref<DefinitionProtocol<H, B>>
   }
 
@@ -176,7 +176,7 @@ export class Node implements AsyncDisposable {
    */
   entities(definition: Pick<Definition, 'name'>, options?: EntityOptions): void {
     this.entityKeeper.define(definition, options)
-    this.#waker?.start()
+    this.#reminderPoller?.start()
   }
 
   /**
@@ -190,10 +190,10 @@ export class Node implements AsyncDisposable {
    * @throws {Fault} `actor-unknown` `thread-unknown` `node-unknown` `moves-full` · `node-lost` check "homes" for
    * the outcome · `move-given-up` cancelled
    */
-  async move({ path }: Pick<Ref, 'path'>, to: MoveWish): Promise<void> {
+  async move({ path }: Pick<Ref, 'path'>, to: MoveTarget): Promise<void> {
     if (to.node !== undefined && this.#cluster !== undefined)
       await this.#cluster.moves.move(path, to, { signal: to.signal })
-    else if (this.#fleet === undefined || to.thread === undefined) throw aloneInMain(path)
+    else if (this.#fleet === undefined || to.thread === undefined) throw noMoveTarget(path)
     else await this.#fleet.move(path, to.thread, to.deadlineMs)
   }
 
@@ -218,12 +218,12 @@ export class Node implements AsyncDisposable {
   }
 
   /** Journal maintenance operations; undefined without an on-disk journal. */
-  get journalUpkeep(): JournalUpkeep | undefined {
+  get journalUpkeep(): JournalMaintenance | undefined {
     return this.#contracts.journalUpkeep
   }
 
   /** The thread coordinator; undefined on a standalone node without workers. */
-  get fleet(): Fleet | undefined {
+  get fleet(): ThreadCoordinator | undefined {
     return this.#fleet
   }
 
@@ -235,7 +235,7 @@ export class Node implements AsyncDisposable {
     const count = threadCount(this.#options.threads, threads.cores)
     // A cluster node needs the coordinator even without workers, to route between nodes.
     if (count === 0 && isAlone) return
-    this.#fleet = new Fleet({
+    this.#fleet = new ThreadCoordinator({
       name: this.name,
       runtime: this.runtime,
       definitions: this.definitions,
@@ -248,13 +248,13 @@ export class Node implements AsyncDisposable {
       isLeased: !isAlone,
     })
     await this.#fleet.open(count)
-    this.#watchHogs(this.#fleet)
+    this.#startQuarantine(this.#fleet)
   }
 
-  #watchHogs(fleet: Fleet): void {
+  #startQuarantine(fleet: ThreadCoordinator): void {
     const policy = readQuarantine(this.#options.quarantine)
     if (policy === undefined) return
-    const watch = new QuarantineWatch({
+    const watch = new QuarantineMonitor({
       host: this.runtime.host,
       crew: fleet.crew,
       policy,
@@ -298,23 +298,25 @@ export class Node implements AsyncDisposable {
    */
   async auditAll(): Promise<NodeAudit> {
     const { runtime } = this
-    const books = await this.#fleet?.books()
+    const counters = await this.#fleet?.books()
     return (
-      books ?? mergeBooks([booksOf(0, runtime)], new Map(), { lostThreads: 0, silent: [], slotOf: () => 0 })
+      counters ??
+      mergeCounters([countersOf(0, runtime)], new Map(), { lostThreads: 0, silent: [], slotOf: () => 0 })
     )
   }
 
   /** Stops all roots gracefully in reverse start order, then the node. Idempotent. */
   stop(): Promise<void> {
     this.#closing()
-    this.#waker?.close()
+    this.#reminderPoller?.close()
     this.#stopping ??= this.#stop()
     return this.#stopping
   }
 
   async #stop(): Promise<void> {
-    const owes = (): boolean => this.#fleet?.resident.station.replies.owesOthers === true
-    if (this.#cluster !== undefined) await evacuateOwn(this.#cluster, this.#contracts.clock, owes)
+    const hasPendingReplies = (): boolean => this.#fleet?.resident.station.replies.hasPendingProxies === true
+    if (this.#cluster !== undefined)
+      await drainBeforeShutdown(this.#cluster, this.#contracts.clock, hasPendingReplies)
     // Stop local actors before leaving, so that no actor ever runs on two nodes.
     this.#cluster?.beginLeave()
     await (this.#fleet === undefined ? this.runtime.stop() : this.#fleet.stop())
@@ -335,6 +337,6 @@ function optionsOf(options: string | RootOptions | undefined): RootOptions {
   return typeof options === 'object' ? options : { name: options }
 }
 
-function placeAlone(wish: PlaceWish, path: string | undefined): Placement | Fault {
-  return place(wish, { path: path ?? '', isHosted: false, threads: [], kin: [], nearSlot: 0 })
+function placeAlone(requested: PlaceRequest, path: string | undefined): Placement | Fault {
+  return place(requested, { path: path ?? '', isHosted: false, threads: [], kin: [], nearSlot: 0 })
 }

@@ -2,12 +2,12 @@
 import { Cell } from '../runtime/cell.ts'
 import { down, halting, suspended } from '../runtime/cell-flags.ts'
 import { Envelope } from '../runtime/envelope.ts'
-import { kill, killForGood, stopForGood } from '../runtime/ending.ts'
+import { kill, killPermanently, stopPermanently } from '../runtime/ending.ts'
 import { STOPPED } from '../runtime/exit.ts'
-import { Far } from '../runtime/far.ts'
+import { RemoteAddress } from '../runtime/far.ts'
 import { describe } from '../runtime/inspect.ts'
-import { partyOf, refOf } from '../runtime/ref.ts'
-import { deathFault, resend } from '../runtime/router.ts'
+import { addressOf, refOf } from '../runtime/ref.ts'
+import { deadLetterFault, resend } from '../runtime/router.ts'
 import { plain, shownBounds, wholeBounds } from './plain.ts'
 import { Sampler } from './sampler.ts'
 import { supervisionSpec } from '../supervisors/supervision-spec.ts'
@@ -24,7 +24,7 @@ import type { ChildSpec, SupervisionSpec } from '../runtime/supervision.ts'
 const beginKinds: ReadonlySet<EventKind> = new Set(['spawned', 'restarted', 'activated'])
 
 /** An actor's supervision settings and remaining restart budget. */
-export interface Outlook {
+export interface SupervisionStatus {
   /** The parent's rules for its children. */
   readonly supervision: SupervisionSpec
   /** The actor's own child spec. */
@@ -61,7 +61,7 @@ export class Operator {
     refOf(cell).tell(message, payload)
     if (totals.refused === refusedBefore) return
     const letter = deadLetters.list().at(-1)
-    throw deathFault({ to: cell, name: message }, letter?.reason ?? 'actor-stopped')
+    throw deadLetterFault({ to: cell, name: message }, letter?.reason ?? 'actor-stopped')
   }
 
   /** The last actor at a path, if it is still in the event log. */
@@ -83,7 +83,7 @@ export class Operator {
 
   /** Stops an actor permanently: after its queued messages, children first, within its shutdown timeout. */
   stop(cell: Cell): Promise<Exit> {
-    return new Promise((resolve) => stopForGood(cell, STOPPED, resolve))
+    return new Promise((resolve) => stopPermanently(cell, STOPPED, resolve))
   }
 
   /** Kills an actor. Its restart type decides whether it restarts. */
@@ -92,7 +92,7 @@ export class Operator {
   }
 
   killForGood(cell: Cell): void {
-    killForGood(cell)
+    killPermanently(cell)
   }
 
   /** Restarts an actor after its current handler, or immediately if it is in backoff. */
@@ -124,21 +124,21 @@ export class Operator {
   }
 
   /** Redelivers a dead letter to an actor in another thread. */
-  replayAway({ host }: Runtime, letter: DeadLetter): void {
+  replayRemote({ host }: Runtime, letter: DeadLetter): void {
     host.deadLetters.take(letter.id)
     const { to, name, payload, from } = letter.envelope
-    const far = new Far(to.path)
-    host.elsewhere?.send(far, new Envelope(far, name, payload, partyOf(from), undefined))
+    const remote = new RemoteAddress(to.path)
+    host.remoting?.send(remote, new Envelope(remote, name, payload, addressOf(from), undefined))
   }
 
   /** Undefined for the guardian, which has no supervisor. */
-  outlook(cell: Cell): Outlook | undefined {
+  supervisionStatus(cell: Cell): SupervisionStatus | undefined {
     const { parent, host } = cell
     if (parent === undefined) return undefined
     const supervision = supervisionSpec(parent.definition.spec.supervision)
-    const supervisor = parent.rareIfAny?.supervisor
+    const supervisor = parent.extrasIfAny?.supervisor
     const { restartsAt, attempt } =
-      supervisor instanceof Supervisor ? supervisor.outlook(cell) : { restartsAt: [], attempt: 0 }
+      supervisor instanceof Supervisor ? supervisor.restartHistory(cell) : { restartsAt: [], attempt: 0 }
     const spent = restartsAt.filter((atMs) => host.clock.now() <= atMs + supervision.periodMs).length
     return { supervision, child: cell.spec, spent, left: Math.max(0, supervision.intensity - spent), attempt }
   }

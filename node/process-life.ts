@@ -2,7 +2,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 
 /** A pid alone is not enough: pids are reused, in a container on every restart. */
-export interface ProcessName {
+export interface ProcessIdentity {
   readonly pid: number
   /** Start time in clock ticks since boot; empty if unavailable. */
   readonly startTime: string
@@ -10,12 +10,12 @@ export interface ProcessName {
   readonly bootId: string
 }
 
-export function thisProcess(): Promise<ProcessName> {
+export function thisProcess(): Promise<ProcessIdentity> {
   return processOf(process.pid)
 }
 
 /** Identifies a running process. */
-export async function processOf(pid: number): Promise<ProcessName> {
+export async function processOf(pid: number): Promise<ProcessIdentity> {
   const stat = await statOf(String(pid))
   return { pid, startTime: stat?.startTime ?? '', bootId: await bootId() }
 }
@@ -24,10 +24,10 @@ export async function processOf(pid: number): Promise<ProcessName> {
  * Returns true when in doubt. A process on another machine or in another pid namespace is invisible and counts as
  * dead.
  */
-export async function isRunning({ pid, startTime, bootId: boot }: ProcessName): Promise<boolean> {
+export async function isRunning({ pid, startTime, bootId: boot }: ProcessIdentity): Promise<boolean> {
   const here = await bootId()
   if (boot !== '' && here !== '' && boot !== here) return false
-  if (!isThere(pid)) return false
+  if (!pidExists(pid)) return false
   const stat = await statOf(String(pid))
   if (stat === undefined) return true
   if (startTime !== '' && stat.startTime !== startTime) return false
@@ -36,7 +36,7 @@ export async function isRunning({ pid, startTime, bootId: boot }: ProcessName): 
 }
 
 /** Signal 0 only checks for existence. A permission error means that the process exists. */
-function isThere(pid: number): boolean {
+function pidExists(pid: number): boolean {
   try {
     process.kill(pid, 0)
     return true

@@ -27,18 +27,18 @@ interface Seen {
 /** Keeps three numbers per actor. Stopped actors are dropped at the next sample. */
 export class Sampler {
   #seen = new Map<Cell, Seen>()
-  #lookedMs: number | undefined = undefined
+  #sampledMs: number | undefined = undefined
 
   /**
    * Samples the given actors.
    * @returns the top `limit` actors and the total message rate; rates are 0 on the first call
    */
-  look(
+  sample(
     cells: Iterable<Cell>,
     nowMs: number,
     wanted: { readonly order: SampleOrder; readonly limit: number },
-  ): Look {
-    const elapsedMs = this.#lookedMs === undefined ? 0 : nowMs - this.#lookedMs
+  ): SampleResult {
+    const elapsedMs = this.#sampledMs === undefined ? 0 : nowMs - this.#sampledMs
     const seen = new Map<Cell, Seen>()
     const found: {
       readonly cell: Cell
@@ -63,7 +63,7 @@ export class Sampler {
       if (key > 0 || found.length < wanted.limit) found.push({ cell, handled, cpuMs, waitMs, key })
     }
     this.#seen = seen
-    this.#lookedMs = nowMs
+    this.#sampledMs = nowMs
     const rateOf = (handled: number): number =>
       elapsedMs === 0 ? 0 : Math.round((handled * 1_000) / elapsedMs)
     const shareOf = (cpuMs: number): number =>
@@ -79,7 +79,7 @@ export class Sampler {
   }
 }
 
-export interface Look {
+export interface SampleResult {
   readonly samples: readonly Sample[]
   readonly actors: number
   /** Total messages handled per second. */
@@ -103,7 +103,7 @@ function keyOf(
     case 'rate':
       return sample.handled
     case 'restarts':
-      return cell.rareIfAny?.restarts ?? 0
+      return cell.extrasIfAny?.restarts ?? 0
     case 'wait':
       return sample.waitMs
     case 'cpu':

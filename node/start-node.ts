@@ -23,7 +23,7 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
     options.threads === undefined || options.threads === 0 ? {} : { threads: await systemThreads(clock) }
   const name = options.name ?? 'local'
   const journal = options.journal === undefined ? {} : await systemJournal(options.journal, { name, clock })
-  const node = await made(options, { clock, random: new SystemRandom(), ...threads, ...journal })
+  const node = await createNode(options, { clock, random: new SystemRandom(), ...threads, ...journal })
   try {
     for (const file of options.load ?? []) await node.definitions.load(file)
     await node.openThreads()
@@ -38,7 +38,7 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
   return node
 }
 
-async function made(options: NodeOptions, contracts: NodeContracts): Promise<Node> {
+async function createNode(options: NodeOptions, contracts: NodeContracts): Promise<Node> {
   try {
     return new Node(options, contracts)
   } catch (fault) {

@@ -17,12 +17,12 @@ const privateFolder = 0o700
  * Do not block on a FIFO, acquire a controlling terminal, or follow a symlink that could redirect writes. Symlinks
  * in parent folders are allowed.
  */
-const wary = constants.O_NONBLOCK | constants.O_NOCTTY | constants.O_NOFOLLOW
+const safeOpenFlags = constants.O_NONBLOCK | constants.O_NOCTTY | constants.O_NOFOLLOW
 
 const flags: Readonly<Record<OpenMode, number>> = {
-  read: constants.O_RDONLY | wary,
-  write: constants.O_RDWR | wary,
-  create: constants.O_RDWR | constants.O_CREAT | constants.O_EXCL | wary,
+  read: constants.O_RDONLY | safeOpenFlags,
+  write: constants.O_RDWR | safeOpenFlags,
+  create: constants.O_RDWR | constants.O_CREAT | constants.O_EXCL | safeOpenFlags,
 }
 
 /** The real DurableDisk. A file that is not closed stays open until the process ends. */
@@ -38,7 +38,7 @@ export class SystemDurableDisk implements DurableDisk {
   async makeFolder(path: string): Promise<void> {
     // Walking up a relative path would stop at `.`.
     const whole = absolute(path)
-    const first = await tried('make the folder', path, () =>
+    const first = await withDiskFault('make the folder', path, () =>
       mkdir(whole, { recursive: true, mode: privateFolder }),
     )
     if (first === undefined) return
@@ -49,16 +49,16 @@ export class SystemDurableDisk implements DurableDisk {
   }
 
   async names(path: string): Promise<string[]> {
-    const entries = await tried('list', path, () => readdir(path, { withFileTypes: true }))
+    const entries = await withDiskFault('list', path, () => readdir(path, { withFileTypes: true }))
     return entries.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name)).toSorted()
   }
 
   rename(from: string, to: string): Promise<void> {
-    return tried('rename', from, () => rename(from, to))
+    return withDiskFault('rename', from, () => rename(from, to))
   }
 
   remove(path: string): Promise<void> {
-    return tried('remove', path, () => rm(path, { recursive: true }))
+    return withDiskFault('remove', path, () => rm(path, { recursive: true }))
   }
 
   async syncFolder(path: string): Promise<void> {
@@ -73,7 +73,7 @@ export class SystemDurableDisk implements DurableDisk {
   }
 
   lock(folder: string): Promise<DiskLock> {
-    return tried('lock', folder, () => lockFolder(folder))
+    return withDiskFault('lock', folder, () => lockFolder(folder))
   }
 }
 
@@ -96,7 +96,7 @@ function kindOf(fd: number, path: string): Promise<'file' | 'other' | Fault> {
   })
 }
 
-async function tried<T>(attempted: string, path: string, act: () => Promise<T>): Promise<T> {
+async function withDiskFault<T>(attempted: string, path: string, act: () => Promise<T>): Promise<T> {
   try {
     return await act()
   } catch (error) {

@@ -10,7 +10,7 @@ import type { Fault } from '../runtime/fault.ts'
  * Writes up to this size are synchronous: copying to the page cache costs no more than a thread-pool round trip,
  * and only the sync waits for the disk.
  */
-export const writeAtOnceBytesMax = 65_536
+export const syncWriteBytesMax = 65_536
 
 /**
  * Uses node:fs callbacks because `FileHandle` overhead would dominate an append's CPU cost. `close` waits for
@@ -19,7 +19,7 @@ export const writeAtOnceBytesMax = 65_536
 export class SystemFile implements DiskFile {
   readonly #fd: number
   readonly #path: string
-  #underWay = 0
+  #inFlight = 0
   #closed: PromiseWithResolvers<void> | undefined = undefined
 
   /** @param fd an open regular file; this object takes ownership */
@@ -36,12 +36,12 @@ export class SystemFile implements DiskFile {
         const isStuck = error === null && written === 0 && bytes.byteLength > 0
         done(isStuck ? { code: 'no byte written' } : error, written)
       }
-      if (bytes.byteLength <= writeAtOnceBytesMax) this.#writeAtOnce(bytes, offset, end)
+      if (bytes.byteLength <= syncWriteBytesMax) this.#writeSync(bytes, offset, end)
       else write(this.#fd, bytes, 0, bytes.byteLength, offset, end)
     })
   }
 
-  #writeAtOnce(bytes: Uint8Array, offset: number, end: (error: unknown, written: number) => void): void {
+  #writeSync(bytes: Uint8Array, offset: number, end: (error: unknown, written: number) => void): void {
     let written: number
     try {
       written = writeSync(this.#fd, bytes, 0, bytes.byteLength, offset)
@@ -83,7 +83,7 @@ export class SystemFile implements DiskFile {
   close(): Promise<void> {
     if (this.#closed === undefined) {
       this.#closed = Promise.withResolvers()
-      if (this.#underWay === 0) this.#close(this.#closed)
+      if (this.#inFlight === 0) this.#close(this.#closed)
     }
     return this.#closed.promise
   }
@@ -100,12 +100,12 @@ export class SystemFile implements DiskFile {
         reject(diskFault(attempted, this.#path, 'other', { reason: 'it was closed' }))
         return
       }
-      this.#underWay++
+      this.#inFlight++
       start((error, value) => {
-        this.#underWay--
+        this.#inFlight--
         if (error === null) resolve(value)
         else reject(this.#fault(attempted, error))
-        if (this.#underWay === 0 && this.#closed !== undefined) this.#close(this.#closed)
+        if (this.#inFlight === 0 && this.#closed !== undefined) this.#close(this.#closed)
       })
     })
   }

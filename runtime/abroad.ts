@@ -3,7 +3,7 @@ import type { ClusterPlace } from './actor.ts'
 import type { ChildOptions, DirectiveRule } from './supervision.ts'
 
 /** Serializable description of a root owned by an actor on another node. */
-export interface FarChild {
+export interface RemoteChild {
   readonly path: string
   readonly definition: string
   readonly version: number
@@ -12,11 +12,11 @@ export interface FarChild {
   readonly options: Pick<ChildOptions, 'shutdownMs'> & { readonly directives?: readonly DirectiveRule[] }
 }
 
-export interface Abroad {
+export interface RemoteSpawner {
   /**
    * Starts the child and waits for its start. A previous instance with the same owner is terminated first.
    * @param owner path of the local actor whose termination also terminates the child
    * @throws {Fault} those of `node.spawn`
    */
-  start(child: FarChild, owner: string): Promise<void>
+  start(child: RemoteChild, owner: string): Promise<void>
 }

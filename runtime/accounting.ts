@@ -26,16 +26,16 @@ export interface Audit extends Account {
 
 /** Reads a cell's counters. None is derived from the others, so their sum is a real check. */
 export function accountOf(cell: Cell): Account {
-  const rare = cell.rareIfAny
+  const extras = cell.extrasIfAny
   const isInHand = cell.host.current?.to === cell || ((cell.flags & busy) !== 0 && cell.current !== undefined)
   return {
     accepted: cell.accepted,
     handled: cell.handled,
     waiting: cell.waiting,
-    stashed: rare?.stash?.length ?? 0,
+    stashed: extras?.stash?.length ?? 0,
     inHand: isInHand ? 1 : 0,
-    dead: sum(rare?.dead),
-    refused: sum(rare?.refused),
+    dead: sum(extras?.dead),
+    refused: sum(extras?.refused),
   }
 }
 
@@ -50,9 +50,9 @@ export interface Tally {
 /** Dead-letter reasons that are not failures: a normal stop, or a sender that stopped waiting. */
 const harmless: ReadonlySet<DeadReason> = new Set(['actor-stopped', 'message-unwanted'])
 
-export function tallyOf({ handled, rareIfAny: rare }: Cell): Tally {
-  if (rare === undefined) return { good: handled, failed: 0 }
-  const { faults, goodBelow, failedBelow, dead, refused } = rare
+export function tallyOf({ handled, extrasIfAny: extras }: Cell): Tally {
+  if (extras === undefined) return { good: handled, failed: 0 }
+  const { faults, goodBelow, failedBelow, dead, refused } = extras
   let failed = faults + failedBelow
   for (const letters of [dead, refused])
     for (const [reason, count] of letters) if (!harmless.has(reason)) failed += count
@@ -60,10 +60,10 @@ export function tallyOf({ handled, rareIfAny: rare }: Cell): Tally {
 }
 
 /** Adds a terminated child's tally to its parent, so subtree totals never decrease. */
-export function addBelow({ rare }: Cell, child: Cell): void {
+export function addChildTally({ extras }: Cell, child: Cell): void {
   const { good, failed } = tallyOf(child)
-  rare.goodBelow += good
-  rare.failedBelow += failed
+  extras.goodBelow += good
+  extras.failedBelow += failed
 }
 
 /** Reconciles a runtime's counters in O(actors). */

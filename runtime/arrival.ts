@@ -1,28 +1,28 @@
 // A restored, paused subtree on the target of a move. It is either activated or disposed.
-import { away, closed, down, ended } from './cell-flags.ts'
+import { detached, closed, down, ended } from './cell-flags.ts'
 import { countCell } from './departure.ts'
-import { takeRecordsOver } from './durable/recovery.ts'
+import { claimJournal } from './durable/recovery.ts'
 import { SUPERSEDED } from './exit.ts'
 import { unpause } from './quiesce.ts'
 import type { Captured } from './captured.ts'
 import type { Cell } from './cell.ts'
-import type { Tick } from './tick.ts'
+import type { ActorTimer } from './tick.ts'
 
 /** A timer and its delay from activation. */
-export interface ArrivingTick {
-  readonly tick: Tick
+export interface RestoredTimer {
+  readonly tick: ActorTimer
   readonly remainingMs: number
 }
 
-export class Arrival {
+export class RestoredSubtree {
   readonly root: Cell
   readonly captured: Captured
   readonly #cells: readonly Cell[]
-  readonly #ticks: readonly ArrivingTick[]
+  readonly #ticks: readonly RestoredTimer[]
   #isOver = false
 
   /** @param cells in capture order */
-  constructor(captured: Captured, cells: readonly Cell[], ticks: readonly ArrivingTick[]) {
+  constructor(captured: Captured, cells: readonly Cell[], ticks: readonly RestoredTimer[]) {
     this.captured = captured
     this.#cells = cells
     this.#ticks = ticks
@@ -32,13 +32,13 @@ export class Arrival {
 
   /** Hides the cells from local routing while the move is uncommitted. */
   hide(): void {
-    for (const cell of this.#cells) cell.flags |= away
+    for (const cell of this.#cells) cell.flags |= detached
   }
 
   /** Makes the cells routable. Messages queue until activation. */
   show(): void {
     if (this.#isOver) return
-    for (const cell of this.#cells) cell.flags &= ~away
+    for (const cell of this.#cells) cell.flags &= ~detached
   }
 
   /** Whether any cell has a journal; the source node owns those until `claimJournals`. */
@@ -50,11 +50,11 @@ export class Arrival {
    * Takes ownership of the journals.
    * @throws {Fault} those of `claimJournal`; the captured state is then unusable
    */
-  async takeRecordsOver(): Promise<void> {
+  async claimJournals(): Promise<void> {
     await Promise.all(
       this.#cells.map(async (cell, index) => {
         const durable = this.captured.cells[index]?.durable
-        if (durable !== undefined) await takeRecordsOver(cell, durable)
+        if (durable !== undefined) await claimJournal(cell, durable)
       }),
     )
   }
@@ -66,7 +66,7 @@ export class Arrival {
     for (const { tick, remainingMs } of this.#ticks) tick.resumeIn(remainingMs)
     for (const [index, cell] of this.#cells.entries()) this.#startLater(cell, index)
     for (const cell of this.#cells) cell.host.supervision.resume(cell)
-    for (const cell of this.#cells) cell.rareIfAny?.durable?.start()
+    for (const cell of this.#cells) cell.extrasIfAny?.durable?.start()
     this.root.host.events.emit('moved-here', this.root)
     unpause(this.#cells)
   }
@@ -75,18 +75,18 @@ export class Arrival {
   dispose(): void {
     const { root } = this
     if (this.#end() || (root.flags & ended) !== 0) return
-    for (const cell of this.#cells) takeAway(cell)
+    for (const cell of this.#cells) removeRestoredCell(cell)
     if (root.parent === undefined) return
     root.parent.unlink(root)
-    root.host.supervision.gone(root.parent, root, SUPERSEDED)
+    root.host.supervision.childRemoved(root.parent, root, SUPERSEDED)
   }
 
   #startLater(cell: Cell, index: number): void {
     const data = this.captured.cells[index]
     if (data === undefined) return
     const { startsInMs, startsAlone } = data
-    if (startsAlone) cell.host.supervision.beginLater(cell, Math.max(0, startsInMs ?? 0))
-    else if (startsInMs !== undefined) cell.rare.nextStartMs = cell.host.clock.now() + startsInMs
+    if (startsAlone) cell.host.supervision.scheduleStart(cell, Math.max(0, startsInMs ?? 0))
+    else if (startsInMs !== undefined) cell.extras.nextStartMs = cell.host.clock.now() + startsInMs
   }
 
   #end(): boolean {
@@ -97,10 +97,10 @@ export class Arrival {
 }
 
 /** Unregisters a restored cell without notifying watchers. */
-export function takeAway(cell: Cell): void {
+export function removeRestoredCell(cell: Cell): void {
   if (cell.hasName) cell.host.registry.delete(cell.path)
   countCell(cell, -1)
-  cell.flags |= ended | closed | down | away
+  cell.flags |= ended | closed | down | detached
   cell.self?.expire()
   cell.self = undefined
 }

@@ -11,26 +11,26 @@ export const askChainMax = 100
  * Checks that the target is not transitively waiting for the caller.
  * @throws {Fault} `ask-cycle`
  */
-export function checkChain(cell: Cell, name: string, cause: Envelope): void {
+export function checkAskCycle(cell: Cell, name: string, cause: Envelope): void {
   const chain: string[] = []
   let step: Envelope | undefined = cause
   while (step !== undefined && step.origin !== undefined && chain.length < askChainMax) {
-    if (waitsIn(cell, step)) break
+    if (isHandling(cell, step)) break
     chain.push(step.to.path)
     step = step.origin.cause
   }
-  if (step === undefined || (!waitsIn(cell, step) && chain.length < askChainMax)) return
-  const road = [...chain, cell.path].toReversed().join('" → "')
+  if (step === undefined || (!isHandling(cell, step) && chain.length < askChainMax)) return
+  const cycle = [...chain, cell.path].toReversed().join('" → "')
   throw new Fault(
     'ask-cycle',
-    waitsIn(cell, step)
-      ? `Cannot ask "${cell.path}" for "${name}": it would deadlock, along "${road}" → "${cell.path}"`
+    isHandling(cell, step)
+      ? `Cannot ask "${cell.path}" for "${name}": it would deadlock, along "${cycle}" → "${cell.path}"`
       : `Cannot ask "${cell.path}" for "${name}": the ask chain has ${chain.length} actors, the limit is ${askChainMax}`,
     { hint: 'Replace one ask in the chain with a tell, or make it before the chain starts.' },
   )
 }
 
-function waitsIn(cell: Cell, step: Envelope): boolean {
+function isHandling(cell: Cell, step: Envelope): boolean {
   if (step.to !== cell || (cell.flags & (halting | ended)) !== 0) return false
   return cell.host.current === step || ((cell.flags & busy) !== 0 && cell.current === step)
 }

@@ -1,6 +1,6 @@
 // Pending request/response state and its timeout.
 import { Fault } from './fault.ts'
-import type { Envelope, Origin, Party } from './envelope.ts'
+import type { Envelope, Origin, Addressable } from './envelope.ts'
 import type { TimerEntry, TimerQueue } from './timer-queue.ts'
 
 /** Default timeout of an ask or offer, in milliseconds. */
@@ -30,7 +30,7 @@ export class Ask implements Origin, TimerEntry {
   readonly isAsk = true
   readonly cause: Envelope | undefined
   readonly promise: Promise<unknown>
-  readonly #to: Party
+  readonly #to: Addressable
   readonly #name: string
   readonly #timers: TimerQueue
   readonly #counters: AskCounters
@@ -43,7 +43,7 @@ export class Ask implements Origin, TimerEntry {
   #reject: ((fault: Fault) => void) | undefined = undefined
 
   constructor(
-    message: { readonly to: Party; readonly name: string; readonly cause: Envelope | undefined },
+    message: { readonly to: Addressable; readonly name: string; readonly cause: Envelope | undefined },
     timers: TimerQueue,
     counters: AskCounters,
   ) {

@@ -2,15 +2,15 @@
 import type { DeadReason } from './dead-letters.ts'
 
 /** `C` is the runtime's cell type. */
-export interface Awakener<C> {
+export interface Activator<C> {
   /**
    * Returns the activated cell, the reason for failure, or undefined if the path is not an entity. Runs the actor's
    * start code; never throws.
    */
-  awaken(path: string): C | DeadReason | undefined
+  activate(path: string): C | DeadReason | undefined
   /**
    * Waits for capacity, activates the entity and awaits `found`. Callers are served in order.
    * @throws {Fault} `entities-full` `entity-cooling` `offers-full` `actor-unknown`
    */
-  awakenLater(path: string, timeoutMs: number, found: (awake: C) => Promise<void>): Promise<void>
+  activateWhenAvailable(path: string, timeoutMs: number, found: (awake: C) => Promise<void>): Promise<void>
 }

@@ -1,21 +1,21 @@
 // Starts an incarnation: state factory, `started` hook, then message processing.
 import { busy, closed, committing, down, halting, starting } from './cell-flags.ts'
 import { Fault } from './fault.ts'
-import { endDurableLife } from './durable/durable-life.ts'
-import { recoverLife } from './durable/recovery.ts'
+import { releaseDurableContext } from './durable/durable-life.ts'
+import { recoverActor } from './durable/recovery.ts'
 import { isThenable, whenSettled } from './thenable.ts'
-import type { Cell, WhenBegun } from './cell.ts'
+import type { Cell, StartCallback } from './cell.ts'
 import type { Directive } from './supervision.ts'
 
 /** A failed start goes to the supervisor like any failure, unless `onStarted` handles it. */
-export function begin(cell: Cell, whenBegun?: WhenBegun): void {
+export function startIncarnation(cell: Cell, onStarted?: StartCallback): void {
   const { host } = cell
   const { spec } = cell.definition
-  cell.life++
+  cell.incarnation++
   cell.behaviour = cell.definition.on
   cell.flags &= ~(down | closed | committing)
   if (cell.definition.isDurable) {
-    awaitStart(cell, recoverLife(cell), whenBegun)
+    awaitStart(cell, recoverActor(cell), onStarted)
     return
   }
   let result: unknown
@@ -28,63 +28,63 @@ export function begin(cell: Cell, whenBegun?: WhenBegun): void {
     isAsync = isThenable(result)
   } catch (error) {
     host.hooks--
-    beginFailed(cell, error, whenBegun)
+    startFailed(cell, error, onStarted)
     return
   }
   host.hooks--
   // Checked by `isThenable`.
-  if (isAsync) awaitStart(cell, result as PromiseLike<unknown>, whenBegun)
-  else begun(cell, whenBegun)
+  if (isAsync) awaitStart(cell, result as PromiseLike<unknown>, onStarted)
+  else startSucceeded(cell, onStarted)
 }
 
-function awaitStart(cell: Cell, result: PromiseLike<unknown>, whenBegun: WhenBegun | undefined): void {
+function awaitStart(cell: Cell, result: PromiseLike<unknown>, onStarted: StartCallback | undefined): void {
   cell.flags |= busy | starting
   cell.busySinceMs = cell.host.scheduler.recordMs
-  const { life } = cell
-  cell.rare.whenBegun = whenBegun
+  const { incarnation } = cell
+  cell.extras.onStarted = onStarted
   const settle = (): boolean => {
-    if (cell.life !== life) return false
+    if (cell.incarnation !== incarnation) return false
     cell.flags &= ~(busy | starting)
-    cell.rare.whenBegun = undefined
+    cell.extras.onStarted = undefined
     return true
   }
   whenSettled(
     result,
     () => {
       if (!settle()) return
-      begun(cell, whenBegun)
-      ranIdle(cell)
+      startSucceeded(cell, onStarted)
+      runIdleCallback(cell)
     },
     (error) => {
-      if (settle()) beginFailed(cell, error, whenBegun)
+      if (settle()) startFailed(cell, error, onStarted)
     },
   )
 }
 
-function begun(cell: Cell, whenBegun: WhenBegun | undefined): void {
+function startSucceeded(cell: Cell, onStarted: StartCallback | undefined): void {
   if (cell.definition.spec.started !== undefined) cell.host.events.emit('started', cell)
   cell.wake()
-  whenBegun?.('begun')
+  onStarted?.('begun')
 }
 
-function beginFailed(cell: Cell, error: unknown, whenBegun: WhenBegun | undefined): void {
+function startFailed(cell: Cell, error: unknown, onStarted: StartCallback | undefined): void {
   const { host } = cell
   const fault = Fault.wrap(error, 'start-failed', `Cannot start "${cell.path}"`)
   // A failed start skips the `stopping` hook.
   cell.self?.expire()
   cell.self = undefined
-  endDurableLife(cell)
-  cell.rare.lastFault = fault
+  releaseDurableContext(cell)
+  cell.extras.lastFault = fault
   if ((cell.flags & (down | halting)) !== 0) {
     // The actor is already terminating, so no supervision decision is needed.
     host.events.emit('failed-ending', cell, fault)
-    ranIdle(cell)
-    whenBegun?.('abandoned')
+    runIdleCallback(cell)
+    onStarted?.('abandoned')
     return
   }
   cell.flags |= down
   host.events.emit('failed', cell, fault)
-  if (whenBegun?.(fault) === true) return
+  if (onStarted?.(fault) === true) return
   host.supervision.failed(cell, fault, afterFailedStart(cell, error, fault))
 }
 
@@ -96,10 +96,10 @@ function afterFailedStart(cell: Cell, error: unknown, fault: Fault): Directive {
 }
 
 /** Continues a halt that was waiting for the running handler or hook. Returns whether there was one. */
-export function ranIdle(cell: Cell): boolean {
-  const waiting = cell.rareIfAny?.whenIdle
+export function runIdleCallback(cell: Cell): boolean {
+  const waiting = cell.extrasIfAny?.whenIdle
   if (waiting === undefined) return false
-  cell.rare.whenIdle = undefined
+  cell.extras.whenIdle = undefined
   waiting()
   return true
 }

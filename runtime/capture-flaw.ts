@@ -1,7 +1,7 @@
 // Checks that a subtree can move before it is paused.
 import { Fault } from './fault.ts'
 import { subtree } from './quiesce.ts'
-import { ticksOf } from './tick.ts'
+import { timersOf } from './tick.ts'
 import type { Cell, Host } from './cell.ts'
 import type { Envelope } from './envelope.ts'
 
@@ -9,64 +9,64 @@ import type { Envelope } from './envelope.ts'
 const levelsAround = 5
 
 /** @returns `move-refused` for `moves: false`, `state-unmovable` for unserializable data, or undefined if movable */
-export function captureFlaw(root: Cell): Fault | undefined {
-  return pinFlaw(root) ?? dataFlaw(root)
+export function findCaptureFault(root: Cell): Fault | undefined {
+  return findPinnedFault(root) ?? findUnmovableFault(root)
 }
 
 /** Checks for a definition with `moves: false`. */
-export function pinFlaw(root: Cell): Fault | undefined {
+export function findPinnedFault(root: Cell): Fault | undefined {
   const pinned = subtree(root).find((cell) => cell.definition.spec.moves === false)
   return pinned === undefined ? undefined : pinnedFault(root, pinned)
 }
 
 /** Checks that all data is serializable. Visits every value, which is expensive for large states. */
-export function dataFlaw(root: Cell): Fault | undefined {
+export function findUnmovableFault(root: Cell): Fault | undefined {
   for (const cell of subtree(root)) {
-    const flaw = cellFlaw(cell)
-    if (flaw !== undefined) return unmovableFault(root, cell, flaw)
+    const problem = checkCell(cell)
+    if (problem !== undefined) return unmovableFault(root, cell, problem)
   }
   return undefined
 }
 
-interface Flaw {
+interface Problem {
   readonly path: string
   readonly what: string
 }
 
-function cellFlaw(cell: Cell): Flaw | undefined {
+function checkCell(cell: Cell): Problem | undefined {
   const { host } = cell
-  const flaw =
-    flawAt(host, '$.state', cell.state) ??
-    (cell.args.length === 0 ? undefined : flawAt(host, '$.args', cell.args))
-  if (flaw !== undefined) return flaw
-  for (const tick of ticksOf(cell)) {
+  const problem =
+    checkValue(host, '$.state', cell.state) ??
+    (cell.args.length === 0 ? undefined : checkValue(host, '$.args', cell.args))
+  if (problem !== undefined) return problem
+  for (const tick of timersOf(cell)) {
     const { key, payload } = tick.capture(0)
-    const found = flawAt(host, `$.timers[${JSON.stringify(key)}].payload`, payload)
+    const found = checkValue(host, `$.timers[${JSON.stringify(key)}].payload`, payload)
     if (found !== undefined) return found
   }
   return (
-    mailFlaw(host, '$.mailbox', cell.mailbox.peek(cell.mailbox.count)) ??
-    mailFlaw(host, '$.stash', cell.rareIfAny?.stash ?? [])
+    checkMessages(host, '$.mailbox', cell.mailbox.peek(cell.mailbox.count)) ??
+    checkMessages(host, '$.stash', cell.extrasIfAny?.stash ?? [])
   )
 }
 
-function mailFlaw(host: Host, at: string, mail: readonly Envelope[]): Flaw | undefined {
+function checkMessages(host: Host, at: string, mail: readonly Envelope[]): Problem | undefined {
   for (const [index, envelope] of mail.entries()) {
-    const flaw = flawAt(host, `${at}[${index}].payload`, envelope.payload)
-    if (flaw !== undefined) return flaw
+    const problem = checkValue(host, `${at}[${index}].payload`, envelope.payload)
+    if (problem !== undefined) return problem
   }
   return undefined
 }
 
 /** Validates a value at the depth it will have in the capture. */
-function flawAt(host: Host, at: string, value: unknown): Flaw | undefined {
+function checkValue(host: Host, at: string, value: unknown): Problem | undefined {
   if (typeof value === 'number' || typeof value === 'boolean' || value === undefined) return undefined
   let wrapped = value
   for (let level = 0; level < levelsAround; level++) wrapped = [wrapped]
-  const flaw = host.flawOf(wrapped)
-  return flaw === undefined
+  const problem = host.findPayloadProblem(wrapped)
+  return problem === undefined
     ? undefined
-    : { path: at + flaw.path.slice(1 + '[0]'.length * levelsAround), what: flaw.what }
+    : { path: at + problem.path.slice(1 + '[0]'.length * levelsAround), what: problem.what }
 }
 
 function pinnedFault(root: Cell, cell: Cell): Fault {
@@ -81,7 +81,7 @@ function pinnedFault(root: Cell, cell: Cell): Fault {
   )
 }
 
-function unmovableFault(root: Cell, cell: Cell, { path, what }: Flaw): Fault {
+function unmovableFault(root: Cell, cell: Cell, { path, what }: Problem): Fault {
   return new Fault('state-unmovable', `Cannot move "${root.path}": ${path} of "${cell.path}" is ${what}`, {
     hint: 'Keep only plain data, Map, Set, Date, bytes and refs in the state; recreate other values on demand.',
     details: { path: cell.path, property: path },

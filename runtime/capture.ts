@@ -1,9 +1,9 @@
 // Converts a quiescent subtree to plain data for migration.
 import { accountOf } from './accounting.ts'
 import { closed, down, ended, suspended } from './cell-flags.ts'
-import { Departure } from './departure.ts'
+import { CapturedSubtree } from './departure.ts'
 import { subtree } from './quiesce.ts'
-import { Tick, ticksOf } from './tick.ts'
+import { ActorTimer, timersOf } from './tick.ts'
 import { watcherOf } from './watches.ts'
 import type {
   CapturedCell,
@@ -13,11 +13,11 @@ import type {
   CapturedSignal,
 } from './captured.ts'
 import type { Cell, Signal } from './cell.ts'
-import type { DepartureContext } from './departure.ts'
+import type { HandoffContext } from './departure.ts'
 import type { Envelope, Origin } from './envelope.ts'
 
 /** Routing callbacks supplied by the migration driver. */
-export interface CaptureContext extends DepartureContext {
+export interface CaptureContext extends HandoffContext {
   /** Serializes the reply address of a queued ask. */
   origin(origin: Origin): unknown
 }
@@ -26,31 +26,31 @@ export interface CaptureContext extends DepartureContext {
  * Synchronously captures and detaches a quiescent root: frees its names, pauses its timers and removes it from the
  * totals. Follow with `release` to abort or `discard` to commit.
  */
-export function capture(root: Cell, context: CaptureContext): Departure {
+export function capture(root: Cell, context: CaptureContext): CapturedSubtree {
   const { host } = root
   const { path } = root
   const cells = subtree(root)
   const indexes = new Map(cells.map((cell, index) => [cell, index]))
   const nowMs = host.clock.now()
   const captured = cells.map((cell) => captureCell(cell, { nowMs, indexes, context }))
-  return new Departure({ path, cells: captured }, cells, context)
+  return new CapturedSubtree({ path, cells: captured }, cells, context)
 }
 
-interface Surroundings {
+interface CaptureScope {
   readonly nowMs: number
   /** Each cell's index in the capture. */
   readonly indexes: ReadonlyMap<Cell, number>
   readonly context: CaptureContext
 }
 
-function captureCell(cell: Cell, around: Surroundings): CapturedCell {
+function captureCell(cell: Cell, scope: CaptureScope): CapturedCell {
   const { flags, host, definition, spec, parent } = cell
-  const rare = cell.rareIfAny
+  const extras = cell.extrasIfAny
   const mail = cell.mailbox.peek(cell.mailbox.count)
-  const stash = rare?.stash ?? []
-  const toData = (envelope: Envelope): CapturedMessage => captureMessage(envelope, around.context)
+  const stash = extras?.stash ?? []
+  const toData = (envelope: Envelope): CapturedMessage => captureMessage(envelope, scope.context)
   return {
-    parent: (parent === undefined ? undefined : around.indexes.get(parent)) ?? -1,
+    parent: (parent === undefined ? undefined : scope.indexes.get(parent)) ?? -1,
     key: typeof cell.key === 'string' ? cell.key : host.keyBase + cell.key,
     definition: definition.name,
     version: definition.version,
@@ -62,36 +62,36 @@ function captureCell(cell: Cell, around: Surroundings): CapturedCell {
     isClosed: (flags & closed) !== 0,
     isSuspended: (flags & suspended) !== 0,
     state: cell.state,
-    durable: rare?.durable?.capture(),
-    handled: rare?.inbox?.capture() ?? [],
+    durable: extras?.durable?.capture(),
+    handled: extras?.inbox?.capture() ?? [],
     counts: countsOf(cell),
     mailbox: mail.map(toData),
     stash: stash.map(toData),
     failing: failingOf(cell, mail, stash),
-    timers: ticksOf(cell).map((tick) => tick.capture(around.nowMs)),
+    timers: timersOf(cell).map((tick) => tick.capture(scope.nowMs)),
     signals: signalsOf(cell),
     watches: watchesOf(cell),
-    isWatched: isWatchedFromOutside(cell, around.indexes),
-    lastFault: rare?.lastFault?.toJSON(),
-    exit: rare?.exit,
-    startsInMs: rare?.nextStartMs === undefined ? undefined : rare.nextStartMs - around.nowMs,
-    startsAlone: rare?.nextStart !== undefined,
+    isWatched: isWatchedFromOutside(cell, scope.indexes),
+    lastFault: extras?.lastFault?.toJSON(),
+    exit: extras?.exit,
+    startsInMs: extras?.nextStartMs === undefined ? undefined : extras.nextStartMs - scope.nowMs,
+    startsAlone: extras?.nextStart !== undefined,
     supervision: host.supervision.capture(cell),
   }
 }
 
 function countsOf(cell: Cell): CapturedCell['counts'] {
-  const rare = cell.rareIfAny
+  const extras = cell.extrasIfAny
   const { accepted, handled } = accountOf(cell)
   return {
     accepted,
     handled,
-    restarts: rare?.restarts ?? 0,
-    faults: rare?.faults ?? 0,
-    goodBelow: rare?.goodBelow ?? 0,
-    failedBelow: rare?.failedBelow ?? 0,
-    dead: [...(rare?.dead ?? [])],
-    refused: [...(rare?.refused ?? [])],
+    restarts: extras?.restarts ?? 0,
+    faults: extras?.faults ?? 0,
+    goodBelow: extras?.goodBelow ?? 0,
+    failedBelow: extras?.failedBelow ?? 0,
+    dead: [...(extras?.dead ?? [])],
+    refused: [...(extras?.refused ?? [])],
   }
 }
 
@@ -103,7 +103,7 @@ function captureMessage(envelope: Envelope, context: CaptureContext): CapturedMe
 function originOf(origin: Origin | undefined, context: CaptureContext): CapturedOrigin | undefined {
   if (origin === undefined) return undefined
   if (!origin.wanted) return { kind: 'unwanted' }
-  if (origin instanceof Tick) return { kind: 'tick', key: origin.key }
+  if (origin instanceof ActorTimer) return { kind: 'tick', key: origin.key }
   return { kind: 'ask', data: context.origin(origin) }
 }
 
@@ -113,7 +113,7 @@ function failingOf(
   mail: readonly Envelope[],
   stash: readonly Envelope[],
 ): CapturedFailing | undefined {
-  const failing = cell.rareIfAny?.failing
+  const failing = cell.extrasIfAny?.failing
   if (failing === undefined) return undefined
   const { envelope, tries } = failing
   const inMail = mail.indexOf(envelope)
@@ -137,13 +137,13 @@ export function captureSignal(signal: Signal): CapturedSignal {
 
 /** Omits terminated targets, whose `down` signals are already queued. */
 function watchesOf(cell: Cell): string[] {
-  const rare = cell.rareIfAny
-  const here = [...(rare?.watching?.keys() ?? [])].filter(({ flags }) => (flags & ended) === 0)
-  return [...here.map(({ path }) => path), ...(rare?.watchingFar?.keys() ?? [])]
+  const extras = cell.extrasIfAny
+  const here = [...(extras?.watching?.keys() ?? [])].filter(({ flags }) => (flags & ended) === 0)
+  return [...here.map(({ path }) => path), ...(extras?.watchingRemote?.keys() ?? [])]
 }
 
 function isWatchedFromOutside(cell: Cell, inside: ReadonlyMap<Cell, number>): boolean {
-  for (const token of cell.rareIfAny?.watchers?.keys() ?? []) {
+  for (const token of cell.extrasIfAny?.watchers?.keys() ?? []) {
     const watcher = watcherOf(token)
     if (watcher === undefined || !inside.has(watcher)) return true
   }

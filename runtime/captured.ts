@@ -1,10 +1,10 @@
 // The serialized form of a migrating subtree.
 import type { DeadReason } from './dead-letters.ts'
-import type { CapturedDurable, HandledLetters } from './durable/durable-life.ts'
+import type { CapturedDurable, HandledMark } from './durable/durable-life.ts'
 import type { Exit } from './exit.ts'
 import type { FaultRecord } from './fault.ts'
 import type { ChildSpec } from './supervision.ts'
-import type { CapturedTick } from './tick.ts'
+import type { CapturedTimer } from './tick.ts'
 
 /** A message's origin: a timer key, an ask's reply address, or `unwanted` for an expired ask or cancelled timer. */
 export type CapturedOrigin =
@@ -65,12 +65,12 @@ export interface CapturedCell {
   /** Set for a running durable actor. */
   readonly durable: CapturedDurable | undefined
   /** A non-durable actor's deduplication marks for reliable messages. */
-  readonly handled: readonly HandledLetters[]
+  readonly handled: readonly HandledMark[]
   readonly counts: CapturedCounts
   readonly mailbox: readonly CapturedMessage[]
   readonly stash: readonly CapturedMessage[]
   readonly failing: CapturedFailing | undefined
-  readonly timers: readonly CapturedTick[]
+  readonly timers: readonly CapturedTimer[]
   readonly signals: readonly CapturedSignal[]
   /** Paths of the actors it watches. */
   readonly watches: readonly string[]

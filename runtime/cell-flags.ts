@@ -18,23 +18,23 @@ export const halting = 64
 /** The handler has stashed the current message. */
 export const stashing = 128
 /** To be killed when the running actor code returns. */
-export const doomed = 256
+export const killPending = 256
 /** An async start is running; implies `busy`. */
 export const starting = 512
 /** Stopped by its parent or the runtime, regardless of restart type. */
-export const ordered = 1024
+export const stopOrdered = 1024
 /** Paused for a move; neither messages nor signals are processed. */
 export const paused = 2048
 /** Captured for a move. Messages are routed remotely unless the move is aborted. */
-export const away = 4096
+export const detached = 4096
 /** Quiescence is waiting for this cell to become idle. */
-export const restless = 8192
-export const blocked: number = busy | suspended | down | ended | doomed | paused | away
+export const quiescePending = 8192
+export const blocked: number = busy | suspended | down | ended | killPending | paused | detached
 /** Signals are processed only while none of these is set. */
-export const deaf: number = busy | ended | doomed | paused | away
+export const signalsBlocked: number = busy | ended | killPending | paused | detached
 /** Just moved here. Local sends must wait for earlier messages that are still in flight. */
 export const settling = 16384
 /** Commits are staged, in flight or failed. The handler completes only when they are durable. */
 export const committing = 32768
 /** Any of these prevents direct local delivery. */
-export const absent: number = ended | away | settling
+export const absent: number = ended | detached | settling

@@ -1,19 +1,30 @@
 // A cell holds what outlasts an actor's restarts: its mailbox, tree position and counters.
-import { blocked, busy, closed, deaf, down, ended, halting, ordered, paused, restless } from './cell-flags.ts'
+import {
+  blocked,
+  busy,
+  closed,
+  signalsBlocked,
+  down,
+  ended,
+  halting,
+  stopOrdered,
+  paused,
+  quiescePending,
+} from './cell-flags.ts'
 import { Children } from './children.ts'
 import { Mailbox } from './mailbox.ts'
 import { notQueued } from './scheduler.ts'
-import { SignalLane } from './signal-lane.ts'
-import type { Abroad } from './abroad.ts'
+import { SignalQueue } from './signal-lane.ts'
+import type { RemoteSpawner } from './abroad.ts'
 import type { Ref, Self } from './actor.ts'
 import type { AskCounters } from './ask.ts'
-import type { Awakener } from './awakener.ts'
+import type { Activator } from './awakener.ts'
 import type { Clock } from './clock.ts'
 import type { DeadLetters, DeadReason } from './dead-letters.ts'
 import type { ActorDefinition, Behaviour } from './definition.ts'
-import type { Durability, DurableLife, LetterBook } from './durable/durable-life.ts'
-import type { Elsewhere } from './elsewhere.ts'
-import type { Envelope, Party } from './envelope.ts'
+import type { Durability, DurableContext, ReliableInbox } from './durable/durable-life.ts'
+import type { Remoting } from './elsewhere.ts'
+import type { Envelope, Addressable } from './envelope.ts'
 import type { EventLog } from './event-log.ts'
 import type { Exit } from './exit.ts'
 import type { Fault } from './fault.ts'
@@ -32,7 +43,7 @@ export type Signal =
   | { readonly type: 'restart' }
 
 /** `self` as its cell sees it. */
-export interface LivingSelf extends Self {
+export interface ExpirableSelf extends Self {
   /** Makes every further use throw `self-expired`. */
   expire(): void
 }
@@ -41,36 +52,36 @@ export interface LivingSelf extends Self {
  * Called once with a start's result. Return true to handle a failure instead of the supervisor. After an abandoned
  * start, the code that abandoned it decides what follows.
  */
-export type WhenBegun = (result: 'begun' | 'abandoned' | Fault) => boolean | void
+export type StartCallback = (result: 'begun' | 'abandoned' | Fault) => boolean | void
 
 /** A message waiting for mailbox capacity. */
 export interface WaitingOffer {
   admit(): void
   refuse(fault: Fault): void
   /** Forwards the offer and settles it with the result. */
-  handOn(to: (envelope: Envelope, timeoutMs: number) => Promise<void>): void
+  forward(to: (envelope: Envelope, timeoutMs: number) => Promise<void>): void
 }
 
 /** Tracks cells that are quiescing before a move. */
-export interface Pauses {
+export interface QuiescenceListener {
   /** A message is about to enter the mailbox of a paused cell. */
   arrived(cell: Cell, envelope: Envelope): void
   /** A child was spawned under a paused cell. */
   spawned(cell: Cell): void
   /** A quiescing cell changed state and may now be idle. */
-  stirred(cell: Cell): void
+  stateChanged(cell: Cell): void
 }
 
 /** A watch on a remote actor. */
-export interface FarWatch {
+export interface RemoteWatch {
   readonly ref: Ref
-  readonly takeBack: () => void
+  readonly unsubscribe: () => void
   /** Exit of the last local actor at this path. */
   readonly last?: Exit | undefined
 }
 
 /** Rarely used fields, allocated lazily to keep idle actors small. */
-export class Rare {
+export class CellExtras {
   /** Accepted and not handled, by reason. */
   readonly dead: Map<DeadReason, number> = new Map()
   /** Never accepted, by reason. */
@@ -80,7 +91,7 @@ export class Rare {
   watchers: Map<object, (exit: Exit) => void> | undefined = undefined
   watching: Map<Cell, object> | undefined = undefined
   /** Watched remote actors, by path. */
-  watchingFar: Map<string, FarWatch> | undefined = undefined
+  watchingRemote: Map<string, RemoteWatch> | undefined = undefined
   offers: Set<WaitingOffer> | undefined = undefined
   /** Owned by the supervision of this cell's children. */
   supervisor: object | undefined = undefined
@@ -88,13 +99,13 @@ export class Rare {
   /** Called once when the running async handler completes. */
   whenIdle: (() => void) | undefined = undefined
   /** Called once when the running async start completes. */
-  whenBegun: WhenBegun | undefined = undefined
+  onStarted: StartCallback | undefined = undefined
   /** Called once on termination. */
   whenEnded: ((exit: Exit) => void)[] | undefined = undefined
   /** Set for a running durable actor. */
-  durable: DurableLife | undefined = undefined
+  durable: DurableContext | undefined = undefined
   /** Created by the first incoming reliable message. */
-  inbox: LetterBook | undefined = undefined
+  inbox: ReliableInbox | undefined = undefined
   /** This incarnation's exit, once decided. */
   exit: Exit | undefined = undefined
   failing: { readonly envelope: Envelope; tries: number } | undefined = undefined
@@ -130,7 +141,7 @@ export interface Supervision {
   /** A stop was requested between incarnations. */
   stopDown(cell: Cell): void
   /** A child terminated permanently. */
-  gone(parent: Cell, child: Cell, exit: Exit): void
+  childRemoved(parent: Cell, child: Cell, exit: Exit): void
   /** Whether a group restart step must finish before the children can be captured. */
   isActing(parent: Cell): boolean
   /** Serializes the restart history of a cell and its children, and pauses their backoff. */
@@ -140,7 +151,7 @@ export interface Supervision {
   /** Resumes backoff after `capture` or `restore`. */
   resume(cell: Cell): void
   /** Schedules the next incarnation of a cell that is down. */
-  beginLater(cell: Cell, delayMs: number): void
+  scheduleStart(cell: Cell, delayMs: number): void
 }
 
 /** Services and state shared by a runtime's cells. */
@@ -162,17 +173,17 @@ export interface Host {
   /** Undefined on a node without a journal. */
   durability: Durability | undefined
   /** Finds the first unserializable value in a payload. */
-  flawOf(payload: unknown): { readonly path: string; readonly what: string } | undefined
+  findPayloadProblem(payload: unknown): { readonly path: string; readonly what: string } | undefined
   readonly traces: {
     sent(cell: Cell, envelope: Envelope): void
     handled(cell: Cell, envelope: Envelope, outcome: string): void
   }
   /** Undefined if there are no entities, or if remoting activates them. */
-  awakener: Awakener<Cell> | undefined
+  activator: Activator<Cell> | undefined
   /** Undefined if this is the only runtime. */
-  elsewhere: Elsewhere | undefined
+  remoting: Remoting | undefined
   /** Undefined outside a cluster. */
-  abroad: Abroad | undefined
+  remoteSpawner: RemoteSpawner | undefined
   cellAt(path: string): Cell | undefined
   /** The message whose synchronous handler runs now. */
   current: Envelope | undefined
@@ -181,9 +192,9 @@ export interface Host {
   /** Number of actions deferred until the running actor code returns. */
   deferred: number
   /** Undefined while no subtree is quiescing. */
-  pauses: Pauses | undefined
+  quiescence: QuiescenceListener | undefined
   /** Creates `self` for a new incarnation. */
-  makeSelf(cell: Cell): LivingSelf
+  makeSelf(cell: Cell): ExpirableSelf
 }
 
 /** Counters for terminated cells and for messages that never reached a cell. */
@@ -201,7 +212,7 @@ export class Totals {
 }
 
 /** A running async handler or hook; allocated on demand to keep idle actors small. */
-class InHand {
+class InFlight {
   readonly sinceMs: number | undefined
   envelope: Envelope | undefined = undefined
 
@@ -210,7 +221,7 @@ class InHand {
   }
 }
 
-export class Cell implements Runnable, Party {
+export class Cell implements Runnable, Addressable {
   readonly host: Host
   readonly definition: ActorDefinition
   readonly parent: Cell | undefined
@@ -221,35 +232,35 @@ export class Cell implements Runnable, Party {
   readonly mailbox: Mailbox = new Mailbox()
   behaviour: Behaviour
   state: unknown = undefined
-  self: LivingSelf | undefined = undefined
+  self: ExpirableSelf | undefined = undefined
   ref: Ref | undefined = undefined
   flags: number = down
   /** Incremented at each start and end, so late results of abandoned handlers are ignored. */
-  life = 0
+  incarnation = 0
   accepted = 0
   handled = 0
-  signals: SignalLane<Signal> | undefined = undefined
+  signals: SignalQueue<Signal> | undefined = undefined
   runNext: Runnable | undefined = undefined
   readyMs: number = notQueued
   cpu = 0
   previous: Cell | undefined = undefined
   next: Cell | undefined = undefined
-  #inHand: InHand | undefined = undefined
+  #inFlight: InFlight | undefined = undefined
   #children: Children<Cell> | undefined = undefined
-  #rare: Rare | undefined = undefined
+  #extras: CellExtras | undefined = undefined
 
   constructor(
     place: { readonly host: Host; readonly parent: Cell | undefined; readonly key: string | number },
     definition: ActorDefinition,
-    life: { readonly spec: ChildSpec; readonly args: readonly unknown[] },
+    init: { readonly spec: ChildSpec; readonly args: readonly unknown[] },
   ) {
     this.host = place.host
     this.parent = place.parent
     this.key = place.key
     this.definition = definition
     this.behaviour = definition.on
-    this.spec = life.spec
-    this.args = life.args
+    this.spec = init.spec
+    this.args = init.args
   }
 
   get name(): string {
@@ -273,53 +284,53 @@ export class Cell implements Runnable, Party {
    */
   get hasName(): boolean {
     return (
-      typeof this.key === 'string' || (this.host.elsewhere !== undefined && this.parent?.parent === undefined)
+      typeof this.key === 'string' || (this.host.remoting !== undefined && this.parent?.parent === undefined)
     )
   }
 
-  get rare(): Rare {
-    this.#rare ??= new Rare()
-    return this.#rare
+  get extras(): CellExtras {
+    this.#extras ??= new CellExtras()
+    return this.#extras
   }
 
   /** Like `extras`, without allocating. */
-  get rareIfAny(): Rare | undefined {
-    return this.#rare
+  get extrasIfAny(): CellExtras | undefined {
+    return this.#extras
   }
 
   /** The message whose async handler has not ended. */
   get current(): Envelope | undefined {
-    return this.#inHand?.envelope
+    return this.#inFlight?.envelope
   }
 
   set current(envelope: Envelope | undefined) {
-    if (envelope === undefined) this.#inHand = undefined
+    if (envelope === undefined) this.#inFlight = undefined
     else {
-      this.#inHand ??= new InHand(undefined)
-      this.#inHand.envelope = envelope
+      this.#inFlight ??= new InFlight(undefined)
+      this.#inFlight.envelope = envelope
     }
   }
 
   /** Scheduler record time at which `busy` was set; valid only while it is. */
   get busySinceMs(): number | undefined {
-    return this.#inHand?.sinceMs
+    return this.#inFlight?.sinceMs
   }
 
   set busySinceMs(sinceMs: number | undefined) {
-    this.#inHand = new InHand(sinceMs)
+    this.#inFlight = new InFlight(sinceMs)
   }
 
   /** Metered CPU time across all incarnations. */
   get cpuMs(): number {
-    return (this.cpu >>> 1) / 1_000 + (this.#rare?.cpuMs ?? 0)
+    return (this.cpu >>> 1) / 1_000 + (this.#extras?.cpuMs ?? 0)
   }
 
   get isBusy(): boolean {
     return (this.flags & busy) !== 0
   }
 
-  get isOrdered(): boolean {
-    return (this.flags & ordered) !== 0
+  get isStopOrdered(): boolean {
+    return (this.flags & stopOrdered) !== 0
   }
 
   /** Mailbox length, excluding the stash. */
@@ -363,19 +374,19 @@ export class Cell implements Runnable, Party {
 
   wake(): void {
     if (this.wantsTurn) this.host.scheduler.ready(this)
-    else if ((this.flags & (paused | restless)) !== 0) this.host.pauses?.stirred(this)
+    else if ((this.flags & (paused | quiescePending)) !== 0) this.host.quiescence?.stateChanged(this)
   }
 
   /** Whether a turn would get anything done. */
   get wantsTurn(): boolean {
-    if (this.signals !== undefined && (this.flags & deaf) === 0) return true
+    if (this.signals !== undefined && (this.flags & signalsBlocked) === 0) return true
     if ((this.flags & blocked) !== 0) return false
     return !this.mailbox.isEmpty || (this.flags & (closed | halting)) === closed
   }
 
   signal(signal: Signal): void {
     if ((this.flags & ended) !== 0) return
-    this.signals ??= new SignalLane()
+    this.signals ??= new SignalQueue()
     this.signals.push(signal)
     this.wake()
   }

@@ -20,7 +20,7 @@ export type TimerChange =
 export type CatchUp = 'skip' | 'once' | 'each'
 
 /** Numbered consecutively from 1 per receiver. */
-export interface Letter {
+export interface ReliableMessage {
   readonly to: string
   readonly number: number
   readonly name: string
@@ -35,7 +35,7 @@ export interface Commit {
   readonly timers?: readonly TimerChange[]
   /** Random id, chosen at the first reliable send, that distinguishes successive actors at one path. */
   readonly sender?: string
-  readonly sent?: readonly Letter[]
+  readonly sent?: readonly ReliableMessage[]
   /** Highest acknowledged sequence number per receiver. */
   readonly arrived?: readonly (readonly [to: string, upTo: number])[]
   /** Highest handled sequence number per sender, for deduplication. */

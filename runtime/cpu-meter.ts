@@ -32,7 +32,7 @@ export interface Metered {
 export class CpuMeter<R extends Metered> {
   readonly #clock: Clock
   readonly #carry: (runnable: R, microseconds: number) => void
-  readonly #suspects = new Map<R, number>()
+  readonly #slowRunnables = new Map<R, number>()
   /** 1 while every turn is timed, otherwise 0. */
   timing = 0
   #exactTurns = 0
@@ -42,7 +42,7 @@ export class CpuMeter<R extends Metered> {
   #weight = 0
   #pumps = 0
   #untilSample = 1
-  #chance = 1
+  #ditherState = 1
   /** Fractional microseconds carried to the next charge. */
   #rest = 0
 
@@ -79,17 +79,17 @@ export class CpuMeter<R extends Metered> {
   timed(runnable: R, tookMs: number): void {
     if (this.#exactTurns > 0 && --this.#exactTurns === 0 && this.#weight === 0) this.timing = 0
     this.#sinceMs += tookMs
-    const isSuspect = (runnable.cpu & 1) !== 0
+    const isMarkedSlow = (runnable.cpu & 1) !== 0
     if (tookMs >= slowMsMin) {
       this.#charge(runnable, tookMs)
-      this.#suspect(runnable)
+      this.#markSlow(runnable)
       return
     }
     // A slow actor is timed in every pump, so it needs no weighting.
-    this.#charge(runnable, isSuspect || this.#weight === 0 ? tookMs : tookMs * this.#weight)
-    if (!isSuspect) return
-    const left = (this.#suspects.get(runnable) ?? 0) - 1
-    if (left > 0) this.#suspects.set(runnable, left)
+    this.#charge(runnable, isMarkedSlow || this.#weight === 0 ? tookMs : tookMs * this.#weight)
+    if (!isMarkedSlow) return
+    const left = (this.#slowRunnables.get(runnable) ?? 0) - 1
+    if (left > 0) this.#slowRunnables.set(runnable, left)
     else this.#clear(runnable)
   }
 
@@ -97,12 +97,12 @@ export class CpuMeter<R extends Metered> {
    * Ends the span and starts the next.
    * @param isAlone whether `last` had the span's only turn
    */
-  look(nowMs: number, last: R, isAlone: boolean): void {
+  endSpan(nowMs: number, last: R, isAlone: boolean): void {
     const tookMs = nowMs - this.#sinceMs
     if (this.#isKnown) {
       if (tookMs < slowMsMin || isAlone) this.#charge(last, tookMs)
       if (tookMs >= slowMsMin) {
-        if (isAlone) this.#suspect(last)
+        if (isAlone) this.#markSlow(last)
         else this.#exactTurns = exactTurnsMax
       }
     } else if (tookMs >= slowMsMin && this.#exactTurns === 0) this.#exactTurns = exactTurnsAfterIdle
@@ -118,8 +118,8 @@ export class CpuMeter<R extends Metered> {
 
   /** Jitters the interval to avoid aliasing with periodic workloads. */
   dithered(every: number): number {
-    this.#chance = (Math.imul(this.#chance, 1_103_515_245) + 12_345) & 0x7f_ff_ff_ff
-    return every < 8 ? every : every - ((this.#chance >>> 12) & 3)
+    this.#ditherState = (Math.imul(this.#ditherState, 1_103_515_245) + 12_345) & 0x7f_ff_ff_ff
+    return every < 8 ? every : every - ((this.#ditherState >>> 12) & 3)
   }
 
   #charge(runnable: R, tookMs: number): void {
@@ -136,20 +136,20 @@ export class CpuMeter<R extends Metered> {
     this.#carry(runnable, sum)
   }
 
-  #suspect(runnable: R): void {
+  #markSlow(runnable: R): void {
     // Reinsert to refresh the LRU position.
-    this.#suspects.delete(runnable)
-    this.#suspects.set(runnable, provenTurns)
+    this.#slowRunnables.delete(runnable)
+    this.#slowRunnables.set(runnable, provenTurns)
     runnable.cpu |= 1
-    if (this.#suspects.size <= suspectsMax) return
-    for (const oldest of this.#suspects.keys()) {
+    if (this.#slowRunnables.size <= suspectsMax) return
+    for (const oldest of this.#slowRunnables.keys()) {
       this.#clear(oldest)
       return
     }
   }
 
   #clear(runnable: R): void {
-    this.#suspects.delete(runnable)
+    this.#slowRunnables.delete(runnable)
     runnable.cpu &= ~1
   }
 }

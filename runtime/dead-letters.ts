@@ -40,8 +40,8 @@ export interface DeadLetter {
 
 /** Counts each dead letter; keeps the newest. */
 export class DeadLetters {
-  readonly #kept = new Shelf(deadLettersKeptMax)
-  readonly #quarantine = new Shelf(quarantineKeptMax)
+  readonly #kept = new DeadLetterRing(deadLettersKeptMax)
+  readonly #quarantine = new DeadLetterRing(quarantineKeptMax)
   readonly #counts = new Map<DeadReason, number>()
   readonly #nowMs: () => number
   #total = 0
@@ -62,8 +62,8 @@ export class DeadLetters {
   add(reason: DeadReason, envelope: Envelope, fault: Fault | undefined): void {
     const id = ++this.#total
     this.#counts.set(reason, (this.#counts.get(reason) ?? 0) + 1)
-    const shelf = reason === 'message-poisoned' ? this.#quarantine : this.#kept
-    shelf.add({ id, reason, atMs: this.#nowMs(), envelope, fault })
+    const ring = reason === 'message-poisoned' ? this.#quarantine : this.#kept
+    ring.add({ id, reason, atMs: this.#nowMs(), envelope, fault })
   }
 
   /** Retained dead letters, oldest first. */
@@ -81,8 +81,8 @@ export class DeadLetters {
  * A ring buffer. A Map with constant eviction rehashes regularly, and its old tables keep evicted entries from
  * being collected.
  */
-class Shelf {
-  readonly #places: (DeadLetter | undefined)[] = []
+class DeadLetterRing {
+  readonly #slots: (DeadLetter | undefined)[] = []
   readonly #max: number
   #added = 0
 
@@ -91,17 +91,17 @@ class Shelf {
   }
 
   add(letter: DeadLetter): void {
-    this.#places[this.#added++ % this.#max] = letter
+    this.#slots[this.#added++ % this.#max] = letter
   }
 
   letters(): DeadLetter[] {
-    return this.#places.filter((letter) => letter !== undefined)
+    return this.#slots.filter((letter) => letter !== undefined)
   }
 
   take(id: number): DeadLetter | undefined {
-    const index = this.#places.findIndex((letter) => letter?.id === id)
-    const letter = this.#places[index]
-    if (letter !== undefined) this.#places[index] = undefined
+    const index = this.#slots.findIndex((letter) => letter?.id === id)
+    const letter = this.#slots[index]
+    if (letter !== undefined) this.#slots[index] = undefined
     return letter
   }
 }

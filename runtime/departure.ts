@@ -1,9 +1,9 @@
 // A captured subtree on the source of a move. It is reattached on abort and discarded on commit.
-import { away, closed, down, ended, paused, restless } from './cell-flags.ts'
+import { detached, closed, down, ended, paused, quiescePending } from './cell-flags.ts'
 import { STOPPED, SUPERSEDED } from './exit.ts'
-import { stopForGood } from './ending.ts'
+import { stopPermanently } from './ending.ts'
 import { unpause } from './quiesce.ts'
-import { cancelAllTicks, ticksOf } from './tick.ts'
+import { cancelAllTimers, timersOf } from './tick.ts'
 import { Watch, watcherOf } from './watches.ts'
 import type { Captured } from './captured.ts'
 import type { Cell, Host, Signal } from './cell.ts'
@@ -12,13 +12,13 @@ import type { Exit } from './exit.ts'
 import type { TimerEntry } from './timer-queue.ts'
 
 /** Callbacks that hand watches, signals and offers over to remoting. */
-export interface DepartureContext {
+export interface HandoffContext {
   /**
    * Called during capture for each outside watcher. When the actor terminates remotely, notify an actor
    * (`watcherOf`) through `notifyRemoteExit` and an observer through its callback.
    * @returns an unsubscribe function
    */
-  watchedBy(cell: Cell, token: object, hear: (exit: Exit) => void): () => void
+  watchedBy(cell: Cell, token: object, onExit: (exit: Exit) => void): () => void
   /** Registers the moved actor at `path` as a remote watcher of the local `target`. */
   watches(path: string, target: Cell): void
   /** Forwards a signal that arrived after the capture. */
@@ -37,13 +37,13 @@ interface HeldTimer {
 interface HeldWatch {
   readonly cell: Cell
   readonly token: object
-  readonly takeBack: () => void
+  readonly unsubscribe: () => void
 }
 
-export class Departure {
+export class CapturedSubtree {
   readonly captured: Captured
   readonly #cells: readonly Cell[]
-  readonly #context: DepartureContext
+  readonly #context: HandoffContext
   readonly #held: HeldTimer[] = []
   readonly #watches: HeldWatch[] = []
   /** Number of captured signals per cell; later ones are forwarded. */
@@ -53,11 +53,11 @@ export class Departure {
   #isOver = false
 
   /** @param cells in capture order */
-  constructor(captured: Captured, cells: readonly Cell[], context: DepartureContext) {
+  constructor(captured: Captured, cells: readonly Cell[], context: HandoffContext) {
     this.captured = captured
     this.#cells = cells
     this.#context = context
-    for (const cell of cells) this.#leave(cell)
+    for (const cell of cells) this.#detach(cell)
     const [root] = cells
     this.#next = root?.next
     if (root !== undefined) root.parent?.unlink(root)
@@ -67,27 +67,28 @@ export class Departure {
   release(): void {
     if (this.#end()) return
     const [root] = this.#cells
-    const isNextThere = this.#next !== undefined && (this.#next.flags & (ended | away)) === 0
+    const isNextThere = this.#next !== undefined && (this.#next.flags & (ended | detached)) === 0
     if (root !== undefined) root.parent?.link(root, isNextThere ? this.#next : undefined)
-    for (const watch of this.#watches) this.#takeWatchBack(watch)
-    for (const cell of this.#cells) comeBack(cell)
+    for (const watch of this.#watches) this.#restoreWatch(watch)
+    for (const cell of this.#cells) reattach(cell)
     const { timers } = this.#host
     for (const { entry, dueMs } of this.#held) timers.add(entry, dueMs)
     for (const cell of this.#cells) cell.host.supervision.resume(cell)
     unpause(this.#cells)
     // The runtime may have stopped while the subtree was detached.
-    if (root?.parent !== undefined && (root.parent.flags & (closed | ended)) !== 0) stopForGood(root, STOPPED)
+    if (root?.parent !== undefined && (root.parent.flags & (closed | ended)) !== 0)
+      stopPermanently(root, STOPPED)
   }
 
   /** Commits the move. Watchers are not notified, because the actors have not terminated. */
   discard(): void {
     if (this.#end()) return
     const [root] = this.#cells
-    for (const { cell, token } of this.#watches) this.#handWatchOn(cell, token)
-    for (const cell of this.#cells) this.#giveUp(cell)
+    for (const { cell, token } of this.#watches) this.#makeWatchRemote(cell, token)
+    for (const cell of this.#cells) this.#discardCell(cell)
     if (root?.parent === undefined) return
     this.#host.events.emit('moved-away', root)
-    this.#host.supervision.gone(root.parent, root, SUPERSEDED)
+    this.#host.supervision.childRemoved(root.parent, root, SUPERSEDED)
   }
 
   get #host(): Host {
@@ -101,19 +102,19 @@ export class Departure {
     return wasOver
   }
 
-  #leave(cell: Cell): void {
+  #detach(cell: Cell): void {
     const { host } = cell
-    const rare = cell.rareIfAny
+    const extras = cell.extrasIfAny
     if (cell.hasName) host.registry.delete(cell.path)
-    cell.flags = (cell.flags | away | paused) & ~restless
+    cell.flags = (cell.flags | detached | paused) & ~quiescePending
     countCell(cell, -1)
-    if (rare === undefined) return
-    for (const tick of ticksOf(cell)) this.#hold(host, tick)
-    if (rare.nextStart !== undefined) this.#hold(host, rare.nextStart)
+    if (extras === undefined) return
+    for (const tick of timersOf(cell)) this.#hold(host, tick)
+    if (extras.nextStart !== undefined) this.#hold(host, extras.nextStart)
     this.#signals.set(cell, cell.signals?.list().length ?? 0)
-    for (const [token, hear] of rare.watchers ?? []) {
+    for (const [token, onExit] of extras.watchers ?? []) {
       const watcher = watcherOf(token)
-      if (watcher === undefined || !this.#isOwn(watcher)) this.#watch(cell, token, hear)
+      if (watcher === undefined || !this.#isOwn(watcher)) this.#watch(cell, token, onExit)
     }
   }
 
@@ -122,21 +123,21 @@ export class Departure {
     if (host.timers.remove(entry)) this.#held.push({ entry, dueMs })
   }
 
-  #watch(cell: Cell, token: object, hear: (exit: Exit) => void): void {
-    const takeBack = this.#context.watchedBy(cell, token, hear)
-    if (token instanceof Watch) token.takeBack = takeBack
-    this.#watches.push({ cell, token, takeBack })
+  #watch(cell: Cell, token: object, onExit: (exit: Exit) => void): void {
+    const unsubscribe = this.#context.watchedBy(cell, token, onExit)
+    if (token instanceof Watch) token.unsubscribe = unsubscribe
+    this.#watches.push({ cell, token, unsubscribe })
   }
 
   /** Makes a watch local again, unless the watcher has moved or unsubscribed. */
-  #takeWatchBack({ cell, token, takeBack }: HeldWatch): void {
-    if (cell.rareIfAny?.watchers?.has(token) === true) {
-      takeBack()
-      if (token instanceof Watch) token.takeBack = undefined
+  #restoreWatch({ cell, token, unsubscribe }: HeldWatch): void {
+    if (cell.extrasIfAny?.watchers?.has(token) === true) {
+      unsubscribe()
+      if (token instanceof Watch) token.unsubscribe = undefined
       return
     }
     const watcher = watcherOf(token)
-    if (watcher !== undefined && (watcher.flags & away) !== 0) this.#context.watches(watcher.path, cell)
+    if (watcher !== undefined && (watcher.flags & detached) !== 0) this.#context.watches(watcher.path, cell)
   }
 
   #isOwn(cell: Cell): boolean {
@@ -147,70 +148,71 @@ export class Departure {
   }
 
   /** Converts a local actor's watch to a remote one, unless it has unsubscribed. */
-  #handWatchOn(cell: Cell, token: object): void {
-    if (cell.rareIfAny?.watchers?.has(token) !== true || !(token instanceof Watch)) return
-    const { watcher, ref, takeBack } = token
-    watcher.rareIfAny?.watching?.delete(cell)
-    if (takeBack !== undefined) (watcher.rare.watchingFar ??= new Map()).set(ref.path, { ref, takeBack })
+  #makeWatchRemote(cell: Cell, token: object): void {
+    if (cell.extrasIfAny?.watchers?.has(token) !== true || !(token instanceof Watch)) return
+    const { watcher, ref, unsubscribe } = token
+    watcher.extrasIfAny?.watching?.delete(cell)
+    if (unsubscribe !== undefined)
+      (watcher.extras.watchingRemote ??= new Map()).set(ref.path, { ref, takeBack: unsubscribe })
   }
 
-  #giveUp(cell: Cell): void {
+  #discardCell(cell: Cell): void {
     const { path } = cell
-    const rare = cell.rareIfAny
-    const heard = this.#signals.get(cell) ?? 0
-    for (const signal of cell.signals?.list().slice(heard) ?? []) this.#context.signal(path, signal)
-    for (const [target, token] of rare?.watching ?? []) {
-      target.rareIfAny?.watchers?.delete(token)
+    const extras = cell.extrasIfAny
+    const capturedCount = this.#signals.get(cell) ?? 0
+    for (const signal of cell.signals?.list().slice(capturedCount) ?? []) this.#context.signal(path, signal)
+    for (const [target, token] of extras?.watching ?? []) {
+      target.extrasIfAny?.watchers?.delete(token)
       // A target that is also moving hands over its own watches.
-      const staysHere = (target.flags & (ended | away)) === 0
+      const staysHere = (target.flags & (ended | detached)) === 0
       if (staysHere) this.#context.watches(path, target)
     }
-    for (const offer of rare?.offers ?? [])
-      offer.handOn((envelope, timeoutMs) => this.#context.offer(envelope, timeoutMs))
-    empty(cell)
+    for (const offer of extras?.offers ?? [])
+      offer.forward((envelope, timeoutMs) => this.#context.offer(envelope, timeoutMs))
+    clearCell(cell)
   }
 }
 
-function comeBack(cell: Cell): void {
-  cell.flags &= ~away
-  cell.rareIfAny?.durable?.start()
+function reattach(cell: Cell): void {
+  cell.flags &= ~detached
+  cell.extrasIfAny?.durable?.start()
   if (cell.hasName) cell.host.registry.set(cell.path, cell)
   countCell(cell, 1)
 }
 
 /** Clears a moved cell so that it can never run here again. */
-function empty(cell: Cell): void {
+function clearCell(cell: Cell): void {
   cell.flags |= ended | closed | down
-  cell.life++
+  cell.incarnation++
   cell.self?.expire()
   cell.self = undefined
   cell.state = undefined
   cell.signals = undefined
   while (cell.mailbox.shift() !== undefined);
-  const rare = cell.rareIfAny
-  if (rare === undefined) return
-  rare.exit = SUPERSEDED
-  cancelAllTicks(cell)
-  rare.timers = undefined
-  rare.stash = undefined
-  rare.watchers = undefined
-  rare.watching = undefined
-  rare.watchingFar = undefined
-  rare.offers = undefined
-  rare.supervisor = undefined
+  const extras = cell.extrasIfAny
+  if (extras === undefined) return
+  extras.exit = SUPERSEDED
+  cancelAllTimers(cell)
+  extras.timers = undefined
+  extras.stash = undefined
+  extras.watchers = undefined
+  extras.watching = undefined
+  extras.watchingRemote = undefined
+  extras.offers = undefined
+  extras.supervisor = undefined
   // Do not release the claim: the target continues to write under it.
-  rare.durable = undefined
-  rare.inbox = undefined
-  rare.failing = undefined
-  rare.nextStart = undefined
-  rare.nextStartMs = undefined
+  extras.durable = undefined
+  extras.inbox = undefined
+  extras.failing = undefined
+  extras.nextStart = undefined
+  extras.nextStartMs = undefined
 }
 
 /** Adds a cell to the runtime's totals, or subtracts it. */
 export function countCell(cell: Cell, sign: 1 | -1): void {
   const { totals } = cell.host
   totals.actors += sign
-  const rare = cell.rareIfAny
-  if (rare === undefined) return
-  for (const letters of rare.dead.values()) totals.deadElsewhere += sign * letters
+  const extras = cell.extrasIfAny
+  if (extras === undefined) return
+  for (const letters of extras.dead.values()) totals.deadElsewhere += sign * letters
 }

@@ -1,7 +1,7 @@
 // Builds and classifies disk faults.
 import { escapeText } from './escape.ts'
 import { Fault } from './fault.ts'
-import type { DiskTrouble } from './disk.ts'
+import type { DiskErrorKind } from './disk.ts'
 import type { FaultOutcome } from './fault.ts'
 
 export interface DiskFaultOptions {
@@ -14,7 +14,7 @@ export interface DiskFaultOptions {
   readonly outcome?: FaultOutcome
 }
 
-const reasons: Readonly<Record<DiskTrouble, string>> = {
+const reasons: Readonly<Record<DiskErrorKind, string>> = {
   missing: 'it does not exist',
   exists: 'it already exists',
   forbidden: 'permission denied',
@@ -24,7 +24,7 @@ const reasons: Readonly<Record<DiskTrouble, string>> = {
   other: 'the disk failed',
 }
 
-const hints: Readonly<Record<DiskTrouble, string>> = {
+const hints: Readonly<Record<DiskErrorKind, string>> = {
   missing: 'Check the path.',
   exists: 'Move it away, or choose another path.',
   forbidden: 'Check its owner and permissions.',
@@ -38,7 +38,7 @@ const hints: Readonly<Record<DiskTrouble, string>> = {
 export function diskFault(
   attempted: string,
   path: string,
-  trouble: DiskTrouble,
+  trouble: DiskErrorKind,
   options: DiskFaultOptions = {},
 ): Fault {
   const { reason = reasons[trouble], details, outcome } = options
@@ -51,10 +51,10 @@ export function diskFault(
 }
 
 /** The error kind of a `disk-failed` fault; otherwise undefined. */
-export function troubleOf(error: unknown): DiskTrouble | undefined {
+export function diskErrorKindOf(error: unknown): DiskErrorKind | undefined {
   if (!Fault.is(error) || error.code !== 'disk-failed') return undefined
   const trouble = error.details?.['trouble']
-  return isTrouble(trouble) ? trouble : undefined
+  return isDiskErrorKind(trouble) ? trouble : undefined
 }
 
 /** @param pid the lock holder; undefined if several processes are racing for the lock */
@@ -71,6 +71,6 @@ export function folderLocked(folder: string, pid: number | undefined): Fault {
   })
 }
 
-function isTrouble(value: unknown): value is DiskTrouble {
+function isDiskErrorKind(value: unknown): value is DiskErrorKind {
   return typeof value === 'string' && Object.hasOwn(reasons, value)
 }

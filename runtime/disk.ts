@@ -31,7 +31,7 @@ export type OpenMode = 'read' | 'write' | 'create'
  * `not-a-file` means a folder, device, pipe or symbolic link. `other` includes device errors, a file where a folder
  * is expected, and a closed file.
  */
-export type DiskTrouble = 'missing' | 'exists' | 'forbidden' | 'full' | 'read-only' | 'not-a-file' | 'other'
+export type DiskErrorKind = 'missing' | 'exists' | 'forbidden' | 'full' | 'read-only' | 'not-a-file' | 'other'
 
 /**
  * Random-access files with explicit durability. A machine crash can lose, keep or tear each unsynced write

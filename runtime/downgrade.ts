@@ -5,7 +5,7 @@ import type { ActorDefinition } from './definition.ts'
 import type { Captured, CapturedCell } from './captured.ts'
 import type { Host } from './cell.ts'
 
-export interface OlderCode {
+export interface DowngradeTarget {
   /** The target's lower versions, by definition name. */
   readonly lower: ReadonlyMap<string, number>
   /** The local definition; only the newer code knows both schemas. */
@@ -16,7 +16,7 @@ export interface OlderCode {
  * @param captured a copy, whose states may be changed
  * @throws {Fault} `downgrade-failed` a definition's `downgrade` threw
  */
-export function downgraded(host: Host, captured: Captured, code: OlderCode): Captured {
+export function downgraded(host: Host, captured: Captured, code: DowngradeTarget): Captured {
   const cells = captured.cells.map((cell) => {
     const version = code.lower.get(cell.definition)
     return version === undefined ? cell : asOf(version, cell)

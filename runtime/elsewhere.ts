@@ -1,7 +1,7 @@
 // Interface for reaching actors in other runtimes. A standalone runtime has none.
 import type { Envelope } from './envelope.ts'
 import type { Exit } from './exit.ts'
-import type { Far } from './far.ts'
+import type { RemoteAddress } from './far.ts'
 
 /** An actor, which can move, or a local callback. */
 export type Watcher =
@@ -9,19 +9,19 @@ export type Watcher =
   | { readonly path?: undefined; readonly hear: (exit: Exit) => void }
 
 /** Preserves order per sender and receiver, including across moves. */
-export interface Elsewhere {
+export interface Remoting {
   /**
    * Sends a tell. It is delivered, becomes a dead letter, or is lost with a thread.
    * @param transfer buffers in the payload that are moved, not copied
    * @throws {Fault} `payload-unencodable` `payload-too-large` `transfer-invalid`
    */
-  tell(to: Far, envelope: Envelope, transfer?: readonly ArrayBuffer[]): void
+  tell(to: RemoteAddress, envelope: Envelope, transfer?: readonly ArrayBuffer[]): void
   /** Sends an ask or forwards an already accepted message. Never throws. */
-  send(to: Far, envelope: Envelope): void
+  send(to: RemoteAddress, envelope: Envelope): void
   /** Waits for capacity in a remote mailbox. */
-  offer(to: Far, envelope: Envelope, timeoutMs: number): Promise<void>
-  stop(to: Far): void
-  kill(to: Far): void
+  offer(to: RemoteAddress, envelope: Envelope, timeoutMs: number): Promise<void>
+  stop(to: RemoteAddress): void
+  kill(to: RemoteAddress): void
   /** Notifies the watcher once when the actor terminates. Returns an unsubscribe function. */
   watch(path: string, watcher: Watcher): () => void
   /** Reports the exit of an actor with remote watchers. */

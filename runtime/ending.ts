@@ -2,24 +2,24 @@
 import {
   busy,
   closed,
-  doomed,
+  killPending,
   down,
   ended,
   halting,
-  ordered,
+  stopOrdered,
   paused,
-  restless,
+  quiescePending,
   starting,
   suspended,
 } from './cell-flags.ts'
 import { Deadline } from './deadline.ts'
 import { isAbnormal, KILLED, STOPPED } from './exit.ts'
-import { abandon, clear, Halt } from './halt.ts'
-import { afterCode } from './hook.ts'
+import { abandon, clearIncarnation, Halt } from './halt.ts'
+import { afterActorCode } from './hook.ts'
 import { refuseOffers } from './offer.ts'
-import { deathFault, drop } from './router.ts'
-import { announceEnd, whenEnded } from './watches.ts'
-import { addBelow } from './accounting.ts'
+import { deadLetterFault, drop } from './router.ts'
+import { notifyWatchers, whenEnded } from './watches.ts'
+import { addChildTally } from './accounting.ts'
 import type { Cell } from './cell.ts'
 import type { DeadReason } from './dead-letters.ts'
 import type { EventKind } from './event-log.ts'
@@ -27,25 +27,25 @@ import type { Exit } from './exit.ts'
 
 /** Ends an incarnation and calls `done` with the actual exit. The mailbox is preserved. */
 export function halt(cell: Cell, exit: Exit, done: (exit: Exit) => void): void {
-  if (isSimple(cell)) {
+  if (canHaltSynchronously(cell)) {
     cell.flags |= down
-    clear(cell)
+    clearIncarnation(cell)
     done(exit)
     return
   }
   new Halt(cell, exit, {
     stopChild,
-    killChild: killForGood,
+    killChild: killPermanently,
     done,
   }).run()
 }
 
 function stopChild(child: Cell): void {
-  stopForGood(child, STOPPED)
+  stopPermanently(child, STOPPED)
 }
 
 /** True if there is no running handler, child or `stopping` hook to wait for. */
-function isSimple(cell: Cell): boolean {
+function canHaltSynchronously(cell: Cell): boolean {
   if ((cell.flags & (busy | halting)) !== 0 || cell.firstChild !== undefined) return false
   return cell.definition.spec.stopping === undefined || cell.self === undefined
 }
@@ -58,24 +58,24 @@ export function requestStop(cell: Cell): void {
   const { flags, host } = cell
   if ((flags & (closed | ended)) !== 0) return
   if ((flags & down) !== 0) {
-    afterCode(host, () => host.supervision.stopDown(cell))
+    afterActorCode(host, () => host.supervision.stopDown(cell))
     return
   }
-  if (cell.rareIfAny !== undefined) cell.rare.exit = STOPPED
+  if (cell.extrasIfAny !== undefined) cell.extras.exit = STOPPED
   cell.flags |= closed
   cell.wake()
 }
 
 /** Stops an actor after its queued messages, within its shutdown timeout, and never restarts it. */
-export function stopForGood(cell: Cell, exit: Exit, done?: (exit: Exit) => void): void {
+export function stopPermanently(cell: Cell, exit: Exit, done?: (exit: Exit) => void): void {
   if ((cell.flags & ended) !== 0) {
-    done?.(cell.rareIfAny?.exit ?? exit)
+    done?.(cell.extrasIfAny?.exit ?? exit)
     return
   }
   if (done !== undefined) whenEnded(cell, done)
-  if (cell.isOrdered) return
-  if (exit !== STOPPED || cell.rareIfAny !== undefined) cell.rare.exit = exit
-  cell.flags = (cell.flags | closed | ordered) & ~suspended
+  if (cell.isStopOrdered) return
+  if (exit !== STOPPED || cell.extrasIfAny !== undefined) cell.extras.exit = exit
+  cell.flags = (cell.flags | closed | stopOrdered) & ~suspended
   // A halt in progress checks `stopOrdered` when it completes.
   if ((cell.flags & halting) !== 0) return
   if ((cell.flags & down) !== 0) {
@@ -83,7 +83,7 @@ export function stopForGood(cell: Cell, exit: Exit, done?: (exit: Exit) => void)
     return
   }
   if (isIdle(cell) || (isStarting(cell) && cell.spec.shutdownMs === Infinity)) {
-    endLife(cell)
+    endIncarnation(cell)
     return
   }
   startShutdown(cell)
@@ -100,46 +100,46 @@ function isStarting(cell: Cell): boolean {
 }
 
 /** Ends the incarnation of a closed cell with a drained mailbox. */
-export function endLife(cell: Cell): void {
-  endBy(cell, cell.rareIfAny?.exit ?? STOPPED)
+export function endIncarnation(cell: Cell): void {
+  endBy(cell, cell.extrasIfAny?.exit ?? STOPPED)
 }
 
 /** Kills the incarnation, if any, once the running actor code returns. The restart type decides what follows. */
 export function kill(cell: Cell): void {
-  if ((cell.flags & (ended | doomed)) !== 0) return
+  if ((cell.flags & (ended | killPending)) !== 0) return
   // Blocks further messages until then.
-  cell.flags |= doomed
-  afterCode(cell.host, () => {
-    cell.flags &= ~doomed
+  cell.flags |= killPending
+  afterActorCode(cell.host, () => {
+    cell.flags &= ~killPending
     killNow(cell)
   })
 }
 
 function killNow(cell: Cell): void {
-  const underWay = cell.rareIfAny?.halt
+  const underWay = cell.extrasIfAny?.halt
   if (underWay !== undefined) {
     underWay.cut()
     return
   }
-  if ((cell.flags & ended) !== 0 || ((cell.flags & down) !== 0 && !cell.isOrdered)) return
+  if ((cell.flags & ended) !== 0 || ((cell.flags & down) !== 0 && !cell.isStopOrdered)) return
   // Set `down` first: killing one child could otherwise unblock a restart of its siblings.
   cell.flags |= down
   abandon(cell)
-  for (const child of cell.children().toReversed()) killForGood(child)
+  for (const child of cell.children().toReversed()) killPermanently(child)
   endBy(cell, KILLED)
 }
 
 /** Kills a subtree immediately, without hooks or restarts. */
-export function killForGood(cell: Cell): void {
+export function killPermanently(cell: Cell): void {
   if ((cell.flags & ended) !== 0) return
-  cell.flags |= ordered
+  cell.flags |= stopOrdered
   killNow(cell)
 }
 
 function endBy(cell: Cell, exit: Exit): void {
-  if (isSimple(cell)) {
+  if (canHaltSynchronously(cell)) {
     cell.flags |= down
-    clear(cell)
+    clearIncarnation(cell)
     settleEnd(cell, exit)
   } else haltAndSettle(cell, exit)
 }
@@ -151,15 +151,15 @@ function haltAndSettle(cell: Cell, exit: Exit): void {
 
 function settleEnd(cell: Cell, exit: Exit): void {
   if ((cell.flags & ended) !== 0) return
-  if (cell.rareIfAny !== undefined) cell.rare.exit = exit
-  if (cell.isOrdered) finish(cell, exit)
+  if (cell.extrasIfAny !== undefined) cell.extras.exit = exit
+  if (cell.isStopOrdered) finish(cell, exit)
   else cell.host.supervision.ended(cell, exit)
 }
 
 function startShutdown(cell: Cell): void {
   const { host, spec } = cell
   if (spec.shutdownMs === Infinity) return
-  const deadline = new Deadline(() => killForGood(cell))
+  const deadline = new Deadline(() => killPermanently(cell))
   host.timers.add(deadline, host.clock.now() + spec.shutdownMs)
   whenEnded(cell, () => host.timers.remove(deadline))
 }
@@ -172,9 +172,9 @@ export function finish(cell: Cell, exit: Exit, kind: EventKind = endKind(exit)):
   if ((cell.flags & ended) !== 0) return
   const { host, parent } = cell
   cell.flags |= ended | closed | down
-  if (isAbnormal(exit) || cell.rareIfAny !== undefined) cell.rare.exit = exit
+  if (isAbnormal(exit) || cell.extrasIfAny !== undefined) cell.extras.exit = exit
   cancelNextStart(cell)
-  buryMail(cell, exit)
+  drainToDeadLetters(cell, exit)
   parent?.unlink(cell)
   if (cell.hasName) host.registry.delete(cell.path)
   const { totals } = host
@@ -182,17 +182,18 @@ export function finish(cell: Cell, exit: Exit, kind: EventKind = endKind(exit)):
   if (parent !== undefined) totals.actors--
   totals.accepted += cell.accepted
   totals.handled += cell.handled
-  if (cell.rareIfAny !== undefined) for (const count of cell.rare.dead.values()) totals.deadInCells += count
-  if (parent?.parent !== undefined) addBelow(parent, cell)
+  if (cell.extrasIfAny !== undefined)
+    for (const count of cell.extras.dead.values()) totals.deadInCells += count
+  if (parent?.parent !== undefined) addChildTally(parent, cell)
   host.events.emit(kind, cell, exit)
-  announceEnd(cell, exit)
-  if (parent !== undefined) host.supervision.gone(parent, cell, exit)
-  const listeners = cell.rareIfAny?.whenEnded
+  notifyWatchers(cell, exit)
+  if (parent !== undefined) host.supervision.childRemoved(parent, cell, exit)
+  const listeners = cell.extrasIfAny?.whenEnded
   if (listeners !== undefined) {
-    cell.rare.whenEnded = undefined
-    for (const hear of listeners) hear(exit)
+    cell.extras.whenEnded = undefined
+    for (const onExit of listeners) onExit(exit)
   }
-  if ((cell.flags & (paused | restless)) !== 0) host.pauses?.stirred(cell)
+  if ((cell.flags & (paused | quiescePending)) !== 0) host.quiescence?.stateChanged(cell)
 }
 
 function endKind({ cause }: Exit): EventKind {
@@ -201,21 +202,21 @@ function endKind({ cause }: Exit): EventKind {
 
 /** Cancels a scheduled restart. */
 export function cancelNextStart(cell: Cell): void {
-  const rare = cell.rareIfAny
-  if (rare?.nextStart === undefined) return
-  cell.host.timers.remove(rare.nextStart)
-  rare.nextStart = undefined
-  rare.nextStartMs = undefined
+  const extras = cell.extrasIfAny
+  if (extras?.nextStart === undefined) return
+  cell.host.timers.remove(extras.nextStart)
+  extras.nextStart = undefined
+  extras.nextStartMs = undefined
 }
 
-function buryOffers(cell: Cell, reason: DeadReason): void {
-  refuseOffers(cell, () => deathFault({ to: cell, name: 'offer' }, reason))
+function rejectOffers(cell: Cell, reason: DeadReason): void {
+  refuseOffers(cell, () => deadLetterFault({ to: cell, name: 'offer' }, reason))
 }
 
-function buryMail(cell: Cell, exit: Exit): void {
+function drainToDeadLetters(cell: Cell, exit: Exit): void {
   const reason: DeadReason =
     exit.cause === 'killed' ? 'actor-killed' : exit.cause === 'failed' ? 'actor-failed' : 'actor-stopped'
   for (let mail = cell.mailbox.shift(); mail !== undefined; mail = cell.mailbox.shift())
     drop(cell, mail, reason)
-  if (cell.rareIfAny?.offers !== undefined) buryOffers(cell, reason)
+  if (cell.extrasIfAny?.offers !== undefined) rejectOffers(cell, reason)
 }

@@ -3,7 +3,7 @@ import type { Directive } from './supervision.ts'
 import type { Fault } from './fault.ts'
 
 /** A sender or receiver. The path is computed lazily, off the message path. */
-export interface Party {
+export interface Addressable {
   readonly path: string
 }
 
@@ -16,7 +16,7 @@ export interface Origin {
   /** The message whose handler sent this one; these links form the ask chain. */
   readonly cause: Envelope | undefined
   /** Set if handling the message must be recorded. */
-  readonly duty?: DutyOf
+  readonly receipt?: Receipt
   /** The handler has ended with this reply. */
   settle(reply: unknown): void
   /** The message was not handled, or its handler has failed. */
@@ -27,25 +27,25 @@ export interface Origin {
 export type Outcome = { readonly reply: unknown } | { readonly error: unknown }
 
 /** Records a message as handled when its handler completes. */
-export interface DutyOf {
+export interface Receipt {
   /** If true, a failed delivery is not a dead letter. */
-  readonly isSentAgain: boolean
+  readonly willBeRedelivered: boolean
   /** Every attempt failed, so there is no redelivery. */
   readonly isPoisoned: boolean
   /** Adds the handled mark to the next commit. */
   stage(): void
   /** Settles with the handler's outcome once its effects are durable. */
-  ends(outcome: Outcome): Promise<unknown>
+  complete(outcome: Outcome): Promise<unknown>
   /** The handler of an actor without a journal has failed. */
   failed(error: unknown, directive: Directive): void
 }
 
 /** One shape for all messages, so that the paths that touch it stay monomorphic. */
 export class Envelope {
-  readonly to: Party
+  readonly to: Addressable
   readonly name: string
   readonly payload: unknown
-  readonly from: Party | undefined
+  readonly from: Addressable | undefined
   readonly origin: Origin | undefined
   /** The runtimes it passed through, origin first; undefined for a local send. */
   readonly via: readonly number[] | undefined
@@ -53,10 +53,10 @@ export class Envelope {
   // Positional parameters avoid an extra allocation per message.
   // oxlint-disable-next-line max-params
   constructor(
-    to: Party,
+    to: Addressable,
     name: string,
     payload: unknown,
-    from: Party | undefined,
+    from: Addressable | undefined,
     origin: Origin | undefined,
     via?: readonly number[],
   ) {

@@ -1,5 +1,5 @@
 // A ring buffer of lifecycle events, with live subscribers.
-import type { Party } from './envelope.ts'
+import type { Addressable } from './envelope.ts'
 import type { Exit } from './exit.ts'
 
 /** Events retained. Each keeps its actor from being collected; 4,096 measurably slowed spawning. */
@@ -56,7 +56,7 @@ export interface Halted {
 export interface LifecycleEvent {
   readonly seq: number
   readonly kind: EventKind
-  readonly subject: Party
+  readonly subject: Addressable
   /** Milliseconds since runtime start, as of the scheduler's last clock read. */
   readonly atMs: number
   readonly detail: unknown
@@ -66,7 +66,7 @@ export interface LifecycleEvent {
 export class EventLog {
   // Parallel arrays indexed by `seq % eventsKeptMax`.
   readonly #kinds: EventKind[] = []
-  readonly #subjects: Party[] = []
+  readonly #subjects: Addressable[] = []
   readonly #times = new Float64Array(eventsKeptMax)
   readonly #details: unknown[] = []
   readonly #followers = new Set<(event: LifecycleEvent) => void>()
@@ -82,7 +82,7 @@ export class EventLog {
     return this.#seq
   }
 
-  emit(kind: EventKind, subject: Party, detail?: unknown): void {
+  emit(kind: EventKind, subject: Addressable, detail?: unknown): void {
     const seq = this.#seq++
     const index = seq % eventsKeptMax
     const atMs = this.#nowMs()

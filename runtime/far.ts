@@ -1,11 +1,11 @@
 // A remote actor's path, with cached routing data.
-import type { Party } from './envelope.ts'
+import type { Addressable } from './envelope.ts'
 
 /** All fields except `path` belong to the `Remoting` implementation. */
-export class Far implements Party {
+export class RemoteAddress implements Addressable {
   readonly path: string
   /** The last route used. */
-  road: object | undefined = undefined
+  route: object | undefined = undefined
   /** The path's interned number, valid only for this wire dictionary and generation. */
   dictionary: object | undefined = undefined
   number = 0

@@ -1,13 +1,13 @@
 // Ends an incarnation within its shutdown timeout: awaits the handler, stops the children, then runs the hook.
 import { busy, down, ended, halting, starting, stashing } from './cell-flags.ts'
-import { endDurableLife } from './durable/durable-life.ts'
+import { releaseDurableContext } from './durable/durable-life.ts'
 import { Deadline } from './deadline.ts'
 import { Fault } from './fault.ts'
 import { runHook } from './hook.ts'
 import { drop } from './router.ts'
-import { putAside, unstashAll } from './stash.ts'
+import { addToStash, unstashAll } from './stash.ts'
 import { isThenable, whenSettled } from './thenable.ts'
-import { cancelAllTicks } from './tick.ts'
+import { cancelAllTimers } from './tick.ts'
 import { unwatchAll, whenEnded } from './watches.ts'
 import { KILLED } from './exit.ts'
 import type { Cell } from './cell.ts'
@@ -43,7 +43,7 @@ export class Halt {
   run(): void {
     const cell = this.#cell
     cell.flags |= down | halting
-    cell.rare.halt = this
+    cell.extras.halt = this
     // A start may be waiting for its children, so stop them first.
     if ((cell.flags & (busy | starting)) === busy) this.#whenIdle(() => this.#endChildren())
     else this.#endChildren()
@@ -73,7 +73,7 @@ export class Halt {
 
   #whenIdle(next: () => void): void {
     this.#startDeadline()
-    this.#cell.rare.whenIdle = next
+    this.#cell.extras.whenIdle = next
   }
 
   /** Stops children in reverse start order, iteratively to bound the stack depth. */
@@ -132,8 +132,8 @@ export class Halt {
     this.#isOver = true
     const cell = this.#cell
     cell.host.timers.remove(this.#deadline)
-    clear(cell)
-    cell.rare.halt = undefined
+    clearIncarnation(cell)
+    cell.extras.halt = undefined
     cell.flags &= ~halting
     this.#steps.done(this.#exit)
     for (const listener of this.#listeners ?? []) listener()
@@ -142,17 +142,17 @@ export class Halt {
 }
 
 /** Releases an incarnation's resources. The mailbox is preserved, with stashed messages in front. */
-export function clear(cell: Cell): void {
-  cell.life++
+export function clearIncarnation(cell: Cell): void {
+  cell.incarnation++
   cell.signals = undefined
-  const rare = cell.rareIfAny
-  if (rare !== undefined) {
-    cancelAllTicks(cell)
+  const extras = cell.extrasIfAny
+  if (extras !== undefined) {
+    cancelAllTimers(cell)
     unwatchAll(cell)
     unstashAll(cell)
     // The next incarnation gets a fresh restart budget.
-    rare.supervisor = undefined
-    endDurableLife(cell)
+    extras.supervisor = undefined
+    releaseDurableContext(cell)
   }
   cell.state = undefined
   cell.self?.expire()
@@ -162,15 +162,15 @@ export function clear(cell: Cell): void {
 /** Abandons the running async handler or hook: its result is ignored and its message becomes a dead letter. */
 export function abandon(cell: Cell): void {
   if ((cell.flags & busy) === 0) return
-  const { current, rare } = cell
-  const { whenBegun } = rare
-  const isAside = (cell.flags & stashing) !== 0
-  cell.life++
+  const { current, extras } = cell
+  const { onStarted } = extras
+  const isStashed = (cell.flags & stashing) !== 0
+  cell.incarnation++
   cell.current = undefined
-  rare.whenIdle = undefined
-  rare.whenBegun = undefined
+  extras.whenIdle = undefined
+  extras.onStarted = undefined
   cell.flags &= ~(busy | starting | stashing)
-  if (current !== undefined && isAside) putAside(cell, current)
+  if (current !== undefined && isStashed) addToStash(cell, current)
   else if (current !== undefined) drop(cell, current, 'handler-abandoned')
-  whenBegun?.('abandoned')
+  onStarted?.('abandoned')
 }

@@ -6,14 +6,14 @@ import type { Host } from './cell.ts'
 export function runHook<T>(host: Host, run: () => T): T {
   host.hooks++
   try {
-    return besideMessages(host, run)
+    return withoutMessageContext(host, run)
   } finally {
     host.hooks--
   }
 }
 
 /** Runs code that the current message does not await, so its asks are not mistaken for a cycle. */
-export function besideMessages<T>(host: Host, run: () => T): T {
+export function withoutMessageContext<T>(host: Host, run: () => T): T {
   const { current } = host
   const isInContext = contextMessage() !== undefined
   if (current === undefined && !isInContext) return run()
@@ -29,7 +29,7 @@ export function besideMessages<T>(host: Host, run: () => T): T {
  * Runs `act` as soon as no actor code is on the stack. Termination can cascade to the running actor, which would
  * otherwise continue without state and be miscounted.
  */
-export function afterCode(host: Host, act: () => void): void {
+export function afterActorCode(host: Host, act: () => void): void {
   if (host.current === undefined && host.hooks === 0 && contextMessage() === undefined) act()
   else {
     host.deferred++

@@ -42,7 +42,7 @@ export interface ActorView extends Account {
 
 /** Describes a cell in constant time. */
 export function describe(cell: Cell): ActorView {
-  const rare = cell.rareIfAny
+  const extras = cell.extrasIfAny
   const nowMs = cell.host.clock.now()
   const isBusy = (cell.flags & busy) !== 0 && cell.busySinceMs !== undefined
   return {
@@ -51,13 +51,13 @@ export function describe(cell: Cell): ActorView {
     version: cell.definition.version,
     behaviour: cell.behaviour.name,
     status: statusOf(cell),
-    restarts: rare?.restarts ?? 0,
+    restarts: extras?.restarts ?? 0,
     children: cell.childCount,
     cpuMs: cell.cpuMs,
     ...accountOf(cell),
     busyMs: isBusy ? Math.max(0, nowMs - (cell.busySinceMs ?? nowMs)) : null,
     message: cell.current?.name ?? null,
-    startsInMs: rare?.nextStartMs === undefined ? null : Math.max(0, rare.nextStartMs - nowMs),
+    startsInMs: extras?.nextStartMs === undefined ? null : Math.max(0, extras.nextStartMs - nowMs),
   }
 }
 

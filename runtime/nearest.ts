@@ -7,7 +7,7 @@ const comparedCharactersMax = 64
  * Finds the closest known name, ignoring case and punctuation.
  * @returns undefined when none is near: more than two edits, and more than a third of the longer name, away
  */
-export function nearest(wrong: string, known: readonly string[]): string | undefined {
+export function suggestName(wrong: string, known: readonly string[]): string | undefined {
   if (wrong.length > comparedCharactersMax) return undefined
   const letters = plain(wrong)
   let best: string | undefined

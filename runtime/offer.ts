@@ -2,7 +2,7 @@
 import { closed } from './cell-flags.ts'
 import type { Envelope } from './envelope.ts'
 import { Fault } from './fault.ts'
-import { deathFault, deliver } from './router.ts'
+import { deadLetterFault, deliver } from './router.ts'
 import type { Cell, WaitingOffer } from './cell.ts'
 import type { TimerEntry } from './timer-queue.ts'
 
@@ -43,14 +43,14 @@ class Offer implements TimerEntry, WaitingOffer {
     this.#reject?.(fault)
   }
 
-  handOn(to: (envelope: Envelope, timeoutMs: number) => Promise<void>): void {
+  forward(to: (envelope: Envelope, timeoutMs: number) => Promise<void>): void {
     const { host } = this.#cell
     host.timers.remove(this)
     this.#resolve?.(to(this.#envelope, Math.max(1, this.dueMs - host.clock.now())))
   }
 
   due(): void {
-    this.#cell.rareIfAny?.offers?.delete(this)
+    this.#cell.extrasIfAny?.offers?.delete(this)
     const attempt = `Cannot offer "${this.#envelope.name}" to "${this.#cell.path}"`
     this.#reject?.(
       new Fault(
@@ -67,7 +67,7 @@ class Offer implements TimerEntry, WaitingOffer {
 /** Sends a message as soon as the mailbox has room, after the offers that wait already. */
 export async function makeOffer(cell: Cell, envelope: Envelope, timeoutMs: number): Promise<void> {
   const { messagesMax } = cell.definition
-  const waiting = cell.rareIfAny?.offers?.size ?? 0
+  const waiting = cell.extrasIfAny?.offers?.size ?? 0
   if (waiting === 0 && cell.mailbox.count < messagesMax) {
     deliver(cell, envelope)
     return
@@ -81,7 +81,7 @@ export async function makeOffer(cell: Cell, envelope: Envelope, timeoutMs: numbe
       },
     )
   }
-  const offers = (cell.rare.offers ??= new Set())
+  const offers = (cell.extras.offers ??= new Set())
   const offer = new Offer(cell, envelope, timeoutMs)
   offers.add(offer)
   await offer.promise
@@ -89,10 +89,10 @@ export async function makeOffer(cell: Cell, envelope: Envelope, timeoutMs: numbe
 
 /** Admits offers while there is capacity, or rejects them if the mailbox is closed. */
 export function admitOffers(cell: Cell): void {
-  const offers = cell.rareIfAny?.offers
+  const offers = cell.extrasIfAny?.offers
   if (offers === undefined || offers.size === 0) return
   if ((cell.flags & closed) !== 0) {
-    refuseOffers(cell, () => deathFault({ to: cell, name: 'offer' }, 'actor-stopped'))
+    refuseOffers(cell, () => deadLetterFault({ to: cell, name: 'offer' }, 'actor-stopped'))
     return
   }
   for (const offer of offers) {
@@ -104,7 +104,7 @@ export function admitOffers(cell: Cell): void {
 
 /** Rejects all pending offers. */
 export function refuseOffers(cell: Cell, fault: () => Fault): void {
-  const offers = cell.rareIfAny?.offers
+  const offers = cell.extrasIfAny?.offers
   if (offers === undefined || offers.size === 0) return
   for (const offer of offers) offer.refuse(fault())
   offers.clear()

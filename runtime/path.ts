@@ -36,14 +36,14 @@ export function isPath(text: string): boolean {
 
 function refuse(name: unknown, segmentsMax: number): never {
   const shown = typeof name === 'string' ? `"${escapeText(name, shownMax)}"` : `with a ${typeof name}`
-  const flaw = typeof name === 'string' ? nameFlaw(name, segmentsMax) : 'a name is a string'
-  throw new Fault('name-invalid', `Cannot name an actor ${shown}: ${flaw}`, {
+  const problem = typeof name === 'string' ? nameProblem(name, segmentsMax) : 'a name is a string'
+  throw new Fault('name-invalid', `Cannot name an actor ${shown}: ${problem}`, {
     hint: 'Use letters, digits and ._:@+=,~- and start each segment with a letter or digit.',
   })
 }
 
 /** Describes the first problem, with 1-based positions. */
-function nameFlaw(name: string, segmentsMax: number): string {
+function nameProblem(name: string, segmentsMax: number): string {
   if (name === '') return 'it is empty'
   if (name.length > pathBytesMax) return `it has ${name.length} characters, ${pathBytesMax} are allowed`
   let position = 1
@@ -68,7 +68,7 @@ function shownCharacter(text: string): string {
 }
 
 /** Returns the first match for a path or its ancestors: `a/b/c`, `a/b`, `a`. */
-export function upwards<T>(path: string, find: (path: string) => T | undefined): T | undefined {
+export function findInAncestors<T>(path: string, find: (path: string) => T | undefined): T | undefined {
   for (let at = path; at !== ''; at = at.slice(0, Math.max(0, at.lastIndexOf('/')))) {
     const found = find(at)
     if (found !== undefined) return found

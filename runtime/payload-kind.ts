@@ -58,7 +58,7 @@ function prototypeOf(value: object): object | null {
 }
 
 /** Describes an unsupported value, as a phrase that follows "is". */
-export function foreignName(value: unknown): string {
+export function describeUnsupported(value: unknown): string {
   if (typeof value === 'string') return 'a string with half a character in it (a lone surrogate)'
   if (typeof value === 'symbol' || typeof value === 'function') return `a ${typeof value}`
   if (types.isProxy(value)) return 'a proxy'

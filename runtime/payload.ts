@@ -1,6 +1,6 @@
 // Strict mode: validates that payloads are serializable, and freezes them.
 import { escapeText } from './escape.ts'
-import { foreignName, payloadKind } from './payload-kind.ts'
+import { describeUnsupported, payloadKind } from './payload-kind.ts'
 import type { IsRef, PayloadKind } from './payload-kind.ts'
 
 /** Maximum nesting depth; the codec and most consumers recurse. */
@@ -11,7 +11,7 @@ export const payloadNodesMax = 1_000_000
 const keyShownMax = 40
 
 /** The first value that would not round-trip. `what` is a phrase that follows "is". */
-export interface PayloadFlaw {
+export interface PayloadProblem {
   /** From the payload, `$`: `$.items[3].name`, `$.byId.keys()[0]`. */
   readonly path: string
   readonly what: string
@@ -35,10 +35,10 @@ const refusedKeys: ReadonlySet<PropertyKey> = new Set(['__proto__', 'constructor
  * Finds the first unserializable value. Never throws or runs payload code. Shared references are allowed and arrive
  * as copies; cycles are not.
  */
-export function payloadFlaw(value: unknown, isRef: IsRef): PayloadFlaw | undefined {
+export function findPayloadProblem(value: unknown, isRef: IsRef): PayloadProblem | undefined {
   const levels: Level[] = []
   try {
-    const what = new Inspection(levels, isRef).firstFlaw(value)
+    const what = new PayloadValidator(levels, isRef).firstProblem(value)
     return what === undefined ? undefined : { path: pathOf(levels), what }
   } catch {
     return { path: pathOf(levels), what: 'unreadable: inspecting it threw' }
@@ -46,7 +46,7 @@ export function payloadFlaw(value: unknown, isRef: IsRef): PayloadFlaw | undefin
 }
 
 /** Iterative depth-first traversal; on failure the stack gives the path. */
-class Inspection {
+class PayloadValidator {
   readonly #levels: Level[]
   readonly #isRef: IsRef
   #nodes = 0
@@ -56,26 +56,26 @@ class Inspection {
     this.#isRef = isRef
   }
 
-  firstFlaw(root: unknown): string | undefined {
-    let flaw = this.#enter(root)
+  firstProblem(root: unknown): string | undefined {
+    let problem = this.#enter(root)
     for (
       let level = this.#levels.at(-1);
-      flaw === undefined && level !== undefined;
+      problem === undefined && level !== undefined;
       level = this.#levels.at(-1)
     ) {
       const key = level.keys[level.index]
       level.index++
       if (key === undefined) this.#levels.pop()
-      else flaw = this.#flawAt(level, key)
+      else problem = this.#checkProperty(level, key)
     }
-    return flaw
+    return problem
   }
 
-  #flawAt(level: Level, key: PropertyKey): string | undefined {
-    if (level.kind === 'list' && key === 'length') return endFlaw(level)
+  #checkProperty(level: Level, key: PropertyKey): string | undefined {
+    if (level.kind === 'list' && key === 'length') return checkListEnd(level)
     if (level.kind === 'record' || level.kind === 'list') {
-      const flaw = keyFlaw(level, key)
-      if (flaw !== undefined) return flaw
+      const problem = checkKey(level, key)
+      if (problem !== undefined) return problem
     }
     const property = Object.getOwnPropertyDescriptor(level.contents, key)
     if (property === undefined || !('value' in property)) return 'an accessor property'
@@ -85,7 +85,7 @@ class Inspection {
 
   #enter(value: unknown): string | undefined {
     const kind = payloadKind(value, this.#isRef)
-    if (kind === 'foreign') return foreignName(value)
+    if (kind === 'foreign') return describeUnsupported(value)
     this.#nodes++
     if (this.#nodes > payloadNodesMax) return tooMany
     if (kind === 'leaf') return undefined
@@ -107,11 +107,11 @@ class Inspection {
 const tooMany = `too big: a payload has at most ${payloadNodesMax} values`
 
 /** `length` follows the index keys, so their count must match it. */
-function endFlaw({ value, index }: Level): string | undefined {
+function checkListEnd({ value, index }: Level): string | undefined {
   return index - 1 === sizeOf(value) ? undefined : 'a list with a hole at its end'
 }
 
-function keyFlaw(level: Level, key: PropertyKey): string | undefined {
+function checkKey(level: Level, key: PropertyKey): string | undefined {
   if (typeof key === 'symbol') return 'a property named by a symbol'
   if (level.kind === 'list') {
     // Own keys come in order: first the indexes, so an index that was skipped is a hole.

@@ -2,25 +2,25 @@
 import { askChainMax } from './ask-chain.ts'
 import { Cell } from './cell.ts'
 import {
-  away,
+  detached,
   busy,
   committing,
-  doomed,
+  killPending,
   ended,
   halting,
-  ordered,
+  stopOrdered,
   paused,
-  restless,
+  quiescePending,
   starting,
 } from './cell-flags.ts'
 import { outsideOfActors } from './context.ts'
 import { Deadline } from './deadline.ts'
 import { Fault } from './fault.ts'
-import { afterCode } from './hook.ts'
+import { afterActorCode } from './hook.ts'
 import { invariant } from './invariant.ts'
 import { descendants } from './lookup.ts'
-import { deathFault } from './router.ts'
-import type { Host, Pauses } from './cell.ts'
+import { deadLetterFault } from './router.ts'
+import type { Host, QuiescenceListener } from './cell.ts'
 import type { Envelope } from './envelope.ts'
 
 /**
@@ -39,20 +39,21 @@ export function quiesce(
   done: (result: 'still' | Fault) => void,
 ): () => void {
   const { host } = root
-  const pauses = host.pauses instanceof Quiescences ? host.pauses : new Quiescences(host)
+  const pauses =
+    host.quiescence instanceof QuiescenceRegistry ? host.quiescence : new QuiescenceRegistry(host)
   const quiescence = new Quiescence(root, { deadlineMs, done, over: () => pauses.remove(root) })
   pauses.add(root, quiescence)
   quiescence.start()
-  return () => quiescence.giveUp()
+  return () => quiescence.cancel()
 }
 
 /** Pauses an idle subtree that is in transit, until `unpause` or a capture. */
-export function holdStill(root: Cell): void {
+export function pauseSubtree(root: Cell): void {
   for (const cell of subtree(root)) cell.flags |= paused
 }
 
 export function unpause(cells: readonly Cell[]): void {
-  for (const cell of cells) cell.flags &= ~(paused | restless)
+  for (const cell of cells) cell.flags &= ~(paused | quiescePending)
   for (const cell of cells) cell.wake()
 }
 
@@ -62,7 +63,7 @@ export function subtree(root: Cell): Cell[] {
 }
 
 /** A runtime's active quiescences, by root. */
-class Quiescences implements Pauses {
+class QuiescenceRegistry implements QuiescenceListener {
   readonly #host: Host
   readonly #byRoot = new Map<Cell, Quiescence>()
 
@@ -73,12 +74,12 @@ class Quiescences implements Pauses {
   add(root: Cell, quiescence: Quiescence): void {
     invariant(!this.#byRoot.has(root), 'The root is already quiescing')
     this.#byRoot.set(root, quiescence)
-    this.#host.pauses = this
+    this.#host.quiescence = this
   }
 
   remove(root: Cell): void {
     this.#byRoot.delete(root)
-    if (this.#byRoot.size === 0) this.#host.pauses = undefined
+    if (this.#byRoot.size === 0) this.#host.quiescence = undefined
   }
 
   arrived(cell: Cell, envelope: Envelope): void {
@@ -89,7 +90,7 @@ class Quiescences implements Pauses {
     this.#of(cell)?.spawned(cell)
   }
 
-  stirred(cell: Cell): void {
+  stateChanged(cell: Cell): void {
     this.#of(cell)?.stirred(cell)
   }
 
@@ -98,7 +99,7 @@ class Quiescences implements Pauses {
   }
 }
 
-interface QuiescenceParts {
+interface QuiescenceDeps {
   readonly deadlineMs: number
   readonly done: (result: 'still' | Fault) => void
   /** Called on completion or cancellation. */
@@ -107,38 +108,38 @@ interface QuiescenceParts {
 
 class Quiescence {
   readonly #root: Cell
-  readonly #parts: QuiescenceParts
+  readonly #deps: QuiescenceDeps
   readonly #deadline: Deadline
   /** Number of cells flagged `quiescePending`. */
-  #restless = 0
-  #isLooking = false
+  #pendingCount = 0
+  #isChecking = false
   #isOver = false
-  readonly #lookSoon: () => void = outsideOfActors(() => this.#lookIfAtRest())
+  readonly #checkSoon: () => void = outsideOfActors(() => this.#checkIfIdle())
 
-  constructor(root: Cell, parts: QuiescenceParts) {
+  constructor(root: Cell, deps: QuiescenceDeps) {
     this.#root = root
-    this.#parts = parts
+    this.#deps = deps
     this.#deadline = new Deadline(() => this.#expire())
   }
 
   start(): void {
     const { host } = this.#root
-    host.timers.add(this.#deadline, host.clock.now() + this.#parts.deadlineMs)
+    host.timers.add(this.#deadline, host.clock.now() + this.#deps.deadlineMs)
     const cells = subtree(this.#root)
     for (const cell of cells) this.#pause(cell)
-    if (this.#restless > 0) this.#letAwaitedGoOn(cells)
-    this.#lookIfAtRest()
+    if (this.#pendingCount > 0) this.#unpauseAwaited(cells)
+    this.#checkIfIdle()
   }
 
-  giveUp(): void {
-    if ((this.#root.flags & away) !== 0) return
+  cancel(): void {
+    if ((this.#root.flags & detached) !== 0) return
     this.#end()
     unpause(subtree(this.#root))
   }
 
   /** Unpauses the receiver if a running handler may be transitively waiting for it. */
   arrived(cell: Cell, envelope: Envelope): void {
-    if (this.#isAwaited(envelope)) this.#letGoOn(cell)
+    if (this.#isAwaited(envelope)) this.#unpause(cell)
   }
 
   spawned(cell: Cell): void {
@@ -147,32 +148,32 @@ class Quiescence {
 
   stirred(cell: Cell): void {
     if (this.#isOver) return
-    const mustGoOn = (cell.flags & (ordered | ended)) === ordered
-    if (mustGoOn && (cell.flags & paused) !== 0) this.#letGoOn(cell)
-    if ((cell.flags & restless) === 0) {
-      if (isRestless(cell)) this.#mark(cell)
+    const mustRun = (cell.flags & (stopOrdered | ended)) === stopOrdered
+    if (mustRun && (cell.flags & paused) !== 0) this.#unpause(cell)
+    if ((cell.flags & quiescePending) === 0) {
+      if (hasPendingWork(cell)) this.#mark(cell)
       return
     }
-    if (isRestless(cell)) return
-    cell.flags = (cell.flags | paused) & ~restless
-    this.#restless--
+    if (hasPendingWork(cell)) return
+    cell.flags = (cell.flags | paused) & ~quiescePending
+    this.#pendingCount--
     // Defer the check: the cell may be partway through termination.
-    if (this.#restless === 0) this.#root.host.clock.soon(this.#lookSoon)
+    if (this.#pendingCount === 0) this.#root.host.clock.soon(this.#checkSoon)
   }
 
   #pause(cell: Cell): void {
     // A cell that was told to stop must finish, because others may wait for it.
-    if ((cell.flags & ordered) === 0) cell.flags |= paused
-    if (isRestless(cell)) this.#mark(cell)
+    if ((cell.flags & stopOrdered) === 0) cell.flags |= paused
+    if (hasPendingWork(cell)) this.#mark(cell)
   }
 
   #mark(cell: Cell): void {
-    if ((cell.flags & restless) !== 0) return
-    cell.flags |= restless
-    this.#restless++
+    if ((cell.flags & quiescePending) !== 0) return
+    cell.flags |= quiescePending
+    this.#pendingCount++
   }
 
-  #letGoOn(cell: Cell): void {
+  #unpause(cell: Cell): void {
     cell.flags &= ~paused
     this.#mark(cell)
     // With an empty mailbox the message is about to be queued; waking now would mark the cell idle.
@@ -180,11 +181,11 @@ class Quiescence {
   }
 
   /** Messages that came before the pause may be awaited as well. */
-  #letAwaitedGoOn(cells: readonly Cell[]): void {
+  #unpauseAwaited(cells: readonly Cell[]): void {
     for (const cell of cells) {
       if (cell.mailbox.isEmpty || (cell.flags & paused) === 0) continue
       if (cell.mailbox.peek(cell.mailbox.count).some((envelope) => this.#isAwaited(envelope)))
-        this.#letGoOn(cell)
+        this.#unpause(cell)
     }
   }
 
@@ -192,7 +193,7 @@ class Quiescence {
     let step: Envelope | undefined = envelope
     let sender = envelope.from
     for (let steps = 0; steps < askChainMax; steps++) {
-      if (this.#isOwnRestless(sender)) return true
+      if (this.#isPendingInSubtree(sender)) return true
       step = step.origin?.cause
       if (step === undefined) return false
       sender = step.to
@@ -200,63 +201,63 @@ class Quiescence {
     return false
   }
 
-  #isOwnRestless(party: unknown): boolean {
-    return party instanceof Cell && (party.flags & restless) !== 0 && rootOf(party) === this.#root
+  #isPendingInSubtree(party: unknown): boolean {
+    return party instanceof Cell && (party.flags & quiescePending) !== 0 && rootOf(party) === this.#root
   }
 
-  #lookIfAtRest(): void {
-    if (this.#restless > 0 || this.#isLooking) return
-    this.#isLooking = true
-    afterCode(this.#root.host, () => this.#look())
+  #checkIfIdle(): void {
+    if (this.#pendingCount > 0 || this.#isChecking) return
+    this.#isChecking = true
+    afterActorCode(this.#root.host, () => this.#check())
   }
 
   /** Rescans the subtree, since a cell may have become busy without a notification. */
-  #look(): void {
+  #check(): void {
     const { host } = this.#root
     if (host.deferred > 0 && !this.#isOver) {
       // Wait for deferred stops and kills.
-      host.clock.soon(() => this.#look())
+      host.clock.soon(() => this.#check())
       return
     }
-    this.#isLooking = false
-    if (this.#isOver || this.#restless > 0) return
+    this.#isChecking = false
+    if (this.#isOver || this.#pendingCount > 0) return
     if ((this.#root.flags & ended) !== 0) {
-      this.#finish(deathFault({ to: this.#root, name: 'move' }, 'actor-stopped'))
+      this.#finish(deadLetterFault({ to: this.#root, name: 'move' }, 'actor-stopped'))
       return
     }
     for (const cell of subtree(this.#root)) this.#pause(cell)
-    if (this.#restless === 0) this.#finish('still')
+    if (this.#pendingCount === 0) this.#finish('still')
   }
 
   #expire(): void {
-    const cell = subtree(this.#root).find((one) => (one.flags & restless) !== 0) ?? this.#root
-    const fault = busyFault(this.#root, cell, this.#parts.deadlineMs)
-    this.giveUp()
-    this.#parts.done(fault)
+    const cell = subtree(this.#root).find((one) => (one.flags & quiescePending) !== 0) ?? this.#root
+    const fault = busyFault(this.#root, cell, this.#deps.deadlineMs)
+    this.cancel()
+    this.#deps.done(fault)
   }
 
   #finish(result: 'still' | Fault): void {
     this.#end()
-    this.#parts.done(result)
+    this.#deps.done(result)
   }
 
   #end(): void {
     if (this.#isOver) return
     this.#isOver = true
     this.#root.host.timers.remove(this.#deadline)
-    this.#parts.over()
+    this.#deps.over()
   }
 }
 
 /** Whether the cell must finish some work before capture. */
-function isRestless(cell: Cell): boolean {
+function hasPendingWork(cell: Cell): boolean {
   const { flags, host } = cell
   if ((flags & ended) !== 0) return false
-  if ((flags & (busy | starting | halting | doomed | ordered)) !== 0) return true
+  if ((flags & (busy | starting | halting | killPending | stopOrdered)) !== 0) return true
   if (host.current?.to === cell || cell.wantsTurn) return true
   // The capture would miss journal writes in flight.
-  if ((flags & committing) !== 0 && cell.rareIfAny?.durable !== undefined) return true
-  const nextStart = cell.rareIfAny?.nextStart
+  if ((flags & committing) !== 0 && cell.extrasIfAny?.durable !== undefined) return true
+  const nextStart = cell.extrasIfAny?.nextStart
   // It begins in the next turn of the event loop.
   if (nextStart !== undefined && nextStart.heapIndex < 0) return true
   return host.supervision.isActing(cell)

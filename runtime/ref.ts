@@ -1,7 +1,7 @@
 // Implements refs, caching the local cell or the remote route.
 import { Ask, timeoutOf } from './ask.ts'
-import { awakened, deliverAsleep, offerAsleep } from './asleep.ts'
-import { checkChain } from './ask-chain.ts'
+import { tryActivate, activateAndDeliver, activateAndOffer } from './asleep.ts'
+import { checkAskCycle } from './ask-chain.ts'
 import { Cell } from './cell.ts'
 import { absent, closed, ended } from './cell-flags.ts'
 import { contextMessage, outsideOfActors } from './context.ts'
@@ -9,37 +9,37 @@ import { kill, requestStop } from './ending.ts'
 import { Envelope } from './envelope.ts'
 import { Fault } from './fault.ts'
 import { NEVER_EXISTED } from './exit.ts'
-import { Far } from './far.ts'
+import { RemoteAddress } from './far.ts'
 import { makeOffer } from './offer.ts'
 import { freezeDeep } from './payload.ts'
 import { isKey, keyCharactersMax, onceName } from './durable/reserved.ts'
-import { deathFault, deliver } from './router.ts'
-import { lastExit, observe, remembered } from './watches.ts'
+import { deadLetterFault, deliver } from './router.ts'
+import { lastExit, observe, withLastKnownExit } from './watches.ts'
 import type { AskOptions, DeadlineOptions, Ref, TellOptions } from './actor.ts'
 import type { Host } from './cell.ts'
-import type { Party } from './envelope.ts'
+import type { Addressable } from './envelope.ts'
 import type { Exit } from './exit.ts'
 
 /** Resolves its path again when the cached cell is gone, so it reaches a successor of the same name. */
 export class LocalRef implements Ref {
   readonly #host: Host
   #cell: Cell | undefined
-  #far: Far | undefined
+  #remoteAddress: RemoteAddress | undefined
 
   constructor(host: Host, cell: Cell | undefined, path?: string) {
     this.#host = host
     this.#cell = cell
-    this.#far = path === undefined ? undefined : new Far(path)
+    this.#remoteAddress = path === undefined ? undefined : new RemoteAddress(path)
   }
 
   get path(): string {
-    return this.#far?.path ?? this.#cell?.path ?? ''
+    return this.#remoteAddress?.path ?? this.#cell?.path ?? ''
   }
 
   /** Allocated lazily to keep local refs small. */
-  get far(): Far {
-    this.#far ??= new Far(this.path)
-    return this.#far
+  get remoteAddress(): RemoteAddress {
+    this.#remoteAddress ??= new RemoteAddress(this.path)
+    return this.#remoteAddress
   }
 
   /** The local cell at this path, if any. */
@@ -49,7 +49,9 @@ export class LocalRef implements Ref {
     const host = this.#host
     // An anonymous actor has no successor, but with remoting it can move back. Only then is the slow lookup needed.
     const successor =
-      host.elsewhere === undefined ? host.registry.get(this.far.path) : host.cellAt(this.far.path)
+      host.remoting === undefined
+        ? host.registry.get(this.remoteAddress.path)
+        : host.cellAt(this.remoteAddress.path)
     if (successor === undefined || (successor.flags & absent) !== 0) return undefined
     this.#cell = successor
     return successor
@@ -71,33 +73,33 @@ export class LocalRef implements Ref {
     const cell = this.#cell
     if (cell !== undefined && (cell.flags & absent) === 0)
       deliver(cell, new Envelope(cell, name, payload, sender, undefined))
-    else this.#tellAway(name, payload, sender, options)
+    else this.#tellSlowPath(name, payload, sender, options)
   }
 
   /** Sends with an explicit sender, outside a handler. Never throws. */
   tellFrom(sender: Cell, name: string, payload: unknown): void {
-    const cell = this.#cellAtHand
+    const cell = this.#localCell
     if (cell !== undefined) deliver(cell, new Envelope(cell, name, payload, sender, undefined))
-    else this.#send(new Envelope(this.far, name, payload, partyOf(sender), undefined))
+    else this.#send(new Envelope(this.remoteAddress, name, payload, addressOf(sender), undefined))
   }
 
   ask(name: string, payload?: unknown, options?: AskOptions): Promise<never> {
     const host = this.#host
     const cause = host.current ?? contextMessage()
-    const cell = this.#cellAtHand
+    const cell = this.#localCell
     let ask: Ask
     try {
       const timeoutMs = timeoutOf(options)
       if (host.isStrict) checkPayload(host, `ask "${this.path}" for "${name}"`, payload)
-      if (options?.idempotencyKey !== undefined) return this.#askOnce(name, payload, options)
-      if (cause !== undefined && cell !== undefined) checkChain(cell, name, cause)
-      ask = new Ask({ to: cell ?? this.far, name, cause }, host.timers, host.asks)
+      if (options?.idempotencyKey !== undefined) return this.#askIdempotent(name, payload, options)
+      if (cause !== undefined && cell !== undefined) checkAskCycle(cell, name, cause)
+      ask = new Ask({ to: cell ?? this.remoteAddress, name, cause }, host.timers, host.asks)
       ask.expireAt(host.clock.now(), timeoutMs)
     } catch (fault) {
       return rejected(fault)
     }
     if (cell !== undefined) deliver(cell, new Envelope(cell, name, payload, cause?.to, ask))
-    else this.#send(new Envelope(this.far, name, payload, partyOf(cause?.to), ask))
+    else this.#send(new Envelope(this.remoteAddress, name, payload, addressOf(cause?.to), ask))
     // The caller's typed ref determines the reply type.
     return ask.promise as Promise<never>
   }
@@ -109,21 +111,21 @@ export class LocalRef implements Ref {
     const sender = (host.current ?? contextMessage())?.to
     const { cell } = this
     if (cell === undefined) {
-      const envelope = new Envelope(this.far, name, payload, partyOf(sender), undefined)
-      if (host.elsewhere === undefined) await offerAsleep(host, this.far, envelope, timeoutMs)
-      else await host.elsewhere.offer(this.far, envelope, timeoutMs)
+      const envelope = new Envelope(this.remoteAddress, name, payload, addressOf(sender), undefined)
+      if (host.remoting === undefined) await activateAndOffer(host, this.remoteAddress, envelope, timeoutMs)
+      else await host.remoting.offer(this.remoteAddress, envelope, timeoutMs)
       return
     }
-    if ((cell.flags & closed) !== 0) throw deathFault({ to: this, name }, 'actor-stopped')
+    if ((cell.flags & closed) !== 0) throw deadLetterFault({ to: this, name }, 'actor-stopped')
     await makeOffer(cell, new Envelope(cell, name, payload, sender, undefined), timeoutMs)
   }
 
   watch(observer: (exit: Exit) => void): () => void {
     const token = {}
-    const { clock, elsewhere } = this.#host
+    const { clock, remoting } = this.#host
     let isWatching = true
     // Observers run outside actor context, so their exceptions do not fail an actor.
-    const hear = (exit: Exit): void => {
+    const onExit = (exit: Exit): void => {
       clock.soon(
         outsideOfActors(() => {
           if (isWatching) observer(exit)
@@ -131,31 +133,31 @@ export class LocalRef implements Ref {
       )
     }
     // Watching an entity activates it.
-    const cell = this.cell ?? awakened(this.#host, this.path)
+    const cell = this.cell ?? tryActivate(this.#host, this.path)
     let end: (() => void) | undefined
-    if (cell !== undefined) observe(cell, token, hear)
-    else if (elsewhere !== undefined) {
+    if (cell !== undefined) observe(cell, token, onExit)
+    else if (remoting !== undefined) {
       const last = this.#hasEndedHere && this.#cell !== undefined ? lastExit(this.#cell) : undefined
       // An actor that terminated here may have a remote successor.
-      end = elsewhere.watch(this.path, { hear: (exit) => hear(remembered(exit, last)) })
-    } else hear(this.#cell === undefined ? NEVER_EXISTED : lastExit(this.#cell))
+      end = remoting.watch(this.path, { hear: (exit) => onExit(withLastKnownExit(exit, last)) })
+    } else onExit(this.#cell === undefined ? NEVER_EXISTED : lastExit(this.#cell))
     return () => {
       isWatching = false
       end?.()
-      cell?.rareIfAny?.watchers?.delete(token)
+      cell?.extrasIfAny?.watchers?.delete(token)
     }
   }
 
   stop(): void {
     const { cell } = this
     if (cell !== undefined) requestStop(cell)
-    else this.#host.elsewhere?.stop(this.far)
+    else this.#host.remoting?.stop(this.remoteAddress)
   }
 
   kill(): void {
     const { cell } = this
     if (cell !== undefined) kill(cell)
-    else this.#host.elsewhere?.kill(this.far)
+    else this.#host.remoting?.kill(this.remoteAddress)
   }
 
   /** The cached cell terminated here rather than moving. */
@@ -164,7 +166,11 @@ export class LocalRef implements Ref {
   }
 
   /** @throws {Fault} `key-invalid` */
-  #askOnce(name: string, payload: unknown, { idempotencyKey: key, ...options }: AskOptions): Promise<never> {
+  #askIdempotent(
+    name: string,
+    payload: unknown,
+    { idempotencyKey: key, ...options }: AskOptions,
+  ): Promise<never> {
     if (!isKey(key)) {
       throw new Fault(
         'key-invalid',
@@ -176,30 +182,30 @@ export class LocalRef implements Ref {
   }
 
   /** Skips the registry lookup while a remote route is cached. */
-  get #cellAtHand(): Cell | undefined {
-    return this.#far?.road === undefined ? this.cell : undefined
+  get #localCell(): Cell | undefined {
+    return this.#remoteAddress?.route === undefined ? this.cell : undefined
   }
 
-  #tellAway(
+  #tellSlowPath(
     name: string,
     payload: unknown,
-    sender: Party | undefined,
+    sender: Addressable | undefined,
     options: TellOptions | undefined,
   ): void {
-    const { elsewhere } = this.#host
-    const { far } = this
-    const cell = this.#cellAtHand
+    const { remoting } = this.#host
+    const { remoteAddress } = this
+    const cell = this.#localCell
     if (cell !== undefined) deliver(cell, new Envelope(cell, name, payload, sender, undefined))
     else {
-      const envelope = new Envelope(far, name, payload, partyOf(sender), undefined)
-      if (elsewhere === undefined) deliverAsleep(this.#host, envelope)
-      else elsewhere.tell(far, envelope, options?.transfer)
+      const envelope = new Envelope(remoteAddress, name, payload, addressOf(sender), undefined)
+      if (remoting === undefined) activateAndDeliver(this.#host, envelope)
+      else remoting.tell(remoteAddress, envelope, options?.transfer)
     }
   }
 
   /** @throws {Fault} `sender-volatile` and those of `ReliableOutbox.send` */
-  #tellReliably(name: string, payload: unknown, sender: Party | undefined): void {
-    const durable = sender instanceof Cell ? sender.rareIfAny?.durable : undefined
+  #tellReliably(name: string, payload: unknown, sender: Addressable | undefined): void {
+    const durable = sender instanceof Cell ? sender.extrasIfAny?.durable : undefined
     if (durable === undefined) {
       const who = sender === undefined ? 'outside an actor' : `"${sender.path}", which is not durable`
       throw new Fault(
@@ -208,13 +214,13 @@ export class LocalRef implements Ref {
         { hint: 'Send it in a handler of a durable actor, or ask with an idempotencyKey.' },
       )
     }
-    durable.letters.send(this.path, name, payload)
+    durable.outbox.send(this.path, name, payload)
   }
 
   #send(envelope: Envelope): void {
-    const { elsewhere } = this.#host
-    if (elsewhere === undefined) deliverAsleep(this.#host, envelope)
-    else elsewhere.send(this.far, envelope)
+    const { remoting } = this.#host
+    if (remoting === undefined) activateAndDeliver(this.#host, envelope)
+    else remoting.send(this.remoteAddress, envelope)
   }
 
   equals(other: { readonly path: string }): boolean {
@@ -250,8 +256,8 @@ export function refAt(host: Host, path: string): LocalRef {
 }
 
 /** Converts a local sender to its remote address. */
-export function partyOf(sender: Party | undefined): Party | undefined {
-  return sender instanceof Cell ? refOf(sender).far : sender
+export function addressOf(sender: Addressable | undefined): Addressable | undefined {
+  return sender instanceof Cell ? refOf(sender).remoteAddress : sender
 }
 
 /** Narrows what a caller gave as a ref. @throws {Fault} `ref-invalid` */
@@ -274,9 +280,9 @@ async function rejected(fault: unknown): Promise<never> {
 
 /** Validates and freezes a payload in strict mode. */
 export function checkPayload(host: Host, attempt: string, payload: unknown): void {
-  const flaw = host.flawOf(payload)
-  if (flaw !== undefined) {
-    throw new Fault('payload-unencodable', `Cannot ${attempt}: ${flaw.path} is ${flaw.what}`, {
+  const problem = host.findPayloadProblem(payload)
+  if (problem !== undefined) {
+    throw new Fault('payload-unencodable', `Cannot ${attempt}: ${problem.path} is ${problem.what}`, {
       hint: 'Send plain data, Map, Set, Date, bytes, refs or Faults; functions and class instances cannot be serialized.',
     })
   }

@@ -1,10 +1,10 @@
 // Rebuilds a captured subtree in this runtime, paused.
-import { Arrival, takeAway } from './arrival.ts'
+import { RestoredSubtree, removeRestoredCell } from './arrival.ts'
 import { Cell } from './cell.ts'
 import { closed, ended } from './cell-flags.ts'
 import { escapeText } from './escape.ts'
 import { Fault } from './fault.ts'
-import { furnish, watchAgain } from './furnish.ts'
+import { populateCell, restoreWatches } from './furnish.ts'
 import { runHook } from './hook.ts'
 import { actorsMax } from './spawn.ts'
 import type { Captured, CapturedCell } from './captured.ts'
@@ -19,32 +19,37 @@ import type { Plan, RestoreContext } from './furnish.ts'
  * @throws {Fault} `behaviour-unknown` `name-taken` `actors-full` `actor-stopped` it cannot be hosted here
  * @throws {Fault} `upgrade-failed` the definition's `upgrade` threw
  */
-export function restore(host: Host, guardian: Cell, captured: Captured, context: RestoreContext): Arrival {
-  checkRoom(host, guardian, captured)
+export function restore(
+  host: Host,
+  guardian: Cell,
+  captured: Captured,
+  context: RestoreContext,
+): RestoredSubtree {
+  checkCapacity(host, guardian, captured)
   const plans = captured.cells.map((cell) => planOf({ host, path: captured.path }, cell, context))
   const cells: Cell[] = []
-  for (const plan of plans) cells.push(place(host, guardian, cells, plan))
+  for (const plan of plans) cells.push(createCell(host, guardian, cells, plan))
   try {
     checkNames(host, captured.path, cells)
   } catch (fault) {
     cells[0]?.parent?.unlink(cells[0])
     throw fault
   }
-  const furnished: Cell[] = []
+  const populated: Cell[] = []
   try {
     const ticks = plans.flatMap((plan, index) => {
       const cell = cells[index] as Cell
-      const own = furnish(cell, plan, context)
-      furnished.push(cell)
+      const own = populateCell(cell, plan, context)
+      populated.push(cell)
       return own
     })
-    watchAgain(cells, plans, context)
-    return new Arrival(captured, cells, ticks)
+    restoreWatches(cells, plans, context)
+    return new RestoredSubtree(captured, cells, ticks)
   } catch (error) {
     // The capture is malformed: roll back the partial restore.
-    const half = cells[furnished.length]
+    const half = cells[populated.length]
     if (half?.hasName === true) host.registry.delete(half.path)
-    for (const cell of furnished) takeAway(cell)
+    for (const cell of populated) removeRestoredCell(cell)
     cells[0]?.parent?.unlink(cells[0])
     throw error
   }
@@ -102,7 +107,7 @@ function upgraded(attempt: string, data: CapturedCell, { spec }: ActorDefinition
   }
 }
 
-function checkRoom(host: Host, guardian: Cell, { path, cells }: Captured): void {
+function checkCapacity(host: Host, guardian: Cell, { path, cells }: Captured): void {
   const attempt = `Cannot restore "${path}" on node "${host.name}"`
   if ((guardian.flags & (closed | ended)) !== 0) {
     throw new Fault('actor-stopped', `${attempt}: the node is stopping`, {
@@ -121,7 +126,7 @@ function checkRoom(host: Host, guardian: Cell, { path, cells }: Captured): void 
 }
 
 /** Creates and links an empty cell with a fresh incarnation counter. */
-function place(host: Host, guardian: Cell, cells: readonly Cell[], { data, definition }: Plan): Cell {
+function createCell(host: Host, guardian: Cell, cells: readonly Cell[], { data, definition }: Plan): Cell {
   const parent = data.parent < 0 ? guardian : (cells[data.parent] ?? guardian)
   const key = typeof data.key === 'string' ? data.key : data.key - host.keyBase
   const cell = new Cell({ host, parent, key }, definition, {
@@ -135,7 +140,7 @@ function place(host: Host, guardian: Cell, cells: readonly Cell[], { data, defin
 function checkNames(host: Host, path: string, cells: readonly Cell[]): void {
   const [root] = cells
   if (root === undefined) return
-  const taken = cells.find((cell) => cell.hasName && host.registry.has(cell.path)) ?? twinOf(root)
+  const taken = cells.find((cell) => cell.hasName && host.registry.has(cell.path)) ?? findDuplicateRoot(root)
   if (taken === undefined) return
   throw new Fault('name-taken', `Cannot restore "${path}": an actor already exists at "${taken.path}"`, {
     hint: 'Stop the existing actor, wait for it to terminate, then retry the move.',
@@ -143,7 +148,7 @@ function checkNames(host: Host, path: string, cells: readonly Cell[]): void {
 }
 
 /** An anonymous root is not in the registry, so its siblings must be scanned. */
-function twinOf(root: Cell): Cell | undefined {
+function findDuplicateRoot(root: Cell): Cell | undefined {
   if (root.hasName) return undefined
   const { path } = root
   return root.parent

@@ -1,16 +1,16 @@
 // Delivers envelopes to local mailboxes or to dead letters.
-import { away, blocked, closed, ended, paused, traced } from './cell-flags.ts'
+import { detached, blocked, closed, ended, paused, traced } from './cell-flags.ts'
 import { Envelope } from './envelope.ts'
-import { Far } from './far.ts'
+import { RemoteAddress } from './far.ts'
 import { Fault } from './fault.ts'
 import { notQueued } from './scheduler.ts'
 import type { Cell, Host } from './cell.ts'
 import type { DeadReason } from './dead-letters.ts'
-import type { Party } from './envelope.ts'
+import type { Addressable } from './envelope.ts'
 
 /** Puts a message into a mailbox, or refuses it. Never throws and never runs an actor's code. */
 export function deliver(cell: Cell, envelope: Envelope): void {
-  if ((cell.flags & (closed | ended | traced | paused | away)) !== 0 && !isOpen(cell, envelope)) return
+  if ((cell.flags & (closed | ended | traced | paused | detached)) !== 0 && !isOpen(cell, envelope)) return
   if (cell.mailbox.count >= cell.definition.messagesMax && !makeRoom(cell, envelope)) return
   cell.accepted++
   cell.mailbox.push(envelope)
@@ -18,28 +18,28 @@ export function deliver(cell: Cell, envelope: Envelope): void {
 }
 
 /** Records a dead letter for a message with no receiver or route. */
-export function deliverToNobody(
+export function rejectUndeliverable(
   host: Host,
   envelope: Envelope,
   reason: DeadReason = 'actor-unknown',
   fault?: Fault,
 ): void {
   host.totals.refused++
-  bury(host, envelope, reason, fault)
+  recordDeadLetter(host, envelope, reason, fault)
 }
 
 /** Drops a message that the cell has already accepted. */
 export function drop(cell: Cell, envelope: Envelope, reason: DeadReason, fault?: Fault): void {
-  if (envelope.origin?.duty?.isSentAgain === true) {
+  if (envelope.origin?.receipt?.willBeRedelivered === true) {
     // It will be redelivered, so count this attempt as handled.
     cell.handled++
-    envelope.origin.refuse(fault ?? deathFault(envelope, reason))
+    envelope.origin.refuse(fault ?? deadLetterFault(envelope, reason))
     return
   }
-  const dead = cell.rare.dead
+  const dead = cell.extras.dead
   dead.set(reason, (dead.get(reason) ?? 0) + 1)
   if ((cell.flags & traced) !== 0) cell.host.traces.handled(cell, envelope, reason)
-  bury(cell.host, envelope, reason, fault)
+  recordDeadLetter(cell.host, envelope, reason, fault)
 }
 
 /** Replays a dead letter as a tell, since any ask has already settled. */
@@ -48,24 +48,24 @@ export function resend(letter: Envelope, cell: Cell): void {
 }
 
 function isOpen(cell: Cell, envelope: Envelope): boolean {
-  if ((cell.flags & away) !== 0) {
-    sendAfter(cell, envelope)
+  if ((cell.flags & detached) !== 0) {
+    forwardToRemote(cell, envelope)
     return false
   }
   if ((cell.flags & traced) !== 0) cell.host.traces.sent(cell, envelope)
   if ((cell.flags & (closed | ended)) === 0) {
-    if ((cell.flags & paused) !== 0) cell.host.pauses?.arrived(cell, envelope)
+    if ((cell.flags & paused) !== 0) cell.host.quiescence?.arrived(cell, envelope)
     return true
   }
-  refuse(cell, envelope, cell.rareIfAny?.exit?.cause === 'killed' ? 'actor-killed' : 'actor-stopped')
+  refuse(cell, envelope, cell.extrasIfAny?.exit?.cause === 'killed' ? 'actor-killed' : 'actor-stopped')
   return false
 }
 
 /** Forwards a message for a cell that is moving or has moved. */
-export function sendAfter(cell: Cell, envelope: Envelope): void {
+export function forwardToRemote(cell: Cell, envelope: Envelope): void {
   const { name, payload, from, origin, via } = envelope
-  const far = new Far(cell.path)
-  cell.host.elsewhere?.send(far, new Envelope(far, name, payload, from, origin, via))
+  const remoteAddress = new RemoteAddress(cell.path)
+  cell.host.remoting?.send(remoteAddress, new Envelope(remoteAddress, name, payload, from, origin, via))
 }
 
 function makeRoom(cell: Cell, envelope: Envelope): boolean {
@@ -81,14 +81,14 @@ function makeRoom(cell: Cell, envelope: Envelope): boolean {
 
 function refuse(cell: Cell, envelope: Envelope, reason: DeadReason): void {
   cell.host.totals.refused++
-  const refused = cell.rare.refused
+  const refused = cell.extras.refused
   refused.set(reason, (refused.get(reason) ?? 0) + 1)
-  bury(cell.host, envelope, reason)
+  recordDeadLetter(cell.host, envelope, reason)
 }
 
-function bury(host: Host, envelope: Envelope, reason: DeadReason, fault?: Fault): void {
+function recordDeadLetter(host: Host, envelope: Envelope, reason: DeadReason, fault?: Fault): void {
   host.deadLetters.add(reason, envelope, fault)
-  envelope.origin?.refuse(fault ?? deathFault(envelope, reason))
+  envelope.origin?.refuse(fault ?? deadLetterFault(envelope, reason))
 }
 
 const causes: Record<DeadReason, readonly [how: string, hint: string]> = {
@@ -159,8 +159,8 @@ const causes: Record<DeadReason, readonly [how: string, hint: string]> = {
 const unknowns: ReadonlySet<DeadReason> = new Set(['handler-abandoned', 'thread-lost', 'node-lost'])
 
 /** Builds the fault reported to the sender of a dead letter. */
-export function deathFault(
-  envelope: { readonly to: Party; readonly name: string },
+export function deadLetterFault(
+  envelope: { readonly to: Addressable; readonly name: string },
   reason: DeadReason,
 ): Fault {
   const [how, hint] = causes[reason]

@@ -1,17 +1,17 @@
 // Assembles one thread's actor kernel. Its actors communicate without serialization.
 import { AskCounters } from './ask.ts'
 import { audit } from './accounting.ts'
-import { begin } from './begin.ts'
+import { startIncarnation } from './begin.ts'
 import { Cell, keysPerThread, Totals } from './cell.ts'
 import { closed } from './cell-flags.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { defineActor } from './definition.ts'
-import { stopForGood } from './ending.ts'
+import { stopPermanently } from './ending.ts'
 import { EventLog } from './event-log.ts'
 import { STOPPED } from './exit.ts'
-import { afterCode } from './hook.ts'
+import { afterActorCode } from './hook.ts'
 import { descendants, lookup } from './lookup.ts'
-import { payloadFlaw } from './payload.ts'
+import { findPayloadProblem } from './payload.ts'
 import { isRef, refOf } from './ref.ts'
 import { Registry } from './registry.ts'
 import { Scheduler } from './scheduler.ts'
@@ -29,7 +29,7 @@ import type { Random } from './random.ts'
 import type { LocalRef } from './ref.ts'
 import type { SpawnRequest } from './spawn.ts'
 
-export interface RuntimeParts {
+export interface RuntimeDeps {
   /** The node name, which prefixes anonymous roots' paths. */
   readonly name: string
   readonly clock: Clock
@@ -56,8 +56,8 @@ export class Runtime {
   readonly traces: Traces = new Traces()
   readonly startedAtWallMs: number
 
-  constructor(parts: RuntimeParts) {
-    const { clock } = parts
+  constructor(deps: RuntimeDeps) {
+    const { clock } = deps
     this.startedAtWallMs = clock.wall()
     const startedMs = Math.floor(clock.now())
     const nowMs = (): number => scheduler.recordMs - startedMs
@@ -68,20 +68,20 @@ export class Runtime {
         turn: takeTurn,
         wants: (cell) => cell.wantsTurn,
         carry: (cell, microseconds) => {
-          cell.rare.cpuMs += microseconds / 1_000
+          cell.extras.cpuMs += microseconds / 1_000
         },
         resumes: (atMs) => {
-          parts.turned?.()
+          deps.turned?.()
           timers.runDue(atMs)
         },
       },
-      parts.shuffle,
+      deps.shuffle,
     )
     this.host = {
-      name: parts.name,
+      name: deps.name,
       clock,
-      random: parts.random,
-      keyBase: (parts.thread ?? 0) * keysPerThread,
+      random: deps.random,
+      keyBase: (deps.thread ?? 0) * keysPerThread,
       timers,
       scheduler,
       registry: new Registry<Cell>(),
@@ -89,19 +89,19 @@ export class Runtime {
       events: new EventLog(nowMs),
       asks: new AskCounters(),
       totals: new Totals(),
-      supervision: parts.supervision,
+      supervision: deps.supervision,
       traces: this.traces,
-      isStrict: parts.isStrict ?? false,
-      durability: parts.durability,
-      flawOf: (payload) => payloadFlaw(payload, isRef),
-      awakener: undefined,
-      elsewhere: undefined,
-      abroad: undefined,
+      isStrict: deps.isStrict ?? false,
+      durability: deps.durability,
+      findPayloadProblem: (payload) => findPayloadProblem(payload, isRef),
+      activator: undefined,
+      remoting: undefined,
+      remoteSpawner: undefined,
       cellAt: (path) => this.cellAt(path),
       current: undefined,
       hooks: 0,
       deferred: 0,
-      pauses: undefined,
+      quiescence: undefined,
       makeSelf: (cell) => new ActorSelf(cell),
     }
     this.guardian = guardianOf(this.host)
@@ -136,7 +136,7 @@ export class Runtime {
     // Reject new roots now, even if the stop itself is deferred.
     this.guardian.flags |= closed
     await new Promise<void>((resolve) => {
-      afterCode(this.host, () => stopForGood(this.guardian, STOPPED, () => resolve()))
+      afterActorCode(this.host, () => stopPermanently(this.guardian, STOPPED, () => resolve()))
     })
   }
 
@@ -150,6 +150,6 @@ function guardianOf(host: Host): Cell {
   const definition = guardianDefinition as unknown as ActorDefinition
   const spec = { restart: 'temporary', significant: false, shutdownMs: Infinity } as const
   const guardian = new Cell({ host, parent: undefined, key: '' }, definition, { spec, args: [] })
-  begin(guardian)
+  startIncarnation(guardian)
   return guardian
 }

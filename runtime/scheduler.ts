@@ -59,7 +59,7 @@ export class Scheduler<R extends Runnable> {
     this.#run()
   })
   readonly #nextPump: () => void = outsideOfActors(() => {
-    this.#look()
+    this.#readClock()
     this.#pumpStartMs = this.#checkedMs
     this.#meter.start(this.#checkedMs)
     this.#mustYield = false
@@ -94,7 +94,7 @@ export class Scheduler<R extends Runnable> {
     this.#resumes = on.resumes
     this.#shuffle = shuffle
     this.#meter = new CpuMeter(clock, on.carry ?? (() => undefined))
-    this.#look()
+    this.#readClock()
   }
 
   /**
@@ -216,7 +216,7 @@ export class Scheduler<R extends Runnable> {
     }
   }
 
-  #look(): void {
+  #readClock(): void {
     this.#checkedMs = this.#clock.now()
     this.#coarseMs = Math.floor(this.#checkedMs) | 0
     this.#checkAfter = this.#untilCheck = this.#checkEvery
@@ -226,8 +226,8 @@ export class Scheduler<R extends Runnable> {
   #check(last: R, handled: number): void {
     const before = this.#checkedMs
     const every = this.#checkAfter
-    this.#look()
-    this.#meter.look(this.#checkedMs, last, handled >= every)
+    this.#readClock()
+    this.#meter.endSpan(this.#checkedMs, last, handled >= every)
     const eachMs = (this.#checkedMs - before) / every
     const affordable = eachMs > 0 ? Math.floor(pumpMsMax / 4 / eachMs) : checkMessagesMax
     this.#checkEvery = Math.max(1, Math.min(checkMessagesMax, affordable))

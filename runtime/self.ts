@@ -1,24 +1,24 @@
 // Implements `self`, an incarnation's view of its cell.
-import { awakened } from './asleep.ts'
-import { away, ended } from './cell-flags.ts'
+import { tryActivate } from './asleep.ts'
+import { detached, ended } from './cell-flags.ts'
 import { Fault } from './fault.ts'
 import { defaultBehaviour } from './definition.ts'
 import { forgetAll, persistEvent, persistEvents, saveState } from './durable/persist.ts'
-import { stopForGood, requestStop } from './ending.ts'
-import { childRef, envoyFor, startFar } from './envoy.ts'
+import { stopPermanently, requestStop } from './ending.ts'
+import { childRef, findRemoteChildProxy, startRemoteChild } from './envoy.ts'
 import { NEVER_EXISTED, STOPPED } from './exit.ts'
 import { checkPayload, localRef, refOf } from './ref.ts'
 import { spawnAndWait, spawnNow } from './spawn.ts'
 import { stashCurrent, unstashAll } from './stash.ts'
 import { cancelDurableTimer, startDurableTimer } from './durable/durable-timer.ts'
-import { cancelTick, startTick } from './tick.ts'
-import { lastExit, unwatchCell, unwatchPredecessor, watchCell, watchFar } from './watches.ts'
+import { cancelTimer, startTimer } from './tick.ts'
+import { lastExit, unwatchCell, unwatchPredecessor, watchCell, watchRemote } from './watches.ts'
 import type { Log, Ref, SpawnOptions, StartOptions, TimerOptions } from './actor.ts'
-import type { Cell, LivingSelf } from './cell.ts'
-import type { TickMessage, TickTime } from './tick.ts'
+import type { Cell, ExpirableSelf } from './cell.ts'
+import type { TimerMessage, TimerSchedule } from './tick.ts'
 
 /** Every member throws `self-expired` after the incarnation ends. */
-export class ActorSelf implements LivingSelf {
+export class ActorSelf implements ExpirableSelf {
   #cell: Cell | undefined
 
   constructor(cell: Cell) {
@@ -76,35 +76,35 @@ export class ActorSelf implements LivingSelf {
 
   async start(definition: unknown, options?: string | StartOptions, ...args: unknown[]): Promise<Ref<never>> {
     const cell = alive(this.#cell)
-    const isFar = typeof options === 'object' && options.place !== undefined
-    const start = isFar
-      ? startFar(cell, { definition, options, args })
+    const isRemote = typeof options === 'object' && options.place !== undefined
+    const start = isRemote
+      ? startRemoteChild(cell, { definition, options, args })
       : spawnAndWait(cell, { definition, options, args })
     return (await start) as Ref<never>
   }
 
   after(delayMs: number, name: string, payload?: unknown, options?: TimerOptions): void {
-    this.#startTick({ key: options?.key ?? name, name, payload }, { delayMs }, options)
+    this.#startTimer({ key: options?.key ?? name, name, payload }, { delayMs }, options)
   }
 
   every(periodMs: number, name: string, payload?: unknown, options?: TimerOptions): void {
-    this.#startTick({ key: options?.key ?? name, name, payload }, { delayMs: periodMs, periodMs }, options)
+    this.#startTimer({ key: options?.key ?? name, name, payload }, { delayMs: periodMs, periodMs }, options)
   }
 
   cancel(key: string): boolean {
     const cell = alive(this.#cell)
-    return cancelTick(cell, key) || cancelDurableTimer(cell, key)
+    return cancelTimer(cell, key) || cancelDurableTimer(cell, key)
   }
 
   watch(ref: Ref): void {
     const cell = alive(this.#cell)
     const local = localRef(ref)
-    const target = local.cell ?? awakened(cell.host, local.path) ?? local.cellOrLast
-    const { elsewhere } = cell.host
-    if (elsewhere !== undefined && (target === undefined || (target.flags & (away | ended)) !== 0)) {
+    const target = local.cell ?? tryActivate(cell.host, local.path) ?? local.cellOrLast
+    const { remoting } = cell.host
+    if (remoting !== undefined && (target === undefined || (target.flags & (detached | ended)) !== 0)) {
       // An actor that terminated here may have a remote successor.
-      const last = target === undefined || (target.flags & away) !== 0 ? undefined : lastExit(target)
-      watchFar(cell, { ref: local, last }, () => elsewhere.watch(local.path, { path: cell.path }))
+      const last = target === undefined || (target.flags & detached) !== 0 ? undefined : lastExit(target)
+      watchRemote(cell, { ref: local, last }, () => remoting.watch(local.path, { path: cell.path }))
     } else if (target === undefined)
       cell.signal({ type: 'down', ref: local, exit: NEVER_EXISTED, watched: undefined })
     else watchCell(cell, target, local)
@@ -148,7 +148,7 @@ export class ActorSelf implements LivingSelf {
       return
     }
     const ref = localRef(child)
-    const target = envoyFor(cell, ref.path) ?? ref.cell
+    const target = findRemoteChildProxy(cell, ref.path) ?? ref.cell
     if (target === undefined) return
     if (target.parent !== cell) {
       throw new Fault(
@@ -159,7 +159,7 @@ export class ActorSelf implements LivingSelf {
         },
       )
     }
-    stopForGood(target, STOPPED)
+    stopPermanently(target, STOPPED)
   }
 
   persist(name: string, payload?: unknown): Promise<void> {
@@ -178,13 +178,13 @@ export class ActorSelf implements LivingSelf {
     return forgetAll(alive(this.#cell))
   }
 
-  #startTick(message: TickMessage, time: TickTime, options: TimerOptions | undefined): void {
+  #startTimer(message: TimerMessage, time: TimerSchedule, options: TimerOptions | undefined): void {
     const cell = alive(this.#cell)
     const { host } = cell
     if (host.isStrict) checkPayload(host, `start timer "${message.key}" of "${cell.path}"`, message.payload)
     if (options?.durable === true) startDurableTimer(cell, message, time, options.catchUp)
     else {
-      startTick(cell, message, time)
+      startTimer(cell, message, time)
       cancelDurableTimer(cell, message.key)
     }
   }

@@ -1,7 +1,7 @@
 // FIFO queue of signals, which take priority over messages.
 
 /** Dequeues in O(1), since a watcher can receive 100,000 exits at once. */
-export class SignalLane<S> {
+export class SignalQueue<S> {
   #signals: (S | undefined)[] = []
   #head = 0
 

@@ -1,6 +1,6 @@
 // Processes `down` and restart signals.
-import { ranIdle } from './begin.ts'
-import { busy, committing, deaf, down, halting } from './cell-flags.ts'
+import { runIdleCallback } from './begin.ts'
+import { busy, committing, signalsBlocked, down, halting } from './cell-flags.ts'
 import { inContextOf } from './context.ts'
 import { Envelope } from './envelope.ts'
 import { Fault } from './fault.ts'
@@ -9,48 +9,51 @@ import { isThenable, whenSettled } from './thenable.ts'
 import type { Cell, Signal } from './cell.ts'
 
 /** Processes up to `budget` signals and returns the count. */
-export function takeSignals(cell: Cell, budget: number): number {
+export function processSignals(cell: Cell, budget: number): number {
   let count = 0
-  while (count < budget && cell.signals !== undefined && (cell.flags & deaf) === 0) {
+  while (count < budget && cell.signals !== undefined && (cell.flags & signalsBlocked) === 0) {
     const { signals } = cell
     const signal = signals.shift()
     // Termination discards the queue, and a hook may create a new one.
     if (signals.isEmpty && cell.signals === signals) cell.signals = undefined
     if (signal === undefined) break
     count++
-    takeSignal(cell, signal)
+    processSignal(cell, signal)
   }
   return count
 }
 
-function takeSignal(cell: Cell, signal: Signal): void {
+function processSignal(cell: Cell, signal: Signal): void {
   switch (signal.type) {
     case 'restart':
       cell.host.supervision.restart(cell)
       return
     case 'down':
-      hearDown(cell, signal)
+      runDownHook(cell, signal)
   }
 }
 
-function hearDown(cell: Cell, signal: Signal & { type: 'down' }): void {
+function runDownHook(cell: Cell, signal: Signal & { type: 'down' }): void {
   const { self, host } = cell
   const hook = cell.definition.spec.down
-  if (signal.watched !== undefined) cell.rareIfAny?.watching?.delete(signal.watched)
+  if (signal.watched !== undefined) cell.extrasIfAny?.watching?.delete(signal.watched)
   if (hook === undefined || self === undefined || (cell.flags & down) !== 0) return
   let result: unknown
   let isAsync = false
   try {
     const run = (): unknown => hook.call(cell.definition.spec, self, signal.ref, signal.exit)
-    result = runHook(host, cell.rareIfAny?.durable === undefined ? run : () => asOwn(cell, self, run))
+    result = runHook(
+      host,
+      cell.extrasIfAny?.durable === undefined ? run : () => runInActorContext(cell, self, run),
+    )
     isAsync = isThenable(result)
   } catch (error) {
     if ((cell.flags & committing) === 0) downFailed(cell, error)
-    else awaitDown(cell, written(cell, { error }))
+    else awaitDown(cell, awaitCommits(cell, { error }))
     return
   }
   if (!isAsync && (cell.flags & committing) !== 0) {
-    awaitDown(cell, written(cell))
+    awaitDown(cell, awaitCommits(cell))
     return
   }
   // Checked by `isThenable`.
@@ -58,29 +61,29 @@ function hearDown(cell: Cell, signal: Signal & { type: 'down' }): void {
 }
 
 /** Attributes a hook's sends to its durable actor. */
-function asOwn(cell: Cell, self: unknown, run: () => unknown): unknown {
+function runInActorContext(cell: Cell, self: unknown, run: () => unknown): unknown {
   return inContextOf(new Envelope(cell, 'down', undefined, undefined, undefined), run, self)
 }
 
 /** A hook completes only when its writes are durable. */
-async function written(cell: Cell, failure?: { readonly error: unknown }): Promise<void> {
-  await cell.rareIfAny?.durable?.settle(failure !== undefined)
+async function awaitCommits(cell: Cell, failure?: { readonly error: unknown }): Promise<void> {
+  await cell.extrasIfAny?.durable?.settle(failure !== undefined)
   if (failure !== undefined) throw failure.error
 }
 
 function awaitDown(cell: Cell, result: PromiseLike<unknown>): void {
   cell.flags |= busy
   cell.busySinceMs = cell.host.scheduler.recordMs
-  const { life } = cell
+  const { incarnation } = cell
   const settle = (error?: { readonly thrown: unknown }): void => {
-    if (cell.life !== life) return
-    if ((cell.flags & committing) !== 0 && cell.rareIfAny?.durable?.spoilt === undefined) {
-      awaitDown(cell, written(cell, error === undefined ? undefined : { error: error.thrown }))
+    if (cell.incarnation !== incarnation) return
+    if ((cell.flags & committing) !== 0 && cell.extrasIfAny?.durable?.fatalFault === undefined) {
+      awaitDown(cell, awaitCommits(cell, error === undefined ? undefined : { error: error.thrown }))
       return
     }
     cell.flags &= ~busy
     if (error !== undefined) downFailed(cell, error.thrown)
-    if (!ranIdle(cell)) cell.wake()
+    if (!runIdleCallback(cell)) cell.wake()
   }
   whenSettled(
     result,
@@ -97,7 +100,7 @@ function downFailed(cell: Cell, error: unknown): void {
     host.events.emit('hook-failed', cell, fault)
     return
   }
-  cell.rare.lastFault = fault
+  cell.extras.lastFault = fault
   host.events.emit('failed', cell, fault)
   cell.flags |= down
   host.supervision.failed(cell, fault, directive)

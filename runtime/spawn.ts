@@ -1,13 +1,13 @@
 // Creates, registers and starts actors.
-import { begin } from './begin.ts'
+import { startIncarnation } from './begin.ts'
 import { Cell } from './cell.ts'
-import { away, closed, down, ended, halting, paused, restless } from './cell-flags.ts'
+import { detached, closed, down, ended, halting, paused, quiescePending } from './cell-flags.ts'
 import { outsideOfActors } from './context.ts'
 import { compiled } from './definition.ts'
 import { finish, halt } from './ending.ts'
 import { failedExit } from './exit.ts'
 import { Fault } from './fault.ts'
-import { besideMessages } from './hook.ts'
+import { withoutMessageContext } from './hook.ts'
 import { checkName, checkPath, pathBytesMax } from './path.ts'
 import { journalMissing } from './durable/recovery.ts'
 import { refOf } from './ref.ts'
@@ -39,26 +39,26 @@ export interface SpawnRequest {
  * supervisor.
  */
 export function spawnNow(parent: Cell, request: SpawnRequest): LocalRef {
-  const cell = place(parent, request)
-  const fault = cell.definition.spec.started === undefined ? beginPlain(cell) : beginWithHook(cell)
+  const cell = createCell(parent, request)
+  const fault = cell.definition.spec.started === undefined ? startWithoutHook(cell) : startWithHook(cell)
   if (fault === undefined) return refOf(cell)
   halt(cell, failedExit(fault), (exit) => finish(cell, exit))
   throw fault
 }
 
-const seenTo = (): boolean => true
+const handledByCaller = (): boolean => true
 
 /** Fast path that avoids two closures. */
-function beginPlain(cell: Cell): Fault | undefined {
-  begin(cell, seenTo)
-  return (cell.flags & down) === 0 ? undefined : cell.rare.lastFault
+function startWithoutHook(cell: Cell): Fault | undefined {
+  startIncarnation(cell, handledByCaller)
+  return (cell.flags & down) === 0 ? undefined : cell.extras.lastFault
 }
 
-function beginWithHook(cell: Cell): Fault | undefined {
+function startWithHook(cell: Cell): Fault | undefined {
   let isNow = true
   let thrown: Fault | undefined
-  besideMessages(cell.host, () =>
-    begin(cell, (result) => {
+  withoutMessageContext(cell.host, () =>
+    startIncarnation(cell, (result) => {
       if (isNow && typeof result !== 'string') thrown = result
       return isNow
     }),
@@ -69,9 +69,9 @@ function beginWithHook(cell: Cell): Fault | undefined {
 
 /** Starts a child and waits until its `started` hook has ended; a failed start leaves nothing behind. */
 export function spawnAndWait(parent: Cell, request: SpawnRequest): Promise<LocalRef> {
-  const cell = place(parent, request)
+  const cell = createCell(parent, request)
   return new Promise((resolve, reject) => {
-    begin(cell, (result) => {
+    startIncarnation(cell, (result) => {
       if (result === 'begun') resolve(refOf(cell))
       else if (result === 'abandoned') reject(abandonedFault(cell))
       else {
@@ -100,24 +100,24 @@ function abandonedFault(cell: Cell, cause?: Fault): Fault {
  * @throws {Fault} `actor-stopped` `actors-full` `name-invalid` `name-taken`; nothing is left behind
  */
 export function activate(parent: Cell, request: SpawnRequest): Cell {
-  const cell = place(parent, request, 'activated')
+  const cell = createCell(parent, request, 'activated')
   const { host } = cell
-  const { life } = cell
+  const { incarnation } = cell
   const start = (): void => {
-    if (cell.life === life && (cell.flags & (ended | halting)) === 0) begin(cell)
+    if (cell.incarnation === incarnation && (cell.flags & (ended | halting)) === 0) startIncarnation(cell)
   }
   if (host.hooks > 0) host.clock.soon(outsideOfActors(start))
-  else besideMessages(host, start)
+  else withoutMessageContext(host, start)
   return cell
 }
 
 /** Creates and links a cell without starting it. */
-function place(parent: Cell, request: SpawnRequest, kind: EventKind = 'spawned'): Cell {
+function createCell(parent: Cell, request: SpawnRequest, kind: EventKind = 'spawned'): Cell {
   const { host } = parent
   const definition = compiled(request.definition)
   const { options } = request
   const name = typeof options === 'string' ? options : options?.name
-  checkRoom(parent, name ?? definition.name)
+  checkCapacity(parent, name ?? definition.name)
   const spec = host.supervision.childSpec(
     definition,
     typeof options === 'object' ? options : undefined,
@@ -133,7 +133,7 @@ function place(parent: Cell, request: SpawnRequest, kind: EventKind = 'spawned')
   } else if (cell.hasName) host.registry.set(cell.path, cell)
   parent.link(cell)
   host.totals.actors++
-  if ((parent.flags & (paused | restless)) !== 0) host.pauses?.spawned(cell)
+  if ((parent.flags & (paused | quiescePending)) !== 0) host.quiescence?.spawned(cell)
   host.events.emit(kind, cell)
   return cell
 }
@@ -168,9 +168,9 @@ function checkDurable(parent: Cell, name: string | undefined, { name: definition
   )
 }
 
-function checkRoom(parent: Cell, name: string): void {
+function checkCapacity(parent: Cell, name: string): void {
   const { actors } = parent.host.totals
-  if ((parent.flags & (ended | down | halting | closed | away)) !== 0) {
+  if ((parent.flags & (ended | down | halting | closed | detached)) !== 0) {
     const where = parent.parent === undefined ? `on node "${parent.host.name}"` : `under "${parent.path}"`
     throw new Fault('actor-stopped', `Cannot spawn "${name}" ${where}: it is stopping`, {
       hint: 'Spawn children before the actor is told to stop.',

@@ -24,14 +24,14 @@ export function stashCurrent(cell: Cell): void {
       },
     )
   }
-  if (envelope.origin?.duty !== undefined) {
+  if (envelope.origin?.receipt !== undefined) {
     throw new Fault(
       'stash-misused',
       `Cannot stash in "${cell.path}": "${envelope.name}" is committed as handled when its handler completes`,
       { hint: 'Store the payload in the state until it can be processed.' },
     )
   }
-  const held = cell.rareIfAny?.stash?.length ?? 0
+  const held = cell.extrasIfAny?.stash?.length ?? 0
   if (held >= stashMax) {
     throw new Fault(
       'stash-full',
@@ -44,15 +44,15 @@ export function stashCurrent(cell: Cell): void {
   cell.flags |= stashing
 }
 
-export function putAside(cell: Cell, envelope: Envelope): void {
-  const { rare } = cell
-  rare.stash ??= []
-  rare.stash.push(envelope)
+export function addToStash(cell: Cell, envelope: Envelope): void {
+  const { extras } = cell
+  extras.stash ??= []
+  extras.stash.push(envelope)
 }
 
 /** Prepends the stash to the mailbox, oldest first. */
 export function unstashAll(cell: Cell): void {
-  const stash = cell.rareIfAny?.stash
+  const stash = cell.extrasIfAny?.stash
   if (stash === undefined || stash.length === 0) return
   for (let i = stash.length - 1; i >= 0; i--) {
     const envelope = stash[i]

@@ -12,26 +12,26 @@ export const timersMax = 100_000
 /** The longest delay: 2^31 - 1 ms, about 24.8 days. */
 const delayMsMax = 2_147_483_647
 
-export interface TickMessage {
+export interface TimerMessage {
   readonly key: string
   readonly name: string
   readonly payload: unknown
 }
 
-export interface TickTime {
+export interface TimerSchedule {
   readonly delayMs: number
   readonly periodMs?: number
 }
 
 /** A timer as plain data. */
-export interface CapturedTick extends TickMessage {
+export interface CapturedTimer extends TimerMessage {
   readonly periodMs: number | undefined
   /** Negative if overdue; undefined if a one-shot timer has fired and its message is queued. */
   readonly remainingMs: number | undefined
 }
 
 /** Sends its message once, or each period; never a second one while the first is unhandled. */
-export class Tick implements Origin, TimerEntry {
+export class ActorTimer implements Origin, TimerEntry {
   dueMs = 0
   seq = 0
   heapIndex = -1
@@ -45,7 +45,7 @@ export class Tick implements Origin, TimerEntry {
   readonly #periodMs: number | undefined
   #isUnhandled: boolean
 
-  constructor(cell: Cell, message: TickMessage, periodMs: number | undefined, isUnhandled: boolean = false) {
+  constructor(cell: Cell, message: TimerMessage, periodMs: number | undefined, isUnhandled: boolean = false) {
     this.#isUnhandled = isUnhandled
     this.#cell = cell
     this.key = message.key
@@ -86,7 +86,7 @@ export class Tick implements Origin, TimerEntry {
     timers.add(this, clock.now() + remainingMs)
   }
 
-  capture(nowMs: number): CapturedTick {
+  capture(nowMs: number): CapturedTimer {
     const remainingMs = this.heapIndex < 0 ? undefined : this.dueMs - nowMs
     return {
       key: this.key,
@@ -104,7 +104,7 @@ export class Tick implements Origin, TimerEntry {
 
   #handled(): void {
     this.#isUnhandled = false
-    if (this.#periodMs === undefined && this.wanted) this.#cell.rareIfAny?.timers?.delete(this.key)
+    if (this.#periodMs === undefined && this.wanted) this.#cell.extrasIfAny?.timers?.delete(this.key)
   }
 }
 
@@ -112,31 +112,31 @@ export class Tick implements Origin, TimerEntry {
  * Starts a timer, replacing any with the same key.
  * @throws {Fault} `timer-invalid` `timers-full` `message-unknown`
  */
-export function startTick(cell: Cell, message: TickMessage, time: TickTime): void {
-  checkTick(cell, message, time)
-  const timers = (cell.rare.timers ??= new Map<string, Tick>())
+export function startTimer(cell: Cell, message: TimerMessage, time: TimerSchedule): void {
+  checkTimer(cell, message, time)
+  const timers = (cell.extras.timers ??= new Map<string, ActorTimer>())
   timers.get(message.key)?.cancel()
-  const tick = new Tick(cell, message, time.periodMs)
+  const tick = new ActorTimer(cell, message, time.periodMs)
   timers.set(message.key, tick)
   cell.host.timers.add(tick, cell.host.clock.now() + time.delayMs)
 }
 
 /** Recreates a captured timer without starting it. */
-export function restoreTick(cell: Cell, timer: CapturedTick, isUnhandled: boolean): Tick {
-  const tick = new Tick(cell, timer, timer.periodMs, isUnhandled)
-  const timers = (cell.rare.timers ??= new Map<string, Tick>())
+export function restoreTimer(cell: Cell, timer: CapturedTimer, isUnhandled: boolean): ActorTimer {
+  const tick = new ActorTimer(cell, timer, timer.periodMs, isUnhandled)
+  const timers = (cell.extras.timers ??= new Map<string, ActorTimer>())
   timers.set(timer.key, tick)
   return tick
 }
 
-export function ticksOf(cell: Cell): Tick[] {
+export function timersOf(cell: Cell): ActorTimer[] {
   // Only this module adds entries.
-  return [...(cell.rareIfAny?.timers?.values() ?? [])] as Tick[]
+  return [...(cell.extrasIfAny?.timers?.values() ?? [])] as ActorTimer[]
 }
 
 /** Returns whether the timer existed. */
-export function cancelTick(cell: Cell, key: string): boolean {
-  const timers = cell.rareIfAny?.timers
+export function cancelTimer(cell: Cell, key: string): boolean {
+  const timers = cell.extrasIfAny?.timers
   const tick = timers?.get(key)
   if (timers === undefined || tick === undefined) return false
   tick.cancel()
@@ -144,14 +144,14 @@ export function cancelTick(cell: Cell, key: string): boolean {
   return true
 }
 
-export function cancelAllTicks(cell: Cell): void {
-  const timers = cell.rareIfAny?.timers
+export function cancelAllTimers(cell: Cell): void {
+  const timers = cell.extrasIfAny?.timers
   if (timers === undefined) return
   for (const tick of timers.values()) tick.cancel()
   timers.clear()
 }
 
-function checkTick(cell: Cell, message: TickMessage, time: TickTime): void {
+function checkTimer(cell: Cell, message: TimerMessage, time: TimerSchedule): void {
   const attempt = `Cannot start timer "${message.key}" of "${cell.path}"`
   if (!cell.definition.understands(message.name)) {
     throw new Fault('message-unknown', `${attempt}: no behaviour has a message "${message.name}"`, {
@@ -169,7 +169,7 @@ function checkTick(cell: Cell, message: TickMessage, time: TickTime): void {
       },
     )
   }
-  const timers = cell.rareIfAny?.timers
+  const timers = cell.extrasIfAny?.timers
   if (timers !== undefined && timers.size >= timersMax && !timers.has(message.key)) {
     throw new Fault('timers-full', `${attempt}: it has ${timers.size} of ${timersMax} timers`, {
       hint: 'Reuse a key, or handle several tasks with one timer.',

@@ -5,7 +5,7 @@ import type { Alarm, Clock } from './clock.ts'
 /** Timers fired before yielding to I/O. Expiring 512 asks takes well under a millisecond. */
 export const timerBatchMax = 512
 /** The heap never shrinks below this capacity. */
-const placesMin = 1_024
+const capacityMin = 1_024
 
 /** Belongs to at most one queue, which owns its numeric fields. */
 export interface TimerEntry {
@@ -30,13 +30,13 @@ export class TimerQueue {
   readonly #clock: Clock
   readonly #entries: TimerEntry[] = []
   /** Due times parallel to the entries, so comparisons read an entry only on ties. */
-  #dues: Float64Array = new Float64Array(placesMin)
+  #dues: Float64Array = new Float64Array(capacityMin)
   #seq = 0
   #alarm: Alarm | undefined = undefined
   /** Infinity if unarmed; -Infinity during a batch, which rearms afterwards. */
   #alarmMs = Infinity
   #isClosed = false
-  readonly #ring: () => void = () => this.#fire()
+  readonly #onAlarm: () => void = () => this.#fire()
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -56,7 +56,7 @@ export class TimerQueue {
     entry.dueMs = dueMs
     entry.seq = this.#seq++
     this.#entries.push(entry)
-    this.#rise(entry, dueMs, index)
+    this.#siftUp(entry, dueMs, index)
     if (dueMs < this.#alarmMs) this.#arm(dueMs)
   }
 
@@ -65,7 +65,7 @@ export class TimerQueue {
     const index = entry.heapIndex
     if (index < 0) return false
     invariant(this.#entries[index] === entry, 'A timer was removed from a queue that does not hold it')
-    this.#takeOut(entry, index)
+    this.#removeAt(entry, index)
     return true
   }
 
@@ -77,7 +77,7 @@ export class TimerQueue {
     for (let left = timerBatchMax; left > 0; left--) {
       const first = this.#entries[0]
       if (first === undefined || first.dueMs > nowMs) return
-      this.#takeOut(first, 0)
+      this.#removeAt(first, 0)
       first.due()
     }
   }
@@ -95,7 +95,7 @@ export class TimerQueue {
   #arm(atMs: number): void {
     this.#alarm?.cancel()
     this.#alarmMs = atMs
-    this.#alarm = this.#clock.alarm(atMs, this.#ring)
+    this.#alarm = this.#clock.alarm(atMs, this.#onAlarm)
   }
 
   #fire(): void {
@@ -113,27 +113,27 @@ export class TimerQueue {
   #rearm(nowMs: number): void {
     const first = this.#entries[0]
     if (first === undefined || first.dueMs === Infinity) this.#alarmMs = Infinity
-    else if (first.dueMs <= nowMs) this.#clock.later(this.#ring)
+    else if (first.dueMs <= nowMs) this.#clock.later(this.#onAlarm)
     else this.#arm(first.dueMs)
   }
 
-  #takeOut(entry: TimerEntry, index: number): void {
+  #removeAt(entry: TimerEntry, index: number): void {
     entry.heapIndex = -1
     const last = this.#entries.pop()
     if (last !== undefined && last !== entry) this.#refill(last, index)
-    const places = this.#dues.length
-    if (places > placesMin && this.#entries.length < places / 4) this.#resize(places / 2)
+    const capacity = this.#dues.length
+    if (capacity > capacityMin && this.#entries.length < capacity / 4) this.#resize(capacity / 2)
   }
 
   /** Fills the hole at `index` with an entry from the end of the heap. */
   #refill(entry: TimerEntry, index: number): void {
     const { dueMs } = entry
     const parent = (index - 1) >> 2
-    if (index > 0 && this.#isBefore(entry, dueMs, parent)) this.#rise(entry, dueMs, index)
-    else this.#sink(entry, dueMs, index)
+    if (index > 0 && this.#isBefore(entry, dueMs, parent)) this.#siftUp(entry, dueMs, index)
+    else this.#siftDown(entry, dueMs, index)
   }
 
-  #rise(entry: TimerEntry, dueMs: number, from: number): void {
+  #siftUp(entry: TimerEntry, dueMs: number, from: number): void {
     let index = from
     while (index > 0) {
       const parent = (index - 1) >> 2
@@ -144,7 +144,7 @@ export class TimerQueue {
     this.#place(entry, dueMs, index)
   }
 
-  #sink(entry: TimerEntry, dueMs: number, from: number): void {
+  #siftDown(entry: TimerEntry, dueMs: number, from: number): void {
     const count = this.#entries.length
     let index = from
     for (let child = index * 4 + 1; child < count; child = index * 4 + 1) {
@@ -185,8 +185,8 @@ export class TimerQueue {
     return this.#dues[index] as number
   }
 
-  #resize(places: number): void {
-    const dues = new Float64Array(places)
+  #resize(capacity: number): void {
+    const dues = new Float64Array(capacity)
     dues.set(this.#dues.subarray(0, this.#entries.length))
     this.#dues = dues
   }

@@ -1,14 +1,24 @@
 // Runs one actor turn: signals first, then messages, each to completion.
-import { ranIdle } from './begin.ts'
-import { blocked, busy, closed, committing, down, halting, restless, stashing, traced } from './cell-flags.ts'
+import { runIdleCallback } from './begin.ts'
+import {
+  blocked,
+  busy,
+  closed,
+  committing,
+  down,
+  halting,
+  quiescePending,
+  stashing,
+  traced,
+} from './cell-flags.ts'
 import { inContextOf } from './context.ts'
-import { endLife } from './ending.ts'
+import { endIncarnation } from './ending.ts'
 import { Fault } from './fault.ts'
 import { admitOffers } from './offer.ts'
-import { deathFault, drop } from './router.ts'
-import { takeSignals } from './signals.ts'
-import { putAside } from './stash.ts'
-import { takeReserved } from './durable/take-reserved.ts'
+import { deadLetterFault, drop } from './router.ts'
+import { processSignals } from './signals.ts'
+import { addToStash } from './stash.ts'
+import { dispatchSystemMessage } from './durable/take-reserved.ts'
 import { isThenable, whenSettled } from './thenable.ts'
 import type { Cell } from './cell.ts'
 import type { Envelope, Origin, Outcome } from './envelope.ts'
@@ -17,19 +27,19 @@ import type { Envelope, Origin, Outcome } from './envelope.ts'
 export function takeTurn(cell: Cell, budget: number): number {
   let count = 0
   for (;;) {
-    if (cell.signals !== undefined) count += takeSignals(cell, budget - count)
+    if (cell.signals !== undefined) count += processSignals(cell, budget - count)
     if ((cell.flags & blocked) !== 0) break
     const envelope = count < budget ? cell.mailbox.shift() : undefined
     if (envelope === undefined) {
       // Stop even if the budget is spent, rather than queueing another turn just to terminate.
-      if ((cell.flags & (closed | halting)) === closed && cell.mailbox.isEmpty) endLife(cell)
+      if ((cell.flags & (closed | halting)) === closed && cell.mailbox.isEmpty) endIncarnation(cell)
       break
     }
     count++
     handle(cell, envelope)
   }
-  if (cell.rareIfAny?.offers !== undefined) admitOffers(cell)
-  if ((cell.flags & restless) !== 0) cell.host.pauses?.stirred(cell)
+  if (cell.extrasIfAny?.offers !== undefined) admitOffers(cell)
+  if ((cell.flags & quiescePending) !== 0) cell.host.quiescence?.stateChanged(cell)
   return count
 }
 
@@ -68,7 +78,7 @@ function handle(cell: Cell, envelope: Envelope): void {
       awaitHandler(cell, envelope, settled(cell, envelope, { reply: result }))
       return
     }
-    if (isAside(cell, envelope)) return
+    if (applyStashAndTrace(cell, envelope)) return
   }
   cell.handled++
   if (origin !== undefined) settle(cell, envelope, origin, result)
@@ -76,8 +86,8 @@ function handle(cell: Cell, envelope: Envelope): void {
 
 /** A message without a handler may be a system message. */
 function handleUnknown(cell: Cell, envelope: Envelope): void {
-  if (cell.self !== undefined && envelope.origin?.duty !== undefined) {
-    const error = deathFault(envelope, 'message-unknown')
+  if (cell.self !== undefined && envelope.origin?.receipt !== undefined) {
+    const error = deadLetterFault(envelope, 'message-unknown')
     awaitHandler(cell, envelope, settled(cell, envelope, { error }))
     return
   }
@@ -85,7 +95,7 @@ function handleUnknown(cell: Cell, envelope: Envelope): void {
     drop(cell, envelope, 'message-unknown')
     return
   }
-  const taken = takeReserved(cell, envelope)
+  const taken = dispatchSystemMessage(cell, envelope)
   if (taken === 'dropped') return
   if (taken !== 'taken') handle(cell, taken)
   else if ((cell.flags & committing) !== 0)
@@ -97,16 +107,16 @@ function awaitHandler(cell: Cell, envelope: Envelope, result: PromiseLike<unknow
   cell.flags |= busy
   cell.busySinceMs = cell.host.scheduler.recordMs
   cell.current = envelope
-  const { life } = cell
+  const { incarnation } = cell
   whenSettled(
     result,
     (reply) => {
-      if (cell.life !== life) return
+      if (cell.incarnation !== incarnation) return
       if ((cell.flags & committing) === 0) resume(cell, envelope, reply)
       else awaitHandler(cell, envelope, settled(cell, envelope, { reply }))
     },
     (error) => {
-      if (cell.life !== life) return
+      if (cell.incarnation !== incarnation) return
       if (isUnsettled(cell)) {
         awaitHandler(cell, envelope, settled(cell, envelope, { error }))
         return
@@ -114,52 +124,52 @@ function awaitHandler(cell: Cell, envelope: Envelope, result: PromiseLike<unknow
       cell.flags &= ~busy
       cell.current = undefined
       failed(cell, envelope, error)
-      if (!ranIdle(cell)) cell.wake()
+      if (!runIdleCallback(cell)) cell.wake()
     },
   )
 }
 
 /** A handler completes only when its writes are durable. */
 async function settled(cell: Cell, envelope: Envelope, outcome: Outcome): Promise<unknown> {
-  const duty = envelope.origin?.duty
-  if (duty !== undefined) return await duty.ends(outcome)
+  const receipt = envelope.origin?.receipt
+  if (receipt !== undefined) return await receipt.complete(outcome)
   const hasFailed = 'error' in outcome
-  await cell.rareIfAny?.durable?.settle(hasFailed)
+  await cell.extrasIfAny?.durable?.settle(hasFailed)
   if (hasFailed) throw outcome.error
   return outcome.reply
 }
 
 /** After a fatal persistence fault there is nothing left to wait for. */
 function isUnsettled(cell: Cell): boolean {
-  return (cell.flags & committing) !== 0 && cell.rareIfAny?.durable?.spoilt === undefined
+  return (cell.flags & committing) !== 0 && cell.extrasIfAny?.durable?.fatalFault === undefined
 }
 
 function resume(cell: Cell, envelope: Envelope, reply: unknown): void {
   cell.flags &= ~busy
   cell.current = undefined
-  if ((cell.flags & (stashing | traced)) === 0 || !isAside(cell, envelope)) {
+  if ((cell.flags & (stashing | traced)) === 0 || !applyStashAndTrace(cell, envelope)) {
     cell.handled++
     if (envelope.origin !== undefined) settle(cell, envelope, envelope.origin, reply)
   }
-  if (!ranIdle(cell)) cell.wake()
+  if (!runIdleCallback(cell)) cell.wake()
 }
 
-function isAside(cell: Cell, envelope: Envelope): boolean {
+function applyStashAndTrace(cell: Cell, envelope: Envelope): boolean {
   const isStashed = (cell.flags & stashing) !== 0
   cell.flags &= ~stashing
-  if (isStashed) putAside(cell, envelope)
+  if (isStashed) addToStash(cell, envelope)
   if ((cell.flags & traced) !== 0) cell.host.traces.handled(cell, envelope, isStashed ? 'stashed' : 'handled')
   return isStashed
 }
 
 function settle(cell: Cell, envelope: Envelope, origin: Origin, reply: unknown): void {
-  const flaw = cell.host.isStrict && origin.isAsk ? cell.host.flawOf(reply) : undefined
-  if (flaw === undefined) origin.settle(reply)
+  const problem = cell.host.isStrict && origin.isAsk ? cell.host.findPayloadProblem(reply) : undefined
+  if (problem === undefined) origin.settle(reply)
   else {
     origin.refuse(
       new Fault(
         'payload-unencodable',
-        `Cannot answer "${envelope.name}" from "${cell.path}": ${flaw.path} is ${flaw.what}`,
+        `Cannot answer "${envelope.name}" from "${cell.path}": ${problem.path} is ${problem.what}`,
         {
           hint: 'Reply with plain data, refs, or a Fault.',
         },
@@ -172,14 +182,14 @@ function settle(cell: Cell, envelope: Envelope, origin: Origin, reply: unknown):
 function failed(cell: Cell, envelope: Envelope, error: unknown): void {
   const { host } = cell
   cell.flags &= ~stashing
-  const isSpoilt = cell.rareIfAny?.durable?.spoilt !== undefined
-  const directive = isSpoilt ? 'restart' : host.supervision.directive(cell, error)
+  const hasFatalFault = cell.extrasIfAny?.durable?.fatalFault !== undefined
+  const directive = hasFatalFault ? 'restart' : host.supervision.directive(cell, error)
   const fault = Fault.wrap(error, 'handler-failed', `Cannot handle "${envelope.name}" in "${cell.path}"`)
-  envelope.origin?.duty?.failed(error, directive)
+  envelope.origin?.receipt?.failed(error, directive)
   if (directive === 'resume' && envelope.origin?.isAsk === true) {
     // An expected failure counts as a reply.
     cell.handled++
-    cell.rare.faults++
+    cell.extras.faults++
     if ((cell.flags & traced) !== 0) host.traces.handled(cell, envelope, fault.code)
     envelope.origin.refuse(fault)
     return
@@ -190,35 +200,35 @@ function failed(cell: Cell, envelope: Envelope, error: unknown): void {
   }
   // An escalation from a child may already have started the halt.
   const isEnding = (cell.flags & (down | halting)) !== 0
-  cell.rare.lastFault = fault
+  cell.extras.lastFault = fault
   host.events.emit(isEnding ? 'failed-ending' : 'failed', cell, fault)
-  keepOrDrop(cell, envelope, fault)
+  retryOrDrop(cell, envelope, fault)
   if (isEnding) return
   cell.flags |= down
   host.supervision.failed(cell, fault, directive)
 }
 
 /** Requeues a failed message for the next incarnation up to `triesMax` attempts, then quarantines it. */
-function keepOrDrop(cell: Cell, envelope: Envelope, fault: Fault): void {
+function retryOrDrop(cell: Cell, envelope: Envelope, fault: Fault): void {
   const { triesMax } = cell.definition
-  const duty = envelope.origin?.duty
-  if (duty?.isPoisoned === true) {
+  const receipt = envelope.origin?.receipt
+  if (receipt?.isPoisoned === true) {
     cell.host.events.emit('quarantined', cell, { message: envelope.name })
     drop(cell, envelope, 'message-poisoned', fault)
     return
   }
-  if (triesMax === 1 || duty !== undefined) {
+  if (triesMax === 1 || receipt !== undefined) {
     drop(cell, envelope, 'handler-failed', fault)
     return
   }
-  const { rare } = cell
-  const tries = rare.failing?.envelope === envelope ? rare.failing.tries + 1 : 1
+  const { extras } = cell
+  const tries = extras.failing?.envelope === envelope ? extras.failing.tries + 1 : 1
   if (tries < triesMax) {
-    rare.failing = { envelope, tries }
+    extras.failing = { envelope, tries }
     cell.mailbox.unshift(envelope)
     return
   }
-  rare.failing = undefined
+  extras.failing = undefined
   cell.host.events.emit('quarantined', cell, { message: envelope.name, tries })
   drop(cell, envelope, 'message-poisoned', fault)
 }

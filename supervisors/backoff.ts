@@ -1,6 +1,6 @@
 // Exponential restart backoff with jitter.
 import type { Backoff } from '../runtime/supervision.ts'
-import { knownKeys, numberField, recordField, refusal } from './spec-field.ts'
+import { knownKeys, numberField, recordField, invalidField } from './spec-field.ts'
 import type { NumberRange } from './spec-field.ts'
 
 /** The longest delay that Node.js timers support: about 24.8 days. */
@@ -31,11 +31,11 @@ const ranges: { readonly [K in keyof Backoff]: NumberRange } = {
  * @param random a random number in [0, 1)
  * @returns unrounded milliseconds from 0 to `maxMs`
  */
-export function backoffDelay(policy: Backoff, attempt: number, chance: number): number {
+export function backoffDelay(policy: Backoff, attempt: number, random: number): number {
   // The power may overflow to Infinity (factor 2: from attempt 1,025 on); 0 × Infinity would be NaN.
   const growth = Math.min(policy.factor ** Math.max(0, attempt - 1), Number.MAX_VALUE)
   const middleMs = Math.min(policy.minMs * growth, policy.maxMs / (1 + policy.jitter))
-  return Math.min(middleMs * (1 + policy.jitter * (2 * chance - 1)), policy.maxMs)
+  return Math.min(middleMs * (1 + policy.jitter * (2 * random - 1)), policy.maxMs)
 }
 
 /**
@@ -62,7 +62,7 @@ export function backoff(given: Partial<Backoff> = {}, field: string = 'backoff')
   const minMs = take('minMs', backoffDefaults.minMs)
   const maxMs = take('maxMs', backoffDefaults.maxMs)
   if (minMs > maxMs) {
-    throw refusal(
+    throw invalidField(
       `${field}.minMs`,
       minMs,
       `at most ${field}.maxMs, ${maxMs} ms`,

@@ -2,7 +2,7 @@
 import { compiled, defineActor } from '../runtime/definition.ts'
 import { Fault } from '../runtime/fault.ts'
 import { checkName } from '../runtime/path.ts'
-import { recordField, refusal } from './spec-field.ts'
+import { recordField, invalidField } from './spec-field.ts'
 import { admitChild, childSpec, listedDefaults, supervisionSpec } from './supervision-spec.ts'
 import type { ClusterPlace, Definition, Self } from '../runtime/actor.ts'
 import type { ChildOptions, SupervisionSpec } from '../runtime/supervision.ts'
@@ -82,7 +82,7 @@ function complete(line: ListedChild, supervision: SupervisionSpec): ListedChild 
   const { name, actor, args, place, ...options } = line
   checkName(name)
   if (args !== undefined && !Array.isArray(args)) {
-    throw refusal(
+    throw invalidField(
       'args',
       args,
       'a list of arguments',

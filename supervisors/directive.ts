@@ -1,7 +1,7 @@
 // Maps thrown values to supervision directives.
 import { Fault } from '../runtime/fault.ts'
 import type { Directive, DirectiveRule } from '../runtime/supervision.ts'
-import { knownKeys, memberField, recordField, refusal } from './spec-field.ts'
+import { knownKeys, memberField, recordField, invalidField } from './spec-field.ts'
 
 /** Every directive, for validation and for the console's completion. */
 export const directives: readonly Directive[] = ['resume', 'restart', 'stop', 'escalate']
@@ -44,7 +44,7 @@ function isInstance(error: unknown, kind: NonNullable<DirectiveRule['error']>): 
  */
 export function directiveRules(given: unknown): readonly DirectiveRule[] {
   if (!Array.isArray(given)) {
-    throw refusal(
+    throw invalidField(
       'directives',
       given,
       'a list of rules',
@@ -52,7 +52,7 @@ export function directiveRules(given: unknown): readonly DirectiveRule[] {
     )
   }
   if (given.length > directiveRulesMax) {
-    throw refusal(
+    throw invalidField(
       'directives',
       given,
       `up to ${directiveRulesMax} rules`,
@@ -68,7 +68,7 @@ function directiveRule(given: unknown, field: string): DirectiveRule {
   const rule = recordField(field, given)
   const keys = knownKeys(rule, ruleKeys, `${field}.`)
   if (!keys.includes('code') && !keys.includes('error')) {
-    throw refusal(
+    throw invalidField(
       field,
       given,
       'a rule with a code or an error class',
@@ -76,7 +76,7 @@ function directiveRule(given: unknown, field: string): DirectiveRule {
     )
   }
   if (!keys.includes('directive')) {
-    throw refusal(
+    throw invalidField(
       `${field}.directive`,
       undefined,
       directives.join(' | '),
@@ -92,12 +92,12 @@ function directiveRule(given: unknown, field: string): DirectiveRule {
 
 function faultCode(field: string, value: unknown): string {
   if (typeof value === 'string' && value !== '' && !value.includes('*')) return value
-  throw refusal(field, value, 'one whole fault code', `Write ${field} in full, one rule for each code.`)
+  throw invalidField(field, value, 'one whole fault code', `Write ${field} in full, one rule for each code.`)
 }
 
 function errorClass(field: string, value: unknown): NonNullable<DirectiveRule['error']> {
   if (isErrorClass(value)) return value
-  throw refusal(
+  throw invalidField(
     field,
     value,
     'a class that is or extends Error',

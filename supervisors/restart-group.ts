@@ -1,11 +1,11 @@
 // Restarts a group of siblings: halts them in reverse order, then starts them in order, one at a time.
-import { begin } from '../runtime/begin.ts'
-import { down, ended, halting, ordered } from '../runtime/cell-flags.ts'
+import { startIncarnation } from '../runtime/begin.ts'
+import { down, ended, halting, stopOrdered } from '../runtime/cell-flags.ts'
 import { Deadline } from '../runtime/deadline.ts'
 import { finish, halt } from '../runtime/ending.ts'
 import { STOPPED } from '../runtime/exit.ts'
-import { besideMessages } from '../runtime/hook.ts'
-import type { Cell, WhenBegun } from '../runtime/cell.ts'
+import { withoutMessageContext } from '../runtime/hook.ts'
+import type { Cell, StartCallback } from '../runtime/cell.ts'
 import type { Exit } from '../runtime/exit.ts'
 
 /** An incarnation to halt, and the reason. */
@@ -57,7 +57,7 @@ export class RestartGroup {
   readonly #toDrop = new Set<Cell>()
   readonly #toBegin = new Set<Cell>()
   /** Children to start, reversed; built after the last halt. */
-  #line: Cell[] | undefined = undefined
+  #startQueue: Cell[] | undefined = undefined
   #isStepping = false
   #isAdvancing = false
 
@@ -74,13 +74,13 @@ export class RestartGroup {
     if (plan.halt.length > 0) this.#toHalt = this.#parent.children().filter((child) => others.has(child))
     for (const cell of plan.drop) this.#toDrop.add(cell)
     for (const cell of plan.begin) this.#toBegin.add(cell)
-    this.#line = undefined
+    this.#startQueue = undefined
     this.#parent.host.timers.remove(this.#pause)
     this.#pauseMs = delayMs
     this.#advance()
   }
 
-  hurry(): void {
+  skipBackoff(): void {
     this.#parent.host.timers.remove(this.#pause)
     this.#pauseMs = 0
     this.#advance()
@@ -125,7 +125,7 @@ export class RestartGroup {
     this.#toHalt = []
     this.#toDrop.clear()
     this.#toBegin.clear()
-    this.#line = undefined
+    this.#startQueue = undefined
   }
 
   #advance(): void {
@@ -170,7 +170,7 @@ export class RestartGroup {
     if ((cell.flags & ended) !== 0 || (isDown && (by === 'sibling' || by === 'order'))) return
     this.#isStepping = true
     // Wait for a halt already in progress; it makes its own restart decision.
-    if (isHalting) cell.rareIfAny?.halt?.after(() => this.#stepped())
+    if (isHalting) cell.extrasIfAny?.halt?.after(() => this.#stepped())
     else {
       halt(cell, exit, (how) => {
         this.#halted(next, how)
@@ -190,7 +190,7 @@ export class RestartGroup {
     const { cell } = next
     if (this.#toDrop.delete(cell)) {
       // A dropped sibling must not trigger auto-shutdown.
-      cell.flags |= ordered
+      cell.flags |= stopOrdered
       finish(cell, how)
     } else this.#supervisor.halted(next, how)
   }
@@ -201,11 +201,11 @@ export class RestartGroup {
       this.#toBegin.clear()
       return undefined
     }
-    this.#line ??= this.#parent
+    this.#startQueue ??= this.#parent
       .children()
       .filter((child) => this.#toBegin.has(child))
       .toReversed()
-    const cell = this.#line.pop()
+    const cell = this.#startQueue.pop()
     if (cell === undefined) this.#toBegin.clear()
     else this.#toBegin.delete(cell)
     return cell
@@ -216,11 +216,11 @@ export class RestartGroup {
     this.#isStepping = true
     this.#supervisor.beginning(cell)
     const { host } = cell
-    const whenBegun: WhenBegun = (result) => {
+    const onStarted: StartCallback = (result) => {
       if (result === 'begun') this.#stepped()
       // Defer until the supervisor has decided, and so that repeated start failures cannot overflow the stack.
       else host.clock.later(() => this.#stepped())
     }
-    besideMessages(host, () => begin(cell, whenBegun))
+    withoutMessageContext(host, () => startIncarnation(cell, onStarted))
   }
 }

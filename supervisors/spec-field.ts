@@ -1,7 +1,7 @@
 // Validators for the fields of a supervision spec.
 import { escapeText } from '../runtime/escape.ts'
 import { Fault } from '../runtime/fault.ts'
-import { nearest } from '../runtime/nearest.ts'
+import { suggestName } from '../runtime/nearest.ts'
 
 /** Characters of an invalid, possibly untrusted value shown in a fault. */
 const shownCharactersMax = 60
@@ -16,7 +16,7 @@ export interface NumberRange {
   readonly unit?: string
 }
 
-export function refusal(field: string, value: unknown, allowed: string, hint: string): Fault {
+export function invalidField(field: string, value: unknown, allowed: string, hint: string): Fault {
   const shown = show(value)
   return new Fault(
     'supervision-invalid',
@@ -33,7 +33,12 @@ export function numberField(field: string, value: unknown, range: NumberRange, f
   if (value === undefined) return fallback
   if (typeof value === 'number' && isWithin(value, range)) return value
   const allowed = describe(range)
-  throw refusal(field, value, allowed, `Set ${field} to ${allowed}, or leave it out for ${show(fallback)}.`)
+  throw invalidField(
+    field,
+    value,
+    allowed,
+    `Set ${field} to ${allowed}, or leave it out for ${show(fallback)}.`,
+  )
 }
 
 /** Validates a string union member; undefined selects the fallback. */
@@ -47,8 +52,8 @@ export function memberField<T extends string>(
   const member = members.find((candidate) => candidate === value)
   if (member !== undefined) return member
   const allowed = members.map((candidate) => `'${candidate}'`).join(' | ')
-  const near = typeof value === 'string' ? nearest(value, members) : undefined
-  throw refusal(
+  const near = typeof value === 'string' ? suggestName(value, members) : undefined
+  throw invalidField(
     field,
     value,
     allowed,
@@ -60,7 +65,7 @@ export function memberField<T extends string>(
 export function flagField(field: string, value: unknown, fallback: boolean): boolean {
   if (value === undefined) return fallback
   if (typeof value === 'boolean') return value
-  throw refusal(
+  throw invalidField(
     field,
     value,
     'true | false',
@@ -72,7 +77,7 @@ export function flagField(field: string, value: unknown, fallback: boolean): boo
 export function recordField(field: string, value: unknown): Readonly<Record<string, unknown>> {
   // The caller validates its fields.
   if (isRecord(value)) return value
-  throw refusal(
+  throw invalidField(
     field,
     value,
     'an object of options',
@@ -92,9 +97,9 @@ export function knownKeys(
   const keys = Object.keys(record)
   const unknown = keys.find((key) => !known.includes(key))
   if (unknown === undefined) return keys.filter((key) => record[key] !== undefined)
-  const near = nearest(unknown, known)
+  const near = suggestName(unknown, known)
   const field = `${prefix}${escapeText(unknown, shownCharactersMax)}`
-  throw refusal(
+  throw invalidField(
     field,
     record[unknown],
     `one of ${known.join(', ')}`,

@@ -5,7 +5,7 @@ import { budgetDefaults } from './budget.ts'
 import { directiveRules } from './directive.ts'
 import { restartTypes } from './restart-type.ts'
 import { autoShutdowns } from './significance.ts'
-import { flagField, knownKeys, memberField, numberField, recordField, refusal } from './spec-field.ts'
+import { flagField, knownKeys, memberField, numberField, recordField, invalidField } from './spec-field.ts'
 import { strategies } from './strategy.ts'
 import type { NumberRange } from './spec-field.ts'
 
@@ -57,7 +57,7 @@ export function supervisionSpec(given?: Partial<SupervisionSpec>): SupervisionSp
   }
   if (spec.budget === 'each' && spec.strategy !== 'one-for-one') {
     const hint = `Set budget to 'shared', or strategy to 'one-for-one'.`
-    throw refusal(
+    throw invalidField(
       'budget',
       spec.budget,
       `'shared' with strategy '${spec.strategy}', which restarts a group as one`,
@@ -94,7 +94,7 @@ export function childSpec(
   }
   if (spec.significant && spec.restart === 'permanent') {
     const hint = `Set restart to 'transient' or 'temporary', or leave significant out.`
-    throw refusal('significant', true, 'false for a permanent child, which never ends by itself', hint)
+    throw invalidField('significant', true, 'false for a permanent child, which never ends by itself', hint)
   }
   return Object.freeze(spec)
 }
@@ -106,7 +106,7 @@ export function childSpec(
 export function admitChild(supervision: SupervisionSpec, child: ChildSpec): void {
   if (!child.significant || supervision.autoShutdown !== 'never') return
   const hint = `Set autoShutdown of the supervisor to 'any-significant' or 'all-significant', or leave significant out.`
-  throw refusal('significant', true, `false under a supervisor with autoShutdown 'never'`, hint)
+  throw invalidField('significant', true, `false under a supervisor with autoShutdown 'never'`, hint)
 }
 
 function childDefaults(restart: RestartType): ChildSpec {

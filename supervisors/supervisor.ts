@@ -1,11 +1,11 @@
 // Applies restart decisions to the children of one incarnation.
-import { begin } from '../runtime/begin.ts'
+import { startIncarnation } from '../runtime/begin.ts'
 import { closed, down, ended, halting } from '../runtime/cell-flags.ts'
 import { Deadline } from '../runtime/deadline.ts'
 import { cancelNextStart, finish, halt, requestStop } from '../runtime/ending.ts'
 import { failedExit, STOPPED } from '../runtime/exit.ts'
 import { Fault } from '../runtime/fault.ts'
-import { besideMessages } from '../runtime/hook.ts'
+import { withoutMessageContext } from '../runtime/hook.ts'
 import { backoffDelay, nextAttempt } from './backoff.ts'
 import { RestartGroup } from './restart-group.ts'
 import { RestartWindow } from './restart-window.ts'
@@ -26,9 +26,10 @@ interface ChildRecord {
 }
 
 /** After a stop request the exit counts as a stop, whatever its actual cause. */
-export function comesBack(cell: Cell, exit: Exit): boolean {
+export function shouldRestart(cell: Cell, exit: Exit): boolean {
   const { flags, parent, spec } = cell
-  if (cell.isOrdered || parent === undefined || (parent.flags & (down | halting | ended)) !== 0) return false
+  if (cell.isStopOrdered || parent === undefined || (parent.flags & (down | halting | ended)) !== 0)
+    return false
   return restarts(spec.restart, (flags & closed) === 0 ? exit : STOPPED)
 }
 
@@ -68,14 +69,14 @@ export class Supervisor {
   /** Restarts a failed child according to the strategy, or terminates it. */
   failed(cell: Cell, fault: Fault): void {
     const exit = failedExit(fault)
-    if (!comesBack(cell, exit)) this.end(cell, exit)
+    if (!shouldRestart(cell, exit)) this.end(cell, exit)
     else if (this.#isExhausted(cell)) this.#giveUp(cell, fault)
     else this.#restart({ cell, exit, by: 'failure' })
   }
 
   /** Restarts a child that stopped or was killed, if the budget allows. */
   ended(cell: Cell, exit: Exit): void {
-    tellHalted(cell, { by: 'itself', exit })
+    emitHalted(cell, { by: 'itself', exit })
     if (this.#isExhausted(cell)) this.#giveUp(cell, undefined)
     else this.#restart({ cell, exit, by: 'itself' })
   }
@@ -87,11 +88,11 @@ export class Supervisor {
   }
 
   /** Restarts one child without using the budget or the strategy. Skips any pending backoff. */
-  restartByOrder(cell: Cell): void {
+  restartManually(cell: Cell): void {
     if ((cell.flags & (halting | ended)) !== 0) return
     if ((cell.flags & down) === 0) this.#restartAs({ cell, exit: STOPPED, by: 'order' }, [cell], 0)
-    else if (cell.rareIfAny?.nextStart !== undefined) this.#beginAgain(cell)
-    else this.#group?.hurry()
+    else if (cell.extrasIfAny?.nextStart !== undefined) this.#beginAgain(cell)
+    else this.#group?.skipBackoff()
   }
 
   /** Handles a stop between incarnations: terminates the child unless it is permanent. */
@@ -104,7 +105,7 @@ export class Supervisor {
   }
 
   /** The restart times in the child's budget window, and its last backoff attempt, counted from 1. */
-  outlook(cell: Cell): { readonly restartsAt: readonly number[]; readonly attempt: number } {
+  restartHistory(cell: Cell): { readonly restartsAt: readonly number[]; readonly attempt: number } {
     const record = this.#records.get(cell)
     const window = this.spec.budget === 'each' ? record?.window : this.#window
     return { restartsAt: window?.restartsAt() ?? [], attempt: record?.attempt ?? 0 }
@@ -156,11 +157,11 @@ export class Supervisor {
   }
 
   /** Drops the child's history and applies auto-shutdown. */
-  gone(cell: Cell): void {
+  childRemoved(cell: Cell): void {
     const parent = this.#parent
     this.#records.delete(cell)
     if (parent.childCount === 0) this.#group?.clear()
-    if (!cell.spec.significant || cell.isOrdered || (parent.flags & (down | ended)) !== 0) return
+    if (!cell.spec.significant || cell.isStopOrdered || (parent.flags & (down | ended)) !== 0) return
     let left = parent.firstChild
     while (left !== undefined && !left.spec.significant) left = left.next
     if (shutsDown(this.spec.autoShutdown, true, left === undefined ? 0 : 1)) requestStop(parent)
@@ -193,7 +194,7 @@ export class Supervisor {
     const plan = affected(this.spec.strategy, facts, siblings.indexOf(cause.cell))
     const cells = (indices: readonly number[]): Cell[] => indices.flatMap((index) => siblings[index] ?? [])
     this.#group ??= this.#newGroup()
-    if (delayMs > 0) cause.cell.rare.nextStartMs = this.#parent.host.clock.now() + delayMs
+    if (delayMs > 0) cause.cell.extras.nextStartMs = this.#parent.host.clock.now() + delayMs
     this.#group.restart(
       { cause, halt: cells(plan.halt), begin: cells(plan.begin), drop: cells(plan.drop) },
       delayMs,
@@ -202,7 +203,7 @@ export class Supervisor {
 
   #newGroup(): RestartGroup {
     return new RestartGroup(this.#parent, {
-      halted: (next, how) => void this.#isGone(next, how),
+      halted: (next, how) => void this.#finishIfStopped(next, how),
       beginning: (child) => this.#beginning(child),
     })
   }
@@ -210,40 +211,40 @@ export class Supervisor {
   #restartOne(cause: Halting, delayMs: number): void {
     const { cell, exit } = cause
     // Retry a failed start from the event loop to avoid unbounded recursion.
-    const hasNeverLived = cell.self === undefined
+    const neverStarted = cell.self === undefined
     halt(cell, exit, (how) => {
-      if (this.#isGone(cause, how)) return
-      if (delayMs > 0 || hasNeverLived) this.beginLater(cell, delayMs)
+      if (this.#finishIfStopped(cause, how)) return
+      if (delayMs > 0 || neverStarted) this.scheduleStart(cell, delayMs)
       else this.#beginAgain(cell)
     })
   }
 
   /** Terminates the child if a stop was requested during its halt. */
-  #isGone({ cell, exit, by }: Halting, how: Exit): boolean {
+  #finishIfStopped({ cell, exit, by }: Halting, how: Exit): boolean {
     const isStopWanted = (cell.flags & closed) !== 0 && !restarts(cell.spec.restart, STOPPED)
-    if (cell.isOrdered || isStopWanted) {
+    if (cell.isStopOrdered || isStopWanted) {
       finish(cell, how.cause === 'killed' ? how : STOPPED)
       return true
     }
     if (by === 'sibling' || by === 'order')
-      tellHalted(cell, { by, exit: how.cause === 'killed' ? how : exit })
+      emitHalted(cell, { by, exit: how.cause === 'killed' ? how : exit })
     return false
   }
 
   /** Schedules a restart, no earlier than the next event-loop iteration. */
-  beginLater(cell: Cell, delayMs: number): void {
-    const { host, rare } = cell
+  scheduleStart(cell: Cell, delayMs: number): void {
+    const { host, extras } = cell
     const deadline = new Deadline(() => this.#beginAgain(cell))
     cancelNextStart(cell)
-    rare.nextStart = deadline
+    extras.nextStart = deadline
     if (delayMs === 0) {
       host.clock.later(() => {
-        if (rare.nextStart === deadline) deadline.due()
+        if (extras.nextStart === deadline) deadline.due()
       })
       return
     }
-    rare.nextStartMs = host.clock.now() + delayMs
-    host.timers.add(deadline, rare.nextStartMs)
+    extras.nextStartMs = host.clock.now() + delayMs
+    host.timers.add(deadline, extras.nextStartMs)
     cell.wake()
   }
 
@@ -251,19 +252,19 @@ export class Supervisor {
     // A terminating parent will remove the child instead.
     if ((this.#parent.flags & (down | halting)) !== 0) return
     this.#beginning(cell)
-    besideMessages(cell.host, () => begin(cell))
+    withoutMessageContext(cell.host, () => startIncarnation(cell))
   }
 
   #beginning(cell: Cell): void {
-    const { rare, host } = cell
+    const { extras, host } = cell
     cancelNextStart(cell)
-    rare.nextStartMs = undefined
-    rare.restarts++
-    rare.exit = undefined
+    extras.nextStartMs = undefined
+    extras.restarts++
+    extras.exit = undefined
     host.totals.restarts++
     const record = this.#records.get(cell)
     if (record !== undefined) record.begunMs = host.clock.now()
-    host.events.emit('restarted', cell, rare.restarts)
+    host.events.emit('restarted', cell, extras.restarts)
   }
 
   #delayFor(cell: Cell): number {
@@ -313,6 +314,6 @@ function agesOf(window: RestartWindow, nowMs: number): number[] {
   return window.restartsAt().map((atMs) => nowMs - atMs)
 }
 
-function tellHalted(cell: Cell, detail: Halted): void {
+function emitHalted(cell: Cell, detail: Halted): void {
   cell.host.events.emit('halted', cell, detail)
 }

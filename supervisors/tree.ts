@@ -3,7 +3,7 @@ import { down, ended, halting } from '../runtime/cell-flags.ts'
 import { finish } from '../runtime/ending.ts'
 import { failedExit } from '../runtime/exit.ts'
 import { directiveFor } from './directive.ts'
-import { comesBack, Supervisor } from './supervisor.ts'
+import { shouldRestart, Supervisor } from './supervisor.ts'
 import {
   admitChild,
   childSpec,
@@ -33,7 +33,7 @@ interface CapturedSupervision {
 /** Spawn options unrelated to supervision. */
 const spawnKeys = ['name'] as const
 
-export class Tree implements Supervision {
+export class SupervisionTree implements Supervision {
   readonly #specs = new WeakMap<ActorDefinition, Specs>()
 
   childSpec(definition: ActorDefinition, options: ChildOptions | undefined, parent: Cell): ChildSpec {
@@ -52,7 +52,7 @@ export class Tree implements Supervision {
   failed(cell: Cell, fault: Fault, directive: Directive): void {
     const exit = failedExit(fault)
     // A root has the guardian above it, which cannot fail.
-    const canEscalate = cell.parent?.parent !== undefined && !cell.isOrdered
+    const canEscalate = cell.parent?.parent !== undefined && !cell.isStopOrdered
     if (directive === 'restart') this.#supervisorOf(cell).failed(cell, fault)
     else if (directive === 'escalate' && canEscalate) this.#escalate(cell, exit, fault)
     else this.#supervisorOf(cell).end(cell, exit)
@@ -60,7 +60,7 @@ export class Tree implements Supervision {
 
   ended(cell: Cell, exit: Exit): void {
     // Most exits need no restart, so avoid allocating a supervisor.
-    if (comesBack(cell, exit)) this.#supervisorOf(cell).ended(cell, exit)
+    if (shouldRestart(cell, exit)) this.#supervisorOf(cell).ended(cell, exit)
     else finish(cell, exit)
   }
 
@@ -69,23 +69,23 @@ export class Tree implements Supervision {
   }
 
   restart(cell: Cell): void {
-    this.#supervisorOf(cell).restartByOrder(cell)
+    this.#supervisorOf(cell).restartManually(cell)
   }
 
-  gone(parent: Cell, child: Cell): void {
-    const supervisor = parent.rareIfAny?.supervisor
-    if (supervisor instanceof Supervisor) supervisor.gone(child)
-    else if (child.spec.significant && !child.isOrdered) this.#of(parent).gone(child)
+  childRemoved(parent: Cell, child: Cell): void {
+    const supervisor = parent.extrasIfAny?.supervisor
+    if (supervisor instanceof Supervisor) supervisor.childRemoved(child)
+    else if (child.spec.significant && !child.isStopOrdered) this.#of(parent).childRemoved(child)
   }
 
   isActing(parent: Cell): boolean {
-    const supervisor = parent.rareIfAny?.supervisor
+    const supervisor = parent.extrasIfAny?.supervisor
     return supervisor instanceof Supervisor && supervisor.isActing
   }
 
   capture(cell: Cell): CapturedSupervision | undefined {
-    const above = cell.parent?.rareIfAny?.supervisor
-    const own = cell.rareIfAny?.supervisor
+    const above = cell.parent?.extrasIfAny?.supervisor
+    const own = cell.extrasIfAny?.supervisor
     const child = above instanceof Supervisor ? above.captureChild(cell) : undefined
     const children = own instanceof Supervisor ? own.capture() : undefined
     return child === undefined && children === undefined ? undefined : { child, children }
@@ -100,12 +100,12 @@ export class Tree implements Supervision {
   }
 
   resume(cell: Cell): void {
-    const supervisor = cell.rareIfAny?.supervisor
+    const supervisor = cell.extrasIfAny?.supervisor
     if (supervisor instanceof Supervisor) supervisor.resume()
   }
 
-  beginLater(cell: Cell, delayMs: number): void {
-    this.#supervisorOf(cell).beginLater(cell, delayMs)
+  scheduleStart(cell: Cell, delayMs: number): void {
+    this.#supervisorOf(cell).scheduleStart(cell, delayMs)
   }
 
   #specsOf(definition: ActorDefinition): Specs {
@@ -127,12 +127,12 @@ export class Tree implements Supervision {
   }
 
   #of(parent: Cell): Supervisor {
-    const { supervisor } = parent.rare
+    const { supervisor } = parent.extras
     if (supervisor instanceof Supervisor) return supervisor
     const made = new Supervisor(parent, this.#specsOf(parent.definition).supervision, (child, exit, fault) =>
       this.#escalate(child, exit, fault),
     )
-    parent.rare.supervisor = made
+    parent.extras.supervisor = made
     return made
   }
 
@@ -145,7 +145,7 @@ export class Tree implements Supervision {
       return
     }
     const { events } = parent.host
-    parent.rare.lastFault = fault
+    parent.extras.lastFault = fault
     events.emit('escalated', parent, fault)
     events.emit('failed', parent, fault)
     const directive = this.directive(parent, fault)

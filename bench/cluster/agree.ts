@@ -15,7 +15,7 @@ const claims = 1_024
 export const commit: Workload = { troupe: committing }
 export const claim: Workload = { troupe: claiming }
 
-async function trio(): Promise<BenchCluster> {
+async function startThreeNodes(): Promise<BenchCluster> {
   const cluster = await BenchCluster.found()
   for (const name of ['b', 'c']) await cluster.join(name)
   // The council takes one more voter at a time.
@@ -25,7 +25,7 @@ async function trio(): Promise<BenchCluster> {
 }
 
 async function committing(): Promise<Repetition> {
-  const { cluster } = await trio()
+  const { cluster } = await startThreeNodes()
   const { proposals } = cluster.agreement
   const set = async (place: number, value: number): Promise<void> => {
     await proposals.order({ type: 'set', key: `place-${place}`, value: String(value) })
@@ -46,7 +46,7 @@ async function committing(): Promise<Repetition> {
 
 /** Each name is claimed by the node that spawns it, and released when its actor has ended. */
 async function claiming(): Promise<Repetition> {
-  const bench = await trio()
+  const bench = await startThreeNodes()
   const { node, cluster } = bench
   let rounds = 0
   return async () => {

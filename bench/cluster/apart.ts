@@ -2,12 +2,12 @@
 import { execFileSync } from 'node:child_process'
 import { foundCluster } from '../../node/trust/cluster-verbs.ts'
 import { join } from 'node:path'
-import { Partner } from './partner.ts'
+import { Subprocess } from './partner.ts'
 import { SystemClock } from '../../node/system-clock.ts'
 import { SystemDurableDisk } from '../../node/system-durable-disk.ts'
 import { SystemPathGuard } from '../../node/trust/path-guard.ts'
 import { temporaryFolder } from '../journal/folder.ts'
-import type { PartnerOptions } from './partner.ts'
+import type { SubprocessOptions } from './partner.ts'
 import type { BenchNodeOptions } from './bench-node.ts'
 import type { Repetition, Sample, Workload } from '../workload.ts'
 
@@ -46,7 +46,7 @@ async function starting(): Promise<Repetition> {
   return () => measured({ entry: 'start-entry', input, isBuilt: true })
 }
 
-async function measured(options: PartnerOptions): Promise<Sample> {
-  await using partner = await Partner.start(options)
-  return await partner.next<Sample>()
+async function measured(options: SubprocessOptions): Promise<Sample> {
+  await using subprocess = await Subprocess.start(options)
+  return await subprocess.next<Sample>()
 }

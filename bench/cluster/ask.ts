@@ -8,7 +8,7 @@ import type { BarePeer } from '../limit/cluster/pipe.ts'
 import type { Sample, Workload } from '../workload.ts'
 
 /** Concurrency (`places`) and asks per repetition. */
-interface Manner {
+interface AskConfig {
   readonly places: number
   readonly asks: number
   readonly sample: (figures: AskFigures) => Sample
@@ -29,16 +29,16 @@ export const ask64: Workload = workload({
 /** Longer than any repetition. */
 const timeoutMs = 60_000
 
-function workload(manner: Manner): Workload {
-  const repetition = (run: () => Promise<AskFigures>) => async () => manner.sample(await run())
+function workload(config: AskConfig): Workload {
+  const repetition = (run: () => Promise<AskFigures>) => async () => config.sample(await run())
   return {
-    troupe: async () => repetition(await troupe(manner)),
-    limit: async () => repetition(await bare(manner, 'limit')),
-    tls: async () => repetition(await bare(manner, 'tls')),
+    troupe: async () => repetition(await troupe(config)),
+    limit: async () => repetition(await bare(config, 'limit')),
+    tls: async () => repetition(await bare(config, 'tls')),
   }
 }
 
-async function troupe({ places, asks }: Manner): Promise<() => Promise<AskFigures>> {
+async function troupe({ places, asks }: AskConfig): Promise<() => Promise<AskFigures>> {
   const cluster = await BenchCluster.found()
   await cluster.join('b')
   const asker = await cluster.node.spawn(askerDefinition, 'asker')
@@ -46,7 +46,7 @@ async function troupe({ places, asks }: Manner): Promise<() => Promise<AskFigure
   return () => asker.ask('run', { echo, places, asks }, { timeoutMs })
 }
 
-async function bare({ places, asks }: Manner, peer: BarePeer): Promise<() => Promise<AskFigures>> {
+async function bare({ places, asks }: AskConfig, peer: BarePeer): Promise<() => Promise<AskFigures>> {
   const pair = await BarePair.open(peer)
   return () => pair.ask(places, asks)
 }

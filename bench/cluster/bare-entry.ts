@@ -1,7 +1,7 @@
 // Subprocess entry for the baselines: a server without actors that counts or echoes messages.
 import { BareSink, bareEcho, role } from '../threads/bare-roles.ts'
 import { inputOf, tell } from './parent.ts'
-import { openDoor } from '../limit/cluster/pipe.ts'
+import { startPipeServer } from '../limit/cluster/pipe.ts'
 import { PipeLink } from '../limit/cluster/pipe-link.ts'
 import type { BarePeer } from '../limit/cluster/pipe.ts'
 import type { Identity } from '../limit/cluster/identity.ts'
@@ -25,10 +25,10 @@ roles[role.echo] = bareEcho
 let caller: Link | undefined = undefined
 
 const { peer, identity } = await inputOf<BareInput>()
-const door = await openDoor(peer, identity, (pipe) => {
+const door = await startPipeServer(peer, identity, (pipe) => {
   const link = new PipeLink(pipe)
   caller = link
-  link.listen((to, kind, payload) => roles[to]?.hear(kind, payload, link))
+  link.listen((to, kind, payload) => roles[to]?.receive(kind, payload, link))
 })
 tell(door.address)
 

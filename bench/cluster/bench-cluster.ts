@@ -1,8 +1,8 @@
 // A cluster with real keys and disks. The first node runs in this process and the others in subprocesses.
 import { join } from 'node:path'
-import { callDesk } from '../../node/cluster/call-desk.ts'
+import { connectToJoinServer } from '../../node/cluster/call-desk.ts'
 import { foundCluster, joinCluster, makeToken } from '../../node/trust/cluster-verbs.ts'
-import { Partner } from './partner.ts'
+import { Subprocess } from './partner.ts'
 import { scryptPowerBounds } from '../../node/trust/seal.ts'
 import { startBenchNode } from './bench-node.ts'
 import { SystemClock } from '../../node/system-clock.ts'
@@ -67,18 +67,18 @@ export class BenchCluster {
   }
 
   /** Starts a node process and resolves when the first node sees it as up. */
-  async join(name: string, { listen, connect }: JoinOptions = {}): Promise<Partner> {
+  async join(name: string, { listen, connect }: JoinOptions = {}): Promise<Subprocess> {
     const folder = join(this.#base, name)
     const seeds = this.#addresses()
     if (!this.#joined.has(name)) {
       const token = await makeToken(join(this.#base, 'a', 'trust'), { ...trustOptions(), addresses: seeds })
       const options = trustOptions()
-      const call: CallOfToken = (read) => callDesk(read, options.clock)
+      const call: CallOfToken = (read) => connectToJoinServer(read, options.clock)
       await joinCluster(join(folder, 'trust'), token, { ...options, call })
       this.#joined.add(name)
     }
-    const isApart = connect !== undefined
-    const partner = await Partner.start({
+    const hasOwnNetns = connect !== undefined
+    const subprocess = await Subprocess.start({
       entry: 'node-entry',
       input: {
         name,
@@ -88,12 +88,12 @@ export class BenchCluster {
         ...journalIn(this.#base, name, this.#hasJournals),
         ...(listen && { listen }),
       },
-      isApart,
+      hasOwnNetns,
       ...(connect && { prepared: connect }),
     })
-    const number = await partner.next<number>()
+    const number = await subprocess.next<number>()
     await this.until(() => this.cluster.facts.member(number)?.status === 'up')
-    return partner
+    return subprocess
   }
 
   /** Resolves when a condition on the cluster state holds. @throws on timeout */

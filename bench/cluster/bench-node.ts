@@ -23,7 +23,7 @@ export interface BenchNode {
 
 export async function startBenchNode({ name, journal, ...cluster }: BenchNodeOptions): Promise<BenchNode> {
   const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
-  const load = ['../threads/actors', './cargo', '../move/porter', '../move/book'].map(
+  const load = ['../threads/actors', './bulk-sink', '../move/stateful-actor', '../move/durable-actor'].map(
     (file) => new URL(`${file}.${extension}`, import.meta.url).href,
   )
   const node = await startNode({ name, load, cluster, ...(journal === undefined ? {} : { journal }) })

@@ -1,12 +1,12 @@
 // The `bulk` workload: signal latency between two nodes while large messages saturate the link.
 import { execFileSync } from 'node:child_process'
 import { BenchCluster } from './bench-cluster.ts'
-import { hold } from './cargo.ts'
-import { inside } from './inside.ts'
+import { bulkSink } from './cargo.ts'
+import { inNetns } from './inside.ts'
 import { quantile } from '../quantile.ts'
 import type { Sample, Workload } from '../workload.ts'
 
-export const bulk: Workload = { troupe: () => inside('bulk') }
+export const bulk: Workload = { troupe: () => inNetns('bulk') }
 
 /** Message size and concurrency. */
 const cargoBytes = 1_048_576
@@ -28,13 +28,13 @@ export async function measureBulk(): Promise<Sample> {
   }
   const cluster = await BenchCluster.found()
   await cluster.join('b')
-  const ref = await cluster.node.spawn(hold, { name: 'hold', place: { node: 'b' } })
-  const cargo = new Uint8Array(cargoBytes).fill(7)
+  const ref = await cluster.node.spawn(bulkSink, { name: 'hold', place: { node: 'b' } })
+  const payload = new Uint8Array(cargoBytes).fill(7)
   const endMs = performance.now() + durationMs
   let taken = 0
   const loads = Array.from({ length: places }, async () => {
     while (performance.now() < endMs) {
-      const size = await ref.ask('take', cargo, { timeoutMs })
+      const size = await ref.ask('take', payload, { timeoutMs })
       taken += size
     }
   })

@@ -1,10 +1,10 @@
 // An actor that receives large payloads and replies with their size.
 import { defineActor } from 'troupe'
 
-export const hold = defineActor('hold', {
+export const bulkSink = defineActor('hold', {
   on: {
-    take(_self, cargo: Uint8Array) {
-      return cargo.byteLength
+    take(_self, payload: Uint8Array) {
+      return payload.byteLength
     },
   },
 })

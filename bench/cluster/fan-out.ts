@@ -1,6 +1,6 @@
 // The `fan-out` workload: throughput from one node to ten others, and memory per peer.
 import { BenchCluster } from './bench-cluster.ts'
-import { Clerk } from '../threads/clerk.ts'
+import { Collector } from '../threads/clerk.ts'
 import { collect } from '../heap.ts'
 import { payloads, sumOf } from '../threads/payload.ts'
 import { perSecond } from '../workload.ts'
@@ -23,7 +23,7 @@ async function troupe(): Promise<Repetition> {
   for (const name of names.slice(peersBefore)) await cluster.join(name)
   const bytes = ((await liveBytes()) - beforeBytes) / (peers - peersBefore)
   const { node } = cluster
-  const clerk = await Clerk.at(node)
+  const clerk = await Collector.at(node)
   const pairs = await Promise.all(
     names.map(async (name) => ({
       source: await node.spawn(sourceDefinition, `source-${name}`),
@@ -34,7 +34,7 @@ async function troupe(): Promise<Repetition> {
   return async () => {
     for (const { source, sink } of pairs)
       await sink.ask('begin', { payload: '100', messages, sources: [source], clerk: clerk.ref })
-    const told = clerk.told(peers)
+    const told = clerk.collect(peers)
     const startMs = performance.now()
     for (const { source, sink } of pairs) source.tell('start', { payload: '100', messages, sink })
     const sums = await told

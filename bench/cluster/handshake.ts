@@ -1,7 +1,7 @@
 // The `handshake` workload: the rate of mutual TLS handshakes between two processes.
-import { callTls, openTransport } from '../limit/cluster/pipe.ts'
+import { dialTls, openTransport } from '../limit/cluster/pipe.ts'
 import { makeIdentities } from '../limit/cluster/identity.ts'
-import { Partner } from './partner.ts'
+import { Subprocess } from './partner.ts'
 import { perSecond } from '../workload.ts'
 import type { BareInput } from './bare-entry.ts'
 import type { BarePeer } from '../limit/cluster/pipe.ts'
@@ -13,36 +13,36 @@ const handshakes = 320
 const places = 8
 
 /** Opens and closes one connection. */
-type Shake = () => Promise<void>
+type Connect = () => Promise<void>
 
 /** Troupe's variant also opens a transport stream, as every wire between nodes does. */
 export const handshake: Workload = {
-  troupe: () => workload('limit', shakerOfTransport),
-  tls: () => workload('tls', shakerOfTls),
+  troupe: () => workload('limit', transportConnector),
+  tls: () => workload('tls', tlsConnector),
 }
 
 async function workload(
   peer: BarePeer,
-  shaker: (own: Identity, address: string) => Promise<Shake>,
+  connector: (own: Identity, address: string) => Promise<Connect>,
 ): Promise<Repetition> {
   const [own, other] = makeIdentities()
-  const partner = await Partner.start({
+  const subprocess = await Subprocess.start({
     entry: 'bare-entry',
     input: { peer, identity: other } satisfies BareInput,
   })
-  const shake = await shaker(own, await partner.next<string>())
+  const connect = await connector(own, await subprocess.next<string>())
   return async () => {
     const startMs = performance.now()
     await Promise.all(
       Array.from({ length: places }, async () => {
-        for (let i = 0; i < handshakes / places; i++) await shake()
+        for (let i = 0; i < handshakes / places; i++) await connect()
       }),
     )
     return { 'handshake/rate': perSecond(handshakes, startMs) }
   }
 }
 
-async function shakerOfTransport(own: Identity, address: string): Promise<Shake> {
+async function transportConnector(own: Identity, address: string): Promise<Connect> {
   const transport = await openTransport(own, [])
   const { signal } = new AbortController()
   return async () => {
@@ -54,10 +54,10 @@ async function shakerOfTransport(own: Identity, address: string): Promise<Shake>
   }
 }
 
-async function shakerOfTls(own: Identity, address: string): Promise<Shake> {
+async function tlsConnector(own: Identity, address: string): Promise<Connect> {
   await Promise.resolve()
   return async () => {
-    const socket = await callTls(own, address)
+    const socket = await dialTls(own, address)
     socket.on('error', () => undefined)
     socket.destroy()
   }

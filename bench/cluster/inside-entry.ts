@@ -2,9 +2,9 @@
 import { inputOf, tell } from './parent.ts'
 import { measureBulk } from './bulk.ts'
 import { measureCuts } from './losses.ts'
-import type { InsideJob } from './inside.ts'
+import type { NetnsJob } from './inside.ts'
 import type { Sample } from '../workload.ts'
 
-const jobs: Readonly<Record<InsideJob, () => Promise<Sample>>> = { bulk: measureBulk, cut: measureCuts }
+const jobs: Readonly<Record<NetnsJob, () => Promise<Sample>>> = { bulk: measureBulk, cut: measureCuts }
 
-tell(await jobs[await inputOf<InsideJob>()]())
+tell(await jobs[await inputOf<NetnsJob>()]())

@@ -2,20 +2,20 @@
 import { echo } from '../threads/actors.ts'
 import { quantile } from '../quantile.ts'
 import type { BenchCluster } from './bench-cluster.ts'
-import type { Partner } from './partner.ts'
+import type { Subprocess } from './partner.ts'
 import type { Ref } from 'troupe'
 import type { Sample } from '../workload.ts'
 import type { EchoProtocol } from '../threads/actors.ts'
 
-export interface Loss {
+export interface FailureScenario {
   readonly workload: 'kill' | 'stop' | 'cut'
   readonly cluster: BenchCluster
   /** Starts the node that will fail. */
-  start(): Promise<Partner>
+  start(): Promise<Subprocess>
   /** Injects the failure. */
-  lose(partner: Partner): void
+  lose(subprocess: Subprocess): void
   /** Cleans up before the next round. */
-  bury(partner: Partner): Promise<void>
+  cleanUp(subprocess: Subprocess): Promise<void>
 }
 
 /** Per repetition. */
@@ -25,11 +25,11 @@ const quietMs = 1_500
 /** Ask timeout before a retry. */
 const answerMsMax = 500
 
-export async function measureLosses(loss: Loss): Promise<Sample> {
+export async function measureFailovers(loss: FailureScenario): Promise<Sample> {
   const removedMs: number[] = []
   const servingMs: number[] = []
   for (let round = 0; round < rounds; round++) {
-    const took = await measureLoss(loss, `root-${round}`)
+    const took = await measureFailover(loss, `root-${round}`)
     removedMs.push(took.removedMs)
     servingMs.push(took.servingMs)
   }
@@ -39,17 +39,17 @@ export async function measureLosses(loss: Loss): Promise<Sample> {
   }
 }
 
-async function measureLoss(
-  { cluster, start, lose, bury }: Loss,
+async function measureFailover(
+  { cluster, start, lose, cleanUp }: FailureScenario,
   name: string,
 ): Promise<{ readonly removedMs: number; readonly servingMs: number }> {
-  const partner = await start()
+  const subprocess = await start()
   const lost = cluster.numberOf('c')
   const root = await cluster.node.spawn(echo, { name, place: { node: 'c' } })
   await root.ask('echo', 'before')
   await new Promise((resolve) => setTimeout(resolve, quietMs))
   const startMs = performance.now()
-  lose(partner)
+  lose(subprocess)
   const removal = cluster.until(() => cluster.cluster.facts.member(lost) === undefined)
   const removed = removal.then(() => performance.now() - startMs)
   await answered(root)
@@ -57,7 +57,7 @@ async function measureLoss(
   const removedMs = await removed
   if (servingMs < removedMs && cluster.cluster.facts.home(name)?.member === lost)
     throw new Error('received a reply from the failed node')
-  await bury(partner)
+  await cleanUp(subprocess)
   root.stop()
   return { removedMs, servingMs }
 }

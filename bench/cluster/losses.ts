@@ -1,27 +1,27 @@
 // The `kill`, `stop` and `cut` workloads: one of three nodes crashes, pauses or is partitioned.
 import { execFileSync } from 'node:child_process'
 import { BenchCluster } from './bench-cluster.ts'
-import { inside } from './inside.ts'
-import { measureLosses } from './lose.ts'
-import type { Partner } from './partner.ts'
+import { inNetns } from './inside.ts'
+import { measureFailovers } from './lose.ts'
+import type { Subprocess } from './partner.ts'
 import type { Repetition, Sample, Workload } from '../workload.ts'
 
-export const kill: Workload = { troupe: () => onOneMachine('kill', (partner) => void partner.kill()) }
-export const stop: Workload = { troupe: () => onOneMachine('stop', (partner) => partner.stop()) }
-export const cut: Workload = { troupe: () => inside('cut') }
+export const kill: Workload = { troupe: () => onOneMachine('kill', (subprocess) => void subprocess.kill()) }
+export const stop: Workload = { troupe: () => onOneMachine('stop', (subprocess) => subprocess.stop()) }
+export const cut: Workload = { troupe: () => inNetns('cut') }
 
 async function onOneMachine(
   workload: 'kill' | 'stop',
-  lose: (partner: Partner) => void,
+  lose: (subprocess: Subprocess) => void,
 ): Promise<Repetition> {
   const cluster = await BenchCluster.found()
   await cluster.join('b')
-  const start = (): Promise<Partner> => cluster.join('c')
-  return () => measureLosses({ workload, cluster, start, lose, bury })
+  const start = (): Promise<Subprocess> => cluster.join('c')
+  return () => measureFailovers({ workload, cluster, start, lose, cleanUp })
 }
 
-function bury(partner: Partner): Promise<void> {
-  return partner.kill()
+function cleanUp(subprocess: Subprocess): Promise<void> {
+  return subprocess.kill()
 }
 
 /** The subnet prefix. The first node is host 1. */
@@ -34,21 +34,21 @@ export async function measureCuts(): Promise<Sample> {
   ip(`addr add ${network}.1/24 dev bridge`)
   ip('link set bridge up')
   const cluster = await BenchCluster.found([`/ip4/${network}.1/tcp/0`])
-  await plugged(cluster, 'b', 2)
-  return await measureLosses({
+  await joinInNetns(cluster, 'b', 2)
+  return await measureFailovers({
     workload: 'cut',
     cluster,
-    start: () => plugged(cluster, 'c', 3),
+    start: () => joinInNetns(cluster, 'c', 3),
     lose: () => ip('link set cable3 down'),
-    bury: async (partner) => {
+    cleanUp: async (subprocess) => {
       // Delete the veth pair now: the kernel removes a namespace only some time after its last process.
       ip('link del cable3')
-      await partner.kill()
+      await subprocess.kill()
     },
   })
 }
 
-function plugged(cluster: BenchCluster, name: string, host: number): Promise<Partner> {
+function joinInNetns(cluster: BenchCluster, name: string, host: number): Promise<Subprocess> {
   return cluster.join(name, {
     listen: [`/ip4/${network}.${host}/tcp/0`],
     connect: (pid) => {

@@ -6,29 +6,23 @@ import { spawn } from 'node:child_process'
 import type { ChildProcess, Serializable } from 'node:child_process'
 
 /** The entry file in this folder, and its input. */
-export interface PartnerOptions {
-  readonly entry:
-    | 'bare-entry'
-    | 'node-entry'
-    | 'inside-entry'
-    | 'start-entry'
-    | 'load-entry'
-    | 'hundred-entry'
+export interface SubprocessOptions {
+  readonly entry: 'bare-entry' | 'node-entry' | 'netns-entry' | 'start-entry' | 'load-entry' | 'hundred-entry'
   readonly input: Serializable
   /** Resolves `troupe` to the built package instead of the sources. */
   readonly isBuilt?: boolean
   /** Runs in a new network namespace. Requires root. */
-  readonly isApart?: boolean
+  readonly hasOwnNetns?: boolean
   /** Called before the input is sent. The pid also identifies the namespace. */
   readonly prepared?: (pid: number) => void
 }
 
-const living = new Set<ChildProcess>()
+const running = new Set<ChildProcess>()
 process.once('exit', () => {
-  for (const child of living) child.kill('SIGKILL')
+  for (const child of running) child.kill('SIGKILL')
 })
 
-export class Partner implements AsyncDisposable {
+export class Subprocess implements AsyncDisposable {
   readonly pid: number
   readonly #child: ChildProcess
   readonly #ended: Promise<void>
@@ -38,33 +32,33 @@ export class Partner implements AsyncDisposable {
     this.#child = child
     this.#entry = entry
     this.pid = child.pid ?? 0
-    living.add(child)
+    running.add(child)
     this.#ended = new Promise((resolve) => {
       child.once('exit', () => {
-        living.delete(child)
+        running.delete(child)
         resolve()
       })
     })
   }
 
-  static async start(options: PartnerOptions): Promise<Partner> {
-    const { entry, input, isBuilt = false, isApart = false, prepared } = options
+  static async start(options: SubprocessOptions): Promise<Subprocess> {
+    const { entry, input, isBuilt = false, hasOwnNetns = false, prepared } = options
     const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
     const file = fileURLToPath(new URL(`./${entry}.${extension}`, import.meta.url))
     const words = [process.execPath, ...(isBuilt ? [] : process.execArgv), file]
-    const [program = '', ...rest] = isApart ? ['unshare', '--net', ...words] : words
+    const [program = '', ...rest] = hasOwnNetns ? ['unshare', '--net', ...words] : words
     const child = spawn(program, rest, {
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
       serialization: 'advanced',
       // Cache compilation so that stripping the entry's types is not measured.
       env: isBuilt ? { ...process.env, NODE_COMPILE_CACHE: cacheFolder() } : process.env,
     })
-    const partner = new Partner(child, entry)
+    const subprocess = new Subprocess(child, entry)
     // Wait until the child is listening.
-    await partner.next()
-    prepared?.(partner.pid)
+    await subprocess.next()
+    prepared?.(subprocess.pid)
     child.send(input)
-    return partner
+    return subprocess
   }
 
   /** The child's next message. @throws if it exits first */
@@ -84,13 +78,13 @@ export class Partner implements AsyncDisposable {
     }
   }
 
-  send(order: Serializable): void {
-    this.#child.send(order)
+  send(request: Serializable): void {
+    this.#child.send(request)
   }
 
-  async order<T>(order: Serializable): Promise<T> {
+  async request<T>(request: Serializable): Promise<T> {
     const answer = this.next<T>()
-    this.#child.send(order)
+    this.#child.send(request)
     return await answer
   }
 

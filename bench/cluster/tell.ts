@@ -1,7 +1,7 @@
 // The workloads `tell-16` to `tell-64k`: an actor in one process tells one in another as fast as credit allows.
 import { BarePair } from './bare-pair.ts'
 import { BenchCluster } from './bench-cluster.ts'
-import { Clerk } from '../threads/clerk.ts'
+import { Collector } from '../threads/clerk.ts'
 import { payloads, sumOf } from '../threads/payload.ts'
 import { perSecond } from '../workload.ts'
 import { sink as sinkDefinition, source as sourceDefinition } from '../threads/actors.ts'
@@ -30,13 +30,13 @@ async function troupe(payload: PayloadName): Promise<Repetition> {
   const cluster = await BenchCluster.found()
   await cluster.join('b')
   const { node } = cluster
-  const clerk = await Clerk.at(node)
+  const clerk = await Collector.at(node)
   const source = await node.spawn(sourceDefinition, 'source')
   const sink = await node.spawn(sinkDefinition, { name: 'sink', place: { node: 'b' } })
   return repetition(payload, async () => {
     await sink.ask('begin', { payload, messages, sources: [source], clerk: clerk.ref })
     return async () => {
-      const told = clerk.told(1)
+      const told = clerk.collect(1)
       source.tell('start', { payload, messages, sink })
       const [sum = 0] = await told
       return sum

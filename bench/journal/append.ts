@@ -7,9 +7,9 @@ import { notebook, timeoutMs } from './notebook.ts'
 import { perSecond } from '../workload.ts'
 import { quantile } from '../quantile.ts'
 import { temporaryFolder } from './folder.ts'
-import { keepAll, keepTimed } from './writers.ts'
+import { appendAll, appendTimed } from './writers.ts'
 import type { BareCommit } from './bare-commit.ts'
-import type { Keep } from './writers.ts'
+import type { Append } from './writers.ts'
 import type { NoteSize } from './note.ts'
 import type { Repetition, Sample, Workload } from '../workload.ts'
 
@@ -25,7 +25,7 @@ export function append(job: Job): Workload {
   const { size, writers, each } = job
   return workload(job, async (keep) => {
     const startMs = performance.now()
-    await keepAll(writers, each, keep)
+    await appendAll(writers, each, keep)
     return { [`append-${size}-c${writers}/event`]: perSecond(writers * each, startMs) }
   })
 }
@@ -33,13 +33,13 @@ export function append(job: Job): Workload {
 export function ack(job: Job): Workload {
   const { size, writers, each } = job
   return workload(job, async (keep) => {
-    const tookMs = await keepTimed(writers, each, keep)
+    const tookMs = await appendTimed(writers, each, keep)
     const name = `ack-${size}-c${writers}`
     return { [`${name}/p50`]: quantile(tookMs, 0.5), [`${name}/p99`]: quantile(tookMs, 0.99) }
   })
 }
 
-type Measure = (keep: Keep) => Promise<Sample>
+type Measure = (keep: Append) => Promise<Sample>
 
 function workload(job: Job, measure: Measure): Workload {
   return {

@@ -1,14 +1,14 @@
 // Runs jobs with bounded concurrency.
 
 /** Runs `job` once for each index below `count`. */
-export async function inPlaces(
-  places: number,
+export async function runConcurrently(
+  concurrency: number,
   count: number,
   job: (index: number) => Promise<unknown>,
 ): Promise<void> {
   let next = 0
-  const place = async (): Promise<void> => {
+  const worker = async (): Promise<void> => {
     while (next < count) await job(next++)
   }
-  await Promise.all(Array.from({ length: places }, place))
+  await Promise.all(Array.from({ length: concurrency }, worker))
 }

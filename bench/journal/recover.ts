@@ -1,6 +1,6 @@
 // The `recover-100k` workloads: time from node start until the first, and all, of 100,000 durable actors reply.
 import { startNode } from 'troupe'
-import { inPlaces } from './places.ts'
+import { runConcurrently } from './places.ts'
 import { notebook, timeoutMs } from './notebook.ts'
 import { Notes } from './note.ts'
 import { temporaryFolder } from './folder.ts'
@@ -33,7 +33,7 @@ async function troupe(name: string, at: At): Promise<Repetition> {
     await using node = await startNode({ journal })
     await check(await at(node, actors / 2))
     const firstMs = performance.now() - startMs
-    await inPlaces(places, actors, async (index) => {
+    await runConcurrently(places, actors, async (index) => {
       if (index !== actors / 2) await check(await at(node, index))
     })
     return { [`${name}/first`]: firstMs, [`${name}/eager`]: performance.now() - startMs }
@@ -43,7 +43,7 @@ async function troupe(name: string, at: At): Promise<Repetition> {
 async function fill(journal: string): Promise<void> {
   await using node = await startNode({ journal })
   const notes = new Notes('100')
-  await inPlaces(places, actors, async (index) => {
+  await runConcurrently(places, actors, async (index) => {
     const ref = await node.spawn(notebook, `notebook/${index}`)
     const some = Array.from({ length: eventsOfEach }, (_, number) => notes.make(index + number))
     await ref.ask('fill', some, { timeoutMs })

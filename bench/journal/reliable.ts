@@ -1,7 +1,7 @@
 // The `reliable` workload: reliable messages between durable actors, persisted by both sender and receiver.
 import { defineActor, startNode } from 'troupe'
 import { Gate } from '../gate.ts'
-import { keepAll } from './writers.ts'
+import { appendAll } from './writers.ts'
 import { Notes } from './note.ts'
 import { perSecond } from '../workload.ts'
 import { temporaryFolder } from './folder.ts'
@@ -36,7 +36,7 @@ async function troupe(): Promise<Repetition> {
   return async () => {
     const startMs = performance.now()
     const end = done.opened()
-    await keepAll(pairs, messagesOfEach, (writer, seq) => {
+    await appendAll(pairs, messagesOfEach, (writer, seq) => {
       // There is a ref for each sender.
       const ref = refs[writer] as (typeof refs)[number]
       return ref.ask('send', notes.make(writer * messagesOfEach + seq), { timeoutMs })

@@ -6,7 +6,7 @@ import { fillNotebook, never, notebookWith, timeoutMs } from './notebook.ts'
 import { Notes } from './note.ts'
 import { perSecond } from '../workload.ts'
 import { temporaryFolder } from './folder.ts'
-import { keepAll } from './writers.ts'
+import { appendAll } from './writers.ts'
 import type { BareCommit } from './bare-commit.ts'
 import type { Repetition, Workload } from '../workload.ts'
 
@@ -44,7 +44,7 @@ async function troupe(): Promise<Repetition> {
 
 async function filled(commit: BareCommit): Promise<void> {
   const notes = new Notes('100')
-  await keepAll(aheadMax, events / aheadMax, (writer, seq) =>
+  await appendAll(aheadMax, events / aheadMax, (writer, seq) =>
     commit.write(writer, seq, notes.bytes(writer + seq)),
   )
 }

@@ -1,7 +1,7 @@
 // The `snapshot` workload: the write cost and recovery benefit of snapshots.
 import { startNode } from 'troupe'
 import { fillNotebook, never, notebook, notebookWith, timeoutMs } from './notebook.ts'
-import { keepAll } from './writers.ts'
+import { appendAll } from './writers.ts'
 import { Notes } from './note.ts'
 import { perSecond } from '../workload.ts'
 import { temporaryFolder } from './folder.ts'
@@ -40,7 +40,7 @@ async function writing(node: Node, name: string, definition: Notebook): Promise<
   )
   return async () => {
     const startMs = performance.now()
-    await keepAll(writers, eventsOfEach, (writer, seq) => {
+    await appendAll(writers, eventsOfEach, (writer, seq) => {
       // There is a ref for each writer.
       const ref = refs[writer] as (typeof refs)[number]
       return ref.ask('note', notes.make(writer * eventsOfEach + seq), { timeoutMs })

@@ -26,7 +26,7 @@ async function troupe(): Promise<Repetition> {
   const done = new Gate()
   let finished = 0
   const member = defineActor('member', {
-    state: (seed: number) => ({ dice: new Dice(seed), left: 0, all: [] as readonly Ref<Member>[] }),
+    state: (seed: number) => ({ dice: new Xorshift(seed), left: 0, all: [] as readonly Ref<Member>[] }),
     on: {
       meet(self, all: readonly Ref<Member>[]) {
         self.state.all = all
@@ -74,12 +74,12 @@ interface Group {
 
 class BareMember implements Behaviour {
   readonly #group: Group
-  readonly #dice: Dice
+  readonly #dice: Xorshift
   #left = 0
 
   constructor(group: Group, seed: number) {
     this.#group = group
-    this.#dice = new Dice(seed)
+    this.#dice = new Xorshift(seed)
   }
 
   receive(message: { readonly type: 'start' | 'ping' | 'pong'; readonly from: Cell }, cell: Cell): void {
@@ -100,7 +100,7 @@ class BareMember implements Behaviour {
 }
 
 /** Picks members with Marsaglia's xorshift, which is too cheap to affect the result. */
-class Dice {
+class Xorshift {
   #bits: number
 
   constructor(seed: number) {

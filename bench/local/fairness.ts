@@ -19,7 +19,7 @@ const timerMs = 1
 export const fairness: Workload = { troupe, limit }
 
 /** Drives one peer's implementation. */
-interface Crowd {
+interface LoadDriver {
   /** Starts the flood; it goes on until `flood.isOn` is false. */
   readonly start: () => void
   /** Starts the peer's timer, which reports to `Flood.rang`. */
@@ -121,14 +121,14 @@ async function limit(): Promise<Repetition> {
     })
 }
 
-async function measured(flood: Flood, crowd: Crowd): Promise<Sample> {
+async function measured(flood: Flood, driver: LoadDriver): Promise<Sample> {
   flood.timerLagsMs.length = 0
   flood.quietDelaysMs.length = 0
   flood.isOn = true
   await using echo = await Echo.open()
-  for (let i = 0; i < ballsPerPair; i++) crowd.start()
-  crowd.ring()
-  const whispering = setInterval(() => crowd.whisper(performance.now()), 1)
+  for (let i = 0; i < ballsPerPair; i++) driver.start()
+  driver.ring()
+  const whispering = setInterval(() => driver.whisper(performance.now()), 1)
   const roundTripsMs = await echo.roundTripsMs(measureMs)
   clearInterval(whispering)
   flood.isOn = false

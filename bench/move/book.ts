@@ -1,7 +1,7 @@
 // The durable actor of the replication workloads.
 import { defineActor } from 'troupe'
 
-export const book = defineActor('book', {
+export const durableActor = defineActor('book', {
   state: () => ({ notes: 0 }),
   events: {
     noted(state, _text: string) {

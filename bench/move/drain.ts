@@ -1,7 +1,7 @@
 // The `drain` workload: throughput of other traffic while 10,000 actors move between two processes.
 import { asker as askerDefinition, echo as echoDefinition } from '../threads/actors.ts'
 import { pairOfNodes } from './pause.ts'
-import { porter } from './porter.ts'
+import { statefulActor } from './porter.ts'
 import { stateBytes } from './moves.ts'
 import type { Repetition, Workload } from '../workload.ts'
 
@@ -16,7 +16,9 @@ export const drain: Workload = { troupe }
 async function troupe(): Promise<Repetition> {
   const { node, cluster } = await pairOfNodes()
   const names = Array.from({ length: actors }, (_, index) => `porter-${index}`)
-  await Promise.all(names.map(async (name) => (await node.spawn(porter, name)).ask('carry', stateBytes)))
+  await Promise.all(
+    names.map(async (name) => (await node.spawn(statefulActor, name)).ask('carry', stateBytes)),
+  )
   const asker = await node.spawn(askerDefinition, 'asker')
   const echo = await node.spawn(echoDefinition, { name: 'echo', place: { node: 'b' } })
   /** Measures asks per second while the predicate holds. */

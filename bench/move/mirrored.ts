@@ -1,7 +1,7 @@
 // The `mirrored` workload: the extra commit latency of replicating to another node's disk.
 import { BenchCluster } from '../cluster/bench-cluster.ts'
-import { book } from './book.ts'
-import { keepTimed } from '../journal/writers.ts'
+import { durableActor } from './book.ts'
+import { appendTimed } from '../journal/writers.ts'
 import { Notes } from '../journal/note.ts'
 import { quantile } from '../quantile.ts'
 import type { Repetition, Workload } from '../workload.ts'
@@ -26,13 +26,13 @@ async function troupe(): Promise<Repetition> {
   const p50Of = async (name: string, onNodeLoss: 'rehome' | 'wait'): Promise<number> => {
     const books = await Promise.all(
       Array.from({ length: writers }, (_, index) =>
-        node.spawn(book, { name: `${name}-${index}`, onNodeLoss }),
+        node.spawn(durableActor, { name: `${name}-${index}`, onNodeLoss }),
       ),
     )
     const keep = async (writer: number, seq: number): Promise<unknown> =>
       await books[writer]?.ask('note', notes.make(seq).text)
-    await keepTimed(writers, 5, keep)
-    const tookMs = await keepTimed(writers, each, keep)
+    await appendTimed(writers, 5, keep)
+    const tookMs = await appendTimed(writers, each, keep)
     for (const one of books) one.stop()
     return quantile(tookMs, 0.5)
   }

@@ -1,7 +1,7 @@
 // The workload `moves`: many small actors go from one process to the other, some hundreds of them at a time.
 import { pairOfNodes } from './pause.ts'
 import { perSecond } from '../workload.ts'
-import { porter } from './porter.ts'
+import { statefulActor } from './porter.ts'
 import type { Repetition, Workload } from '../workload.ts'
 
 const actors = 4_000
@@ -13,7 +13,9 @@ export const moves: Workload = { troupe }
 async function troupe(): Promise<Repetition> {
   const { node, cluster } = await pairOfNodes()
   const names = Array.from({ length: actors }, (_, index) => `porter-${index}`)
-  await Promise.all(names.map(async (name) => (await node.spawn(porter, name)).ask('carry', stateBytes)))
+  await Promise.all(
+    names.map(async (name) => (await node.spawn(statefulActor, name)).ask('carry', stateBytes)),
+  )
   let to = 'a'
   return async () => {
     to = to === 'a' ? 'b' : 'a'

@@ -1,7 +1,7 @@
 // The `pause-1k` to `pause-16m` workloads: the pause a caller sees while an actor moves between two processes.
 import { BenchCluster } from '../cluster/bench-cluster.ts'
 import { Caller } from '../threads/caller.ts'
-import { porter } from './porter.ts'
+import { statefulActor } from './porter.ts'
 import { quantile } from '../quantile.ts'
 import type { Repetition, Workload } from '../workload.ts'
 
@@ -19,7 +19,7 @@ export function pause(size: keyof typeof sizes): Workload {
 async function troupe(size: keyof typeof sizes): Promise<Repetition> {
   const { bytes, moves } = sizes[size]
   const { node } = await pairOfNodes()
-  const ref = await node.spawn(porter, 'porter')
+  const ref = await node.spawn(statefulActor, 'porter')
   const entries = await ref.ask('carry', bytes)
   let name = 'a'
   return async () => {

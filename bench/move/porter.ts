@@ -1,5 +1,5 @@
 // An actor with a configurable state size.
-import { ballast } from '../threads/ballast.ts'
+import { sampleState } from '../threads/ballast.ts'
 import { defineActor } from 'troupe'
 import type { Entry } from '../threads/ballast.ts'
 
@@ -15,11 +15,11 @@ function pieces(count: number): Uint8Array[] {
   return Array.from({ length: count }, (_, index) => new Uint8Array(pieceBytes).fill(index))
 }
 
-export const porter = defineActor('porter', {
+export const statefulActor = defineActor('porter', {
   state: (): Load => ({ entries: [] }),
   on: {
     carry(self, bytes: number) {
-      self.state.entries = bytes <= recordBytesMax ? ballast(bytes) : pieces(bytes / pieceBytes)
+      self.state.entries = bytes <= recordBytesMax ? sampleState(bytes) : pieces(bytes / pieceBytes)
       return self.state.entries.length
     },
     /** The entry count shows whether the state is intact. */

@@ -1,5 +1,5 @@
 // The `rehome` workload: kills a node with 1,000 durable actors and times their recovery with all acknowledged events.
-import { book } from './book.ts'
+import { durableActor } from './book.ts'
 import { mirroredTrio } from './mirrored.ts'
 import { quantile } from '../quantile.ts'
 import type { BenchCluster } from '../cluster/bench-cluster.ts'
@@ -26,18 +26,18 @@ async function troupe(): Promise<Repetition> {
 }
 
 async function lose(bench: BenchCluster, name: string): Promise<number> {
-  const partner = await bench.join('d')
+  const subprocess = await bench.join('d')
   const lost = bench.numberOf('d')
   await bench.until(() => (bench.cluster.facts.member(lost)?.mirrors.length ?? 0) > 0)
   const books = await Promise.all(
     Array.from({ length: actors }, (_, index) =>
-      bench.node.spawn(book, { name: `${name}-${index}`, place: { node: 'd' } }),
+      bench.node.spawn(durableActor, { name: `${name}-${index}`, place: { node: 'd' } }),
     ),
   )
   for (let note = 0; note < notesEach; note++)
     await Promise.all(books.map((one) => one.ask('note', 'a line')))
   const startMs = performance.now()
-  await partner.kill()
+  await subprocess.kill()
   const counts = await Promise.all(books.map(notesOf))
   const tookMs = performance.now() - startMs
   if (counts.some((count) => count !== notesEach)) throw new Error('an actor lost acknowledged events')

@@ -1,9 +1,9 @@
 // The workloads `load` and `seeds`: five simulated nodes under load while nothing goes wrong, and typical seeds of a minute each.
 import { availableParallelism } from 'node:os'
-import { Crowd, usual } from '../../scenarios/sim/crowd.ts'
-import { drawPlan } from '../../scenarios/sim/plan.ts'
+import { RandomWorkload, defaultProfile } from '../../scenarios/sim/crowd.ts'
+import { generatePlan } from '../../scenarios/sim/plan.ts'
 import { perSecond } from '../workload.ts'
-import { SeedCrew } from '../../scenarios/sim/seed-crew.ts'
+import { SeedPool } from '../../scenarios/sim/seed-crew.ts'
 import { runSimulation } from '../../scenarios/sim/simulation.ts'
 import type { Outcome } from '../../scenarios/sim/simulation.ts'
 import type { Workload } from '../workload.ts'
@@ -19,8 +19,8 @@ const seedsOfCore = 5
 export const load: Workload = {
   troupe: async () => async () => {
     const sinceMs = performance.now()
-    const plan = drawPlan(1, { nodes, kinds: [], threads: 0, troubleMs })
-    const outcome = await runSimulation(plan, new Crowd({ ...usual, pauseMs: busyMs }))
+    const plan = generatePlan(1, { nodes, kinds: [], threads: 0, troubleMs })
+    const outcome = await runSimulation(plan, new RandomWorkload({ ...defaultProfile, pauseMs: busyMs }))
     const ratio = outcome.simulatedMs / (performance.now() - sinceMs)
     mustHold(outcome)
     return { 'events/rate': perSecond(outcome.turns, sinceMs), 'speed/ratio': ratio }
@@ -30,11 +30,11 @@ export const load: Workload = {
 export const seeds: Workload = {
   troupe: async () => {
     const cores = availableParallelism()
-    const crew = new SeedCrew({ wishes: { nodes, troubleMs } }, cores)
+    const crew = new SeedPool({ wishes: { nodes, troubleMs } }, cores)
     const played = Array.from({ length: seedsOfCore * cores }, (_, index) => index + 1)
     return async () => {
       const sinceMs = performance.now()
-      await crew.play(played, (found) => mustHold(found))
+      await crew.run(played, (found) => mustHold(found))
       return { 'seeds/rate': perSecond(played.length, sinceMs) }
     }
   },

@@ -1,6 +1,6 @@
 // The actors of the suite `threads`; each thread of a node loads them from here.
 import { defineActor } from 'troupe'
-import { grind } from './grind.ts'
+import { cpuWork } from './grind.ts'
 import { measureAsks } from './latencies.ts'
 import { payloads } from './payload.ts'
 import type { Ref } from 'troupe'
@@ -9,7 +9,7 @@ import type { AskFigures } from './latencies.ts'
 import type { PayloadName } from './payload.ts'
 
 /** Receives job results on the main thread; see collector.ts. */
-export type ClerkProtocol = { done(value: number): void }
+export type CollectorProtocol = { done(value: number): void }
 export type SourceProtocol = { start(job: SourceJob): void; credit(): void }
 export type SinkProtocol = { begin(job: SinkJob): void; take(payload: unknown): void }
 
@@ -25,7 +25,7 @@ export interface SinkJob {
   readonly messages: number
   readonly sources: readonly Ref<SourceProtocol>[]
   /** Receives the checksum. */
-  readonly clerk: Ref<ClerkProtocol>
+  readonly clerk: Ref<CollectorProtocol>
 }
 
 /** Sends two batches initially and one more per credit. */
@@ -107,22 +107,22 @@ export interface AskJob {
 export const asker = defineActor('asker', {
   on: {
     run(_self, job: AskJob): Promise<AskFigures> {
-      return measureAsks(job.asks, job.places, (_place, question) => job.echo.ask('echo', question))
+      return measureAsks(job.asks, job.places, (_place, request) => job.echo.ask('echo', request))
     },
   },
 })
 
-export interface GrindJob {
+export interface CpuJob {
   readonly left: number
-  readonly clerk: Ref<ClerkProtocol>
+  readonly clerk: Ref<CollectorProtocol>
 }
 
 /** Does one job for each message, and tells itself to go on. */
-export const grinder = defineActor('grinder', {
+export const cpuWorker = defineActor('grinder', {
   state: () => ({ value: 1 }),
   on: {
-    grind(self, job: GrindJob) {
-      self.state.value = grind(self.state.value)
+    grind(self, job: CpuJob) {
+      self.state.value = cpuWork(self.state.value)
       if (job.left > 1) self.ref.tell('grind', { left: job.left - 1, clerk: job.clerk })
       else job.clerk.tell('done', self.state.value)
     },
@@ -130,7 +130,7 @@ export const grinder = defineActor('grinder', {
 })
 
 /** Has a state of some size, and answers at once. */
-export const traveller = defineActor('traveller', {
+export const movable = defineActor('traveller', {
   state: (ballast: readonly Entry[]) => ({ ballast, calls: 0 }),
   on: {
     call({ state }) {
@@ -140,10 +140,10 @@ export const traveller = defineActor('traveller', {
 })
 
 /** Blocks or crashes its thread. */
-export const saboteur = defineActor('saboteur', {
+export const threadKiller = defineActor('saboteur', {
   on: {
     block() {
-      for (;;) grind(1)
+      for (;;) cpuWork(1)
     },
     crash() {
       process.exit(1)

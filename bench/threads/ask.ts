@@ -8,7 +8,7 @@ import type { BarePeer } from './bare-ends.ts'
 import type { Sample, Workload } from '../workload.ts'
 
 /** Concurrency (`places`) and asks per repetition. */
-interface Manner {
+interface AskConfig {
   readonly places: number
   readonly asks: number
   readonly sample: (figures: AskFigures) => Sample
@@ -26,27 +26,27 @@ export const ask64: Workload = workload({
   sample: (figures) => ({ 'ask64/ask': figures.perSecond }),
 })
 
-function workload(manner: Manner): Workload {
-  const repetition = (run: () => Promise<AskFigures>) => async () => manner.sample(await run())
+function workload(config: AskConfig): Workload {
+  const repetition = (run: () => Promise<AskFigures>) => async () => config.sample(await run())
   return {
-    troupe: async () => repetition(await troupe(manner)),
-    limit: async () => repetition(await bare(manner, 'limit')),
-    postmessage: async () => repetition(await bare(manner, 'postmessage')),
+    troupe: async () => repetition(await troupe(config)),
+    limit: async () => repetition(await bare(config, 'limit')),
+    postmessage: async () => repetition(await bare(config, 'postmessage')),
   }
 }
 
 /** Longer than any repetition. */
 const timeoutMs = 60_000
 
-async function troupe({ places, asks }: Manner): Promise<() => Promise<AskFigures>> {
+async function troupe({ places, asks }: AskConfig): Promise<() => Promise<AskFigures>> {
   const node = await startThreadedNode(2)
   const asker = await node.spawn(askerDefinition, { name: 'asker', place: { thread: 1 } })
   const echo = await node.spawn(echoDefinition, { name: 'echo', place: { thread: 2 } })
   return () => asker.ask('run', { echo, places, asks }, { timeoutMs })
 }
 
-async function bare({ places, asks }: Manner, peer: BarePeer): Promise<() => Promise<AskFigures>> {
+async function bare({ places, asks }: AskConfig, peer: BarePeer): Promise<() => Promise<AskFigures>> {
   const threads = new BareThreads(peer, 2)
   await threads.connect(1, 2)
-  return () => threads.order(1, { name: 'ask', to: 2, places, asks })
+  return () => threads.request(1, { name: 'ask', to: 2, places, asks })
 }

@@ -8,7 +8,7 @@ export interface Entry {
 }
 
 /** Returns entries whose JSON is just over `bytes` long. */
-export function ballast(bytes: number): Entry[] {
+export function sampleState(bytes: number): Entry[] {
   const entries: Entry[] = []
   for (let left = bytes; left > 0; left -= JSON.stringify(entries.at(-1)).length + 1) {
     const id = 100_000 + entries.length

@@ -10,7 +10,7 @@ export const role = { source: 0, sink: 1, echo: 2, asker: 3 } as const
 
 /** Handles the messages for one id. */
 export interface Role {
-  hear(kind: number, payload: unknown, from: Link): void
+  receive(kind: number, payload: unknown, from: Link): void
 }
 
 /** Sums the messages and grants credit to all sources together. */
@@ -38,7 +38,7 @@ export class BareSink implements Role {
     return this.#done.promise
   }
 
-  hear(_kind: number, payload: unknown): void {
+  receive(_kind: number, payload: unknown): void {
     // The sources send the matching payload type.
     this.#sum += this.#read(payload as never)
     if (--this.#left === 0) this.#done.resolve(this.#sum)
@@ -65,11 +65,11 @@ export class BareSource implements Role {
   }
 
   start(): void {
-    this.hear()
-    this.hear()
+    this.receive()
+    this.receive()
   }
 
-  hear(): void {
+  receive(): void {
     const end = Math.min(this.#messages, this.#sent + this.#credit)
     for (let index = this.#sent; index < end; index++) this.#sink.tell(role.sink, 0, this.#make(index))
     this.#sent = end
@@ -77,7 +77,7 @@ export class BareSource implements Role {
 }
 
 export const bareEcho: Role = {
-  hear(place, payload, from) {
+  receive(place, payload, from) {
     from.tell(role.asker, place, payload)
   },
 }
@@ -92,17 +92,17 @@ export class BareAsker implements Role {
   }
 
   run(places: number, asks: number): Promise<AskFigures> {
-    return measureAsks(asks, places, (place, question) => this.#ask(place, question))
+    return measureAsks(asks, places, (place, request) => this.#ask(place, request))
   }
 
-  hear(place: number, payload: unknown): void {
+  receive(place: number, payload: unknown): void {
     this.#waiting[place]?.(payload)
   }
 
-  #ask(place: number, question: unknown): Promise<unknown> {
+  #ask(place: number, request: unknown): Promise<unknown> {
     return new Promise((resolve) => {
       this.#waiting[place] = resolve
-      this.#echo.tell(role.echo, place, question)
+      this.#echo.tell(role.echo, place, request)
     })
   }
 }

@@ -4,7 +4,7 @@ import { Cell } from '../limit/cell.ts'
 import { tell } from '../limit/pump.ts'
 import { BareAsker, bareEcho, BareSink, BareSource, role } from './bare-roles.ts'
 import { openLink } from './bare-ends.ts'
-import { grind, grindJobs } from './grind.ts'
+import { cpuWork, cpuJobs } from './grind.ts'
 import type { Behaviour } from '../limit/cell.ts'
 import type { BareEnd } from './bare-ends.ts'
 import type { Link } from './link.ts'
@@ -12,7 +12,7 @@ import type { Role } from './bare-roles.ts'
 import type { PayloadName } from './payload.ts'
 
 /** Each command gets one response on completion. The main thread is number 0. */
-export type Order =
+export type Command =
   | { readonly name: 'connect'; readonly thread: number; readonly end: BareEnd }
   | { readonly name: 'sink'; readonly from: number; readonly payload: PayloadName; readonly messages: number }
   | { readonly name: 'source'; readonly to: number; readonly payload: PayloadName; readonly messages: number }
@@ -33,32 +33,34 @@ const links: Link[] = []
 const roles: Role[] = []
 roles[role.echo] = bareEcho
 
-port.on('message', ({ number, value }: Numbered<Order>) => {
-  void obey(value).then((answer) => port.postMessage({ number, value: answer } satisfies Numbered<unknown>))
+port.on('message', ({ number, value }: Numbered<Command>) => {
+  void execute(value).then((answer) =>
+    port.postMessage({ number, value: answer } satisfies Numbered<unknown>),
+  )
 })
 
-async function obey(order: Order): Promise<unknown> {
-  switch (order.name) {
+async function execute(command: Command): Promise<unknown> {
+  switch (command.name) {
     case 'connect':
-      return connect(order.thread, order.end)
+      return connect(command.thread, command.end)
     case 'sink': {
-      const sink = new BareSink(order.payload, order.messages, [linkTo(order.from)])
+      const sink = new BareSink(command.payload, command.messages, [linkTo(command.from)])
       roles[role.sink] = sink
       return sink.counted()
     }
     case 'source': {
-      const source = new BareSource(order.payload, order.messages, linkTo(order.to))
+      const source = new BareSource(command.payload, command.messages, linkTo(command.to))
       roles[role.source] = source
       return source.start()
     }
     case 'ask': {
-      const asker = new BareAsker(linkTo(order.to))
+      const asker = new BareAsker(linkTo(command.to))
       roles[role.asker] = asker
-      return asker.run(order.places, order.asks)
+      return asker.run(command.places, command.asks)
     }
     case 'grind':
       return new Promise<number>((done) => {
-        tell(new Cell(new Grinder(done)), grindJobs)
+        tell(new Cell(new CpuWorker(done)), cpuJobs)
       })
     case 'answer':
       return undefined
@@ -70,7 +72,7 @@ async function obey(order: Order): Promise<unknown> {
 function connect(thread: number, end: BareEnd): void {
   const link = openLink(end)
   links[thread] = link
-  link.listen((to, kind, payload) => roles[to]?.hear(kind, payload, link))
+  link.listen((to, kind, payload) => roles[to]?.receive(kind, payload, link))
 }
 
 function linkTo(thread: number): Link {
@@ -79,7 +81,7 @@ function linkTo(thread: number): Link {
   return link
 }
 
-class Grinder implements Behaviour {
+class CpuWorker implements Behaviour {
   readonly #done: (value: number) => void
   #value = 1
 
@@ -88,7 +90,7 @@ class Grinder implements Behaviour {
   }
 
   receive(left: number, cell: Cell): void {
-    this.#value = grind(this.#value)
+    this.#value = cpuWork(this.#value)
     if (left > 1) tell(cell, left - 1)
     else this.#done(this.#value)
   }

@@ -2,7 +2,7 @@
 import { Worker } from 'node:worker_threads'
 import { newEnds } from './bare-ends.ts'
 import type { BareEnd, BarePeer } from './bare-ends.ts'
-import type { Numbered, Order } from './bare-thread.ts'
+import type { Numbered, Command } from './bare-thread.ts'
 
 export class BareThreads implements AsyncDisposable {
   readonly #peer: BarePeer
@@ -22,22 +22,22 @@ export class BareThreads implements AsyncDisposable {
   }
 
   /** Makes a link between a thread and the main one, and returns the end that stays here. */
-  async meet(thread: number): Promise<BareEnd> {
+  async connectToMain(thread: number): Promise<BareEnd> {
     const [end, otherEnd] = newEnds(this.#peer)
     await this.#connect(thread, 0, otherEnd)
     return end
   }
 
   /** Sends a command and resolves with its response. */
-  order<T>(thread: number, order: Order): Promise<T> {
-    return this.#thread(thread).order(order)
+  request<T>(thread: number, command: Command): Promise<T> {
+    return this.#thread(thread).request(command)
   }
 
   /** Crashes a worker and resolves when its replacement responds. */
   async replace(thread: number): Promise<void> {
     await this.#thread(thread).crash()
     this.#threads[thread - 1] = new BareThread()
-    await this.order(thread, { name: 'answer' })
+    await this.request(thread, { name: 'answer' })
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -45,7 +45,7 @@ export class BareThreads implements AsyncDisposable {
   }
 
   #connect(thread: number, other: number, end: BareEnd): Promise<void> {
-    return this.#thread(thread).order({ name: 'connect', thread: other, end }, [end.port])
+    return this.#thread(thread).request({ name: 'connect', thread: other, end }, [end.port])
   }
 
   #thread(number: number): BareThread {
@@ -61,7 +61,7 @@ class BareThread {
     new URL(`./bare-thread.${import.meta.url.endsWith('.ts') ? 'ts' : 'js'}`, import.meta.url),
   )
   readonly #waiting = new Map<number, (answer: unknown) => void>()
-  #orders = 0
+  #lastId = 0
 
   constructor() {
     this.#worker.on('message', ({ number, value }: Numbered<unknown>) => {
@@ -70,19 +70,19 @@ class BareThread {
     })
   }
 
-  order<T>(order: Order, transfer: Parameters<Worker['postMessage']>[1] = []): Promise<T> {
-    const number = ++this.#orders
+  request<T>(command: Command, transfer: Parameters<Worker['postMessage']>[1] = []): Promise<T> {
+    const number = ++this.#lastId
     const answer = new Promise<unknown>((resolve) => {
       this.#waiting.set(number, resolve)
     })
-    this.#worker.postMessage({ number, value: order } satisfies Numbered<Order>, transfer)
+    this.#worker.postMessage({ number, value: command } satisfies Numbered<Command>, transfer)
     // The response type depends on the command.
     return answer as Promise<T>
   }
 
   async crash(): Promise<void> {
     const ended = new Promise((resolve) => this.#worker.once('exit', resolve))
-    void this.order({ name: 'crash' })
+    void this.request({ name: 'crash' })
     await ended
   }
 

@@ -1,36 +1,36 @@
 // A main-thread actor that collects job results for the measurement loop.
 import { defineActor } from 'troupe'
 import type { Node, Ref } from 'troupe'
-import type { ClerkProtocol } from './actors.ts'
+import type { CollectorProtocol } from './actors.ts'
 
-export class Clerk {
-  readonly ref: Ref<ClerkProtocol>
-  readonly #desk: Desk
+export class Collector {
+  readonly ref: Ref<CollectorProtocol>
+  readonly #results: ResultBuffer
 
-  private constructor(ref: Ref<ClerkProtocol>, desk: Desk) {
+  private constructor(ref: Ref<CollectorProtocol>, results: ResultBuffer) {
     this.ref = ref
-    this.#desk = desk
+    this.#results = results
   }
 
-  static async at(node: Node): Promise<Clerk> {
-    const desk = new Desk()
+  static async at(node: Node): Promise<Collector> {
+    const results = new ResultBuffer()
     const definition = defineActor('clerk', {
       on: {
         done(_self, value: number) {
-          desk.put(value)
+          results.put(value)
         },
       },
     })
-    return new Clerk(await node.spawn(definition, { name: 'clerk', place: 'main' }), desk)
+    return new Collector(await node.spawn(definition, { name: 'clerk', place: 'main' }), results)
   }
 
   /** Resolves with the next `count` results. Call it before the first can arrive. */
-  told(count: number): Promise<readonly number[]> {
-    return this.#desk.filled(count)
+  collect(count: number): Promise<readonly number[]> {
+    return this.#results.filled(count)
   }
 }
 
-class Desk {
+class ResultBuffer {
   #values: number[] = []
   #wanted = 0
   #filled: PromiseWithResolvers<readonly number[]> = Promise.withResolvers()

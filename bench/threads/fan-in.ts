@@ -1,7 +1,7 @@
 // The workload `fan-in`: an actor in each thread tells the same one in the main thread.
 import { BareSink, role } from './bare-roles.ts'
 import { BareThreads } from './bare-threads.ts'
-import { Clerk } from './clerk.ts'
+import { Collector } from './clerk.ts'
 import { openLink } from './bare-ends.ts'
 import { payloads, sumOf } from './payload.ts'
 import { sink as sinkDefinition, source as sourceDefinition } from './actors.ts'
@@ -24,7 +24,7 @@ export const fanIn: Workload = {
 
 async function troupe(): Promise<Repetition> {
   const node = await startThreadedNode(threadNumbers.length)
-  const clerk = await Clerk.at(node)
+  const clerk = await Collector.at(node)
   const sink = await node.spawn(sinkDefinition, { name: 'sink', place: 'main' })
   const sources = await Promise.all(
     threadNumbers.map((thread) =>
@@ -38,7 +38,7 @@ async function troupe(): Promise<Repetition> {
       sources,
       clerk: clerk.ref,
     })
-    const told = clerk.told(1)
+    const told = clerk.collect(1)
     for (const source of sources) source.tell('start', { payload, messages, sink })
     const [sum = 0] = await told
     return sum
@@ -50,16 +50,16 @@ async function bare(peer: BarePeer): Promise<Repetition> {
   const links: Link[] = []
   let sink: BareSink | undefined
   for (const thread of threadNumbers) {
-    const link = openLink(await threads.meet(thread))
+    const link = openLink(await threads.connectToMain(thread))
     link.listen((to, _kind, told) => {
-      if (to === role.sink) sink?.hear(0, told)
+      if (to === role.sink) sink?.receive(0, told)
     })
     links.push(link)
   }
   return repetition(() => {
     sink = new BareSink(payload, messages * links.length, links)
     for (const thread of threadNumbers) {
-      void threads.order(thread, { name: 'source', to: 0, payload, messages })
+      void threads.request(thread, { name: 'source', to: 0, payload, messages })
     }
     return sink.counted()
   })

@@ -1,12 +1,12 @@
 // Purely CPU-bound work.
 
 /** Jobs per actor. Each is one message and takes tens of microseconds. */
-export const grindJobs = 20_000
+export const cpuJobs = 20_000
 
 const rounds = 8_000
 
 /** @returns a number that depends on all of the work, so that none of it can be left out */
-export function grind(seed: number): number {
+export function cpuWork(seed: number): number {
   let value = seed | 1
   for (let i = 0; i < rounds; i++) {
     // After Marsaglia's xorshift.

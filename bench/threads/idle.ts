@@ -21,7 +21,7 @@ async function troupe(): Promise<Repetition> {
 async function limit(): Promise<Repetition> {
   const threads = new BareThreads('limit', 2)
   await threads.connect(1, 2)
-  return repetition(() => threads.order(1, { name: 'ask', to: 2, places: 1, asks: 1 }))
+  return repetition(() => threads.request(1, { name: 'ask', to: 2, places: 1, asks: 1 }))
 }
 
 /** @param rouse lets all threads do something */

@@ -10,7 +10,7 @@ export interface AskFigures {
 }
 
 /** Sends one request for the caller with index `place`. */
-type Ask = (place: number, question: unknown) => Promise<unknown>
+type Ask = (place: number, request: unknown) => Promise<unknown>
 
 /** Runs `places` concurrent callers with 100-byte requests and verifies each echo. */
 export async function measureAsks(asks: number, places: number, ask: Ask): Promise<AskFigures> {

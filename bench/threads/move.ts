@@ -1,9 +1,9 @@
 // The `move-1k` to `move-1m` workloads: the pause a caller sees while an actor moves between two threads.
-import { ballast } from './ballast.ts'
+import { sampleState } from './ballast.ts'
 import { Caller } from './caller.ts'
 import { quantile } from '../quantile.ts'
 import { startThreadedNode } from './troupe-node.ts'
-import { traveller } from './actors.ts'
+import { movable } from './actors.ts'
 import type { Repetition, Workload } from '../workload.ts'
 
 const sizes = {
@@ -19,7 +19,7 @@ export function move(size: keyof typeof sizes): Workload {
 async function troupe(size: keyof typeof sizes): Promise<Repetition> {
   const { bytes, moves } = sizes[size]
   const node = await startThreadedNode(2)
-  const ref = await node.spawn(traveller, { name: 'traveller', place: { thread: 1 } }, ballast(bytes))
+  const ref = await node.spawn(movable, { name: 'traveller', place: { thread: 1 } }, sampleState(bytes))
   let thread = 1
   return async () => {
     const pausesMs: number[] = []

@@ -1,8 +1,8 @@
 // The workloads `moves` and `moves-10k`: many small actors go from one thread to the other, a thousand of them at a time.
-import { ballast } from './ballast.ts'
+import { sampleState } from './ballast.ts'
 import { perSecond } from '../workload.ts'
 import { startThreadedNode } from './troupe-node.ts'
-import { traveller } from './actors.ts'
+import { movable } from './actors.ts'
 import type { Repetition, Sample, Workload } from '../workload.ts'
 
 /** A small actor's state. */
@@ -23,10 +23,10 @@ async function troupe(
   sample: (count: number, startMs: number) => Sample,
 ): Promise<Repetition> {
   const node = await startThreadedNode(2)
-  const state = ballast(stateBytes)
+  const state = sampleState(stateBytes)
   const refs = await Promise.all(
     Array.from({ length: actors }, (_, index) =>
-      node.spawn(traveller, { name: `traveller-${index}`, place: { thread: 1 } }, state),
+      node.spawn(movable, { name: `traveller-${index}`, place: { thread: 1 } }, state),
     ),
   )
   let thread = 1

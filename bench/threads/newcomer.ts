@@ -11,7 +11,7 @@ export interface ThreadCost {
 }
 
 /** Threads to average over. */
-const weighed = 4
+const measuredThreads = 4
 
 const cost = process.argv[2] === 'troupe' ? await troupe() : await limit()
 process.send?.(cost, undefined, {}, () => process.exit())
@@ -20,9 +20,9 @@ process.send?.(cost, undefined, {}, () => process.exit())
 async function troupe(): Promise<ThreadCost> {
   // The first of all loads the modules of the main thread.
   await startedNode(1, 'first')
-  const small = await gained(() => startedNode(1, 'small'))
-  const large = await gained(() => startedNode(1 + weighed, 'large'))
-  return { readyMs: small.tookMs, rssBytes: (large.bytes - small.bytes) / weighed }
+  const small = await measureGrowth(() => startedNode(1, 'small'))
+  const large = await measureGrowth(() => startedNode(1 + measuredThreads, 'large'))
+  return { readyMs: small.tookMs, rssBytes: (large.bytes - small.bytes) / measuredThreads }
 }
 
 /** Resolves when an actor in each thread has answered. */
@@ -39,13 +39,15 @@ async function startedNode(threads: number, name: string): Promise<void> {
 
 async function limit(): Promise<ThreadCost> {
   await startBareWorker()
-  const { tookMs } = await gained(startBareWorker)
-  const { bytes } = await gained(() => Promise.all(Array.from({ length: weighed }, startBareWorker)))
-  return { readyMs: tookMs, rssBytes: bytes / weighed }
+  const { tookMs } = await measureGrowth(startBareWorker)
+  const { bytes } = await measureGrowth(() =>
+    Promise.all(Array.from({ length: measuredThreads }, startBareWorker)),
+  )
+  return { readyMs: tookMs, rssBytes: bytes / measuredThreads }
 }
 
 /** Measures the RSS growth and duration of `start`. */
-async function gained(
+async function measureGrowth(
   start: () => Promise<unknown>,
 ): Promise<{ readonly bytes: number; readonly tookMs: number }> {
   await collect()

@@ -1,6 +1,6 @@
 // The `postmessage` baseline: one postMessage call per message.
 import type { MessagePort } from 'node:worker_threads'
-import type { Hear, Link } from './link.ts'
+import type { MessageHandler, Link } from './link.ts'
 
 interface Posted {
   readonly to: number
@@ -20,8 +20,8 @@ export class PortLink implements Link {
     this.#port.postMessage({ to, kind, payload } satisfies Posted)
   }
 
-  listen(hear: Hear): void {
+  listen(onMessage: MessageHandler): void {
     // The other end posts nothing else.
-    this.#port.on('message', ({ to, kind, payload }: Posted) => hear(to, kind, payload))
+    this.#port.on('message', ({ to, kind, payload }: Posted) => onMessage(to, kind, payload))
   }
 }

@@ -1,6 +1,6 @@
 // The workloads `replace-blocked` and `replace-crashed`: a thread is lost, and its actors answer again from another one.
 import { BareThreads } from './bare-threads.ts'
-import { echo, saboteur } from './actors.ts'
+import { echo, threadKiller } from './actors.ts'
 import { startThreadedNode } from './troupe-node.ts'
 import type { Ref } from 'troupe'
 import type { EchoProtocol } from './actors.ts'
@@ -14,7 +14,7 @@ async function troupe(how: 'block' | 'crash', figure: string): Promise<Repetitio
   return async () => {
     await using node = await startThreadedNode(2)
     const bystander = await node.spawn(echo, { name: 'bystander', place: { thread: 1 } })
-    const culprit = await node.spawn(saboteur, { name: 'culprit', place: { thread: 1 } })
+    const culprit = await node.spawn(threadKiller, { name: 'culprit', place: { thread: 1 } })
     await bystander.ask('echo', 'before')
     const startMs = performance.now()
     culprit.tell(how)
@@ -38,7 +38,7 @@ async function answered(ref: Ref<EchoProtocol>): Promise<void> {
 
 async function limit(): Promise<Repetition> {
   const threads = new BareThreads('limit', 1)
-  await threads.order(1, { name: 'answer' })
+  await threads.request(1, { name: 'answer' })
   return async () => {
     const startMs = performance.now()
     await threads.replace(1)

@@ -1,8 +1,8 @@
 // The `scaling` workload: speedup of CPU-bound work on two threads over one.
 import { BareThreads } from './bare-threads.ts'
-import { Clerk } from './clerk.ts'
-import { grinder } from './actors.ts'
-import { grindJobs } from './grind.ts'
+import { Collector } from './clerk.ts'
+import { cpuWorker } from './actors.ts'
+import { cpuJobs } from './grind.ts'
 import { startThreadedNode } from './troupe-node.ts'
 import type { Repetition, Workload } from '../workload.ts'
 
@@ -12,13 +12,13 @@ export const scaling: Workload = { troupe, limit }
 
 async function troupe(): Promise<Repetition> {
   const node = await startThreadedNode(threadNumbers.length)
-  const clerk = await Clerk.at(node)
+  const clerk = await Collector.at(node)
   const grinders = await Promise.all(
-    threadNumbers.map((thread) => node.spawn(grinder, { name: `grinder-${thread}`, place: { thread } })),
+    threadNumbers.map((thread) => node.spawn(cpuWorker, { name: `grinder-${thread}`, place: { thread } })),
   )
   return repetition(async (count) => {
-    const told = clerk.told(count)
-    for (const one of grinders.slice(0, count)) one.tell('grind', { left: grindJobs, clerk: clerk.ref })
+    const told = clerk.collect(count)
+    for (const one of grinders.slice(0, count)) one.tell('grind', { left: cpuJobs, clerk: clerk.ref })
     await told
   })
 }
@@ -26,7 +26,9 @@ async function troupe(): Promise<Repetition> {
 async function limit(): Promise<Repetition> {
   const threads = new BareThreads('limit', threadNumbers.length)
   return repetition(async (count) => {
-    await Promise.all(threadNumbers.slice(0, count).map((thread) => threads.order(thread, { name: 'grind' })))
+    await Promise.all(
+      threadNumbers.slice(0, count).map((thread) => threads.request(thread, { name: 'grind' })),
+    )
   })
 }
 

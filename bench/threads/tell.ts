@@ -1,6 +1,6 @@
 // The workloads `tell-16` to `tell-64k`: an actor in one thread tells one in another as fast as credit allows.
 import { BareThreads } from './bare-threads.ts'
-import { Clerk } from './clerk.ts'
+import { Collector } from './clerk.ts'
 import { payloads, sumOf } from './payload.ts'
 import { sink as sinkDefinition, source as sourceDefinition } from './actors.ts'
 import { startThreadedNode } from './troupe-node.ts'
@@ -20,13 +20,13 @@ export function tell(payload: PayloadName): Workload {
 async function troupe(payload: PayloadName): Promise<Repetition> {
   const { messages } = payloads[payload]
   const node = await startThreadedNode(2)
-  const clerk = await Clerk.at(node)
+  const clerk = await Collector.at(node)
   const source = await node.spawn(sourceDefinition, { name: 'source', place: { thread: 1 } })
   const sink = await node.spawn(sinkDefinition, { name: 'sink', place: { thread: 2 } })
   return repetition(payload, async () => {
     await sink.ask('begin', { payload, messages, sources: [source], clerk: clerk.ref })
     return async () => {
-      const told = clerk.told(1)
+      const told = clerk.collect(1)
       source.tell('start', { payload, messages, sink })
       const [sum = 0] = await told
       return sum
@@ -39,10 +39,10 @@ async function bare(payload: PayloadName, peer: BarePeer): Promise<Repetition> {
   const threads = new BareThreads(peer, 2)
   await threads.connect(1, 2)
   return repetition(payload, async () => {
-    const counted = threads.order<number>(2, { name: 'sink', from: 1, payload, messages })
-    await threads.order(2, { name: 'answer' })
+    const counted = threads.request<number>(2, { name: 'sink', from: 1, payload, messages })
+    await threads.request(2, { name: 'answer' })
     return () => {
-      void threads.order(1, { name: 'source', to: 2, payload, messages })
+      void threads.request(1, { name: 'source', to: 2, payload, messages })
       return counted
     }
   })

@@ -3,13 +3,16 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import type { Peer, Repetition, Workload } from '../workload.ts'
-import type { ThreadCost } from './newcomer.ts'
+import type { ThreadCost } from './thread-cost-entry.ts'
 
-export const thread: Workload = { troupe: () => newcomer('troupe'), limit: () => newcomer('limit') }
+export const thread: Workload = {
+  troupe: () => measureInChild('troupe'),
+  limit: () => measureInChild('limit'),
+}
 
-async function newcomer(peer: Peer): Promise<Repetition> {
+async function measureInChild(peer: Peer): Promise<Repetition> {
   const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
-  const entry = fileURLToPath(new URL(`./newcomer.${extension}`, import.meta.url))
+  const entry = fileURLToPath(new URL(`./thread-cost-entry.${extension}`, import.meta.url))
   return async () => {
     const child = fork(entry, [peer])
     const message = once(child, 'message') as Promise<[ThreadCost]>

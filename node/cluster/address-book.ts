@@ -6,7 +6,7 @@ export const bookPeersMax = 1_000
 /** Maximum file size. */
 export const bookBytesMax = 1_048_576
 
-export interface BookEntry {
+export interface AddressBookEntry {
   readonly peer: PeerId
   readonly name: string
   readonly addresses: readonly string[]
@@ -16,7 +16,7 @@ export class AddressBook {
   readonly #disk: Disk
   readonly #file: string
   readonly #failed: (fault: unknown) => void
-  #entries: readonly BookEntry[] = []
+  #entries: readonly AddressBookEntry[] = []
   #text = ''
   #written: Promise<void> = Promise.resolve()
   #isWriting = false
@@ -29,7 +29,7 @@ export class AddressBook {
     this.#failed = failed
   }
 
-  get entries(): readonly BookEntry[] {
+  get entries(): readonly AddressBookEntry[] {
     return this.#entries
   }
 
@@ -44,7 +44,7 @@ export class AddressBook {
   }
 
   /** Replaces the entries (current and former peers), truncating at the limit. */
-  keep(entries: readonly BookEntry[]): void {
+  save(entries: readonly AddressBookEntry[]): void {
     this.#entries = entries.slice(0, bookPeersMax)
     this.#isStale = true
     if (!this.#isWriting) this.#written = this.#write()
@@ -73,7 +73,7 @@ export class AddressBook {
   }
 }
 
-function entryOf(value: unknown): BookEntry[] {
+function entryOf(value: unknown): AddressBookEntry[] {
   const { peer, name, addresses } = Object(value) as Record<string, unknown>
   if (typeof peer !== 'string' || typeof name !== 'string' || !Array.isArray(addresses)) return []
   return [{ peer, name, addresses: addresses.filter((one) => typeof one === 'string') }]

@@ -1,18 +1,18 @@
 // Runs this node's council replica and exposes the replicated state and proposals.
-import { Applied } from './applied.ts'
-import { Directory } from './directory.ts'
+import { AppliedIndex } from './applied.ts'
+import { StateReplica } from './directory.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { isTrustedKind, mayPropose } from './proposal-gate.ts'
 import { Proposals } from './proposals.ts'
-import { seatOf } from './seat.ts'
+import { voterIdOf } from './seat.ts'
 import { startCouncil } from '../../actors/cluster/council/start-council.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
-import type { ClusterParts } from './cluster-parts.ts'
+import type { ClusterDeps } from './cluster-parts.ts'
 import type { Council } from '../../actors/cluster/council/council.ts'
 import type { Peers } from './peers.ts'
 
-export interface AgreementParts extends Pick<
-  ClusterParts,
+export interface CouncilClientDeps extends Pick<
+  ClusterDeps,
   'clock' | 'random' | 'storage' | 'founds' | 'transport' | 'definitions'
 > {
   readonly peers: Peers
@@ -21,16 +21,16 @@ export interface AgreementParts extends Pick<
 }
 
 /** Callbacks must not throw. */
-export interface AgreementEvents {
+export interface CouncilClientEvents {
   /** The leader, term or voter set changed. */
   changed(): void
   /** The local replica stopped because of a failure. */
   stopped(fault: Error): void
 }
 
-export class Agreement {
-  readonly directory: Directory = new Directory()
-  readonly applied: Applied = new Applied(() => this.council)
+export class CouncilClient {
+  readonly directory: StateReplica = new StateReplica()
+  readonly applied: AppliedIndex = new AppliedIndex(() => this.council)
   readonly proposals: Proposals = new Proposals(() => this.council)
   #council: Council | undefined = undefined
 
@@ -48,18 +48,18 @@ export class Agreement {
   }
 
   /** @throws {Fault} `council-damaged` `disk-failed` */
-  async open(parts: AgreementParts, events: AgreementEvents): Promise<void> {
-    const { clock, random, storage, founds, transport, definitions, peers, contacts } = parts
-    const goesAnywhere = (name: string): boolean => definitions.goesAnywhere(name)
+  async open(deps: CouncilClientDeps, events: CouncilClientEvents): Promise<void> {
+    const { clock, random, storage, founds, transport, definitions, peers, contacts } = deps
+    const goesAnywhere = (name: string): boolean => definitions.allowsUntrustedNodes(name)
     const council = await startCouncil({
-      self: seatOf(transport.peer),
+      self: voterIdOf(transport.peer),
       machine: this.directory,
       clock,
       random: random.fork('council'),
       storage,
       found: founds,
       contacts,
-      send: (to, bytes) => peers.sayTo(to, 'council', bytes),
+      send: (to, bytes) => peers.sendTo(to, 'council', bytes),
       admits: (seat, of, data) =>
         of === 'command' &&
         mayPropose({ facts: this.facts, goesAnywhere }, { seat, kind: peers.kindOf(seat) }, data),

@@ -1,7 +1,7 @@
 // Lets callers wait until the local replica has applied a council log index.
 import type { Council } from '../../actors/cluster/council/council.ts'
 
-export class Applied {
+export class AppliedIndex {
   readonly #council: () => Council
   /** Unsorted, because there are few concurrent waiters. */
   readonly #waiting: { readonly index: number; readonly run: () => void }[] = []

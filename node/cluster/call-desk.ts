@@ -1,14 +1,14 @@
 // Connects a node that has a join token but no certificate to a join server.
-import { askByLetter } from './letter.ts'
+import { sendJoinRequest } from './letter.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { knock } from '../../transports/libp2p/foyer.ts'
+import { openJoinStream } from '../../transports/libp2p/foyer.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { DeskCall } from '../trust/cluster-verbs.ts'
+import type { JoinChannel } from '../trust/cluster-verbs.ts'
 import type { JoinToken } from '../trust/join-token.ts'
 import type { PeerId } from '../../runtime/transport.ts'
 
 /** An open connection to a join server. */
-export interface OpenCall extends DeskCall {
+export interface OpenJoinConnection extends JoinChannel {
   readonly peer: PeerId
   readonly address: string
 }
@@ -17,13 +17,13 @@ export interface OpenCall extends DeskCall {
  * Tries the token's addresses in order.
  * @throws {Fault} `address-missing` · the last one's `address-unusable` · `peer-unreachable` · `peer-refused`
  */
-export async function callDesk(token: JoinToken, clock: Clock): Promise<OpenCall> {
+export async function connectToJoinServer(token: JoinToken, clock: Clock): Promise<OpenJoinConnection> {
   const { cluster, fingerprint } = token
   let last: unknown = addressMissing()
   for (const address of token.addresses) {
     try {
-      const stream = await knock({ address, cluster, fingerprint, clock })
-      const ask = (question: Uint8Array): Promise<Uint8Array> => askByLetter(stream, question, clock)
+      const stream = await openJoinStream({ address, cluster, fingerprint, clock })
+      const ask = (request: Uint8Array): Promise<Uint8Array> => sendJoinRequest(stream, request, clock)
       return { peer: stream.peer, address, binding: stream.binding, ask }
     } catch (fault) {
       last = fault

@@ -4,21 +4,21 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { CouncilStorage } from '../../actors/cluster/council/council.ts'
 import type { Definitions } from '../definitions.ts'
 import type { DialTarget, NodeKind, PeerStream, Transport } from '../../runtime/transport.ts'
-import type { EntityKeeper } from '../entities/entity-keeper.ts'
-import type { Fleet } from '../threads/fleet.ts'
+import type { EntityManager } from '../entities/entity-keeper.ts'
+import type { ThreadCoordinator } from '../threads/fleet.ts'
 import type { NodeUsage } from './load-report.ts'
 import type { MoveStep } from './moves/move-step.ts'
 import type { Random } from '../../runtime/random.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 
-export interface ClusterParts {
+export interface ClusterDeps {
   readonly name: string
   /** The cluster's id. */
   readonly cluster: string
   readonly kind: NodeKind
   readonly labels: readonly string[]
   readonly runtime: Runtime
-  readonly fleet: Fleet
+  readonly fleet: ThreadCoordinator
   readonly definitions: Definitions
   readonly clock: Clock
   readonly random: Random
@@ -30,11 +30,11 @@ export interface ClusterParts {
   readonly mirrors?: number | undefined
   /** Whether this node bootstraps the cluster on its first start. */
   readonly founds: boolean
-  readonly keeper: EntityKeeper
+  readonly keeper: EntityManager
   /** Process utilization. If omitted, load is not reported. */
   usage?(): NodeUsage
   /** Test hook, called at each local step of a node move. */
-  failpoint?(step: MoveStep, top: string): void
+  failpoint?(step: MoveStep, rootPath: string): void
   /** Handles a join request, possibly from a peer without a certificate. Returns undefined to reject it. */
   guest?(stream: PeerStream, letter: Uint8Array): Promise<Uint8Array | undefined>
   /** Rejection counts from the transport and the join server, by reason. */

@@ -1,7 +1,7 @@
 // Parses the cluster forms of the `place` spawn option.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
-import type { ClusterWish } from '../../actors/cluster/placement/place-on.ts'
+import type { ClusterPlacement } from '../../actors/cluster/placement/place-on.ts'
 import type { NodeKind } from '../../runtime/transport.ts'
 
 /** Maximum characters of an invalid value shown in the fault. */
@@ -12,7 +12,7 @@ const kinds: ReadonlySet<unknown> = new Set<NodeKind>(['initial', 'trusted', 'lo
  * Returns the node placement, or undefined if `value` selects a local thread.
  * @throws {Fault} `place-invalid`
  */
-export function readClusterPlace(value: unknown): ClusterWish | undefined {
+export function readClusterPlace(value: unknown): ClusterPlacement | undefined {
   if (value === 'anywhere') return value
   if (typeof value !== 'object' || value === null) return undefined
   const { node, kind, label, near } = value as Record<string, unknown>

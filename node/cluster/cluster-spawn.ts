@@ -11,17 +11,17 @@ import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { LocalRef } from '../../runtime/ref.ts'
 import type { ChildOptions } from '../../runtime/supervision.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
-import type { ClusterWish } from '../../actors/cluster/placement/place-on.ts'
-import type { LossWish, OnLoss } from '../../actors/cluster/state/home.ts'
+import type { ClusterPlacement } from '../../actors/cluster/placement/place-on.ts'
+import type { LossPolicy, OnLoss } from '../../actors/cluster/state/home.ts'
 import type { Member } from '../../actors/cluster/state/member.ts'
-import type { Fleet } from '../threads/fleet.ts'
-import type { SpawnWish } from './node-desk.ts'
+import type { ThreadCoordinator } from '../threads/fleet.ts'
+import type { RemoteSpawnRequest } from './node-desk.ts'
 
-export interface ClusterRequest {
+export interface ClusterSpawnRequest {
   readonly definition: ActorDefinition
   /** Not yet validated. */
   readonly place: unknown
-  readonly onNodeLoss: LossWish | undefined
+  readonly onNodeLoss: LossPolicy | undefined
   /** Whether to return the existing instance if there is one. */
   readonly isSingleton?: boolean | undefined
   /** Path of a remote actor whose termination stops this root. */
@@ -30,8 +30,8 @@ export interface ClusterRequest {
   readonly args: readonly unknown[]
 }
 
-export interface ClusterSpawnParts {
-  readonly fleet: Fleet
+export interface ClusterSpawnDeps {
+  readonly fleet: ThreadCoordinator
   facts(): ClusterFacts
   member(): number
   isDraining(): boolean
@@ -42,38 +42,41 @@ export interface ClusterSpawnParts {
    * Spawns a root on another node.
    * @returns its path @throws {Fault} `node-lost` and those of a spawn
    */
-  spawnAt(member: number, wish: SpawnWish): Promise<string>
+  spawnAt(member: number, placement: RemoteSpawnRequest): Promise<string>
 }
 
-const losses: ReadonlySet<unknown> = new Set<LossWish>(['rehome', 'wait', 'stop'])
+const losses: ReadonlySet<unknown> = new Set<LossPolicy>(['rehome', 'wait', 'stop'])
 
 /**
  * Spawns a root on this or another node.
  * @throws {Fault} those of `node.spawn`, and `place-invalid` `node-unknown` `node-draining` `definition-unhosted`
  * `place-split` `node-lost`
  */
-export async function spawnInCluster(parts: ClusterSpawnParts, request: ClusterRequest): Promise<LocalRef> {
+export async function spawnInCluster(
+  deps: ClusterSpawnDeps,
+  request: ClusterSpawnRequest,
+): Promise<LocalRef> {
   const { name } = request.options
-  if (request.isSingleton !== true || name === undefined) return await spawnOne(parts, request)
-  const { host } = parts.fleet.resident.station.runtime
-  return await spawnSingleton(name, { ...parts, host, spawn: () => spawnOne(parts, request) })
+  if (request.isSingleton !== true || name === undefined) return await spawnOne(deps, request)
+  const { host } = deps.fleet.resident.station.runtime
+  return await spawnSingleton(name, { ...deps, host, spawn: () => spawnOne(deps, request) })
 }
 
-async function spawnOne(parts: ClusterSpawnParts, request: ClusterRequest): Promise<LocalRef> {
-  const { fleet } = parts
+async function spawnOne(deps: ClusterSpawnDeps, request: ClusterSpawnRequest): Promise<LocalRef> {
+  const { fleet } = deps
   const { definition, place, options, args, isSingleton, owner } = request
   const { name, ...rest } = options
   if (name !== undefined) checkPath(name)
-  const wish = readClusterPlace(place)
-  const target = wish === undefined ? parts.member() : memberFor(parts, wish, request)
-  const onLoss = readOnLoss(request, parts.facts().member(target))
-  if (target !== parts.member()) {
+  const placement = readClusterPlace(place)
+  const target = placement === undefined ? deps.member() : memberFor(deps, placement, request)
+  const onLoss = readOnLoss(request, deps.facts().member(target))
+  if (target !== deps.member()) {
     const { name: of, version } = definition
-    const wished = { definition: of, version, name, args, options: rest, onLoss, isSingleton, owner }
-    return refAt(fleet.resident.station.runtime.host, await parts.spawnAt(target, wished))
+    const remoteRequest = { definition: of, version, name, args, options: rest, onLoss, isSingleton, owner }
+    return refAt(fleet.resident.station.runtime.host, await deps.spawnAt(target, remoteRequest))
   }
-  if (parts.isDraining()) throw draining(name ?? definition.name)
-  const threads = wish === undefined ? readPlace(place) : 'auto'
+  if (deps.isDraining()) throw draining(name ?? definition.name)
+  const threads = placement === undefined ? readPlace(place) : 'auto'
   return await fleet.spawn({
     definition,
     name,
@@ -86,14 +89,18 @@ async function spawnOne(parts: ClusterSpawnParts, request: ClusterRequest): Prom
   })
 }
 
-function memberFor(parts: ClusterSpawnParts, wish: ClusterWish, request: ClusterRequest): number {
+function memberFor(
+  deps: ClusterSpawnDeps,
+  placement: ClusterPlacement,
+  request: ClusterSpawnRequest,
+): number {
   const { definition, options } = request
-  const facts = placeOnFacts(parts.facts(), {
+  const facts = placeOnFacts(deps.facts(), {
     path: options.name ?? definition.name,
     definition: `${definition.name}@${definition.version}`,
-    near: typeof wish === 'object' && 'near' in wish ? parts.ownerOf(wish.near) : undefined,
+    near: typeof placement === 'object' && 'near' in placement ? deps.ownerOf(placement.near) : undefined,
   })
-  const placed = placeOn(wish, facts)
+  const placed = placeOn(placement, facts)
   if (Fault.is(placed)) throw placed
   return placed.member
 }
@@ -102,7 +109,7 @@ function memberFor(parts: ClusterSpawnParts, wish: ClusterWish, request: Cluster
  * Returns the requested node-loss policy or a safe default. A root on an untrusted node stops with that node,
  * unless its definition has `moves: 'anywhere'`.
  */
-function readOnLoss(request: ClusterRequest, target: Member | undefined): OnLoss {
+function readOnLoss(request: ClusterSpawnRequest, target: Member | undefined): OnLoss {
   const { definition, onNodeLoss, options } = request
   if (target !== undefined && !isTrusted(target) && definition.spec.moves !== 'anywhere') {
     if (onNodeLoss === undefined || onNodeLoss === 'stop') return 'stop'
@@ -126,7 +133,7 @@ function readOnLoss(request: ClusterRequest, target: Member | undefined): OnLoss
 }
 
 function lossInvalid(
-  { definition, options }: ClusterRequest,
+  { definition, options }: ClusterSpawnRequest,
   why: string,
   how: { readonly hint: string },
 ): Fault {

@@ -1,11 +1,11 @@
 // Production wiring for a cluster node: libp2p, disk storage and certificate renewal.
 import { join } from 'node:path'
 import { AddressBook } from './address-book.ts'
-import { askByLetter } from './letter.ts'
+import { sendJoinRequest } from './letter.ts'
 import { Cluster } from './cluster.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { FoundNodes } from './found-nodes.ts'
-import { OwnAddresses, placeOf } from './own-addresses.ts'
+import { DiscoveredNodes } from './found-nodes.ts'
+import { AdvertisedAddresses, withoutPeerId } from './own-addresses.ts'
 import { openLibp2pTransport } from '../../transports/libp2p/libp2p-transport.ts'
 import { Renewal } from '../trust/renewal.ts'
 import { SharedTrust } from './shared-trust.ts'
@@ -16,7 +16,7 @@ import { systemUsage } from '../system-usage.ts'
 import { Trust } from '../trust/trust.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { ClusterOptions } from './cluster-options.ts'
-import type { ClusterParts } from './cluster-parts.ts'
+import type { ClusterDeps } from './cluster-parts.ts'
 import type { DialTarget, PeerStream, Transport } from '../../runtime/transport.ts'
 import type { Libp2pTransport } from '../../transports/libp2p/libp2p-transport.ts'
 import type { Random } from '../../runtime/random.ts'
@@ -28,7 +28,7 @@ const localAddresses: readonly string[] = ['/ip4/127.0.0.1/tcp/0']
 export const renewMsMax = 10_000
 
 /** The dependencies that come from the node itself. */
-export type ClusterSeat = Pick<ClusterParts, 'name' | 'runtime' | 'fleet' | 'definitions' | 'keeper'> & {
+export type ClusterNodeDeps = Pick<ClusterDeps, 'name' | 'runtime' | 'fleet' | 'definitions' | 'keeper'> & {
   readonly clock: Clock
   readonly random: Random
 }
@@ -41,69 +41,77 @@ export type ClusterSeat = Pick<ClusterParts, 'name' | 'runtime' | 'fleet' | 'def
 export async function openSystemCluster(
   options: ClusterOptions,
   keys: TrustFolder,
-  seat: ClusterSeat,
+  nodeDeps: ClusterNodeDeps,
 ): Promise<Cluster> {
-  const trust = await Trust.open(keys, seat.clock)
-  const own = new OwnAddresses(new SystemDisk(), join(options.folder, 'addresses.json'))
+  const trust = await Trust.open(keys, nodeDeps.clock)
+  const own = new AdvertisedAddresses(new SystemDisk(), join(options.folder, 'addresses.json'))
   try {
-    return await openWhereItWas(options, seat, { trust, own })
+    return await openAtPreviousAddress(options, nodeDeps, { trust, own })
   } catch (fault) {
     await trust.close()
     throw fault
   }
 }
 
-interface Kept {
+interface StoredState {
   readonly trust: Trust
-  readonly own: OwnAddresses
+  readonly own: AdvertisedAddresses
 }
 
 /** Without explicit listen addresses, reuses the previous ones if they are still free. */
-async function openWhereItWas(options: ClusterOptions, seat: ClusterSeat, kept: Kept): Promise<Cluster> {
-  const before = options.listen === undefined && kept.trust.kind !== 'local' ? await kept.own.read() : []
-  const listen = before.filter((address) => address.startsWith('/ip4/127.0.0.1/')).map(placeOf)
-  if (listen.length === 0) return await openAt(options, seat, kept)
+async function openAtPreviousAddress(
+  options: ClusterOptions,
+  nodeDeps: ClusterNodeDeps,
+  stored: StoredState,
+): Promise<Cluster> {
+  const before = options.listen === undefined && stored.trust.kind !== 'local' ? await stored.own.read() : []
+  const listen = before.filter((address) => address.startsWith('/ip4/127.0.0.1/')).map(withoutPeerId)
+  if (listen.length === 0) return await openAt(options, nodeDeps, stored)
   try {
-    return await openAt({ ...options, listen }, seat, kept)
+    return await openAt({ ...options, listen }, nodeDeps, stored)
   } catch (fault) {
     if (!Fault.is(fault) || fault.code !== 'address-unusable') throw fault
-    return await openAt(options, seat, kept)
+    return await openAt(options, nodeDeps, stored)
   }
 }
 
-async function openAt(options: ClusterOptions, seat: ClusterSeat, kept: Kept): Promise<Cluster> {
-  const { clock, random } = seat
-  const found = new FoundNodes()
-  let hear = (target: DialTarget): void => found.add(target)
-  const transport = await openTransport(options, kept.trust, {
+async function openAt(
+  options: ClusterOptions,
+  nodeDeps: ClusterNodeDeps,
+  stored: StoredState,
+): Promise<Cluster> {
+  const { clock, random } = nodeDeps
+  const found = new DiscoveredNodes()
+  let listener = (target: DialTarget): void => found.add(target)
+  const transport = await openTransport(options, stored.trust, {
     clock,
     random,
-    found: (target) => hear(target),
+    found: (target) => listener(target),
   })
-  return await open(options, seat, {
-    ...kept,
+  return await open(options, nodeDeps, {
+    ...stored,
     transport,
     listening: (tell) => {
-      hear = tell
+      listener = tell
       for (const target of found) tell(target)
     },
   })
 }
 
-interface Opened extends Kept {
+interface Opened extends StoredState {
   readonly transport: Libp2pTransport
   readonly listening: (tell: (target: DialTarget) => void) => void
 }
 
 async function open(
   options: ClusterOptions,
-  seat: ClusterSeat,
+  nodeDeps: ClusterNodeDeps,
   { trust, own, transport, listening }: Opened,
 ): Promise<Cluster> {
-  const { clock } = seat
+  const { clock } = nodeDeps
   const founds = trust.authority !== undefined
   const cluster = await Cluster.open({
-    ...seat,
+    ...nodeDeps,
     cluster: trust.cluster,
     kind: trust.kind,
     labels: options.labels ?? [],
@@ -111,16 +119,16 @@ async function open(
     transport,
     storage: { disk: new SystemDurableDisk(), folder: join(options.folder, 'council') },
     book: new AddressBook(new SystemDisk(), join(options.folder, 'peers.json'), (fault) =>
-      seat.runtime.host.events.emit('file-unkept', { path: seat.name }, fault),
+      nodeDeps.runtime.host.events.emit('file-unkept', { path: nodeDeps.name }, fault),
     ),
     seeds: (options.seeds ?? []).map((address) => ({ addresses: [address] })),
     founds,
     usage: systemUsage,
-    guest: (stream, letter) => answerGuest(trust, stream, letter),
-    refused: () => [transport.refusals, trust.desk?.refused ?? new Map()],
+    guest: (stream, request) => handleJoinRequest(trust, stream, request),
+    refused: () => [transport.refusals, trust.joinServer?.refused ?? new Map()],
     listening,
   })
-  const ended = lookAfter(trust, cluster, { transport, clock })
+  const ended = maintainTrust(trust, cluster, { transport, clock })
   own.follow(cluster, transport.peer)
   await own.settled()
   cluster.onClosed(async () => {
@@ -132,7 +140,7 @@ async function open(
 }
 
 /** Starts certificate renewal and syncs trust roots and revocations with the cluster. @returns a stop function */
-function lookAfter(
+function maintainTrust(
   trust: Trust,
   cluster: Cluster,
   { transport, clock }: { readonly transport: Transport; readonly clock: Clock },
@@ -171,7 +179,7 @@ function watchCertificate({ credentials }: Trust, { company }: Cluster): () => v
   let last = credentials.current.certificate
   return credentials.watch(() => {
     const { certificate } = credentials.current
-    if (certificate !== last) company.recertified()
+    if (certificate !== last) company.certificateRenewed()
     last = certificate
   })
 }
@@ -197,21 +205,21 @@ async function openTransport(
     announce,
     relays,
     isRelay: trust.kind === 'proxy',
-    takesGuests: trust.desk !== undefined,
+    takesGuests: trust.joinServer !== undefined,
     ...(isDiscovered === true ? { found: (peer, addresses) => found({ peer, addresses }) } : {}),
   })
 }
 
 /** Issues a certificate to a peer with a token or an expiring certificate. */
-async function answerGuest(
-  { desk }: Trust,
+async function handleJoinRequest(
+  { joinServer: desk }: Trust,
   stream: PeerStream,
-  letter: Uint8Array,
+  request: Uint8Array,
 ): Promise<Uint8Array | undefined> {
   if (desk === undefined) return undefined
   const { binding = new Uint8Array(0) } = stream as PeerStream & { readonly binding?: Uint8Array }
   const peer = stream.peer === '' ? {} : { peer: stream.peer }
-  return await desk.answer(letter, { source: sourceOf(stream.address), binding, ...peer })
+  return await desk.answer(request, { source: sourceOf(stream.address), binding, ...peer })
 }
 
 /** Strips the port so that each host counts as one source. */
@@ -225,8 +233,8 @@ async function renew(
   cluster: Cluster,
   { transport, clock }: { readonly transport: Transport; readonly clock: Clock },
 ): Promise<void> {
-  if (trust.desk !== undefined) {
-    await trust.renewAlone()
+  if (trust.joinServer !== undefined) {
+    await trust.renewLocally()
     return
   }
   const signers = [...cluster.facts.members()].filter(({ kind }) => kind === 'initial')
@@ -242,7 +250,7 @@ async function renew(
     const late = clock.alarm(clock.now() + renewMsMax, () => controller.abort())
     try {
       const stream = await transport.dial({ peer, addresses }, 'foyer', controller.signal)
-      await trust.renew((question) => askByLetter(stream, question, clock), new Uint8Array(0))
+      await trust.renew((question) => sendJoinRequest(stream, question, clock), new Uint8Array(0))
       return
     } catch (fault) {
       last = fault

@@ -1,128 +1,133 @@
 // A node's cluster service: wires together discovery, membership, consensus and remote messaging.
-import { Agreement } from './agreement.ts'
-import { Bindings } from './bindings.ts'
-import { ClusterGuide } from './cluster-guide.ts'
+import { CouncilClient } from './agreement.ts'
+import { MemberLinks } from './bindings.ts'
+import { ClusterResolver } from './cluster-guide.ts'
 import type { EventKind } from '../../runtime/event-log.ts'
-import { Moves } from './moves/moves.ts'
-import { Ways } from './ways.ts'
-import { EntityKinds } from './entity-kinds.ts'
-import { GroupDesk } from './group-desk.ts'
-import { Errands } from './errands.ts'
-import { Homecoming } from '../mirrors/homecoming.ts'
-import { openLoadReport } from './open-load-report.ts'
-import { OwnThreads } from './own-threads.ts'
-import { inherit } from '../mirrors/inheritance.ts'
+import { NodeMoves } from './moves/moves.ts'
+import { RouteInvalidation } from './ways.ts'
+import { ClusterEntityTypes } from './entity-kinds.ts'
+import { GroupsApi } from './group-desk.ts'
+import { PeerRpc } from './errands.ts'
+import { RejoinRecovery } from '../mirrors/homecoming.ts'
+import { startLoadReport } from './open-load-report.ts'
+import { ThreadBridge } from './own-threads.ts'
+import { claimAndFetch } from '../mirrors/inheritance.ts'
 import { openMirrors } from '../mirrors/open-mirrors.ts'
-import { Company } from './company.ts'
-import { Reactions } from './reactions.ts'
+import { PeerNetwork } from './company.ts'
+import { ChangeHandlers } from './reactions.ts'
 import { RootClaims } from './root-claims.ts'
 import { spawnInCluster } from './cluster-spawn.ts'
-import { Shards } from './shards.ts'
-import { Standing } from './standing.ts'
-import { Voters, votersEveryMs } from './voters.ts'
+import { ShardHandoff } from './shards.ts'
+import { MemberLifecycle } from './standing.ts'
+import { VoterManager, votersEveryMs } from './voters.ts'
 import type { Alarm } from '../../runtime/clock.ts'
-import type { ClusterParts } from './cluster-parts.ts'
+import type { ClusterDeps } from './cluster-parts.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
-import type { ClusterRequest } from './cluster-spawn.ts'
+import type { ClusterSpawnRequest } from './cluster-spawn.ts'
 import type { LocalRef } from '../../runtime/ref.ts'
 import type { Member } from '../../actors/cluster/state/member.ts'
 import type { Mirrors } from '../mirrors/mirrors.ts'
-import type { PeerTalk } from './peer-talk.ts'
-import type { Vigil } from './vigil.ts'
+import type { PeerConnection } from './peer-talk.ts'
+import type { MonitorDriver } from './vigil.ts'
 
 export class Cluster {
-  readonly agreement: Agreement = new Agreement()
-  readonly company: Company
-  readonly #parts: ClusterParts
-  readonly #bindings: Bindings
-  readonly #guide: ClusterGuide
+  readonly agreement: CouncilClient = new CouncilClient()
+  readonly company: PeerNetwork
+  readonly #deps: ClusterDeps
+  readonly #links: MemberLinks
+  readonly #resolver: ClusterResolver
   readonly #claims: RootClaims
-  readonly #shards: Shards
-  readonly #kinds: EntityKinds
+  readonly #shards: ShardHandoff
+  readonly #entityTypes: ClusterEntityTypes
   /** Cluster-wide named sets of actors. */
-  readonly groups: GroupDesk
+  readonly groups: GroupsApi
   /** Undefined on a node without a journal. */
   readonly mirrors: Mirrors | undefined
-  readonly #homecoming: Homecoming
-  readonly #standing: Standing
-  readonly #threads: OwnThreads
-  readonly #voters: Voters
+  readonly #rejoinRecovery: RejoinRecovery
+  readonly #lifecycle: MemberLifecycle
+  readonly #threads: ThreadBridge
+  readonly #voters: VoterManager
   /** Migration of roots between nodes. */
-  readonly moves: Moves
+  readonly moves: NodeMoves
   #tick: Alarm | undefined = undefined
   readonly #closers: (() => Promise<void>)[] = []
   /** Serves RPCs from other nodes. */
-  readonly errands: Errands
+  readonly errands: PeerRpc
 
-  private constructor(parts: ClusterParts) {
-    this.#parts = parts
-    this.#threads = new OwnThreads(parts)
+  private constructor(deps: ClusterDeps) {
+    this.#deps = deps
+    this.#threads = new ThreadBridge(deps)
     const { agreement } = this
-    const { clock, fleet } = parts
+    const { clock, fleet } = deps
     const facts = (): ClusterFacts => this.facts
     const member = (): number => this.member
     const catchUp = (run: (isKnown: boolean) => void): void => agreement.applied.catchUp(run)
-    this.#homecoming = new Homecoming({ ...parts, ground: this, directory: agreement.directory, catchUp })
-    const isLeaving = (): boolean => this.#standing.isLeaving
-    this.#claims = new RootClaims({ ...parts, agreement, member, isLeaving, homecoming: this.#homecoming })
-    this.#kinds = this.#makeKinds(parts)
-    this.#guide = new ClusterGuide({
+    this.#rejoinRecovery = new RejoinRecovery({
+      ...deps,
+      ground: this,
+      directory: agreement.directory,
+      catchUp,
+    })
+    const isLeaving = (): boolean => this.#lifecycle.isLeaving
+    this.#claims = new RootClaims({ ...deps, agreement, member, isLeaving, homecoming: this.#rejoinRecovery })
+    this.#entityTypes = this.#makeEntityTypes(deps)
+    this.#resolver = new ClusterResolver({
       facts,
       member,
-      isEntity: (path) => this.#kinds.isEntity(path),
-      isTold: (path) => this.#kinds.isTold(path),
-      isServed: (path) => this.#kinds.isServed(path),
+      isEntity: (path) => this.#entityTypes.isEntity(path),
+      isAnnounced: (path) => this.#entityTypes.isAnnounced(path),
+      isServed: (path) => this.#entityTypes.isServed(path),
       catchUp,
-      takeOver: (top, run) => this.#claims.takeovers.want(top, run),
-      claim: (order) => inherit(order, this, { ...parts, claims: this.#claims }),
-      release: (top, epoch) => this.#claims.release(top, epoch),
+      takeOver: (rootPath, run) => this.#claims.takeovers.startOnDemand(rootPath, run),
+      claim: (order) => claimAndFetch(order, this, { ...deps, claims: this.#claims }),
+      release: (rootPath, epoch) => this.#claims.release(rootPath, epoch),
       isLeaving,
       tellEnd: (node, input) => fleet.resident.station.control(node, 'tell-end', input),
     })
-    this.#bindings = new Bindings({
+    this.#links = new MemberLinks({
       clock,
       station: fleet.resident.station,
       office: fleet.office,
       facts,
       member,
-      talkTo: ({ peer, uid, addresses }) => this.company.peers.talkTo({ peer, uid, addresses }),
+      connectTo: ({ peer, uid, addresses }) => this.company.peers.connectTo({ peer, uid, addresses }),
     })
-    this.company = this.#makeCompany(parts)
-    this.#standing = this.#makeStanding(parts)
-    this.#shards = this.#makeShards(parts)
-    this.groups = this.#makeGroups(parts)
-    this.moves = new Moves({ ...parts, agreement, member, isLeaving })
-    this.errands = this.#makeErrands(parts)
-    this.#voters = new Voters({ clock, facts, council: () => agreement.council })
-    this.#react(parts)
-    this.mirrors = openMirrors(this, { ...parts, isEntity: (path) => this.#kinds.isEntity(path) })
+    this.company = this.#makeNetwork(deps)
+    this.#lifecycle = this.#makeLifecycle(deps)
+    this.#shards = this.#makeShards(deps)
+    this.groups = this.#makeGroups(deps)
+    this.moves = new NodeMoves({ ...deps, agreement, member, isLeaving })
+    this.errands = this.#makePeerRpc(deps)
+    this.#voters = new VoterManager({ clock, facts, council: () => agreement.council })
+    this.#watchChanges(deps)
+    this.mirrors = openMirrors(this, { ...deps, isEntity: (path) => this.#entityTypes.isEntity(path) })
   }
 
-  #react({ book, transport, clock, fleet, runtime }: ClusterParts): void {
+  #watchChanges({ book, transport, clock, fleet, runtime }: ClusterDeps): void {
     runtime.host.scheduler.guard(() => this.mayAct)
-    const reactions = new Reactions({
+    const handlers = new ChangeHandlers({
       clock,
       directory: this.agreement.directory,
-      bindings: this.#bindings,
-      guide: this.#guide,
+      links: this.#links,
+      resolver: this.#resolver,
       takeovers: this.#claims.takeovers,
       shards: this.#shards,
-      ways: new Ways({ clock, roads: fleet.resident.station.roads, kinds: this.#kinds }),
+      routes: new RouteInvalidation({ clock, roads: fleet.resident.station.roads, kinds: this.#entityTypes }),
       claimed: (home) => this.#claims.claimed(home),
       peers: this.company.peers,
       book,
       peer: transport.peer,
       member: () => this.member,
-      uid: () => this.#standing.uid,
-      expelled: () => this.#standing.expel(),
+      uid: () => this.#lifecycle.uid,
+      expelled: () => this.#lifecycle.expel(),
       membersChanged: () => {
-        this.vigil?.renew()
+        this.vigil?.updateView()
         this.#membersChanged()
-        clock.later(() => this.#voters.look())
+        clock.later(() => this.#voters.reconcile())
       },
       note: (kind, about) => this.note(kind, about),
     })
-    void reactions
+    void handlers
   }
 
   /**
@@ -130,8 +135,8 @@ export class Cluster {
    * @throws {Fault} `cluster-unreachable` `name-taken` `member-revoked` `cluster-full` `council-damaged`
    * `disk-failed`
    */
-  static async open(parts: ClusterParts): Promise<Cluster> {
-    const cluster = new Cluster(parts)
+  static async open(deps: ClusterDeps): Promise<Cluster> {
+    const cluster = new Cluster(deps)
     try {
       await cluster.#open()
       return cluster
@@ -143,7 +148,7 @@ export class Cluster {
 
   /** The cluster's random, permanent id. */
   get id(): string {
-    return this.#parts.cluster
+    return this.#deps.cluster
   }
 
   get facts(): ClusterFacts {
@@ -152,12 +157,12 @@ export class Cluster {
 
   /** This node's member number, or 0 if it is not a member. */
   get member(): number {
-    return this.#standing.member
+    return this.#lifecycle.member
   }
 
   /** Whether this node holds a valid lease and may run actors. */
   get mayAct(): boolean {
-    return this.#standing.mayAct
+    return this.#lifecycle.mayAct
   }
 
   /** Whether the lease has expired. False while waiting for the first lease after joining. */
@@ -165,8 +170,8 @@ export class Cluster {
     return !this.mayAct && this.vigil?.sentinel.lease.isAwaited !== true
   }
 
-  get vigil(): Vigil | undefined {
-    return this.#standing.vigil
+  get vigil(): MonitorDriver | undefined {
+    return this.#lifecycle.vigil
   }
 
   /** Number of roots that failed over to this node and have not started yet. */
@@ -175,8 +180,8 @@ export class Cluster {
   }
 
   /** Returns the connection to a member. */
-  talk(member: number): PeerTalk | undefined {
-    return this.#bindings.talk(member)
+  talk(member: number): PeerConnection | undefined {
+    return this.#links.connection(member)
   }
 
   /** Whether the path is at or below a registered root. */
@@ -188,8 +193,8 @@ export class Cluster {
    * Spawns a root according to its placement.
    * @throws {Fault} those of `node.spawn`, and those of `spawnInCluster`
    */
-  spawn(request: ClusterRequest): Promise<LocalRef> {
-    const { fleet } = this.#parts
+  spawn(request: ClusterSpawnRequest): Promise<LocalRef> {
+    const { fleet } = this.#deps
     return spawnInCluster(
       {
         fleet,
@@ -205,8 +210,8 @@ export class Cluster {
   }
 
   /** Calls an RPC method on another node. @throws {Fault} `node-lost`, or the remote fault */
-  call(member: number, verb: string, input: unknown): Promise<unknown> {
-    return this.#parts.fleet.resident.station.call(-member, verb, input)
+  call(member: number, method: string, input: unknown): Promise<unknown> {
+    return this.#deps.fleet.resident.station.call(-member, method, input)
   }
 
   /**
@@ -223,19 +228,19 @@ export class Cluster {
    */
   beginLeave(): void {
     this.moves.close()
-    this.#standing.beginLeave()
-    this.#threads.leased(this.#standing)
+    this.#lifecycle.beginLeave()
+    this.#threads.leaseChanged(this.#lifecycle)
   }
 
   /** Leaves the cluster. Each remaining root follows its node-loss policy. */
   async leave(): Promise<void> {
-    await this.#standing.leave()
+    await this.#lifecycle.leave()
   }
 
   async close(): Promise<void> {
-    this.#standing.close()
-    this.#bindings.close()
-    this.company.rest()
+    this.#lifecycle.close()
+    this.#links.close()
+    this.company.stopDiscovery()
     this.#claims.close()
     this.#shards.close()
     this.groups.close()
@@ -251,115 +256,116 @@ export class Cluster {
   }
 
   async #open(): Promise<void> {
-    const { book, founds } = this.#parts
+    const { book, founds } = this.#deps
     await book.open()
     await this.company.open()
-    this.#parts.listening?.((target) => this.company.found(target))
-    if (!founds && book.entries.length === 0) await this.company.met()
+    this.#deps.listening?.((target) => this.company.found(target))
+    if (!founds && book.entries.length === 0) await this.company.firstContact()
     await this.agreement.open(
-      { ...this.#parts, peers: this.company.peers, contacts: () => this.company.seats },
-      { changed: () => this.vigil?.councilChanged(), stopped: (fault) => this.#standing.stopped(fault) },
+      { ...this.#deps, peers: this.company.peers, contacts: () => this.company.voterIds },
+      { changed: () => this.vigil?.councilChanged(), stopped: (fault) => this.#lifecycle.stopped(fault) },
     )
     this.#threads.open({
       errands: this.errands,
-      guide: this.#guide,
+      guide: this.#resolver,
       facts: () => this.facts,
       catchUp: (run) => this.agreement.applied.catchUp(run),
       spawn: (request) => this.spawn(request),
     })
-    this.#look()
-    await this.#standing.enter()
-    this.#kinds.begin()
-    openLoadReport(this, this.#parts, () => this.#standing.hosts)
+    this.#poll()
+    await this.#lifecycle.join()
+    this.#entityTypes.begin()
+    startLoadReport(this, this.#deps, () => this.#lifecycle.hosts)
   }
 
-  #makeCompany(parts: ClusterParts): Company {
-    return new Company({
-      ...parts,
+  #makeNetwork(deps: ClusterDeps): PeerNetwork {
+    return new PeerNetwork({
+      ...deps,
       agreement: this.agreement,
       member: () => this.member,
-      uid: () => this.#standing.uid,
+      uid: () => this.#lifecycle.uid,
       vigil: () => this.vigil,
       groups: () => this.groups,
       copies: (from, bytes) => this.mirrors?.take(from, bytes),
       readdressed: () => void this.#readdressed(),
-      ended: (talk) => this.#bindings.lost(talk),
-      outcast: (why) => this.#standing.outcast(why),
+      ended: (connection) => this.#links.lost(connection),
+      rejectedByMajority: (why) => this.#lifecycle.rejectedByMajority(why),
     })
   }
 
-  #makeGroups(parts: ClusterParts): GroupDesk {
-    return new GroupDesk({
-      ...parts,
-      host: parts.runtime.host,
-      say: (to, bytes) => this.#bindings.talk(to)?.wire.say('groups', bytes),
-      heirOf: (path) => this.#guide.heirOf(path),
+  #makeGroups(deps: ClusterDeps): GroupsApi {
+    return new GroupsApi({
+      ...deps,
+      host: deps.runtime.host,
+      send: (to, bytes) => this.#links.connection(to)?.wire.sendControl('groups', bytes),
+      survivingOwnerOf: (path) => this.#resolver.survivingOwnerOf(path),
       overfull: () => this.errands.count('groups-full'),
     })
   }
 
-  #makeKinds(parts: ClusterParts): EntityKinds {
-    return new EntityKinds({
-      ...parts,
+  #makeEntityTypes(deps: ClusterDeps): ClusterEntityTypes {
+    return new ClusterEntityTypes({
+      ...deps,
       facts: () => this.facts,
       propose: (command) => this.agreement.proposals.order(command),
-      gaveUp: () => this.#guide.changed(),
+      announceFailed: () => this.#resolver.changed(),
     })
   }
 
-  #makeErrands(parts: ClusterParts): Errands {
-    return new Errands({
-      ...parts,
+  #makePeerRpc(deps: ClusterDeps): PeerRpc {
+    return new PeerRpc({
+      ...deps,
       facts: () => this.facts,
       member: () => this.member,
-      isEntity: (path) => this.#kinds.isEntity(path),
-      moves: (verb, input, from) => this.moves.desk.answer(verb, input, from),
+      isEntity: (path) => this.#entityTypes.isEntity(path),
+      moves: (method, input, from) => this.moves.desk.handle(method, input, from),
     })
   }
 
-  #makeStanding(parts: ClusterParts): Standing {
+  #makeLifecycle(deps: ClusterDeps): MemberLifecycle {
     const { agreement } = this
-    return new Standing({
-      ...parts,
+    return new MemberLifecycle({
+      ...deps,
       agreement,
-      say: (to, bytes) => this.#bindings.talk(to)?.sayNow('failure', bytes),
+      say: (to, bytes) => this.#links.connection(to)?.sendIfConnected('failure', bytes),
       became: (number) => {
-        this.#threads.became(number)
+        this.#threads.setMember(number)
         this.groups.became(number)
-        this.#bindings.renew()
-        this.#guide.changed()
+        this.#links.sync()
+        this.#resolver.changed()
         this.#membersChanged()
       },
-      returned: () => this.#homecoming.over(),
+      returned: () => this.#rejoinRecovery.ready(),
       leaseChanged: () => {
-        this.#threads.leased(this.#standing)
-        if (this.mayAct) this.#guide.heard()
+        this.#threads.leaseChanged(this.#lifecycle)
+        if (this.mayAct) this.#resolver.quorumReached()
       },
-      isAlone: () => ![...this.company.peers.talks].some(({ line }) => line.isAttached),
-      expelled: () => this.#disown(),
+      isAlone: () => ![...this.company.peers.connections].some(({ line }) => line.isAttached),
+      expelled: () => this.#onRemoved(),
       note: (kind, detail) => this.note(kind, undefined, detail),
     })
   }
 
-  #makeShards({ clock, fleet }: ClusterParts): Shards {
+  #makeShards({ clock, fleet }: ClusterDeps): ShardHandoff {
     const { office } = fleet
-    return new Shards({
+    return new ShardHandoff({
       clock,
       facts: () => this.facts,
       member: () => this.member,
       propose: (command) => this.agreement.proposals.propose(command),
-      entities: () => [...office.homes.entries()].flatMap(({ isEntity, top }) => (isEntity ? [top] : [])),
-      lull: (shards) => fleet.lull(shards),
-      bring: async (shards) => (await this.mirrors?.entities.bring(shards)) ?? shards,
-      stop: (path) => fleet.oust(path),
+      entities: () =>
+        [...office.homes.entries()].flatMap(({ isEntity, top: rootPath }) => (isEntity ? [rootPath] : [])),
+      passivate: (shards) => fleet.passivateShards(shards),
+      replicate: async (shards) => (await this.mirrors?.entities.transfer(shards)) ?? shards,
+      stop: (path) => fleet.handOffEntity(path),
     })
   }
 
-  #disown(): void {
+  #onRemoved(): void {
     this.moves.forget()
     this.#threads.disown()
-    this.#bindings.dropAll()
-    this.company.peers.begin()
+    this.#links.dropAll()
+    this.company.peers.disconnectAll()
   }
 
   #membersChanged(): void {
@@ -367,19 +373,19 @@ export class Cluster {
   }
 
   async #readdressed(): Promise<void> {
-    if (!(await this.#standing.readdress())) this.company.peers.count('update-lost')
+    if (!(await this.#lifecycle.publishAddresses())) this.company.peers.count('update-lost')
   }
 
-  #look(): void {
-    const { clock } = this.#parts
-    this.#voters.look()
-    this.company.pointOut()
-    this.#bindings.look(this.mayAct)
-    this.#tick = clock.alarm(clock.now() + votersEveryMs, () => this.#look())
+  #poll(): void {
+    const { clock } = this.#deps
+    this.#voters.reconcile()
+    this.company.sendLeaderHints()
+    this.#links.expireCalls(this.mayAct)
+    this.#tick = clock.alarm(clock.now() + votersEveryMs, () => this.#poll())
   }
 
   /** Emits a node event. */
   note(kind: EventKind, about?: Member, detail?: unknown): void {
-    this.#parts.runtime.host.events.emit(kind, { path: about?.name ?? this.#parts.name }, detail)
+    this.#deps.runtime.host.events.emit(kind, { path: about?.name ?? this.#deps.name }, detail)
   }
 }

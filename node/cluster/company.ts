@@ -1,73 +1,73 @@
 // The peer network: discovers and connects to other nodes and dispatches their control messages.
-import { DirectWays } from './direct-ways.ts'
+import { RelayUpgrade } from './direct-ways.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { FoundNodes } from './found-nodes.ts'
+import { DiscoveredNodes } from './found-nodes.ts'
 import { joinMsMax } from './membership.ts'
 import { Peers } from './peers.ts'
-import { pointerTo, readPointer } from './pointer.ts'
-import { Seeker } from './seeker.ts'
-import { seatOf } from './seat.ts'
-import { SilentLines } from './silent-lines.ts'
-import type { Agreement } from './agreement.ts'
-import type { ClusterParts } from './cluster-parts.ts'
+import { encodeLeaderHint, decodeLeaderHint } from './pointer.ts'
+import { SeedDialer } from './seeker.ts'
+import { voterIdOf } from './seat.ts'
+import { StaleReconnect } from './silent-lines.ts'
+import type { CouncilClient } from './agreement.ts'
+import type { ClusterDeps } from './cluster-parts.ts'
 import type { DialTarget, PeerId } from '../../runtime/transport.ts'
-import type { Line } from '../../transports/session/line.ts'
-import type { GroupDesk } from './group-desk.ts'
-import type { PeerTalk } from './peer-talk.ts'
-import type { Vigil } from './vigil.ts'
-import type { WordKind } from './peer-wire.ts'
+import type { Reconnector } from '../../transports/session/line.ts'
+import type { GroupsApi } from './group-desk.ts'
+import type { PeerConnection } from './peer-talk.ts'
+import type { MonitorDriver } from './vigil.ts'
+import type { ControlKind } from './peer-wire.ts'
 
-export interface CompanyParts extends Pick<
-  ClusterParts,
+export interface PeerNetworkDeps extends Pick<
+  ClusterDeps,
   'clock' | 'random' | 'transport' | 'cluster' | 'name' | 'guest' | 'book' | 'seeds' | 'refused'
 > {
-  readonly agreement: Agreement
+  readonly agreement: CouncilClient
   uid(): string
   /** This node's member number, or 0 if it is not a member. */
   member(): number
-  vigil(): Vigil | undefined
-  groups(): GroupDesk
+  vigil(): MonitorDriver | undefined
+  groups(): GroupsApi
   /** Handles a journal replication message. */
   copies(from: number, bytes: Uint8Array): void
   readdressed(): void
   /** A session closed. */
-  ended(talk: PeerTalk): void
+  ended(connection: PeerConnection): void
   /** A majority of peers rejects this node. This is the only way it learns of its exclusion. */
-  outcast(why: Fault): void
+  rejectedByMajority(why: Fault): void
 }
 
-export class Company {
+export class PeerNetwork {
   readonly peers: Peers
-  readonly #parts: CompanyParts
-  readonly #seeker: Seeker
-  readonly #directWays: DirectWays
-  readonly #silentLines: SilentLines
-  #met: () => void = () => undefined
-  readonly #found = new FoundNodes()
+  readonly #deps: PeerNetworkDeps
+  readonly #seedDialer: SeedDialer
+  readonly #relayUpgrade: RelayUpgrade
+  readonly #staleReconnect: StaleReconnect
+  #onContact: () => void = () => undefined
+  readonly #found = new DiscoveredNodes()
   /** The leader hint received while this node was not a member. */
-  #pointedTo: DialTarget | undefined = undefined
+  #leaderHint: DialTarget | undefined = undefined
   /** Peers that have rejected this node since their last successful connection. */
   readonly #refusers = new Set<PeerId>()
 
-  constructor(parts: CompanyParts) {
-    this.#parts = parts
-    const { clock, random } = parts
-    this.#directWays = new DirectWays({ ...parts, random: random.fork('direct ways') })
-    this.peers = this.#makePeers(parts)
-    this.#silentLines = new SilentLines({ clock, silent: () => this.#silent() })
-    this.#seeker = new Seeker({
+  constructor(deps: PeerNetworkDeps) {
+    this.#deps = deps
+    const { clock, random } = deps
+    this.#relayUpgrade = new RelayUpgrade({ ...deps, random: random.fork('direct ways') })
+    this.peers = this.#makePeers(deps)
+    this.#staleReconnect = new StaleReconnect({ clock, silent: () => this.#silent() })
+    this.#seedDialer = new SeedDialer({
       clock,
       random: random.fork('seeker'),
-      targets: () => this.#soughtAfter(),
-      meet: (target) => this.peers.meet(target),
+      targets: () => this.#dialTargets(),
+      handshake: (target) => this.peers.handshake(target),
     })
   }
 
   /** Starts accepting connections and dialling seeds. */
   async open(): Promise<void> {
     await this.peers.open()
-    this.#seeker.start()
-    this.#silentLines.start()
+    this.#seedDialer.start()
+    this.#staleReconnect.start()
   }
 
   /** Records a node discovered on the local network. */
@@ -77,34 +77,38 @@ export class Company {
 
   /** Connection-level rejection counts, by reason. */
   get refused(): readonly ReadonlyMap<string, number>[] {
-    return [this.peers.refused, ...(this.#parts.refused?.() ?? [])]
+    return [this.peers.refused, ...(this.#deps.refused?.() ?? [])]
   }
 
   /** Voter ids of nodes that may know the leader. */
-  get seats(): readonly number[] {
-    const known = [...this.#parts.book.entries, ...this.peers.talks].map(({ peer }) => seatOf(peer))
+  get voterIds(): readonly number[] {
+    const known = [...this.#deps.book.entries, ...this.peers.connections].map(({ peer }) => voterIdOf(peer))
     return [...new Set(known)]
   }
 
   /** Sends the leader's address to connected peers that are not members yet. */
-  pointOut(): void {
-    const { agreement, member } = this.#parts
+  sendLeaderHints(): void {
+    const { agreement, member } = this.#deps
     const { leader } = agreement.council
-    if (member() === 0 || leader === undefined || leader === seatOf(this.#parts.transport.peer)) return
-    const strangers = [...this.peers.talks].filter((talk) => this.#numberOf(talk) === undefined)
-    if (strangers.length === 0) return
-    const leading = [...agreement.facts.members()].find(({ peer }) => seatOf(peer) === leader)
+    if (member() === 0 || leader === undefined || leader === voterIdOf(this.#deps.transport.peer)) return
+    const nonMembers = [...this.peers.connections].filter(
+      (connection) => this.#numberOf(connection) === undefined,
+    )
+    if (nonMembers.length === 0) return
+    const leading = [...agreement.facts.members()].find(({ peer }) => voterIdOf(peer) === leader)
     if (leading === undefined) return
-    const pointer = pointerTo(leading)
-    for (const { line, wire } of strangers) if (line.isAttached) wire.say('pointer', pointer)
+    const hint = encodeLeaderHint(leading)
+    for (const { line, wire } of nonMembers) if (line.isAttached) wire.sendControl('pointer', hint)
   }
 
   /** Resolves after the first contact with a peer. @throws {Fault} `cluster-unreachable` after the join timeout */
-  met(): Promise<void> {
-    const { clock, name } = this.#parts
+  firstContact(): Promise<void> {
+    const { clock, name } = this.#deps
     return new Promise((resolve, reject) => {
-      const late = clock.alarm(clock.now() + joinMsMax, () => reject(nobodyMet(name, this.#seeker.failures)))
-      this.#met = () => {
+      const late = clock.alarm(clock.now() + joinMsMax, () =>
+        reject(noPeerReached(name, this.#seedDialer.failures)),
+      )
+      this.#onContact = () => {
         late.cancel()
         resolve()
       }
@@ -112,61 +116,61 @@ export class Company {
   }
 
   /** Stops discovery. Existing connections stay open until `close`. */
-  rest(): void {
-    this.#seeker.close()
+  stopDiscovery(): void {
+    this.#seedDialer.close()
   }
 
   close(): Promise<void> {
-    this.#silentLines.close()
-    this.#directWays.close()
+    this.#staleReconnect.close()
+    this.#relayUpgrade.close()
     return this.peers.close()
   }
 
   /** Replaces all streams after a certificate renewal. Sessions resume without losing messages. */
-  recertified(): void {
-    for (const { line, bulkLine } of this.peers.talks) {
+  certificateRenewed(): void {
+    for (const { line, bulkLine } of this.peers.connections) {
       for (const one of [line, bulkLine]) if (one.isAttached) one.renew()
     }
   }
 
-  #makePeers({ clock, random, transport, cluster, name, guest, uid, agreement }: CompanyParts): Peers {
+  #makePeers({ clock, random, transport, cluster, name, guest, uid, agreement }: PeerNetworkDeps): Peers {
     return new Peers({
       clock,
       random: random.fork('peers'),
       transport,
-      card: () => ({ uid: uid(), name, cluster }),
+      identity: () => ({ uid: uid(), name, cluster }),
       admits: (peer) => !agreement.facts.isRevoked(peer),
-      met: () => this.#met(),
+      handshakeCompleted: () => this.#onContact(),
       ...(guest === undefined ? {} : { guest }),
-      readdressed: () => this.#parts.readdressed(),
+      readdressed: () => this.#deps.readdressed(),
       events: {
-        word: (talk, kind, bytes) => this.#word(talk, kind, bytes),
-        attached: (talk, stream) => {
-          this.#met()
-          this.#refusers.delete(talk.peer)
-          this.#directWays.attached(talk.line, stream)
-          this.#withNumber(talk, (number, vigil) => vigil.sentinel.connected(number))
+        message: (connection, kind, bytes) => this.#dispatch(connection, kind, bytes),
+        attached: (connection, stream) => {
+          this.#onContact()
+          this.#refusers.delete(connection.peer)
+          this.#relayUpgrade.attached(connection.line, stream)
+          this.#withNumber(connection, (number, vigil) => vigil.sentinel.connected(number))
         },
-        detached: ({ line }) => this.#directWays.forget(line),
-        missed: (talk, why) => {
+        detached: ({ line }) => this.#relayUpgrade.forget(line),
+        dialFailed: (connection, why) => {
           // Only a replacement dial failed; the current stream is still usable.
-          if (talk.line.isAttached) return
-          if (why.code === 'peer-refused') this.#turnedAway(talk, why)
+          if (connection.line.isAttached) return
+          if (why.code === 'peer-refused') this.#onRejected(connection, why)
           const how = isRefused(why) ? 'refused' : 'unreachable'
-          this.#withNumber(talk, (number, vigil) => vigil.sentinel.redialFailed(number, how))
+          this.#withNumber(connection, (number, vigil) => vigil.sentinel.redialFailed(number, how))
         },
-        ended: (talk) => this.#parts.ended(talk),
-        refused: (talk, code) => {
-          if (code === 'peer-revoked') this.#turnedAway(talk, revoked(name))
+        ended: (connection) => this.#deps.ended(connection),
+        refused: (connection, code) => {
+          if (code === 'peer-revoked') this.#onRejected(connection, revoked(name))
         },
-        distrusted: (_talk, reason) => this.peers.count(reason),
+        protocolViolation: (_connection, reason) => this.peers.count(reason),
         whenApplied: (index, run) => agreement.applied.when(index, run),
       },
     })
   }
 
-  #turnedAway({ peer }: PeerTalk, why: Fault): void {
-    const { agreement, transport, outcast } = this.#parts
+  #onRejected({ peer }: PeerConnection, why: Fault): void {
+    const { agreement, transport, rejectedByMajority: outcast } = this.#deps
     const others = [...agreement.facts.members()].filter((member) => member.peer !== transport.peer)
     if (others.some((member) => member.peer === peer)) this.#refusers.add(peer)
     const refusers = others.filter((member) => this.#refusers.has(member.peer))
@@ -174,57 +178,59 @@ export class Company {
   }
 
   /** Known but unconnected nodes to dial while this node is not a member or has no leader. */
-  #soughtAfter(): DialTarget[] {
-    const { agreement, book, seeds, transport } = this.#parts
-    const isLost = this.#parts.member() === 0 || !agreement.isOpen || agreement.council.leader === undefined
+  #dialTargets(): DialTarget[] {
+    const { agreement, book, seeds, transport } = this.#deps
+    const isLost = this.#deps.member() === 0 || !agreement.isOpen || agreement.council.leader === undefined
     if (!isLost) return []
-    const talks = [...this.peers.talks].filter((talk) => talk.line.isAttached)
-    const attached = new Set(talks.map(({ peer }) => peer))
-    const named = [...book.entries, ...(this.#pointedTo === undefined ? [] : [this.#pointedTo])]
+    const connections = [...this.peers.connections].filter((connection) => connection.line.isAttached)
+    const attached = new Set(connections.map(({ peer }) => peer))
+    const named = [...book.entries, ...(this.#leaderHint === undefined ? [] : [this.#leaderHint])]
     const known = named.filter(({ peer }) => peer !== transport.peer && !attached.has(peer ?? ''))
     // Prefer known peer ids to seeds. A joining node keeps dialling seeds, because it knows no peers and its first
     // contact may not be a voter.
-    const isJoining = this.#parts.member() === 0
+    const isJoining = this.#deps.member() === 0
     return attached.size > 0 && !isJoining ? known : [...known, ...seeds, ...this.#found]
   }
 
-  #silent(): Line[] {
-    const suspected = new Set(this.#parts.vigil()?.sentinel.opinions.map(({ member }) => member))
+  #silent(): Reconnector[] {
+    const suspected = new Set(this.#deps.vigil()?.sentinel.opinions.map(({ member }) => member))
     if (suspected.size === 0) return []
-    const talks = [...this.peers.talks].filter((talk) => suspected.has(this.#numberOf(talk) ?? 0))
-    return talks.map(({ line }) => line).filter(({ isAttached }) => isAttached)
+    const connections = [...this.peers.connections].filter((connection) =>
+      suspected.has(this.#numberOf(connection) ?? 0),
+    )
+    return connections.map(({ line }) => line).filter(({ isAttached }) => isAttached)
   }
 
-  #word(talk: PeerTalk, kind: WordKind, bytes: Uint8Array): void {
-    const { agreement } = this.#parts
+  #dispatch(connection: PeerConnection, kind: ControlKind, bytes: Uint8Array): void {
+    const { agreement } = this.#deps
     if (kind === 'council') {
-      if (agreement.isOpen) agreement.council.receive(seatOf(talk.peer), bytes)
+      if (agreement.isOpen) agreement.council.receive(voterIdOf(connection.peer), bytes)
       return
     }
     if (kind === 'pointer') {
-      this.#pointedTo = this.#parts.member() === 0 ? readPointer(bytes) : undefined
+      this.#leaderHint = this.#deps.member() === 0 ? decodeLeaderHint(bytes) : undefined
       return
     }
-    const from = this.#numberOf(talk)
+    const from = this.#numberOf(connection)
     if (from === undefined) this.peers.count('member-unknown')
-    else if (kind === 'failure') this.#parts.vigil()?.take(from, bytes)
-    else if (kind === 'copies') this.#parts.copies(from, bytes)
-    else this.#parts.groups().receive(from, bytes)
+    else if (kind === 'failure') this.#deps.vigil()?.receive(from, bytes)
+    else if (kind === 'copies') this.#deps.copies(from, bytes)
+    else this.#deps.groups().receive(from, bytes)
   }
 
-  #withNumber(talk: PeerTalk, run: (number: number, vigil: Vigil) => void): void {
-    const number = this.#numberOf(talk)
-    const vigil = this.#parts.vigil()
+  #withNumber(connection: PeerConnection, run: (number: number, vigil: MonitorDriver) => void): void {
+    const number = this.#numberOf(connection)
+    const vigil = this.#deps.vigil()
     if (number !== undefined && vigil !== undefined) run(number, vigil)
   }
 
-  #numberOf({ peer, uid }: PeerTalk): number | undefined {
-    const member = this.#parts.agreement.facts.memberByPeer(peer)
+  #numberOf({ peer, uid }: PeerConnection): number | undefined {
+    const member = this.#deps.agreement.facts.memberByPeer(peer)
     return member?.uid === uid ? member.number : undefined
   }
 }
 
-function nobodyMet(name: string, failures: ReadonlyMap<string, unknown>): Fault {
+function noPeerReached(name: string, failures: ReadonlyMap<string, unknown>): Fault {
   const tried = failures.size === 0 ? 'it knows no address' : `${failures.size} addresses were tried`
   const [cause] = failures.values()
   return new Fault(

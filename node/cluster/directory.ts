@@ -2,25 +2,25 @@
 import { ClusterState } from '../../actors/cluster/state/cluster-state.ts'
 import {
   decodeCommand,
-  encodeAnswer,
-  languageIn,
+  encodeResult,
+  encodedVersionOf,
   refusedCommand,
 } from '../../actors/cluster/state/command-codec.ts'
 import { restoreState, snapshotState } from '../../actors/cluster/state/state-snapshot.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { languageKnown } from '../../actors/cluster/state/language.ts'
+import { supportedClusterVersion } from '../../actors/cluster/state/language.ts'
 import type { ClusterChange } from '../../actors/cluster/state/change.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { CouncilMachine } from '../../actors/cluster/council/council.ts'
 
 /** Called synchronously for each change, in order. Must not throw or propose before returning. */
-export type DirectoryListener = (change: ClusterChange) => void
+export type ChangeListener = (change: ClusterChange) => void
 
-export class Directory implements CouncilMachine {
+export class StateReplica implements CouncilMachine {
   #state = new ClusterState()
-  readonly #listeners = new Set<DirectoryListener>()
+  readonly #listeners = new Set<ChangeListener>()
   /** Listeners that must resync after a snapshot is installed. */
-  readonly #renewed = new Set<() => void>()
+  readonly #snapshotListeners = new Set<() => void>()
 
   /** Index of the last applied command, or of the one being applied. */
   index = 0
@@ -33,13 +33,13 @@ export class Directory implements CouncilMachine {
     this.index = index
     const { language } = this.#state
     // Skipping a command or applying old semantics would make this replica diverge, so stop instead.
-    if (language > languageKnown) throw outdated(index, language)
-    const isSpoken = languageIn(bytes) <= language
-    const command = isSpoken ? decodeCommand(bytes) : undefined
-    if (command === undefined) return encodeAnswer(refusedCommand)
+    if (language > supportedClusterVersion) throw outdated(index, language)
+    const isSupported = encodedVersionOf(bytes) <= language
+    const command = isSupported ? decodeCommand(bytes) : undefined
+    if (command === undefined) return encodeResult(refusedCommand)
     const { answer, changes } = this.#state.apply(command)
-    for (const change of changes) for (const hear of this.#listeners) hear(change)
-    return encodeAnswer(answer)
+    for (const change of changes) for (const listener of this.#listeners) listener(change)
+    return encodeResult(answer)
   }
 
   snapshot(): Uint8Array {
@@ -49,16 +49,16 @@ export class Directory implements CouncilMachine {
   restore(bytes: Uint8Array, index: number): void {
     this.index = index
     this.#state = restoreState(bytes)
-    for (const run of this.#renewed) run()
+    for (const run of this.#snapshotListeners) run()
   }
 
   /** @param renewed called when a snapshot skipped changes @returns an unsubscribe function */
-  watch(hear: DirectoryListener, renewed: () => void): () => void {
-    this.#listeners.add(hear)
-    this.#renewed.add(renewed)
+  watch(listener: ChangeListener, renewed: () => void): () => void {
+    this.#listeners.add(listener)
+    this.#snapshotListeners.add(renewed)
     return () => {
-      this.#listeners.delete(hear)
-      this.#renewed.delete(renewed)
+      this.#listeners.delete(listener)
+      this.#snapshotListeners.delete(renewed)
     }
   }
 }
@@ -66,7 +66,7 @@ export class Directory implements CouncilMachine {
 function outdated(index: number, language: number): Fault {
   return new Fault(
     'council-outdated',
-    `Cannot apply council command ${index}: the cluster version is ${language}, and this build supports ${languageKnown}`,
+    `Cannot apply council command ${index}: the cluster version is ${language}, and this build supports ${supportedClusterVersion}`,
     { hint: 'Start the node with the version of Troupe that the others run.' },
   )
 }

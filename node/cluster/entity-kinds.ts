@@ -3,36 +3,36 @@ import { entityKey } from '../../actors/cluster/state/entity-setting.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { Command } from '../../actors/cluster/state/command.ts'
 import type { Definitions } from '../definitions.ts'
-import type { EntityKeeper } from '../entities/entity-keeper.ts'
+import type { EntityManager } from '../entities/entity-keeper.ts'
 
-export interface EntityKindParts {
-  readonly keeper: EntityKeeper
+export interface ClusterEntityTypesDeps {
+  readonly keeper: EntityManager
   readonly definitions: Definitions
   facts(): ClusterFacts
   propose(command: Command): Promise<unknown>
   /** An announcement failed; the type is used anyway. */
-  gaveUp(): void
+  announceFailed(): void
 }
 
-export class EntityKinds {
-  readonly #parts: EntityKindParts
+export class ClusterEntityTypes {
+  readonly #deps: ClusterEntityTypesDeps
   /** Types whose announcement failed. */
-  readonly #untold = new Set<string>()
+  readonly #unannounced = new Set<string>()
 
-  constructor(parts: EntityKindParts) {
-    this.#parts = parts
+  constructor(deps: ClusterEntityTypesDeps) {
+    this.#deps = deps
   }
 
   /** Starts announcing local entity types, once this node is a member. */
   begin(): void {
-    const { keeper } = this.#parts
-    keeper.defined = (name) => void this.#tell(name)
-    for (const { definition } of keeper.register.kinds()) void this.#tell(definition.name)
+    const { keeper } = this.#deps
+    keeper.defined = (name) => void this.#announce(name)
+    for (const { definition } of keeper.register.kinds()) void this.#announce(definition.name)
   }
 
   /** Whether the path belongs to an entity type registered on any node. */
   isEntity(path: string): boolean {
-    const { keeper, facts, definitions } = this.#parts
+    const { keeper, facts, definitions } = this.#deps
     const [name = '', key, more] = path.split('/', 3)
     if (key === undefined || more !== undefined || path.includes('$')) return false
     if (keeper.register.has(name)) return true
@@ -44,26 +44,26 @@ export class EntityKinds {
   }
 
   /** Whether the announcement has completed or failed. Before that, peers would reject messages for the entity. */
-  isTold(path: string): boolean {
+  isAnnounced(path: string): boolean {
     const [name = ''] = path.split('/', 1)
     const key = entityKey(name)
-    return key === undefined || this.#parts.facts().setting(key) !== undefined || this.#untold.has(name)
+    return key === undefined || this.#deps.facts().setting(key) !== undefined || this.#unannounced.has(name)
   }
 
   /** Whether this node can activate the entity. */
   isServed(path: string): boolean {
-    return this.isEntity(path) && this.#parts.keeper.register.find(path) !== undefined
+    return this.isEntity(path) && this.#deps.keeper.register.find(path) !== undefined
   }
 
-  async #tell(name: string): Promise<void> {
-    const { facts, propose, gaveUp } = this.#parts
+  async #announce(name: string): Promise<void> {
+    const { facts, propose, announceFailed: gaveUp } = this.#deps
     const key = entityKey(name)
     if (key === undefined || facts().setting(key) !== undefined) return
     try {
       await propose({ type: 'set', key, value: 'yes' })
     } catch {
       // Every node that uses the type announces it at startup. Until one succeeds, shards are spread over all nodes.
-      this.#untold.add(name)
+      this.#unannounced.add(name)
       gaveUp()
     }
   }

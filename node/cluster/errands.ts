@@ -1,37 +1,37 @@
 // Wires up the RPC service that this node offers to its peers, and counts rejected requests.
 import { definitionName } from '../../actors/cluster/placement/hosting.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { Hearsay } from './hearsay.ts'
-import { NodeDesk } from './node-desk.ts'
-import type { ClusterParts } from './cluster-parts.ts'
-import type { HearsayParts } from './hearsay.ts'
-import type { NodeDeskParts, SpawnWish } from './node-desk.ts'
-import type { VerbOrder } from '../verbs/verb-order.ts'
+import { SenderAuthorization } from './hearsay.ts'
+import { PeerRpcHandler } from './node-desk.ts'
+import type { ClusterDeps } from './cluster-parts.ts'
+import type { SenderAuthorizationDeps } from './hearsay.ts'
+import type { PeerRpcHandlerDeps, RemoteSpawnRequest } from './node-desk.ts'
+import type { CommandRequest } from '../verbs/verb-order.ts'
 
-export interface ErrandParts
+export interface PeerRpcDeps
   extends
-    Pick<ClusterParts, 'fleet' | 'definitions'>,
-    Pick<NodeDeskParts, 'moves'>,
-    Omit<HearsayParts, 'refused' | 'goesAnywhere'> {}
+    Pick<ClusterDeps, 'fleet' | 'definitions'>,
+    Pick<PeerRpcHandlerDeps, 'moves'>,
+    Omit<SenderAuthorizationDeps, 'refused' | 'goesAnywhere'> {}
 
-export class Errands {
-  readonly #parts: ErrandParts
+export class PeerRpc {
+  readonly #deps: PeerRpcDeps
   /** Rejected calls and messages, by reason. */
   readonly refused: Map<string, number> = new Map()
 
-  readonly hearsay: Hearsay
+  readonly authorization: SenderAuthorization
 
-  constructor(parts: ErrandParts) {
-    this.#parts = parts
-    this.hearsay = new Hearsay({
-      ...parts,
-      goesAnywhere: (definition) => parts.definitions.goesAnywhere(definitionName(definition)),
+  constructor(deps: PeerRpcDeps) {
+    this.#deps = deps
+    this.authorization = new SenderAuthorization({
+      ...deps,
+      goesAnywhere: (definition) => deps.definitions.allowsUntrustedNodes(definitionName(definition)),
       refused: (reason) => this.count(reason),
     })
   }
 
   /** Runs an admin command for another node. Installed by the admin layer. */
-  onVerb: (order: VerbOrder, member: number) => Promise<string> = (order) =>
+  onCommand: (order: CommandRequest, member: number) => Promise<string> = (order) =>
     Promise.reject(
       new Fault(
         'command-unknown',
@@ -42,16 +42,16 @@ export class Errands {
       ),
     )
 
-  desk(): NodeDesk {
-    const { fleet, facts, moves, definitions } = this.#parts
-    return new NodeDesk({
+  createHandler(): PeerRpcHandler {
+    const { fleet, facts, moves, definitions } = this.#deps
+    return new PeerRpcHandler({
       office: fleet.office,
       member: (node) => facts().member(-node),
-      mayTell: (node, path) => this.hearsay.mayTell(node, path),
+      mayTell: (node, path) => this.authorization.mayReportExit(node, path),
       moves,
-      goesAnywhere: (definition) => definitions.goesAnywhere(definition),
-      spawn: (wish) => this.#spawn(wish),
-      verb: (order, member) => this.onVerb(order, member),
+      goesAnywhere: (definition) => definitions.allowsUntrustedNodes(definition),
+      spawn: (request) => this.#spawn(request),
+      verb: (order, member) => this.onCommand(order, member),
       refused: () => this.count('call-refused'),
     })
   }
@@ -61,15 +61,15 @@ export class Errands {
     this.refused.set(reason, (this.refused.get(reason) ?? 0) + 1)
   }
 
-  async #spawn({ definition: of, version, name, ...rest }: SpawnWish): Promise<string> {
-    const { definitions, fleet } = this.#parts
+  async #spawn({ definition: of, version, name, ...rest }: RemoteSpawnRequest): Promise<string> {
+    const { definitions, fleet } = this.#deps
     const definition = definitions.get(of)
-    if (definition.version !== version) throw differs(of, version, definition.version)
+    if (definition.version !== version) throw versionMismatch(of, version, definition.version)
     return (await fleet.spawn({ definition, name, wish: 'auto', ...rest })).path
   }
 }
 
-function differs(definition: string, version: number, own: number): Fault {
+function versionMismatch(definition: string, version: number, own: number): Fault {
   return new Fault(
     'definition-differs',
     `Cannot spawn "${definition}" of version ${version}: this node has loaded version ${own}`,

@@ -1,13 +1,13 @@
 // Spawns remote children as cluster roots that stop with their parent. Each has one instance, even across node loss and
 // restarts.
 import { Fault } from '../../runtime/fault.ts'
-import { orderFrom } from './spec.ts'
+import { decodeSpawnSpec } from './spec.ts'
 import { pause } from '../../runtime/pause.ts'
 import { refAt } from '../../runtime/ref.ts'
-import type { Abroad, FarChild } from '../../runtime/abroad.ts'
+import type { RemoteSpawner, RemoteChild } from '../../runtime/abroad.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
-import type { ClusterRequest } from './cluster-spawn.ts'
+import type { ClusterSpawnRequest } from './cluster-spawn.ts'
 import type { Definitions } from '../definitions.ts'
 import type { Host } from '../../runtime/cell.ts'
 
@@ -19,25 +19,25 @@ export const formerMsMax = 15_000
 /** Poll interval while the name is taken. */
 const formerEveryMs = 20
 
-export interface FarChildParts {
+export interface RemoteChildrenDeps {
   readonly clock: Clock
   readonly host: Host
   readonly definitions: Definitions
   facts(): ClusterFacts
   /** Read barrier; see `AppliedIndex.catchUp`. */
   catchUp(run: () => void): void
-  spawn(request: ClusterRequest): Promise<unknown>
+  spawn(request: ClusterSpawnRequest): Promise<unknown>
 }
 
-export class FarChildren implements Abroad {
-  readonly #parts: FarChildParts
+export class RemoteChildren implements RemoteSpawner {
+  readonly #deps: RemoteChildrenDeps
 
-  constructor(parts: FarChildParts) {
-    this.#parts = parts
+  constructor(deps: RemoteChildrenDeps) {
+    this.#deps = deps
   }
 
-  async start(child: FarChild, owner: string): Promise<void> {
-    const { clock, definitions, spawn } = this.#parts
+  async start(child: RemoteChild, owner: string): Promise<void> {
+    const { clock, definitions, spawn } = this.#deps
     const { path: name, place, args } = child
     const definition = definitions.get(child.definition)
     // Only the parent decides whether to restart it.
@@ -60,11 +60,11 @@ export class FarChildren implements Abroad {
    * soon be free
    */
   async #isFree(path: string, owner: string): Promise<boolean> {
-    const { facts, host, catchUp } = this.#parts
+    const { facts, host, catchUp } = this.#deps
     await new Promise<void>((resolve) => catchUp(resolve))
     const home = facts().home(path)
     if (home === undefined) return true
-    if (orderFrom(home, 0, (other) => refAt(host, other)).owner !== owner) return false
+    if (decodeSpawnSpec(home, 0, (other) => refAt(host, other)).owner !== owner) return false
     const former = refAt(host, path)
     await new Promise((resolve) => {
       former.watch(resolve)

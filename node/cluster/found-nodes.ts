@@ -1,9 +1,9 @@
 // A bounded cache of nodes discovered on the local network. Announcements are unauthenticated.
 import type { DialTarget, PeerId } from '../../runtime/transport.ts'
 
-export const foundMax = 64
+export const discoveredNodesMax = 64
 
-export class FoundNodes {
+export class DiscoveredNodes {
   /** Ordered from least to most recently seen. */
   readonly #targets = new Map<PeerId | undefined, DialTarget>()
 
@@ -12,7 +12,7 @@ export class FoundNodes {
     this.#targets.delete(target.peer)
     this.#targets.set(target.peer, target)
     const [oldest] = this.#targets.keys()
-    if (this.#targets.size > foundMax) this.#targets.delete(oldest)
+    if (this.#targets.size > discoveredNodesMax) this.#targets.delete(oldest)
   }
 
   [Symbol.iterator](): IterableIterator<DialTarget> {

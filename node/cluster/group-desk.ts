@@ -8,20 +8,20 @@ import type { Host } from '../../runtime/cell.ts'
 import type { LocalRef } from '../../runtime/ref.ts'
 import type { Random } from '../../runtime/random.ts'
 
-export interface GroupDeskParts {
+export interface GroupsApiDeps {
   readonly host: Host
   readonly clock: Clock
   readonly random: Random
   /** Best-effort send to a member. */
-  say(member: number, bytes: Uint8Array): void
+  send(member: number, bytes: Uint8Array): void
   /** The member hosting an actor after a node loss: 0 if failover is pending, undefined if the actor stops. */
-  heirOf(path: string): number | undefined
+  survivingOwnerOf(path: string): number | undefined
   /** An inherited entry was dropped because this node is at its entry limit. */
   overfull(): void
 }
 
-export class GroupDesk {
-  readonly #parts: GroupDeskParts
+export class GroupsApi {
+  readonly #deps: GroupsApiDeps
   #groups: Groups
   /** Unwatch functions, by actor path. */
   readonly #watched = new Map<string, () => void>()
@@ -30,8 +30,8 @@ export class GroupDesk {
   /** This node's member number, or 0 if it is not a member. */
   #self = 0
 
-  constructor(parts: GroupDeskParts) {
-    this.#parts = parts
+  constructor(deps: GroupsApiDeps) {
+    this.#deps = deps
     this.#groups = this.#open(0)
   }
 
@@ -44,7 +44,7 @@ export class GroupDesk {
   join(group: string, { path }: { readonly path: string }): void {
     this.#groups.join(group, path)
     if (this.#watched.has(path)) return
-    const end = refAt(this.#parts.host, path).watch(() => this.#ended(path))
+    const end = refAt(this.#deps.host, path).watch(() => this.#ended(path))
     this.#watched.set(path, end)
   }
 
@@ -58,7 +58,7 @@ export class GroupDesk {
 
   /** Returns the group's members. The result is eventually consistent across nodes. */
   members(group: string): LocalRef[] {
-    return this.#groups.members(group).map((path) => refAt(this.#parts.host, path))
+    return this.#groups.members(group).map((path) => refAt(this.#deps.host, path))
   }
 
   /** Malformed or unauthorized gossip messages since this node last joined. */
@@ -108,13 +108,13 @@ export class GroupDesk {
   }
 
   #open(self: number): Groups {
-    const { clock, random, say } = this.#parts
+    const { clock, random, send: say } = this.#deps
     return new Groups({ self, clock, random: random.fork(`groups ${self}`), send: say })
   }
 
   /** Inherits a lost node's entries for actors that this node now hosts. */
   #inherit(from: number): void {
-    const { clock, heirOf } = this.#parts
+    const { clock, survivingOwnerOf: heirOf } = this.#deps
     const groups = this.#groups
     const kept = groups.removePeer(from, (path) => heirOf(path) !== undefined)
     const isOwn = ({ path }: GroupEntry): boolean => heirOf(path) === this.#self
@@ -132,7 +132,7 @@ export class GroupDesk {
       try {
         this.join(group, { path })
       } catch {
-        this.#parts.overfull()
+        this.#deps.overfull()
       }
     }
   }

@@ -3,7 +3,7 @@ import { isTrusted } from '../../actors/cluster/state/member.ts'
 import { shardOf } from '../../actors/cluster/placement/shard-of.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 
-export interface HearsayParts {
+export interface SenderAuthorizationDeps {
   facts(): ClusterFacts
   /** This node's member number. */
   member(): number
@@ -14,11 +14,11 @@ export interface HearsayParts {
   refused(reason: string): void
 }
 
-export class Hearsay {
-  readonly #parts: HearsayParts
+export class SenderAuthorization {
+  readonly #deps: SenderAuthorizationDeps
 
-  constructor(parts: HearsayParts) {
-    this.#parts = parts
+  constructor(deps: SenderAuthorizationDeps) {
+    this.#deps = deps
   }
 
   /**
@@ -27,18 +27,18 @@ export class Hearsay {
    * @param sentOnBy the node that delivered the message
    * @param to the recipient's path
    */
-  maySpeak(node: number, sender: string, sentOnBy: number, to: string): boolean {
-    const { member, refused } = this.#parts
-    const mayBring = node === sentOnBy || this.#mayBring(-sentOnBy, to)
-    if (mayBring && this.#isFrom(node === 0 ? member() : -node, sender)) return true
+  maySendAs(node: number, sender: string, sentOnBy: number, to: string): boolean {
+    const { member, refused } = this.#deps
+    const mayForward = node === sentOnBy || this.#mayForward(-sentOnBy, to)
+    if (mayForward && this.#isFrom(node === 0 ? member() : -node, sender)) return true
     refused('sender-forged')
     return false
   }
 
   /** An untrusted node may forward only to actors that it could have hosted. */
-  #mayBring(bringer: number, to: string): boolean {
-    const { facts, goesAnywhere } = this.#parts
-    const member = facts().member(bringer)
+  #mayForward(forwarder: number, to: string): boolean {
+    const { facts, goesAnywhere } = this.#deps
+    const member = facts().member(forwarder)
     if (member === undefined) return false
     if (isTrusted(member)) return true
     const home = facts().under(to)
@@ -49,9 +49,9 @@ export class Hearsay {
    * Whether a node may report an actor's termination. For an entity it must be the shard's current or previous
    * owner.
    */
-  mayTell(node: number, path: string): boolean {
-    const { facts, isEntity } = this.#parts
-    if (!this.maySpeak(node, path, node, '')) return false
+  mayReportExit(node: number, path: string): boolean {
+    const { facts, isEntity } = this.#deps
+    if (!this.maySendAs(node, path, node, '')) return false
     if (facts().under(path) !== undefined || !isEntity(path)) return true
     const shard = facts().shards()[shardOf(path)]
     return shard === undefined || shard.owner === -node || shard.from === -node
@@ -59,10 +59,10 @@ export class Hearsay {
 
   /** Accepts any source node if the sender has no known home. */
   #isFrom(member: number, sender: string): boolean {
-    const facts = this.#parts.facts()
+    const facts = this.#deps.facts()
     const home = facts.under(sender)
-    const born = home === undefined ? facts.memberByName(sender.split('/', 1)[0] ?? '') : undefined
-    const isBorn = born !== undefined && sender.includes('$')
-    return (home?.member ?? (isBorn ? born.number : member)) === member
+    const origin = home === undefined ? facts.memberByName(sender.split('/', 1)[0] ?? '') : undefined
+    const isAnonymous = origin !== undefined && sender.includes('$')
+    return (home?.member ?? (isAnonymous ? origin.number : member)) === member
   }
 }

@@ -3,22 +3,22 @@ import { Fault } from '../../runtime/fault.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { PeerStream } from '../../runtime/transport.ts'
 
-export const letterBytesMax = 65_536
+export const joinFrameBytesMax = 65_536
 /** Response timeout. */
-export const letterMsMax = 15_000
+export const joinResponseMsMax = 15_000
 
-export function letterOf(bytes: Uint8Array): Uint8Array {
-  const letter = new Uint8Array(4 + bytes.byteLength)
-  new DataView(letter.buffer).setUint32(0, bytes.byteLength)
-  letter.set(bytes, 4)
-  return letter
+export function encodeJoinFrame(bytes: Uint8Array): Uint8Array {
+  const frame = new Uint8Array(4 + bytes.byteLength)
+  new DataView(frame.buffer).setUint32(0, bytes.byteLength)
+  frame.set(bytes, 4)
+  return frame
 }
 
 /** Returns the payload, undefined if the frame is incomplete, or `malformed`. */
-export function letterIn(bytes: Uint8Array): Uint8Array | 'malformed' | undefined {
+export function decodeJoinFrame(bytes: Uint8Array): Uint8Array | 'malformed' | undefined {
   if (bytes.byteLength < 4) return undefined
   const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0)
-  if (length === 0 || length > letterBytesMax || bytes.byteLength > 4 + length) return 'malformed'
+  if (length === 0 || length > joinFrameBytesMax || bytes.byteLength > 4 + length) return 'malformed'
   return bytes.byteLength === 4 + length ? bytes.subarray(4) : undefined
 }
 
@@ -26,7 +26,7 @@ export function letterIn(bytes: Uint8Array): Uint8Array | 'malformed' | undefine
  * Sends one request, waits for the response and closes the stream.
  * @throws {Fault} `peer-unreachable` `peer-refused`
  */
-export function askByLetter(stream: PeerStream, question: Uint8Array, clock: Clock): Promise<Uint8Array> {
+export function sendJoinRequest(stream: PeerStream, request: Uint8Array, clock: Clock): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     let bytes: Uint8Array = new Uint8Array(0)
     const fail = (code: string, how: string): void => {
@@ -39,13 +39,13 @@ export function askByLetter(stream: PeerStream, question: Uint8Array, clock: Clo
       reject(fault)
       stream.abort(fault)
     }
-    const late = clock.alarm(clock.now() + letterMsMax, () =>
-      fail('peer-unreachable', `no answer within ${letterMsMax} ms`),
+    const late = clock.alarm(clock.now() + joinResponseMsMax, () =>
+      fail('peer-unreachable', `no answer within ${joinResponseMsMax} ms`),
     )
     stream.listen({
-      data: (piece) => {
-        bytes = Uint8Array.from(Buffer.concat([bytes, piece]))
-        const answer = letterIn(bytes)
+      data: (chunk) => {
+        bytes = Uint8Array.from(Buffer.concat([bytes, chunk]))
+        const answer = decodeJoinFrame(bytes)
         if (answer === 'malformed') fail('peer-refused', 'the response is malformed')
         else if (answer !== undefined) {
           late.cancel()
@@ -56,6 +56,6 @@ export function askByLetter(stream: PeerStream, question: Uint8Array, clock: Clo
       drained: () => undefined,
       closed: () => fail('peer-unreachable', 'it closed the connection'),
     })
-    stream.write(letterOf(question))
+    stream.write(encodeJoinFrame(request))
   })
 }

@@ -6,7 +6,7 @@ import type { Member } from '../../actors/cluster/state/member.ts'
 /** Sampling interval. */
 export const loadEveryMs = 2_000
 /** Weight of a new sample in the moving average, which smooths out short bursts. */
-const newShare = 0.3
+const sampleWeight = 0.3
 /** Minimum load change worth reporting. */
 export const loadStepMin = 0.1
 /** Memory use above this fraction counts as load. */
@@ -20,7 +20,7 @@ export interface NodeUsage {
   readonly memoryShare: number
 }
 
-export interface LoadReportParts {
+export interface LoadReporterDeps {
   readonly clock: Clock
   usage(): NodeUsage
   /** Recent utilization of each worker thread. */
@@ -32,15 +32,15 @@ export interface LoadReportParts {
   propose(command: Command): Promise<unknown>
 }
 
-export class LoadReport {
-  readonly #parts: LoadReportParts
+export class LoadReporter {
+  readonly #deps: LoadReporterDeps
   #last: NodeUsage
   #load = 0
   #alarm: Alarm
 
-  constructor(parts: LoadReportParts) {
-    this.#parts = parts
-    this.#last = parts.usage()
+  constructor(deps: LoadReporterDeps) {
+    this.#deps = deps
+    this.#last = deps.usage()
     this.#alarm = this.#next()
   }
 
@@ -49,32 +49,34 @@ export class LoadReport {
   }
 
   #next(): Alarm {
-    const { clock } = this.#parts
+    const { clock } = this.#deps
     return clock.alarm(clock.now() + loadEveryMs, () => {
       this.#alarm = this.#next()
-      void this.#look()
+      void this.#sample()
     })
   }
 
-  async #look(): Promise<void> {
-    const { usage, threadShares, member, hosts, propose } = this.#parts
+  async #sample(): Promise<void> {
+    const { usage, threadShares, member, hosts, propose } = this.#deps
     const now = usage()
     const activeMs = now.activeMs - this.#last.activeMs
-    const lookedMs = activeMs + now.idleMs - this.#last.idleMs
+    const elapsedMs = activeMs + now.idleMs - this.#last.idleMs
     this.#last = now
-    const mainShare = lookedMs > 0 ? activeMs / lookedMs : 0
+    const mainShare = elapsedMs > 0 ? activeMs / elapsedMs : 0
     const load = loadOf({ mainShare, threadShares: threadShares(), memoryShare: now.memoryShare })
-    this.#load += newShare * (load - this.#load)
-    const told = member()
-    if (told === undefined) return
+    this.#load += sampleWeight * (load - this.#load)
+    const reported = member()
+    if (reported === undefined) return
     const own = hosts().toSorted()
-    const news = {
-      ...(Math.abs(this.#load - told.load) < loadStepMin ? {} : { load: Math.round(this.#load * 100) / 100 }),
-      ...(own.join() === told.hosts.join() ? {} : { hosts: own }),
+    const changes = {
+      ...(Math.abs(this.#load - reported.load) < loadStepMin
+        ? {}
+        : { load: Math.round(this.#load * 100) / 100 }),
+      ...(own.join() === reported.hosts.join() ? {} : { hosts: own }),
     }
-    if (Object.keys(news).length === 0) return
+    if (Object.keys(changes).length === 0) return
     try {
-      await propose({ type: 'update', number: told.number, ...news })
+      await propose({ type: 'update', number: reported.number, ...changes })
     } catch {
       // The next sample finds the same difference and retries.
     }

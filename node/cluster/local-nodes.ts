@@ -64,7 +64,7 @@ export async function startLocalNodes(count: number, options: LocalNodesOptions)
 }
 
 /** Settings for starting an additional node. */
-export interface Admission {
+export interface JoinSettings {
   readonly folder: string
   readonly passphraseFile: string
   readonly seeds: readonly string[]
@@ -164,7 +164,7 @@ export class LocalNodes implements AsyncDisposable {
    * Creates keys for an additional node that the caller runs. The first node must be up.
    * @throws {Fault} those of tokens
    */
-  async admit(name: string): Promise<Admission> {
+  async admit(name: string): Promise<JoinSettings> {
     const [first] = this.#slots
     const founder = first?.name ?? name
     if (!(await this.#trust.has(name))) await this.#trust.join(name, founder)
@@ -195,16 +195,16 @@ export class LocalNodes implements AsyncDisposable {
     const relays = this.#isLocal(slot) ? await this.#relays() : []
     const process: LocalProcess = new LocalProcess({
       name: slot.name,
-      words: [...this.#words(slot), ...words('--seed', seeds), ...words('--relay', relays)],
+      words: [...this.#args(slot), ...repeatOption('--seed', seeds), ...repeatOption('--relay', relays)],
       clock,
       ...(env === undefined ? {} : { env }),
       heard: (stream, line) => heard?.(slot.name, stream, line),
-      ended: () => this.#turn(slot, 'off'),
+      ended: () => this.#setStatus(slot, 'off'),
     })
     slot.process = process
-    this.#turn(slot, 'starting')
+    this.#setStatus(slot, 'starting')
     await process.up()
-    this.#turn(slot, 'up')
+    this.#setStatus(slot, 'up')
   }
 
   /** Addresses of the other running nodes, or of the first node if none is up yet. */
@@ -220,12 +220,12 @@ export class LocalNodes implements AsyncDisposable {
     return (await Promise.all(relays.map(({ name }) => this.#trust.addresses(name)))).flat()
   }
 
-  #words({ name, folder }: Slot): string[] {
+  #args({ name, folder }: Slot): string[] {
     const passphrase = ['--passphrase-file', passphraseFileIn(this.folder)]
     return ['--cluster', folder, '--name', name, ...passphrase, ...(this.#options.words?.(name) ?? [])]
   }
 
-  #turn(slot: Slot, status: LocalStatus): void {
+  #setStatus(slot: Slot, status: LocalStatus): void {
     slot.status = status
     this.#options.changed?.(shown(slot))
   }
@@ -245,7 +245,7 @@ function shown({ name, folder, status, process }: Slot): LocalNode {
   return { name, folder, status, pid: process?.isOver === false ? process.pid : undefined, end: process?.end }
 }
 
-function words(option: string, values: readonly string[]): string[] {
+function repeatOption(option: string, values: readonly string[]): string[] {
   return values.flatMap((value) => [option, value])
 }
 

@@ -12,7 +12,7 @@ export const localStartMsMax = 60_000
 /** Grace period before SIGKILL. */
 export const localEndMsMax = 8_000
 /** Lines of stderr retained for fault messages. */
-export const localTroubleLinesMax = 8
+export const localStderrLinesMax = 8
 /** Maximum pending commands. */
 export const localLinesMax = 1_000
 
@@ -35,9 +35,9 @@ export class LocalProcess {
   readonly #child: Child
   readonly #up: PromiseWithResolvers<void> = Promise.withResolvers()
   readonly #ended: PromiseWithResolvers<void> = Promise.withResolvers()
-  readonly #asked: PromiseWithResolvers<string>[] = []
-  readonly #trouble: string[] = []
-  readonly #late: Alarm
+  readonly #pending: PromiseWithResolvers<string>[] = []
+  readonly #stderrLines: string[] = []
+  readonly #startTimeout: Alarm
   #isUp = false
   #isOver = false
 
@@ -46,12 +46,12 @@ export class LocalProcess {
     this.#options = options
     // A separate process group keeps terminal signals from reaching the child. The child exits when the IPC channel
     // closes, however this process ends.
-    this.#child = spawn(process.execPath, [...programWords(), ...words], {
+    this.#child = spawn(process.execPath, [...programArgs(), ...words], {
       stdio: ['pipe', 'pipe', 'pipe', 'ipc'],
       detached: true,
       ...(env === undefined ? {} : { env }),
     }) as Child
-    this.#late = clock.alarm(clock.now() + localStartMsMax, () =>
+    this.#startTimeout = clock.alarm(clock.now() + localStartMsMax, () =>
       this.#fail(`it was not up within ${localStartMsMax / 1_000} s`),
     )
     this.#up.promise.catch(() => undefined)
@@ -89,10 +89,10 @@ export class LocalProcess {
   run(line: string): Promise<string> {
     const answer = Promise.withResolvers<string>()
     if (this.#isOver) answer.reject(this.#fault('it has exited'))
-    else if (this.#asked.length >= localLinesMax)
-      answer.reject(this.#fault(`${this.#asked.length} commands are pending`))
+    else if (this.#pending.length >= localLinesMax)
+      answer.reject(this.#fault(`${this.#pending.length} commands are pending`))
     else {
-      this.#asked.push(answer)
+      this.#pending.push(answer)
       this.#child.stdin.write(`${line.replaceAll(/[\r\n]/g, ' ')} --json\n`)
     }
     return answer.promise
@@ -118,37 +118,37 @@ export class LocalProcess {
     // The child may exit with writes pending.
     child.stdin.on('error', () => undefined)
     child.on('message', () => {
-      this.#late.cancel()
+      this.#startTimeout.cancel()
       this.#isUp = true
-      this.#trouble.length = 0
+      this.#stderrLines.length = 0
       this.#up.resolve()
     })
     child.on('error', (error) => this.#fail(error.message))
     const heard = Promise.all([
-      this.#follow(child.stdout, (line) => this.#take(line)),
-      this.#follow(child.stderr, (line) => this.#note(line)),
+      this.#follow(child.stdout, (line) => this.#onStdout(line)),
+      this.#follow(child.stderr, (line) => this.#onStderr(line)),
     ])
     child.on('close', () => void heard.finally(() => this.#end()))
   }
 
-  async #follow(stream: Readable, hear: (line: string) => void): Promise<void> {
-    for await (const line of linesOf(stream)) hear(line)
+  async #follow(stream: Readable, listener: (line: string) => void): Promise<void> {
+    for await (const line of linesOf(stream)) listener(line)
   }
 
-  #take(line: string): void {
-    if (line.startsWith('{"schema"')) this.#asked.shift()?.resolve(line)
+  #onStdout(line: string): void {
+    if (line.startsWith('{"schema"')) this.#pending.shift()?.resolve(line)
     this.#options.heard('out', line)
   }
 
-  #note(line: string): void {
+  #onStderr(line: string): void {
     // Keep the first lines during startup and the latest lines afterwards.
-    if (this.#trouble.length < localTroubleLinesMax) this.#trouble.push(line)
-    else if (this.#isUp) this.#trouble.splice(0, localTroubleLinesMax, ...this.#trouble.slice(1), line)
+    if (this.#stderrLines.length < localStderrLinesMax) this.#stderrLines.push(line)
+    else if (this.#isUp) this.#stderrLines.splice(0, localStderrLinesMax, ...this.#stderrLines.slice(1), line)
     this.#options.heard('err', line)
   }
 
   #fail(how: string): void {
-    this.#late.cancel()
+    this.#startTimeout.cancel()
     this.#up.reject(this.#fault(how))
     this.#child.kill('SIGKILL')
   }
@@ -157,14 +157,14 @@ export class LocalProcess {
     if (this.#isOver) return
     this.#isOver = true
     this.#fail(`it exited with ${this.end ?? 'nothing'}`)
-    for (const answer of this.#asked.splice(0)) answer.reject(this.#fault('it has exited'))
+    for (const answer of this.#pending.splice(0)) answer.reject(this.#fault('it has exited'))
     this.#options.ended()
     this.#ended.resolve()
   }
 
   #fault(how: string): Fault {
-    const said = this.#trouble.length === 0 ? '' : `; stderr: ${this.#trouble.join(' ')}`
-    return new Fault('local-failed', `Cannot use the local node "${this.#options.name}": ${how}${said}`, {
+    const stderr = this.#stderrLines.length === 0 ? '' : `; stderr: ${this.#stderrLines.join(' ')}`
+    return new Fault('local-failed', `Cannot use the local node "${this.#options.name}": ${how}${stderr}`, {
       hint: 'Check its output, then restart it.',
       details: { name: this.#options.name },
     })
@@ -172,8 +172,8 @@ export class LocalProcess {
 }
 
 /** Node.js arguments that run this program, from source or from the build. */
-function programWords(): string[] {
+function programArgs(): string[] {
   const isSource = import.meta.url.endsWith('.ts')
-  const program = fileURLToPath(new URL(isSource ? '../../troupe.ts' : '../../troupe.js', import.meta.url))
+  const program = fileURLToPath(new URL(isSource ? '../../troupe.ts' : '../../../troupe.js', import.meta.url))
   return isSource ? ['--conditions=troupe-source', program] : [program]
 }

@@ -1,8 +1,8 @@
 // Creates keys and certificates for a local cluster, in one subfolder per node.
-import { callDesk } from './call-desk.ts'
+import { connectToJoinServer } from './call-desk.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { foundCluster, joinCluster, makeToken } from '../trust/cluster-verbs.ts'
-import { OwnAddresses } from './own-addresses.ts'
+import { AdvertisedAddresses } from './own-addresses.ts'
 import { passphraseFrom } from '../trust/passphrase.ts'
 import { scryptPowerBounds } from '../trust/seal.ts'
 import { SystemDisk } from '../system-disk.ts'
@@ -11,13 +11,13 @@ import { SystemPathGuard } from '../trust/path-guard.ts'
 import { writePassphrase } from '../trust/passphrase-file.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { JoinKind } from '../trust/token-shelf.ts'
-import type { TrustVerbOptions } from '../trust/cluster-verbs.ts'
+import type { TrustCommandOptions } from '../trust/cluster-verbs.ts'
 
 export class LocalTrust {
   readonly #folder: string
-  readonly #options: TrustVerbOptions
+  readonly #options: TrustCommandOptions
 
-  private constructor(folder: string, options: TrustVerbOptions) {
+  private constructor(folder: string, options: TrustCommandOptions) {
     this.#folder = folder
     this.#options = options
   }
@@ -60,14 +60,14 @@ export class LocalTrust {
   async join(name: string, first: string, kind: JoinKind = 'trusted'): Promise<void> {
     const addresses = await this.addresses(first)
     const token = await makeToken(this.#pathOf(first), { ...this.#options, addresses, kind })
-    const call = (read: Parameters<typeof callDesk>[0]): ReturnType<typeof callDesk> =>
-      callDesk(read, this.#options.clock)
+    const call = (read: Parameters<typeof connectToJoinServer>[0]): ReturnType<typeof connectToJoinServer> =>
+      connectToJoinServer(read, this.#options.clock)
     await joinCluster(this.#pathOf(name), token, { ...this.#options, call })
   }
 
   /** The node's last advertised addresses. */
   async addresses(name: string): Promise<string[]> {
-    return await new OwnAddresses(new SystemDisk(), `${this.#folder}/${name}/addresses.json`).read()
+    return await new AdvertisedAddresses(new SystemDisk(), `${this.#folder}/${name}/addresses.json`).read()
   }
 
   #pathOf(name: string): string {

@@ -3,14 +3,14 @@ import { Fault } from '../../runtime/fault.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { PeerStream } from '../../runtime/transport.ts'
 
-export const cardBytesMax = 2_048
+export const peerHelloBytesMax = 2_048
 /** Timeout for the peer's hello. */
-export const meetingMsMax = 5_000
+export const peerHandshakeMsMax = 5_000
 /** Magic prefix and protocol version. */
-const mark = 'meet1'
+const magic = 'meet1'
 
 /** Identifies one process of a node. */
-export interface Card {
+export interface PeerHello {
   /** Random for each process. */
   readonly uid: string
   /** The node's name. */
@@ -22,15 +22,15 @@ export interface Card {
 const uidPattern = /^[0-9a-f]{32}$/
 
 /** Whether the bytes received so far could be the start of a hello. */
-export function isCard(bytes: Uint8Array): boolean {
-  return mark.startsWith(new TextDecoder('latin1').decode(bytes.subarray(0, mark.length)))
+export function isHelloPrefix(bytes: Uint8Array): boolean {
+  return magic.startsWith(new TextDecoder('latin1').decode(bytes.subarray(0, magic.length)))
 }
 
 /**
  * Sends this node's hello and waits for the peer's.
  * @throws {Fault} `peer-unreachable` `peer-refused`
  */
-export function meet(stream: PeerStream, own: Card, clock: Clock): Promise<Card> {
+export function initiateHandshake(stream: PeerStream, own: PeerHello, clock: Clock): Promise<PeerHello> {
   return new Promise((resolve, reject) => {
     let bytes = new Uint8Array(0)
     const fail = (code: string, how: string): void => {
@@ -46,32 +46,36 @@ export function meet(stream: PeerStream, own: Card, clock: Clock): Promise<Card>
       reject(fault)
       stream.abort(fault)
     }
-    const late: Alarm = clock.alarm(clock.now() + meetingMsMax, () =>
-      fail('peer-unreachable', `no answer within ${meetingMsMax} ms`),
+    const late: Alarm = clock.alarm(clock.now() + peerHandshakeMsMax, () =>
+      fail('peer-unreachable', `no answer within ${peerHandshakeMsMax} ms`),
     )
     stream.listen({
-      data: (piece) => {
-        bytes = joined(bytes, piece)
-        const card = bytes.byteLength > cardBytesMax ? 'long' : read(bytes)
-        if (card === undefined) return
-        if (typeof card === 'string') return fail('peer-refused', 'its hello is malformed')
+      data: (chunk) => {
+        bytes = joined(bytes, chunk)
+        const hello = bytes.byteLength > peerHelloBytesMax ? 'long' : decodeHello(bytes)
+        if (hello === undefined) return
+        if (typeof hello === 'string') return fail('peer-refused', 'its hello is malformed')
         late.cancel()
-        if (card.cluster !== own.cluster)
-          return fail('peer-refused', `it belongs to the cluster "${card.cluster}"`)
-        resolve(card)
+        if (hello.cluster !== own.cluster)
+          return fail('peer-refused', `it belongs to the cluster "${hello.cluster}"`)
+        resolve(hello)
         stream.close()
       },
       drained: () => undefined,
       closed: () => fail('peer-unreachable', 'it closed the connection'),
     })
-    stream.write(written(own))
+    stream.write(encodeHello(own))
   })
 }
 
 /** Responds to an incoming handshake. */
-export function answerMeeting(stream: PeerStream, first: Uint8Array, own: Card): Card | undefined {
-  const card = read(first)
-  if (card === undefined || typeof card === 'string') {
+export function acceptHandshake(
+  stream: PeerStream,
+  first: Uint8Array,
+  own: PeerHello,
+): PeerHello | undefined {
+  const hello = decodeHello(first)
+  if (hello === undefined || typeof hello === 'string') {
     const hint = 'Check that the node runs the same version.'
     stream.abort(
       new Fault('peer-refused', `Cannot complete the handshake with ${stream.peer}: its hello is malformed`, {
@@ -80,24 +84,24 @@ export function answerMeeting(stream: PeerStream, first: Uint8Array, own: Card):
     )
     return undefined
   }
-  stream.write(written(own))
+  stream.write(encodeHello(own))
   stream.close()
-  return card.cluster === own.cluster ? card : undefined
+  return hello.cluster === own.cluster ? hello : undefined
 }
 
-function written({ uid, name, cluster }: Card): Uint8Array {
-  return new TextEncoder().encode(`${mark} ${JSON.stringify({ uid, name, cluster })}\n`)
+function encodeHello({ uid, name, cluster }: PeerHello): Uint8Array {
+  return new TextEncoder().encode(`${magic} ${JSON.stringify({ uid, name, cluster })}\n`)
 }
 
 /** Returns undefined if the hello is incomplete. */
-function read(bytes: Uint8Array): Card | 'malformed' | undefined {
-  if (bytes.byteLength > cardBytesMax) return 'malformed'
+function decodeHello(bytes: Uint8Array): PeerHello | 'malformed' | undefined {
+  if (bytes.byteLength > peerHelloBytesMax) return 'malformed'
   const end = bytes.indexOf(10)
   if (end < 0) return undefined
   const text = new TextDecoder().decode(bytes.subarray(0, end))
-  if (!text.startsWith(`${mark} `)) return 'malformed'
+  if (!text.startsWith(`${magic} `)) return 'malformed'
   try {
-    const { uid, name, cluster } = Object(JSON.parse(text.slice(mark.length + 1))) as Record<string, unknown>
+    const { uid, name, cluster } = Object(JSON.parse(text.slice(magic.length + 1))) as Record<string, unknown>
     if (typeof uid !== 'string' || !uidPattern.test(uid)) return 'malformed'
     if (typeof name !== 'string' || typeof cluster !== 'string') return 'malformed'
     return { uid, name, cluster }

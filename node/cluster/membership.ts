@@ -2,7 +2,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import { pause } from '../../runtime/pause.ts'
 import { refusalFault } from './refusal-fault.ts'
-import type { Answer } from '../../actors/cluster/state/answer.ts'
+import type { CommandResult } from '../../actors/cluster/state/answer.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Command, Join } from '../../actors/cluster/state/command.ts'
 
@@ -14,7 +14,7 @@ export const leaveMsMax = 3_000
 /** Leave timeout when no peer is connected; long enough for a reconnect. */
 export const aloneMsMax = 250
 
-export interface MembershipParts {
+export interface MembershipDeps {
   readonly clock: Clock
   /** This node's fields of the join command. */
   self(): Omit<Join, 'type' | 'uid' | 'atMs'>
@@ -23,15 +23,15 @@ export interface MembershipParts {
   isAlone(): boolean
   /** The member number of a process, or 0 if it is not a member. */
   numberOf(uid: string): number
-  propose(command: Command): Promise<Answer>
+  propose(command: Command): Promise<CommandResult>
 }
 
 export class Membership {
-  readonly #parts: MembershipParts
+  readonly #deps: MembershipDeps
   #isClosed = false
 
-  constructor(parts: MembershipParts) {
-    this.#parts = parts
+  constructor(deps: MembershipDeps) {
+    this.#deps = deps
   }
 
   /**
@@ -40,19 +40,19 @@ export class Membership {
    * @throws {Fault} `name-taken` `member-revoked` `cluster-full` · `cluster-unreachable` no council answers
    */
   async join(): Promise<number> {
-    const { clock, self, uid } = this.#parts
+    const { clock, self, uid } = this.#deps
     const untilMs = clock.now() + joinMsMax
     let last: unknown
     while (clock.now() < untilMs && !this.#isClosed) {
       try {
-        const answer = await this.#parts.propose({ type: 'join', ...self(), uid: uid(), atMs: clock.wall() })
+        const answer = await this.#deps.propose({ type: 'join', ...self(), uid: uid(), atMs: clock.wall() })
         if (answer.type === 'joined') return answer.number
         if (answer.type === 'refused') throw refused(self().name, answer)
       } catch (fault) {
-        if (!isPassing(fault)) throw fault
+        if (!isTransient(fault)) throw fault
         last = fault
         // The join may have been applied even though its response was lost.
-        const number = this.#parts.numberOf(uid())
+        const number = this.#deps.numberOf(uid())
         if (number > 0) return number
       }
       await pause(clock, joinRetryMs)
@@ -65,14 +65,14 @@ export class Membership {
    * @throws {Fault} `cluster-unreachable`
    */
   async up(number: number): Promise<void> {
-    const { clock, self } = this.#parts
+    const { clock, self } = this.#deps
     const untilMs = clock.now() + joinMsMax
     for (;;) {
       try {
-        await this.#parts.propose({ type: 'up', number })
+        await this.#deps.propose({ type: 'up', number })
         return
       } catch (fault) {
-        if (!isPassing(fault)) throw fault
+        if (!isTransient(fault)) throw fault
         if (clock.now() >= untilMs || this.#isClosed) throw unreachable(self().name, fault)
         await pause(clock, joinRetryMs)
       }
@@ -82,18 +82,18 @@ export class Membership {
   /** Proposes a leave. If it times out, the failure detector removes this node later. */
   async leave(number: number): Promise<void> {
     this.#isClosed = true
-    const { clock, propose, isAlone } = this.#parts
+    const { clock, propose, isAlone } = this.#deps
     const untilMs = clock.now() + leaveMsMax
     let heardMs = clock.now()
     await new Promise<void>((resolve) => {
-      const look = (): void => {
+      const poll = (): void => {
         const nowMs = clock.now()
         if (!isAlone()) heardMs = nowMs
         // The other nodes may have left first, so that there is no quorum.
         if (nowMs >= untilMs || nowMs - heardMs >= aloneMsMax) resolve()
-        else alarm = clock.alarm(nowMs + aloneMsMax / 5, look)
+        else alarm = clock.alarm(nowMs + aloneMsMax / 5, poll)
       }
-      let alarm = clock.alarm(clock.now(), look)
+      let alarm = clock.alarm(clock.now(), poll)
       void propose({ type: 'leave', number, atMs: clock.wall() })
         .catch(() => undefined)
         .finally(() => {
@@ -109,13 +109,17 @@ export class Membership {
 }
 
 /** `proposal-forbidden` is transient: the leader rejects a join until it has seen the node's certificate. */
-const passing: ReadonlySet<string> = new Set(['council-unreachable', 'council-full', 'proposal-forbidden'])
+const transientCodes: ReadonlySet<string> = new Set([
+  'council-unreachable',
+  'council-full',
+  'proposal-forbidden',
+])
 
-function isPassing(fault: unknown): boolean {
-  return Fault.is(fault) && passing.has(fault.code)
+function isTransient(fault: unknown): boolean {
+  return Fault.is(fault) && transientCodes.has(fault.code)
 }
 
-function refused(name: string, { code, why }: Answer & { readonly type: 'refused' }): Fault {
+function refused(name: string, { code, why }: CommandResult & { readonly type: 'refused' }): Fault {
   const others = 'Choose another name, or run "nodes" and "why" on a member.'
   const hint =
     code === 'name-taken'

@@ -5,13 +5,13 @@ import type { FaultRecord } from '../../runtime/fault.ts'
 import type { ChildOptions } from '../../runtime/supervision.ts'
 import type { Exit } from '../../runtime/exit.ts'
 import type { Link } from '../../transports/link/link.ts'
-import type { Desk } from '../../transports/link/reception.ts'
+import type { LinkRpcHandler } from '../../transports/link/reception.ts'
 import type { OnLoss } from '../../actors/cluster/state/home.ts'
 import type { Member } from '../../actors/cluster/state/member.ts'
-import type { HeadOffice } from '../threads/head-office.ts'
-import type { VerbOrder } from '../verbs/verb-order.ts'
+import type { NodeDirectory } from '../threads/head-office.ts'
+import type { CommandRequest } from '../verbs/verb-order.ts'
 
-export interface SpawnWish {
+export interface RemoteSpawnRequest {
   readonly definition: string
   readonly version: number
   readonly name: string | undefined
@@ -23,68 +23,68 @@ export interface SpawnWish {
   readonly owner?: string | undefined
 }
 
-export interface NodeDeskParts {
-  readonly office: HeadOffice
+export interface PeerRpcHandlerDeps {
+  readonly office: NodeDirectory
   /** The member on the other side of a link. */
   member(node: number): Member | undefined
   /** Whether a definition may run on, and be accepted from, untrusted nodes. */
   goesAnywhere(definition: string): boolean
   /** Starts a root here. @returns its path @throws {Fault} those of a spawn */
-  spawn(wish: SpawnWish): Promise<string>
+  spawn(request: RemoteSpawnRequest): Promise<string>
   /** Whether a node may report an actor's termination: it hosts the actor, or the home is unknown. */
   mayTell(node: number, path: string): boolean
   /**
    * Runs an admin command on this node.
    * @returns JSON text
    */
-  verb(order: VerbOrder, member: number): Promise<string>
+  verb(order: CommandRequest, member: number): Promise<string>
   /** Handles a move RPC; undefined if it is unknown or malformed. */
-  moves(verb: string, input: unknown, member: number): unknown
+  moves(method: string, input: unknown, member: number): unknown
   /** Reports an unknown, malformed or forbidden request. */
-  refused(node: number, verb: string): void
+  refused(node: number, method: string): void
 }
 
-export class NodeDesk implements Desk {
-  readonly #parts: NodeDeskParts
+export class PeerRpcHandler implements LinkRpcHandler {
+  readonly #deps: PeerRpcHandlerDeps
 
-  constructor(parts: NodeDeskParts) {
-    this.#parts = parts
+  constructor(deps: PeerRpcHandlerDeps) {
+    this.#deps = deps
   }
 
-  call(link: Link, verb: string, input: unknown): unknown {
-    if (verb === 'ping') return null
-    const { spawn, verb: run } = this.#parts
-    if (verb === 'spawn') {
-      const wish = this.#checked(link, verb, spawnWishOf(input))
+  call(link: Link, method: string, input: unknown): unknown {
+    if (method === 'ping') return null
+    const { spawn, verb: run } = this.#deps
+    if (method === 'spawn') {
+      const request = this.#checked(link, method, parseSpawnRequest(input))
       // As with moves, the definition decides whether an untrusted node may spawn it.
-      if (!this.#parts.goesAnywhere(wish.definition)) this.#checkTrust(link, verb)
-      return spawn(wish)
+      if (!this.#deps.goesAnywhere(request.definition)) this.#checkTrust(link, method)
+      return spawn(request)
     }
-    if (verb === 'verb') {
-      this.#checkTrust(link, verb)
-      return run(this.#checked(link, verb, verbOrderOf(input)), -link.thread)
+    if (method === 'verb') {
+      this.#checkTrust(link, method)
+      return run(this.#checked(link, method, parseCommandRequest(input)), -link.thread)
     }
-    if (verb.startsWith('move-')) {
-      if (trustedMoves.has(verb)) this.#checkTrust(link, verb)
-      const answer = this.#parts.moves(verb, input, -link.thread)
-      return answer === undefined ? this.#checked(link, verb, answer) : answer
+    if (method.startsWith('move-')) {
+      if (trustedMoves.has(method)) this.#checkTrust(link, method)
+      const answer = this.#deps.moves(method, input, -link.thread)
+      return answer === undefined ? this.#checked(link, method, answer) : answer
     }
-    this.#parts.refused(link.thread, verb)
+    this.#deps.refused(link.thread, method)
     throw new Fault('call-unknown', 'Cannot handle a call from another node: the method is unknown', {
       hint: 'Run the same version on all nodes of the cluster.',
     })
   }
 
-  control(link: Link, verb: string, input: unknown): void {
-    if (!this.#take(link.thread, verb, input)) this.#parts.refused(link.thread, verb)
+  control(link: Link, method: string, input: unknown): void {
+    if (!this.#handleControl(link.thread, method, input)) this.#deps.refused(link.thread, method)
   }
 
-  #take(node: number, verb: string, input: unknown): boolean {
-    const { office, mayTell } = this.#parts
+  #handleControl(node: number, method: string, input: unknown): boolean {
+    const { office, mayTell } = this.#deps
     const { watcher, path, exit: how, id, claim: since } = Object(input) as Record<string, unknown>
-    const exit = exitOf(how)
+    const exit = parseExit(how)
     const claim = typeof since === 'number' ? since : undefined
-    switch (verb) {
+    switch (method) {
       case 'observe':
         if (typeof path !== 'string' || typeof id !== 'number') return false
         office.watches.watchFor(node, { path, id, claim })
@@ -106,10 +106,10 @@ export class NodeDesk implements Desk {
     }
   }
 
-  #checked<T>(link: Link, verb: string, input: T | undefined): T {
+  #checked<T>(link: Link, method: string, input: T | undefined): T {
     if (input !== undefined) return input
-    this.#parts.refused(link.thread, verb)
-    throw new Fault('call-invalid', `Cannot do "${verb}" for another node: what it sent is malformed`, {
+    this.#deps.refused(link.thread, method)
+    throw new Fault('call-invalid', `Cannot do "${method}" for another node: what it sent is malformed`, {
       hint: 'Run the same version on all nodes of the cluster.',
     })
   }
@@ -118,14 +118,14 @@ export class NodeDesk implements Desk {
    * Untrusted nodes (`local`, `proxy`) may send messages and spawn unrestricted definitions, but not administer
    * other nodes.
    */
-  #checkTrust(link: Link, verb: string): void {
-    const member = this.#parts.member(link.thread)
+  #checkTrust(link: Link, method: string): void {
+    const member = this.#deps.member(link.thread)
     if (member !== undefined && isTrusted(member)) return
-    this.#parts.refused(link.thread, verb)
+    this.#deps.refused(link.thread, method)
     throw new Fault(
       'call-forbidden',
-      `Cannot do "${verb}" for another node: it is of the kind "${member?.kind ?? 'unknown'}"`,
-      { hint: hints[verb] ?? 'Use the console of an initial or trusted node.' },
+      `Cannot do "${method}" for another node: it is of the kind "${member?.kind ?? 'unknown'}"`,
+      { hint: hints[method] ?? 'Use the console of an initial or trusted node.' },
     )
   }
 }
@@ -153,7 +153,7 @@ const causes: ReadonlySet<unknown> = new Set<Exit['cause']>([
 ])
 
 /** Returns a sanitized copy, or undefined if invalid. Watchers rely on the shape. */
-function exitOf(value: unknown): Exit | undefined {
+function parseExit(value: unknown): Exit | undefined {
   const { cause, fault } = Object(value) as Record<string, unknown>
   if (!isCause(cause)) return undefined
   if (fault === undefined || fault === null) return cause === 'failed' ? undefined : { cause }
@@ -171,7 +171,7 @@ function textIn(value: unknown): string | undefined {
   return typeof value === 'string' ? value : undefined
 }
 
-function spawnWishOf(input: unknown): SpawnWish | undefined {
+function parseSpawnRequest(input: unknown): RemoteSpawnRequest | undefined {
   const { definition, version, name, args, options, onLoss, isSingleton, owner } = Object(input) as Record<
     string,
     unknown
@@ -188,12 +188,12 @@ function spawnWishOf(input: unknown): SpawnWish | undefined {
 
 const losses: ReadonlySet<unknown> = new Set<OnLoss>(['rehome', 'wait', 'stop', 'follow'])
 
-const acts: ReadonlySet<unknown> = new Set<VerbOrder['act']>(['run', 'open', 'next', 'cancel'])
+const acts: ReadonlySet<unknown> = new Set<CommandRequest['act']>(['run', 'open', 'next', 'cancel'])
 
-function verbOrderOf(input: unknown): VerbOrder | undefined {
+function parseCommandRequest(input: unknown): CommandRequest | undefined {
   const { act, id, name } = Object(input) as Record<string, unknown>
   if (!acts.has(act) || typeof id !== 'number') return undefined
   if ((act === 'run' || act === 'open') && typeof name !== 'string') return undefined
   // The command validates the remaining fields, as it does for console input.
-  return input as VerbOrder
+  return input as CommandRequest
 }

@@ -6,7 +6,7 @@ import type { PeerId } from '../../runtime/transport.ts'
 /** Maximum file size. */
 export const ownAddressesBytesMax = 65_536
 
-export class OwnAddresses {
+export class AdvertisedAddresses {
   readonly #disk: Disk
   readonly #file: string
   #text = ''
@@ -29,12 +29,12 @@ export class OwnAddresses {
 
   /** Saves the addresses whenever this node's member record changes. */
   follow({ agreement }: Pick<Cluster, 'agreement'>, peer: PeerId): void {
-    const keep = (): void => this.#keep(agreement.facts.memberByPeer(peer)?.addresses ?? [])
+    const save = (): void => this.#save(agreement.facts.memberByPeer(peer)?.addresses ?? [])
     agreement.directory.watch((change) => {
       const isOwn = change.type === 'member-joined' || change.type === 'member-changed'
-      if (isOwn && change.member.peer === peer) this.#keep(change.member.addresses)
-    }, keep)
-    keep()
+      if (isOwn && change.member.peer === peer) this.#save(change.member.addresses)
+    }, save)
+    save()
   }
 
   /** Resolves when the latest write has completed or failed. */
@@ -42,7 +42,7 @@ export class OwnAddresses {
     return this.#written
   }
 
-  #keep(addresses: readonly string[]): void {
+  #save(addresses: readonly string[]): void {
     const text = JSON.stringify(addresses)
     if (addresses.length === 0 || text === this.#text) return
     this.#text = text
@@ -52,6 +52,6 @@ export class OwnAddresses {
 }
 
 /** Strips the trailing peer id from a multiaddr. */
-export function placeOf(address: string): string {
+export function withoutPeerId(address: string): string {
   return address.replace(/\/p2p\/[^/]+$/, '')
 }

@@ -1,41 +1,45 @@
 // Connects this node's threads to the cluster services, and passes on membership and lease changes.
-import { FarChildren } from './far-children.ts'
-import type { ClusterGuide } from './cluster-guide.ts'
-import type { ClusterParts } from './cluster-parts.ts'
-import type { Errands } from './errands.ts'
-import type { FarChildParts } from './far-children.ts'
-import type { Standing } from './standing.ts'
+import { RemoteChildren } from './far-children.ts'
+import type { ClusterResolver } from './cluster-guide.ts'
+import type { ClusterDeps } from './cluster-parts.ts'
+import type { PeerRpc } from './errands.ts'
+import type { RemoteChildrenDeps } from './far-children.ts'
+import type { MemberLifecycle } from './standing.ts'
 
 /** The cluster services that the threads use. */
-export interface Ties extends Pick<FarChildParts, 'facts' | 'catchUp' | 'spawn'> {
-  readonly errands: Errands
-  readonly guide: ClusterGuide
+export interface ClusterServices extends Pick<RemoteChildrenDeps, 'facts' | 'catchUp' | 'spawn'> {
+  readonly errands: PeerRpc
+  readonly guide: ClusterResolver
 }
 
-export class OwnThreads {
-  readonly #parts: ClusterParts
+export class ThreadBridge {
+  readonly #deps: ClusterDeps
 
-  constructor(parts: ClusterParts) {
-    this.#parts = parts
+  constructor(deps: ClusterDeps) {
+    this.#deps = deps
   }
 
-  open({ errands, guide, ...ties }: Ties): void {
-    const { fleet, runtime } = this.#parts
-    fleet.nodeDesk = errands.desk()
+  open({ errands, guide, ...services }: ClusterServices): void {
+    const { fleet, runtime } = this.#deps
+    fleet.peerHandler = errands.createHandler()
     fleet.office.beyond = guide
     fleet.office.homes.ended = (entry) => guide.released(entry)
-    fleet.maySpeak = (...said) => errands.hearsay.maySpeak(...said)
-    runtime.host.abroad = new FarChildren({ ...this.#parts, ...ties, host: runtime.host })
+    fleet.isSenderAuthorized = (...args) => errands.authorization.maySendAs(...args)
+    runtime.host.remoteSpawner = new RemoteChildren({ ...this.#deps, ...services, host: runtime.host })
   }
 
   /** Sets this process's member number. */
-  became(number: number): void {
-    this.#parts.fleet.border.member = number
+  setMember(number: number): void {
+    this.#deps.fleet.border.member = number
   }
 
   /** Called when the lease is extended or expires, or the node starts leaving. */
-  leased({ untilMs, mayAct, isLeaving }: Pick<Standing, 'untilMs' | 'mayAct' | 'isLeaving'>): void {
-    const { fleet, runtime } = this.#parts
+  leaseChanged({
+    untilMs,
+    mayAct,
+    isLeaving,
+  }: Pick<MemberLifecycle, 'untilMs' | 'mayAct' | 'isLeaving'>): void {
+    const { fleet, runtime } = this.#deps
     fleet.mayActUntil(untilMs)
     // A wall-clock jump can invalidate a lease without a notification.
     if (mayAct) runtime.host.scheduler.thaw()
@@ -45,7 +49,7 @@ export class OwnThreads {
 
   /** Drops local actors after removal: they have been reassigned, and the member number is invalid. */
   disown(): void {
-    const { fleet } = this.#parts
+    const { fleet } = this.#deps
     fleet.border.member = 0
     fleet.handWatchesOn()
     fleet.disown()

@@ -1,5 +1,5 @@
 // A connection to one process of another node: its sessions and their reconnectors.
-import { Line } from '../../transports/session/line.ts'
+import { Reconnector } from '../../transports/session/line.ts'
 import { PeerWire } from './peer-wire.ts'
 import { Session } from '../../transports/session/session.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -8,12 +8,12 @@ import type { Random } from '../../runtime/random.ts'
 import type { NodeKind, PeerId, PeerStream, Transport } from '../../runtime/transport.ts'
 import type { Wire } from '../../runtime/wire.ts'
 import type { SlabPool } from '../../transports/session/slab-pool.ts'
-import type { WordKind } from './peer-wire.ts'
+import type { ControlKind } from './peer-wire.ts'
 
 /** Redial backoff bounds. They are short because a dead member is removed within seconds. */
 export const memberRedialMsBounds = { min: 100, max: 2_000 } as const
 
-export interface TalkParts {
+export interface PeerConnectionDeps {
   readonly clock: Clock
   readonly random: Random
   readonly transport: Transport
@@ -23,47 +23,47 @@ export interface TalkParts {
 }
 
 /** Callbacks must not throw. */
-export interface TalkEvents {
-  word(talk: PeerTalk, kind: WordKind, bytes: Uint8Array): void
-  attached(talk: PeerTalk, stream: PeerStream): void
-  detached(talk: PeerTalk): void
+export interface PeerConnectionEvents {
+  message(connection: PeerConnection, kind: ControlKind, bytes: Uint8Array): void
+  attached(connection: PeerConnection, stream: PeerStream): void
+  detached(connection: PeerConnection): void
   /** A dial failed. */
-  missed(talk: PeerTalk, why: Fault): void
-  ended(talk: PeerTalk): void
+  dialFailed(connection: PeerConnection, why: Fault): void
+  ended(connection: PeerConnection): void
   /** The peer rejected this node permanently. */
-  refused(talk: PeerTalk, code: string): void
+  refused(connection: PeerConnection, code: string): void
   /** Calls `run` once `index` is applied locally, synchronously if it already is. @returns a cancel function */
   whenApplied(index: number, run: () => void): () => void
   /** The connection was closed because of a protocol violation. */
-  distrusted(talk: PeerTalk, reason: string): void
+  protocolViolation(connection: PeerConnection, reason: string): void
 }
 
 /** How long messages may wait at a log barrier. A node that lags this far has been removed. */
 export const barrierMsMax = 60_000
 
-export class PeerTalk {
+export class PeerConnection {
   readonly peer: PeerId
   readonly uid: string
   readonly wire: PeerWire
-  readonly line: Line
+  readonly line: Reconnector
   /** Carries large messages; dialled on first use. */
   readonly bulk: Wire
-  readonly bulkLine: Line
+  readonly bulkLine: Reconnector
   /** The kind in the peer's certificate; undefined before the first connection. */
   kind: NodeKind | undefined = undefined
   /** Empty if the peer is known only from an incoming connection. */
   #addresses: readonly string[]
   #isBulkWanted = false
   readonly #clock: Clock
-  readonly #events: TalkEvents
+  readonly #events: PeerConnectionEvents
   #endBarrier: () => void = () => undefined
 
   constructor(
     other: { readonly peer: PeerId; readonly uid: string; readonly addresses: readonly string[] },
-    parts: TalkParts,
-    events: TalkEvents,
+    deps: PeerConnectionDeps,
+    events: PeerConnectionEvents,
   ) {
-    const { clock, random, transport, pool } = parts
+    const { clock, random, transport, pool } = deps
     this.#clock = clock
     this.#events = events
     this.peer = other.peer
@@ -73,15 +73,23 @@ export class PeerTalk {
       peer: this.peer,
       addresses: this.#addresses,
     })
-    const lineFor = (purpose: 'main' | 'bulk'): Line => {
-      const id = purpose === 'main' ? parts.session : bulkName(parts.session)
+    const lineFor = (purpose: 'main' | 'bulk'): Reconnector => {
+      const id = purpose === 'main' ? deps.session : bulkName(deps.session)
       const ends = { self: transport.peer, peer: other.peer }
       const session = new Session({ clock, random, pool, id, ...ends })
-      return new Line({ clock, random, transport, session, purpose, target, redialMs: memberRedialMsBounds })
+      return new Reconnector({
+        clock,
+        random,
+        transport,
+        session,
+        purpose,
+        target,
+        redialMs: memberRedialMsBounds,
+      })
     }
     this.line = lineFor('main')
     this.bulkLine = lineFor('bulk')
-    this.bulk = dialledAtNeed(this.bulkLine, () => {
+    this.bulk = lazyWire(this.bulkLine, () => {
       this.#isBulkWanted = true
     })
     this.line.watch({
@@ -90,13 +98,13 @@ export class PeerTalk {
         events.attached(this, stream)
       },
       detached: () => events.detached(this),
-      missed: (why) => events.missed(this, why),
+      missed: (why) => events.dialFailed(this, why),
       refused: (code, isFinal) => {
         if (isFinal) events.refused(this, code)
       },
     })
     this.wire = new PeerWire(this.line.session, {
-      word: (kind, bytes) => events.word(this, kind, bytes),
+      message: (kind, bytes) => events.message(this, kind, bytes),
       closed: () => {
         this.#endBarrier()
         this.bulk.cut()
@@ -107,7 +115,7 @@ export class PeerTalk {
   }
 
   /** Updates the peer's addresses, and starts dialling if there were none. */
-  reachAt(addresses: readonly string[]): void {
+  setAddresses(addresses: readonly string[]): void {
     const wasUnknown = this.#addresses.length === 0
     if (addresses.length === 0) return
     this.#addresses = addresses
@@ -120,7 +128,7 @@ export class PeerTalk {
   #await(index: number, run: () => void): void {
     const late = this.#clock.alarm(this.#clock.now() + barrierMsMax, () => {
       this.#endBarrier()
-      this.#events.distrusted(this, 'barrier-late')
+      this.#events.protocolViolation(this, 'barrier-late')
       this.end()
     })
     let isOver = false
@@ -137,8 +145,8 @@ export class PeerTalk {
   }
 
   /** Sends only while connected. For time-sensitive messages such as heartbeats, which must not be queued. */
-  sayNow(kind: WordKind, bytes: Uint8Array): void {
-    if (this.line.isAttached) this.wire.say(kind, bytes)
+  sendIfConnected(kind: ControlKind, bytes: Uint8Array): void {
+    if (this.line.isAttached) this.wire.sendControl(kind, bytes)
   }
 
   get isOver(): boolean {
@@ -152,7 +160,7 @@ export class PeerTalk {
 }
 
 /** Dials on first write, since few node pairs exchange large messages. */
-function dialledAtNeed(line: Line, started: () => void): Wire {
+function lazyWire(line: Reconnector, started: () => void): Wire {
   const { session } = line
   let isStarted = false
   return {
@@ -192,7 +200,7 @@ export function isBulk(session: string): boolean {
 }
 
 /** Extracts the remote process from a session name; undefined if the name is invalid or does not include `own`. */
-export function otherIn(
+export function remoteProcessOf(
   session: string,
   own: string,
 ): { readonly peer: PeerId; readonly uid: string } | undefined {

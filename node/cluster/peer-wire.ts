@@ -5,20 +5,20 @@ import type { Frame, Lane, Wire, WireCounts, WireListener } from '../../runtime/
 const barrierBytes = 64
 
 /** Control message tags (first body byte). `barrier` is internal to this file. */
-export const words = { barrier: 0, council: 1, failure: 2, groups: 3, copies: 4, pointer: 5 } as const
-export type WordKind = Exclude<keyof typeof words, 'barrier'>
+export const controlTags = { barrier: 0, council: 1, failure: 2, groups: 3, copies: 4, pointer: 5 } as const
+export type ControlKind = Exclude<keyof typeof controlTags, 'barrier'>
 
 /** Maximum bytes buffered behind barriers. Exceeding it closes the session. */
 export const barrierBytesMax = 67_108_864
 
-const kinds = new Map<number, keyof typeof words>(
-  Object.entries(words).map(([kind, number]) => [number, kind as keyof typeof words]),
+const kinds = new Map<number, keyof typeof controlTags>(
+  Object.entries(controlTags).map(([kind, number]) => [number, kind as keyof typeof controlTags]),
 )
 const noWords = new Int32Array(0)
 
 /** Callbacks must not throw. */
 export interface PeerWireEvents {
-  word(kind: WordKind, bytes: Uint8Array): void
+  message(kind: ControlKind, bytes: Uint8Array): void
   closed(): void
   /** Calls `run` once `index` is applied locally, synchronously if it already is. */
   whenApplied(index: number, run: () => void): void
@@ -34,7 +34,7 @@ export class PeerWire {
   readonly #session: Wire
   readonly #events: PeerWireEvents
   #listener: WireListener | undefined = undefined
-  #toldIndex = 0
+  #sentIndex = 0
   #index = 0
   /** Signals received before the link attached. */
   #early: (() => void)[] = []
@@ -46,7 +46,7 @@ export class PeerWire {
   #barriers = 0
   #isClosed = false
   /** The link is detached, so cutting it leaves the session open. */
-  #isApart = false
+  #isDetached = false
   /** Control messages dropped by backpressure, plus invalid frames. */
   dropped = 0
 
@@ -55,7 +55,7 @@ export class PeerWire {
     this.#events = events
     this.wire = this.#linkWire()
     session.listen({
-      frame: (lane, frame) => this.#take(lane, frame),
+      frame: (lane, frame) => this.#receive(lane, frame),
       room: (lane) => {
         if (lane === 'messages') for (const run of this.#waiting.splice(0)) run()
         this.#listener?.room(lane)
@@ -75,8 +75,8 @@ export class PeerWire {
   }
 
   /** Best-effort send: the message is lost if the buffer is full or the session closes first. */
-  say(kind: WordKind, bytes: Uint8Array): void {
-    if (!this.#session.write('signals', wordFrame(words[kind], bytes))) this.dropped++
+  sendControl(kind: ControlKind, bytes: Uint8Array): void {
+    if (!this.#session.write('signals', controlFrame(controlTags[kind], bytes))) this.dropped++
   }
 
   /**
@@ -84,13 +84,13 @@ export class PeerWire {
    * succeed.
    */
   send(kind: 'copies', bytes: Uint8Array, room: () => void): boolean {
-    if (this.#write('messages', wordFrame(words[kind], bytes))) return true
+    if (this.#write('messages', controlFrame(controlTags[kind], bytes))) return true
     this.#waiting.push(room)
     return false
   }
 
   /** Marks subsequent messages as depending on the council log up to `index`. */
-  refersTo(index: number): void {
+  requireIndex(index: number): void {
     this.#index = Math.max(this.#index, index)
   }
 
@@ -103,8 +103,8 @@ export class PeerWire {
   }
 
   /** Closes only the link. A leaving peer still needs the session to receive its confirmation. */
-  part(): void {
-    this.#isApart = true
+  detachLink(): void {
+    this.#isDetached = true
     this.wire.cut()
   }
 
@@ -123,7 +123,7 @@ export class PeerWire {
       },
       close: () => this.#session.close(),
       cut: () => {
-        if (!this.#isApart) this.#session.cut()
+        if (!this.#isDetached) this.#session.cut()
         else this.#listener?.closed('cut')
       },
       counts: (lane): WireCounts => this.#session.counts(lane),
@@ -132,18 +132,18 @@ export class PeerWire {
 
   #write(lane: Lane, frame: Frame): boolean {
     const index = this.#index
-    if (lane === 'messages' && index > this.#toldIndex) {
+    if (lane === 'messages' && index > this.#sentIndex) {
       const bytes = new Uint8Array(8)
       new DataView(bytes.buffer).setFloat64(0, index, true)
-      if (!this.#session.write(lane, wordFrame(words.barrier, bytes))) return false
-      this.#toldIndex = index
+      if (!this.#session.write(lane, controlFrame(controlTags.barrier, bytes))) return false
+      this.#sentIndex = index
     }
     return this.#session.write(lane, frame)
   }
 
-  #take(lane: Lane, frame: Frame): void {
+  #receive(lane: Lane, frame: Frame): void {
     if (frame.count === 0) {
-      this.#takeWord(lane, frame)
+      this.#receiveControl(lane, frame)
       return
     }
     const listener = this.#listener
@@ -152,24 +152,24 @@ export class PeerWire {
     else this.#hold(lane, frame)
   }
 
-  #takeWord(lane: Lane, { body }: Frame): void {
+  #receiveControl(lane: Lane, { body }: Frame): void {
     const kind = kinds.get(body[0] ?? -1)
     if (lane === 'messages' && kind === 'barrier' && body.byteLength === 9)
       this.#barrier(new DataView(body.buffer, body.byteOffset).getFloat64(1, true))
-    else if (lane === 'messages' && kind === 'copies') this.#takeLetter(body.subarray(1))
+    else if (lane === 'messages' && kind === 'copies') this.#receiveReplication(body.subarray(1))
     else if (lane === 'signals' && kind !== undefined && kind !== 'barrier' && kind !== 'copies')
-      this.#events.word(kind, body.subarray(1))
+      this.#events.message(kind, body.subarray(1))
     else this.dropped++
   }
 
-  #takeLetter(letter: Uint8Array): void {
+  #receiveReplication(message: Uint8Array): void {
     if (this.#barriers === 0) {
-      this.#events.word('copies', letter)
+      this.#events.message('copies', message)
       return
     }
     // `Buffer.slice` would not copy.
-    const kept = new Uint8Array(letter)
-    this.#keep('messages', kept.byteLength, () => this.#events.word('copies', kept))
+    const kept = new Uint8Array(message)
+    this.#keep('messages', kept.byteLength, () => this.#events.message('copies', kept))
   }
 
   #barrier(index: number): void {
@@ -219,7 +219,7 @@ export class PeerWire {
   }
 }
 
-function wordFrame(kind: number, bytes: Uint8Array): Frame {
+function controlFrame(kind: number, bytes: Uint8Array): Frame {
   const body = new Uint8Array(1 + bytes.byteLength)
   body[0] = kind
   body.set(bytes, 1)

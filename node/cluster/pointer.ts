@@ -3,15 +3,15 @@ import { addressesMax } from '../../actors/cluster/state/member.ts'
 import type { DialTarget } from '../../runtime/transport.ts'
 import type { Member } from '../../actors/cluster/state/member.ts'
 
-export const pointerBytesMax = 32_768
+export const leaderHintBytesMax = 32_768
 
-export function pointerTo({ peer, addresses }: Pick<Member, 'peer' | 'addresses'>): Uint8Array {
+export function encodeLeaderHint({ peer, addresses }: Pick<Member, 'peer' | 'addresses'>): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ peer, addresses }))
 }
 
 /** Returns undefined if malformed. The peer id is authenticated when dialling. */
-export function readPointer(bytes: Uint8Array): DialTarget | undefined {
-  if (bytes.byteLength > pointerBytesMax) return undefined
+export function decodeLeaderHint(bytes: Uint8Array): DialTarget | undefined {
+  if (bytes.byteLength > leaderHintBytesMax) return undefined
   try {
     const { peer, addresses } = Object(JSON.parse(new TextDecoder().decode(bytes))) as Record<string, unknown>
     if (typeof peer !== 'string' || !Array.isArray(addresses) || addresses.length > addressesMax)

@@ -2,7 +2,7 @@
 import { definitionName } from '../../actors/cluster/placement/hosting.ts'
 import { decodeCommand } from '../../actors/cluster/state/command-codec.ts'
 import { isTrusted } from '../../actors/cluster/state/member.ts'
-import { seatOf } from './seat.ts'
+import { voterIdOf } from './seat.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { Claim, Command, Join } from '../../actors/cluster/state/command.ts'
 import type { NodeKind } from '../../runtime/transport.ts'
@@ -15,26 +15,30 @@ export interface Proposer {
   readonly kind: NodeKind | undefined
 }
 
-export interface GateParts {
+export interface ProposalAuthorizationDeps {
   readonly facts: ClusterFacts
   /** Whether a definition may run on, and be accepted from, untrusted nodes. */
   goesAnywhere(definition: string): boolean
 }
 
 /** @returns false if the command is unauthorized or malformed */
-export function mayPropose(parts: GateParts, { seat, kind }: Proposer, bytes: Uint8Array): boolean {
+export function mayPropose(
+  deps: ProposalAuthorizationDeps,
+  { seat, kind }: Proposer,
+  bytes: Uint8Array,
+): boolean {
   const command = decodeCommand(bytes)
   if (command === undefined) return false
-  const own = [...parts.facts.members()].find(({ peer }) => seatOf(peer) === seat)
-  return isAllowed(parts, command, { seat, kind, own })
+  const own = [...deps.facts.members()].find(({ peer }) => voterIdOf(peer) === seat)
+  return isAllowed(deps, command, { seat, kind, own })
 }
 
 function isAllowed(
-  parts: GateParts,
+  deps: ProposalAuthorizationDeps,
   command: Command,
   { seat, kind, own }: Proposer & { readonly own: Member | undefined },
 ): boolean {
-  const { facts } = parts
+  const { facts } = deps
   // The state machine rejects former members itself. Unassigned numbers are forbidden: the command could affect a
   // future member.
   const isOwn = (number: number): boolean =>
@@ -42,18 +46,21 @@ function isAllowed(
   const isOperator = own !== undefined && isTrusted(own)
   switch (command.type) {
     case 'join':
-      return seatOf(command.peer) === seat && command.kind === kind && !takesOver(parts, command)
+      return voterIdOf(command.peer) === seat && command.kind === kind && !takesOver(deps, command)
     // Only a member can declare itself ready; an operator can cancel a drain.
     case 'up':
       // Roots may have started waiting for this node name since the join.
-      if (own !== undefined && takesOver(parts, own)) return false
+      if (own !== undefined && takesOver(deps, own)) return false
       return isOwn(command.number) || (isOperator && facts.member(command.number)?.status !== 'joining')
     case 'update':
     case 'mirror':
     case 'leave':
       return isOwn(command.number)
     case 'claim':
-      return isOwn(command.member) && (isOperator || command.claims.every((one) => endsThere(parts, one)))
+      return (
+        isOwn(command.member) &&
+        (isOperator || command.claims.every((one) => isSafeUntrustedClaim(deps, one)))
+      )
     case 'settle':
     case 'shed':
     case 'lease':
@@ -71,15 +78,18 @@ function isAllowed(
       return isOperator && (own.kind === 'initial' || !command.key.startsWith('trust.'))
     // An owner may transfer its own roots.
     case 'rehome':
-      return isOperator || (own !== undefined && command.homes.every(({ top }) => isAt(facts, top, own)))
+      return (
+        isOperator ||
+        (own !== undefined && command.homes.every(({ top: rootPath }) => isAt(facts, rootPath, own)))
+      )
     case 'revoke':
     case 'pardon':
       return isOperator
   }
 }
 
-function isAt(facts: ClusterFacts, top: string, { number }: Member): boolean {
-  return facts.home(top)?.member === number
+function isAt(facts: ClusterFacts, rootPath: string, { number }: Member): boolean {
+  return facts.home(rootPath)?.member === number
 }
 
 /** @returns false if untrusted or unknown */
@@ -88,13 +98,16 @@ export function isTrustedKind(kind: NodeKind | undefined): boolean {
 }
 
 /** An untrusted node's roots must not fail over unless their definition has `moves: 'anywhere'`. */
-function endsThere({ goesAnywhere }: GateParts, { onLoss, definition }: Claim): boolean {
+function isSafeUntrustedClaim(
+  { goesAnywhere }: ProposalAuthorizationDeps,
+  { onLoss, definition }: Claim,
+): boolean {
   return onLoss === 'stop' || goesAnywhere(definitionName(definition))
 }
 
 /** Whether an untrusted node would acquire another node's waiting roots by reusing its name. */
 function takesOver(
-  { facts, goesAnywhere }: GateParts,
+  { facts, goesAnywhere }: ProposalAuthorizationDeps,
   { kind, name, peer }: Pick<Join, 'kind' | 'name' | 'peer'>,
 ): boolean {
   if (isTrusted({ kind }) || facts.ended().findLast((one) => one.name === name)?.peer === peer) return false

@@ -1,9 +1,9 @@
 // Submits cluster state commands to the council and decodes the results.
-import { decodeAnswer, encodeCommand } from '../../actors/cluster/state/command-codec.ts'
+import { decodeResult, encodeCommand } from '../../actors/cluster/state/command-codec.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { refusalFault } from './refusal-fault.ts'
 import type { Council } from '../../actors/cluster/council/council.ts'
-import type { Answer } from '../../actors/cluster/state/answer.ts'
+import type { CommandResult } from '../../actors/cluster/state/answer.ts'
 import type { Command } from '../../actors/cluster/state/command.ts'
 
 export class Proposals {
@@ -17,9 +17,9 @@ export class Proposals {
    * A rejected command is returned as a result. @throws {Fault} `council-unreachable` `council-full`
    * `council-stopped` `proposal-forbidden`
    */
-  async propose(command: Command): Promise<Answer> {
+  async propose(command: Command): Promise<CommandResult> {
     const { answer, isAnswerLost } = await this.#council().propose(encodeCommand(command))
-    if (!isAnswerLost) return decodeAnswer(answer)
+    if (!isAnswerLost) return decodeResult(answer)
     throw new Fault(
       'council-unreachable',
       `Cannot determine the outcome of "${command.type}": its response was lost`,
@@ -31,7 +31,7 @@ export class Proposals {
   }
 
   /** Like `propose`, but throws if the command is rejected. */
-  async order(command: Command): Promise<Answer> {
+  async order(command: Command): Promise<CommandResult> {
     const answer = await this.propose(command)
     if (answer.type !== 'refused') return answer
     const { code, why } = answer

@@ -3,27 +3,27 @@ import { leaseBoundMs, leaseTimingDefault } from '../../actors/cluster/failure/t
 import type { AddressBook } from './address-book.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { MemberEnd } from '../../actors/cluster/state/decision.ts'
-import type { Bindings } from './bindings.ts'
+import type { MemberLinks } from './bindings.ts'
 import type { ClusterChange, HomeCause } from '../../actors/cluster/state/change.ts'
-import type { ClusterGuide } from './cluster-guide.ts'
-import type { Directory } from './directory.ts'
-import type { Ways } from './ways.ts'
+import type { ClusterResolver } from './cluster-guide.ts'
+import type { StateReplica } from './directory.ts'
+import type { RouteInvalidation } from './ways.ts'
 import type { EventKind } from '../../runtime/event-log.ts'
 import type { Home } from '../../actors/cluster/state/home.ts'
 import type { Member } from '../../actors/cluster/state/member.ts'
 import type { Peers } from './peers.ts'
 import type { PeerId } from '../../runtime/transport.ts'
-import type { Shards } from './shards.ts'
+import type { ShardHandoff } from './shards.ts'
 import type { Takeovers } from './takeovers.ts'
 
-export interface ReactionParts {
+export interface ChangeHandlersDeps {
   readonly clock: Clock
-  readonly directory: Directory
-  readonly bindings: Bindings
-  readonly guide: ClusterGuide
+  readonly directory: StateReplica
+  readonly links: MemberLinks
+  readonly resolver: ClusterResolver
   readonly takeovers: Takeovers
-  readonly shards: Shards
-  readonly ways: Ways
+  readonly shards: ShardHandoff
+  readonly routes: RouteInvalidation
   readonly peers: Peers
   readonly book: AddressBook
   /** This node. */
@@ -40,21 +40,21 @@ export interface ReactionParts {
   note(kind: EventKind, about: Member): void
 }
 
-export class Reactions {
-  readonly #parts: ReactionParts
+export class ChangeHandlers {
+  readonly #deps: ChangeHandlersDeps
   /** Whether a batched membership update is pending. */
-  #isLookDue = false
+  #isUpdatePending = false
 
-  constructor(parts: ReactionParts) {
-    this.#parts = parts
-    parts.directory.watch(
+  constructor(deps: ChangeHandlersDeps) {
+    this.#deps = deps
+    deps.directory.watch(
       (change) => this.#changed(change),
-      () => this.#renewed(),
+      () => this.#resync(),
     )
   }
 
   /** Until this time, a replaced or revoked process may still hold a lease. */
-  #unsureUntilMs = -Infinity
+  #staleLeaseUntilMs = -Infinity
 
   /**
    * A removed member's lease has expired, and a leaving member stops its actors first. A replaced or revoked member
@@ -62,16 +62,16 @@ export class Reactions {
    */
   #ended(end: MemberEnd): void {
     if (end === 'left' || end === 'removed') return
-    const { clock, guide } = this.#parts
+    const { clock, resolver: guide } = this.#deps
     const untilMs = clock.now() + leaseBoundMs(leaseTimingDefault)
-    this.#unsureUntilMs = untilMs
+    this.#staleLeaseUntilMs = untilMs
     clock.alarm(untilMs, () => {
-      if (this.#unsureUntilMs === untilMs) guide.release()
+      if (this.#staleLeaseUntilMs === untilMs) guide.release()
     })
   }
 
   #changed(change: ClusterChange): void {
-    const { guide, peers, shards } = this.#parts
+    const { resolver: guide, peers, shards } = this.#deps
     switch (change.type) {
       case 'member-joined':
       case 'member-changed':
@@ -80,17 +80,17 @@ export class Reactions {
         return
       case 'home-changed':
         // The new owner must apply this change before it receives forwarded messages.
-        if (change.from === this.#parts.member()) this.#parts.bindings.refersTo(this.#parts.directory.index)
-        if (change.to === this.#parts.member() && change.to !== 0) this.#gotHome(change.home, change.cause)
-        if (change.to !== 0) this.#parts.ways.moved(change.top)
+        if (change.from === this.#deps.member()) this.#deps.links.requireIndex(this.#deps.directory.index)
+        if (change.to === this.#deps.member() && change.to !== 0) this.#gotHome(change.home, change.cause)
+        if (change.to !== 0) this.#deps.routes.rootMoved(change.top)
         guide.changed()
         return
       case 'shard-changed':
-        if (change.to === this.#parts.member()) {
-          this.#parts.bindings.refersTo(this.#parts.directory.index)
-          if (change.from === 0 && this.#parts.clock.now() < this.#unsureUntilMs) guide.hold(change.shard)
+        if (change.to === this.#deps.member()) {
+          this.#deps.links.requireIndex(this.#deps.directory.index)
+          if (change.from === 0 && this.#deps.clock.now() < this.#staleLeaseUntilMs) guide.hold(change.shard)
         }
-        if (change.from === 0) this.#parts.ways.passed(change.shard)
+        if (change.from === 0) this.#deps.routes.shardMoved(change.shard)
         guide.changed()
         shards.changed()
         return
@@ -104,24 +104,24 @@ export class Reactions {
       case 'peer-pardoned':
         return
       case 'peer-revoked':
-        for (const talk of peers.talks) if (talk.peer === change.peer) talk.end()
+        for (const connection of peers.connections) if (connection.peer === change.peer) connection.end()
     }
   }
 
   #memberChanged(change: ClusterChange & { readonly member: Member }): void {
-    const { bindings, directory, note } = this.#parts
+    const { links: bindings, directory, note } = this.#deps
     const { member } = change
     if (change.type === 'member-ended') {
       this.#ended(change.end)
-      const isOwn = member.number === this.#parts.member()
+      const isOwn = member.number === this.#deps.member()
       // After a graceful leave this node has no actors, but stays connected while peers still need it.
-      if (isOwn && change.end !== 'left') this.#parts.expelled()
+      if (isOwn && change.end !== 'left') this.#deps.expelled()
       else if (!isOwn) {
         bindings.end(member.number, change.end === 'left')
         note('node-lost', member)
       }
-    } else if (this.#parts.member() !== 0) {
-      bindings.refersTo(directory.index)
+    } else if (this.#deps.member() !== 0) {
+      bindings.requireIndex(directory.index)
       bindings.begin(member)
       if (change.type === 'member-changed') this.#readdress(member)
       else note('node-joined', member)
@@ -131,59 +131,59 @@ export class Reactions {
   }
 
   #readdress({ peer, uid, addresses }: Member): void {
-    if (uid !== this.#parts.uid()) this.#parts.peers.talkTo({ peer, uid, addresses })
+    if (uid !== this.#deps.uid()) this.#deps.peers.connectTo({ peer, uid, addresses })
   }
 
   /** Resyncs everything after a snapshot skipped changes. */
-  #renewed(): void {
-    const { bindings, directory, takeovers, expelled } = this.#parts
-    const own = this.#parts.member()
+  #resync(): void {
+    const { links: bindings, directory, takeovers, expelled } = this.#deps
+    const own = this.#deps.member()
     // How the previous owners ended is unknown, so wait out their leases.
-    const notBeforeMs = this.#parts.clock.now() + leaseBoundMs(leaseTimingDefault)
+    const notBeforeMs = this.#deps.clock.now() + leaseBoundMs(leaseTimingDefault)
     if (own !== 0 && directory.facts.member(own) === undefined) expelled()
-    bindings.refersTo(directory.index)
-    bindings.renew()
+    bindings.requireIndex(directory.index)
+    bindings.sync()
     if (own !== 0)
-      for (const { top, isSettled } of directory.facts.homesOf(own))
-        if (!isSettled) takeovers.add(top, notBeforeMs)
-    this.#parts.shards.changed()
-    this.#parts.ways.renewed()
+      for (const { top: rootPath, isSettled } of directory.facts.homesOf(own))
+        if (!isSettled) takeovers.add(rootPath, notBeforeMs)
+    this.#deps.shards.changed()
+    this.#deps.routes.invalidateAll()
     this.#membersChanged()
   }
 
   /** Batches updates to avoid quadratic work when many nodes join at once. */
   #membersChangedSoon(): void {
-    if (this.#isLookDue) return
-    this.#isLookDue = true
-    this.#parts.clock.later(() => {
-      if (this.#isLookDue) this.#membersChanged()
+    if (this.#isUpdatePending) return
+    this.#isUpdatePending = true
+    this.#deps.clock.later(() => {
+      if (this.#isUpdatePending) this.#membersChanged()
     })
   }
 
   #membersChanged(): void {
-    this.#isLookDue = false
+    this.#isUpdatePending = false
 
-    this.#parts.guide.changed()
-    this.#parts.membersChanged()
-    this.#keepBook()
+    this.#deps.resolver.changed()
+    this.#deps.membersChanged()
+    this.#saveAddressBook()
   }
 
   #gotHome(home: Home, cause: HomeCause): void {
-    const { bindings, directory, takeovers } = this.#parts
-    bindings.refersTo(directory.index)
+    const { links: bindings, directory, takeovers } = this.#deps
+    bindings.requireIndex(directory.index)
     if (cause === 'lost' || cause === 'found' || cause === 'taken')
-      takeovers.add(home.top, this.#unsureUntilMs)
-    else if (cause === 'claimed') this.#parts.claimed(home)
+      takeovers.add(home.top, this.#staleLeaseUntilMs)
+    else if (cause === 'claimed') this.#deps.claimed(home)
   }
 
-  #keepBook(): void {
-    const { directory, book } = this.#parts
+  #saveAddressBook(): void {
+    const { directory, book } = this.#deps
     const { facts } = directory
-    const others = [...facts.members()].filter(({ peer }) => peer !== this.#parts.peer)
+    const others = [...facts.members()].filter(({ peer }) => peer !== this.#deps.peer)
     // Keep former members at the end: they may return, and an operator may want to revoke them by name.
     const former = book.entries.filter(
       ({ peer }) => facts.memberByPeer(peer) === undefined && !facts.isRevoked(peer),
     )
-    book.keep([...others.map(({ peer, name, addresses }) => ({ peer, name, addresses })), ...former])
+    book.save([...others.map(({ peer, name, addresses }) => ({ peer, name, addresses })), ...former])
   }
 }

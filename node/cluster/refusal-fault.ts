@@ -20,14 +20,14 @@ export type RefusedCode =
   | 'command-malformed'
   | 'member-outdated'
 
-export interface RefusedWhy {
+export interface RefusalDetails {
   readonly why: string
   readonly hint: string
   readonly home?: HomeSite | undefined
 }
 
 /** @param attempt the first half of the message: `Cannot claim "bank"` */
-export function refusalFault(attempt: string, code: RefusedCode, { why, hint, home }: RefusedWhy): Fault {
+export function refusalFault(attempt: string, code: RefusedCode, { why, hint, home }: RefusalDetails): Fault {
   const details = home === undefined ? {} : { top: home.top, member: home.member }
   return new Fault(code, `${attempt}: ${why}`, { hint, details })
 }

@@ -5,7 +5,7 @@ import { pause } from '../../runtime/pause.ts'
 import { claimsThatFit } from '../../actors/cluster/state/command-codec.ts'
 import { refusalFault } from './refusal-fault.ts'
 import { batchMax } from '../../actors/cluster/state/command.ts'
-import type { Answer, ClaimResult } from '../../actors/cluster/state/answer.ts'
+import type { CommandResult, ClaimResult } from '../../actors/cluster/state/answer.ts'
 import type { Claim, Command, HomeMark } from '../../actors/cluster/state/command.ts'
 import type { Clock } from '../../runtime/clock.ts'
 
@@ -16,30 +16,30 @@ export const claimsWaitingMax = 100_000
 /** Retry delay while the council is unavailable. */
 export const releaseRetryMs = 1_000
 
-export interface RegistrarParts {
+export interface RegistrarDeps {
   readonly clock: Clock
   /** This node's member number, or 0 if it is not a member. */
   member(): number
-  propose(command: Command): Promise<Answer>
+  propose(command: Command): Promise<CommandResult>
 }
 
-interface Wanted {
+interface PendingClaim {
   readonly claim: Claim
   readonly done: PromiseWithResolvers<number>
 }
 
 export class Registrar {
-  readonly #parts: RegistrarParts
-  readonly #wanted: Wanted[] = []
-  #underWay = 0
+  readonly #deps: RegistrarDeps
+  readonly #pending: PendingClaim[] = []
+  #inFlight = 0
   #isDue = false
   readonly #released: HomeMark[] = []
   readonly #settled: HomeMark[] = []
-  #isTelling = false
+  #isFlushing = false
   #isClosed = false
 
-  constructor(parts: RegistrarParts) {
-    this.#parts = parts
+  constructor(deps: RegistrarDeps) {
+    this.#deps = deps
   }
 
   /**
@@ -48,105 +48,109 @@ export class Registrar {
    */
   claim(claim: Claim): Promise<number> {
     // Releases also queue up while the council is unavailable, so they count towards the limit.
-    if (this.#wanted.length + this.#released.length >= claimsWaitingMax) throw claimsFull(claim.top)
+    if (this.#pending.length + this.#released.length >= claimsWaitingMax) throw claimsFull(claim.top)
     const done = Promise.withResolvers<number>()
-    this.#wanted.push({ claim, done })
-    this.#soon()
+    this.#pending.push({ claim, done })
+    this.#scheduleFlush()
     return done.promise
   }
 
   /** Releases the name of a stopped root. */
   release(home: HomeMark): void {
     this.#released.push(home)
-    this.#soon()
+    this.#scheduleFlush()
   }
 
   /** Reports that a failed-over root is running. */
   settle(home: HomeMark): void {
     this.#settled.push(home)
-    this.#soon()
+    this.#scheduleFlush()
   }
 
   close(): void {
     this.#isClosed = true
   }
 
-  #soon(): void {
+  #scheduleFlush(): void {
     if (this.#isDue) return
     this.#isDue = true
-    this.#parts.clock.soon(() => {
+    this.#deps.clock.soon(() => {
       this.#isDue = false
       this.#claimAll()
-      void this.#tellAll()
+      void this.#flushUpdates()
     })
   }
 
   #claimAll(): void {
-    while (this.#wanted.length > 0 && this.#underWay < batchesUnderWayMax) {
-      this.#underWay++
-      void this.#claimSome(this.#wanted.splice(0, this.#fitting()))
+    while (this.#pending.length > 0 && this.#inFlight < batchesUnderWayMax) {
+      this.#inFlight++
+      void this.#claimBatch(this.#pending.splice(0, this.#batchSize()))
     }
   }
 
   /** How many queued claims fit into one command. */
-  #fitting(): number {
-    return Math.max(1, claimsThatFit(this.#wanted.slice(0, batchMax).map(({ claim }) => claim)))
+  #batchSize(): number {
+    return Math.max(1, claimsThatFit(this.#pending.slice(0, batchMax).map(({ claim }) => claim)))
   }
 
-  async #claimSome(wanted: readonly Wanted[]): Promise<void> {
+  async #claimBatch(pending: readonly PendingClaim[]): Promise<void> {
     try {
-      const claims = wanted.map(({ claim }) => claim)
-      const answer = await this.#parts.propose({ type: 'claim', member: this.#parts.member(), claims })
-      for (const [index, { claim, done }] of wanted.entries()) {
+      const claims = pending.map(({ claim }) => claim)
+      const answer = await this.#deps.propose({ type: 'claim', member: this.#deps.member(), claims })
+      for (const [index, { claim, done }] of pending.entries()) {
         const result = answer.type === 'claims' ? answer.results[index] : answer
         if (result?.type === 'claimed') done.resolve(result.epoch)
         else done.reject(refusal(claim, result))
       }
     } catch (fault) {
-      for (const { done } of wanted) done.reject(fault)
+      for (const { done } of pending) done.reject(fault)
     } finally {
-      this.#underWay--
-      if (this.#wanted.length > 0) this.#soon()
+      this.#inFlight--
+      if (this.#pending.length > 0) this.#scheduleFlush()
     }
   }
 
   /** Proposes settles and releases, retrying until they commit because no other node will. */
-  async #tellAll(): Promise<void> {
-    if (this.#isTelling) return
-    this.#isTelling = true
+  async #flushUpdates(): Promise<void> {
+    if (this.#isFlushing) return
+    this.#isFlushing = true
     while (this.#released.length + this.#settled.length > 0 && !this.#isClosed) {
       const isSettle = this.#settled.length > 0
       const homes = (isSettle ? this.#settled : this.#released).slice(0, batchMax)
       try {
-        await this.#parts.propose({
+        await this.#deps.propose({
           type: isSettle ? 'settle' : 'release',
-          member: this.#parts.member(),
+          member: this.#deps.member(),
           homes,
         })
         if (isSettle) this.#settled.splice(0, homes.length)
         else this.#released.splice(0, homes.length)
       } catch {
-        await pause(this.#parts.clock, releaseRetryMs)
+        await pause(this.#deps.clock, releaseRetryMs)
       }
     }
-    this.#isTelling = false
+    this.#isFlushing = false
   }
 }
 
-function refusal({ top }: Claim, result: ClaimResult | Answer | undefined): Fault {
-  if (result?.type === 'taken') return nameTaken(top)
+function refusal({ top: rootPath }: Claim, result: ClaimResult | CommandResult | undefined): Fault {
+  if (result?.type === 'taken') return nameTaken(rootPath)
   if (result?.type !== 'refused')
-    return new Fault('council-unreachable', `Cannot claim "${top}": the council returned no result for it`, {
-      hint: 'Retry; the result shows whether the name is taken.',
-      outcome: 'unknown',
-    })
+    return new Fault(
+      'council-unreachable',
+      `Cannot claim "${rootPath}": the council returned no result for it`,
+      {
+        hint: 'Retry; the result shows whether the name is taken.',
+        outcome: 'unknown',
+      },
+    )
   const { code, why, home } = result
   const hint = 'Check "homes" for name owners and "nodes" for node status.'
-  return refusalFault(`Cannot claim "${top}"`, code, { why, hint, home })
+  return refusalFault(`Cannot claim "${rootPath}"`, code, { why, hint, home })
 }
 
-function claimsFull(top: string): Fault {
-  return new Fault('homes-full', `Cannot claim "${top}": ${claimsWaitingMax} claims wait already`, {
+function claimsFull(rootPath: string): Fault {
+  return new Fault('homes-full', `Cannot claim "${rootPath}": ${claimsWaitingMax} claims wait already`, {
     hint: 'Spawn fewer roots at once.',
   })
 }

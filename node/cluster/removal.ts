@@ -9,11 +9,11 @@ import type { FailureDecision } from '../../actors/cluster/failure/decision.ts'
 export function decisionOf(failure: FailureDecision): Decision {
   const { why, atMs, by, facts } = explained(failure)
   const all = [...facts, ...factsOf('', failure)].slice(0, decisionFactsMax)
-  return { why, atMs, by, facts: all.map(({ name, value }) => ({ name, value: fitted(value) })) }
+  return { why, atMs, by, facts: all.map(({ name, value }) => ({ name, value: truncated(value) })) }
 }
 
 /** Truncates values, because a removal rejected for its size would leave a dead member in the cluster. */
-function fitted(value: number | string): number | string {
+function truncated(value: number | string): number | string {
   if (typeof value === 'number') return Number.isFinite(value) ? rounded(value) : String(value)
   return value.length <= reasonBytesMax ? value : `${value.slice(0, reasonBytesMax - 4)} ...`
 }

@@ -9,7 +9,7 @@ import type { Trust } from '../trust/trust.ts'
 /** Poll interval for the trust folder. */
 export const revocationsEveryMs = 2_000
 
-export interface RevocationWatchParts {
+export interface RevocationWatchDeps {
   readonly clock: Clock
   readonly trust: Trust
   readonly cluster: Pick<Cluster, 'agreement' | 'member'>
@@ -18,7 +18,7 @@ export interface RevocationWatchParts {
 }
 
 export class RevocationWatch {
-  readonly #parts: RevocationWatchParts
+  readonly #deps: RevocationWatchDeps
   readonly #end: () => void
   #seen: string | undefined = undefined
   #alarm: Alarm | undefined = undefined
@@ -27,16 +27,17 @@ export class RevocationWatch {
   #last: Promise<void> = Promise.resolve()
 
   /** Starts polling immediately. */
-  constructor(parts: RevocationWatchParts) {
-    this.#parts = parts
-    this.#end = parts.cluster.agreement.directory.watch(
+  constructor(deps: RevocationWatchDeps) {
+    this.#deps = deps
+    this.#end = deps.cluster.agreement.directory.watch(
       (change) => {
-        if (change.type === 'peer-pardoned') this.#then(() => parts.trust.pardon(ofAgreedName(change.peer)))
+        if (change.type === 'peer-pardoned')
+          this.#enqueue(() => deps.trust.unrevoke(ofAgreedName(change.peer)))
       },
-      () => this.#then(() => this.#letIn()),
+      () => this.#enqueue(() => this.#applyPardons()),
     )
-    this.#then(() => this.#letIn())
-    this.#look()
+    this.#enqueue(() => this.#applyPardons())
+    this.#poll()
   }
 
   /** Resolves once pending writes have finished. */
@@ -47,28 +48,28 @@ export class RevocationWatch {
     await this.#last
   }
 
-  #look(): void {
+  #poll(): void {
     if (this.#isStopped) return
-    const { clock } = this.#parts
-    this.#then(() => this.#tell())
-    this.#alarm = clock.alarm(clock.now() + revocationsEveryMs, () => this.#look())
+    const { clock } = this.#deps
+    this.#enqueue(() => this.#publish())
+    this.#alarm = clock.alarm(clock.now() + revocationsEveryMs, () => this.#poll())
   }
 
-  #then(run: () => Promise<void>): void {
-    this.#last = this.#last.then(run).catch((fault: unknown) => this.#parts.failed(fault))
+  #enqueue(run: () => Promise<void>): void {
+    this.#last = this.#last.then(run).catch((fault: unknown) => this.#deps.failed(fault))
   }
 
   /** Applies pardons issued while this node was offline. */
-  async #letIn(): Promise<void> {
-    const { trust, cluster } = this.#parts
+  async #applyPardons(): Promise<void> {
+    const { trust, cluster } = this.#deps
     const { facts } = cluster.agreement
     for (const one of (await readRevocations(trust.folder)).filter(isAgreed))
-      if (!facts.isRevoked(agreedName(one))) await trust.pardon(one)
+      if (!facts.isRevoked(agreedName(one))) await trust.unrevoke(one)
   }
 
   /** Proposes new local revocations. */
-  async #tell(): Promise<void> {
-    const { trust } = this.#parts
+  async #publish(): Promise<void> {
+    const { trust } = this.#deps
     const names = (await revocationNames(trust.folder)).join(' ')
     if (names === this.#seen) return
     await trust.reload()
@@ -79,7 +80,7 @@ export class RevocationWatch {
   }
 
   async #propose(revocation: Revocation): Promise<void> {
-    const { cluster, trust } = this.#parts
+    const { cluster, trust } = this.#deps
     const { reason, atMs } = revocation
     const peer = agreedName(revocation)
     const decision = { why: reason, atMs, by: cluster.member, facts: [] }

@@ -1,39 +1,39 @@
 // Manages ownership of this node's root names: claim, release and takeover after a node loss.
 import { Fault } from '../../runtime/fault.ts'
-import { orderFrom, specOf } from './spec.ts'
+import { decodeSpawnSpec, encodeSpawnSpec } from './spec.ts'
 import { refAt } from '../../runtime/ref.ts'
 import { Registrar } from './registrar.ts'
 import { Takeovers } from './takeovers.ts'
 import { threadEpochs } from '../threads/beyond.ts'
-import type { Agreement } from './agreement.ts'
+import type { CouncilClient } from './agreement.ts'
 import type { Claim } from '../../actors/cluster/state/command.ts'
-import type { ClusterParts } from './cluster-parts.ts'
+import type { ClusterDeps } from './cluster-parts.ts'
 import type { Home } from '../../actors/cluster/state/home.ts'
-import type { Homecoming } from '../mirrors/homecoming.ts'
-import type { SpawnOrder } from '../threads/spawn-order.ts'
+import type { RejoinRecovery } from '../mirrors/homecoming.ts'
+import type { RootSpawnRequest } from '../threads/spawn-order.ts'
 
 /** Maximum abandoned claims tracked. They commit within seconds or never. */
 export const claimsGivenUpMax = 10_000
 
-export interface RootClaimParts extends Pick<ClusterParts, 'clock' | 'random' | 'runtime' | 'fleet'> {
-  readonly agreement: Agreement
+export interface RootClaimDeps extends Pick<ClusterDeps, 'clock' | 'random' | 'runtime' | 'fleet'> {
+  readonly agreement: CouncilClient
   /** This node's member number, or 0 if it is not a member. */
   member(): number
   /** While leaving, stopped roots keep their names. */
   isLeaving(): boolean
-  readonly homecoming: Pick<Homecoming, 'regain'>
+  readonly homecoming: Pick<RejoinRecovery, 'regain'>
 }
 
 export class RootClaims {
   readonly takeovers: Takeovers
   readonly #registrar: Registrar
-  readonly #parts: RootClaimParts
+  readonly #deps: RootClaimDeps
   /** Tickets of abandoned claims that may still commit. */
-  readonly #given = new Set<number>()
+  readonly #abandoned = new Set<number>()
 
-  constructor(parts: RootClaimParts) {
-    this.#parts = parts
-    const { clock, fleet, member, agreement } = parts
+  constructor(deps: RootClaimDeps) {
+    this.#deps = deps
+    const { clock, fleet, member, agreement } = deps
     this.#registrar = new Registrar({
       clock,
       member,
@@ -42,15 +42,15 @@ export class RootClaims {
     this.takeovers = new Takeovers({
       clock,
       member,
-      home: (top) => agreement.facts.home(top),
+      home: (rootPath) => agreement.facts.home(rootPath),
       start: async (home) => {
-        await parts.homecoming.regain(home)
+        await deps.homecoming.fetchMissing(home)
         // The root may have been reassigned, or this node removed, in the meantime.
         const { epoch } = agreement.facts.home(home.top) ?? {}
         if (epoch !== home.epoch || member() !== home.member) throw expelled(home.top)
         return await fleet.takeOver(this.#orderOf(home))
       },
-      settled: ({ top, epoch }) => this.#registrar.settle({ top, epoch }),
+      settled: ({ top: rootPath, epoch }) => this.#registrar.settle({ top: rootPath, epoch }),
       failed: (home, fault) => this.#takeoverFailed(home, fault),
     })
   }
@@ -60,15 +60,15 @@ export class RootClaims {
    * @returns the home epoch, scaled to thread epochs
    * @throws {Fault} those of `Registrar.claim` · `node-expelled` if this node was removed in the meantime
    */
-  async claim(order: Omit<SpawnOrder, 'epoch'>): Promise<number> {
-    const { random, member } = this.#parts
+  async claim(order: Omit<RootSpawnRequest, 'epoch'>): Promise<number> {
+    const { random, member } = this.#deps
     const own = member()
     const ticket = random.integer(2 ** 48)
     const epoch = await this.#claim({
       top: order.path,
       onLoss: order.onLoss ?? 'rehome',
       definition: `${order.definition}@${order.version}`,
-      spec: specOf(order),
+      spec: encodeSpawnSpec(order),
       isSingleton: order.isSingleton === true,
       ticket,
     })
@@ -80,8 +80,8 @@ export class RootClaims {
   }
 
   /** Releases the name if its claim was abandoned. */
-  claimed({ top, epoch, ticket }: Home): void {
-    if (this.#given.delete(ticket)) this.#registrar.release({ top, epoch })
+  claimed({ top: rootPath, epoch, ticket }: Home): void {
+    if (this.#abandoned.delete(ticket)) this.#registrar.release({ top: rootPath, epoch })
   }
 
   /** If the outcome is unknown the root is never started, so the name must be released should the claim commit. */
@@ -89,34 +89,34 @@ export class RootClaims {
     try {
       return await this.#registrar.claim(claim)
     } catch (fault) {
-      if (Fault.is(fault) && fault.outcome === 'unknown') this.#giveUp(claim)
+      if (Fault.is(fault) && fault.outcome === 'unknown') this.#abandon(claim)
       throw fault
     }
   }
 
   /** The claim may have committed under this node's new member number. Release it, since the root is not started. */
-  #disown({ top, ticket, epoch }: Pick<Home, 'top' | 'ticket' | 'epoch'>): void {
-    const home = this.#parts.agreement.facts.home(top)
+  #disown({ top: rootPath, ticket, epoch }: Pick<Home, 'top' | 'ticket' | 'epoch'>): void {
+    const home = this.#deps.agreement.facts.home(rootPath)
     if (home === undefined || home.epoch < epoch) this.#remember(ticket)
-    else if (home.epoch === epoch && home.member === this.#parts.member())
-      this.#registrar.release({ top, epoch })
+    else if (home.epoch === epoch && home.member === this.#deps.member())
+      this.#registrar.release({ top: rootPath, epoch })
   }
 
-  #giveUp({ top, ticket }: Claim): void {
-    const home = this.#parts.agreement.facts.home(top)
-    if (home?.ticket === ticket) this.#registrar.release({ top, epoch: home.epoch })
+  #abandon({ top: rootPath, ticket }: Claim): void {
+    const home = this.#deps.agreement.facts.home(rootPath)
+    if (home?.ticket === ticket) this.#registrar.release({ top: rootPath, epoch: home.epoch })
     else this.#remember(ticket)
   }
 
   #remember(ticket: number): void {
-    this.#given.add(ticket)
-    const [oldest] = this.#given
-    if (this.#given.size > claimsGivenUpMax && oldest !== undefined) this.#given.delete(oldest)
+    this.#abandoned.add(ticket)
+    const [oldest] = this.#abandoned
+    if (this.#abandoned.size > claimsGivenUpMax && oldest !== undefined) this.#abandoned.delete(oldest)
   }
 
   /** Does nothing while leaving: all roots fail over, including those that could not start. */
-  release(top: string, epoch: number): void {
-    if (!this.#parts.isLeaving()) this.#registrar.release({ top, epoch })
+  release(rootPath: string, epoch: number): void {
+    if (!this.#deps.isLeaving()) this.#registrar.release({ top: rootPath, epoch })
   }
 
   close(): void {
@@ -124,21 +124,21 @@ export class RootClaims {
     this.#registrar.close()
   }
 
-  #orderOf(home: Home): SpawnOrder {
-    const { host } = this.#parts.runtime
-    return orderFrom(home, home.epoch * threadEpochs, (path) => refAt(host, path))
+  #orderOf(home: Home): RootSpawnRequest {
+    const { host } = this.#deps.runtime
+    return decodeSpawnSpec(home, home.epoch * threadEpochs, (path) => refAt(host, path))
   }
 
-  #takeoverFailed({ top, epoch }: Home, fault: Fault): void {
-    this.#parts.runtime.host.events.emit('failed', { path: top }, fault)
-    this.release(top, epoch)
+  #takeoverFailed({ top: rootPath, epoch }: Home, fault: Fault): void {
+    this.#deps.runtime.host.events.emit('failed', { path: rootPath }, fault)
+    this.release(rootPath, epoch)
   }
 }
 
-function expelled(top: string): Fault {
+function expelled(rootPath: string): Fault {
   return new Fault(
     'node-expelled',
-    `Cannot spawn "${top}": this node was removed from its cluster while it claimed the name`,
+    `Cannot spawn "${rootPath}": this node was removed from its cluster while it claimed the name`,
     {
       hint: 'Check the name\'s owner with "homes", and retry once the node is up.',
       outcome: 'unknown',

@@ -5,47 +5,47 @@ import type { Random } from '../../runtime/random.ts'
 import type { DialTarget } from '../../runtime/transport.ts'
 
 /** Poll interval for the target list. */
-export const seekEveryMs = 500
+export const seedDialEveryMs = 500
 
-export interface SeekerParts {
+export interface SeedDialerDeps {
   readonly clock: Clock
   readonly random: Random
   /** Nodes to dial, excluding connected ones. */
   targets(): readonly DialTarget[]
   /** @throws {Fault} `peer-unreachable` `peer-refused` */
-  meet(target: DialTarget): Promise<unknown>
+  handshake(target: DialTarget): Promise<unknown>
 }
 
-interface Search {
+interface DialState {
   failures: number
   dueMs: number
   isUnderWay: boolean
 }
 
-export class Seeker {
-  readonly #parts: SeekerParts
-  readonly #searches = new Map<string, Search>()
+export class SeedDialer {
+  readonly #deps: SeedDialerDeps
+  readonly #dials = new Map<string, DialState>()
   #alarm: Alarm | undefined = undefined
   #isClosed = false
   /** The last failure per target, for diagnostics. */
   readonly failures: Map<string, unknown> = new Map()
 
-  constructor(parts: SeekerParts) {
-    this.#parts = parts
+  constructor(deps: SeedDialerDeps) {
+    this.#deps = deps
   }
 
   start(): void {
     if (this.#isClosed) return
-    const { clock } = this.#parts
-    const targets = this.#parts.targets()
-    for (const target of targets) void this.#seek(target)
+    const { clock } = this.#deps
+    const targets = this.#deps.targets()
+    for (const target of targets) void this.#dial(target)
     const wanted = new Set(targets.map(keyOf))
-    for (const key of this.#searches.keys()) {
+    for (const key of this.#dials.keys()) {
       if (wanted.has(key)) continue
-      this.#searches.delete(key)
+      this.#dials.delete(key)
       this.failures.delete(key)
     }
-    this.#alarm = clock.alarm(clock.now() + seekEveryMs, () => this.start())
+    this.#alarm = clock.alarm(clock.now() + seedDialEveryMs, () => this.start())
   }
 
   close(): void {
@@ -53,24 +53,24 @@ export class Seeker {
     this.#alarm?.cancel()
   }
 
-  async #seek(target: DialTarget): Promise<void> {
-    const { clock, random, meet } = this.#parts
+  async #dial(target: DialTarget): Promise<void> {
+    const { clock, random, handshake: meet } = this.#deps
     const key = keyOf(target)
-    const search = this.#searches.get(key) ?? { failures: 0, dueMs: 0, isUnderWay: false }
-    this.#searches.set(key, search)
-    if (search.isUnderWay || clock.now() < search.dueMs) return
-    search.isUnderWay = true
+    const state = this.#dials.get(key) ?? { failures: 0, dueMs: 0, isUnderWay: false }
+    this.#dials.set(key, state)
+    if (state.isUnderWay || clock.now() < state.dueMs) return
+    state.isUnderWay = true
     try {
       await meet(target)
-      search.failures = 0
+      state.failures = 0
       this.failures.delete(key)
     } catch (fault) {
       // An entry for a removed target would leak.
-      if (this.#searches.get(key) === search) this.failures.set(key, fault)
-      search.failures++
+      if (this.#dials.get(key) === state) this.failures.set(key, fault)
+      state.failures++
     } finally {
-      search.isUnderWay = false
-      search.dueMs = clock.now() + redialMs(search.failures, random)
+      state.isUnderWay = false
+      state.dueMs = clock.now() + redialMs(state.failures, random)
     }
   }
 }

@@ -2,39 +2,39 @@
 import { batchMax } from '../../actors/cluster/state/command.ts'
 import { pause } from '../../runtime/pause.ts'
 import { shardOf } from '../../actors/cluster/placement/shard-of.ts'
-import type { Answer } from '../../actors/cluster/state/answer.ts'
+import type { CommandResult } from '../../actors/cluster/state/answer.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { ClusterFacts, Shard } from '../../actors/cluster/state/cluster-facts.ts'
 import type { Command } from '../../actors/cluster/state/command.ts'
 
 /** Poll interval while waiting for passivation. */
-export const lullRetryMs = 50
+export const handoffRetryMs = 50
 /** Grace period before stopping entities that cannot be passivated (watched, waiting or busy). */
-export const lullMsMax = 2_000
+export const handoffGraceMsMax = 2_000
 
-export interface ShardParts {
+export interface ShardHandoffDeps {
   readonly clock: Clock
   facts(): ClusterFacts
   /** This node's member number, or 0 if it is not a member. */
   member(): number
-  propose(command: Command): Promise<Answer>
+  propose(command: Command): Promise<CommandResult>
   /** Paths of active and activating local entities. */
   entities(): Iterable<string>
   /** Passivates eligible entities and waits for the results. */
-  lull(shards: readonly number[]): Promise<void>
+  passivate(shards: readonly number[]): Promise<void>
   /** Replicates the shards' records to their new owners. @returns the fully replicated shards */
-  bring(shards: readonly Shard[]): Promise<readonly Shard[]>
+  replicate(shards: readonly Shard[]): Promise<readonly Shard[]>
   /** Stops an entity that cannot be passivated. */
   stop(path: string): void
 }
 
-export class Shards {
-  readonly #parts: ShardParts
+export class ShardHandoff {
+  readonly #deps: ShardHandoffDeps
   #isShedding = false
   #isClosed = false
 
-  constructor(parts: ShardParts) {
-    this.#parts = parts
+  constructor(deps: ShardHandoffDeps) {
+    this.#deps = deps
   }
 
   /** Called when the shard table changes. */
@@ -42,7 +42,7 @@ export class Shards {
     if (this.#isShedding || this.#isClosed) return
     this.#isShedding = true
     // Defer until the change has been applied.
-    this.#parts.clock.later(() => void this.#shedAll())
+    this.#deps.clock.later(() => void this.#shedAll())
   }
 
   close(): void {
@@ -50,21 +50,21 @@ export class Shards {
   }
 
   async #shedAll(): Promise<void> {
-    const { clock } = this.#parts
+    const { clock } = this.#deps
     const since = new Map<number, number>()
     for (let due = this.#due(); due.length > 0 && !this.#isClosed; due = this.#due()) {
       for (const { shard } of due) if (!since.has(shard)) since.set(shard, clock.now())
-      const isLate = ({ shard }: Shard): boolean => clock.now() - (since.get(shard) ?? 0) >= lullMsMax
-      await this.#lull(due, isLate)
-      const awake = this.#awake(due)
-      const empty = due.filter(({ shard }) => !awake.has(shard))
-      if (!(await this.#shed(empty)) || awake.size > 0) await pause(clock, lullRetryMs)
+      const isLate = ({ shard }: Shard): boolean => clock.now() - (since.get(shard) ?? 0) >= handoffGraceMsMax
+      await this.#passivate(due, isLate)
+      const active = this.#activeShards(due)
+      const empty = due.filter(({ shard }) => !active.has(shard))
+      if (!(await this.#shed(empty)) || active.size > 0) await pause(clock, handoffRetryMs)
     }
     this.#isShedding = false
   }
 
   #due(): Shard[] {
-    const { facts, member } = this.#parts
+    const { facts, member } = this.#deps
     const own = member()
     return own === 0
       ? []
@@ -73,18 +73,18 @@ export class Shards {
           .filter(({ from }) => from === own)
   }
 
-  async #lull(due: readonly Shard[], isLate: (shard: Shard) => boolean): Promise<void> {
-    const { entities, lull, stop } = this.#parts
+  async #passivate(due: readonly Shard[], isLate: (shard: Shard) => boolean): Promise<void> {
+    const { entities, passivate: lull, stop } = this.#deps
     const shards = due.map(({ shard }) => shard)
-    if (this.#awake(due).size === 0) return
+    if (this.#activeShards(due).size === 0) return
     await lull(shards)
     const late = new Set(due.filter(isLate).map(({ shard }) => shard))
     for (const path of entities()) if (late.has(shardOf(path))) stop(path)
   }
 
-  #awake(due: readonly Shard[]): Set<number> {
+  #activeShards(due: readonly Shard[]): Set<number> {
     const shards = new Set(due.map(({ shard }) => shard))
-    return new Set([...this.#parts.entities()].map(shardOf).filter((shard) => shards.has(shard)))
+    return new Set([...this.#deps.entities()].map(shardOf).filter((shard) => shards.has(shard)))
   }
 
   /**
@@ -99,9 +99,9 @@ export class Shards {
 
   async #shedTo(shards: readonly Shard[]): Promise<boolean> {
     try {
-      const marks = (await this.#parts.bring(shards)).map(({ shard, epoch }) => ({ shard, epoch }))
+      const marks = (await this.#deps.replicate(shards)).map(({ shard, epoch }) => ({ shard, epoch }))
       if (marks.length === 0) return false
-      const answer = await this.#parts.propose({ type: 'shed', member: this.#parts.member(), shards: marks })
+      const answer = await this.#deps.propose({ type: 'shed', member: this.#deps.member(), shards: marks })
       // The local replica may lag behind the response.
       return answer.type === 'counted' && this.#due().length === 0
     } catch {

@@ -22,7 +22,7 @@ export interface OwnTrust {
   revoke(revocation: Revocation): Promise<void>
 }
 
-export interface SharedTrustParts {
+export interface SharedTrustDeps {
   readonly trust: OwnTrust
   facts(): ClusterFacts
   nowMs(): number
@@ -32,65 +32,65 @@ export interface SharedTrustParts {
 }
 
 export class SharedTrust {
-  readonly #parts: SharedTrustParts
-  #believed = ''
+  readonly #deps: SharedTrustDeps
+  #accepted = ''
   /** Serializes updates so that the latest wins. */
   #work: Promise<void> = Promise.resolve()
 
-  constructor(parts: SharedTrustParts) {
-    this.#parts = parts
+  constructor(deps: SharedTrustDeps) {
+    this.#deps = deps
   }
 
   /** Syncs after joining. The authority's node also publishes its roots. */
   async begin(): Promise<void> {
-    const { trust, propose } = this.#parts
-    for (const peer of this.#parts.facts().revoked()) this.#revoke(peer)
-    this.#takeRoots()
+    const { trust, propose } = this.#deps
+    for (const peer of this.#deps.facts().revoked()) this.#revoke(peer)
+    this.#applyRoots()
     if (trust.authority === undefined) return
     const { endorsed } = trust.authority
     // Signatures are randomized, so compare the signed content.
-    if (rootsIn(this.#told())?.roots.join() === endorsed.roots.join()) return
+    if (rootsIn(this.#published())?.roots.join() === endorsed.roots.join()) return
     const signature = toBase64(endorsed.signature)
     const text = JSON.stringify({ roots: endorsed.roots, signature })
-    for (const [index, value] of piecesOf(text).entries())
+    for (const [index, value] of chunksOf(text).entries())
       await propose({ type: 'set', key: `${rootsKey}.${index}`, value })
-    await propose({ type: 'set', key: rootsKey, value: markOf(text) })
+    await propose({ type: 'set', key: rootsKey, value: manifestOf(text) })
   }
 
   changed(change: ClusterChange): void {
     if (change.type === 'peer-revoked') this.#revoke(change.peer)
-    else if (change.type === 'setting-changed' && change.key === rootsKey) this.#takeRoots()
+    else if (change.type === 'setting-changed' && change.key === rootsKey) this.#applyRoots()
   }
 
   #revoke(name: string): void {
-    const { trust, nowMs } = this.#parts
+    const { trust, nowMs } = this.#deps
     const revocation = { ...ofAgreedName(name), atMs: nowMs(), reason: 'by the council' }
-    this.#do(() => trust.revoke(revocation))
+    this.#enqueue(() => trust.revoke(revocation))
   }
 
-  #takeRoots(): void {
-    const text = this.#told()
-    if (text === undefined || text === this.#believed) return
-    this.#believed = text
+  #applyRoots(): void {
+    const text = this.#published()
+    if (text === undefined || text === this.#accepted) return
+    this.#accepted = text
     const endorsed = rootsIn(text)
     // The authority's own roots take precedence.
-    if (endorsed !== undefined && this.#parts.trust.authority === undefined)
-      this.#do(() => this.#parts.trust.believe(endorsed))
+    if (endorsed !== undefined && this.#deps.trust.authority === undefined)
+      this.#enqueue(() => this.#deps.trust.believe(endorsed))
   }
 
   /** Returns the published roots if all chunks match the hash. */
-  #told(): string | undefined {
-    const facts = this.#parts.facts()
-    const mark = facts.setting(rootsKey)
-    const count = Number(mark?.split(' ', 1)[0] ?? 0)
+  #published(): string | undefined {
+    const facts = this.#deps.facts()
+    const manifest = facts.setting(rootsKey)
+    const count = Number(manifest?.split(' ', 1)[0] ?? 0)
     if (!(count > 0 && count <= rootsPiecesMax)) return undefined
     const pieces = Array.from({ length: count }, (_, index) => facts.setting(`${rootsKey}.${index}`) ?? '')
     const text = pieces.join('')
-    return markOf(text) === mark ? text : undefined
+    return manifestOf(text) === manifest ? text : undefined
   }
 
-  #do(act: () => Promise<void>): void {
-    this.#work = this.#work.then(act).catch((fault: unknown) => this.#parts.failed(fault))
+  #enqueue(act: () => Promise<void>): void {
+    this.#work = this.#work.then(act).catch((fault: unknown) => this.#deps.failed(fault))
   }
 }
 
@@ -107,13 +107,13 @@ function rootsIn(text: string | undefined): EndorsedRoots | undefined {
   }
 }
 
-function piecesOf(text: string): string[] {
+function chunksOf(text: string): string[] {
   const count = Math.ceil(text.length / rootsPieceCharactersMax)
   return Array.from({ length: count }, (_, index) =>
     text.slice(index * rootsPieceCharactersMax, (index + 1) * rootsPieceCharactersMax),
   )
 }
 
-function markOf(text: string): string {
-  return `${piecesOf(text).length} ${createHash('sha256').update(text).digest('hex')}`
+function manifestOf(text: string): string {
+  return `${chunksOf(text).length} ${createHash('sha256').update(text).digest('hex')}`
 }

@@ -1,30 +1,30 @@
 // Reconnects to unresponsive peers without waiting for the current stream to time out.
 import type { Alarm, Clock } from '../../runtime/clock.ts'
-import type { Line } from '../../transports/session/line.ts'
+import type { Reconnector } from '../../transports/session/line.ts'
 
 /** Poll interval. */
 export const silentEveryMs = 500
 
-export interface SilentLinesParts {
+export interface StaleReconnectDeps {
   readonly clock: Clock
   /** Connections that have a stream but receive nothing. */
-  silent(): Iterable<Line>
+  silent(): Iterable<Reconnector>
 }
 
 /**
  * TCP retransmission backs off exponentially, so after a partition heals an old connection can stay silent for as
  * long as the partition lasted. A new connection works immediately or takes another route.
  */
-export class SilentLines {
-  readonly #parts: SilentLinesParts
+export class StaleReconnect {
+  readonly #deps: StaleReconnectDeps
   #alarm: Alarm | undefined = undefined
 
-  constructor(parts: SilentLinesParts) {
-    this.#parts = parts
+  constructor(deps: StaleReconnectDeps) {
+    this.#deps = deps
   }
 
   start(): void {
-    const { clock, silent } = this.#parts
+    const { clock, silent } = this.#deps
     // Does nothing if a redial is already in progress.
     for (const line of silent()) line.renew()
     this.#alarm = clock.alarm(clock.now() + silentEveryMs, () => this.start())

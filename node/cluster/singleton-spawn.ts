@@ -5,7 +5,7 @@ import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { LocalRef } from '../../runtime/ref.ts'
 
-export interface SingletonParts {
+export interface SingletonDeps {
   readonly host: Host
   facts(): ClusterFacts
   /** Read barrier; see `AppliedIndex.catchUp`. */
@@ -18,8 +18,8 @@ export interface SingletonParts {
  * Spawns a singleton or returns the existing instance. @throws {Fault} spawn faults; `name-taken` if a
  * non-singleton has the name
  */
-export async function spawnSingleton(path: string, parts: SingletonParts): Promise<LocalRef> {
-  const { host, facts, catchUp, spawn } = parts
+export async function spawnSingleton(path: string, deps: SingletonDeps): Promise<LocalRef> {
+  const { host, facts, catchUp, spawn } = deps
   if (facts().home(path)?.isSingleton === true) return refAt(host, path)
   try {
     return await spawn()

@@ -3,11 +3,11 @@ import { Decoder } from '../../transports/codec/decoder.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { specBytesMax } from '../../actors/cluster/state/home.ts'
-import type { SpawnOrder } from '../threads/spawn-order.ts'
+import type { RootSpawnRequest } from '../threads/spawn-order.ts'
 
 /** @throws {Fault} `payload-unencodable` `payload-too-large` */
-export function specOf(order: Omit<SpawnOrder, 'epoch'>): Uint8Array {
-  const { path, definition, version, args, options, owner } = order
+export function encodeSpawnSpec(request: Omit<RootSpawnRequest, 'epoch'>): Uint8Array {
+  const { path, definition, version, args, options, owner } = request
   const encoder = new Encoder({ isWhole: true })
   const admitted = encoder.admit([definition, version, args, options, owner ?? null], `spawn "${path}"`)
   const { bytes } = encoder.encode([admitted], 1)
@@ -23,7 +23,7 @@ type Spec = [
   definition: string,
   version: number,
   args: unknown[],
-  options: SpawnOrder['options'],
+  options: RootSpawnRequest['options'],
   owner: string | null,
 ]
 
@@ -32,11 +32,11 @@ type Spec = [
  * @param refAt resolves refs in the arguments
  * @throws {Fault} `frame-malformed`
  */
-export function orderFrom(
+export function decodeSpawnSpec(
   home: { readonly top: string; readonly definition: string; readonly spec: Uint8Array },
   epoch: number,
   refAt: (path: string) => unknown,
-): SpawnOrder {
+): RootSpawnRequest {
   const [spec] = new Decoder({ refAt }).decode(home.spec, [])
   const [definition, version, args, options, owner] = spec as Spec
   if (`${definition}@${version}` !== home.definition) throw mismatched(home, `${definition}@${version}`)
@@ -45,12 +45,12 @@ export function orderFrom(
 }
 
 function mismatched(
-  { top, definition }: { readonly top: string; readonly definition: string },
+  { top: rootPath, definition }: { readonly top: string; readonly definition: string },
   kept: string,
 ): Fault {
   return new Fault(
     'frame-malformed',
-    `Cannot start "${top}": it was claimed for ${definition}, but the stored spec is for ${kept}`,
+    `Cannot start "${rootPath}": it was claimed for ${definition}, but the stored spec is for ${kept}`,
     {
       hint: 'Find the claiming node with "homes": it sent an invalid claim.',
     },

@@ -1,22 +1,22 @@
 // This process's membership lifecycle: member number, lease, and rejoining after removal.
 import { decisionOf } from './removal.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { languageKnown } from '../../actors/cluster/state/language.ts'
+import { supportedClusterVersion } from '../../actors/cluster/state/language.ts'
 import { journalless } from '../../actors/cluster/state/member.ts'
 import { joinRetryMs, Membership } from './membership.ts'
 import { pause } from '../../runtime/pause.ts'
-import { Vigil } from './vigil.ts'
-import type { Agreement } from './agreement.ts'
-import type { ClusterParts } from './cluster-parts.ts'
+import { MonitorDriver } from './vigil.ts'
+import type { CouncilClient } from './agreement.ts'
+import type { ClusterDeps } from './cluster-parts.ts'
 import type { EventKind } from '../../runtime/event-log.ts'
 import type { FailureDecision } from '../../actors/cluster/failure/decision.ts'
 import type { Random } from '../../runtime/random.ts'
 
-export interface StandingParts extends Pick<
-  ClusterParts,
+export interface MemberLifecycleDeps extends Pick<
+  ClusterDeps,
   'clock' | 'random' | 'name' | 'kind' | 'labels' | 'transport' | 'definitions' | 'runtime'
 > {
-  readonly agreement: Agreement
+  readonly agreement: CouncilClient
   /** Whether no peer is connected. */
   isAlone(): boolean
   /** Best-effort send of a failure-detector message. */
@@ -32,18 +32,18 @@ export interface StandingParts extends Pick<
   note(kind: EventKind, detail?: unknown): void
 }
 
-export class Standing {
-  readonly #parts: StandingParts
+export class MemberLifecycle {
+  readonly #deps: MemberLifecycleDeps
   readonly #membership: Membership
-  #vigil: Vigil | undefined = undefined
+  #monitorDriver: MonitorDriver | undefined = undefined
   #uid: string
   #member = 0
   #isLeaving = false
 
-  constructor(parts: StandingParts) {
-    this.#parts = parts
-    this.#uid = newUid(parts.random)
-    this.#membership = this.#makeMembership(parts)
+  constructor(deps: MemberLifecycleDeps) {
+    this.#deps = deps
+    this.#uid = newUid(deps.random)
+    this.#membership = this.#makeMembership(deps)
   }
 
   /** This node's member number, or 0 if it is not a member. */
@@ -58,27 +58,27 @@ export class Standing {
 
   /** Definitions this node can host, as `name@version`. Durable ones require a journal. */
   get hosts(): string[] {
-    const loaded = this.#parts.definitions.list().map(({ definition }) => definition)
+    const loaded = this.#deps.definitions.list().map(({ definition }) => definition)
     const able = this.#hasJournal ? loaded : loaded.filter(({ isDurable }) => !isDurable)
     return able.map(({ name, version }) => `${name}@${version}`)
   }
 
   get #hasJournal(): boolean {
-    return this.#parts.runtime.host.durability !== undefined
+    return this.#deps.runtime.host.durability !== undefined
   }
 
-  get vigil(): Vigil | undefined {
-    return this.#vigil
+  get vigil(): MonitorDriver | undefined {
+    return this.#monitorDriver
   }
 
   /** Whether this node holds a valid lease. */
   get mayAct(): boolean {
-    return this.#vigil?.sentinel.lease.isValid === true
+    return this.#monitorDriver?.sentinel.lease.isValid === true
   }
 
   /** Lease expiry on the local clock; -Infinity without a valid lease. */
   get untilMs(): number {
-    return this.mayAct ? (this.#vigil?.sentinel.lease.untilMs ?? -Infinity) : -Infinity
+    return this.mayAct ? (this.#monitorDriver?.sentinel.lease.untilMs ?? -Infinity) : -Infinity
   }
 
   /** While leaving, stopped roots keep their names so that other nodes take them over. */
@@ -90,11 +90,11 @@ export class Standing {
    * Joins with a new member number.
    * @throws {Fault} those of `Membership.join`
    */
-  async enter(): Promise<void> {
+  async join(): Promise<void> {
     const number = await this.#membership.join()
     if (this.#isLeaving) return
     this.#become(number)
-    await this.#parts.returned()
+    await this.#deps.returned()
     await this.#membership.up(number)
   }
 
@@ -110,40 +110,40 @@ export class Standing {
   close(): void {
     this.#isLeaving = true
     this.#membership.close()
-    this.#vigil?.close()
+    this.#monitorDriver?.close()
   }
 
   /** Gives up the lease after the local council replica has failed. */
   stopped(fault: Error): void {
-    this.#vigil?.close()
-    this.#parts.leaseChanged()
-    this.#parts.note('council-stopped', fault)
+    this.#monitorDriver?.close()
+    this.#deps.leaseChanged()
+    this.#deps.note('council-stopped', fault)
   }
 
   /** Treats rejection by a majority of peers as removal, unless the lease is still valid. */
-  outcast(why: Fault): void {
+  rejectedByMajority(why: Fault): void {
     if (this.#member !== 0 && !this.mayAct) this.expel(why)
   }
 
   /** Handles removal: drops local actors and rejoins with a new identity. */
   expel(why?: Fault): void {
-    const { note, random, expelled } = this.#parts
-    this.#vigil?.close()
-    this.#vigil = undefined
+    const { note, random, expelled } = this.#deps
+    this.#monitorDriver?.close()
+    this.#monitorDriver = undefined
     this.#member = 0
     note('node-expelled', why)
     expelled()
     if (this.#isLeaving) return
     this.#uid = newUid(random)
-    void this.#enterAgain()
+    void this.#rejoin()
   }
 
   /** Retries until it succeeds or the node is revoked or leaving. */
-  async #enterAgain(): Promise<void> {
-    const { clock, note } = this.#parts
+  async #rejoin(): Promise<void> {
+    const { clock, note } = this.#deps
     while (!this.#isLeaving) {
       try {
-        await this.enter()
+        await this.join()
         return
       } catch (fault) {
         const code = Fault.is(fault) ? fault.code : undefined
@@ -157,9 +157,9 @@ export class Standing {
   }
 
   /** Publishes this node's addresses. @returns false if the update may be lost */
-  async readdress(): Promise<boolean> {
+  async publishAddresses(): Promise<boolean> {
     if (this.#member === 0) return true
-    const { agreement, transport } = this.#parts
+    const { agreement, transport } = this.#deps
     const command = { type: 'update', number: this.#member, addresses: transport.addresses } as const
     try {
       await agreement.proposals.propose(command)
@@ -172,26 +172,26 @@ export class Standing {
 
   #become(number: number): void {
     if (this.#member === number) return
-    const { agreement, clock, random, say, note, became, leaseChanged } = this.#parts
+    const { agreement, clock, random, say, note, became, leaseChanged } = this.#deps
     this.#member = number
-    this.#vigil = new Vigil({
+    this.#monitorDriver = new MonitorDriver({
       clock,
       random: random.fork(`vigil ${number}`),
       member: number,
       facts: () => agreement.facts,
       council: () => agreement.council,
-      say,
+      send: say,
       leaseChanged,
       frozen: () => note('node-frozen'),
       thawed: () => note('node-thawed'),
       remove: (decision) => this.#remove(decision),
     })
     became(number)
-    this.#vigil.councilChanged()
+    this.#monitorDriver.councilChanged()
   }
 
-  #makeMembership(parts: StandingParts): Membership {
-    const { agreement, clock, name, kind, labels, transport, isAlone } = parts
+  #makeMembership(deps: MemberLifecycleDeps): Membership {
+    const { agreement, clock, name, kind, labels, transport, isAlone } = deps
     return new Membership({
       clock,
       uid: () => this.#uid,
@@ -205,7 +205,7 @@ export class Standing {
         labels: this.#hasJournal ? labels : [...labels, journalless],
         addresses: transport.addresses,
         hosts: this.hosts,
-        speaks: languageKnown,
+        speaks: supportedClusterVersion,
       }),
     })
   }
@@ -214,7 +214,7 @@ export class Standing {
     const { subject: number } = failure
     try {
       const command = { type: 'remove', number, decision: decisionOf(failure) } as const
-      const answer = await this.#parts.agreement.proposals.propose(command)
+      const answer = await this.#deps.agreement.proposals.propose(command)
       return answer.type === 'refused'
     } catch {
       // The removal may still commit; the next view or term will show.

@@ -10,10 +10,10 @@ export const takeoverTriesMax = 6
 /** Initial retry delay; doubles with each attempt. */
 export const takeoverRetryMs = 500
 
-export interface TakeoverParts {
+export interface TakeoverDeps {
   readonly clock: Clock
   /** The root's current home in the cluster state. */
-  home(top: string): Home | undefined
+  home(rootPath: string): Home | undefined
   member(): number
   /** @throws {Fault} if the root cannot start */
   start(home: Home): Promise<unknown>
@@ -32,14 +32,14 @@ interface Takeover {
 }
 
 export class Takeovers {
-  readonly #parts: TakeoverParts
+  readonly #deps: TakeoverDeps
   readonly #due = new Map<string, Takeover>()
   #starting = 0
-  readonly #looksAt = new Set<number>()
+  readonly #alarmTimes = new Set<number>()
   #isClosed = false
 
-  constructor(parts: TakeoverParts) {
-    this.#parts = parts
+  constructor(deps: TakeoverDeps) {
+    this.#deps = deps
   }
 
   /** Number of pending takeovers. */
@@ -48,19 +48,19 @@ export class Takeovers {
   }
 
   /** Queues a takeover. @param notBeforeMs when the previous owner's lease expires */
-  add(top: string, notBeforeMs: number = -Infinity): void {
-    const { clock } = this.#parts
-    const known = this.#due.get(top)
+  add(rootPath: string, notBeforeMs: number = -Infinity): void {
+    const { clock } = this.#deps
+    const known = this.#due.get(rootPath)
     if (known === undefined)
-      this.#due.set(top, { top, notBeforeMs, tries: 0, isStarting: false, waiting: [] })
+      this.#due.set(rootPath, { top: rootPath, notBeforeMs, tries: 0, isStarting: false, waiting: [] })
     else known.notBeforeMs = Math.max(known.notBeforeMs, notBeforeMs)
     if (notBeforeMs <= clock.now()) clock.later(() => this.#startSome())
-    else this.#look(notBeforeMs)
+    else this.#scheduleAt(notBeforeMs)
   }
 
   /** Starts a root on demand and calls `run` when it has started or failed. @returns false if no takeover is pending */
-  want(top: string, run: () => void): boolean {
-    const takeover = this.#due.get(top)
+  startOnDemand(rootPath: string, run: () => void): boolean {
+    const takeover = this.#due.get(rootPath)
     if (takeover === undefined) return false
     takeover.waiting.push(run)
     void this.#start(takeover)
@@ -73,18 +73,18 @@ export class Takeovers {
   }
 
   /** Takeovers with the same start time share one alarm. */
-  #look(atMs: number): void {
-    if (this.#looksAt.has(atMs)) return
-    this.#looksAt.add(atMs)
-    this.#parts.clock.alarm(atMs, () => {
-      this.#looksAt.delete(atMs)
+  #scheduleAt(atMs: number): void {
+    if (this.#alarmTimes.has(atMs)) return
+    this.#alarmTimes.add(atMs)
+    this.#deps.clock.alarm(atMs, () => {
+      this.#alarmTimes.delete(atMs)
       for (const takeover of this.#due.values()) if (takeover.waiting.length > 0) void this.#start(takeover)
       this.#startSome()
     })
   }
 
   #isEarly({ notBeforeMs }: Takeover): boolean {
-    return this.#parts.clock.now() < notBeforeMs
+    return this.#deps.clock.now() < notBeforeMs
   }
 
   #startSome(): void {
@@ -97,9 +97,9 @@ export class Takeovers {
 
   async #start(takeover: Takeover): Promise<void> {
     if (takeover.isStarting || this.#isClosed) return
-    const home = this.#parts.home(takeover.top)
+    const home = this.#deps.home(takeover.top)
     // A non-member (0) must not match unowned roots (also 0).
-    const isOurs = home !== undefined && home.member !== 0 && home.member === this.#parts.member()
+    const isOurs = home !== undefined && home.member !== 0 && home.member === this.#deps.member()
     if (!isOurs || home.isSettled) {
       this.#end(takeover)
       return
@@ -109,24 +109,24 @@ export class Takeovers {
     this.#starting++
     takeover.tries++
     try {
-      await this.#parts.start(home)
-      this.#parts.settled(home)
+      await this.#deps.start(home)
+      this.#deps.settled(home)
       this.#end(takeover)
     } catch (error) {
-      this.#again(takeover, home, Fault.wrap(error, 'start-failed', `Cannot take over "${home.top}"`))
+      this.#retry(takeover, home, Fault.wrap(error, 'start-failed', `Cannot take over "${home.top}"`))
     } finally {
       this.#starting--
       this.#startSome()
     }
   }
 
-  #again(takeover: Takeover, home: Home, fault: Fault): void {
+  #retry(takeover: Takeover, home: Home, fault: Fault): void {
     if (takeover.tries >= takeoverTriesMax) {
-      this.#parts.failed(home, fault)
+      this.#deps.failed(home, fault)
       this.#end(takeover)
       return
     }
-    const { clock } = this.#parts
+    const { clock } = this.#deps
     // `isStarting` stays set so that nothing bypasses the backoff.
     clock.alarm(clock.now() + takeoverRetryMs * 2 ** (takeover.tries - 1), () => {
       takeover.isStarting = false

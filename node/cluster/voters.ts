@@ -1,6 +1,6 @@
 // On the leader, keeps the voter set on live nodes, one configuration change at a time.
 import { nextVoterChange } from '../../actors/cluster/placement/next-voter-change.ts'
-import { seatOf } from './seat.ts'
+import { voterIdOf } from './seat.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { Council } from '../../actors/cluster/council/council.ts'
@@ -11,29 +11,29 @@ export const voteKeptMs = 600_000
 /** Poll interval. */
 export const votersEveryMs = 500
 
-export interface VotersParts {
+export interface VoterManagerDeps {
   readonly clock: Clock
   facts(): ClusterFacts
   council(): Council
 }
 
-type SeatChange = { readonly add: number } | { readonly remove: number }
+type VoterSetChange = { readonly add: number } | { readonly remove: number }
 
-export class Voters {
-  readonly #parts: VotersParts
+export class VoterManager {
+  readonly #deps: VoterManagerDeps
   /** When each voter was first seen absent. */
-  readonly #emptyMs = new Map<number, number>()
+  readonly #absentSinceMs = new Map<number, number>()
   #isChanging = false
 
-  constructor(parts: VotersParts) {
-    this.#parts = parts
+  constructor(deps: VoterManagerDeps) {
+    this.#deps = deps
   }
 
   /** Adds or removes a voter if needed. Does nothing on followers. */
-  look(): void {
-    const council = this.#parts.council()
+  reconcile(): void {
+    const council = this.#deps.council()
     if (council.role !== 'leader') {
-      this.#emptyMs.clear()
+      this.#absentSinceMs.clear()
       return
     }
     if (this.#isChanging) return
@@ -44,7 +44,7 @@ export class Voters {
       () => {
         this.#isChanging = false
         // Continue immediately, so as not to stay at an even number of voters.
-        this.look()
+        this.reconcile()
       },
       () => {
         // The next poll starts from whichever configuration resulted.
@@ -54,42 +54,43 @@ export class Voters {
   }
 
   /** Uses voter ids, not member numbers. */
-  #next(council: Council): SeatChange | undefined {
-    const members: VoterMember[] = [...this.#parts.facts().members()].map(({ peer, kind, status }) => ({
-      number: seatOf(peer),
+  #next(council: Council): VoterSetChange | undefined {
+    const members: VoterMember[] = [...this.#deps.facts().members()].map(({ peer, kind, status }) => ({
+      number: voterIdOf(peer),
       kind,
       status,
     }))
-    const seated = new Set(members.map(({ number }) => number))
-    const nowMs = this.#parts.clock.now()
-    for (const seat of this.#emptyMs.keys()) if (seated.has(seat)) this.#emptyMs.delete(seat)
+    const present = new Set(members.map(({ number }) => number))
+    const nowMs = this.#deps.clock.now()
+    for (const voterId of this.#absentSinceMs.keys())
+      if (present.has(voterId)) this.#absentSinceMs.delete(voterId)
     for (const seat of council.voters) {
-      if (seated.has(seat)) continue
-      const sinceMs = this.#emptyMs.get(seat) ?? nowMs
-      this.#emptyMs.set(seat, sinceMs)
+      if (present.has(seat)) continue
+      const sinceMs = this.#absentSinceMs.get(seat) ?? nowMs
+      this.#absentSinceMs.set(seat, sinceMs)
       const isAwaited = nowMs - sinceMs < voteKeptMs && !this.#isGone(seat)
       if (isAwaited) members.push({ number: seat, kind: 'trusted', status: 'up' })
     }
-    return usable(nextVoterChange(members, council.voters, council.leader), council.voters, seated)
+    return preserveQuorum(nextVoterChange(members, council.voters, council.leader), council.voters, present)
   }
 
   /** Do not wait for a node that left gracefully or was replaced by one with different keys. */
-  #isGone(seat: number): boolean {
-    const facts = this.#parts.facts()
-    const last = facts.ended().findLast(({ peer }) => seatOf(peer) === seat)
+  #isGone(voterId: number): boolean {
+    const facts = this.#deps.facts()
+    const last = facts.ended().findLast(({ peer }) => voterIdOf(peer) === voterId)
     return last !== undefined && (last.end === 'left' || facts.memberByName(last.name) !== undefined)
   }
 }
 
 /** If removing a live voter would lose the quorum, removes an absent voter instead, even within its grace period. */
-function usable(
-  change: SeatChange | undefined,
+function preserveQuorum(
+  change: VoterSetChange | undefined,
   voters: readonly number[],
-  seated: ReadonlySet<number>,
-): SeatChange | undefined {
-  if (change === undefined || 'add' in change || !seated.has(change.remove)) return change
-  const left = voters.filter((seat) => seat !== change.remove)
-  if (left.filter((seat) => seated.has(seat)).length * 2 > left.length) return change
-  const absent = voters.find((seat) => !seated.has(seat))
+  present: ReadonlySet<number>,
+): VoterSetChange | undefined {
+  if (change === undefined || 'add' in change || !present.has(change.remove)) return change
+  const left = voters.filter((voterId) => voterId !== change.remove)
+  if (left.filter((voterId) => present.has(voterId)).length * 2 > left.length) return change
+  const absent = voters.find((voterId) => !present.has(voterId))
   return absent === undefined ? change : { remove: absent }
 }

@@ -3,68 +3,68 @@ import { doubtTheWay } from '../../transports/link/doubt.ts'
 import { isNode } from '../../transports/link/border.ts'
 import { shardOf } from '../../actors/cluster/placement/shard-of.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { EntityKinds } from './entity-kinds.ts'
-import type { Road } from '../../transports/link/road.ts'
-import type { Roads } from '../../transports/link/roads.ts'
+import type { ClusterEntityTypes } from './entity-kinds.ts'
+import type { Route } from '../../transports/link/road.ts'
+import type { RemoteRouter } from '../../transports/link/roads.ts'
 
-export interface WaysParts {
+export interface RouteInvalidationDeps {
   readonly clock: Clock
   /** The main thread's router. */
-  readonly roads: Roads
-  readonly kinds: Pick<EntityKinds, 'isEntity'>
+  readonly roads: RemoteRouter
+  readonly kinds: Pick<ClusterEntityTypes, 'isEntity'>
 }
 
-export class Ways {
-  readonly #parts: WaysParts
+export class RouteInvalidation {
+  readonly #deps: RouteInvalidationDeps
   /** Reassigned shards awaiting invalidation. */
-  #passed = new Set<number>()
+  #movedShards = new Set<number>()
   /** Moved roots awaiting invalidation. */
-  #moved = new Set<string>()
+  #movedRoots = new Set<string>()
 
-  constructor(parts: WaysParts) {
-    this.#parts = parts
+  constructor(deps: RouteInvalidationDeps) {
+    this.#deps = deps
   }
 
   /** A shard handoff has completed. */
-  passed(shard: number): void {
-    this.#lookLater()
-    this.#passed.add(shard)
+  shardMoved(shard: number): void {
+    this.#scheduleFlush()
+    this.#movedShards.add(shard)
   }
 
   /**
    * A root has a new home. Stale routes to an earlier root of the same name would misdirect messages, and two of
    * them could form a loop.
    */
-  moved(top: string): void {
-    if (this.#parts.roads.map.get(top) === undefined) return
-    this.#lookLater()
-    this.#moved.add(top)
+  rootMoved(rootPath: string): void {
+    if (this.#deps.roads.map.get(rootPath) === undefined) return
+    this.#scheduleFlush()
+    this.#movedRoots.add(rootPath)
   }
 
   /** Invalidates all routes after a snapshot. */
-  renewed(): void {
-    for (const { top } of this.#parts.roads.all()) this.moved(top)
+  invalidateAll(): void {
+    for (const { top: rootPath } of this.#deps.roads.all()) this.rootMoved(rootPath)
   }
 
   /** Batches changes so that the routes are scanned once. */
-  #lookLater(): void {
-    if (this.#passed.size + this.#moved.size === 0) this.#parts.clock.later(() => this.#look())
+  #scheduleFlush(): void {
+    if (this.#movedShards.size + this.#movedRoots.size === 0) this.#deps.clock.later(() => this.#flush())
   }
 
-  #look(): void {
-    const { roads, kinds } = this.#parts
-    const [passed, moved] = [this.#passed, this.#moved]
-    this.#passed = new Set()
-    this.#moved = new Set()
-    for (const top of moved) this.#doubt(roads.map.get(top))
+  #flush(): void {
+    const { roads, kinds } = this.#deps
+    const [passed, moved] = [this.#movedShards, this.#movedRoots]
+    this.#movedShards = new Set()
+    this.#movedRoots = new Set()
+    for (const rootPath of moved) this.#invalidate(roads.map.get(rootPath))
     if (passed.size === 0) return
-    for (const road of roads.all())
-      if (passed.has(shardOf(road.top)) && kinds.isEntity(road.top)) this.#doubt(road)
+    for (const route of roads.all())
+      if (passed.has(shardOf(route.top)) && kinds.isEntity(route.top)) this.#invalidate(route)
   }
 
-  #doubt(road: Road | undefined): void {
-    const { roads } = this.#parts
-    if (road !== undefined && isNode(road.home.thread))
-      doubtTheWay({ guide: roads, thread: 0 }, road, roads.flushes, (home) => roads.moved(home))
+  #invalidate(route: Route | undefined): void {
+    const { roads } = this.#deps
+    if (route !== undefined && isNode(route.home.thread))
+      doubtTheWay({ guide: roads, thread: 0 }, route, roads.flushes, (home) => roads.moved(home))
   }
 }

@@ -9,7 +9,7 @@ import type { AnySignature } from '../verbs/verb.ts'
 import type { Token } from './tokens.ts'
 
 /** Parsed values, not yet checked against their bounds. */
-export interface Given {
+export interface ParsedArguments {
   readonly values: Record<string, unknown>
   /** `--json`, which every command takes. */
   readonly isJson: boolean
@@ -19,7 +19,7 @@ export interface Given {
   readonly rest: readonly Token[]
 }
 
-export interface ReadingOptions {
+export interface ParseOptions {
   /** Stop parsing at the first positional argument. */
   readonly stopsAtPosition?: boolean
 }
@@ -33,25 +33,25 @@ type Named = [name: string, parameter: AnyParameter]
 export async function readArguments(
   signature: AnySignature,
   tokens: readonly Token[],
-  how: ReadingOptions = {},
-): Promise<Given> {
-  const reading = new Reading(signature, how)
+  how: ParseOptions = {},
+): Promise<ParsedArguments> {
+  const reading = new ArgumentParser(signature, how)
   reading.sort(tokens)
   await reading.read()
   return reading
 }
 
-class Reading implements Given {
+class ArgumentParser implements ParsedArguments {
   readonly values: Record<string, unknown> = {}
   isJson = false
   isHelp = false
   rest: Token[] = []
   readonly #signature: AnySignature
-  readonly #how: ReadingOptions
+  readonly #how: ParseOptions
   readonly #options: { readonly named: Named; readonly text: string }[] = []
   readonly #positions: Token[] = []
 
-  constructor(signature: AnySignature, how: ReadingOptions) {
+  constructor(signature: AnySignature, how: ParseOptions) {
     this.#signature = signature
     this.#how = how
   }

@@ -1,7 +1,7 @@
 // Console output for `ask`.
 import { ask as askCommand } from '../verbs/ask.ts'
-import { answering } from './command.ts'
+import { withView } from './command.ts'
 import { valueText } from './value.ts'
 import type { AnyCommand } from './command.ts'
 
-export const ask: AnyCommand = answering(askCommand, { print: ({ reply }, style) => valueText(reply, style) })
+export const ask: AnyCommand = withView(askCommand, { print: ({ reply }, style) => valueText(reply, style) })

@@ -1,12 +1,12 @@
 // Console output for `audit`.
 import { audit as verb } from '../verbs/audit.ts'
-import { answering } from './command.ts'
+import { withView } from './command.ts'
 import { pairLines } from './pairs.ts'
-import type { Audited } from '../verbs/audit.ts'
+import type { AuditResult } from '../verbs/audit.ts'
 import type { AnyCommand } from './command.ts'
 
 /** Extra rows for a node with worker threads. */
-function threadPairs({ onTheWay, threads, lostThreads, silent = [] }: Audited): [string, string][] {
+function threadPairs({ onTheWay, threads, lostThreads, silent = [] }: AuditResult): [string, string][] {
   if (onTheWay === undefined) return []
   return [
     ['in transit', `${onTheWay} between ${threads} threads`],
@@ -15,13 +15,13 @@ function threadPairs({ onTheWay, threads, lostThreads, silent = [] }: Audited): 
   ]
 }
 
-export const audit: AnyCommand = answering(verb, {
+export const audit: AnyCommand = withView(verb, {
   isNo: ({ isBalanced }) => !isBalanced,
-  print(books, style) {
+  print(counters, style) {
     const { accepted, handled, waiting, stashed, inHand, dead, refused, actors, deadLetters, differences } =
-      books
+      counters
     const { ok, failed } = style.characters
-    const verdict = books.isBalanced
+    const verdict = counters.isBalanced
       ? style.paint('good', `${ok} every message is accounted for`)
       : style.paint('bad', `${failed} ${differences.length} sums do not reconcile`)
     const reasons = Object.entries(deadLetters).map(([reason, count]) => `${count} ${reason}`)
@@ -36,7 +36,7 @@ export const audit: AnyCommand = answering(verb, {
           ['refused', String(refused)],
           ['actors', String(actors)],
           ['dead letters', reasons.join(', ')],
-          ...threadPairs(books),
+          ...threadPairs(counters),
         ],
         style,
       ),

@@ -2,7 +2,7 @@
 import { tableLines } from './columns.ts'
 import { table } from './command.ts'
 import { timeText } from './time-text.ts'
-import type { Balanced, BalanceMove } from '../verbs/balancing.ts'
+import type { BalanceResult, BalanceMove } from '../verbs/balancing.ts'
 import type { Column } from './columns.ts'
 import type { View } from './command.ts'
 import type { Style } from './style.ts'
@@ -21,7 +21,7 @@ const columns: readonly Column<BalanceMove>[] = [
   { title: 'WHY', field: 'why' },
 ]
 
-export const balanceView: View<Balanced> = {
+export const balanceView: View<BalanceResult> = {
   table: table(({ moves }) => moves, columns),
   isNo: ({ moves }) => moves.some(({ outcome }) => outcome === 'refused'),
   print(data, style) {
@@ -34,7 +34,7 @@ export const balanceView: View<Balanced> = {
 }
 
 /** How far the busiest and the idlest thread are apart. */
-function apartText({ imbalanceBefore, imbalanceAfter, moves }: Balanced): string {
+function apartText({ imbalanceBefore, imbalanceAfter, moves }: BalanceResult): string {
   const isPlan = moves.every(({ outcome }) => outcome === 'planned')
   return `threads ${percent(imbalanceBefore)} apart, ${percent(imbalanceAfter)} ${isPlan ? 'if these moved' : 'by the same measure now'}`
 }

@@ -1,9 +1,9 @@
 // Rate-limited notifications of failures and recoveries, shown at the prompt.
 import { Fault } from '../../runtime/fault.ts'
-import { newsOfAll } from '../verbs/news-of.ts'
+import { clusterEvents } from '../verbs/news-of.ts'
 import type { EventKind } from '../../runtime/event-log.ts'
 import type { Node } from '../node.ts'
-import type { Happening } from '../verbs/happening.ts'
+import type { EventView } from '../verbs/happening.ts'
 import type { Style } from './style.ts'
 
 /** Maximum lines per flush; the rest are counted. */
@@ -11,7 +11,7 @@ const linesMax = 4
 /** Minimum time between flushes. */
 const pauseMs = 250
 
-const told: readonly EventKind[] = [
+const notifiedKinds: readonly EventKind[] = [
   'failed',
   'restarted',
   'escalated',
@@ -32,11 +32,11 @@ const good: ReadonlySet<EventKind> = new Set(['restarted', 'node-joined', 'node-
 const seenByAll: ReadonlySet<EventKind> = new Set(['node-joined', 'node-lost'])
 
 /** Subscribes to events from the whole cluster until `close`. */
-export class Bulletin {
+export class Notifications {
   readonly #node: Node
   readonly #style: Style
   readonly #tell: (text: string) => void
-  readonly #waiting: Happening[] = []
+  readonly #waiting: EventView[] = []
   readonly #closed = new AbortController()
   #left = 0
   #isHeld = true
@@ -70,20 +70,21 @@ export class Bulletin {
   async #follow(): Promise<void> {
     const { signal } = this.#closed
     try {
-      for await (const happening of newsOfAll(this.#node, { kinds: told }, signal)) this.#hear(happening)
+      for await (const event of clusterEvents(this.#node, { kinds: notifiedKinds }, signal))
+        this.#onEvent(event)
     } catch (error) {
       if (!Fault.is(error)) throw error
     }
   }
 
-  #hear(happening: Happening): void {
-    if (seenByAll.has(happening.kind) && !this.#isOwn(happening)) return
-    if (this.#waiting.length < linesMax) this.#waiting.push(happening)
+  #onEvent(event: EventView): void {
+    if (seenByAll.has(event.kind) && !this.#isOwn(event)) return
+    if (this.#waiting.length < linesMax) this.#waiting.push(event)
     else this.#left++
     if (!this.#isHeld) this.#flushSoon()
   }
 
-  #isOwn({ node = this.#node.name }: Happening): boolean {
+  #isOwn({ node = this.#node.name }: EventView): boolean {
     return node === this.#node.name
   }
 
@@ -97,7 +98,7 @@ export class Bulletin {
   }
 
   #flush(): void {
-    const lines = this.#waiting.splice(0).map((happening) => this.#lineOf(happening))
+    const lines = this.#waiting.splice(0).map((event) => this.#lineOf(event))
     if (lines.length === 0) return
     if (this.#left > 0)
       lines.push(
@@ -110,9 +111,9 @@ export class Bulletin {
     this.#tell(lines.join('\n'))
   }
 
-  #lineOf(happening: Happening): string {
-    const { kind, path, text, node = '' } = happening
-    const where = this.#isOwn(happening) ? '' : ` (${this.#style.safe(node, 120)})`
+  #lineOf(event: EventView): string {
+    const { kind, path, text, node = '' } = event
+    const where = this.#isOwn(event) ? '' : ` (${this.#style.safe(node, 120)})`
     const { ok, failed } = this.#style.characters
     const isGood = good.has(kind)
     const head = this.#style.paint(

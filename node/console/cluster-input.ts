@@ -25,7 +25,7 @@ type Environment = Readonly<Record<string, string | undefined>>
 export function clusterFrom(input: ClusterInput, env: Environment): ClusterOptions | undefined {
   const { cluster, listen, announce, seed, label, relay, discover } = input
   if (cluster === undefined) {
-    refuseAlone(input)
+    rejectClusterOptions(input)
     return undefined
   }
   const passphraseFile = input.passphraseFile ?? env[passphraseVariable]
@@ -50,9 +50,9 @@ export function nodeNameFrom({ name, cluster }: Pick<ProgramInput, 'name' | 'clu
 
 const needCluster = ['announce', 'seed', 'label', 'relay', 'discover', 'passphraseFile'] as const
 
-function refuseAlone(input: ClusterInput): void {
+function rejectClusterOptions(input: ClusterInput): void {
   const [address] = input.listen
-  if (address !== undefined) throw listensAlone(address)
+  if (address !== undefined) throw listenWithoutKeys(address)
   for (const name of needCluster) {
     const value = input[name]
     const isGiven = Array.isArray(value) ? value.length > 0 : value !== undefined && value !== false
@@ -65,7 +65,7 @@ function refuseAlone(input: ClusterInput): void {
 }
 
 /** A node without keys never accepts connections. */
-function listensAlone(address: string): Fault {
+function listenWithoutKeys(address: string): Fault {
   return new Fault(
     'trust-missing',
     `Cannot listen at "${escapeText(address, 100)}": listening requires --cluster FOLDER with the node's keys`,

@@ -1,28 +1,28 @@
 // `troupe cluster`: creates and joins clusters and manages a node's keys.
 import { clusterTasks } from './cluster-tasks.ts'
-import { FamilyProgram } from './family-program.ts'
+import { GroupProgram } from './family-program.ts'
 import type { ClusterTask } from './cluster-tasks.ts'
 import type { ExitCode } from './outcome.ts'
-import type { FamilySurroundings } from './family-program.ts'
+import type { GroupProgramDeps } from './family-program.ts'
 import type { SessionOptions } from './session.ts'
-import type { Surface } from './showing.ts'
-import type { TrustDesk } from './trust-desk.ts'
+import type { RenderContext } from './showing.ts'
+import type { TrustContext } from './trust-desk.ts'
 
-export interface ClusterSurroundings extends Omit<FamilySurroundings, 'clock'> {
-  readonly desk: TrustDesk
+export interface ClusterProgramDeps extends Omit<GroupProgramDeps, 'clock'> {
+  readonly desk: TrustContext
 }
 
 export async function runClusterProgram(
   options: SessionOptions,
-  { desk, ...surroundings }: ClusterSurroundings,
+  { desk, ...deps }: ClusterProgramDeps,
 ): Promise<ExitCode> {
   const passphraseFile = options.input.passphraseFile ?? desk.passphraseFile
-  const family = {
+  const group = {
     name: 'cluster',
     operands: 'DIR …',
     tasks: clusterTasks,
-    perform: (task: ClusterTask, input: Readonly<Record<string, unknown>>, surface: Surface) =>
+    perform: (task: ClusterTask, input: Readonly<Record<string, unknown>>, surface: RenderContext) =>
       task.show({ ...desk, passphraseFile }, input, surface),
   }
-  return await new FamilyProgram(family, options, { ...surroundings, clock: desk.clock }).run()
+  return await new GroupProgram(group, options, { ...deps, clock: desk.clock }).run()
 }

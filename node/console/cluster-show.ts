@@ -1,5 +1,5 @@
 // `troupe cluster show`: prints a node folder's identity, certificate, peers and revocations.
-import { addressesOf, bookOf, keyOptions } from './trust-desk.ts'
+import { addressesOf, openAddressBook, keyOptions } from './trust-desk.ts'
 import { pairLines } from './pairs.ts'
 import { readAuthority, readIdentity, readLeaf, readRoots } from '../trust/trust.ts'
 import { readRevocations } from '../trust/revocations.ts'
@@ -7,7 +7,7 @@ import { stageText, trustIn } from './cluster-trust.ts'
 import { timeText } from './time-text.ts'
 import { TrustFolder } from '../trust/trust-folder.ts'
 import type { AuthorityStage } from '../trust/authority.ts'
-import type { BookEntry } from '../cluster/address-book.ts'
+import type { AddressBookEntry } from '../cluster/address-book.ts'
 import type { FolderInput, TrustTask } from './trust-task.ts'
 import type { Revocation } from '../trust/revocations.ts'
 import type { Style } from './style.ts'
@@ -29,7 +29,7 @@ interface Shown {
     readonly leftMs: number
   }
   readonly addresses: readonly string[]
-  readonly peers: readonly BookEntry[]
+  readonly peers: readonly AddressBookEntry[]
   readonly revoked: readonly (Omit<Revocation, 'atMs'> & { readonly at: string })[]
 }
 
@@ -40,9 +40,9 @@ export const clusterShow: TrustTask<FolderInput, Shown> = {
   role: 'view',
   parameters: {},
   examples: ['cluster show ./amsterdam'],
-  async run(desk, input) {
-    const folder = await TrustFolder.open(trustIn(input), await keyOptions(desk, input))
-    const nowMs = desk.clock.wall()
+  async run(trust, input) {
+    const folder = await TrustFolder.open(trustIn(input), await keyOptions(trust, input))
+    const nowMs = trust.clock.wall()
     const identity = await readIdentity(folder)
     const authority = await readAuthority(folder)
     const roots = authority?.roots ?? (await readRoots(folder))
@@ -51,7 +51,7 @@ export const clusterShow: TrustTask<FolderInput, Shown> = {
       identity === undefined || roots === undefined
         ? undefined
         : await readLeaf(folder, { cluster, peer: identity.peer, roots, nowMs })
-    const { entries } = await bookOf(desk, input.folder)
+    const { entries } = await openAddressBook(trust, input.folder)
     return {
       cluster,
       peer: identity?.peer ?? '',
@@ -73,7 +73,7 @@ export const clusterShow: TrustTask<FolderInput, Shown> = {
               leftMs: leaf.endsMs - nowMs,
             },
           }),
-      addresses: await addressesOf(desk, input.folder),
+      addresses: await addressesOf(trust, input.folder),
       peers: entries,
       revoked: (await readRevocations(folder)).map(({ kind, value, atMs, reason }) => {
         return { kind, value, reason, at: new Date(atMs).toISOString() }

@@ -3,16 +3,16 @@ import { clusterShow } from './cluster-show.ts'
 import { clusterInit, clusterJoin, clusterRevoke, clusterRotate, clusterToken } from './cluster-trust.ts'
 import { file, option } from '../verbs/parameter.ts'
 import { resolve } from 'node:path'
-import { showAnswer } from './showing.ts'
-import type { FamilyTask } from './family-program.ts'
+import { renderResult } from './showing.ts'
+import type { GroupTask } from './family-program.ts'
 import type { FolderInput, TrustTask } from './trust-task.ts'
 import type { Outcome } from './outcome.ts'
 import type { Parameters } from '../verbs/parameter.ts'
-import type { Surface } from './showing.ts'
-import type { TrustDesk } from './trust-desk.ts'
+import type { RenderContext } from './showing.ts'
+import type { TrustContext } from './trust-desk.ts'
 
-export interface ClusterTask extends FamilyTask {
-  show(desk: TrustDesk, input: Readonly<Record<string, unknown>>, surface: Surface): Promise<Outcome>
+export interface ClusterTask extends GroupTask {
+  show(desk: TrustContext, input: Readonly<Record<string, unknown>>, surface: RenderContext): Promise<Outcome>
 }
 
 export const clusterTasks: readonly ClusterTask[] = [
@@ -40,11 +40,11 @@ function bound<I extends FolderInput, D>(task: TrustTask<I, D>): ClusterTask {
     show: (desk, input, surface) => {
       const command = {
         name,
-        print: (data: unknown, style: Surface['style']) => task.print(data as D, style),
+        print: (data: unknown, style: RenderContext['style']) => task.print(data as D, style),
         isNo: (data: unknown) => task.isNo?.(data as D) ?? false,
       }
       const given = { ...input, folder: resolve(String(input['folder'])) } as unknown as I
-      return showAnswer({ command, run: () => task.run(desk, given) }, surface)
+      return renderResult({ command, run: () => task.run(desk, given) }, surface)
     },
   }
 }

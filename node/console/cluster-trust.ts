@@ -1,5 +1,5 @@
 // Subcommands that change a node's keys: init, token, join, revoke and rotate.
-import { addressesOf, bookOf, keyOptions, tokenFrom, withNewKey } from './trust-desk.ts'
+import { addressesOf, openAddressBook, keyOptions, tokenFrom, withNewKey } from './trust-desk.ts'
 import { choice, duration, file, flag, option, optionOr, repeated, text } from '../verbs/parameter.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -10,12 +10,12 @@ import { joinKinds, tokenLifeMsBounds } from '../trust/token-shelf.ts'
 import type { AuthorityStage } from '../trust/authority.ts'
 import type { JoinKind } from '../trust/token-shelf.ts'
 import type { FolderInput, TrustTask } from './trust-task.ts'
-import type { NewKeyInput, TokenInput, TrustDesk } from './trust-desk.ts'
-import type { OpenCall } from '../cluster/call-desk.ts'
+import type { NewKeyInput, TokenInput, TrustContext } from './trust-desk.ts'
+import type { OpenJoinConnection } from '../cluster/call-desk.ts'
 import type { Parameter } from '../verbs/parameter.ts'
 import type { Style } from './style.ts'
 
-interface Entered {
+interface Enrollment {
   readonly folder: string
   readonly cluster: string
   readonly peer: string
@@ -31,7 +31,7 @@ interface InitInput extends FolderInput, NewKeyInput {
   readonly life: number | undefined
 }
 
-export const clusterInit: TrustTask<InitInput, Entered> = {
+export const clusterInit: TrustTask<InitInput, Enrollment> = {
   name: 'cluster init',
   summary: 'Create a cluster: its certificate authority and the keys of its first node.',
   details:
@@ -43,8 +43,8 @@ export const clusterInit: TrustTask<InitInput, Entered> = {
     life: option(duration('lifetime of node certificates; default 24h', boundsOf(leafLifeMsBounds))),
   },
   examples: ['cluster init ./amsterdam --make-passphrase ./passphrase'],
-  run: (desk, input) =>
-    withNewKey(desk, input, async (options) => {
+  run: (trust, input) =>
+    withNewKey(trust, input, async (options) => {
       const founded = await foundCluster(trustIn(input), { ...options, leafLifeMs: input.life })
       return entered(input, founded)
     }),
@@ -82,10 +82,10 @@ export const clusterToken: TrustTask<TokenTaskInput, MadeToken> = {
     'cluster token ./amsterdam --kind local',
     'cluster token ./amsterdam --address /ip4/10.0.0.1/tcp/4001 --life 10m',
   ],
-  async run(desk, input) {
-    const addresses = input.address.length > 0 ? input.address : await addressesOf(desk, input.folder)
+  async run(trust, input) {
+    const addresses = input.address.length > 0 ? input.address : await addressesOf(trust, input.folder)
     if (addresses.length === 0) throw noAddress(input.folder)
-    const options = await keyOptions(desk, input)
+    const options = await keyOptions(trust, input)
     const token = await makeToken(trustIn(input), {
       ...options,
       addresses,
@@ -99,7 +99,7 @@ export const clusterToken: TrustTask<TokenTaskInput, MadeToken> = {
 
 type JoinInput = FolderInput & NewKeyInput & TokenInput
 
-export const clusterJoin: TrustTask<JoinInput, Entered> = {
+export const clusterJoin: TrustTask<JoinInput, Enrollment> = {
   name: 'cluster join',
   summary: 'Join a cluster with a token: generate node keys and obtain a certificate.',
   details:
@@ -118,18 +118,18 @@ export const clusterJoin: TrustTask<JoinInput, Entered> = {
     'cluster join ./berlin --token-file ./token --make-passphrase ./passphrase',
     'cluster join ./berlin - --passphrase-file ./passphrase',
   ],
-  async run(desk, input) {
-    const token = await tokenFrom(desk, input)
+  async run(trust, input) {
+    const token = await tokenFrom(trust, input)
     const { addresses } = readToken(token)
-    return await withNewKey(desk, input, async (options) => {
-      const calls: OpenCall[] = []
-      const call = async (read: Parameters<TrustDesk['call']>[0]): Promise<OpenCall> => {
-        const open = await desk.call(read)
+    return await withNewKey(trust, input, async (options) => {
+      const calls: OpenJoinConnection[] = []
+      const call = async (read: Parameters<TrustContext['call']>[0]): Promise<OpenJoinConnection> => {
+        const open = await trust.call(read)
         calls.push(open)
         return open
       }
       const joined = await joinCluster(trustIn(input), token, { ...options, call })
-      for (const { peer } of calls) await remember(desk, input.folder, { peer, addresses })
+      for (const { peer } of calls) await remember(trust, input.folder, { peer, addresses })
       return entered(input, joined)
     })
   },
@@ -160,11 +160,11 @@ export const clusterRevoke: TrustTask<RevokeInput, Revoked> = {
     reason: optionOr(text('reason to record'), 'revoked by an operator'),
   },
   examples: ['cluster revoke ./amsterdam berlin --reason "the machine was stolen"'],
-  async run(desk, input) {
-    const options = await keyOptions(desk, input)
+  async run(trust, input) {
+    const options = await keyOptions(trust, input)
     const revoked: Revoked = input.certificate
       ? { kind: 'serial', value: input.node }
-      : { kind: 'peer', value: await peerOf(desk, input) }
+      : { kind: 'peer', value: await peerOf(trust, input) }
     await revoke(trustIn(input), { ...revoked, reason: input.reason }, options)
     return revoked
   },
@@ -188,8 +188,8 @@ export const clusterRotate: TrustTask<FolderInput, Rotated> = {
   role: 'admin',
   parameters: {},
   examples: ['cluster rotate ./amsterdam'],
-  run: async (desk, input) => ({
-    stage: await rotateAuthority(trustIn(input), await keyOptions(desk, input)),
+  run: async (trust, input) => ({
+    stage: await rotateAuthority(trustIn(input), await keyOptions(trust, input)),
   }),
   print: ({ stage }, style) =>
     `${style.paint('good', `${style.characters.ok} ${stage}`)}  ${stageText[stage]}`,
@@ -210,11 +210,11 @@ export function trustIn({ folder }: FolderInput): string {
 function entered(
   { folder, makePassphrase: made, passphraseFile = made }: FolderInput & NewKeyInput,
   { cluster, peer }: { readonly cluster: string; readonly peer: string },
-): Entered {
+): Enrollment {
   return { folder, cluster, peer, ...(passphraseFile === undefined ? {} : { passphraseFile }) }
 }
 
-function enteredText(what: string, { folder, peer, passphraseFile }: Entered, style: Style): string {
+function enteredText(what: string, { folder, peer, passphraseFile }: Enrollment, style: Style): string {
   const passphrase = passphraseFile === undefined ? '' : ` --passphrase-file ${style.safe(passphraseFile)}`
   return [
     style.paint('good', `${style.characters.ok} ${what}`),
@@ -224,24 +224,24 @@ function enteredText(what: string, { folder, peer, passphraseFile }: Entered, st
 }
 
 async function remember(
-  desk: TrustDesk,
+  trust: TrustContext,
   folder: string,
   { peer, addresses }: { readonly peer: string; readonly addresses: readonly string[] },
 ): Promise<void> {
-  const book = await bookOf(desk, folder)
+  const book = await openAddressBook(trust, folder)
   const others = book.entries.filter((entry) => entry.peer !== peer)
   const own = addresses.filter(
     (address) => !/\/p2p\/[^/]+$/.test(address) || address.endsWith(`/p2p/${peer}`),
   )
-  book.keep([...others, { peer, name: '', addresses: own }])
+  book.save([...others, { peer, name: '', addresses: own }])
   await book.settled()
 }
 
 const peerForm = /^(?:12D3KooW|16Uiu2|Qm)[1-9A-HJ-NP-Za-km-z]{38,}$/
 
-async function peerOf(desk: TrustDesk, { folder, node }: RevokeInput): Promise<string> {
+async function peerOf(trust: TrustContext, { folder, node }: RevokeInput): Promise<string> {
   if (peerForm.test(node)) return node
-  const { entries } = await bookOf(desk, folder)
+  const { entries } = await openAddressBook(trust, folder)
   const found = entries.find(({ name }) => name === node)
   if (found !== undefined) return found.peer
   const names = entries.map(({ name }) => name).filter((name) => name !== '')

@@ -3,16 +3,16 @@ import { cancelledFault } from '../verbs/within.ts'
 import { clusterUpgrade as verb } from '../verbs/cluster-upgrade.ts'
 import { flag } from '../verbs/parameter.ts'
 import { hasRefused, moveColumns, movesText } from './node-moves.ts'
-import { own, table } from './command.ts'
-import { perform } from '../verbs/perform.ts'
-import { shareOf } from '../verbs/faring.ts'
+import { builtin, table } from './command.ts'
+import { execute } from '../verbs/perform.ts'
+import { failureRate } from '../verbs/faring.ts'
 import { timeText } from './time-text.ts'
-import type { AnyCommand, OwnVerb } from './command.ts'
-import type { NodeMoveEnd } from '../verbs/node-moves.ts'
-import type { OneWay } from '../verbs/foresight.ts'
+import type { AnyCommand, Builtin } from './command.ts'
+import type { NodeMoveResult } from '../verbs/node-moves.ts'
+import type { IrreversibleMove } from '../verbs/foresight.ts'
 import type { Style } from './style.ts'
 import type { Tally } from '../../runtime/accounting.ts'
-import type { Upgraded, UpgradeInput } from '../verbs/cluster-upgrade.ts'
+import type { UpgradeResult, UpgradeInput } from '../verbs/cluster-upgrade.ts'
 
 /** Maximum irreversible roots listed. */
 const shownMax = 10
@@ -21,20 +21,20 @@ interface Input extends UpgradeInput {
   readonly yes: boolean
 }
 
-const asking: OwnVerb<Input, Upgraded> = {
+const asking: Builtin<Input, UpgradeResult> = {
   ...verb,
   parameters: { ...verb.parameters, yes: flag('do not ask before moving roots that cannot be rolled back') },
   async run({ node, confirm, style }, { yes, ...input }, context) {
     if (confirm !== undefined && !yes && !input.dryRun) {
-      const { oneWay } = await perform(node, verb, { ...input, dryRun: true }, context)
+      const { oneWay } = await execute(node, verb, { ...input, dryRun: true }, context)
       const question = `${oneWayLines(oneWay, style).join('\n')}\nMove anyway?`
       if (oneWay.length > 0 && !(await confirm(question, context.signal))) throw cancelledFault()
     }
-    return await perform(node, verb, input, context)
+    return await execute(node, verb, input, context)
   },
 }
 
-export const clusterUpgrade: AnyCommand = own(asking, {
+export const clusterUpgrade: AnyCommand = builtin(asking, {
   table: table(({ moves }) => moves, moveColumns),
   hasLastWord: true,
   isNo: ({ moves, failing, worse, wasInterrupted }) =>
@@ -52,7 +52,7 @@ export const clusterUpgrade: AnyCommand = own(asking, {
   },
 })
 
-function verdictLines({ watchedMs, failing, worse, wasInterrupted }: Upgraded, style: Style): string[] {
+function verdictLines({ watchedMs, failing, worse, wasInterrupted }: UpgradeResult, style: Style): string[] {
   const { ok, failed } = style.characters
   const watched = `watched for ${timeText(watchedMs)}`
   const bad = [
@@ -67,11 +67,11 @@ function verdictLines({ watchedMs, failing, worse, wasInterrupted }: Upgraded, s
 }
 
 function percentText(tally: Tally): string {
-  return `${Math.round(shareOf(tally) * 1_000) / 10} %`
+  return `${Math.round(failureRate(tally) * 1_000) / 10} %`
 }
 
 /** An interrupted upgrade is not rolled back. */
-function interruptedLine({ moves, back, watchedMs }: Upgraded, style: Style): string {
+function interruptedLine({ moves, back, watchedMs }: UpgradeResult, style: Style): string {
   const moved = countOf(moves) - countOf(back)
   const how =
     moved === 0
@@ -80,12 +80,12 @@ function interruptedLine({ moves, back, watchedMs }: Upgraded, style: Style): st
   return style.paint('warning', `${style.characters.more} interrupted after ${timeText(watchedMs)}: ${how}`)
 }
 
-function countOf(moves: readonly NodeMoveEnd[]): number {
+function countOf(moves: readonly NodeMoveResult[]): number {
   return moves.filter(({ outcome }) => outcome === 'moved').length
 }
 
 /** Lists the roots that cannot be rolled back, with reasons. */
-function oneWayLines(oneWay: readonly OneWay[], style: Style): string[] {
+function oneWayLines(oneWay: readonly IrreversibleMove[], style: Style): string[] {
   if (oneWay.length === 0) return []
   const { more } = style.characters
   const left = oneWay.length - shownMax

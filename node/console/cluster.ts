@@ -1,13 +1,13 @@
 // Console output for `cluster`.
-import { answering } from './command.ts'
+import { withView } from './command.ts'
 import { cluster as verb } from '../verbs/cluster.ts'
 import { pairLines } from './pairs.ts'
 import { timeText } from './time-text.ts'
 import type { AnyCommand } from './command.ts'
-import type { ClusterStanding } from '../verbs/cluster.ts'
+import type { ClusterStatus } from '../verbs/cluster.ts'
 import type { Style } from './style.ts'
 
-export const cluster: AnyCommand = answering(verb, {
+export const cluster: AnyCommand = withView(verb, {
   print(data, style) {
     const { term, view, committed, applied, voters, homes, homeless, unsettled } = data
     const lacking = [
@@ -33,12 +33,12 @@ export const cluster: AnyCommand = answering(verb, {
   },
 })
 
-function leaderText({ leader, node }: ClusterStanding, style: Style): string {
+function leaderText({ leader, node }: ClusterStatus, style: Style): string {
   if (leader === null) return style.paint('bad', `${style.characters.failed} none known to this node`)
   return leader === node ? `${style.safe(leader, 120)}, this node` : style.safe(leader, 120)
 }
 
-function leaseText({ mayAct, leaseLeftMs, isFrozen }: ClusterStanding, style: Style): string {
+function leaseText({ mayAct, leaseLeftMs, isFrozen }: ClusterStatus, style: Style): string {
   if (mayAct) return style.paint('good', `valid for at least ${timeText(leaseLeftMs)}`)
   if (!isFrozen) return 'pending: the node is not active yet'
   return style.paint('bad', `${style.characters.failed} expired: the node is frozen`)
@@ -51,7 +51,7 @@ function countsText(counts: Readonly<Record<string, number>>): string {
 }
 
 /** `b has 12 of 13, 1 behind`. */
-function mirrorsText({ mirrors }: ClusterStanding): string {
+function mirrorsText({ mirrors }: ClusterStatus): string {
   return mirrors
     .map(({ mirror, held, roots, behind }) =>
       mirror === null

@@ -1,10 +1,17 @@
 // Console commands: an admin command or a built-in, paired with a view of its result.
-import { performStream } from '../verbs/perform-stream.ts'
-import { perform } from '../verbs/perform.ts'
+import { executeStream } from '../verbs/perform-stream.ts'
+import { execute } from '../verbs/perform.ts'
 import type { Disk, DurableDisk } from '../../runtime/disk.ts'
 import type { Node } from '../node.ts'
 import type { Incomplete } from '../verbs/perform-here.ts'
-import type { AnySignature, MainVerb, Signature, StreamingVerb, Verb, VerbContext } from '../verbs/verb.ts'
+import type {
+  AnySignature,
+  MainThreadCommand,
+  Signature,
+  StreamingAdminCommand,
+  AdminCommand,
+  CommandContext,
+} from '../verbs/verb.ts'
 import type { Column } from './columns.ts'
 import type { Output } from './output.ts'
 import type { Style } from './style.ts'
@@ -61,9 +68,9 @@ interface AnyView extends AnySignature {
   readonly table?: Table<never, never>
 }
 
-export interface AnsweringCommand extends AnyView {
+export interface SingleResultCommand extends AnyView {
   readonly answers: 'once'
-  run(shell: Shell, input: unknown, context: VerbContext): unknown
+  run(shell: Shell, input: unknown, context: CommandContext): unknown
   print(data: unknown, style: Style): string
   isNo(data: unknown): boolean
   readonly counts?: 'bytes'
@@ -72,28 +79,31 @@ export interface AnsweringCommand extends AnyView {
 
 export interface StreamingCommand extends AnyView {
   readonly answers: 'stream'
-  run(shell: Shell, input: unknown, context: VerbContext): AsyncIterable<unknown>
+  run(shell: Shell, input: unknown, context: CommandContext): AsyncIterable<unknown>
   head(input: unknown, style: Style): string
   record(record: unknown, style: Style): string
   readonly screen: ((record: unknown, style: Style) => string) | undefined
   suit(input: unknown, style: Style): unknown
 }
 
-export type AnyCommand = AnsweringCommand | StreamingCommand
+export type AnyCommand = SingleResultCommand | StreamingCommand
 
 // These factories erase types so that one registry can hold all commands. This is safe because `run` receives input
 // validated by `inputOf`, and `print` receives the result of the same `run`.
 
 /** Binds an admin command to its view. */
-export function answering<I, D>(verb: Verb<I, D> | MainVerb<I, D>, view: View<D>): AnyCommand {
-  const print = (data: D, style: Style): string => withSilent(view.print(data, style), data, style)
-  const run = (shell: Shell, input: I, context: VerbContext): D | Promise<D> =>
-    perform(shell.node, verb, input, context)
-  return own({ ...verb, run }, { ...view, print })
+export function withView<I, D>(
+  verb: AdminCommand<I, D> | MainThreadCommand<I, D>,
+  view: View<D>,
+): AnyCommand {
+  const print = (data: D, style: Style): string => withMissingWarnings(view.print(data, style), data, style)
+  const run = (shell: Shell, input: I, context: CommandContext): D | Promise<D> =>
+    execute(shell.node, verb, input, context)
+  return builtin({ ...verb, run }, { ...view, print })
 }
 
 /** Appends warnings for threads and nodes missing from a result. */
-function withSilent(text: string, data: unknown, style: Style): string {
+function withMissingWarnings(text: string, data: unknown, style: Style): string {
   const { silent = [], silentNodes = [], refusedNodes = [] } = Object(data) as Incomplete
   const lines = [
     silent.length === 0 ? '' : `${listed('thread', silent.map(String))}: timed out; see "threads"`,
@@ -112,30 +122,30 @@ function listed(noun: string, names: readonly string[]): string {
 }
 
 /** A command implemented by the console itself. */
-export interface OwnVerb<I, D> extends Signature<I> {
-  run(shell: Shell, input: I, context: VerbContext): D | Promise<D>
+export interface Builtin<I, D> extends Signature<I> {
+  run(shell: Shell, input: I, context: CommandContext): D | Promise<D>
 }
 
 /** Binds a built-in to its view. */
-export function own<I, D>(verb: OwnVerb<I, D>, view: View<D>): AnyCommand {
+export function builtin<I, D>(verb: Builtin<I, D>, view: View<D>): AnyCommand {
   const command = {
     ...verb,
     answers: 'once',
-    run: (shell: Shell, input: I, context: VerbContext) => verb.run(shell, input, context),
+    run: (shell: Shell, input: I, context: CommandContext) => verb.run(shell, input, context),
     print: (data: D, style: Style) => view.print(data, style),
     isNo: (data: D) => view.isNo?.(data) ?? false,
     ...(view.hasLastWord === true ? { hasLastWord: true } : {}),
     ...(view.counts === undefined ? {} : { counts: view.counts }),
     ...(view.table === undefined ? {} : { table: view.table }),
   }
-  return command as unknown as AnsweringCommand
+  return command as unknown as SingleResultCommand
 }
 
 /** Binds a streaming command to its view. */
-export function streaming<I, R>(verb: StreamingVerb<I, R>, view: StreamView<I, R>): AnyCommand {
+export function streaming<I, R>(verb: StreamingAdminCommand<I, R>, view: StreamView<I, R>): AnyCommand {
   const command = {
     ...verb,
-    run: (shell: Shell, input: I, context: VerbContext) => performStream(shell.node, verb, input, context),
+    run: (shell: Shell, input: I, context: CommandContext) => executeStream(shell.node, verb, input, context),
     head: (input: I, style: Style) => view.head?.(input, style) ?? '',
     record: (record: R, style: Style) => view.record(record, style),
     screen:

@@ -1,18 +1,18 @@
 // Tab completion from the command registry and the running actors.
-import { farPaths, nodeNames } from './far-offers.ts'
+import { remotePaths, nodeNames } from './far-offers.ts'
 import { gather } from '../verbs/gather.ts'
 import { info } from '../verbs/info.ts'
 import { paths } from '../verbs/paths.ts'
-import { perform } from '../verbs/perform.ts'
+import { execute } from '../verbs/perform.ts'
 import { expired, within } from '../verbs/within.ts'
 import { optionName, parametersOf } from '../verbs/usage.ts'
-import { actsOf, called, firstWords } from './family.ts'
+import { subcommandsOf, resolveCommand, firstWords } from './family.ts'
 import { tokensOf } from './tokens.ts'
 import type { Disk } from '../../runtime/disk.ts'
 import type { Node } from '../node.ts'
 import type { AnyParameter } from '../verbs/parameter.ts'
 import type { AnyCommand } from './command.ts'
-import type { Called } from './family.ts'
+import type { ResolvedCommand } from './family.ts'
 import type { Token } from './tokens.ts'
 
 /** Maximum suggestions. */
@@ -55,9 +55,9 @@ async function offersFor(
   const [name] = before
   if (name === undefined) return firstWords(commands)
   if (name.text === 'help') return helpOffers(commands, before)
-  const acts = before.length === 1 ? actsOf(commands, name.text) : []
-  if (acts.length > 0 && !word.startsWith('-')) return acts.toSorted()
-  const call = understood(commands, before)
+  const subcommands = before.length === 1 ? subcommandsOf(commands, name.text) : []
+  if (subcommands.length > 0 && !word.startsWith('-')) return subcommands.toSorted()
+  const call = tryResolve(commands, before)
   if (call === undefined) return []
   const { command, words: given } = call
   if (word.startsWith('-')) return optionsOf(command, given)
@@ -66,16 +66,16 @@ async function offersFor(
 }
 
 function helpOffers(commands: readonly AnyCommand[], before: readonly Token[]): string[] {
-  const [, family] = before
-  return family === undefined ? firstWords(commands) : actsOf(commands, family.text).toSorted()
+  const [, group] = before
+  return group === undefined ? firstWords(commands) : subcommandsOf(commands, group.text).toSorted()
 }
 
-function understood(
+function tryResolve(
   commands: readonly AnyCommand[],
   before: readonly Token[],
-): Called<AnyCommand> | undefined {
+): ResolvedCommand<AnyCommand> | undefined {
   try {
-    return called(commands, before)
+    return resolveCommand(commands, before)
   } catch {
     return undefined
   }
@@ -143,7 +143,7 @@ async function pathsFrom(node: Node, word: string): Promise<string[]> {
   const signal = new AbortController().signal
   const [{ parts }, far] = await Promise.all([
     gather(node, paths, { input, signal, ms: offerMsMax }),
-    farPaths(node, word),
+    remotePaths(node, word),
   ])
   const found = [...parts.flatMap(({ data }) => data), ...far]
   return [...new Set(found)].toSorted().slice(0, offeredMax)
@@ -157,7 +157,7 @@ async function messagesOf(node: Node, path: string): Promise<readonly string[]> 
   if (name !== undefined) return node.definitions.find(name)?.messages() ?? []
   const { clock } = node.runtime.host
   const signal = new AbortController().signal
-  const asked = Promise.resolve(perform(node, info, { actor: path }, { signal }))
+  const asked = Promise.resolve(execute(node, info, { actor: path }, { signal }))
   const found = await within(clock, { ms: offerMsMax, signal }, asked).catch(() => undefined)
   return found === expired || found === undefined ? [] : found.messages
 }

@@ -4,15 +4,15 @@ import { Fault } from '../../runtime/fault.ts'
 import { cancelledFault } from '../verbs/within.ts'
 import { faultText } from './fault-text.ts'
 import { Jobs } from './jobs.ts'
-import { faultOf, orderOf } from './order.ts'
+import { faultOf, parseInvocation } from './order.ts'
 import { OK } from './outcome.ts'
-import { envelopeOf, showAnswer, StreamShowing } from './showing.ts'
+import { envelopeOf, renderResult, StreamRenderer } from './showing.ts'
 import { tokensOf } from './tokens.ts'
 import type { Disk, DurableDisk } from '../../runtime/disk.ts'
 import type { Node } from '../node.ts'
-import type { VerbContext } from '../verbs/verb.ts'
+import type { CommandContext } from '../verbs/verb.ts'
 import type { AnyCommand, Shell } from './command.ts'
-import type { Order } from './order.ts'
+import type { Invocation } from './order.ts'
 import type { ExitCode, Outcome } from './outcome.ts'
 import type { Output } from './output.ts'
 import type { Style } from './style.ts'
@@ -21,7 +21,7 @@ import type { Token } from './tokens.ts'
 /** Maximum script nesting depth. */
 export const scriptDepthMax = 16
 
-export interface ConsoleParts {
+export interface ConsoleDeps {
   readonly node: Node
   readonly disk: Disk
   readonly durableDisk: DurableDisk
@@ -48,7 +48,7 @@ export class Console implements Shell {
   #isJsonNow = false
   #isLeaving = false
 
-  constructor({ node, disk, durableDisk, commands, style, output, isJson }: ConsoleParts) {
+  constructor({ node, disk, durableDisk, commands, style, output, isJson }: ConsoleDeps) {
     this.node = node
     this.disk = disk
     this.durableDisk = durableDisk
@@ -140,20 +140,20 @@ export class Console implements Shell {
 
   /** Runs a line and shows its answer, not its fault. */
   async #perform(line: string | readonly Token[], signal: AbortSignal): Promise<Outcome> {
-    let isUnderstood = false
+    let isParsed = false
     try {
-      const order = await orderOf(this.commands, typeof line === 'string' ? tokensOf(line) : line)
+      const order = await parseInvocation(this.commands, typeof line === 'string' ? tokensOf(line) : line)
       if (order === undefined) return OK
-      isUnderstood = true
+      isParsed = true
       return await this.#show(order, signal)
     } catch (error) {
       if (error instanceof ScriptFailed) return error.outcome
       const fault = faultOf(error, firstWord(line))
-      return { code: exitCodeOf(fault, isUnderstood), fault }
+      return { code: exitCodeOf(fault, isParsed), fault }
     }
   }
 
-  #show({ command, input, isJson, isBackground }: Order, signal: AbortSignal): Promise<Outcome> {
+  #show({ command, input, isJson, isBackground }: Invocation, signal: AbortSignal): Promise<Outcome> {
     // Script lines inherit `--json` from the enclosing `run`.
     this.#isJsonNow ||= isJson
     const stage = {
@@ -164,17 +164,17 @@ export class Console implements Shell {
       isBackground,
     }
     if (command.answers === 'once') {
-      const run = (context: VerbContext): unknown => command.run(this, input, context)
-      return showAnswer({ command, run }, { ...stage, signal })
+      const run = (context: CommandContext): unknown => command.run(this, input, context)
+      return renderResult({ command, run }, { ...stage, signal })
     }
     const call = {
       command,
       input,
-      run: (suited: unknown, context: VerbContext) => command.run(this, suited, context),
+      run: (suited: unknown, context: CommandContext) => command.run(this, suited, context),
     }
-    if (!isBackground) return new StreamShowing(call, { ...stage, signal }).follow()
+    if (!isBackground) return new StreamRenderer(call, { ...stage, signal }).follow()
     this.#jobs.start((ended) => {
-      const showing = new StreamShowing(call, { ...stage, signal: ended })
+      const showing = new StreamRenderer(call, { ...stage, signal: ended })
       return showing.follow().then(
         () => {
           if (this.style.isTerminal)
@@ -212,8 +212,8 @@ function answerNo(): Fault {
   })
 }
 
-function exitCodeOf(fault: Fault, isUnderstood: boolean): ExitCode {
-  if (!isUnderstood) return 2
+function exitCodeOf(fault: Fault, isParsed: boolean): ExitCode {
+  if (!isParsed) return 2
   return fault.code === 'command-cancelled' ? 130 : 1
 }
 

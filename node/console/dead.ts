@@ -2,17 +2,17 @@
 import { dead as verb } from '../verbs/dead.ts'
 import { tableLines } from './columns.ts'
 import { withNode } from './actor-columns.ts'
-import { answering, table } from './command.ts'
+import { withView, table } from './command.ts'
 import { dayTime } from './time-text.ts'
 import { valueLine } from './value.ts'
-import type { Dead } from '../verbs/dead.ts'
-import type { Letter } from '../verbs/letter.ts'
+import type { DeadLetterList } from '../verbs/dead.ts'
+import type { DeadLetterView } from '../verbs/letter.ts'
 import type { Column } from './columns.ts'
 import type { AnyCommand } from './command.ts'
 import type { Style } from './style.ts'
 
 /** Also used by `why`. */
-export const letterColumns: readonly Column<Letter>[] = [
+export const letterColumns: readonly Column<DeadLetterView>[] = [
   { title: 'ID', field: 'id', align: 'right' },
   { title: 'AT', field: 'at', text: ({ at }) => dayTime(at) },
   { title: 'REASON', field: 'reason', tint: 'bad' },
@@ -27,7 +27,7 @@ export const letterColumns: readonly Column<Letter>[] = [
   { title: 'FAULT', field: 'fault' },
 ]
 
-export const dead: AnyCommand = answering(verb, {
+export const dead: AnyCommand = withView(verb, {
   table: table(({ letters }) => letters, letterColumns),
   print(data, style) {
     const { letters, replayed, kept } = data
@@ -45,7 +45,7 @@ export const dead: AnyCommand = answering(verb, {
   },
 })
 
-function summaryOf({ total, reasons }: Dead, style: Style): string {
+function summaryOf({ total, reasons }: DeadLetterList, style: Style): string {
   const counts = Object.entries(reasons).map(([reason, count]) => `${count} ${reason}`)
   if (total === 0) return style.paint('good', `${style.characters.ok} no dead letters`)
   return `${total} dead letter${total === 1 ? '' : 's'} since the start: ${counts.join(', ')}`

@@ -1,12 +1,12 @@
 // Console output for `drain`.
-import { answering } from './command.ts'
+import { withView } from './command.ts'
 import { drain as verb } from '../verbs/drain.ts'
 import { timeText } from './time-text.ts'
 import type { AnyCommand } from './command.ts'
-import type { Drained, Staying } from '../verbs/drain.ts'
+import type { DrainResult, RemainingRoot } from '../verbs/drain.ts'
 import type { Style } from './style.ts'
 
-export const drain: AnyCommand = answering(verb, {
+export const drain: AnyCommand = withView(verb, {
   isNo: ({ staying }) => staying.some(({ fault }) => fault !== null),
   print(data, style) {
     const { status, roots, staying } = data
@@ -21,7 +21,7 @@ export const drain: AnyCommand = answering(verb, {
   },
 })
 
-function headOf({ node, status, moved, pausedMsMax }: Drained, style: Style): string {
+function headOf({ node, status, moved, pausedMsMax }: DrainResult, style: Style): string {
   const name = style.safe(node, 120)
   const { ok, status: signs } = style.characters
   if (status !== 'draining') return `${style.paint('good', `${ok} ${status}`)}  ${name} accepts roots`
@@ -30,11 +30,11 @@ function headOf({ node, status, moved, pausedMsMax }: Drained, style: Style): st
 }
 
 /** `2 roots and 1 shard there`. */
-function stockOf({ roots, shards }: Drained): string {
+function stockOf({ roots, shards }: DrainResult): string {
   return `${roots} root${roots === 1 ? '' : 's'} and ${shards} shard${shards === 1 ? '' : 's'} there`
 }
 
-function stayingText({ path, to, fault }: Staying, style: Style): string {
+function stayingText({ path, to, fault }: RemainingRoot, style: Style): string {
   const shown = style.safe(path, 600)
   if (fault !== null)
     return `${shown}  ${style.paint('bad', style.safe(fault.code))}: ${style.safe(fault.message, 500)}`

@@ -2,7 +2,7 @@
 import { entities as verb } from '../verbs/entities.ts'
 import { tableLines } from './columns.ts'
 import { withNode } from './actor-columns.ts'
-import { answering, table } from './command.ts'
+import { withView, table } from './command.ts'
 import { timeText } from './time-text.ts'
 import type { EntityLine } from '../verbs/entities.ts'
 import type { Column } from './columns.ts'
@@ -29,7 +29,7 @@ const columns: readonly Column<EntityLine>[] = [
   },
 ]
 
-export const entities: AnyCommand = answering(verb, {
+export const entities: AnyCommand = withView(verb, {
   table: table((data) => data.entities, columns),
   print: (data, style) => {
     if (data.entities.length === 0)

@@ -1,10 +1,10 @@
 // The `exit` built-in.
-import { own } from './command.ts'
+import { builtin } from './command.ts'
 import type { AnyCommand } from './command.ts'
 
 type ExitInput = Readonly<Record<string, never>>
 
-export const exit: AnyCommand = own<ExitInput, object>(
+export const exit: AnyCommand = builtin<ExitInput, object>(
   {
     name: 'exit',
     summary: 'Exit the console and stop all actors gracefully.',

@@ -1,5 +1,5 @@
 // Runs a group of subcommands that need no console, such as `troupe journal ls ./data`.
-import { called, actsOf } from './family.ts'
+import { resolveCommand, subcommandsOf } from './family.ts'
 import { commandLines, helpPage } from './help-page.ts'
 import { envelope } from './envelope.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -15,9 +15,9 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { ExitCode, Outcome } from './outcome.ts'
 import type { Output } from './output.ts'
 import type { SessionOptions } from './session.ts'
-import type { Surface } from './showing.ts'
+import type { RenderContext } from './showing.ts'
 
-export interface FamilySurroundings {
+export interface GroupProgramDeps {
   readonly stdout: Writable & { readonly isTTY?: boolean; readonly columns?: number }
   readonly stderr: Writable & { readonly isTTY?: boolean }
   readonly env: Readonly<Record<string, string | undefined>>
@@ -26,42 +26,42 @@ export interface FamilySurroundings {
   readonly signal: AbortSignal
 }
 
-export interface FamilyTask extends AnySignature {
+export interface GroupTask extends AnySignature {
   /** As it is called in a console: `journal ls`. */
   readonly command: string
 }
 
-export interface Family<T extends FamilyTask> {
+export interface TaskGroup<T extends GroupTask> {
   /** The first word of all its tasks. */
   readonly name: string
   /** Operands shown in the usage line. */
   readonly operands: string
   readonly tasks: readonly T[]
   /** The input has gone through `inputOf` with the parameters of the task. */
-  perform(task: T, input: Readonly<Record<string, unknown>>, surface: Surface): Promise<Outcome>
+  perform(task: T, input: Readonly<Record<string, unknown>>, surface: RenderContext): Promise<Outcome>
 }
 
-interface Understood<T> {
+interface ParsedTask<T> {
   readonly task: T
   readonly input: Record<string, unknown>
 }
 
-export class FamilyProgram<T extends FamilyTask> {
-  readonly #family: Family<T>
+export class GroupProgram<T extends GroupTask> {
+  readonly #group: TaskGroup<T>
   readonly #options: SessionOptions
-  readonly #surroundings: FamilySurroundings
+  readonly #deps: GroupProgramDeps
   readonly #style: Style
   readonly #output: Output
   #isJson: boolean
   #command: string
 
-  constructor(family: Family<T>, options: SessionOptions, surroundings: FamilySurroundings) {
-    const { stdout, stderr, env } = surroundings
+  constructor(group: TaskGroup<T>, options: SessionOptions, deps: GroupProgramDeps) {
+    const { stdout, stderr, env } = deps
     const { noColor, color } = options.input
-    this.#family = family
-    this.#command = family.name
+    this.#group = group
+    this.#command = group.name
     this.#options = options
-    this.#surroundings = surroundings
+    this.#deps = deps
     this.#isJson = options.isJson || options.words.some(({ text }) => text === '--json')
     this.#style = new Style({
       env,
@@ -76,33 +76,33 @@ export class FamilyProgram<T extends FamilyTask> {
   }
 
   async run(): Promise<ExitCode> {
-    let understood: Understood<T> | undefined
+    let understood: ParsedTask<T> | undefined
     try {
-      understood = await this.#understand()
+      understood = await this.#parse()
       if (understood === undefined) return 0
       return await this.#perform(understood)
     } catch (error) {
       const fault = Fault.wrap(error, 'command-failed', `Cannot run "${this.#command}"`)
-      this.#tell(fault)
+      this.#printFault(fault)
       if (understood === undefined) return 2
       return fault.code === 'command-cancelled' ? 130 : 1
     }
   }
 
   /** @returns undefined after printing help @throws {Fault} */
-  async #understand(): Promise<Understood<T> | undefined> {
+  async #parse(): Promise<ParsedTask<T> | undefined> {
     const { words } = this.#options
-    const { name, operands, tasks } = this.#family
+    const { name, operands, tasks } = this.#group
     const named = tasks.map((task) => ({ name: task.command, task }))
     const second = words[1]?.text
     if (second === '--help' || second === '-h') {
       const lines = commandLines(tasks, this.#style)
       this.#output.write(
-        [`troupe ${name} ${actsOf(named, name).join('|')} ${operands}`, '', ...lines].join('\n'),
+        [`troupe ${name} ${subcommandsOf(named, name).join('|')} ${operands}`, '', ...lines].join('\n'),
       )
       return undefined
     }
-    const call = called(named, words)
+    const call = resolveCommand(named, words)
     const { task } = call.command
     this.#command = task.command
     const { values, isJson, isHelp } = await readArguments(task, call.words)
@@ -112,18 +112,24 @@ export class FamilyProgram<T extends FamilyTask> {
     return undefined
   }
 
-  async #perform({ task, input }: Understood<T>): Promise<ExitCode> {
-    const { clock, signal } = this.#surroundings
-    const surface: Surface = { clock, style: this.#style, output: this.#output, isJson: this.#isJson, signal }
-    const { code } = await this.#family.perform(task, input, surface)
+  async #perform({ task, input }: ParsedTask<T>): Promise<ExitCode> {
+    const { clock, signal } = this.#deps
+    const surface: RenderContext = {
+      clock,
+      style: this.#style,
+      output: this.#output,
+      isJson: this.#isJson,
+      signal,
+    }
+    const { code } = await this.#group.perform(task, input, surface)
     return code
   }
 
-  #tell(fault: Fault): void {
+  #printFault(fault: Fault): void {
     if (fault.code === 'command-cancelled' && !this.#isJson)
       this.#output.notice(this.#style.paint('faint', 'cancelled'))
     else if (this.#isJson)
-      this.#output.write(envelope(this.#command, this.#surroundings.clock.wall(), { error: fault }))
+      this.#output.write(envelope(this.#command, this.#deps.clock.wall(), { error: fault }))
     else this.#output.notice(faultText(fault, this.#style))
   }
 }

@@ -1,30 +1,33 @@
 // Resolves command names, including groups such as `journal ls` and `journal show`.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { nearest } from '../../runtime/nearest.ts'
+import { suggestName } from '../../runtime/nearest.ts'
 import type { AnySignature } from '../verbs/verb.ts'
 import type { Token } from './tokens.ts'
 
 type Named = Pick<AnySignature, 'name'>
 
 /** The command that a line calls, and the words that are left for it. */
-export interface Called<C> {
+export interface ResolvedCommand<C> {
   readonly command: C
   readonly words: readonly Token[]
 }
 
 /** Finds the command at the head of a line: two words if they are a name, else one. @throws {Fault} `command-unknown` */
-export function called<C extends Named>(commands: readonly C[], tokens: readonly Token[]): Called<C> {
+export function resolveCommand<C extends Named>(
+  commands: readonly C[],
+  tokens: readonly Token[],
+): ResolvedCommand<C> {
   const [first = '', second] = tokens.map(({ text }) => text)
   const pair = commands.find(({ name }) => name === `${first} ${second}`)
   if (pair !== undefined) return { command: pair, words: tokens.slice(2) }
-  const isFamily = actsOf(commands, first).length > 0 && commands.every(({ name }) => name !== first)
-  const name = isFamily ? `${first} ${second ?? ''}`.trimEnd() : first
+  const isGroup = subcommandsOf(commands, first).length > 0 && commands.every(({ name }) => name !== first)
+  const name = isGroup ? `${first} ${second ?? ''}`.trimEnd() : first
   return { command: commandNamed(commands, name), words: tokens.slice(1) }
 }
 
 /** A group's subcommands in registry order; empty if `first` is not a group. */
-export function actsOf(commands: readonly Named[], first: string): string[] {
+export function subcommandsOf(commands: readonly Named[], first: string): string[] {
   return commands.flatMap(({ name }) => (name.startsWith(`${first} `) ? [name.slice(first.length + 1)] : []))
 }
 
@@ -38,17 +41,17 @@ export function commandNamed<C extends Named>(commands: readonly C[], name: stri
   const found = commands.find((command) => command.name === name)
   if (found !== undefined) return found
   const shown = escapeText(name, 60)
-  const acts = actsOf(commands, name)
-  if (acts.length > 0) {
+  const subcommands = subcommandsOf(commands, name)
+  if (subcommands.length > 0) {
     throw new Fault(
       'command-unknown',
-      `Cannot run "${shown}": it requires one of ${acts.length} subcommands`,
+      `Cannot run "${shown}": it requires one of ${subcommands.length} subcommands`,
       {
-        hint: `Use one of: ${acts.map((act) => `${name} ${act}`).join(', ')}.`,
+        hint: `Use one of: ${subcommands.map((act) => `${name} ${act}`).join(', ')}.`,
       },
     )
   }
-  const near = nearest(
+  const near = suggestName(
     name,
     commands.map((command) => command.name),
   )

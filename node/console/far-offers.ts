@@ -1,7 +1,7 @@
 // Tab completion for node names and for actors on other nodes.
 import { expired, within } from '../verbs/within.ts'
 import { paths } from '../verbs/paths.ts'
-import { runFar } from '../verbs/far-verb.ts'
+import { runRemote } from '../verbs/far-verb.ts'
 import type { Member } from '../../actors/cluster/state/member.ts'
 import type { Node } from '../node.ts'
 
@@ -22,13 +22,13 @@ export function nodeNames({ cluster }: Node, word: string): string[] {
 }
 
 /** Never throws. */
-export async function farPaths(node: Node, word: string): Promise<string[]> {
+export async function remotePaths(node: Node, word: string): Promise<string[]> {
   const { cluster } = node
   if (cluster === undefined) return []
   const named: string[] = []
   let looked = 0
-  for (const { top } of cluster.facts.homes()) {
-    if (top.startsWith(word)) named.push(top)
+  for (const { top: rootPath } of cluster.facts.homes()) {
+    if (rootPath.startsWith(word)) named.push(rootPath)
     if (++looked >= homesLookedMax || named.length >= offersMax) break
   }
   const asked = membersFor(node, word)
@@ -48,13 +48,13 @@ function membersFor({ cluster }: Node, word: string): Member[] {
 
 async function pathsIn({ fleet, runtime }: Node, { number }: Member, word: string): Promise<string[]> {
   if (fleet === undefined) return []
-  const enough = new AbortController()
-  const { signal } = enough
+  const cancellation = new AbortController()
+  const { signal } = cancellation
   const input = { start: word, limit: offersMax }
   try {
-    const asked = runFar({ fleet, thread: -number, name: paths.name, input }, signal)
+    const asked = runRemote({ fleet, thread: -number, name: paths.name, input }, signal)
     const answer = await within(runtime.host.clock, { ms: offerMsMax, signal }, asked)
-    if (answer === expired) enough.abort()
+    if (answer === expired) cancellation.abort()
     return Array.isArray(answer) ? answer.filter((path) => typeof path === 'string') : []
   } catch {
     // Completion ignores nodes that refuse or are unreachable.

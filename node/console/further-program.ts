@@ -1,35 +1,35 @@
 // Subcommand groups from higher layers, such as `troupe scenario`, injected by the entry point.
-import { FamilyProgram } from './family-program.ts'
-import { showAnswer } from './showing.ts'
+import { GroupProgram } from './family-program.ts'
+import { renderResult } from './showing.ts'
 import type { ExitCode, Outcome } from './outcome.ts'
-import type { FamilySurroundings, FamilyTask } from './family-program.ts'
+import type { GroupProgramDeps, GroupTask } from './family-program.ts'
 import type { SessionOptions } from './session.ts'
-import type { Signature, VerbContext } from '../verbs/verb.ts'
+import type { Signature, CommandContext } from '../verbs/verb.ts'
 import type { Style } from './style.ts'
-import type { Surface } from './showing.ts'
+import type { RenderContext } from './showing.ts'
 import type { View } from './command.ts'
 
-export interface FurtherProgram {
+export interface ExtensionProgram {
   /** The first word of all its tasks. */
   readonly name: string
   /** What `troupe --help` says of it, after `"troupe NAME --help"`. */
   readonly tells: string
   /** Loads the tasks lazily. */
-  load(): Promise<readonly FurtherTask[]>
+  load(): Promise<readonly ExtensionTask[]>
 }
 
-export interface FurtherTask extends FamilyTask {
+export interface ExtensionTask extends GroupTask {
   /** The input has gone through `inputOf` with the task's parameters. */
-  show(input: Readonly<Record<string, unknown>>, surface: Surface): Promise<Outcome>
+  show(input: Readonly<Record<string, unknown>>, surface: RenderContext): Promise<Outcome>
 }
 
 /** A task definition. Its name omits `troupe`: `scenario run`. */
-export interface FurtherVerb<I, D> extends Signature<I> {
-  run(input: I, context: VerbContext, surface: Surface): Promise<D>
+export interface ExtensionCommand<I, D> extends Signature<I> {
+  run(input: I, context: CommandContext, surface: RenderContext): Promise<D>
 }
 
 /** Binds a task to its view. `--json` bypasses the view. */
-export function furtherTask<I, D>(verb: FurtherVerb<I, D>, view: View<D>): FurtherTask {
+export function extensionTask<I, D>(verb: ExtensionCommand<I, D>, view: View<D>): ExtensionTask {
   const { name, examples } = verb
   return {
     ...verb,
@@ -43,25 +43,25 @@ export function furtherTask<I, D>(verb: FurtherVerb<I, D>, view: View<D>): Furth
         print: (data: unknown, style: Style) => view.print(data as D, style),
         isNo: (data: unknown) => view.isNo?.(data as D) ?? false,
       }
-      const run = (context: VerbContext): Promise<D> => verb.run(input as I, context, surface)
+      const run = (context: CommandContext): Promise<D> => verb.run(input as I, context, surface)
       // Wait for the task even after cancellation: it may have child processes to stop.
       const patient = { ...surface, signal: new AbortController().signal }
-      return showAnswer({ command, run: (context) => run({ ...context, signal: surface.signal }) }, patient)
+      return renderResult({ command, run: (context) => run({ ...context, signal: surface.signal }) }, patient)
     },
   }
 }
 
-export async function runFurtherProgram(
-  { name, load }: FurtherProgram,
+export async function runExtensionProgram(
+  { name, load }: ExtensionProgram,
   options: SessionOptions,
-  surroundings: FamilySurroundings,
+  deps: GroupProgramDeps,
 ): Promise<ExitCode> {
-  const family = {
+  const group = {
     name,
     operands: '…',
     tasks: await load(),
-    perform: (task: FurtherTask, input: Readonly<Record<string, unknown>>, surface: Surface) =>
+    perform: (task: ExtensionTask, input: Readonly<Record<string, unknown>>, surface: RenderContext) =>
       task.show(input, surface),
   }
-  return await new FamilyProgram(family, options, surroundings).run()
+  return await new GroupProgram(group, options, deps).run()
 }

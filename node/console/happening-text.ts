@@ -1,7 +1,7 @@
 // Formats a lifecycle event as one line.
 import { dayTime } from './time-text.ts'
 import type { EventKind } from '../../runtime/event-log.ts'
-import type { Happening } from '../verbs/happening.ts'
+import type { EventView } from '../verbs/happening.ts'
 import type { Style, Tint } from './style.ts'
 
 const tints: Readonly<Partial<Record<EventKind, Tint>>> = {
@@ -29,7 +29,7 @@ const tints: Readonly<Partial<Record<EventKind, Tint>>> = {
 const kindWidth = 11
 
 /** `12:31:07.204  failed       clicks  handler-failed: …`. */
-export function happeningText({ at, kind, path, text, thread, node }: Happening, style: Style): string {
+export function eventText({ at, kind, path, text, thread, node }: EventView, style: Style): string {
   const word = kind.padEnd(kindWidth)
   const tint = tints[kind]
   const place = [node, thread].filter((one) => one !== undefined).join(' ')

@@ -1,11 +1,11 @@
 // The `help` built-in.
 import { optional, text } from '../verbs/parameter.ts'
 import { parametersOf, usageOf } from '../verbs/usage.ts'
-import { own } from './command.ts'
-import { actsOf, commandNamed } from './family.ts'
+import { builtin } from './command.ts'
+import { subcommandsOf, commandNamed } from './family.ts'
 import { commandLines, helpPage } from './help-page.ts'
 import type { AnyParameter } from '../verbs/parameter.ts'
-import type { AnySignature, Headline } from '../verbs/verb.ts'
+import type { AnySignature, CommandMetadata } from '../verbs/verb.ts'
 import type { AnyCommand } from './command.ts'
 
 interface HelpInput {
@@ -13,7 +13,7 @@ interface HelpInput {
   readonly act: string | undefined
 }
 
-interface Described extends Headline {
+interface Described extends CommandMetadata {
   readonly usage: string
   readonly parameters: Readonly<Record<string, AnyParameter>>
 }
@@ -24,7 +24,7 @@ interface Helped {
   readonly isOne: boolean
 }
 
-export const help: AnyCommand = own<HelpInput, Helped>(
+export const help: AnyCommand = builtin<HelpInput, Helped>(
   {
     name: 'help',
     summary: "List commands, or show one command's usage.",
@@ -38,10 +38,10 @@ export const help: AnyCommand = own<HelpInput, Helped>(
     run({ commands }, { command, act }) {
       if (command === undefined) return { commands: commands.map(describe), isOne: false }
       const name = act === undefined ? command : `${command} ${act}`
-      const family = actsOf(commands, name).map((one) => commandNamed(commands, `${name} ${one}`))
+      const group = subcommandsOf(commands, name).map((one) => commandNamed(commands, `${name} ${one}`))
       // A word may be a command of its own and begin others, as "cluster" does.
       const isOne = commands.some((one) => one.name === name)
-      if (family.length > 0 && !isOne) return { commands: family.map(describe), isOne: false }
+      if (group.length > 0 && !isOne) return { commands: group.map(describe), isOne: false }
       return { commands: [describe(commandNamed(commands, name))], isOne: true }
     },
   },

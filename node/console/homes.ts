@@ -1,5 +1,5 @@
 // Console output for `homes`.
-import { answering, table } from './command.ts'
+import { withView, table } from './command.ts'
 import { homes as verb } from '../verbs/homes.ts'
 import { tableLines } from './columns.ts'
 import type { AnyCommand } from './command.ts'
@@ -14,7 +14,7 @@ const columns: readonly Column<HomeLine>[] = [
   { title: 'DEFINITION', field: 'definition' },
 ]
 
-export const homes: AnyCommand = answering(verb, {
+export const homes: AnyCommand = withView(verb, {
   table: table((data) => data.homes, columns),
   print({ homes: all, total }, style) {
     if (all.length === 0) return style.paint('faint', 'No homes. Only named roots have one.')

@@ -1,20 +1,21 @@
 // Console output for `info`.
 import { info as verb } from '../verbs/info.ts'
 import { remarks } from './actor-columns.ts'
-import { answering } from './command.ts'
+import { withView } from './command.ts'
 import { pairLines } from './pairs.ts'
 import { timeText } from './time-text.ts'
 import type { Info } from '../verbs/info.ts'
 import type { AnyCommand } from './command.ts'
 import type { Style } from './style.ts'
 
-export const info: AnyCommand = answering(verb, {
-  print: (actor, style) => pairLines([...whatItIs(actor, style), ...whatItDid(actor)], style).join('\n'),
+export const info: AnyCommand = withView(verb, {
+  print: (actor, style) =>
+    pairLines([...identityPairs(actor, style), ...activityPairs(actor)], style).join('\n'),
 })
 
 type Pairs = (readonly [name: string, value: string])[]
 
-function whatItIs(actor: Info, style: Style): Pairs {
+function identityPairs(actor: Info, style: Style): Pairs {
   const said = remarks(actor, style)
   return [
     ['path', style.paint('strong', style.safe(actor.path, 600))],
@@ -37,7 +38,7 @@ function whatItIs(actor: Info, style: Style): Pairs {
   ]
 }
 
-function whatItDid(actor: Info): Pairs {
+function activityPairs(actor: Info): Pairs {
   return [
     ['mailbox', `${actor.waiting} of ${actor.messagesMax} waiting, ${actor.overflow} when full`],
     [

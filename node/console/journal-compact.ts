@@ -1,6 +1,6 @@
 // Console output for `journal compact`.
 import { journalCompact as verb } from '../verbs/journal-compact.ts'
-import { answering } from './command.ts'
+import { withView } from './command.ts'
 import { countText } from './count-text.ts'
 import { sizeText } from './size-text.ts'
 import type { CompactReport } from '../journal/upkeep.ts'
@@ -17,4 +17,4 @@ export const journalCompactView: View<CompactReport> = {
   },
 }
 
-export const journalCompact: AnyCommand = answering(verb, journalCompactView)
+export const journalCompact: AnyCommand = withView(verb, journalCompactView)

@@ -1,8 +1,8 @@
 // The `journal export` command.
-import { archiveOf } from '../verbs/archive-of.ts'
+import { journalAccess } from '../verbs/archive-of.ts'
 import { exportJournal } from '../journal/journal-export.ts'
 import { file, option, text } from '../verbs/parameter.ts'
-import { own } from './command.ts'
+import { builtin } from './command.ts'
 import { countText } from './count-text.ts'
 import { sizeText } from './size-text.ts'
 import type { Exported } from '../journal/journal-export.ts'
@@ -34,12 +34,12 @@ export const journalExportView: View<Exported> = {
     `${style.paint('good', `${style.characters.ok} ${countText(records, 'record')}`)}, ${sizeText(bytes)} in ${style.safe(path, 300)}`,
 }
 
-export const journalExport: AnyCommand = own<JournalExportInput, Exported>(
+export const journalExport: AnyCommand = builtin<JournalExportInput, Exported>(
   {
     ...journalExportSignature,
     run: ({ node, durableDisk }, { file: path, actor }, context) =>
       exportJournal(
-        archiveOf(node, 'export the journal'),
+        journalAccess(node, 'export the journal'),
         durableDisk,
         { file: path, actors: actor },
         context,

@@ -1,8 +1,8 @@
 // The `journal import` command.
-import { archiveOf } from '../verbs/archive-of.ts'
+import { journalAccess } from '../verbs/archive-of.ts'
 import { importJournal } from '../journal/journal-import.ts'
 import { file } from '../verbs/parameter.ts'
-import { own } from './command.ts'
+import { builtin } from './command.ts'
 import { countText } from './count-text.ts'
 import type { Imported } from '../journal/journal-import.ts'
 import type { Signature } from '../verbs/verb.ts'
@@ -36,11 +36,11 @@ export const journalImportView: View<Imported> = {
   },
 }
 
-export const journalImport: AnyCommand = own<JournalImportInput, Imported>(
+export const journalImport: AnyCommand = builtin<JournalImportInput, Imported>(
   {
     ...journalImportSignature,
     run: ({ node, durableDisk }, { file: path }, context) =>
-      importJournal(archiveOf(node, 'import into the journal'), durableDisk, path, context),
+      importJournal(journalAccess(node, 'import into the journal'), durableDisk, path, context),
   },
   journalImportView,
 )

@@ -1,12 +1,12 @@
 // Console output for `journal ls`.
 import { journalLs as verb } from '../verbs/journal-ls.ts'
 import { tableLines } from './columns.ts'
-import { answering, table } from './command.ts'
-import type { Kept, KeptList } from '../verbs/journal-ls.ts'
+import { withView, table } from './command.ts'
+import type { JournalActor, JournalActorList } from '../verbs/journal-ls.ts'
 import type { Column } from './columns.ts'
 import type { AnyCommand, View } from './command.ts'
 
-const columns: readonly Column<Kept>[] = [
+const columns: readonly Column<JournalActor>[] = [
   { title: 'PATH', field: 'path', tint: 'strong' },
   { title: 'FIRST', field: 'firstSeq', align: 'right' },
   { title: 'LAST', field: 'seq', align: 'right' },
@@ -17,7 +17,7 @@ const columns: readonly Column<Kept>[] = [
   { title: 'ENDED', field: 'isEnded', text: ({ isEnded }) => (isEnded ? 'yes' : '') },
 ]
 
-export const journalLsView: View<KeptList> = {
+export const journalLsView: View<JournalActorList> = {
   table: table(({ actors }) => actors, columns),
   print({ actors, after }, style) {
     const more =
@@ -34,4 +34,4 @@ export const journalLsView: View<KeptList> = {
   },
 }
 
-export const journalLs: AnyCommand = answering(verb, journalLsView)
+export const journalLs: AnyCommand = withView(verb, journalLsView)

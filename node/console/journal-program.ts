@@ -1,40 +1,40 @@
 // `troupe journal`: offline journal maintenance.
 import { resolve } from 'node:path'
-import { FamilyProgram } from './family-program.ts'
+import { GroupProgram } from './family-program.ts'
 import { journalTasks } from './journal-tasks.ts'
-import { openOfflineArchive } from '../journal/offline-archive.ts'
+import { openOfflineJournal } from '../journal/offline-archive.ts'
 import { Progress } from './progress.ts'
 import type { ExitCode, Outcome } from './outcome.ts'
-import type { FamilySurroundings } from './family-program.ts'
-import type { OfflineArchive, OfflineParts } from '../journal/offline-archive.ts'
+import type { GroupProgramDeps } from './family-program.ts'
+import type { OfflineJournal, OfflineDeps } from '../journal/offline-archive.ts'
 import type { SessionOptions } from './session.ts'
-import type { Surface } from './showing.ts'
+import type { RenderContext } from './showing.ts'
 import type { Task } from './journal-tasks.ts'
 
-export interface JournalSurroundings extends Omit<FamilySurroundings, 'clock'> {
-  readonly offline: OfflineParts
+export interface JournalProgramDeps extends Omit<GroupProgramDeps, 'clock'> {
+  readonly offline: OfflineDeps
 }
 
 export async function runJournalProgram(
   options: SessionOptions,
-  { offline, ...surroundings }: JournalSurroundings,
+  { offline, ...deps }: JournalProgramDeps,
 ): Promise<ExitCode> {
-  const family = {
+  const group = {
     name: 'journal',
     operands: 'FOLDER …',
     tasks: journalTasks,
-    perform: (task: Task, input: Readonly<Record<string, unknown>>, surface: Surface) =>
+    perform: (task: Task, input: Readonly<Record<string, unknown>>, surface: RenderContext) =>
       perform(offline, { task, input }, surface),
   }
-  return await new FamilyProgram(family, options, { ...surroundings, clock: offline.clock }).run()
+  return await new GroupProgram(group, options, { ...deps, clock: offline.clock }).run()
 }
 
-interface Order {
+interface TaskCall {
   readonly task: Task
   readonly input: Readonly<Record<string, unknown>>
 }
 
-async function perform(offline: OfflineParts, order: Order, surface: Surface): Promise<Outcome> {
+async function perform(offline: OfflineDeps, order: TaskCall, surface: RenderContext): Promise<Outcome> {
   const archive = await open(offline, order, surface)
   try {
     const { folder: _folder, ...own } = order.input
@@ -46,10 +46,10 @@ async function perform(offline: OfflineParts, order: Order, surface: Surface): P
 
 /** Opening scans the log's tail, which can be slow, so it reports progress. */
 async function open(
-  offline: OfflineParts,
-  { task, input }: Order,
-  surface: Surface,
-): Promise<OfflineArchive> {
+  offline: OfflineDeps,
+  { task, input }: TaskCall,
+  surface: RenderContext,
+): Promise<OfflineJournal> {
   const { style, output, isJson } = surface
   const progress = new Progress({
     clock: offline.clock,
@@ -64,7 +64,7 @@ async function open(
   try {
     const folder = resolve(String(input['folder']))
     const makeFor = await task.makeFor(offline.disk, input)
-    return await openOfflineArchive(offline, { folder, makeFor, progress: progress.report })
+    return await openOfflineJournal(offline, { folder, makeFor, progress: progress.report })
   } finally {
     progress.end()
   }

@@ -4,7 +4,7 @@ import { streaming } from './command.ts'
 import { timeText } from './time-text.ts'
 import { valueLine } from './value.ts'
 import type { JournalShowInput, ShownRecord } from '../verbs/journal-show.ts'
-import type { Said } from '../verbs/said.ts'
+import type { RecordEntry } from '../verbs/said.ts'
 import type { AnyCommand, StreamView } from './command.ts'
 import type { Style } from './style.ts'
 
@@ -27,39 +27,39 @@ function recordText({ seq, at, kind, epoch, tags, says }: ShownRecord, style: St
     style.paint('faint', `epoch ${epoch}`),
     ...(tags.length === 0 ? [] : [style.paint('faint', `[${style.safe(tags.join(', '), nameMax)}]`)]),
   ]
-  return [head.join('  '), ...says.map((said) => `  ${saidText(said, style)}`)].join('\n')
+  return [head.join('  '), ...says.map((entry) => `  ${entryText(entry, style)}`)].join('\n')
 }
 
-function saidText(said: Said, style: Style): string {
-  return `${style.paint('faint', said.what.padEnd(whatWidth))}  ${partText(said, style)}`
+function entryText(entry: RecordEntry, style: Style): string {
+  return `${style.paint('faint', entry.what.padEnd(whatWidth))}  ${partText(entry, style)}`
 }
 
-function partText(said: Said, style: Style): string {
+function partText(entry: RecordEntry, style: Style): string {
   const safe = (text: string): string => style.safe(text, nameMax)
   const { arrow } = style.characters
-  switch (said.what) {
+  switch (entry.what) {
     case 'event':
-      return `${safe(said.name)}${valueOf(said.payload, style)}${said.version === 1 ? '' : style.paint('faint', `  version ${said.version}`)}`
+      return `${safe(entry.name)}${valueOf(entry.payload, style)}${entry.version === 1 ? '' : style.paint('faint', `  version ${entry.version}`)}`
     case 'state':
-      return `${valueLine(said.state, style, valueMax)}${style.paint('faint', `  version ${said.version}`)}`
+      return `${valueLine(entry.state, style, valueMax)}${style.paint('faint', `  version ${entry.version}`)}`
     case 'timer': {
-      const period = said.periodMs === null ? '' : ` and every ${timeText(said.periodMs)}, ${said.catchUp}`
-      return `${safe(said.key)} ${arrow} ${safe(said.name)}${valueOf(said.payload, style)} at ${said.due}${period}`
+      const period = entry.periodMs === null ? '' : ` and every ${timeText(entry.periodMs)}, ${entry.catchUp}`
+      return `${safe(entry.key)} ${arrow} ${safe(entry.name)}${valueOf(entry.payload, style)} at ${entry.due}${period}`
     }
     case 'timer-ended':
-      return safe(said.key)
+      return safe(entry.key)
     case 'sender':
-      return safe(said.sender)
+      return safe(entry.sender)
     case 'letter':
-      return `${said.number} ${arrow} ${safe(said.to)}: ${safe(said.name)}${valueOf(said.payload, style)}`
+      return `${entry.number} ${arrow} ${safe(entry.to)}: ${safe(entry.name)}${valueOf(entry.payload, style)}`
     case 'arrived':
-      return `at ${safe(said.to)} up to ${said.upTo}`
+      return `at ${safe(entry.to)} up to ${entry.upTo}`
     case 'handled':
-      return `from ${safe(said.from)} up to ${said.upTo}, signed ${safe(said.sender)}`
+      return `from ${safe(entry.from)} up to ${entry.upTo}, signed ${safe(entry.sender)}`
     case 'reply':
-      return `${safe(said.key)}${valueOf(said.reply, style)}`
+      return `${safe(entry.key)}${valueOf(entry.reply, style)}`
     case 'unreadable':
-      return style.paint('bad', style.safe(said.reason, valueMax))
+      return style.paint('bad', style.safe(entry.reason, valueMax))
   }
 }
 

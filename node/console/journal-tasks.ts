@@ -7,28 +7,28 @@ import { findingText } from './finding-text.ts'
 import { journalCompactView } from './journal-compact.ts'
 import { journalExportSignature, journalExportView } from './journal-export.ts'
 import { journalImportSignature, journalImportView } from './journal-import.ts'
-import { journalLs, listKept } from '../verbs/journal-ls.ts'
+import { journalLs, listJournalActors } from '../verbs/journal-ls.ts'
 import { journalLsView } from './journal-ls.ts'
 import { journalShow, showRecords } from '../verbs/journal-show.ts'
 import { journalShowView } from './journal-show.ts'
 import { journalVerify } from '../verbs/journal-verify.ts'
 import { journalVerifyView } from './journal-verify.ts'
 import { noCluster } from '../journal/system-journal.ts'
-import { showAnswer, StreamShowing } from './showing.ts'
+import { renderResult, StreamRenderer } from './showing.ts'
 import { verifyJournal } from '../journal/verification.ts'
 import type { DurableDisk } from '../../runtime/disk.ts'
 import type { JournalFinding } from '../journal/upkeep.ts'
 import type { LogIdentity } from '../journal/log/segment-header.ts'
-import type { OfflineArchive } from '../journal/offline-archive.ts'
-import type { AnySignature, Signature, VerbContext } from '../verbs/verb.ts'
+import type { OfflineJournal } from '../journal/offline-archive.ts'
+import type { AnySignature, Signature, CommandContext } from '../verbs/verb.ts'
 import type { Parameters } from '../verbs/parameter.ts'
 import type { StreamView, View } from './command.ts'
 import type { Outcome } from './outcome.ts'
-import type { Surface } from './showing.ts'
+import type { RenderContext } from './showing.ts'
 
 /** An open journal and the disk for import and export files. */
-export interface Bench {
-  readonly archive: OfflineArchive
+export interface JournalTaskContext {
+  readonly archive: OfflineJournal
   readonly disk: DurableDisk
 }
 
@@ -37,7 +37,7 @@ export interface Task extends AnySignature {
   readonly command: string
   /** The identity for a newly created journal; undefined if the task needs an existing one. */
   makeFor(disk: DurableDisk, input: unknown): Promise<LogIdentity> | undefined
-  show(bench: Bench, input: unknown, surface: Surface): Promise<Outcome>
+  show(target: JournalTaskContext, input: unknown, surface: RenderContext): Promise<Outcome>
 }
 
 interface InFolder {
@@ -48,41 +48,41 @@ interface InFolder {
 
 function answer<I, D>(
   signature: Signature<I>,
-  run: (bench: Bench, input: I, context: VerbContext) => Promise<D>,
+  run: (target: JournalTaskContext, input: I, context: CommandContext) => Promise<D>,
   view: View<D>,
 ): Task {
   return {
     ...inFolder(signature),
-    show: (bench, input, surface) => {
+    show: (target, input, surface) => {
       const command = {
         name: signature.name,
-        print: (data: unknown, style: Surface['style']) => view.print(data as D, style),
+        print: (data: unknown, style: RenderContext['style']) => view.print(data as D, style),
         isNo: (data: unknown) => view.isNo?.(data as D) ?? false,
         ...(view.counts === undefined ? {} : { counts: view.counts }),
       }
-      return showAnswer({ command, run: (context) => run(bench, input as I, context) }, surface)
+      return renderResult({ command, run: (context) => run(target, input as I, context) }, surface)
     },
   }
 }
 
 function stream<I, R>(
   signature: Signature<I>,
-  run: (bench: Bench, input: I, context: VerbContext) => AsyncIterable<R>,
+  run: (target: JournalTaskContext, input: I, context: CommandContext) => AsyncIterable<R>,
   view: StreamView<I, R>,
 ): Task {
   return {
     ...inFolder(signature),
-    show: (bench, input, surface) => {
+    show: (target, input, surface) => {
       const command = {
         name: signature.name,
         head: () => '',
-        record: (record: unknown, style: Surface['style']) => view.record(record as R, style),
+        record: (record: unknown, style: RenderContext['style']) => view.record(record as R, style),
         screen: undefined,
         suit: (given: unknown) => given,
       }
-      const begin = (given: unknown, context: VerbContext): AsyncIterable<R> =>
-        run(bench, given as I, context)
-      return new StreamShowing({ command, input, run: begin }, surface).follow()
+      const begin = (given: unknown, context: CommandContext): AsyncIterable<R> =>
+        run(target, given as I, context)
+      return new StreamRenderer({ command, input, run: begin }, surface).follow()
     },
   }
 }
@@ -159,7 +159,11 @@ const accept: Task = answer(
 )
 
 export const journalTasks: readonly Task[] = [
-  answer(journalLs, ({ archive }, input, context) => listKept(archive, input, context), journalLsView),
+  answer(
+    journalLs,
+    ({ archive }, input, context) => listJournalActors(archive, input, context),
+    journalLsView,
+  ),
   stream(journalShow, ({ archive }, input, context) => showRecords(archive, input, context), journalShowView),
   answer(journalVerify, ({ archive }, _input, context) => verifyJournal(archive, context), journalVerifyView),
   answer(

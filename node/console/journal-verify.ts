@@ -1,6 +1,6 @@
 // Console output for `journal verify`.
 import { journalVerify as verb } from '../verbs/journal-verify.ts'
-import { answering } from './command.ts'
+import { withView } from './command.ts'
 import { countText } from './count-text.ts'
 import { findingText } from './finding-text.ts'
 import { pairLines } from './pairs.ts'
@@ -38,4 +38,4 @@ export const journalVerifyView: View<Verified> = {
   },
 }
 
-export const journalVerify: AnyCommand = answering(verb, journalVerifyView)
+export const journalVerify: AnyCommand = withView(verb, journalVerifyView)

@@ -1,5 +1,5 @@
 // The `local` commands, which control the processes started by `troupe up`.
-import { own, table } from './command.ts'
+import { builtin, table } from './command.ts'
 import { tableLines } from './columns.ts'
 import { text } from '../verbs/parameter.ts'
 import type { AnyCommand } from './command.ts'
@@ -29,7 +29,7 @@ export function localCommands(nodes: LocalNodes): readonly AnyCommand[] {
 }
 
 function listing(local: LocalNodes): AnyCommand {
-  return own<Readonly<Record<string, never>>, Listed>(
+  return builtin<Readonly<Record<string, never>>, Listed>(
     {
       name: 'local ls',
       summary: 'List the local node processes.',
@@ -47,7 +47,7 @@ function listing(local: LocalNodes): AnyCommand {
 }
 
 function killing(local: LocalNodes): AnyCommand {
-  return own<NameInput, LocalNode | undefined>(
+  return builtin<NameInput, LocalNode | undefined>(
     {
       ...named('kill', 'Kill a local node with SIGKILL, leaving the others to detect the failure.'),
       run: async (_shell, { name }) => {
@@ -60,7 +60,7 @@ function killing(local: LocalNodes): AnyCommand {
 }
 
 function ending(local: LocalNodes): AnyCommand {
-  return own<NameInput, LocalNode | undefined>(
+  return builtin<NameInput, LocalNode | undefined>(
     {
       ...named('stop', 'Stop a local node gracefully, moving its actors to other nodes first.'),
       run: async (_shell, { name }) => {
@@ -73,7 +73,7 @@ function ending(local: LocalNodes): AnyCommand {
 }
 
 function starting(local: LocalNodes): AnyCommand {
-  return own<NameInput, LocalNode | undefined>(
+  return builtin<NameInput, LocalNode | undefined>(
     {
       ...named('start', 'Start a stopped local node and wait until it is up.'),
       run: async (_shell, { name }) => {

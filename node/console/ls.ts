@@ -2,10 +2,10 @@
 import { ls as verb } from '../verbs/ls.ts'
 import { actorColumns, withPlace } from './actor-columns.ts'
 import { tableLines } from './columns.ts'
-import { answering, table } from './command.ts'
+import { withView, table } from './command.ts'
 import type { AnyCommand } from './command.ts'
 
-export const ls: AnyCommand = answering(verb, {
+export const ls: AnyCommand = withView(verb, {
   table: table(({ actors }) => actors, actorColumns),
   print({ actors, total }, style) {
     if (actors.length === 0) return style.paint('faint', 'No actors. Start one with "spawn DEFINITION PATH".')

@@ -1,13 +1,13 @@
 // Console output for `mailbox`.
 import { mailbox as verb } from '../verbs/mailbox.ts'
 import { tableLines } from './columns.ts'
-import { answering, table } from './command.ts'
+import { withView, table } from './command.ts'
 import { valueLine } from './value.ts'
-import type { Waiting } from '../verbs/mailbox.ts'
+import type { QueuedMessage } from '../verbs/mailbox.ts'
 import type { Column } from './columns.ts'
 import type { AnyCommand } from './command.ts'
 
-const columns: readonly Column<Waiting>[] = [
+const columns: readonly Column<QueuedMessage>[] = [
   { title: '#', field: 'position', align: 'right' },
   { title: 'KIND', field: 'kind' },
   { title: 'MESSAGE', field: 'message', tint: 'strong' },
@@ -19,7 +19,7 @@ const columns: readonly Column<Waiting>[] = [
   { title: 'FROM', field: 'from' },
 ]
 
-export const mailbox: AnyCommand = answering(verb, {
+export const mailbox: AnyCommand = withView(verb, {
   table: table(({ messages }) => messages, columns),
   print({ waiting, stashed, messagesMax, offers, messages }, style) {
     const aside = `${stashed === 0 ? '' : `, ${stashed} stashed`}${offers === 0 ? '' : `, ${offers} senders blocked`}`

@@ -1,11 +1,11 @@
 // Console output for `mirrors`.
-import { answering, table } from './command.ts'
+import { withView, table } from './command.ts'
 import { mirrors as verb } from '../verbs/mirrors.ts'
 import { tableLines } from './columns.ts'
 import { timeText } from './time-text.ts'
 import type { AnyCommand } from './command.ts'
 import type { Column } from './columns.ts'
-import type { CopyLine } from '../verbs/copies.ts'
+import type { ReplicaRow } from '../verbs/copies.ts'
 import type { MirrorLine } from '../verbs/mirrors.ts'
 
 const columns: readonly Column<MirrorLine>[] = [
@@ -21,7 +21,7 @@ const columns: readonly Column<MirrorLine>[] = [
   },
 ]
 
-const copyColumns: readonly Column<CopyLine>[] = [
+const copyColumns: readonly Column<ReplicaRow>[] = [
   { title: 'NODE', field: 'node', tint: 'strong' },
   { title: 'PART', field: 'part' },
   { title: 'LAST RECORD', field: 'seq', align: 'right' },
@@ -34,7 +34,7 @@ const copyColumns: readonly Column<CopyLine>[] = [
   { title: 'TAKES OVER', field: 'isHeir', text: ({ isHeir }) => (isHeir ? 'yes' : '') },
 ]
 
-export const mirrors: AnyCommand = answering(verb, {
+export const mirrors: AnyCommand = withView(verb, {
   table: table((data) => data.mirrors, columns),
   print({ mirrors: all, copies }, style) {
     if (copies.length > 0) return tableLines(copies, copyColumns, style).join('\n')

@@ -2,36 +2,37 @@
 import { cancelledFault } from '../verbs/within.ts'
 import { flag } from '../verbs/parameter.ts'
 import { move as verb } from '../verbs/move.ts'
-import { own } from './command.ts'
-import { perform } from '../verbs/perform.ts'
+import { builtin } from './command.ts'
+import { execute } from '../verbs/perform.ts'
 import { sizeText } from './size-text.ts'
 import { timeText } from './time-text.ts'
-import type { AnyCommand, OwnVerb } from './command.ts'
+import type { AnyCommand, Builtin } from './command.ts'
 import type { Moved } from '../verbs/moved.ts'
 import type { MoveInput } from '../verbs/move.ts'
 import type { Style } from './style.ts'
 
 /** The estimated pause at which an interactive user must confirm. */
-export const askedPauseMsMin = 250
+export const confirmPauseMsMin = 250
 
 interface Input extends MoveInput {
   readonly yes: boolean
 }
 
-const asking: OwnVerb<Input, Moved> = {
+const asking: Builtin<Input, Moved> = {
   ...verb,
   parameters: { ...verb.parameters, yes: flag('skip the confirmation') },
   async run({ node, confirm, style }, { yes, ...input }, context) {
     if (confirm !== undefined && !yes && !input.dryRun) {
-      const plan = await perform(node, verb, { ...input, dryRun: true }, context)
-      const isAgreed = !isGrave(plan) || (await confirm(`${planText(plan, style)}. Move?`, context.signal))
+      const plan = await execute(node, verb, { ...input, dryRun: true }, context)
+      const isAgreed =
+        !needsConfirmation(plan) || (await confirm(`${planText(plan, style)}. Move?`, context.signal))
       if (!isAgreed) throw cancelledFault()
     }
-    return await perform(node, verb, input, context)
+    return await execute(node, verb, input, context)
   },
 }
 
-export const move: AnyCommand = own(asking, {
+export const move: AnyCommand = builtin(asking, {
   counts: 'bytes',
   hasLastWord: true,
   isNo: ({ whyNot }) => whyNot !== null,
@@ -47,22 +48,22 @@ export const move: AnyCommand = own(asking, {
 })
 
 /** The move includes children, causes a long pause or is irreversible. */
-function isGrave({ actors, pauseMs, whyNot, oneWay, from, to, fromNode, toNode }: Moved): boolean {
+function needsConfirmation({ actors, pauseMs, whyNot, oneWay, from, to, fromNode, toNode }: Moved): boolean {
   if (whyNot !== null || (from === to && fromNode === toNode)) return false
-  return actors > 1 || (pauseMs ?? 0) >= askedPauseMsMin || oneWay !== null
+  return actors > 1 || (pauseMs ?? 0) >= confirmPauseMsMin || oneWay !== null
 }
 
 function planText(plan: Moved, style: Style): string {
   const { pauseMs, oneWay } = plan
   const pause = pauseMs === null ? '' : `, with a pause of about ${timeText(pauseMs)}`
   const back = oneWay === null ? '' : `. ${style.safe(oneWay.message, 500)}`
-  return `would move ${wayText(plan, style)}${pause}${back}`
+  return `would move ${routeText(plan, style)}${pause}${back}`
 }
 
 function movedText(moved: Moved, style: Style): string {
   const { pausedMs, stranded, wasLate } = moved
   const { ok, more } = style.characters
-  const done = `${style.paint('good', `${ok} moved`)} ${wayText(moved, style)}, paused for ${timeText(pausedMs ?? 0)}`
+  const done = `${style.paint('good', `${ok} moved`)} ${routeText(moved, style)}, paused for ${timeText(pausedMs ?? 0)}`
   const late = 'too late to cancel: the move had already committed'
   const notes = [
     ...(wasLate ? [late] : []),
@@ -74,7 +75,7 @@ function movedText(moved: Moved, style: Style): string {
 }
 
 /** `clicks from node a to node b: 1 actor, about 90 bytes`. */
-function wayText(moved: Moved, style: Style): string {
+function routeText(moved: Moved, style: Style): string {
   const [from, to] = endsOf(moved, style)
   return `${style.safe(moved.path, 600)} from ${from} to ${to}: ${weightText(moved)}`
 }

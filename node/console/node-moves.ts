@@ -1,5 +1,5 @@
 // Console output for `cluster spread`, `cluster rebalance` and `cluster rollback`.
-import { answering, table } from './command.ts'
+import { withView, table } from './command.ts'
 import { clusterRebalance as rebalanceVerb } from '../verbs/cluster-rebalance.ts'
 import { clusterRollback as rollbackVerb } from '../verbs/cluster-rollback.ts'
 import { clusterSpread as spreadVerb } from '../verbs/cluster-spread.ts'
@@ -7,13 +7,13 @@ import { tableLines } from './columns.ts'
 import { timeText } from './time-text.ts'
 import type { AnyCommand } from './command.ts'
 import type { Column } from './columns.ts'
-import type { NodeMoveEnd } from '../verbs/node-moves.ts'
+import type { NodeMoveResult } from '../verbs/node-moves.ts'
 import type { Style } from './style.ts'
 
 /** Moves that are shown one by one. */
 const shownMax = 30
 
-export const moveColumns: readonly Column<NodeMoveEnd>[] = [
+export const moveColumns: readonly Column<NodeMoveResult>[] = [
   { title: 'PATH', field: 'path', tint: 'strong' },
   { title: 'FROM', field: 'from' },
   { title: 'TO', field: 'to' },
@@ -31,14 +31,14 @@ export const moveColumns: readonly Column<NodeMoveEnd>[] = [
   },
 ]
 
-export const clusterSpread: AnyCommand = answering(spreadVerb, {
+export const clusterSpread: AnyCommand = withView(spreadVerb, {
   table: table(({ moves }) => moves, moveColumns),
   isNo: ({ moves }) => hasRefused(moves),
   print: ({ moves }, style) =>
     moves.length === 0 ? 'nothing to move: the nodes are balanced' : movesText(moves, style),
 })
 
-export const clusterRebalance: AnyCommand = answering(rebalanceVerb, {
+export const clusterRebalance: AnyCommand = withView(rebalanceVerb, {
   table: table(({ moves }) => moves, moveColumns),
   isNo: ({ moves }) => hasRefused(moves),
   print: ({ moves }, style) =>
@@ -47,19 +47,19 @@ export const clusterRebalance: AnyCommand = answering(rebalanceVerb, {
       : movesText(moves, style),
 })
 
-export const clusterRollback: AnyCommand = answering(rollbackVerb, {
+export const clusterRollback: AnyCommand = withView(rollbackVerb, {
   table: table(({ moves }) => moves, moveColumns),
   isNo: ({ moves }) => hasRefused(moves),
   print: ({ moves }, style) =>
     moves.length === 0 ? 'nothing to move: all roots already run the oldest code' : movesText(moves, style),
 })
 
-export function hasRefused(moves: readonly NodeMoveEnd[]): boolean {
+export function hasRefused(moves: readonly NodeMoveResult[]): boolean {
   return moves.some(({ outcome }) => outcome === 'refused')
 }
 
 /** Those that were refused come first. */
-export function movesText(moves: readonly NodeMoveEnd[], style: Style): string {
+export function movesText(moves: readonly NodeMoveResult[], style: Style): string {
   const sorted = moves.toSorted((a, b) => Number(a.fault === null) - Number(b.fault === null))
   const more = moves.length - shownMax
   const rest =

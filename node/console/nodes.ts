@@ -1,5 +1,5 @@
 // Console output for `nodes`.
-import { answering, table } from './command.ts'
+import { withView, table } from './command.ts'
 import { nodes as verb } from '../verbs/nodes.ts'
 import { tableLines } from './columns.ts'
 import { timeText } from './time-text.ts'
@@ -34,7 +34,7 @@ const columns: readonly Column<NodeLine>[] = [
   { title: 'ADDRESS', field: 'addresses', text: ({ addresses }) => addresses[0] ?? '' },
 ]
 
-export const nodes: AnyCommand = answering(verb, {
+export const nodes: AnyCommand = withView(verb, {
   table: table((data) => data.nodes, columns),
   print: ({ cluster, view, nodes: all }, style) =>
     [

@@ -2,12 +2,12 @@
 import { Fault } from '../../runtime/fault.ts'
 import { inputOf } from '../verbs/input.ts'
 import { readArguments } from './arguments.ts'
-import { actsOf, called, commandNamed } from './family.ts'
+import { subcommandsOf, resolveCommand, commandNamed } from './family.ts'
 import type { AnyCommand } from './command.ts'
 import type { Token } from './tokens.ts'
 
 /** A line that can be run. */
-export interface Order {
+export interface Invocation {
   readonly command: AnyCommand
   readonly input: unknown
   /** This line's own `--json`. */
@@ -21,22 +21,22 @@ export interface Order {
  * @returns undefined for a line without words
  * @throws {Fault} `command-unknown` and those of `readArguments` and `inputOf`
  */
-export async function orderOf(
+export async function parseInvocation(
   commands: readonly AnyCommand[],
   tokens: readonly Token[],
-): Promise<Order | undefined> {
+): Promise<Invocation | undefined> {
   const [first, second] = tokens
   if (first === undefined) return undefined
-  const isFamily = actsOf(commands, first.text).length > 0
-  if (isFamily && (second?.text === '--help' || second?.text === '-h')) return helpOn(commands, first.text)
-  const { command, words } = called(commands, tokens)
+  const isGroup = subcommandsOf(commands, first.text).length > 0
+  if (isGroup && (second?.text === '--help' || second?.text === '-h')) return helpOn(commands, first.text)
+  const { command, words } = resolveCommand(commands, tokens)
   const isBackground = command.answers === 'stream' && words.at(-1)?.text === '&'
   const { values, isJson, isHelp } = await readArguments(command, isBackground ? words.slice(0, -1) : words)
   if (!isHelp) return { command, input: inputOf(command, values), isJson, isBackground }
   return { ...helpOn(commands, command.name), isJson }
 }
 
-function helpOn(commands: readonly AnyCommand[], name: string): Order {
+function helpOn(commands: readonly AnyCommand[], name: string): Invocation {
   return {
     command: commandNamed(commands, 'help'),
     input: { command: name, act: undefined },

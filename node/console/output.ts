@@ -5,7 +5,7 @@ import type { CancelSignal } from '../../runtime/cancel-signal.ts'
 export interface Screen {
   show(text: string): void
   /** Restores the previous screen. */
-  giveBack(): void
+  restore(): void
 }
 
 /** One line that is redrawn in its place. */

@@ -7,7 +7,7 @@ import { exitCodes } from './outcome.ts'
 import { journalExport } from './journal-export.ts'
 import { journalImport } from './journal-import.ts'
 import { run } from './run.ts'
-import { verbs } from '../verbs/table.ts'
+import { adminCommands } from '../verbs/table.ts'
 import type { Signature } from '../verbs/verb.ts'
 import type { Style } from './style.ts'
 
@@ -86,7 +86,7 @@ export function programHelp(
     ...parameterLines({ ...program, parameters: { ...program.parameters, json } }, style),
     '',
     style.paint('strong', 'Commands'),
-    ...commandLines([...verbs, journalExport, journalImport, run, help, exit], style),
+    ...commandLines([...adminCommands, journalExport, journalImport, run, help, exit], style),
     '',
     style.paint('strong', 'Exit codes'),
     ...exitCodes.map(([code, meaning]) => `  ${String(code).padStart(3)}  ${meaning}`),

@@ -17,7 +17,7 @@ const numbersMax = 52
 /** Weight of the latest sample in the moving average of the rate. */
 const lastShare = 0.3
 
-export interface ProgressParts {
+export interface ProgressDeps {
   readonly clock: Clock
   readonly style: Style
   /** What is being done: `journal verify`. */
@@ -29,7 +29,7 @@ export interface ProgressParts {
   tell(text: string): void
 }
 
-export interface Stand {
+export interface ProgressSample {
   readonly done: number
   readonly all: number
   readonly elapsedMs: number
@@ -39,7 +39,7 @@ export interface Stand {
 
 /** Tracks one operation. `report` is cheap because a timer does the rendering. */
 export class Progress {
-  readonly #parts: ProgressParts
+  readonly #deps: ProgressDeps
   readonly #startMs: number
   #alarm: Alarm
   #done = 0
@@ -49,10 +49,10 @@ export class Progress {
   #lookedDone = 0
   #isShown = false
 
-  constructor(parts: ProgressParts) {
-    this.#parts = parts
-    this.#startMs = this.#lookedMs = parts.clock.now()
-    this.#alarm = this.#lookIn(parts.line === undefined ? tellMs : quietMs)
+  constructor(deps: ProgressDeps) {
+    this.#deps = deps
+    this.#startMs = this.#lookedMs = deps.clock.now()
+    this.#alarm = this.#renderIn(deps.line === undefined ? tellMs : quietMs)
   }
 
   readonly report = (done: number, all: number): void => {
@@ -63,29 +63,29 @@ export class Progress {
   /** Stops reporting and clears the line. */
   end(): void {
     this.#alarm.cancel()
-    if (this.#isShown) this.#parts.line?.clear()
+    if (this.#isShown) this.#deps.line?.clear()
   }
 
-  #lookIn(ms: number): Alarm {
-    const { clock } = this.#parts
-    return clock.alarm(clock.now() + ms, () => this.#look())
+  #renderIn(ms: number): Alarm {
+    const { clock } = this.#deps
+    return clock.alarm(clock.now() + ms, () => this.#render())
   }
 
-  #look(): void {
-    const { line, clock } = this.#parts
-    this.#alarm = this.#lookIn(line === undefined ? tellMs : redrawMs)
+  #render(): void {
+    const { line, clock } = this.#deps
+    this.#alarm = this.#renderIn(line === undefined ? tellMs : redrawMs)
     // The total is not known yet.
     if (this.#all <= 0) return
     this.#measure(clock.now())
-    const stand = {
+    const sample = {
       done: this.#done,
       all: this.#all,
       rate: this.#rate,
       elapsedMs: clock.now() - this.#startMs,
     }
     this.#isShown = true
-    if (line === undefined) this.#parts.tell(progressText(stand, this.#parts))
-    else line.show(progressLine(stand, this.#parts))
+    if (line === undefined) this.#deps.tell(progressText(sample, this.#deps))
+    else line.show(progressLine(sample, this.#deps))
   }
 
   #measure(nowMs: number): void {
@@ -98,33 +98,33 @@ export class Progress {
   }
 }
 
-type Look = Pick<ProgressParts, 'style' | 'name' | 'counts'>
+type ProgressFormat = Pick<ProgressDeps, 'style' | 'name' | 'counts'>
 
 /** `journal verify  42 %, 1.2 GiB of 2.8 GiB, 310 MiB/s, 5s left`. */
-export function progressText(stand: Stand, { name, counts }: Look): string {
-  return `${name}  ${numbers(stand, counts)}`
+export function progressText(sample: ProgressSample, { name, counts }: ProgressFormat): string {
+  return `${name}  ${numbers(sample, counts)}`
 }
 
 /** The same with a bar, cut to the width of the terminal. */
-export function progressLine(stand: Stand, { style, counts }: Look): string {
+export function progressLine(sample: ProgressSample, { style, counts }: ProgressFormat): string {
   const cells = Math.min(cellsMax, Math.max(0, style.columns - numbersMax - 4))
-  const text = numbers(stand, counts)
+  const text = numbers(sample, counts)
   if (cells < 5) return text.slice(0, style.columns - 1)
-  const filled = Math.floor(share(stand) * cells)
+  const filled = Math.floor(share(sample) * cells)
   const [full, empty] = style.isUnicode ? ['█', '░'] : ['#', '-']
   const bar = `${style.paint('active', full.repeat(filled))}${style.paint('faint', empty.repeat(cells - filled))}`
   return `${style.isUnicode ? bar : `[${bar}]`}  ${text.slice(0, style.columns - cells - 5)}`
 }
 
 /** Clamped, because the total may be an estimate. */
-function share({ done, all }: Stand): number {
+function share({ done, all }: ProgressSample): number {
   return Math.min(1, Math.max(0, done / all))
 }
 
-function numbers(stand: Stand, counts: 'bytes' | undefined): string {
-  const { done, all, rate } = stand
+function numbers(sample: ProgressSample, counts: 'bytes' | undefined): string {
+  const { done, all, rate } = sample
   const text = counts === 'bytes' ? sizeText : (count: number) => String(Math.round(count))
-  const percent = `${Math.floor(share(stand) * 100)} %`.padStart(5)
+  const percent = `${Math.floor(share(sample) * 100)} %`.padStart(5)
   const left = rate > 0 ? `, ${timeText(roundedMs(((all - done) * 1_000) / rate))} left` : ''
   const speed = rate > 0 ? `, ${text(rate)}/s` : ''
   return `${percent}, ${text(Math.min(done, all))} of ${text(all)}${speed}${left}`

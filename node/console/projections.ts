@@ -1,5 +1,5 @@
 // Console output for `projections`.
-import { answering, table } from './command.ts'
+import { withView, table } from './command.ts'
 import { projections as verb } from '../verbs/projections.ts'
 import { tableLines } from './columns.ts'
 import { valueText } from './value.ts'
@@ -17,7 +17,7 @@ const columns: readonly Column<ProjectionLine>[] = [
   { title: 'FAULT', field: 'fault', tint: 'bad' },
 ]
 
-export const projections: AnyCommand = answering(verb, {
+export const projections: AnyCommand = withView(verb, {
   table: table((data) => data.projections, columns),
   print: ({ projections: rows, state }, style) => {
     if (rows.length === 0)

@@ -1,7 +1,7 @@
 // Console output for `rebalance`.
 import { rebalance as rebalanceCommand } from '../verbs/rebalance.ts'
 import { balanceView } from './balance-view.ts'
-import { answering } from './command.ts'
+import { withView } from './command.ts'
 import type { AnyCommand } from './command.ts'
 
-export const rebalance: AnyCommand = answering(rebalanceCommand, balanceView)
+export const rebalance: AnyCommand = withView(rebalanceCommand, balanceView)

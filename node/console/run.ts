@@ -1,7 +1,7 @@
 // The `run` built-in.
 import { file } from '../verbs/parameter.ts'
 import { cancelledFault } from '../verbs/within.ts'
-import { own } from './command.ts'
+import { builtin } from './command.ts'
 import type { AnyCommand } from './command.ts'
 
 /** Bytes of one script. */
@@ -17,7 +17,7 @@ interface Ran {
   readonly lines: number
 }
 
-export const run: AnyCommand = own<RunInput, Ran>(
+export const run: AnyCommand = builtin<RunInput, Ran>(
   {
     name: 'run',
     summary: 'Run a script of console commands, stopping at the first failure.',

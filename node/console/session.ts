@@ -24,7 +24,7 @@ import type { ProgramInput } from './program.ts'
 import type { TerminalOutput } from './terminal.ts'
 import type { Token } from './tokens.ts'
 
-export interface Surroundings {
+export interface SessionDeps {
   readonly stdin: Readable & { readonly isTTY?: boolean }
   readonly stdout: TerminalOutput & { readonly isTTY?: boolean }
   readonly stderr: Writable
@@ -49,10 +49,10 @@ export interface SessionOptions {
 /** Uncaught errors reported in full; after that only at powers of two. */
 const uncaughtToldMax = 5
 /** Delay before the "waiting for its cluster" notice. */
-const patienceMs = 2_000
+const joinNoticeMs = 2_000
 
 export class Session {
-  readonly #surroundings: Surroundings
+  readonly #deps: SessionDeps
   readonly #options: SessionOptions
   readonly #node: Node
   readonly #cluster: ClusterOptions | undefined
@@ -63,15 +63,15 @@ export class Session {
   readonly #interrupted: PromiseWithResolvers<ExitCode> = Promise.withResolvers()
   #uncaught = 0
 
-  constructor(options: SessionOptions, surroundings: Surroundings) {
-    const { stdin, stdout, stderr, disk, durableDisk, contracts } = surroundings
+  constructor(options: SessionOptions, deps: SessionDeps) {
+    const { stdin, stdout, stderr, disk, durableDisk, contracts } = deps
     const { input, isJson, words } = options
-    this.#surroundings = surroundings
+    this.#deps = deps
     this.#options = options
     const isTerminal = stdin.isTTY === true && stdout.isTTY === true
-    this.#style = styleOf(surroundings, input)
+    this.#style = styleOf(deps, input)
     const name = nodeNameFrom(input)
-    const cluster = clusterFrom(input, surroundings.env)
+    const cluster = clusterFrom(input, deps.env)
     this.#cluster = cluster
     const nodeOptions = {
       strict: !input.noStrict,
@@ -89,7 +89,7 @@ export class Session {
       node: this.#node,
       disk,
       durableDisk,
-      commands: [...commands, ...(surroundings.moreCommands ?? [])],
+      commands: [...commands, ...(deps.moreCommands ?? [])],
       style: this.#style,
       output: this.#output,
       isJson,
@@ -99,13 +99,13 @@ export class Session {
   /** Loads definitions, runs the commands and stops the node gracefully. @throws {Fault} if loading fails */
   async run(): Promise<ExitCode> {
     // Keeps the event loop alive while a command waits for an actor.
-    const alive = this.#surroundings.contracts.clock.alarm(Infinity, () => {})
+    const alive = this.#deps.contracts.clock.alarm(Infinity, () => {})
     try {
       return await Promise.race([this.#work(), this.#interrupted.promise])
     } finally {
       await this.#console.close()
       // Unhandled rejections are reported only on the next event-loop turn.
-      await new Promise<void>((resolve) => this.#surroundings.contracts.clock.later(resolve))
+      await new Promise<void>((resolve) => this.#deps.contracts.clock.later(resolve))
       await this.#node.stop()
       alive.cancel()
     }
@@ -146,10 +146,10 @@ export class Session {
 
   async #enterCluster(): Promise<void> {
     if (this.#cluster === undefined) return
-    const { contracts, enterCluster } = this.#surroundings
+    const { contracts, enterCluster } = this.#deps
     const { clock } = contracts
     const waits = `${this.#node.name} is waiting for its cluster; press Ctrl-C to stop`
-    const late = clock.alarm(clock.now() + patienceMs, () =>
+    const late = clock.alarm(clock.now() + joinNoticeMs, () =>
       this.#output.notice(this.#style.paint('faint', waits)),
     )
     try {
@@ -163,7 +163,7 @@ export class Session {
     const { words, input } = this.#options
     if (words.length > 0) return runLines(this.#console, [words])
     if (input.exec.length > 0) return runLines(this.#console, input.exec)
-    const { stdin, disk, env } = this.#surroundings
+    const { stdin, disk, env } = this.#deps
     if (this.#terminal === undefined) return runLines(this.#console, linesOf(stdin))
     this.#terminal.write(banner(this.#node, await packageVersion(disk), this.#style))
     return this.#terminal.open(this.#console, new History(disk, historyPath(env)))
@@ -180,7 +180,7 @@ function threadsFrom(text: string): number | 'auto' {
 
 /** The style of a session, or of a help page before there is one. */
 export function styleOf(
-  { stdin, stdout, env }: Pick<Surroundings, 'stdin' | 'stdout' | 'env'>,
+  { stdin, stdout, env }: Pick<SessionDeps, 'stdin' | 'stdout' | 'env'>,
   input: Pick<ProgramInput, 'color' | 'noColor'>,
 ): Style {
   return new Style({

@@ -4,14 +4,14 @@ import { envelope } from './envelope.ts'
 import { OK } from './outcome.ts'
 import { Progress } from './progress.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { VerbContext } from '../verbs/verb.ts'
-import type { AnsweringCommand, StreamingCommand } from './command.ts'
+import type { CommandContext } from '../verbs/verb.ts'
+import type { SingleResultCommand, StreamingCommand } from './command.ts'
 import type { Content } from './envelope.ts'
 import type { Outcome } from './outcome.ts'
 import type { Output, Screen } from './output.ts'
 import type { Style } from './style.ts'
 
-export interface Surface {
+export interface RenderContext {
   /** The node's own time. */
   readonly clock: Clock
   readonly style: Style
@@ -24,21 +24,24 @@ export interface Surface {
 
 export interface Call<C> {
   readonly command: C
-  run(context: VerbContext): unknown
+  run(context: CommandContext): unknown
 }
 
 /** A streaming call. Its input may be adapted to the output device. */
 export interface StreamCall<C> {
   readonly command: C
   readonly input: unknown
-  run(input: unknown, context: VerbContext): AsyncIterable<unknown>
+  run(input: unknown, context: CommandContext): AsyncIterable<unknown>
 }
 
-type Answering = Pick<AnsweringCommand, 'name' | 'print' | 'isNo' | 'counts' | 'hasLastWord'>
+type Answering = Pick<SingleResultCommand, 'name' | 'print' | 'isNo' | 'counts' | 'hasLastWord'>
 type Streaming = Pick<StreamingCommand, 'name' | 'head' | 'record' | 'screen' | 'suit'>
 
 /** Runs a command with one answer. @throws what the command throws, and `command-cancelled` */
-export async function showAnswer({ command, run }: Call<Answering>, surface: Surface): Promise<Outcome> {
+export async function renderResult(
+  { command, run }: Call<Answering>,
+  surface: RenderContext,
+): Promise<Outcome> {
   const { signal, style, output, isJson } = surface
   const progress = isJson ? undefined : progressOf(command, surface)
   let data: unknown
@@ -53,28 +56,28 @@ export async function showAnswer({ command, run }: Call<Answering>, surface: Sur
   return command.isNo(data) ? { code: 1 } : OK
 }
 
-function progressOf({ name, counts }: Answering, { clock, style, output }: Surface): Progress {
+function progressOf({ name, counts }: Answering, { clock, style, output }: RenderContext): Progress {
   const line = output.takeLine()
   return new Progress({ clock, style, name, counts, line, tell: (text) => output.notice(text) })
 }
 
 /** Renders a stream until it ends or the user cancels or quits. Single use. */
-export class StreamShowing {
+export class StreamRenderer {
   readonly #command: Streaming
-  readonly #surface: Surface
+  readonly #surface: RenderContext
   readonly #screen: Screen | undefined
   readonly #records: AsyncIterable<unknown>
-  readonly #enough = new AbortController()
+  readonly #cancellation = new AbortController()
   readonly #either: AbortSignal
   #count = 0
   #isPaused = false
 
   /** Begins the stream. @throws what the command throws */
-  constructor({ command, input, run }: StreamCall<Streaming>, surface: Surface) {
+  constructor({ command, input, run }: StreamCall<Streaming>, surface: RenderContext) {
     const { signal, isJson, style, output } = surface
     this.#command = command
     this.#surface = surface
-    this.#either = AbortSignal.any([signal, this.#enough.signal])
+    this.#either = AbortSignal.any([signal, this.#cancellation.signal])
     const suited = command.suit(input, style)
     this.#records = run(suited, { signal: this.#either })
     const takesScreen = !isJson && surface.isBackground !== true && command.screen !== undefined
@@ -88,7 +91,7 @@ export class StreamShowing {
     try {
       await this.#follow(this.#records[Symbol.asyncIterator]())
     } finally {
-      this.#screen?.giveBack()
+      this.#screen?.restore()
     }
     if (isJson)
       this.#write({ end: { records: this.#count, reason: signal.aborted ? 'cancelled' : 'complete' } })
@@ -115,7 +118,7 @@ export class StreamShowing {
   }
 
   #key(key: string): void {
-    if (key === 'q') this.#enough.abort()
+    if (key === 'q') this.#cancellation.abort()
     if (key === 'space') this.#isPaused = !this.#isPaused
   }
 
@@ -125,6 +128,10 @@ export class StreamShowing {
 }
 
 /** One line of JSON, at the node's own time. */
-export function envelopeOf({ clock }: Pick<Surface, 'clock'>, command: string, content: Content): string {
+export function envelopeOf(
+  { clock }: Pick<RenderContext, 'clock'>,
+  command: string,
+  content: Content,
+): string {
   return envelope(command, clock.wall(), content)
 }

@@ -1,5 +1,5 @@
 // Console output for `cluster simulate-partition`.
-import { answering, table } from './command.ts'
+import { withView, table } from './command.ts'
 import { simulate as verb } from '../verbs/simulate-partition.ts'
 import { tableLines } from './columns.ts'
 import type { AnyCommand } from './command.ts'
@@ -13,7 +13,7 @@ const columns: readonly Column<SimulatedNode>[] = [
   { title: 'GAINS', field: 'gains', align: 'right' },
 ]
 
-export const simulate: AnyCommand = answering(verb, {
+export const simulate: AnyCommand = withView(verb, {
   table: table((data) => data.nodes, columns),
   print: ({ nodes, lines }, style) =>
     [

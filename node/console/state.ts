@@ -1,9 +1,9 @@
 // Console output for `state`.
 import { state as verb } from '../verbs/state.ts'
-import { answering } from './command.ts'
+import { withView } from './command.ts'
 import { valueText } from './value.ts'
 import type { AnyCommand } from './command.ts'
 
-export const state: AnyCommand = answering(verb, {
+export const state: AnyCommand = withView(verb, {
   print: ({ state: shown }, style) => valueText(shown, style),
 })

@@ -1,7 +1,7 @@
 // Console output for `stop`.
 import { stop as stopCommand } from '../verbs/stop.ts'
-import { answering } from './command.ts'
+import { withView } from './command.ts'
 import { exitText } from './exit-text.ts'
 import type { AnyCommand } from './command.ts'
 
-export const stop: AnyCommand = answering(stopCommand, { print: ({ exit }, style) => exitText(exit, style) })
+export const stop: AnyCommand = withView(stopCommand, { print: ({ exit }, style) => exitText(exit, style) })

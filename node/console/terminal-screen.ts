@@ -6,8 +6,8 @@ interface Terminal {
   write(text: string): unknown
 }
 
-const takeIt = '\u001B[?1049h\u001B[?25l'
-const giveItBack = '\u001B[?25h\u001B[?1049l'
+const enterAlternateScreen = '\u001B[?1049h\u001B[?25l'
+const leaveAlternateScreen = '\u001B[?25h\u001B[?1049l'
 const toTop = '\u001B[H'
 const clearLine = '\u001B[K'
 const clearBelow = '\u001B[J'
@@ -15,12 +15,12 @@ const rowsDefault = 24
 
 /** Takes a terminal's alternate screen and hides the cursor. */
 export function terminalScreen(terminal: Terminal): Screen {
-  terminal.write(takeIt)
+  terminal.write(enterAlternateScreen)
   return {
     show(text) {
       const lines = text.split('\n').slice(0, terminal.rows ?? rowsDefault)
       terminal.write(`${toTop}${lines.map((line) => `${line}${clearLine}`).join('\r\n')}${clearBelow}`)
     },
-    giveBack: () => void terminal.write(giveItBack),
+    restore: () => void terminal.write(leaveAlternateScreen),
   }
 }

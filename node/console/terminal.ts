@@ -1,6 +1,6 @@
 // The interactive prompt: line editing, completion, history and interrupts.
 import { createInterface } from 'node:readline'
-import { Bulletin } from './bulletin.ts'
+import { Notifications } from './bulletin.ts'
 import { completion } from './completion.ts'
 import { Echo } from './echo.ts'
 import { redrawnLine } from './redrawn-line.ts'
@@ -23,7 +23,7 @@ const recalledMax = 1_000
 
 export type TerminalOutput = Writable & { readonly columns?: number; readonly rows?: number }
 
-export interface TerminalParts {
+export interface TerminalDeps {
   readonly input: Readable
   readonly output: TerminalOutput
   readonly clock: Clock
@@ -32,14 +32,14 @@ export interface TerminalParts {
 
 /** Made before its console, which writes to it; opened once. */
 export class Terminal implements Output {
-  readonly #parts: TerminalParts
+  readonly #deps: TerminalDeps
   readonly #echo: Echo
   readonly #lines: string[] = []
   readonly #ended: PromiseWithResolvers<ExitCode> = Promise.withResolvers()
   #readline: Interface | undefined = undefined
   #console: Console | undefined = undefined
   #history: History | undefined = undefined
-  #bulletin: Bulletin | undefined = undefined
+  #notifications: Notifications | undefined = undefined
   #interruptedMs = -Infinity
   #isAtPrompt = false
   #isWorking = false
@@ -47,14 +47,14 @@ export class Terminal implements Output {
   /** The pending confirmation, shown instead of the prompt. */
   #question: { readonly text: string; answer(line: string): void } | undefined = undefined
 
-  constructor(parts: TerminalParts) {
-    this.#parts = parts
-    this.#echo = new Echo(parts.output)
+  constructor(deps: TerminalDeps) {
+    this.#deps = deps
+    this.#echo = new Echo(deps.output)
   }
 
   /** Output that arrives while the user is typing appears above the input line. */
   write(text: string): void {
-    const { output, style } = this.#parts
+    const { output, style } = this.#deps
     if (!this.#isAtPrompt) {
       this.#line?.clear()
       output.write(`${text}\n`)
@@ -70,7 +70,7 @@ export class Terminal implements Output {
   }
 
   takeScreen(onKey: (key: string) => void): Screen | undefined {
-    const { input, output, style } = this.#parts
+    const { input, output, style } = this.#deps
     if (!style.isTerminal) return undefined
     this.#echo.isMuted = true
     const screen = terminalScreen(output)
@@ -78,19 +78,19 @@ export class Terminal implements Output {
     input.on('keypress', hear)
     return {
       show: (text) => screen.show(text),
-      giveBack: () => {
+      restore: () => {
         input.off('keypress', hear)
         // What was typed meanwhile was meant for the screen.
         this.#dropLine()
         this.#lines.length = 0
         this.#echo.isMuted = false
-        screen.giveBack()
+        screen.restore()
       },
     }
   }
 
   takeLine(): RedrawnLine | undefined {
-    const { output, style } = this.#parts
+    const { output, style } = this.#deps
     if (!style.isTerminal) return undefined
     this.#line = redrawnLine(output, () => this.#isAtPrompt)
     return this.#line
@@ -121,7 +121,7 @@ export class Terminal implements Output {
   async open(console: Console, history: History): Promise<ExitCode> {
     this.#console = console
     this.#history = history
-    const { input, output, style } = this.#parts
+    const { input, output, style } = this.#deps
     const readline = createInterface({
       input,
       output: this.#echo,
@@ -133,22 +133,22 @@ export class Terminal implements Output {
       completer: (line: string, answer: CompleterAnswer) => this.#complete(line, answer),
     })
     this.#readline = readline
-    this.#bulletin = new Bulletin(console.node, style, (text) => this.notice(text))
+    this.#notifications = new Notifications(console.node, style, (text) => this.notice(text))
     output.on('resize', this.#resized)
-    readline.on('line', (line) => this.#hear(line))
+    readline.on('line', (line) => this.#onLine(line))
     readline.on('SIGINT', () => this.interrupt())
     readline.on('close', () => this.leave(0))
     this.#prompt()
     const code = await this.#ended.promise
     output.off('resize', this.#resized)
-    this.#bulletin.close()
+    this.#notifications.close()
     await history.close()
     return code
   }
 
   /** Ctrl-C cancels the command or clears the line; a second one exits. */
   interrupt(): void {
-    const { clock, style } = this.#parts
+    const { clock, style } = this.#deps
     const isSecond = clock.now() - this.#interruptedMs <= leaveMsMax
     this.#interruptedMs = clock.now()
     if (isSecond) {
@@ -178,11 +178,11 @@ export class Terminal implements Output {
   }
 
   readonly #resized = (): void => {
-    const { output, style } = this.#parts
+    const { output, style } = this.#deps
     if (output.columns !== undefined) style.columns = output.columns
   }
 
-  #hear(line: string): void {
+  #onLine(line: string): void {
     if (this.#question !== undefined) {
       this.#question.answer(line)
       return
@@ -195,7 +195,7 @@ export class Terminal implements Output {
   async #work(): Promise<void> {
     this.#isWorking = true
     this.#isAtPrompt = false
-    this.#bulletin?.hold()
+    this.#notifications?.hold()
     for (let line = this.#lines.shift(); line !== undefined; line = this.#lines.shift()) {
       this.#history?.add(line)
       await this.#console?.execute(line)
@@ -209,7 +209,7 @@ export class Terminal implements Output {
   }
 
   #prompt(): void {
-    this.#bulletin?.release()
+    this.#notifications?.release()
     this.#isAtPrompt = true
     this.#renewPrompt()
     this.#readline?.prompt()
@@ -218,7 +218,7 @@ export class Terminal implements Output {
   /** The node's frozen state may have changed. */
   #renewPrompt(): void {
     if (this.#console !== undefined)
-      this.#readline?.setPrompt(this.#question?.text ?? promptOf(this.#console.node, this.#parts.style))
+      this.#readline?.setPrompt(this.#question?.text ?? promptOf(this.#console.node, this.#deps.style))
   }
 
   #complete(line: string, answer: CompleterAnswer): void {

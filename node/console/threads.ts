@@ -2,7 +2,7 @@
 import { threads as verb } from '../verbs/threads.ts'
 import { tableLines } from './columns.ts'
 import { withNode } from './actor-columns.ts'
-import { answering, table } from './command.ts'
+import { withView, table } from './command.ts'
 import { timeText } from './time-text.ts'
 import type { ThreadLine } from '../verbs/threads.ts'
 import type { Column } from './columns.ts'
@@ -41,7 +41,7 @@ const columns: readonly Column<ThreadLine>[] = [
   { title: 'REPLACED', field: 'replaced', align: 'right' },
 ]
 
-export const threads: AnyCommand = answering(verb, {
+export const threads: AnyCommand = withView(verb, {
   table: table((data) => data.threads, columns),
   print: (data, style) => {
     const lines = tableLines(data.threads, withNode(columns, data.threads), style)

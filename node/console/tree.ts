@@ -1,12 +1,12 @@
 // Console output for `tree`.
 import { tree as verb } from '../verbs/tree.ts'
 import { remarks } from './actor-columns.ts'
-import { answering } from './command.ts'
+import { withView } from './command.ts'
 import type { Branch, NodeCount } from '../verbs/tree.ts'
 import type { AnyCommand } from './command.ts'
 import type { Style } from './style.ts'
 
-export const tree: AnyCommand = answering(verb, {
+export const tree: AnyCommand = withView(verb, {
   print({ node, nodes, path, branches, left, total }, style) {
     if (path !== null) return branches.flatMap((branch) => subtree(branch, style)).join('\n')
     if (nodes !== undefined) return nodes.map((one) => ofNode(one, branches, style)).join('\n')

@@ -1,9 +1,9 @@
 // Dependencies of the key management subcommands, and passphrase and token input.
 import { AddressBook } from '../cluster/address-book.ts'
-import { callDesk } from '../cluster/call-desk.ts'
+import { connectToJoinServer } from '../cluster/call-desk.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { linesOf } from './lines.ts'
-import { OwnAddresses } from '../cluster/own-addresses.ts'
+import { AdvertisedAddresses } from '../cluster/own-addresses.ts'
 import { passphraseFrom } from '../trust/passphrase.ts'
 import { passphraseVariable } from './cluster-input.ts'
 import { resolve } from 'node:path'
@@ -16,11 +16,11 @@ import { scryptPowerBounds } from '../trust/seal.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Disk, DurableDisk } from '../../runtime/disk.ts'
 import type { JoinToken } from '../trust/join-token.ts'
-import type { OpenCall } from '../cluster/call-desk.ts'
+import type { OpenJoinConnection } from '../cluster/call-desk.ts'
 import type { PathGuard } from '../trust/path-guard.ts'
-import type { TrustVerbOptions } from '../trust/cluster-verbs.ts'
+import type { TrustCommandOptions } from '../trust/cluster-verbs.ts'
 
-export interface TrustDesk {
+export interface TrustContext {
   readonly disk: Disk
   readonly durableDisk: DurableDisk
   readonly guard: PathGuard
@@ -29,12 +29,12 @@ export interface TrustDesk {
   readonly input: AsyncIterable<Uint8Array | string>
   /** The default passphrase file. */
   readonly passphraseFile: string | undefined
-  call(token: JoinToken): Promise<OpenCall>
+  call(token: JoinToken): Promise<OpenJoinConnection>
   /** The scrypt cost for new folders; see `scryptPowerDefault`. */
   readonly scryptPower?: number
 }
 
-export function systemTrustDesk(
+export function systemTrustContext(
   clock: Clock,
   {
     stdin,
@@ -43,7 +43,7 @@ export function systemTrustDesk(
     readonly stdin: AsyncIterable<Uint8Array | string>
     readonly env: Readonly<Record<string, string | undefined>>
   },
-): TrustDesk {
+): TrustContext {
   const { [passphraseVariable]: passphraseFile } = env
   return {
     disk: new SystemDisk(),
@@ -52,7 +52,7 @@ export function systemTrustDesk(
     clock,
     input: stdin,
     passphraseFile: passphraseFile === '' ? undefined : passphraseFile,
-    call: (token) => callDesk(token, clock),
+    call: (token) => connectToJoinServer(token, clock),
   }
 }
 
@@ -69,9 +69,9 @@ export interface NewKeyInput extends KeyInput {
  * Options for opening a key folder.
  * @throws {Fault} `passphrase-invalid` `key-exposed` `file-unreadable`
  */
-export async function keyOptions(desk: TrustDesk, input: KeyInput): Promise<TrustVerbOptions> {
-  const { disk, durableDisk, guard, clock, scryptPower } = desk
-  const passphraseFile = input.passphraseFile ?? desk.passphraseFile
+export async function keyOptions(trust: TrustContext, input: KeyInput): Promise<TrustCommandOptions> {
+  const { disk, durableDisk, guard, clock, scryptPower } = trust
+  const passphraseFile = input.passphraseFile ?? trust.passphraseFile
   const passphrase = await passphraseFrom({ passphraseFile }, disk, guard)
   return { disk: durableDisk, guard, clock, passphrase, scryptPower }
 }
@@ -81,14 +81,14 @@ export async function keyOptions(desk: TrustDesk, input: KeyInput): Promise<Trus
  * @throws {Fault} `argument-invalid` if both are requested · `disk-failed` if the file exists
  */
 export async function withNewKey<T>(
-  desk: TrustDesk,
+  trust: TrustContext,
   input: NewKeyInput,
-  run: (options: TrustVerbOptions) => Promise<T>,
+  run: (options: TrustCommandOptions) => Promise<T>,
 ): Promise<T> {
   const { makePassphrase: made, passphraseFile } = input
-  if (made === undefined) return await run(await keyOptions(desk, input))
+  if (made === undefined) return await run(await keyOptions(trust, input))
   if (passphraseFile !== undefined) throw bothGiven()
-  const { durableDisk, guard, clock } = desk
+  const { durableDisk, guard, clock } = trust
   // A generated passphrase has high entropy, so a costly KDF would only slow down startup.
   const [scryptPower] = scryptPowerBounds
   const file = resolve(made)
@@ -107,24 +107,24 @@ export interface TokenInput {
 }
 
 /** The text of a token: from the command line, a file or, for `-`, the pipe. @throws {Fault} `argument-missing` `file-unreadable` */
-export async function tokenFrom(desk: TrustDesk, { token, tokenFile }: TokenInput): Promise<string> {
+export async function tokenFrom(trust: TrustContext, { token, tokenFile }: TokenInput): Promise<string> {
   if ((token === undefined) === (tokenFile === undefined)) throw oneToken()
-  if (tokenFile !== undefined) return (await desk.disk.read(tokenFile, tokenCharactersMax * 2)).trim()
+  if (tokenFile !== undefined) return (await trust.disk.read(tokenFile, tokenCharactersMax * 2)).trim()
   if (token !== '-') return token ?? ''
-  for await (const line of linesOf(desk.input)) if (line.trim() !== '') return line.trim()
+  for await (const line of linesOf(trust.input)) if (line.trim() !== '') return line.trim()
   throw oneToken()
 }
 
 /** The folder's known peers. */
-export async function bookOf(desk: TrustDesk, folder: string): Promise<AddressBook> {
-  const book = new AddressBook(desk.disk, `${folder}/peers.json`)
+export async function openAddressBook(trust: TrustContext, folder: string): Promise<AddressBook> {
+  const book = new AddressBook(trust.disk, `${folder}/peers.json`)
   await book.open()
   return book
 }
 
 /** The node's last recorded addresses. */
-export async function addressesOf(desk: TrustDesk, folder: string): Promise<string[]> {
-  return await new OwnAddresses(desk.disk, `${folder}/addresses.json`).read()
+export async function addressesOf(trust: TrustContext, folder: string): Promise<string[]> {
+  return await new AdvertisedAddresses(trust.disk, `${folder}/addresses.json`).read()
 }
 
 function bothGiven(): Fault {

@@ -1,5 +1,5 @@
 // Types for the key management subcommands.
-import type { KeyInput, TrustDesk } from './trust-desk.ts'
+import type { KeyInput, TrustContext } from './trust-desk.ts'
 import type { Signature } from '../verbs/verb.ts'
 import type { View } from './command.ts'
 
@@ -10,5 +10,5 @@ export interface FolderInput extends KeyInput {
 
 /** Declares only the parameters beyond `FolderInput`. */
 export interface TrustTask<I, D> extends Signature<Omit<I, keyof FolderInput>>, View<D> {
-  run(desk: TrustDesk, input: I): Promise<D>
+  run(desk: TrustContext, input: I): Promise<D>
 }

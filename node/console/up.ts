@@ -20,11 +20,11 @@ interface UpInput {
   readonly dir: string | undefined
 }
 
-export interface UpOrder extends UpInput {
+export interface UpOptions extends UpInput {
   readonly isJson: boolean
 }
 
-export interface UpSurroundings {
+export interface UpDeps {
   readonly clock: Clock
   /** Aborted on interrupt. */
   readonly signal: AbortSignal
@@ -53,7 +53,7 @@ export const upSignature: Signature<UpInput> = {
 }
 
 /** @returns a text if help was asked for @throws {Fault} those of `readArguments` and `inputOf` */
-export async function readUp(words: readonly Token[], style: Style): Promise<UpOrder | string> {
+export async function readUp(words: readonly Token[], style: Style): Promise<UpOptions | string> {
   const { values, isJson, isHelp } = await readArguments(upSignature, words)
   if (isHelp) return helpPage(upSignature, style)
   // The parameters of the signature are those of UpInput.
@@ -65,15 +65,15 @@ export async function readUp(words: readonly Token[], style: Style): Promise<UpO
  * @throws {Fault} those of `startLocalNodes`, and of the console
  */
 export async function runUp(
-  order: UpOrder,
+  order: UpOptions,
   { input, isJson }: SessionOptions,
-  surroundings: UpSurroundings,
+  deps: UpDeps,
 ): Promise<number> {
-  const nodes = await startUnlessAborted(order, input, surroundings)
+  const nodes = await startUnlessAborted(order, input, deps)
   if (nodes === undefined) return 130
   try {
     const options = { input: await consoleInput(nodes, input), isJson: isJson || order.isJson, words: [] }
-    return await surroundings.hold(options, localCommands(nodes))
+    return await deps.hold(options, localCommands(nodes))
   } finally {
     await nodes.stop()
   }
@@ -81,9 +81,9 @@ export async function runUp(
 
 /** Undefined if interrupted. */
 async function startUnlessAborted(
-  order: UpOrder,
+  order: UpOptions,
   input: ProgramInput,
-  { clock, signal, tell }: UpSurroundings,
+  { clock, signal, tell }: UpDeps,
 ): Promise<LocalNodes | undefined> {
   let isStarting = true
   const options: LocalNodesOptions = {

@@ -1,15 +1,15 @@
 // Console output for `views`.
-import { answering, table } from './command.ts'
+import { withView, table } from './command.ts'
 import { dayTime } from './time-text.ts'
-import { happeningText } from './happening-text.ts'
+import { eventText } from './happening-text.ts'
 import { rootsText } from './why-node.ts'
 import { tableLines } from './columns.ts'
 import { views as verb } from '../verbs/views.ts'
 import type { AnyCommand } from './command.ts'
 import type { Column } from './columns.ts'
-import type { EndedLine } from '../verbs/ended-line.ts'
+import type { DepartureView } from '../verbs/ended-line.ts'
 
-const columns: readonly Column<EndedLine>[] = [
+const columns: readonly Column<DepartureView>[] = [
   { title: 'AT', field: 'at', text: ({ at }) => dayTime(at) },
   { title: 'VIEW', field: 'view', align: 'right' },
   { title: 'NODE', field: 'node', tint: 'strong' },
@@ -20,7 +20,7 @@ const columns: readonly Column<EndedLine>[] = [
   { title: 'WHY', field: 'why' },
 ]
 
-export const views: AnyCommand = answering(verb, {
+export const views: AnyCommand = withView(verb, {
   table: table((data) => data.ended, columns),
   print({ view, ended, events }, style) {
     const ends =
@@ -30,11 +30,7 @@ export const views: AnyCommand = answering(verb, {
     const seen =
       events.length === 0
         ? []
-        : [
-            '',
-            style.paint('faint', 'Seen by this node'),
-            ...events.map((event) => happeningText(event, style)),
-          ]
+        : ['', style.paint('faint', 'Seen by this node'), ...events.map((event) => eventText(event, style))]
     return [`view ${view}`, ...ends, ...seen].join('\n')
   },
 })

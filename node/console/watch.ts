@@ -1,9 +1,9 @@
 // Console output for `watch`.
 import { watch as watchCommand } from '../verbs/watch.ts'
-import { answering } from './command.ts'
+import { withView } from './command.ts'
 import { exitText } from './exit-text.ts'
 import type { AnyCommand } from './command.ts'
 
-export const watch: AnyCommand = answering(watchCommand, {
+export const watch: AnyCommand = withView(watchCommand, {
   print: ({ exit }, style) => exitText(exit, style),
 })

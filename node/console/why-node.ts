@@ -1,7 +1,7 @@
 // Console output for `why NODE`.
 import { dayTime } from './time-text.ts'
 import { pairLines } from './pairs.ts'
-import type { EndedLine } from '../verbs/ended-line.ts'
+import type { DepartureView } from '../verbs/ended-line.ts'
 import type { Style } from './style.ts'
 import type { WhyNode } from '../verbs/why-node.ts'
 
@@ -27,7 +27,7 @@ export function whyNodeText(data: WhyNode, style: Style): string {
 }
 
 /** A departure's reason, root outcomes and evidence. */
-function endedLines(ended: EndedLine, style: Style): string[] {
+function endedLines(ended: DepartureView, style: Style): string[] {
   const { number, end, view, at, lines, by } = ended
   const [why = '', ...facts] = lines
   return [
@@ -43,7 +43,7 @@ export function rootsText({
   rehomed,
   waiting,
   stopped,
-}: Pick<EndedLine, 'rehomed' | 'waiting' | 'stopped'>): string {
+}: Pick<DepartureView, 'rehomed' | 'waiting' | 'stopped'>): string {
   const parts = [
     rehomed === 0 ? '' : `${rehomed} rehomed`,
     waiting === 0 ? '' : `${waiting} waiting`,

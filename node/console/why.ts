@@ -3,17 +3,17 @@ import { isOfNode, why as verb } from '../verbs/why.ts'
 import { whyNodeText } from './why-node.ts'
 import { remarks } from './actor-columns.ts'
 import { tableLines } from './columns.ts'
-import { answering } from './command.ts'
+import { withView } from './command.ts'
 import { letterColumns } from './dead.ts'
 import { exitText } from './exit-text.ts'
-import { happeningText } from './happening-text.ts'
+import { eventText } from './happening-text.ts'
 import { pairLines } from './pairs.ts'
 import { timeText } from './time-text.ts'
-import type { Care, LastFault, Why } from '../verbs/why.ts'
+import type { SupervisionView, LastFault, Why } from '../verbs/why.ts'
 import type { AnyCommand } from './command.ts'
 import type { Style } from './style.ts'
 
-export const why: AnyCommand = answering(verb, {
+export const why: AnyCommand = withView(verb, {
   print: (data, style) => (isOfNode(data) ? whyNodeText(data, style) : whyText(data, style)),
 })
 
@@ -27,13 +27,13 @@ function whyText(data: Why, style: Style): string {
         ['node', style.safe(data.node ?? '', 120)],
         ['thread', data.thread === undefined ? '' : String(data.thread)],
         ['last fault', fault === null ? 'none' : faultLines(fault, style)],
-        ['supervision', care === null ? '' : careText(care, style)],
+        ['supervision', care === null ? '' : supervisionText(care, style)],
       ],
       style,
     ),
     section(
       'Events',
-      events.map((event) => happeningText(event, style)),
+      events.map((event) => eventText(event, style)),
       style,
     ),
     section('Dead letters', tableLines(letters, letterColumns, style, 2), style),
@@ -59,7 +59,7 @@ function faultLines({ code, message, hint, stack }: LastFault, style: Style): st
   ].join('\n')
 }
 
-function careText(care: Care, style: Style): string {
+function supervisionText(care: SupervisionView, style: Style): string {
   const { supervisor, strategy, restart, intensity, periodMs, spent, left, budget, backoff, attempt } = care
   const lines = [`${restart}, by ${style.safe(supervisor, 600)} (${strategy})`]
   if (backoff === null) {

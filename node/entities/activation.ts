@@ -1,11 +1,11 @@
 // An active entity, and the per-type LRU list that holds it.
 import { Children } from '../../runtime/children.ts'
 import type { Cell } from '../../runtime/cell.ts'
-import type { AwakeReason } from './may-sleep.ts'
+import type { PassivationBlocker } from './may-sleep.ts'
 
 export class Activation {
   readonly cell: Cell
-  readonly ward: Ward
+  readonly lru: ActivationLru
   previous: Activation | undefined = undefined
   next: Activation | undefined = undefined
   /** When activity was last observed. */
@@ -14,27 +14,27 @@ export class Activation {
   mark: number
   isGone = false
   /** Receives the result of a passivation in progress. */
-  whenOver: ((isGone: boolean) => void) | undefined = undefined
+  onPassivated: ((isGone: boolean) => void) | undefined = undefined
 
-  constructor(cell: Cell, ward: Ward, nowMs: number) {
+  constructor(cell: Cell, lru: ActivationLru, nowMs: number) {
     this.cell = cell
-    this.ward = ward
+    this.lru = lru
     this.usedMs = nowMs
-    this.mark = markOf(cell)
+    this.mark = activityCount(cell)
   }
 
   get isChanged(): boolean {
-    return this.mark !== markOf(this.cell)
+    return this.mark !== activityCount(this.cell)
   }
 }
 
 /** The activations of one entity type, least recently used first. */
-export class Ward {
+export class ActivationLru {
   readonly name: string
   idleMs: number
   readonly list: Children<Activation> = new Children()
   /** Skipped passivations and evictions, by reason. */
-  readonly kept: Map<AwakeReason, number> = new Map()
+  readonly kept: Map<PassivationBlocker, number> = new Map()
   /** Immediate reactivations caused by messages that arrived during passivation. */
   revived = 0
   /** Passivations in progress, which do not count as active. */
@@ -48,6 +48,6 @@ export class Ward {
 }
 
 /** A counter that increases with any activity. */
-export function markOf({ accepted, handled, life }: Cell): number {
+export function activityCount({ accepted, handled, incarnation: life }: Cell): number {
   return accepted + handled + life
 }

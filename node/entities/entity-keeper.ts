@@ -1,36 +1,36 @@
 // Owns a node's entity types and sets up activation on the main thread.
 import { compiled } from '../../runtime/definition.ts'
 import { Cooldowns } from './cooldown.ts'
-import { EntityRegister, entityPath } from './register.ts'
-import { NearAwakener } from './near-awakener.ts'
-import { Residents } from './residents.ts'
-import { WaitingRoom } from './waiting-room.ts'
+import { EntityTypeRegistry, entityPath } from './register.ts'
+import { LocalActivator } from './near-awakener.ts'
+import { ActivationTable } from './residents.ts'
+import { ActivationQueue } from './waiting-room.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import type { EntityOptions } from './entity-options.ts'
 
-export class EntityKeeper {
-  readonly register: EntityRegister
+export class EntityManager {
+  readonly register: EntityTypeRegistry
   readonly cooldowns: Cooldowns = new Cooldowns()
-  readonly waiting: WaitingRoom
+  readonly waiting: ActivationQueue
   /** Activations on the main thread. */
-  readonly residents: Residents
+  readonly residents: ActivationTable
   readonly #runtime: Runtime
-  #isFar = false
+  #isThreaded = false
   /** Called when a new entity type is registered. */
   defined: (name: string) => void = () => undefined
 
   /** @param residentMax the limit across all entity types */
   constructor(runtime: Runtime, residentMax: number | undefined) {
     this.#runtime = runtime
-    this.register = new EntityRegister(residentMax)
-    this.waiting = new WaitingRoom(runtime.host)
-    this.residents = new Residents(runtime.host)
+    this.register = new EntityTypeRegistry(residentMax)
+    this.waiting = new ActivationQueue(runtime.host)
+    this.residents = new ActivationTable(runtime.host)
   }
 
   /** Delegates activation to the thread coordinator. */
-  goFar(): void {
-    this.#isFar = true
-    this.#runtime.host.awakener = undefined
+  useThreads(): void {
+    this.#isThreaded = true
+    this.#runtime.host.activator = undefined
   }
 
   /** @throws {Fault} `definition-invalid` `entity-invalid` `entity-taken` `place-invalid` */
@@ -39,7 +39,7 @@ export class EntityKeeper {
     const isNew = !this.register.has(name)
     this.register.define(compiled(definition), options)
     if (isNew) this.defined(name)
-    if (!this.#isFar) this.#runtime.host.awakener ??= this.#near()
+    if (!this.#isThreaded) this.#runtime.host.activator ??= this.#createLocalActivator()
   }
 
   /**
@@ -52,8 +52,8 @@ export class EntityKeeper {
     return path
   }
 
-  #near(): NearAwakener {
+  #createLocalActivator(): LocalActivator {
     const { register, residents, cooldowns, waiting } = this
-    return new NearAwakener({ runtime: this.#runtime, register, residents, cooldowns, waiting })
+    return new LocalActivator({ runtime: this.#runtime, register, residents, cooldowns, waiting })
   }
 }

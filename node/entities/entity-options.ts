@@ -2,7 +2,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { readPlace } from '../threads/place.ts'
-import type { Place, PlaceWish } from '../threads/place.ts'
+import type { Place, PlaceRequest } from '../threads/place.ts'
 
 /** Default activation limit per type: about 100 MB with small states. */
 export const residentMaxDefault = 100_000
@@ -26,7 +26,7 @@ export interface EntityOptions {
 export interface EntityRules {
   readonly residentMax: number
   readonly idleMs: number
-  readonly place: PlaceWish
+  readonly place: PlaceRequest
 }
 
 /** @throws {Fault} `entity-invalid` `place-invalid` */
@@ -56,8 +56,8 @@ function checkRange(
   refuse(name, `${what} is ${escapeText(String(value), 60)}, not a whole number from ${min} to ${max}`)
 }
 
-function refuse(name: string, flaw: string): never {
-  throw new Fault('entity-invalid', `Cannot register entities of "${escapeText(name, 64)}": ${flaw}`, {
+function refuse(name: string, problem: string): never {
+  throw new Fault('entity-invalid', `Cannot register entities of "${escapeText(name, 64)}": ${problem}`, {
     hint: 'See docs/entities.md for residentMax, idleMs and place.',
   })
 }

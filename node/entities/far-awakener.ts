@@ -6,18 +6,18 @@ import type { Host } from '../../runtime/cell.ts'
 import type { DeadReason } from '../../runtime/dead-letters.ts'
 import type { Exit } from '../../runtime/exit.ts'
 import type { Cooldowns } from './cooldown.ts'
-import type { EntityKind, EntityRegister } from './register.ts'
-import type { WaitingRoom } from './waiting-room.ts'
+import type { EntityType, EntityTypeRegistry } from './register.ts'
+import type { ActivationQueue } from './waiting-room.ts'
 
 /** Activation attempts when threads are lost. */
-export const wakeTriesMax = 3
+export const activationTriesMax = 3
 
 /** `H` is the type of an entity's home. */
-export interface FarAwakenerParts<H> {
+export interface ThreadedActivatorDeps<H> {
   readonly host: Host
-  readonly register: EntityRegister
+  readonly register: EntityTypeRegistry
   readonly cooldowns: Cooldowns
-  readonly waiting: WaitingRoom
+  readonly waiting: ActivationQueue
   /** Calls back with the path's home once it is settled, or undefined if there is none. */
   resolve(path: string, answer: (home: H | undefined) => void): void
   /** Whether it has a home, settled or not. */
@@ -28,98 +28,99 @@ export interface FarAwakenerParts<H> {
    * Assigns a home synchronously, then starts the entity; rejects if the start fails. @throws {Fault} if placement
    * fails
    */
-  start(path: string, kind: EntityKind): Promise<void>
+  start(path: string, kind: EntityType): Promise<void>
   /** Passivates idle entities of one type or of any. Resolves with the number evicted. */
   evict(name: string | undefined, count: number): Promise<number>
 }
 
-interface Wish<H> {
+interface ActivationRequest<H> {
   readonly path: string
-  readonly kind: EntityKind
+  readonly kind: EntityType
   readonly dueMs: number
   readonly answer: (found: H | DeadReason | undefined) => void
 }
 
-export class FarAwakener<H> {
-  readonly #parts: FarAwakenerParts<H>
+export class ThreadedActivator<H> {
+  readonly #deps: ThreadedActivatorDeps<H>
   /** Requests waiting for an eviction. */
-  #crowd: Wish<H>[] = []
+  #pending: ActivationRequest<H>[] = []
   #isMakingRoom = false
 
-  constructor(parts: FarAwakenerParts<H>) {
-    this.#parts = parts
+  constructor(deps: ThreadedActivatorDeps<H>) {
+    this.#deps = deps
   }
 
   /** Whether a path is an entity's. */
   owns(path: string): boolean {
-    return this.#parts.register.find(path) !== undefined
+    return this.#deps.register.find(path) !== undefined
   }
 
   /**
    * Calls back with the entity's home, the reason activation failed, or undefined for a non-entity path. Waits up
    * to `waitMs` at the activation limit.
    */
-  awaken(path: string, waitMs: number, answer: (found: H | DeadReason | undefined) => void): void {
-    const { host, register } = this.#parts
+  activate(path: string, waitMs: number, answer: (found: H | DeadReason | undefined) => void): void {
+    const { host, register } = this.#deps
     const kind = register.find(path)
     if (kind === undefined) answer(undefined)
-    else this.#wake({ path, kind, dueMs: host.clock.now() + waitMs, answer }, wakeTriesMax)
+    else this.#activate({ path, kind, dueMs: host.clock.now() + waitMs, answer }, activationTriesMax)
   }
 
   /** Called when an entity has stopped or failed to activate. */
   released(path: string, exit: Exit | undefined): void {
-    const { host, register, cooldowns, waiting } = this.#parts
+    const { host, register, cooldowns, waiting } = this.#deps
     const kind = register.find(path)
     if (kind === undefined) return
     register.add(kind, -1)
     if (exit !== undefined) register.ended(kind, exit)
     if (exit !== undefined) cooldowns.note(path, exit, host.clock.now())
-    waiting.stir()
+    waiting.scheduleRetry()
   }
 
-  #wake(wish: Wish<H>, triesLeft: number): void {
-    const { host, cooldowns, register, hasHome } = this.#parts
-    const { path, kind, answer } = wish
-    if (hasHome(path)) this.#resolve(wish, triesLeft)
+  #activate(request: ActivationRequest<H>, triesLeft: number): void {
+    const { host, cooldowns, register, hasHome } = this.#deps
+    const { path, kind, answer } = request
+    if (hasHome(path)) this.#resolve(request, triesLeft)
     else if (cooldowns.isCooling(path, host.clock.now())) {
       kind.tally.refusedCooling++
       answer('entity-cooling')
     } else if (triesLeft === 0) answer('actor-failed')
-    else if (this.#crowd.length === 0 && register.roomFor(kind) === 'room') this.#start(wish, triesLeft)
+    else if (this.#pending.length === 0 && register.checkCapacity(kind) === 'room')
+      this.#start(request, triesLeft)
     else {
-      this.#crowd.push(wish)
+      this.#pending.push(request)
       void this.#makeRoom()
     }
   }
 
-  #start(wish: Wish<H>, triesLeft: number): void {
-    const { register, start, keeps } = this.#parts
-    const { path, kind } = wish
+  #start(request: ActivationRequest<H>, triesLeft: number): void {
+    const { register, start, keeps } = this.#deps
+    const { path, kind } = request
     if (keeps?.(path) === false) {
-      wish.answer(undefined)
+      request.answer(undefined)
       return
     }
     register.add(kind, 1)
     kind.tally.activated++
     // The home is assigned synchronously, before the entity runs.
     void start(path, kind).catch((error: unknown) => this.#notStarted(path, error))
-    if (this.#parts.hasHome(path)) this.#resolve(wish, triesLeft)
-    else this.#wake(wish, triesLeft - 1)
+    if (this.#deps.hasHome(path)) this.#resolve(request, triesLeft)
+    else this.#activate(request, triesLeft - 1)
   }
 
   /** A lost thread does not count as an entity failure. */
   #notStarted(path: string, error: unknown): void {
-    const { host, cooldowns } = this.#parts
+    const { host, cooldowns } = this.#deps
     const fault = Fault.wrap(error, 'start-failed', `Cannot activate "${escapeText(path, 120)}"`)
     if (fault.code === 'thread-lost') return
     host.events.emit('failed', { path }, fault)
     cooldowns.note(path, failedExit(fault), host.clock.now())
   }
 
-  #resolve(wish: Wish<H>, triesLeft: number): void {
-    this.#parts.resolve(wish.path, (home) => {
-      if (home === undefined) this.#wake(wish, triesLeft - 1)
-      else wish.answer(home)
+  #resolve(request: ActivationRequest<H>, triesLeft: number): void {
+    this.#deps.resolve(request.path, (home) => {
+      if (home === undefined) this.#activate(request, triesLeft - 1)
+      else request.answer(home)
     })
   }
 
@@ -127,12 +128,12 @@ export class FarAwakener<H> {
     if (this.#isMakingRoom) return
     this.#isMakingRoom = true
     while (this.#serve()) {
-      const [first] = this.#crowd
+      const [first] = this.#pending
       if (first === undefined) break
-      const isKindFull = this.#parts.register.roomFor(first.kind) === 'kind-full'
+      const isKindFull = this.#deps.register.checkCapacity(first.kind) === 'kind-full'
       const name = isKindFull ? first.kind.definition.name : undefined
-      const wanted = isKindFull ? this.#crowd.filter(({ kind }) => kind === first.kind) : this.#crowd
-      const evicted = await this.#parts.evict(name, wanted.length)
+      const wanted = isKindFull ? this.#pending.filter(({ kind }) => kind === first.kind) : this.#pending
+      const evicted = await this.#deps.evict(name, wanted.length)
       first.kind.tally.evicted += evicted
       if (evicted === 0) this.#refuse(wanted)
     }
@@ -141,26 +142,26 @@ export class FarAwakener<H> {
 
   /** Activates as many as capacity allows and returns whether requests remain. */
   #serve(): boolean {
-    const crowd = this.#crowd
-    this.#crowd = []
-    const left = crowd.filter((wish) => {
-      const { hasHome, register } = this.#parts
-      if (hasHome(wish.path)) this.#resolve(wish, wakeTriesMax)
-      else if (register.roomFor(wish.kind) === 'room') this.#start(wish, wakeTriesMax)
+    const pending = this.#pending
+    this.#pending = []
+    const left = pending.filter((request) => {
+      const { hasHome, register } = this.#deps
+      if (hasHome(request.path)) this.#resolve(request, activationTriesMax)
+      else if (register.checkCapacity(request.kind) === 'room') this.#start(request, activationTriesMax)
       else return true
       return false
     })
-    this.#crowd = [...left, ...this.#crowd]
-    return this.#crowd.length > 0
+    this.#pending = [...left, ...this.#pending]
+    return this.#pending.length > 0
   }
 
   /** Nothing could be evicted: queues requests that can wait and rejects the rest. */
-  #refuse(wishes: readonly Wish<H>[]): void {
-    const { host, waiting } = this.#parts
+  #refuse(requests: readonly ActivationRequest<H>[]): void {
+    const { host, waiting } = this.#deps
     const nowMs = host.clock.now()
-    const refused = new Set(wishes)
-    this.#crowd = this.#crowd.filter((wish) => !refused.has(wish))
-    for (const wish of wishes) {
+    const refused = new Set(requests)
+    this.#pending = this.#pending.filter((request) => !refused.has(request))
+    for (const wish of requests) {
       const { path, kind, dueMs, answer } = wish
       const expire = (): void => {
         kind.tally.refusedFull++
@@ -173,7 +174,7 @@ export class FarAwakener<H> {
           dueMs,
           // The request is queued again if there is still no capacity.
           attempt: () => {
-            this.#wake(wish, wakeTriesMax)
+            this.#activate(wish, activationTriesMax)
             return true
           },
           expire,

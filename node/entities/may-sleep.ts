@@ -5,9 +5,9 @@
  * `children` · `timers` non-durable timers · `stash` · `watched` · `watching` · `fresh` its first message has not
  * arrived · `unsaved` pending writes.
  */
-export type AwakeReason = (typeof awakeReasons)[number]
+export type PassivationBlocker = (typeof passivationBlockers)[number]
 
-export const awakeReasons = [
+export const passivationBlockers = [
   'busy',
   'mail',
   'children',
@@ -19,7 +19,7 @@ export const awakeReasons = [
   'unsaved',
 ] as const
 
-export interface SleepFacts {
+export interface PassivationInput {
   readonly isBusy: boolean
   readonly hasMail: boolean
   readonly children: number
@@ -37,7 +37,10 @@ export interface SleepFacts {
  * Returns what prevents passivation, if anything. A fresh entity is eligible after a long idle time, since its
  * first message must have gone elsewhere.
  */
-export function whyAwake(facts: SleepFacts, isLongIdle: boolean): AwakeReason | undefined {
+export function passivationBlocker(
+  facts: PassivationInput,
+  isLongIdle: boolean,
+): PassivationBlocker | undefined {
   if (facts.isBusy) return 'busy'
   if (facts.hasMail) return 'mail'
   if (facts.children > 0) return 'children'

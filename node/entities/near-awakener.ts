@@ -4,37 +4,37 @@ import { absent, ended } from '../../runtime/cell-flags.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { failedExit, STOPPED } from '../../runtime/exit.ts'
 import { activate } from '../../runtime/spawn.ts'
-import { deathFault } from '../../runtime/router.ts'
+import { deadLetterFault } from '../../runtime/router.ts'
 import { lastExit, whenEnded } from '../../runtime/watches.ts'
-import { evictLooksMax } from './residents.ts'
+import { evictScanMax } from './residents.ts'
 import { keyOf } from './register.ts'
 import { offersFull } from './offers-full.ts'
-import type { Awakener } from '../../runtime/awakener.ts'
+import type { Activator } from '../../runtime/awakener.ts'
 import type { DeadReason } from '../../runtime/dead-letters.ts'
 import type { Exit } from '../../runtime/exit.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import type { Cooldowns } from './cooldown.ts'
-import type { EntityKind, EntityRegister } from './register.ts'
-import type { Residents } from './residents.ts'
-import type { WaitingRoom } from './waiting-room.ts'
+import type { EntityType, EntityTypeRegistry } from './register.ts'
+import type { ActivationTable } from './residents.ts'
+import type { ActivationQueue } from './waiting-room.ts'
 
-export interface NearAwakenerParts {
+export interface LocalActivatorDeps {
   readonly runtime: Runtime
-  readonly register: EntityRegister
-  readonly residents: Residents
+  readonly register: EntityTypeRegistry
+  readonly residents: ActivationTable
   readonly cooldowns: Cooldowns
-  readonly waiting: WaitingRoom
+  readonly waiting: ActivationQueue
 }
 
-export class NearAwakener implements Awakener<Cell> {
-  readonly #parts: NearAwakenerParts
+export class LocalActivator implements Activator<Cell> {
+  readonly #deps: LocalActivatorDeps
 
-  constructor(parts: NearAwakenerParts) {
-    this.#parts = parts
+  constructor(deps: LocalActivatorDeps) {
+    this.#deps = deps
   }
 
-  awaken(path: string): Cell | DeadReason | undefined {
-    const kind = this.#parts.register.find(path)
+  activate(path: string): Cell | DeadReason | undefined {
+    const kind = this.#deps.register.find(path)
     if (kind === undefined) return undefined
     const found = this.#attempt(kind, path)
     if (found === 'entities-full') kind.tally.refusedFull++
@@ -42,13 +42,17 @@ export class NearAwakener implements Awakener<Cell> {
     return found
   }
 
-  async awakenLater(path: string, timeoutMs: number, found: (awake: Cell) => Promise<void>): Promise<void> {
-    const { waiting, register, runtime } = this.#parts
+  async activateWhenAvailable(
+    path: string,
+    timeoutMs: number,
+    found: (awake: Cell) => Promise<void>,
+  ): Promise<void> {
+    const { waiting, register, runtime } = this.#deps
     const kind = register.find(path)
     const now = kind !== undefined && waiting.has(path) ? 'entities-full' : kind && this.#attempt(kind, path)
     if (now instanceof Cell) return await found(now)
     const message = { to: { path }, name: 'offer' }
-    if (kind === undefined || now !== 'entities-full') throw deathFault(message, now ?? 'actor-unknown')
+    if (kind === undefined || now !== 'entities-full') throw deadLetterFault(message, now ?? 'actor-unknown')
     if (waiting.isFull) throw offersFull(path, waiting.count)
     return await new Promise<void>((resolve, reject) => {
       waiting.add({
@@ -58,19 +62,19 @@ export class NearAwakener implements Awakener<Cell> {
           const next = this.#attempt(kind, path)
           if (next === 'entities-full') return false
           if (next instanceof Cell) resolve(found(next))
-          else reject(deathFault(message, next))
+          else reject(deadLetterFault(message, next))
           return true
         },
         expire: () => {
           kind.tally.refusedFull++
-          reject(deathFault(message, 'entities-full'))
+          reject(deadLetterFault(message, 'entities-full'))
         },
       })
     })
   }
 
-  #attempt(kind: EntityKind, path: string): Cell | DeadReason {
-    const { cooldowns, runtime } = this.#parts
+  #attempt(kind: EntityType, path: string): Cell | DeadReason {
+    const { cooldowns, runtime } = this.#deps
     const living = this.#living(path)
     if (living !== undefined) return living
     if (cooldowns.isCooling(path, runtime.host.clock.now())) return 'entity-cooling'
@@ -80,12 +84,12 @@ export class NearAwakener implements Awakener<Cell> {
   }
 
   #living(path: string): Cell | undefined {
-    const cell = this.#parts.runtime.host.registry.get(path)
+    const cell = this.#deps.runtime.host.registry.get(path)
     return cell !== undefined && (cell.flags & absent) === 0 ? cell : undefined
   }
 
-  #activate(kind: EntityKind, path: string): Cell | DeadReason {
-    const { register, residents, runtime } = this.#parts
+  #activate(kind: EntityType, path: string): Cell | DeadReason {
+    const { register, residents, runtime } = this.#deps
     const { definition, rules, tally } = kind
     let cell: Cell
     register.add(kind, 1)
@@ -104,25 +108,25 @@ export class NearAwakener implements Awakener<Cell> {
     whenEnded(cell, (exit) => this.#ended(kind, path, exit))
     residents.admit(cell, rules.idleMs)
     // Deliver queued offers before any new ones.
-    this.#parts.waiting.serve(path)
+    this.#deps.waiting.serve(path)
     return cell
   }
 
-  #ended(kind: EntityKind, path: string, exit: Exit): void {
-    const { register, cooldowns, runtime, waiting } = this.#parts
+  #ended(kind: EntityType, path: string, exit: Exit): void {
+    const { register, cooldowns, runtime, waiting } = this.#deps
     register.add(kind, -1)
     register.ended(kind, exit)
     cooldowns.note(path, exit, runtime.host.clock.now())
-    waiting.stir()
+    waiting.scheduleRetry()
   }
 
   /** Evicts the least recently used idle entity if needed. */
-  #makeRoom(kind: EntityKind): boolean {
-    const { register, residents } = this.#parts
+  #makeRoom(kind: EntityType): boolean {
+    const { register, residents } = this.#deps
     const { name } = kind.definition
     // An entity that is reactivated immediately frees no capacity.
-    for (let tries = evictLooksMax; tries > 0; tries--) {
-      const room = register.roomFor(kind, residents.fallingOf(name))
+    for (let tries = evictScanMax; tries > 0; tries--) {
+      const room = register.checkCapacity(kind, residents.passivatingCounts(name))
       if (room === 'room') return true
       const { now, later } = residents.evict(room === 'kind-full' ? name : undefined, 1)
       if (now + later.length === 0) return false

@@ -1,6 +1,6 @@
 // Stops a busy entity between two messages for a shard handoff, and forwards its mailbox to the new owner.
-import { away, ended, halting, paused, restless } from '../../runtime/cell-flags.ts'
-import { drop, sendAfter } from '../../runtime/router.ts'
+import { detached, ended, halting, paused, quiescePending } from '../../runtime/cell-flags.ts'
+import { drop, forwardToRemote } from '../../runtime/router.ts'
 import { quiesce, subtree, unpause } from '../../runtime/quiesce.ts'
 import { finish, halt, requestStop } from '../../runtime/ending.ts'
 import { STOPPED } from '../../runtime/exit.ts'
@@ -8,12 +8,12 @@ import type { Cell } from '../../runtime/cell.ts'
 import type { Envelope } from '../../runtime/envelope.ts'
 
 /** How long to wait for the running handler. After that the mailbox closes and the entity stops when it can. */
-export const oustMsMax = 1_000
+export const handoffStopMsMax = 1_000
 
-export function oust(cell: Cell): void {
+export function stopForHandoff(cell: Cell): void {
   // Already stopping or moving to another thread.
-  if ((cell.flags & (ended | halting | paused | restless | away)) !== 0) return
-  quiesce(cell, { deadlineMs: oustMsMax }, (result) => {
+  if ((cell.flags & (ended | halting | paused | quiescePending | detached)) !== 0) return
+  quiesce(cell, { deadlineMs: handoffStopMsMax }, (result) => {
     if (result !== 'still') {
       requestStop(cell)
       return
@@ -24,7 +24,7 @@ export function oust(cell: Cell): void {
       const mail = takeMail(cell)
       finish(cell, exit)
       // Newer messages also miss locally and queue behind these.
-      for (const envelope of mail) sendAfter(cell, envelope)
+      for (const envelope of mail) forwardToRemote(cell, envelope)
     })
   })
 }
@@ -33,7 +33,7 @@ export function oust(cell: Cell): void {
 function takeMail(cell: Cell): Envelope[] {
   const mail: Envelope[] = []
   for (let next = cell.mailbox.shift(); next !== undefined; next = cell.mailbox.shift()) {
-    if (next.origin?.duty?.isSentAgain === true) drop(cell, next, 'actor-stopped')
+    if (next.origin?.receipt?.willBeRedelivered === true) drop(cell, next, 'actor-stopped')
     else if (next.origin?.wanted === false) drop(cell, next, 'message-unwanted')
     else {
       cell.accepted--

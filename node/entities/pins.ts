@@ -1,16 +1,16 @@
 // Reactivates an entity on its previous thread, so that its messages cannot overtake those of its previous incarnation.
 
 /** How long affinity lasts after passivation; long enough for in-flight messages and any moves that delay them. */
-export const pinMsMax = 60_000
+export const affinityMsMax = 60_000
 /** Maximum entities tracked. Beyond it, the oldest entries are dropped. */
-export const pinsMax = 100_000
+export const affinitiesMax = 100_000
 
 interface Pin {
   readonly thread: number
   readonly untilMs: number
 }
 
-export class Pins {
+export class ThreadAffinity {
   readonly #byPath = new Map<string, Pin>()
 
   get count(): number {
@@ -20,11 +20,11 @@ export class Pins {
   /** Records a passivation. */
   note(path: string, thread: number, nowMs: number): void {
     this.#byPath.delete(path)
-    this.#byPath.set(path, { thread, untilMs: nowMs + pinMsMax })
+    this.#byPath.set(path, { thread, untilMs: nowMs + affinityMsMax })
     // Insertion order is expiry order. Prune up to two entries per insert so that expired ones do not accumulate.
-    let looks = 2
+    let budget = 2
     for (const [oldest, { untilMs }] of this.#byPath) {
-      if (looks-- === 0 || (untilMs > nowMs && this.#byPath.size <= pinsMax)) return
+      if (budget-- === 0 || (untilMs > nowMs && this.#byPath.size <= affinitiesMax)) return
       this.#byPath.delete(oldest)
     }
   }

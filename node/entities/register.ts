@@ -2,7 +2,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import { checkName, checkPath } from '../../runtime/path.ts'
 import { checkResidentMax, readEntityOptions } from './entity-options.ts'
-import { roomFor } from './room.ts'
+import { checkCapacity } from './room.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Exit } from '../../runtime/exit.ts'
 import type { EntityOptions, EntityRules } from './entity-options.ts'
@@ -12,7 +12,7 @@ export const nodeResidentMaxDefault = 1_000_000
 export const entityKindsMax = 10_000
 
 /** Counters for one entity type. */
-export interface EntityTally {
+export interface EntityCounters {
   activated: number
   passivated: number
   /** Passivations made to free capacity. */
@@ -25,12 +25,12 @@ export interface EntityTally {
   refusedCooling: number
 }
 
-export class EntityKind {
+export class EntityType {
   readonly definition: ActorDefinition
   rules: EntityRules
   /** Active or activating entities, in all threads. */
   resident = 0
-  readonly tally: EntityTally = {
+  readonly tally: EntityCounters = {
     activated: 0,
     passivated: 0,
     evicted: 0,
@@ -45,9 +45,9 @@ export class EntityKind {
   }
 }
 
-export class EntityRegister {
+export class EntityTypeRegistry {
   readonly residentMax: number
-  readonly #kinds = new Map<string, EntityKind>()
+  readonly #kinds = new Map<string, EntityType>()
   #resident = 0
 
   /** @throws {Fault} `entity-invalid` */
@@ -55,7 +55,7 @@ export class EntityRegister {
     this.residentMax = checkResidentMax('all definitions', residentMax)
   }
 
-  kinds(): IterableIterator<EntityKind> {
+  kinds(): IterableIterator<EntityType> {
     return this.#kinds.values()
   }
 
@@ -72,13 +72,13 @@ export class EntityRegister {
    * Registers an entity type. Any options given replace the previous ones.
    * @throws {Fault} `entity-invalid` `entity-taken`
    */
-  define(definition: ActorDefinition, options: EntityOptions | undefined): EntityKind {
+  define(definition: ActorDefinition, options: EntityOptions | undefined): EntityType {
     const { name } = definition
     const known = this.#kinds.get(name)
     if (known !== undefined && known.definition !== definition) throw taken(name)
     if (known === undefined) {
       if (this.#kinds.size >= entityKindsMax) throw kindsFull(name, this.#kinds.size)
-      const kind = new EntityKind(definition, readEntityOptions(name, options ?? {}))
+      const kind = new EntityType(definition, readEntityOptions(name, options ?? {}))
       this.#kinds.set(name, kind)
       return kind
     }
@@ -87,7 +87,7 @@ export class EntityRegister {
   }
 
   /** Returns the entity type of a path, if any. */
-  find(path: string): EntityKind | undefined {
+  find(path: string): EntityType | undefined {
     const cut = path.indexOf('/')
     const kind = cut < 0 ? undefined : this.#kinds.get(path.slice(0, cut))
     if (kind === undefined || path.includes('/', cut + 1) || path.includes('$')) return undefined
@@ -99,16 +99,16 @@ export class EntityRegister {
     }
   }
 
-  get(name: string): EntityKind | undefined {
+  get(name: string): EntityType | undefined {
     return this.#kinds.get(name)
   }
 
   /** @param falling passivations in progress, for this type and in total */
-  roomFor(
-    kind: EntityKind,
+  checkCapacity(
+    kind: EntityType,
     falling: { readonly ofKind: number; readonly ofAll: number } = { ofKind: 0, ofAll: 0 },
-  ): ReturnType<typeof roomFor> {
-    return roomFor({
+  ): ReturnType<typeof checkCapacity> {
+    return checkCapacity({
       resident: kind.resident - falling.ofKind,
       residentMax: kind.rules.residentMax,
       nodeResident: this.#resident - falling.ofAll,
@@ -117,13 +117,13 @@ export class EntityRegister {
   }
 
   /** Adjusts the activation counts. */
-  add(kind: EntityKind, by: 1 | -1): void {
+  add(kind: EntityType, by: 1 | -1): void {
     kind.resident += by
     this.#resident += by
   }
 
   /** Counts an exit by cause. */
-  ended({ tally }: EntityKind, exit: Exit): void {
+  ended({ tally }: EntityType, exit: Exit): void {
     if (exit.cause === 'superseded') tally.passivated++
     else if (exit.cause === 'failed') tally.failed++
   }

@@ -2,25 +2,25 @@
 import { Deadline } from '../../runtime/deadline.ts'
 import { ended } from '../../runtime/cell-flags.ts'
 import { outsideOfActors } from '../../runtime/context.ts'
-import { defaultCare } from './before-sleep.ts'
-import { sleepFactsOf } from './idle.ts'
-import { Activation, markOf, Ward } from './activation.ts'
-import { Slumber } from './slumber.ts'
-import { sweepPeriodMs, sweepVerdict } from './sweep-verdict.ts'
-import { whyAwake } from './may-sleep.ts'
+import { defaultPassivationHooks } from './before-sleep.ts'
+import { passivationInputOf } from './idle.ts'
+import { Activation, activityCount, ActivationLru } from './activation.ts'
+import { Passivator } from './slumber.ts'
+import { sweepPeriodMs, sweepDecision } from './sweep-verdict.ts'
+import { passivationBlocker } from './may-sleep.ts'
 import { whenEnded } from '../../runtime/watches.ts'
 import type { Cell, Host } from '../../runtime/cell.ts'
-import type { SleepCare } from './before-sleep.ts'
-import type { AwakeReason } from './may-sleep.ts'
+import type { PassivationHooks } from './before-sleep.ts'
+import type { PassivationBlocker } from './may-sleep.ts'
 
 /** Entities swept per event-loop turn: about 0.1 ms. */
-export const sweepLooksMax = 1_024
+export const sweepBatchMax = 1_024
 /** Least recently used entities examined per eviction. */
-export const evictLooksMax = 128
+export const evictScanMax = 128
 
-const byHost = new WeakMap<Host, Residents>()
+const byHost = new WeakMap<Host, ActivationTable>()
 
-export function residentsOf(host: Host): Residents | undefined {
+export function activationTableOf(host: Host): ActivationTable | undefined {
   return byHost.get(host)
 }
 
@@ -29,57 +29,59 @@ export interface Evicted {
   readonly later: Promise<boolean>[]
 }
 
-export class Residents {
+export class ActivationTable {
   readonly #host: Host
-  readonly #wards = new Map<string, Ward>()
-  readonly #slumber: Slumber
+  readonly #lrus = new Map<string, ActivationLru>()
+  readonly #passivator: Passivator
   readonly #deadline: Deadline
-  #care: SleepCare = defaultCare
+  #hooks: PassivationHooks = defaultPassivationHooks
 
   constructor(host: Host) {
     this.#host = host
     byHost.set(host, this)
     this.#deadline = new Deadline(outsideOfActors(() => this.#sweepAll()))
-    this.#slumber = new Slumber({
-      care: () => this.#care,
-      stays: (activation, reason) => this.#stays(activation, reason),
+    this.#passivator = new Passivator({
+      hooks: () => this.#hooks,
+      cancelled: (activation, reason) => this.#countBlocked(activation, reason),
     })
   }
 
   /** Returns a cell's passivation status, if it is an active entity. */
-  look(cell: Cell): { readonly idleMs: number; readonly reason: AwakeReason | undefined } | undefined {
-    const ward = this.#wards.get(cell.definition.name)
-    for (const activation of ward?.list ?? []) {
+  inspect(
+    cell: Cell,
+  ): { readonly idleMs: number; readonly reason: PassivationBlocker | undefined } | undefined {
+    const lru = this.#lrus.get(cell.definition.name)
+    for (const activation of lru?.list ?? []) {
       if (activation.cell !== cell) continue
-      return { idleMs: activation.ward.idleMs, reason: this.#whyAwake(activation, true) }
+      return { idleMs: activation.lru.idleMs, reason: this.#blocker(activation, true) }
     }
     return undefined
   }
 
   /** Replaces the hooks that run before passivation. */
-  set care(care: SleepCare) {
-    this.#care = care
+  set hooks(hooks: PassivationHooks) {
+    this.#hooks = hooks
   }
 
-  wards(): IterableIterator<Ward> {
-    return this.#wards.values()
+  lrus(): IterableIterator<ActivationLru> {
+    return this.#lrus.values()
   }
 
   /** Passivations in progress, for one type and in total. */
-  fallingOf(name: string): { readonly ofKind: number; readonly ofAll: number } {
-    return { ofKind: this.#wards.get(name)?.falling ?? 0, ofAll: this.#slumber.count }
+  passivatingCounts(name: string): { readonly ofKind: number; readonly ofAll: number } {
+    return { ofKind: this.#lrus.get(name)?.falling ?? 0, ofAll: this.#passivator.count }
   }
 
   /** Starts tracking an entity. */
   admit(cell: Cell, idleMs: number): void {
     const { name } = cell.definition
-    let ward = this.#wards.get(name)
-    if (ward === undefined) this.#wards.set(name, (ward = new Ward(name, idleMs)))
-    ward.idleMs = idleMs
+    let lru = this.#lrus.get(name)
+    if (lru === undefined) this.#lrus.set(name, (lru = new ActivationLru(name, idleMs)))
+    lru.idleMs = idleMs
     const nowMs = this.#host.clock.now()
-    if (ward.list.count === 0) ward.sweptMs = nowMs
-    const activation = new Activation(cell, ward, nowMs)
-    ward.list.add(activation)
+    if (lru.list.count === 0) lru.sweptMs = nowMs
+    const activation = new Activation(cell, lru, nowMs)
+    lru.list.add(activation)
     whenEnded(cell, () => this.#remove(activation))
     this.#arm(nowMs)
   }
@@ -91,120 +93,120 @@ export class Residents {
    */
   evict(name: string | undefined, count: number): Evicted {
     const evicted: Evicted = { now: 0, later: [] }
-    for (const ward of this.#oldestFirst(name)) {
-      this.#evictOf(ward, evicted, count)
+    for (const lru of this.#oldestFirst(name)) {
+      this.#evictOf(lru, evicted, count)
       if (sizeOf(evicted) >= count) break
     }
     return evicted
   }
 
   /** Passivates all eligible entities that match the predicate, regardless of idle time. */
-  async lull(isIt: (path: string) => boolean): Promise<void> {
+  async passivateMatching(matches: (path: string) => boolean): Promise<void> {
     const later: Promise<boolean>[] = []
-    for (const ward of this.#wards.values()) {
-      const chosen = [...ward.list].filter(({ cell }) => isIt(cell.path))
+    for (const lru of this.#lrus.values()) {
+      const chosen = [...lru.list].filter(({ cell }) => matches(cell.path))
       for (const activation of chosen) {
-        if (this.#isGone(activation) || this.#whyAwake(activation, true) !== undefined) continue
-        const sleeps = this.#slumber.fall(activation)
-        if (typeof sleeps !== 'boolean') later.push(sleeps)
+        if (this.#isGone(activation) || this.#blocker(activation, true) !== undefined) continue
+        const passivated = this.#passivator.passivate(activation)
+        if (typeof passivated !== 'boolean') later.push(passivated)
       }
     }
     await Promise.all(later)
   }
 
-  #oldestFirst(name: string | undefined): Ward[] {
-    const named = name === undefined ? undefined : this.#wards.get(name)
+  #oldestFirst(name: string | undefined): ActivationLru[] {
+    const named = name === undefined ? undefined : this.#lrus.get(name)
     if (name !== undefined) return named === undefined ? [] : [named]
-    return [...this.#wards.values()].toSorted(
+    return [...this.#lrus.values()].toSorted(
       (a, b) => (a.list.first?.usedMs ?? Infinity) - (b.list.first?.usedMs ?? Infinity),
     )
   }
 
   /** Prefers entities unused since the last check, then falls back to recently used ones. */
-  #evictOf(ward: Ward, evicted: Evicted, count: number): void {
+  #evictOf(lru: ActivationLru, evicted: Evicted, count: number): void {
     const nowMs = this.#host.clock.now()
-    const lately: Activation[] = []
-    for (let looks = Math.min(evictLooksMax + count, ward.list.count); looks > 0; looks--) {
-      const activation = ward.list.first
+    const recentlyUsed: Activation[] = []
+    for (let budget = Math.min(evictScanMax + count, lru.list.count); budget > 0; budget--) {
+      const activation = lru.list.first
       if (activation === undefined || sizeOf(evicted) >= count) return
       if (this.#isGone(activation)) continue
       const { isChanged, usedMs } = activation
       // Move it to the back first, because passivation may modify the list.
-      this.#use(activation, isChanged ? nowMs : usedMs)
-      const reason = this.#whyAwake(activation, false)
-      if (reason !== undefined) this.#stays(activation, reason)
-      else if (isChanged) lately.push(activation)
+      this.#touch(activation, isChanged ? nowMs : usedMs)
+      const reason = this.#blocker(activation, false)
+      if (reason !== undefined) this.#countBlocked(activation, reason)
+      else if (isChanged) recentlyUsed.push(activation)
       else this.#evict(activation, evicted)
     }
-    for (const activation of lately) {
+    for (const activation of recentlyUsed) {
       if (sizeOf(evicted) >= count) return
-      const maySleep = !activation.isGone && this.#whyAwake(activation, false) === undefined
-      if (maySleep) this.#evict(activation, evicted)
+      const isEligible = !activation.isGone && this.#blocker(activation, false) === undefined
+      if (isEligible) this.#evict(activation, evicted)
     }
   }
 
   #evict(activation: Activation, evicted: Evicted): void {
-    const sleeps = this.#slumber.fall(activation)
-    if (typeof sleeps !== 'boolean') evicted.later.push(sleeps)
-    else if (sleeps) evicted.now++
+    const passivated = this.#passivator.passivate(activation)
+    if (typeof passivated !== 'boolean') evicted.later.push(passivated)
+    else if (passivated) evicted.now++
   }
 
   /** Sweeps each type that is due, with bounded work per turn. */
   #sweepAll(): void {
     const nowMs = this.#host.clock.now()
-    for (const ward of this.#wards.values()) {
-      if (nowMs < ward.sweptMs + sweepPeriodMs(ward.idleMs)) continue
-      ward.sweptMs = nowMs
-      this.#sweep(ward, ward.list.first, nowMs)
+    for (const lru of this.#lrus.values()) {
+      if (nowMs < lru.sweptMs + sweepPeriodMs(lru.idleMs)) continue
+      lru.sweptMs = nowMs
+      this.#sweep(lru, lru.list.first, nowMs)
     }
     this.#arm(nowMs)
   }
 
-  #sweep(ward: Ward, from: Activation | undefined, startMs: number): void {
+  #sweep(lru: ActivationLru, from: Activation | undefined, startMs: number): void {
     let activation = from
-    for (let looks = sweepLooksMax; looks > 0 && activation !== undefined; looks--) {
+    for (let budget = sweepBatchMax; budget > 0 && activation !== undefined; budget--) {
       // The list is in LRU order, so the remaining entries have already been visited.
       if (activation.usedMs >= startMs) return
       const { next } = activation
-      if (!this.#isGone(activation)) this.#look(activation, startMs)
+      if (!this.#isGone(activation)) this.#sweepOne(activation, startMs)
       activation = next
     }
     if (activation === undefined) return
     const cursor = activation
     this.#host.clock.later(() => {
-      if (!cursor.isGone) this.#sweep(ward, cursor, startMs)
+      if (!cursor.isGone) this.#sweep(lru, cursor, startMs)
     })
   }
 
-  #look(activation: Activation, nowMs: number): void {
-    const { usedMs, isChanged, ward } = activation
-    const verdict = sweepVerdict({ isChanged, usedMs, nowMs, idleMs: ward.idleMs })
+  #sweepOne(activation: Activation, nowMs: number): void {
+    const { usedMs, isChanged, lru } = activation
+    const verdict = sweepDecision({ isChanged, usedMs, nowMs, idleMs: lru.idleMs })
     if (verdict === 'wait') return
-    this.#use(activation, nowMs)
+    this.#touch(activation, nowMs)
     if (verdict === 'used') return
-    const reason = this.#whyAwake(activation, true)
-    if (reason === undefined) void this.#slumber.fall(activation)
-    else this.#stays(activation, reason)
+    const reason = this.#blocker(activation, true)
+    if (reason === undefined) void this.#passivator.passivate(activation)
+    else this.#countBlocked(activation, reason)
   }
 
-  #whyAwake({ cell }: Activation, isLongIdle: boolean): AwakeReason | undefined {
-    return whyAwake(
-      sleepFactsOf(cell, (of) => this.#care.isQuiet(of)),
+  #blocker({ cell }: Activation, isLongIdle: boolean): PassivationBlocker | undefined {
+    return passivationBlocker(
+      passivationInputOf(cell, (of) => this.#hooks.isQuiet(of)),
       isLongIdle,
     )
   }
 
   /** Moves an activation to the back of its list. */
-  #use(activation: Activation, usedMs: number): void {
-    const { list } = activation.ward
+  #touch(activation: Activation, usedMs: number): void {
+    const { list } = activation.lru
     list.delete(activation)
     list.add(activation)
     activation.usedMs = Math.max(usedMs, activation.previous?.usedMs ?? usedMs)
-    activation.mark = markOf(activation.cell)
+    activation.mark = activityCount(activation.cell)
   }
 
-  #stays({ ward }: Activation, reason: AwakeReason): void {
-    ward.kept.set(reason, (ward.kept.get(reason) ?? 0) + 1)
+  #countBlocked({ lru }: Activation, reason: PassivationBlocker): void {
+    lru.kept.set(reason, (lru.kept.get(reason) ?? 0) + 1)
   }
 
   /** Detects entities that moved away, for which there is no notification. */
@@ -216,13 +218,13 @@ export class Residents {
   #remove(activation: Activation): void {
     if (activation.isGone) return
     activation.isGone = true
-    activation.ward.list.delete(activation)
+    activation.lru.list.delete(activation)
   }
 
   #arm(nowMs: number): void {
     if (this.#deadline.heapIndex >= 0) return
     let dueMs = Infinity
-    for (const { list, sweptMs, idleMs } of this.#wards.values())
+    for (const { list, sweptMs, idleMs } of this.#lrus.values())
       if (list.count > 0) dueMs = Math.min(dueMs, sweptMs + sweepPeriodMs(idleMs))
     if (dueMs < Infinity) this.#host.timers.add(this.#deadline, Math.max(nowMs + 1, dueMs))
   }

@@ -1,6 +1,6 @@
 // Checks the activation limits.
 
-export interface RoomFacts {
+export interface CapacityInput {
   /** Active or activating entities of this type. */
   readonly resident: number
   readonly residentMax: number
@@ -10,7 +10,7 @@ export interface RoomFacts {
 }
 
 /** `kind-full` requires evicting an entity of the same type, `node-full` one of any type. */
-export function roomFor(facts: RoomFacts): 'room' | 'kind-full' | 'node-full' {
+export function checkCapacity(facts: CapacityInput): 'room' | 'kind-full' | 'node-full' {
   if (facts.resident >= facts.residentMax) return 'kind-full'
   return facts.nodeResident >= facts.nodeResidentMax ? 'node-full' : 'room'
 }

@@ -1,110 +1,110 @@
 // Passivates an entity: persists and stops it, and reactivates it if messages arrived in the meantime.
-import { begin } from '../../runtime/begin.ts'
+import { startIncarnation } from '../../runtime/begin.ts'
 import { closed } from '../../runtime/cell-flags.ts'
 import { finish, halt } from '../../runtime/ending.ts'
 import { STOPPED, SUPERSEDED } from '../../runtime/exit.ts'
-import { besideMessages } from '../../runtime/hook.ts'
-import { sleepFactsOf } from './idle.ts'
-import { whyAwake } from './may-sleep.ts'
+import { withoutMessageContext } from '../../runtime/hook.ts'
+import { passivationInputOf } from './idle.ts'
+import { passivationBlocker } from './may-sleep.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { Exit } from '../../runtime/exit.ts'
-import type { SleepCare } from './before-sleep.ts'
-import type { AwakeReason } from './may-sleep.ts'
+import type { PassivationHooks } from './before-sleep.ts'
+import type { PassivationBlocker } from './may-sleep.ts'
 import type { Activation } from './activation.ts'
 
 /** Maximum concurrent passivations. They do not count as active but still use memory. */
-export const fallingMax = 1_000
+export const passivatingMax = 1_000
 
-export interface SlumberParts {
-  care(): SleepCare
+export interface PassivatorDeps {
+  hooks(): PassivationHooks
   /** Called when a passivation is cancelled. */
-  stays(activation: Activation, reason: AwakeReason): void
+  cancelled(activation: Activation, reason: PassivationBlocker): void
 }
 
-export class Slumber {
-  readonly #parts: SlumberParts
-  readonly #falling = new Set<Activation>()
+export class Passivator {
+  readonly #deps: PassivatorDeps
+  readonly #passivating = new Set<Activation>()
 
-  constructor(parts: SlumberParts) {
-    this.#parts = parts
+  constructor(deps: PassivatorDeps) {
+    this.#deps = deps
   }
 
   /** Passivations in progress. */
   get count(): number {
-    return this.#falling.size
+    return this.#passivating.size
   }
 
   /** Passivates an eligible entity and returns whether it succeeded, synchronously if possible. */
-  fall(activation: Activation): boolean | Promise<boolean> {
-    if (this.#falling.has(activation) || this.#falling.size >= fallingMax) return false
-    const { cell, ward, mark } = activation
-    this.#falling.add(activation)
-    ward.falling++
-    const saved = this.#parts.care().beforeSleep(cell)
+  passivate(activation: Activation): boolean | Promise<boolean> {
+    if (this.#passivating.has(activation) || this.#passivating.size >= passivatingMax) return false
+    const { cell, lru, mark } = activation
+    this.#passivating.add(activation)
+    lru.falling++
+    const saved = this.#deps.hooks().beforePassivate(cell)
     if (saved === undefined) this.#end(activation)
     else void this.#endLater(activation, mark, saved)
-    if (!this.#falling.has(activation)) return activation.isGone
-    return new Promise((resolve) => (activation.whenOver = resolve))
+    if (!this.#passivating.has(activation)) return activation.isGone
+    return new Promise((resolve) => (activation.onPassivated = resolve))
   }
 
   async #endLater(activation: Activation, mark: number, saved: Promise<void>): Promise<void> {
-    let reason: AwakeReason | undefined
+    let reason: PassivationBlocker | undefined
     try {
       await saved
-      reason = this.#whyAwake(activation, mark)
+      reason = this.#blocker(activation, mark)
     } catch {
       // The error is reported where the write was attempted.
       reason = 'unsaved'
     }
     if (!activation.isGone && reason === undefined) this.#end(activation)
     else {
-      this.#over(activation)
-      if (!activation.isGone && reason !== undefined) this.#parts.stays(activation, reason)
-      tell(activation)
+      this.#untrack(activation)
+      if (!activation.isGone && reason !== undefined) this.#deps.cancelled(activation, reason)
+      notifyResult(activation)
     }
   }
 
   /** Any activity during the save cancels the passivation. */
-  #whyAwake(activation: Activation, mark: number): AwakeReason | undefined {
+  #blocker(activation: Activation, mark: number): PassivationBlocker | undefined {
     if (activation.isChanged || mark !== activation.mark) return 'mail'
-    return whyAwake(
-      sleepFactsOf(activation.cell, (cell) => this.#parts.care().isQuiet(cell)),
+    return passivationBlocker(
+      passivationInputOf(activation.cell, (cell) => this.#deps.hooks().isQuiet(cell)),
       true,
     )
   }
 
   #end(activation: Activation): void {
     halt(activation.cell, STOPPED, (exit) => {
-      this.#over(activation)
+      this.#untrack(activation)
       halted(activation, exit)
-      tell(activation)
+      notifyResult(activation)
     })
   }
 
-  #over(activation: Activation): void {
-    if (this.#falling.delete(activation)) activation.ward.falling--
+  #untrack(activation: Activation): void {
+    if (this.#passivating.delete(activation)) activation.lru.falling--
   }
 }
 
-function tell(activation: Activation): void {
-  activation.whenOver?.(activation.isGone)
-  activation.whenOver = undefined
+function notifyResult(activation: Activation): void {
+  activation.onPassivated?.(activation.isGone)
+  activation.onPassivated = undefined
 }
 
 /** Completes the passivation, or reactivates the entity if it has gained messages, offers or watchers. */
-function halted({ cell, ward }: Activation, exit: Exit): void {
+function halted({ cell, lru }: Activation, exit: Exit): void {
   const { host } = cell
   if (exit.cause === 'killed') host.supervision.ended(cell, exit)
-  else if (cell.isOrdered || (cell.flags & closed) !== 0) finish(cell, STOPPED)
+  else if (cell.isStopOrdered || (cell.flags & closed) !== 0) finish(cell, STOPPED)
   else if (isWanted(cell)) {
-    ward.revived++
+    lru.revived++
     host.events.emit('passivated', cell, SUPERSEDED)
     host.events.emit('activated', cell)
-    besideMessages(host, () => begin(cell))
+    withoutMessageContext(host, () => startIncarnation(cell))
   } else finish(cell, SUPERSEDED, 'passivated')
 }
 
 function isWanted(cell: Cell): boolean {
-  const rare = cell.rareIfAny
+  const rare = cell.extrasIfAny
   return !cell.mailbox.isEmpty || (rare?.watchers?.size ?? 0) > 0 || (rare?.offers?.size ?? 0) > 0
 }

@@ -4,9 +4,9 @@ import { outsideOfActors } from '../../runtime/context.ts'
 import type { Host } from '../../runtime/cell.ts'
 
 /** Maximum waiters per node. */
-export const roomWaitersMax = 10_000
+export const activationWaitersMax = 10_000
 /** Poll interval for entities becoming idle. A stopped entity triggers a retry immediately. */
-const roomRetryMs = 50
+const retryMs = 50
 
 export interface Waiter {
   readonly path: string
@@ -17,16 +17,16 @@ export interface Waiter {
   expire(): void
 }
 
-export class WaitingRoom {
+export class ActivationQueue {
   readonly #host: Host
   readonly #deadline: Deadline
-  readonly #stirSoon: () => void = outsideOfActors(() => this.#stir())
+  readonly #retryCallback: () => void = outsideOfActors(() => this.#retry())
   #waiters: Waiter[] = []
-  #isStirring = false
+  #isRetryScheduled = false
 
   constructor(host: Host) {
     this.#host = host
-    this.#deadline = new Deadline(outsideOfActors(() => this.#stir()))
+    this.#deadline = new Deadline(outsideOfActors(() => this.#retry()))
   }
 
   get count(): number {
@@ -34,7 +34,7 @@ export class WaitingRoom {
   }
 
   get isFull(): boolean {
-    return this.#waiters.length >= roomWaitersMax
+    return this.#waiters.length >= activationWaitersMax
   }
 
   /** Whether the entity has waiters, which later requests must queue behind. */
@@ -57,14 +57,14 @@ export class WaitingRoom {
   }
 
   /** Schedules a retry of all waiters in a microtask. */
-  stir(): void {
-    if (this.#waiters.length === 0 || this.#isStirring) return
-    this.#isStirring = true
-    this.#host.clock.soon(this.#stirSoon)
+  scheduleRetry(): void {
+    if (this.#waiters.length === 0 || this.#isRetryScheduled) return
+    this.#isRetryScheduled = true
+    this.#host.clock.soon(this.#retryCallback)
   }
 
-  #stir(): void {
-    this.#isStirring = false
+  #retry(): void {
+    this.#isRetryScheduled = false
     const nowMs = this.#host.clock.now()
     const waiting = this.#waiters
     const stay: Waiter[] = []
@@ -87,7 +87,7 @@ export class WaitingRoom {
   #arm(): void {
     if (this.#waiters.length === 0 || this.#deadline.heapIndex >= 0) return
     const nowMs = this.#host.clock.now()
-    const dueMs = this.#waiters.reduce((least, waiter) => Math.min(least, waiter.dueMs), nowMs + roomRetryMs)
+    const dueMs = this.#waiters.reduce((least, waiter) => Math.min(least, waiter.dueMs), nowMs + retryMs)
     this.#host.timers.add(this.#deadline, Math.max(nowMs + 1, dueMs))
   }
 }

@@ -1,7 +1,7 @@
 // Per-thread statistics for one entity type.
-import type { Ward } from './activation.ts'
+import type { ActivationLru } from './activation.ts'
 
-export interface WardFacts {
+export interface ActivationStats {
   readonly name: string
   readonly resident: number
   readonly falling: number
@@ -10,6 +10,6 @@ export interface WardFacts {
   readonly kept: Readonly<Record<string, number>>
 }
 
-export function wardFacts({ name, list, falling, revived, kept }: Ward): WardFacts {
+export function activationStats({ name, list, falling, revived, kept }: ActivationLru): ActivationStats {
   return { name, resident: list.count, falling, revived, kept: Object.fromEntries(kept) }
 }

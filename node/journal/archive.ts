@@ -2,13 +2,13 @@
 import type { Clock } from '../../runtime/clock.ts'
 import type { CommitCodec } from '../../runtime/commit.ts'
 import type { Journal } from '../../runtime/journal.ts'
-import type { JournalUpkeep } from './upkeep.ts'
+import type { JournalMaintenance } from './upkeep.ts'
 
-export interface Archive {
+export interface JournalAdminContext {
   readonly journal: Journal
   readonly codec: CommitCodec
   /** Undefined for journals without maintenance, such as the in-memory one. */
-  readonly upkeep: JournalUpkeep | undefined
+  readonly upkeep: JournalMaintenance | undefined
   readonly clock: Clock
   readonly node: string | undefined
   readonly cluster: string | undefined

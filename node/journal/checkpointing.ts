@@ -2,9 +2,9 @@
 import { newHead } from './index/head.ts'
 import type { Checkpoint } from './index/checkpoint.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { Damage } from './damage.ts'
-import type { Gate } from './gate.ts'
-import type { Repair } from './repair.ts'
+import type { DamageTracker } from './damage.ts'
+import type { IndexLock } from './gate.ts'
+import type { IndexRepair } from './repair.ts'
 import type { ActorUpdate } from './index/actor-changes.ts'
 import type { RecordIndex } from './index/record-index.ts'
 import type { Owner, Owners } from './owners.ts'
@@ -14,34 +14,34 @@ const retryMs = 1_000
 /** Heads that are read at once. */
 const headsAtOnceMax = 10_000
 
-export interface CheckpointingParts {
+export interface CheckpointerDeps {
   readonly clock: Clock
   readonly index: RecordIndex
   readonly owners: Owners
   readonly tail: Tail
-  readonly gate: Gate
-  readonly damage: Damage
-  readonly repair: Repair
+  readonly gate: IndexLock
+  readonly damage: DamageTracker
+  readonly repair: IndexRepair
   /** Tail size that triggers a checkpoint. */
   readonly checkpointBytes: number
 }
 
-export class Checkpointing {
-  readonly #parts: CheckpointingParts
+export class Checkpointer {
+  readonly #deps: CheckpointerDeps
   /** All records up to this one are in the index. */
   position: number
   /** Estimated log bytes that compaction would free. */
   droppableBytes: number
   /** Called after a checkpoint triggered by tail size. */
-  onMade: () => void = () => {}
+  onCheckpoint: () => void = () => {}
   /** Why the last attempt has failed. */
   failure: unknown = undefined
   #isDue = false
   #isLast = false
   #notBeforeMs = 0
 
-  constructor(parts: CheckpointingParts, { position, droppableBytes }: Checkpoint) {
-    this.#parts = parts
+  constructor(deps: CheckpointerDeps, { position, droppableBytes }: Checkpoint) {
+    this.#deps = deps
     this.position = position
     this.droppableBytes = droppableBytes
   }
@@ -51,13 +51,13 @@ export class Checkpointing {
    * @param tip returns the position after the last durable record
    */
   start(tip: () => number): void {
-    const { tail, clock, checkpointBytes } = this.#parts
+    const { tail, clock, checkpointBytes } = this.#deps
     if (this.#isDue || tail.bytes < checkpointBytes || clock.now() < this.#notBeforeMs) return
     this.#isDue = true
     void this.run(tip).then(
       () => {
         this.#isDue = false
-        this.onMade()
+        this.onCheckpoint()
       },
       () => {
         this.#isDue = false
@@ -69,7 +69,7 @@ export class Checkpointing {
   /** @throws {Fault} `index-damaged` `index-failed` the tail stays as it was */
   async run(tip: () => number): Promise<void> {
     try {
-      await this.#parts.gate.run(() => this.index(tip() - 1))
+      await this.#deps.gate.run(() => this.index(tip() - 1))
       this.failure = undefined
     } catch (error) {
       this.failure = error
@@ -82,7 +82,7 @@ export class Checkpointing {
    * @returns the count of missing sequence numbers
    */
   async index(upTo: number): Promise<number> {
-    const { index, owners } = this.#parts
+    const { index, owners } = this.#deps
     if (upTo <= this.position) return 0
     const due = [...owners.dirty].filter((owner) => (owner.records[0]?.position ?? Infinity) <= upTo)
     await this.#readHeads(due)
@@ -90,14 +90,14 @@ export class Checkpointing {
     let missing = 0
     for (const owner of due) {
       // Copy, because appends continue meanwhile.
-      const records = [...owner.safeRecords(upTo)]
+      const records = [...owner.durableRecords(upTo)]
       const { head, missing: gaps } = owner.headWithGaps(upTo)
       missing += gaps
       updates.push({ id: owner.id, old: owner.stored ?? newHead(), head, records })
     }
     this.droppableBytes = await index.apply(updates, this.#checkpoint(upTo))
     this.position = upTo
-    this.#letGo(due, updates, upTo)
+    this.#trimTail(due, updates, upTo)
     return missing
   }
 
@@ -108,16 +108,16 @@ export class Checkpointing {
   /** Marks a clean shutdown if all records are indexed. Requires the index lock. */
   async end(upTo: number): Promise<void> {
     this.#isLast = this.position === upTo
-    await this.note()
+    await this.saveMetadata()
   }
 
   /** Writes the checkpoint without indexing records. Requires the index lock. */
-  async note(): Promise<void> {
-    await this.#parts.index.setCheckpoint(this.checkpoint)
+  async saveMetadata(): Promise<void> {
+    await this.#deps.index.setCheckpoint(this.checkpoint)
   }
 
   #checkpoint(position: number): Checkpoint {
-    const { damage, owners } = this.#parts
+    const { damage, owners } = this.#deps
     const { suspectUntil, where } = damage
     return {
       position,
@@ -129,28 +129,29 @@ export class Checkpointing {
     }
   }
 
-  #letGo(due: readonly Owner[], updates: readonly ActorUpdate[], upTo: number): void {
-    const { owners, tail } = this.#parts
+  #trimTail(due: readonly Owner[], updates: readonly ActorUpdate[], upTo: number): void {
+    const { owners, tail } = this.#deps
     due.forEach((owner, place) => {
       const update = updates[place]
       if (update === undefined) return
       owner.stored = update.head
       for (const record of update.records) tail.drop(record.size)
       owner.records = owner.records.slice(update.records.length)
-      owners.forgetIdle(owner)
+      owners.evictIfIdle(owner)
     })
     tail.dropTagged(upTo)
   }
 
   async #readHeads(owners: readonly Owner[]): Promise<void> {
-    const { index, repair } = this.#parts
+    const { index, repair } = this.#deps
     const unknown = owners.filter(({ stored }) => stored === undefined)
     for (let from = 0; from < unknown.length; from += headsAtOnceMax) {
       const some = unknown.slice(from, from + headsAtOnceMax)
       const heads = await index.heads(some.map(({ id }) => id))
       for (const [place, owner] of some.entries()) {
         const head = heads[place]
-        owner.stored = head === undefined ? await repair.actor(owner.id, undefined, this.position) : head
+        owner.stored =
+          head === undefined ? await repair.rebuildActor(owner.id, undefined, this.position) : head
       }
     }
   }

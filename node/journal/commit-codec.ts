@@ -1,11 +1,11 @@
 // Encodes commits as record bodies and decodes untrusted bodies.
-import { commitOf } from './commit-shape.ts'
+import { parseCommit } from './commit-shape.ts'
 import { Decoder } from '../../transports/codec/decoder.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { recordBytesMax } from '../../runtime/journal.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
-import type { Commit, CommitCodec, JournalEvent, Letter, TimerChange } from '../../runtime/commit.ts'
+import type { Commit, CommitCodec, JournalEvent, ReliableMessage, TimerChange } from '../../runtime/commit.ts'
 
 /**
  * A body is a positional array of the commit's fields in declaration order, with null for absent fields and no
@@ -30,7 +30,7 @@ export class BodyCodec implements CommitCodec {
   decode(body: Uint8Array): Commit {
     const row = this.#decoder.decode(body, [])
     try {
-      return commitOf(row)
+      return parseCommit(row)
     } catch (error) {
       const { message } = describeThrown(error)
       throw new Fault('frame-malformed', `Cannot read a commit of ${body.byteLength} bytes: ${message}`, {
@@ -85,7 +85,7 @@ function timerRow(timer: TimerChange): unknown[] {
   return [key, name, payload, dueMs, periodMs ?? null, catchUp]
 }
 
-function letterRow({ to, number, name, payload }: Letter): unknown[] {
+function letterRow({ to, number, name, payload }: ReliableMessage): unknown[] {
   return [to, number, name, payload]
 }
 

@@ -1,12 +1,12 @@
 // Validates a decoded array and converts it to a commit.
-import type { CatchUp, Commit, JournalEvent, Letter, TimerChange } from '../../runtime/commit.ts'
+import type { CatchUp, Commit, JournalEvent, ReliableMessage, TimerChange } from '../../runtime/commit.ts'
 
 const fieldCount = 8
 
 type Row = readonly unknown[]
 
 /** @throws {Error} describing the first violation */
-export function commitOf(row: Row): Commit {
+export function parseCommit(row: Row): Commit {
   check(row.length <= fieldCount, `it has ${row.length} fields, there are ${fieldCount}`)
   const [events, state, timers, sender, sent, arrived, handled, replies] = row
   return {
@@ -46,7 +46,7 @@ function timerOf(row: Row): TimerChange {
   }
 }
 
-function letterOf(row: Row): Letter {
+function letterOf(row: Row): ReliableMessage {
   check(row.length === 4, 'a reliable message has a receiver, a number, a name and a payload')
   return {
     to: textOf(row[0], 'the receiver of a reliable message'),
@@ -105,6 +105,6 @@ function catchUpOf(value: unknown): CatchUp {
   return value
 }
 
-function check(condition: boolean, flaw: string): asserts condition {
-  if (!condition) throw new Error(flaw)
+function check(condition: boolean, problem: string): asserts condition {
+  if (!condition) throw new Error(problem)
 }

@@ -3,8 +3,8 @@ import { describeThrown } from '../../runtime/thrown.ts'
 import { checkCancelled, Compactor } from './compactor.ts'
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { Compacted, CompactorOptions, CompactorParts } from './compactor.ts'
-import type { CompactReport, JournalCompactions, UpkeepOptions } from './upkeep.ts'
+import type { Compacted, CompactorOptions, CompactorDeps } from './compactor.ts'
+import type { CompactReport, JournalCompactions, MaintenanceOptions } from './upkeep.ts'
 import type { Findings } from './findings.ts'
 
 /** Droppable bytes in closed segments that trigger compaction; at least one segment. */
@@ -18,16 +18,16 @@ const pauseMs = 4
 const grownShareMax = 0.5
 const retryMs = 60_000
 
-export interface CompactingParts extends CompactorParts {
+export interface CompactionSchedulerDeps extends CompactorDeps {
   readonly clock: Clock
   readonly findings: Findings
   /** Overrides `compactBytesMin`. */
   readonly compactBytes?: number | undefined
 }
 
-export class Compacting {
-  readonly #parts: CompactingParts
-  readonly #life = new AbortController()
+export class CompactionScheduler {
+  readonly #deps: CompactionSchedulerDeps
+  readonly #shutdown = new AbortController()
   /** Resolves when the current compaction succeeds or fails. */
   #running: Promise<void> | undefined = undefined
   #waiting = 0
@@ -38,8 +38,8 @@ export class Compacting {
   #failed = 0
   #bytesFreed = 0
 
-  constructor(parts: CompactingParts) {
-    this.#parts = parts
+  constructor(deps: CompactionSchedulerDeps) {
+    this.#deps = deps
   }
 
   get counts(): JournalCompactions {
@@ -51,16 +51,17 @@ export class Compacting {
     }
   }
 
-  consider(): void {
-    const { clock, log, checkpointing, findings, compactBytes = compactBytesMin } = this.#parts
-    if (this.#running !== undefined || this.#life.signal.aborted || clock.now() < this.#notBeforeMs) return
+  maybeStart(): void {
+    const { clock, log, checkpointing, findings, compactBytes = compactBytesMin } = this.#deps
+    if (this.#running !== undefined || this.#shutdown.signal.aborted || clock.now() < this.#notBeforeMs)
+      return
     const openBytes = log.segments.at(-1)?.bytes ?? 0
     const { droppableBytes } = checkpointing
     if (!isWorthCompacting({ droppableBytes, openBytes, logBytes: log.bytes }, compactBytes)) return
     const hurryFrom = log.bytes * (1 + grownShareMax)
-    const isHurried = (): boolean => this.#waiting > 0 || log.bytes > hurryFrom
-    this.#run({ signal: this.#life.signal, isInBackground: true }, isHurried).catch((error: unknown) => {
-      if (this.#life.signal.aborted) return
+    const isUrgent = (): boolean => this.#waiting > 0 || log.bytes > hurryFrom
+    this.#run({ signal: this.#shutdown.signal, isInBackground: true }, isUrgent).catch((error: unknown) => {
+      if (this.#shutdown.signal.aborted) return
       this.#failed++
       this.#notBeforeMs = clock.now() + retryMs
       const text = `a compaction in the background has failed: ${describeThrown(error).message}`
@@ -69,11 +70,11 @@ export class Compacting {
   }
 
   /** Compacts after any running compaction, which is unthrottled meanwhile. */
-  async compact(options: UpkeepOptions): Promise<CompactReport> {
+  async compact(options: MaintenanceOptions): Promise<CompactReport> {
     this.#waiting++
     try {
       this.#endPause?.()
-      while (this.#running !== undefined) await endOr(this.#running, options.signal)
+      while (this.#running !== undefined) await waitOrCancel(this.#running, options.signal)
     } finally {
       this.#waiting--
     }
@@ -83,13 +84,13 @@ export class Compacting {
 
   /** Cancels background compaction. */
   close(): void {
-    this.#life.abort()
+    this.#shutdown.abort()
     this.#endPause?.()
   }
 
-  #run(options: Omit<CompactorOptions, 'pace'>, isHurried: () => boolean): Promise<Compacted> {
-    const pace = (bytes: number): Promise<void> | undefined => this.#pace(bytes, isHurried)
-    const running = new Compactor(this.#parts, { ...options, pace }).run()
+  #run(options: Omit<CompactorOptions, 'pace'>, isUrgent: () => boolean): Promise<Compacted> {
+    const pace = (bytes: number): Promise<void> | undefined => this.#throttle(bytes, isUrgent)
+    const running = new Compactor(this.#deps, { ...options, pace }).run()
     this.#running = running.then(
       ({ bytesFreed }) => {
         this.#running = undefined
@@ -103,13 +104,13 @@ export class Compacting {
     return running
   }
 
-  #pace(bytes: number, isHurried: () => boolean): Promise<void> | undefined {
+  #throttle(bytes: number, isUrgent: () => boolean): Promise<void> | undefined {
     this.#bytesInTurn += bytes
     if (this.#bytesInTurn < bytesInTurnMax) return undefined
     this.#bytesInTurn = 0
-    const { clock } = this.#parts
+    const { clock } = this.#deps
     return new Promise((resolve) => {
-      if (isHurried() || this.#life.signal.aborted) {
+      if (isUrgent() || this.#shutdown.signal.aborted) {
         clock.later(resolve)
         return
       }
@@ -131,7 +132,7 @@ export function isWorthCompacting(
   return droppableBytes - openBytes > bytesMin && droppableBytes > logBytes * compactShareMin
 }
 
-async function endOr(running: Promise<void>, signal: CancelSignal | undefined): Promise<void> {
+async function waitOrCancel(running: Promise<void>, signal: CancelSignal | undefined): Promise<void> {
   if (signal === undefined) return running
   const { promise: cancelled, resolve } = Promise.withResolvers<void>()
   const cancel = (): void => resolve()

@@ -3,10 +3,10 @@ import { abortSignalOf } from './abort-signal.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isSuperseded } from './index/head.ts'
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
-import type { Checkpointing } from './checkpointing.ts'
-import type { CompactReport, UpkeepOptions } from './upkeep.ts'
+import type { Checkpointer } from './checkpointing.ts'
+import type { CompactReport, MaintenanceOptions } from './upkeep.ts'
 import type { CompactionOutcome } from './log/compaction.ts'
-import type { Gate } from './gate.ts'
+import type { IndexLock } from './gate.ts'
 import type { Head } from './index/head.ts'
 import type { Log } from './log/log.ts'
 import type { RecordIndex } from './index/record-index.ts'
@@ -21,15 +21,15 @@ export const actorsCompactedMax = 250_000
 /** Maximum stale tag entries removed from the index; the rest remain as dangling entries. */
 const tagsForgottenMax = 100_000
 
-export interface CompactorParts {
+export interface CompactorDeps {
   readonly log: Log
   readonly index: RecordIndex
-  readonly gate: Gate
-  readonly checkpointing: Checkpointing
+  readonly gate: IndexLock
+  readonly checkpointing: Checkpointer
   readonly tip: () => number
 }
 
-export interface CompactorOptions extends UpkeepOptions {
+export interface CompactorOptions extends MaintenanceOptions {
   /** Skips unindexed records instead of checkpointing first. */
   readonly isInBackground: boolean
   /** Throttling hook, awaited with the number of bytes processed. */
@@ -44,20 +44,20 @@ export interface Compacted extends CompactReport {
 type Bounds = Pick<Head, 'floor' | 'previousSeq' | 'position' | 'keepPosition' | 'wakePosition'>
 
 export class Compactor {
-  readonly #parts: CompactorParts
+  readonly #deps: CompactorDeps
   readonly #options: CompactorOptions
   readonly #bounds = new Map<string, Bounds>()
   readonly #tags: (readonly [tag: string, position: number])[] = []
   #indexedUpTo = 0
 
-  constructor(parts: CompactorParts, options: CompactorOptions) {
-    this.#parts = parts
+  constructor(deps: CompactorDeps, options: CompactorOptions) {
+    this.#deps = deps
     this.#options = options
   }
 
   /** Runs one pass per `actorsCompactedMax` actors. */
   async run(): Promise<Compacted> {
-    const { log, checkpointing, gate, index, tip } = this.#parts
+    const { log, checkpointing, gate, index, tip } = this.#deps
     if (!this.#options.isInBackground) await checkpointing.run(tip)
     this.#indexedUpTo = checkpointing.position
     const segmentsBefore = log.segments.length
@@ -88,7 +88,7 @@ export class Compactor {
   async #pass(): Promise<CompactionOutcome> {
     const { progress, signal, pace } = this.#options
     try {
-      return await this.#parts.log.compact((record) => this.#isKept(record), {
+      return await this.#deps.log.compact((record) => this.#isKept(record), {
         pace,
         ...(signal === undefined ? {} : { signal: abortSignalOf(signal) }),
         ...(progress === undefined ? {} : { progress }),
@@ -104,7 +104,7 @@ export class Compactor {
    * at the end.
    */
   async #readBounds(start: string | undefined): Promise<string | undefined> {
-    const { gate, index } = this.#parts
+    const { gate, index } = this.#deps
     let after = start
     while (this.#bounds.size < actorsCompactedMax) {
       checkCancelled(this.#options.signal, 'compact the journal')
@@ -129,7 +129,7 @@ export class Compactor {
     if (record.position > this.#indexedUpTo) return true
     const bounds = this.#bounds.get(record.id)
     if (bounds === undefined || !isSuperseded(bounds, record.kind, record.seq)) return true
-    if (isWitness(bounds, record)) return true
+    if (isNeededForRebuild(bounds, record)) return true
     for (const tag of record.tags)
       if (this.#tags.length < tagsForgottenMax) this.#tags.push([tag, record.position])
     return false
@@ -137,7 +137,7 @@ export class Compactor {
 }
 
 /** Whether rebuilding the index without this record would yield a different head. */
-function isWitness(bounds: Bounds, { position }: StoredRecord): boolean {
+function isNeededForRebuild(bounds: Bounds, { position }: StoredRecord): boolean {
   // Includes a record that clears the wake time, since an older one that sets it may be retained.
   return position === bounds.position || position === bounds.keepPosition || position === bounds.wakePosition
 }

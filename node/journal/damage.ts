@@ -1,6 +1,6 @@
 // Tracks which actors may have lost records, and how much loss an operator has accepted.
 import { Fault } from '../../runtime/fault.ts'
-import { sealBytes, seal, unsealed } from './index/sealed.ts'
+import { checksumBytes, writeChecksum, verifyChecksum } from './index/sealed.ts'
 import { troubleOf } from './log/log-faults.ts'
 import { writeAll } from './log/write-all.ts'
 import type { Head } from './index/head.ts'
@@ -8,9 +8,9 @@ import type { DurableDisk } from '../../runtime/disk.ts'
 
 /** The file below the journal's folder that says which loss was accepted. */
 const acceptedFile = 'accepted-loss'
-const acceptedBytes = sealBytes + 8
+const acceptedBytes = checksumBytes + 8
 
-export class Damage {
+export class DamageTracker {
   readonly #disk: DurableDisk
   readonly #folder: string
   /** Loss up to this position is accepted. */
@@ -20,8 +20,8 @@ export class Damage {
   /** Description of the damaged location. */
   where = ''
 
-  static async open(disk: DurableDisk, folder: string): Promise<Damage> {
-    return new Damage(disk, folder, await readAccepted(disk, `${folder}/${acceptedFile}`))
+  static async open(disk: DurableDisk, folder: string): Promise<DamageTracker> {
+    return new DamageTracker(disk, folder, await readAccepted(disk, `${folder}/${acceptedFile}`))
   }
 
   private constructor(disk: DurableDisk, folder: string, acceptedUntil: number) {
@@ -66,18 +66,18 @@ export class Damage {
 
   /** Durably accepts all loss up to a position. */
   async accept(until: number): Promise<void> {
-    const beside = `${this.#folder}/${acceptedFile}.new`
+    const temporaryPath = `${this.#folder}/${acceptedFile}.new`
     const value = Buffer.alloc(acceptedBytes)
-    value.writeDoubleBE(until, sealBytes)
-    await this.#disk.remove(beside).catch(ignoreMissing)
-    const file = await this.#disk.open(beside, 'create')
+    value.writeDoubleBE(until, checksumBytes)
+    await this.#disk.remove(temporaryPath).catch(ignoreMissing)
+    const file = await this.#disk.open(temporaryPath, 'create')
     try {
-      await writeAll(file, seal(value), 0)
+      await writeAll(file, writeChecksum(value), 0)
       await file.sync()
     } finally {
       await file.close()
     }
-    await this.#disk.rename(beside, `${this.#folder}/${acceptedFile}`)
+    await this.#disk.rename(temporaryPath, `${this.#folder}/${acceptedFile}`)
     await this.#disk.syncFolder(this.#folder)
     this.acceptedUntil = Math.max(this.acceptedUntil, until)
     if (this.suspectUntil <= this.acceptedUntil) this.clearSuspicion()
@@ -104,7 +104,7 @@ async function readAccepted(disk: DurableDisk, path: string): Promise<number> {
     try {
       const value = Buffer.alloc(acceptedBytes)
       const bytes = await file.read(value, 0)
-      return bytes === acceptedBytes ? (unsealed(value)?.readDoubleBE(sealBytes) ?? 0) : 0
+      return bytes === acceptedBytes ? (verifyChecksum(value)?.readDoubleBE(checksumBytes) ?? 0) : 0
     } finally {
       await file.close()
     }

@@ -1,10 +1,10 @@
 // The on-disk `Journal`: a segmented log and an index that can be rebuilt from it.
 import { Fault } from '../../runtime/fault.ts'
-import { Compacting } from './compacting.ts'
-import { Reading } from './reading.ts'
+import { CompactionScheduler } from './compacting.ts'
+import { JournalReader } from './reading.ts'
 import { Recovery } from './recovery.ts'
-import { Verifier } from './verifier.ts'
-import { closed, fenced, shown, tooLarge } from './refused-append.ts'
+import { StorageVerifier } from './verifier.ts'
+import { closed, fenced, describeRecord, tooLarge } from './refused-append.ts'
 import { tailBytesMax } from './tail.ts'
 import type {
   Append,
@@ -15,41 +15,41 @@ import type {
   JournalHead,
   JournalRecord,
 } from '../../runtime/journal.ts'
-import type { Checkpointing } from './checkpointing.ts'
+import type { Checkpointer } from './checkpointing.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type {
   CompactReport,
   JournalFinding,
   JournalSizes,
-  JournalUpkeep,
-  UpkeepOptions,
+  JournalMaintenance,
+  MaintenanceOptions,
   VerifyReport,
 } from './upkeep.ts'
-import type { Damage } from './damage.ts'
+import type { DamageTracker } from './damage.ts'
 import type { DiskLock } from '../../runtime/disk.ts'
 import type { Findings } from './findings.ts'
-import type { Gate } from './gate.ts'
+import type { IndexLock } from './gate.ts'
 import type { Log } from './log/log.ts'
 import type { Owner, Owners } from './owners.ts'
 import type { RecordIndex } from './index/record-index.ts'
-import type { Repair } from './repair.ts'
-import type { Trial } from './trial.ts'
+import type { IndexRepair } from './repair.ts'
+import type { CrashLoopGuard } from './trial.ts'
 import type { Tail, TailRecord } from './tail.ts'
 
 type Done = (fault: Fault | undefined) => void
 
-export interface DiskJournalParts {
+export interface DiskJournalDeps {
   readonly clock: Clock
   readonly lock: DiskLock
-  readonly trial: Trial
+  readonly trial: CrashLoopGuard
   readonly log: Log
   readonly index: RecordIndex
   readonly owners: Owners
   readonly tail: Tail
-  readonly gate: Gate
-  readonly damage: Damage
-  readonly repair: Repair
-  readonly checkpointing: Checkpointing
+  readonly gate: IndexLock
+  readonly damage: DamageTracker
+  readonly repair: IndexRepair
+  readonly checkpointing: Checkpointer
   readonly checkpointBytes: number
   readonly findings: Findings
   /** Deletes the closed index, so that the next open rebuilds it. */
@@ -57,31 +57,31 @@ export interface DiskJournalParts {
   readonly compactBytes?: number | undefined
 }
 
-export class DiskJournal implements Journal, JournalUpkeep {
-  readonly #parts: DiskJournalParts
+export class DiskJournal implements Journal, JournalMaintenance {
+  readonly #deps: DiskJournalDeps
   readonly #log: Log
   readonly #owners: Owners
   readonly #tail: Tail
   readonly #recovery: Recovery
-  readonly #reading: Reading
-  readonly #compacting: Compacting
+  readonly #reader: JournalReader
+  readonly #compactions: CompactionScheduler
   readonly #listeners = new Set<() => void>()
   readonly #checkpointBytes: number
   readonly #tip = (): number => this.#log.tip
   #closing: Promise<void> | undefined = undefined
 
-  constructor(parts: DiskJournalParts) {
-    this.#parts = parts
-    this.#log = parts.log
-    this.#owners = parts.owners
-    this.#tail = parts.tail
-    this.#checkpointBytes = parts.checkpointBytes
-    const indexedUpTo = (): number => parts.checkpointing.position
-    this.#recovery = new Recovery({ ...parts, indexedUpTo })
-    this.#reading = new Reading({ ...parts, indexedUpTo })
-    this.#compacting = new Compacting({ ...parts, tip: this.#tip })
-    parts.checkpointing.onMade = () => this.#compacting.consider()
-    parts.log.onSafe = () => {
+  constructor(deps: DiskJournalDeps) {
+    this.#deps = deps
+    this.#log = deps.log
+    this.#owners = deps.owners
+    this.#tail = deps.tail
+    this.#checkpointBytes = deps.checkpointBytes
+    const indexedUpTo = (): number => deps.checkpointing.position
+    this.#recovery = new Recovery({ ...deps, indexedUpTo })
+    this.#reader = new JournalReader({ ...deps, indexedUpTo })
+    this.#compactions = new CompactionScheduler({ ...deps, tip: this.#tip })
+    deps.checkpointing.onCheckpoint = () => this.#compactions.maybeStart()
+    deps.log.onDurable = () => {
       for (const listener of this.#listeners) listener()
     }
   }
@@ -91,12 +91,12 @@ export class DiskJournal implements Journal, JournalUpkeep {
   }
 
   get mayLack(): boolean {
-    const { damaged, isCut } = this.#parts.findings
+    const { damaged, isCut } = this.#deps.findings
     return damaged > 0 || isCut
   }
 
   get findings(): readonly JournalFinding[] {
-    return this.#parts.findings.list
+    return this.#deps.findings.list
   }
 
   async recover(
@@ -115,9 +115,9 @@ export class DiskJournal implements Journal, JournalUpkeep {
 
   append(append: Append, done: Done, written?: () => void): void {
     const owner = this.#owners.get(append.id)
-    const flaw = this.#flaw(owner, append)
-    if (flaw !== undefined || owner === undefined) {
-      this.#log.tell(() => done(flaw))
+    const problem = this.#validate(owner, append)
+    if (problem !== undefined || owner === undefined) {
+      this.#log.enqueueCallback(() => done(problem))
       return
     }
     const record = this.#tail.take(append)
@@ -135,12 +135,12 @@ export class DiskJournal implements Journal, JournalUpkeep {
 
   async read(id: string, fromSeq: number, countMax: number): Promise<readonly JournalRecord[]> {
     this.#checkOpen(`read the records of "${id}"`)
-    return this.#reading.read(id, fromSeq, countMax)
+    return this.#reader.read(id, fromSeq, countMax)
   }
 
   async feed(from: number, options: FeedOptions): Promise<FeedPage> {
     this.#checkOpen('read the journal')
-    return this.#reading.feed(from, options)
+    return this.#reader.feed(from, options)
   }
 
   onTip(listener: () => void): () => void {
@@ -152,12 +152,12 @@ export class DiskJournal implements Journal, JournalUpkeep {
 
   async head(id: string): Promise<JournalHead | undefined> {
     this.#checkOpen(`look for "${id}" in the journal`)
-    return this.#reading.head(id)
+    return this.#reader.head(id)
   }
 
   async heads(after: string | undefined, countMax: number): Promise<readonly JournalHead[]> {
     this.#checkOpen('list the journal')
-    return this.#reading.heads(after, countMax)
+    return this.#reader.heads(after, countMax)
   }
 
   async wakes(
@@ -165,13 +165,13 @@ export class DiskJournal implements Journal, JournalUpkeep {
     countMax: number,
   ): Promise<readonly { readonly id: string; readonly wakeMs: number }[]> {
     this.#checkOpen('read due wake times')
-    return this.#reading.wakes(untilMs, countMax)
+    return this.#reader.wakes(untilMs, countMax)
   }
 
   sizes(): JournalSizes {
     const { bytes, segments } = this.#log
-    const { droppableBytes } = this.#parts.checkpointing
-    const compactions = this.#compacting.counts
+    const { droppableBytes } = this.#deps.checkpointing
+    const compactions = this.#compactions.counts
     return {
       logBytes: bytes,
       segments: segments.length,
@@ -181,22 +181,22 @@ export class DiskJournal implements Journal, JournalUpkeep {
     }
   }
 
-  async verify(options: UpkeepOptions): Promise<VerifyReport> {
+  async verify(options: MaintenanceOptions): Promise<VerifyReport> {
     this.#checkOpen('verify the journal')
-    return new Verifier({ ...this.#parts, tip: this.#tip }).run(options)
+    return new StorageVerifier({ ...this.#deps, tip: this.#tip }).run(options)
   }
 
-  async compact(options: UpkeepOptions): Promise<CompactReport> {
+  async compact(options: MaintenanceOptions): Promise<CompactReport> {
     this.#checkOpen('compact the journal')
-    return this.#compacting.compact(options)
+    return this.#compactions.compact(options)
   }
 
   async acceptLoss(): Promise<void> {
     this.#checkOpen('accept a loss')
-    const { gate, damage, checkpointing } = this.#parts
+    const { gate, damage, checkpointing } = this.#deps
     await gate.run(async () => {
       await damage.accept(Math.max(this.#log.tip - 1, damage.suspectUntil))
-      await checkpointing.note()
+      await checkpointing.saveMetadata()
     })
   }
 
@@ -206,21 +206,21 @@ export class DiskJournal implements Journal, JournalUpkeep {
   }
 
   async #end(): Promise<void> {
-    this.#compacting.close()
+    this.#compactions.close()
     try {
       await this.#log.close()
     } finally {
-      await this.#leave()
+      await this.#releaseFolder()
     }
   }
 
-  async #leave(): Promise<void> {
-    const { checkpointing, discardIndex, gate, index, lock, repair, trial } = this.#parts
+  async #releaseFolder(): Promise<void> {
+    const { checkpointing, discardIndex, gate, index, lock, repair, trial } = this.#deps
     // Unindexed records are replayed from the log on the next open.
     await checkpointing.run(this.#tip).catch(() => {})
     await gate.run(() => checkpointing.end(this.#log.tip - 1)).catch(() => {})
     await gate
-      .shut(
+      .close(
         () => index.close(),
         () => closed('read the journal'),
       )
@@ -232,22 +232,22 @@ export class DiskJournal implements Journal, JournalUpkeep {
     await lock.release()
   }
 
-  #flaw(owner: Owner | undefined, append: Append): Fault | undefined {
-    if (this.#closing !== undefined) return closed(`append ${shown(append)}`)
+  #validate(owner: Owner | undefined, append: Append): Fault | undefined {
+    if (this.#closing !== undefined) return closed(`append ${describeRecord(append)}`)
     const large = tooLarge(append)
     if (large !== undefined) return large
-    const flaw = owner === undefined ? fenced(append, undefined) : owner.flaw(append)
-    if (flaw !== undefined || this.#tail.bytes < tailBytesMax) return flaw
-    this.#parts.checkpointing.start(this.#tip)
+    const problem = owner === undefined ? fenced(append, undefined) : owner.validate(append)
+    if (problem !== undefined || this.#tail.bytes < tailBytesMax) return problem
+    this.#deps.checkpointing.start(this.#tip)
     return new Fault(
       'journal-busy',
-      `Cannot append ${shown(append)}: ${this.#tail.bytes} of ${tailBytesMax} bytes wait for the index`,
+      `Cannot append ${describeRecord(append)}: ${this.#tail.bytes} of ${tailBytesMax} bytes wait for the index`,
       {
         hint: 'Retry when the index has caught up; check the disk if it does not.',
         details: { id: append.id, tailBytes: this.#tail.bytes },
-        ...(this.#parts.checkpointing.failure === undefined
+        ...(this.#deps.checkpointing.failure === undefined
           ? {}
-          : { cause: this.#parts.checkpointing.failure }),
+          : { cause: this.#deps.checkpointing.failure }),
       },
     )
   }
@@ -259,10 +259,10 @@ export class DiskJournal implements Journal, JournalUpkeep {
     }
     try {
       owner.settle(record, fault)
-      if (fault !== undefined) this.#owners.forgetIdle(owner)
+      if (fault !== undefined) this.#owners.evictIfIdle(owner)
       done(fault)
     } finally {
-      if (this.#tail.bytes >= this.#checkpointBytes) this.#parts.checkpointing.start(this.#tip)
+      if (this.#tail.bytes >= this.#checkpointBytes) this.#deps.checkpointing.start(this.#tip)
     }
   }
 

@@ -81,10 +81,10 @@ function kindOf(value: ArrayBufferView | ArrayBufferLike): BytesKind {
  * @throws {TypeError} that says what is wrong, with the path to it
  */
 export function fromExactJson(json: unknown, refAt: (path: string) => unknown): unknown {
-  return new Reading(refAt).read(json)
+  return new ExactJsonDecoder(refAt).read(json)
 }
 
-class Reading {
+class ExactJsonDecoder {
   readonly #refAt: (path: string) => unknown
   readonly #steps: (string | number)[] = []
 
@@ -134,7 +134,7 @@ class Reading {
       case '$set':
         return new Set(this.#list(mark, content).map((member, index) => this.#under(index, member)))
       case '$record':
-        return this.#dollared(this.#pairs(mark, content))
+        return this.#escapedRecord(this.#pairs(mark, content))
       case '$bytes':
         return this.#bytes(content, entries[1])
       case '$ref':
@@ -177,7 +177,7 @@ class Reading {
   }
 
   /** A record with keys that start with `$`. */
-  #dollared(pairs: readonly [unknown, unknown][]): Record<string, unknown> {
+  #escapedRecord(pairs: readonly [unknown, unknown][]): Record<string, unknown> {
     const record: Record<string, unknown> = {}
     for (const [key, member] of pairs) {
       if (typeof key !== 'string' || refusedKeys.has(key)) return this.#refuse('an invalid key')

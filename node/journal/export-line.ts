@@ -1,7 +1,7 @@
 // The JSON Lines export format: a header, one line per record or wake time, and a trailer.
 import { Fault } from '../../runtime/fault.ts'
 import { isPath } from '../../runtime/path.ts'
-import { jsonFlaw } from './json-flaw.ts'
+import { locateJsonError } from './json-flaw.ts'
 import { toExactJson } from './exact-json.ts'
 import type { CommitCodec } from '../../runtime/commit.ts'
 import type { JournalRecord, RecordKind } from '../../runtime/journal.ts'
@@ -57,13 +57,21 @@ export function headText(head: ExportHead): string {
 }
 
 export function wakeText(id: string, wakeMs: number): string {
-  return JSON.stringify({ wake: id, at: timeOut(wakeMs) })
+  return JSON.stringify({ wake: id, at: formatTime(wakeMs) })
 }
 
 export function recordText(record: JournalRecord, codec: CommitCodec): string {
   const { id, seq, epoch, kind, atMs, position, tags, body } = record
-  const front = { id, seq, epoch, kind, at: timeOut(atMs), position, ...(tags.length === 0 ? {} : { tags }) }
-  const said = saidText(body, codec)
+  const front = {
+    id,
+    seq,
+    epoch,
+    kind,
+    at: formatTime(atMs),
+    position,
+    ...(tags.length === 0 ? {} : { tags }),
+  }
+  const said = commitText(body, codec)
   return `${JSON.stringify(front).slice(0, -1)},${said ?? `"body":"${base64(body)}"`}}`
 }
 
@@ -72,7 +80,7 @@ export function endText(end: ExportEnd): string {
 }
 
 /** The commit as JSON; undefined if it must be exported as bytes. */
-function saidText(body: Uint8Array, codec: CommitCodec): string | undefined {
+function commitText(body: Uint8Array, codec: CommitCodec): string | undefined {
   if (body.byteLength === 0) return undefined
   try {
     const text = `"commit":${JSON.stringify(toExactJson(codec.decode(body)))}`
@@ -88,7 +96,7 @@ function base64(body: Uint8Array): string {
 }
 
 /** Uses an ISO date if that is lossless. */
-function timeOut(ms: number): string | number {
+function formatTime(ms: number): string | number {
   const isDate = Number.isInteger(ms) && ms > 0 && ms < 253_402_300_800_000
   return isDate ? new Date(ms).toISOString() : ms
 }
@@ -98,7 +106,7 @@ function timeOut(ms: number): string | number {
  * @param number from 1
  * @throws {Fault} `export-malformed` with line and column
  */
-export function lineOf(text: string, number: number): ExportLine {
+export function parseLine(text: string, number: number): ExportLine {
   const fields = new Fields(text, number)
   if (fields.has('id')) return { is: 'record', record: recordOf(fields) }
   if (fields.has('wake')) return { is: 'wake', id: fields.path('wake'), wakeMs: fields.time('at') }
@@ -171,7 +179,7 @@ class Fields {
     try {
       return JSON.parse(this.#text)
     } catch {
-      const { column, what } = jsonFlaw(this.#text)
+      const { column, what } = locateJsonError(this.#text)
       throw malformed(this.#number, column, what)
     }
   }

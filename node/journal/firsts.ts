@@ -1,6 +1,6 @@
 // Selects the k smallest names without sorting all of them.
 
-export class Firsts {
+export class TopK {
   readonly #most: number
   #names: Set<string>
   /** Names after this one cannot be in the result. */
@@ -12,7 +12,7 @@ export class Firsts {
     if (this.#names.size >= most) this.list()
   }
 
-  isOne(name: string): boolean {
+  isCandidate(name: string): boolean {
     return this.#last === undefined || name <= this.#last
   }
 

@@ -1,7 +1,7 @@
 // A FIFO lock that serializes access to the index.
 import { Fault } from '../../runtime/fault.ts'
 
-export class Gate {
+export class IndexLock {
   /** A task failed on index damage that was not repaired. */
   hasFoundDamage = false
   #last: Promise<unknown> = Promise.resolve()
@@ -18,7 +18,7 @@ export class Gate {
   }
 
   /** Runs a final task and rejects later ones. */
-  shut(task: () => Promise<void>, refusal: () => Error): Promise<void> {
+  close(task: () => Promise<void>, refusal: () => Error): Promise<void> {
     const result = this.run(task)
     this.#refusal = refusal
     return result

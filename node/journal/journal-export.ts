@@ -2,11 +2,11 @@
 import { cancelledFault } from '../verbs/within.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { actorGlob } from '../projections/actor-glob.ts'
-import { ownPrefix } from '../projections/event-filter.ts'
+import { checkpointPrefix } from '../projections/event-filter.ts'
 import { ExportWriter } from './export-file.ts'
 import { endText, exportFormat, headText, recordText, wakeText } from './export-line.ts'
 import type { DurableDisk } from '../../runtime/disk.ts'
-import type { Archive } from './archive.ts'
+import type { JournalAdminContext } from './archive.ts'
 
 /** Page length: typically 64 KiB, at most 2 GiB. */
 export const exportRecordsMax = 128
@@ -24,7 +24,7 @@ export interface Exported {
 }
 
 /** Cancellation and progress reporting for long operations. */
-export interface Following {
+export interface ProgressOptions {
   readonly signal: AbortSignal
   readonly progress?: ((done: number, all: number) => void) | undefined
 }
@@ -34,14 +34,14 @@ export interface Following {
  * @throws {Fault} `file-unwritable` `command-cancelled` and those of the journal
  */
 export async function exportJournal(
-  archive: Archive,
+  archive: JournalAdminContext,
   disk: DurableDisk,
   request: ExportRequest,
-  following: Following,
+  options: ProgressOptions,
 ): Promise<Exported> {
   const writer = await ExportWriter.create(disk, request.file)
   try {
-    const records = await writeAll(archive, writer, request, following)
+    const records = await writeAll(archive, writer, request, options)
     await writer.write(endText({ records, ...writer.sum }))
     const { bytes } = writer
     await writer.finish()
@@ -53,21 +53,21 @@ export async function exportJournal(
 }
 
 async function writeAll(
-  archive: Archive,
+  archive: JournalAdminContext,
   writer: ExportWriter,
   { actors }: ExportRequest,
-  { signal, progress }: Following,
+  { signal, progress }: ProgressOptions,
 ): Promise<number> {
   const { journal, codec, clock } = archive
   const { tip } = journal
   const fits = actors === undefined ? () => true : actorGlob(actors)
   // Projection offsets are meaningless in another journal.
-  const isWanted = (id: string): boolean => !id.startsWith(ownPrefix) && fits(id)
+  const isWanted = (id: string): boolean => !id.startsWith(checkpointPrefix) && fits(id)
   const at = new Date(clock.wall()).toISOString()
   const { node = null, cluster = null } = archive
   await writer.write(headText({ format: exportFormat, node, cluster, at, tip, actors: actors ?? null }))
   await writeWakes(archive, writer, isWanted, signal)
-  await writeRestless(archive, writer, isWanted, tip)
+  await writeImmediateWakes(archive, writer, isWanted, tip)
   let records = 0
   for (let from = 1; from < tip;) {
     if (signal.aborted) throw cancelledFault()
@@ -86,7 +86,7 @@ async function writeAll(
 
 /** Wake times come first, so that the importer can attach them to the records. */
 async function writeWakes(
-  { journal }: Archive,
+  { journal }: JournalAdminContext,
   writer: ExportWriter,
   isWanted: (id: string) => boolean,
   signal: AbortSignal,
@@ -106,8 +106,8 @@ async function writeWakes(
  * For actors that appended during the export, the earlier wake time is unknown. Wake them immediately, so that no
  * timer is missed.
  */
-async function writeRestless(
-  { journal }: Archive,
+async function writeImmediateWakes(
+  { journal }: JournalAdminContext,
   writer: ExportWriter,
   isWanted: (id: string) => boolean,
   tip: number,

@@ -2,14 +2,14 @@
 import { cancelledFault } from '../verbs/within.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { ExportReader } from './export-file.ts'
-import { lineOf } from './export-line.ts'
-import { Restoring } from './restoring.ts'
+import { parseLine } from './export-line.ts'
+import { Importer } from './restoring.ts'
 import type { DurableDisk } from '../../runtime/disk.ts'
-import type { Archive } from './archive.ts'
+import type { JournalAdminContext } from './archive.ts'
 import type { ExportEnd, ExportHead } from './export-line.ts'
-import type { Following } from './journal-export.ts'
+import type { ProgressOptions } from './journal-export.ts'
 
-const lookLines = 256
+const cancelCheckLines = 256
 
 export interface Imported {
   readonly file: string
@@ -31,21 +31,21 @@ export interface Imported {
  * added
  */
 export async function importJournal(
-  archive: Archive,
+  archive: JournalAdminContext,
   disk: DurableDisk,
   file: string,
-  following: Following,
+  options: ProgressOptions,
 ): Promise<Imported> {
   const reader = await ExportReader.open(disk, file)
   try {
-    await check(reader, following)
-    const restoring = new Restoring(archive)
+    await check(reader, options)
+    const importer = new Importer(archive)
     try {
-      await restore(reader, restoring, following)
+      await restore(reader, importer, options)
     } finally {
-      restoring.release()
+      importer.release()
     }
-    return { file, ...restoring.counts }
+    return { file, ...importer.counts }
   } finally {
     await reader.close()
   }
@@ -56,11 +56,11 @@ export async function exportHead(disk: DurableDisk, file: string): Promise<Expor
   const reader = await ExportReader.open(disk, file)
   try {
     for await (const { text, number } of reader.lines()) {
-      const line = lineOf(text, number)
+      const line = parseLine(text, number)
       if (line.is === 'head') return line.head
       break
     }
-    throw cut('its first line is missing')
+    throw truncated('its first line is missing')
   } finally {
     await reader.close()
   }
@@ -70,48 +70,48 @@ export async function exportHead(disk: DurableDisk, file: string): Promise<Expor
  * Validates the whole file.
  * @throws {Fault} `export-cut` `export-malformed` `export-newer`
  */
-async function check(reader: ExportReader, { signal, progress }: Following): Promise<void> {
+async function check(reader: ExportReader, { signal, progress }: ProgressOptions): Promise<void> {
   let end: ExportEnd | undefined
   let records = 0
   for await (const { text, number, crc, end: bytes, isEnded } of reader.lines()) {
-    if (end !== undefined) throw cut(`line ${number} stands behind the last one`)
+    if (end !== undefined) throw truncated(`line ${number} stands behind the last one`)
     // A partial line means truncation; do not parse it.
-    if (!isEnded) throw cut(`line ${number} is not whole`)
-    const line = lineOf(text, number)
-    if ((line.is === 'head') !== (number === 1)) throw cut(`line ${number} is not where it belongs`)
+    if (!isEnded) throw truncated(`line ${number} is not whole`)
+    const line = parseLine(text, number)
+    if ((line.is === 'head') !== (number === 1)) throw truncated(`line ${number} is not where it belongs`)
     if (line.is === 'record') records++
     if (line.is === 'end') {
       end = line.end
       if (end.lines !== number - 1 || end.records !== records || end.crc32 !== crc) {
-        throw cut(
+        throw truncated(
           `its last line tells of ${end.lines} lines with the sum ${end.crc32}, and there are ${number - 1} with ${crc}`,
         )
       }
     }
-    if (number % lookLines > 0) continue
+    if (number % cancelCheckLines > 0) continue
     if (signal.aborted) throw cancelledFault()
     progress?.(bytes, reader.bytes * 2)
   }
-  if (end === undefined) throw cut('its last line is missing')
+  if (end === undefined) throw truncated('its last line is missing')
 }
 
 async function restore(
   reader: ExportReader,
-  restoring: Restoring,
-  { signal, progress }: Following,
+  importer: Importer,
+  { signal, progress }: ProgressOptions,
 ): Promise<void> {
   for await (const { text, number, end } of reader.lines()) {
-    const line = lineOf(text, number)
-    if (line.is === 'wake') restoring.wake(line.id, line.wakeMs, number)
-    if (line.is === 'record') await restoring.take(line.record, { text, number })
-    if (number % lookLines > 0) continue
+    const line = parseLine(text, number)
+    if (line.is === 'wake') importer.wake(line.id, line.wakeMs, number)
+    if (line.is === 'record') await importer.take(line.record, { text, number })
+    if (number % cancelCheckLines > 0) continue
     if (signal.aborted) throw cancelledFault()
     progress?.(reader.bytes + end, reader.bytes * 2)
   }
-  await restoring.finish()
+  await importer.finish()
 }
 
-function cut(how: string): Fault {
+function truncated(how: string): Fault {
   return new Fault('export-cut', `Cannot import the file: ${how}`, {
     hint: 'Export again, or copy the file again; nothing was imported.',
   })

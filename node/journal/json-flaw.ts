@@ -1,7 +1,7 @@
 // Locates JSON syntax errors, since `JSON.parse` does not always report a position.
 
 /** The first invalid character. */
-export interface JsonFlaw {
+export interface JsonSyntaxError {
   /** From 1. */
   readonly column: number
   /** Description of the error. */
@@ -15,11 +15,11 @@ const word = /true|false|null/y
 const space = /[ \t\r\n]*/y
 
 /** Call only with text that `JSON.parse` has rejected. */
-export function jsonFlaw(text: string): JsonFlaw {
-  return new Search(text).flaw()
+export function locateJsonError(text: string): JsonSyntaxError {
+  return new JsonScanner(text).findError()
 }
 
-class Search {
+class JsonScanner {
   readonly #text: string
   readonly #open: ('{' | '[')[] = []
   #at = 0
@@ -29,19 +29,19 @@ class Search {
     this.#text = text
   }
 
-  flaw(): JsonFlaw {
+  findError(): JsonSyntaxError {
     for (;;) {
       this.#at += this.#length(space)
       if (this.#at >= this.#text.length) return this.#here('the line ends too early')
-      if (!this.#step(this.#text[this.#at] ?? '')) return this.#here(this.#said())
+      if (!this.#step(this.#text[this.#at] ?? '')) return this.#here(this.#describe())
     }
   }
 
-  #here(what: string): JsonFlaw {
+  #here(what: string): JsonSyntaxError {
     return { column: this.#at + 1, what }
   }
 
-  #said(): string {
+  #describe(): string {
     const character = this.#text[this.#at]
     return character === undefined ? 'the line ends too early' : `unexpected ${JSON.stringify(character)}`
   }

@@ -14,7 +14,7 @@ interface Page {
   readonly isLast: boolean
 }
 
-export class KnownRecords {
+export class RecordCache {
   readonly #journal: Journal
   /** Least recently used first. */
   readonly #pages = new Map<string, Page>()

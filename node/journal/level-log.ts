@@ -17,15 +17,15 @@ const [full, first, middle, last] = [1, 2, 3, 4]
  * @throws {Fault} `index-damaged` `disk-failed`
  */
 export async function checkLevelLogs(disk: DurableDisk, folder: string): Promise<void> {
-  const look = new Look()
+  const scanner = new WalScanner()
   for (const name of await namesOf(disk, folder)) {
     const file = await disk.open(`${folder}/${name}`, 'read')
     try {
-      if (!(await isWhole(file, look))) throw damaged(folder, name)
+      if (!(await isIntact(file, scanner))) throw damaged(folder, name)
     } finally {
       await file.close()
     }
-    look.endFile()
+    scanner.endFile()
   }
 }
 
@@ -35,19 +35,19 @@ async function namesOf(disk: DurableDisk, folder: string): Promise<string[]> {
   return names.filter((name) => /^\d+\.log$/.test(name)).toSorted((a, b) => parseInt(a, 10) - parseInt(b, 10))
 }
 
-async function isWhole(file: DiskFile, look: Look): Promise<boolean> {
+async function isIntact(file: DiskFile, scanner: WalScanner): Promise<boolean> {
   const size = await file.size()
   const window = Buffer.alloc(blockBytes * blocksAtOnce)
   for (let at = 0; at < size; at += window.length) {
     const read = await file.read(window, at)
     for (let start = 0; start < read; start += blockBytes)
-      if (!look.block(window.subarray(start, Math.min(start + blockBytes, read)))) return false
+      if (!scanner.block(window.subarray(start, Math.min(start + blockBytes, read)))) return false
   }
   return true
 }
 
 /** Scan state across all log files. */
-class Look {
+class WalScanner {
   #isBroken = false
   #isWithin = false
 

@@ -1,8 +1,8 @@
 // An in-memory journal for tests and nodes that need no persistence.
 import { Fault } from '../../runtime/fault.ts'
 import { recordsAtOnceMax } from '../../runtime/journal.ts'
-import { Shelf } from './shelf.ts'
-import { claimFenced, closed, fenced, shown, tooLarge } from './refused-append.ts'
+import { MemoryRecords } from './shelf.ts'
+import { claimFenced, closed, fenced, describeRecord, tooLarge } from './refused-append.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type {
   Append,
@@ -34,7 +34,7 @@ interface Failure {
 export class MemoryJournal implements Journal {
   #clock: Clock
   readonly #bytesMax: number
-  readonly #shelves = new Map<string, Shelf>()
+  readonly #actors = new Map<string, MemoryRecords>()
   readonly #byPosition = new Map<number, JournalRecord>()
   /** Finite wake times by actor. */
   readonly #wakes = new Map<string, number>()
@@ -48,7 +48,7 @@ export class MemoryJournal implements Journal {
   #keptBytes = 0
   #waitingBytes = 0
   #tip = 1
-  #life = 0
+  #generation = 0
   #isHeld = false
   #isClosed = false
   #isDue = false
@@ -85,7 +85,7 @@ export class MemoryJournal implements Journal {
     try {
       for (let from = 0; from < records.length; from += pageRecordsMax) {
         if (from > 0) await this.#turn()
-        take(records.slice(from, from + pageRecordsMax).map(handOut))
+        take(records.slice(from, from + pageRecordsMax).map(copyRecord))
       }
     } catch (error) {
       // The caller never received the claim, so release it here.
@@ -99,15 +99,15 @@ export class MemoryJournal implements Journal {
     this.#checkOpen(`copy "${id}"`)
     const { promise, resolve, reject } = Promise.withResolvers<number>()
     this.#enqueue(() => {
-      const shelf = this.#shelves.get(id) ?? new Shelf(id)
-      if (epoch < shelf.epoch) {
-        reject(claimFenced(id, epoch, shelf.epoch))
+      const actor = this.#actors.get(id) ?? new MemoryRecords(id)
+      if (epoch < actor.epoch) {
+        reject(claimFenced(id, epoch, actor.epoch))
         return
       }
-      this.#shelves.set(id, shelf)
-      shelf.epoch = shelf.owner = epoch
-      shelf.isFollowing = true
-      resolve(shelf.seq)
+      this.#actors.set(id, actor)
+      actor.epoch = actor.owner = epoch
+      actor.isFollowing = true
+      resolve(actor.seq)
     })
     return promise
   }
@@ -115,7 +115,7 @@ export class MemoryJournal implements Journal {
   append(append: Append, done: Done, written?: () => void): void {
     const bytes = recordBytes(append)
     const fault = this.#isClosed
-      ? closed(`append ${shown(append)}`)
+      ? closed(`append ${describeRecord(append)}`)
       : (tooLarge(append) ?? this.#excess(append, this.#waitingBytes, bytes))
     if (fault !== undefined) {
       this.#enqueue(() => done(fault))
@@ -132,19 +132,19 @@ export class MemoryJournal implements Journal {
   release(id: string, epoch: number): void {
     if (this.#isClosed) return
     this.#enqueue(() => {
-      const shelf = this.#shelves.get(id)
-      if (shelf === undefined || shelf.owner !== epoch) return
-      shelf.owner = undefined
-      if (shelf.seq > 0) return
-      this.#clearedEpoch = Math.max(this.#clearedEpoch, shelf.epoch)
-      this.#shelves.delete(id)
+      const actor = this.#actors.get(id)
+      if (actor === undefined || actor.owner !== epoch) return
+      actor.owner = undefined
+      if (actor.seq > 0) return
+      this.#clearedEpoch = Math.max(this.#clearedEpoch, actor.epoch)
+      this.#actors.delete(id)
     })
   }
 
   async read(id: string, fromSeq: number, countMax: number): Promise<readonly JournalRecord[]> {
     this.#checkOpen(`read the records of "${id}"`)
-    const records = this.#shelves.get(id)?.read(fromSeq, Math.min(countMax, recordsAtOnceMax))
-    return records?.map(handOut) ?? []
+    const records = this.#actors.get(id)?.read(fromSeq, Math.min(countMax, recordsAtOnceMax))
+    return records?.map(copyRecord) ?? []
   }
 
   async feed(from: number, { countMax, tags }: FeedOptions): Promise<FeedPage> {
@@ -157,7 +157,8 @@ export class MemoryJournal implements Journal {
     for (; next < end && records.length < most; next++) {
       const record = this.#byPosition.get(next)
       if (record === undefined) continue
-      if (tags === undefined || record.tags.some((tag) => tags.includes(tag))) records.push(handOut(record))
+      if (tags === undefined || record.tags.some((tag) => tags.includes(tag)))
+        records.push(copyRecord(record))
     }
     return { records, next }
   }
@@ -171,17 +172,17 @@ export class MemoryJournal implements Journal {
 
   async head(id: string): Promise<JournalHead | undefined> {
     this.#checkOpen(`look for "${id}" in the journal`)
-    return this.#shelves.get(id)?.head()
+    return this.#actors.get(id)?.head()
   }
 
   async heads(after: string | undefined, countMax: number): Promise<readonly JournalHead[]> {
     this.#checkOpen('list the journal')
-    this.#names ??= [...this.#shelves.keys()].filter((id) => this.#shelves.get(id)?.head()).toSorted()
+    this.#names ??= [...this.#actors.keys()].filter((id) => this.#actors.get(id)?.head()).toSorted()
     const names = this.#names
     const start = after === undefined ? 0 : names.findIndex((id) => id > after)
     if (start < 0) return []
     const page = names.slice(start, start + Math.min(countMax, recordsAtOnceMax))
-    return page.flatMap((id) => this.#shelves.get(id)?.head() ?? [])
+    return page.flatMap((id) => this.#actors.get(id)?.head() ?? [])
   }
 
   async wakes(untilMs: number, countMax: number): Promise<Wakes> {
@@ -218,44 +219,44 @@ export class MemoryJournal implements Journal {
   /** For tests: simulates a process crash. Drops pending appends without callbacks and releases all claims. */
   reboot(clock: Clock = this.#clock): void {
     this.#clock = clock
-    this.#life++
+    this.#generation++
     this.#queue = []
     this.#waitingBytes = 0
     this.#failures.length = 0
     this.#listeners.clear()
     this.#isHeld = this.#isClosed = this.#isDue = false
-    for (const shelf of this.#shelves.values()) shelf.owner = undefined
+    for (const actor of this.#actors.values()) actor.owner = undefined
   }
 
   #claim(id: string, wanted: number | undefined): readonly [Claim, JournalRecord[]] {
-    const known = this.#shelves.get(id)
+    const known = this.#actors.get(id)
     const epoch = wanted ?? Math.max(known?.epoch ?? 0, known === undefined ? this.#clearedEpoch : 0) + 1
     if (known !== undefined && epoch <= known.epoch) throw claimFenced(id, epoch, known.epoch)
-    const shelf = known ?? new Shelf(id)
-    this.#shelves.set(id, shelf)
-    shelf.epoch = shelf.owner = epoch
-    shelf.isFollowing = false
-    return [{ epoch, seq: shelf.seq }, shelf.recovery()]
+    const actor = known ?? new MemoryRecords(id)
+    this.#actors.set(id, actor)
+    actor.epoch = actor.owner = epoch
+    actor.isFollowing = false
+    return [{ epoch, seq: actor.seq }, actor.recovery()]
   }
 
   #keep(append: Append, written?: () => void): Fault | undefined {
-    const shelf = this.#shelves.get(append.id)
-    const flaw = shelf === undefined ? fenced(append, undefined) : shelf.flaw(append)
-    if (shelf === undefined || flaw !== undefined) return flaw
-    const dropped = shelf.dropped(append)
+    const actor = this.#actors.get(append.id)
+    const problem = actor === undefined ? fenced(append, undefined) : actor.validate(append)
+    if (actor === undefined || problem !== undefined) return problem
+    const dropped = actor.dropped(append)
     const freed = dropped.reduce((bytes, record) => bytes + recordBytes(record), 0)
     const full = this.#excess(append, this.#keptBytes - freed, recordBytes(append))
     if (full !== undefined) return full
     const failure = this.#failures.shift()
     if (failure?.fault.outcome !== 'known') written?.()
-    if (failure?.fault.outcome === 'unknown') shelf.owner = undefined
-    if (failure === undefined || failure.isKept) this.#put(shelf, append, dropped)
+    if (failure?.fault.outcome === 'unknown') actor.owner = undefined
+    if (failure === undefined || failure.isKept) this.#put(actor, append, dropped)
     return failure?.fault
   }
 
-  #put(shelf: Shelf, append: Append, dropped: readonly JournalRecord[]): void {
+  #put(actor: MemoryRecords, append: Append, dropped: readonly JournalRecord[]): void {
     const { keepFrom: _, wakeMs, owner, ...rest } = append
-    if (shelf.seq === 0) this.#names = undefined
+    if (actor.seq === 0) this.#names = undefined
     const record: JournalRecord = {
       ...rest,
       position: this.#tip++,
@@ -267,9 +268,9 @@ export class MemoryJournal implements Journal {
       this.#byPosition.delete(one.position)
       this.#keptBytes -= recordBytes(one)
     }
-    shelf.add(record, wakeMs, dropped)
-    if (shelf.wakeMs === Infinity) this.#wakes.delete(shelf.id)
-    else this.#wakes.set(shelf.id, shelf.wakeMs)
+    actor.add(record, wakeMs, dropped)
+    if (actor.wakeMs === Infinity) this.#wakes.delete(actor.id)
+    else this.#wakes.set(actor.id, actor.wakeMs)
   }
 
   /** An end record is always accepted, because it frees space. */
@@ -277,7 +278,7 @@ export class MemoryJournal implements Journal {
     if (held + bytes <= this.#bytesMax || append.kind === 'end') return undefined
     return new Fault(
       'journal-full',
-      `Cannot append ${shown(append)} of ${bytes} bytes: the journal in memory holds ${held} of ${this.#bytesMax} bytes`,
+      `Cannot append ${describeRecord(append)} of ${bytes} bytes: the journal in memory holds ${held} of ${this.#bytesMax} bytes`,
       { hint: 'Make snapshots and keep fewer records before them, or give the node a journal on disk.' },
     )
   }
@@ -290,9 +291,9 @@ export class MemoryJournal implements Journal {
   #schedule(): void {
     if (this.#isHeld || this.#isDue || this.#queue.length === 0) return
     this.#isDue = true
-    const life = this.#life
+    const life = this.#generation
     this.#clock.later(() => {
-      if (life === this.#life) this.#runAll()
+      if (life === this.#generation) this.#runAll()
     })
   }
 
@@ -326,6 +327,6 @@ function recordBytes({ id, tags, body }: Pick<JournalRecord, 'id' | 'tags' | 'bo
 }
 
 /** Copies the body, so that readers cannot mutate stored data. */
-function handOut(record: JournalRecord): JournalRecord {
+function copyRecord(record: JournalRecord): JournalRecord {
   return { ...record, body: new Uint8Array(record.body) }
 }

@@ -6,8 +6,8 @@ import { openJournal } from './open-journal.ts'
 import { readIdentity } from './log/identity-file.ts'
 import { refAt } from '../../runtime/ref.ts'
 import { Runtime } from '../../runtime/runtime.ts'
-import { Tree } from '../../supervisors/tree.ts'
-import type { Archive } from './archive.ts'
+import { SupervisionTree } from '../../supervisors/tree.ts'
+import type { JournalAdminContext } from './archive.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { DiskJournal } from './disk-journal.ts'
 import type { DurableDisk } from '../../runtime/disk.ts'
@@ -15,7 +15,7 @@ import type { LogIdentity } from './log/segment-header.ts'
 import type { Random } from '../../runtime/random.ts'
 import type { Table } from './table.ts'
 
-export interface OfflineParts {
+export interface OfflineDeps {
   readonly disk: DurableDisk
   readonly table: (folder: string) => Promise<Table>
   readonly clock: Clock
@@ -30,23 +30,23 @@ export interface OfflineRequest {
   readonly progress?: ((done: number, all: number) => void) | undefined
 }
 
-export interface OfflineArchive extends Archive {
+export interface OfflineJournal extends JournalAdminContext {
   readonly upkeep: DiskJournal
   close(): Promise<void>
 }
 
 /** @throws {Fault} `journal-missing` and those of `openJournal` */
-export async function openOfflineArchive(
-  parts: OfflineParts,
+export async function openOfflineJournal(
+  deps: OfflineDeps,
   { folder, makeFor, progress }: OfflineRequest,
-): Promise<OfflineArchive> {
-  const { disk, table, clock, random } = parts
+): Promise<OfflineJournal> {
+  const { disk, table, clock, random } = deps
   const known = await identityOf(disk, folder)
   const identity = known ?? makeFor
-  if (identity === undefined) throw nothingThere(folder)
+  if (identity === undefined) throw journalMissing(folder)
   const journal = await openJournal({ disk, table, folder, identity, clock, progress })
   // An empty runtime, needed only to construct refs in payloads.
-  const { host } = new Runtime({ name: identity.node, clock, random, supervision: new Tree() })
+  const { host } = new Runtime({ name: identity.node, clock, random, supervision: new SupervisionTree() })
   const toRef = (path: string): unknown => refAt(host, path)
   return {
     journal,
@@ -79,7 +79,7 @@ async function namesIn(disk: DurableDisk, folder: string): Promise<readonly stri
   }
 }
 
-function nothingThere(folder: string): Fault {
+function journalMissing(folder: string): Fault {
   return new Fault(
     'journal-missing',
     `Cannot open the journal in "${escapeText(folder, 300)}": there is none`,

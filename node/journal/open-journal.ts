@@ -1,16 +1,16 @@
 // Opens a journal: locks the folder, opens the index and replays the unindexed log.
-import { Checkpointing } from './checkpointing.ts'
-import { Damage, ignoreMissing } from './damage.ts'
+import { Checkpointer } from './checkpointing.ts'
+import { DamageTracker, ignoreMissing } from './damage.ts'
 import { DiskJournal } from './disk-journal.ts'
 import { Findings } from './findings.ts'
-import { Gate } from './gate.ts'
+import { IndexLock } from './gate.ts'
 import { Log } from './log/log.ts'
 import { Owners } from './owners.ts'
 import { RecordIndex } from './index/record-index.ts'
-import { Repair } from './repair.ts'
+import { IndexRepair } from './repair.ts'
 import { Tail, tailBytesMax, tailBytesMin } from './tail.ts'
 import { isIndexDamage } from './recovery.ts'
-import { Trial } from './trial.ts'
+import { CrashLoopGuard } from './trial.ts'
 import { nothingIndexed } from './index/checkpoint.ts'
 import type { Checkpoint } from './index/checkpoint.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -19,7 +19,7 @@ import type { LogHole, StoredRecord } from './log/stored-record.ts'
 import type { LogIdentity } from './log/segment-header.ts'
 import type { Table } from './table.ts'
 
-export interface JournalPlace {
+export interface OpenJournalOptions {
   readonly disk: DurableDisk
   /** Opens the table of a folder, and makes it where there is none. */
   readonly table: (folder: string, turn: () => Promise<void>) => Promise<Table>
@@ -40,29 +40,29 @@ export interface JournalPlace {
  * Opens a node's journal, or makes a new one in an empty folder.
  * @throws {Fault} `folder-locked` `journal-newer` `journal-foreign` `journal-damaged` `disk-failed` `index-failed`
  */
-export async function openJournal(place: JournalPlace): Promise<DiskJournal> {
+export async function openJournal(place: OpenJournalOptions): Promise<DiskJournal> {
   const { disk, folder } = place
   await disk.makeFolder(folder)
   const lock = await disk.lock(folder)
-  const trial = await Trial.begin(place, folder)
-  let opening = new Opening(
+  const trial = await CrashLoopGuard.begin(place, folder)
+  let opener = new JournalOpener(
     place,
     { lock, trial },
-    trial.isLost ? 'was open in processes that ended soon' : undefined,
+    trial.isTripped ? 'was open in processes that ended soon' : undefined,
   )
   try {
     try {
-      if (trial.isLost) await opening.discard()
-      return await opening.run()
+      if (trial.isTripped) await opener.discard()
+      return await opener.run()
     } catch (error) {
       if (!isIndexDamage(error)) throw error
       // Discard the damaged index and retry once, rebuilding it from the log.
-      await opening.discard()
-      opening = new Opening(place, { lock, trial }, 'could not be read')
-      return await opening.run()
+      await opener.discard()
+      opener = new JournalOpener(place, { lock, trial }, 'could not be read')
+      return await opener.run()
     }
   } catch (error) {
-    await opening.close()
+    await opener.close()
     await trial.end()
     await lock.release()
     throw error
@@ -70,40 +70,40 @@ export async function openJournal(place: JournalPlace): Promise<DiskJournal> {
 }
 
 /** Released when the journal closes. */
-interface Hold {
+interface HeldResources {
   readonly lock: DiskLock
-  readonly trial: Trial
+  readonly trial: CrashLoopGuard
 }
 
-class Opening {
-  readonly #place: JournalPlace
-  readonly #hold: Hold
+class JournalOpener {
+  readonly #options: OpenJournalOptions
+  readonly #hold: HeldResources
   #owners = new Owners()
   readonly #tail = new Tail()
-  readonly #gate = new Gate()
+  readonly #gate = new IndexLock()
   readonly #findings = new Findings()
   readonly #indexFolder: string
-  #flaw: string | undefined
+  #rebuildReason: string | undefined
   #table: Table | undefined = undefined
   #log: Log | undefined = undefined
   #missing = 0
   #replayedTo = 0
 
-  constructor(place: JournalPlace, hold: Hold, flaw?: string) {
-    this.#place = place
+  constructor(place: OpenJournalOptions, hold: HeldResources, problem?: string) {
+    this.#options = place
     this.#hold = hold
-    this.#flaw = flaw
+    this.#rebuildReason = problem
     this.#indexFolder = `${place.folder}/index`
   }
 
   async run(): Promise<DiskJournal> {
-    const { disk, folder, clock, checkpointBytes = tailBytesMin } = this.#place
-    const damage = await Damage.open(disk, folder)
+    const { disk, folder, clock, checkpointBytes = tailBytesMin } = this.#options
+    const damage = await DamageTracker.open(disk, folder)
     const index = await this.#openIndex()
     const checkpoint = await this.#readCheckpoint(index)
     damage.suspect(checkpoint.suspectUntil, checkpoint.where)
     this.#owners = new Owners(checkpoint.epoch)
-    const repair = new Repair({
+    const repair = new IndexRepair({
       index,
       log: () => this.#log,
       damage,
@@ -120,16 +120,16 @@ class Opening {
       repair,
       checkpointBytes,
     }
-    const checkpointing = new Checkpointing(shared, checkpoint)
+    const checkpointing = new Checkpointer(shared, checkpoint)
     const log = await this.#openLog(checkpointing)
     this.#log = log
     this.#findings.addLog(log.findings, checkpoint.position)
-    await this.#judge(log, checkpoint, { damage, checkpointing })
-    if (this.#flaw !== undefined && log.tip > 1) {
-      const text = `the index ${this.#flaw} and has been rebuilt from the log`
+    await this.#assessDamage(log, checkpoint, { damage, checkpointing })
+    if (this.#rebuildReason !== undefined && log.tip > 1) {
+      const text = `the index ${this.#rebuildReason} and has been rebuilt from the log`
       this.#findings.add({ kind: 'index', isDamage: false, text })
     }
-    const { compactBytes } = this.#place
+    const { compactBytes } = this.#options
     const findings = this.#findings
     const discardIndex = (): Promise<void> => this.#removeIndex()
     const parts = { ...shared, ...this.#hold, log, checkpointing, findings, discardIndex, compactBytes }
@@ -143,7 +143,7 @@ class Opening {
   }
 
   async #removeIndex(): Promise<void> {
-    await this.#place.disk.remove(this.#indexFolder).catch(ignoreMissing)
+    await this.#options.disk.remove(this.#indexFolder).catch(ignoreMissing)
   }
 
   async close(): Promise<void> {
@@ -153,7 +153,7 @@ class Opening {
   }
 
   async #openIndex(): Promise<RecordIndex> {
-    const { clock, table } = this.#place
+    const { clock, table } = this.#options
     const turn = (): Promise<void> => new Promise((resolve) => clock.later(resolve))
     this.#table = await table(this.#indexFolder, turn)
     return new RecordIndex(this.#table, turn)
@@ -162,13 +162,13 @@ class Opening {
   async #readCheckpoint(index: RecordIndex): Promise<Checkpoint> {
     const checkpoint = await index.checkpoint()
     if (checkpoint !== undefined) return checkpoint
-    this.#flaw ??= 'had no checkpoint'
+    this.#rebuildReason ??= 'had no checkpoint'
     await index.clear()
     return nothingIndexed
   }
 
-  #openLog(checkpointing: Checkpointing): Promise<Log> {
-    const { disk, folder, identity, clock, progress, segmentBytes } = this.#place
+  #openLog(checkpointing: Checkpointer): Promise<Log> {
+    const { disk, folder, identity, clock, progress, segmentBytes } = this.#options
     return Log.open(
       { disk, folder, identity, clock, ...(segmentBytes === undefined ? {} : { segmentBytes }) },
       {
@@ -179,29 +179,29 @@ class Opening {
     )
   }
 
-  async #replay(records: readonly StoredRecord[], checkpointing: Checkpointing): Promise<void> {
+  async #replay(records: readonly StoredRecord[], checkpointing: Checkpointer): Promise<void> {
     for (const stored of records) {
-      const owner = this.#owners.orNew(stored.id)
+      const owner = this.#owners.getOrCreate(stored.id)
       if (owner.records.length === 0) this.#owners.markDirty(owner)
       owner.records.push(this.#tail.takeStored(stored))
       this.#replayedTo = stored.position
     }
-    if (this.#tail.bytes >= (this.#place.checkpointBytes ?? tailBytesMax / 2))
+    if (this.#tail.bytes >= (this.#options.checkpointBytes ?? tailBytesMax / 2))
       this.#missing += await checkpointing.index(this.#replayedTo)
   }
 
   /** Determines which actors may have lost records in holes that the index does not cover. */
-  async #judge(
+  async #assessDamage(
     log: Log,
     known: Checkpoint,
-    { damage, checkpointing }: { readonly damage: Damage; readonly checkpointing: Checkpointing },
+    { damage, checkpointing }: { readonly damage: DamageTracker; readonly checkpointing: Checkpointer },
   ): Promise<void> {
     // A crash cannot leave the log shorter than the index. Without a clean shutdown, an unknown amount is missing.
     const isCut = log.findings.isShort === true && !known.isLast
     const from = isCut ? known.position : known.position + 1
     const holes = log.findings.holes.filter(({ toPosition }) => toPosition > from)
     // Clear the clean-shutdown flag.
-    if (holes.length === 0 && known.isLast) await checkpointing.note()
+    if (holes.length === 0 && known.isLast) await checkpointing.saveMetadata()
     if (holes.length === 0) return
     const last = holes.at(-1)
     damage.suspect(
@@ -217,7 +217,7 @@ class Opening {
     const isNew = known.suspectUntil <= damage.acceptedUntil
     if (isNew && isWhole && !isCut && this.#missing >= lostPositions(holes, known.position))
       damage.clearSuspicion()
-    await checkpointing.note()
+    await checkpointing.saveMetadata()
   }
 }
 

@@ -33,7 +33,7 @@ export class Owner {
   }
 
   /** Returns a fault if the epoch or sequence number is wrong. */
-  flaw(append: Append): Fault | undefined {
+  validate(append: Append): Fault | undefined {
     const { epoch, seq, kind, owner } = append
     const isOwners = (owner ?? epoch) === this.claimed && epoch <= this.claimed
     if (!isOwners || (owner !== undefined) !== this.isFollowing) return fenced(append, this.claimed)
@@ -64,7 +64,7 @@ export class Owner {
     return new Promise((resolve) => this.#waiting.push(resolve))
   }
 
-  safeRecords(upTo: number): readonly TailRecord[] {
+  durableRecords(upTo: number): readonly TailRecord[] {
     const { records } = this
     const last = records.at(-1)
     if (last === undefined || last.position <= upTo) return records
@@ -83,7 +83,7 @@ export class Owner {
   headWithGaps(upTo: number): { readonly head: Head; readonly missing: number } {
     const head = this.stored ? { ...this.stored } : newHead()
     let missing = 0
-    for (const record of this.safeRecords(upTo)) missing += advance(head, record)
+    for (const record of this.durableRecords(upTo)) missing += advance(head, record)
     return { head, missing }
   }
 
@@ -122,7 +122,7 @@ export class Owners {
     return this.#byId.get(id)
   }
 
-  orNew(id: string): Owner {
+  getOrCreate(id: string): Owner {
     const known = this.#byId.get(id)
     if (known !== undefined) return known
     const owner = new Owner(id)
@@ -156,10 +156,10 @@ export class Owners {
     const owner = this.#byId.get(id)
     if (owner === undefined || owner.claimed !== epoch) return
     owner.claimed = undefined
-    this.forgetIdle(owner)
+    this.evictIfIdle(owner)
   }
 
-  forgetIdle(owner: Owner): void {
+  evictIfIdle(owner: Owner): void {
     if (owner.records.length > 0) return
     this.#dirty.delete(owner)
     if (owner.claimed !== undefined || owner.pending > 0 || owner.claimants > 0) return

@@ -4,15 +4,15 @@ import { claimFenced } from './refused-append.ts'
 import { damaged } from './damage.ts'
 import { firstCommit } from './index/head.ts'
 import { indexDamaged, records as pageRecords } from './index/record-index.ts'
-import { handOut } from './tail.ts'
+import { copyRecord } from './tail.ts'
 import type { Claim, JournalRecord } from '../../runtime/journal.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { Damage } from './damage.ts'
-import type { Gate } from './gate.ts'
+import type { DamageTracker } from './damage.ts'
+import type { IndexLock } from './gate.ts'
 import type { Head } from './index/head.ts'
 import type { Owner, Owners } from './owners.ts'
 import type { RecordIndex } from './index/record-index.ts'
-import type { Repair } from './repair.ts'
+import type { IndexRepair } from './repair.ts'
 import type { TailRecord } from './tail.ts'
 
 /** Maximum actors per batched index read. */
@@ -22,26 +22,26 @@ const recordsInTurnMax = 1_000
 
 type Take = (records: readonly JournalRecord[]) => void
 
-export interface RecoveryParts {
+export interface RecoveryDeps {
   readonly clock: Clock
   readonly index: RecordIndex
   readonly owners: Owners
-  readonly gate: Gate
-  readonly damage: Damage
-  readonly repair: Repair
+  readonly gate: IndexLock
+  readonly damage: DamageTracker
+  readonly repair: IndexRepair
   readonly indexedUpTo: () => number
 }
 
-interface Claimant {
+interface ClaimRequest {
   readonly owner: Owner
   readonly wanted: number | undefined
   /** A replica's claim, which replays nothing. */
   readonly isFollowing: boolean
-  readonly resolve: (reading: Reading) => void
+  readonly resolve: (cursor: RecoveryCursor) => void
   readonly reject: (error: unknown) => void
 }
 
-interface Reading {
+interface RecoveryCursor {
   readonly owner: Owner
   readonly claim: Claim
   head: Head
@@ -55,40 +55,40 @@ interface Reading {
 }
 
 export class Recovery {
-  readonly #parts: RecoveryParts
-  readonly #claimants: Claimant[] = []
+  readonly #deps: RecoveryDeps
+  readonly #claimants: ClaimRequest[] = []
   #isDue = false
 
-  constructor(parts: RecoveryParts) {
-    this.#parts = parts
+  constructor(deps: RecoveryDeps) {
+    this.#deps = deps
   }
 
   async recover(id: string, wanted: number | undefined, take: Take): Promise<Claim> {
-    const { owners } = this.#parts
-    const owner = owners.orNew(id)
+    const { owners } = this.#deps
+    const owner = owners.getOrCreate(id)
     if (wanted !== undefined && wanted <= owner.epoch) throw claimFenced(id, wanted, owner.epoch)
     // Fence the previous owner, so that recovery sees all of its appends.
     owner.claimed = undefined
     owner.claimants++
     try {
       await owner.settled()
-      const reading = await this.#join(owner, { wanted, isFollowing: false })
-      await this.#deliver(reading, take).catch((error: unknown) => {
+      const cursor = await this.#join(owner, { wanted, isFollowing: false })
+      await this.#deliver(cursor, take).catch((error: unknown) => {
         // The caller never received the claim, so release it here.
-        owners.release(id, reading.claim.epoch)
+        owners.release(id, cursor.claim.epoch)
         throw error
       })
-      return reading.claim
+      return cursor.claim
     } finally {
       owner.claimants--
-      owners.forgetIdle(owner)
+      owners.evictIfIdle(owner)
     }
   }
 
   /** See `Journal.follow`. */
   async follow(id: string, epoch: number): Promise<number> {
-    const { owners } = this.#parts
-    const owner = owners.orNew(id)
+    const { owners } = this.#deps
+    const owner = owners.getOrCreate(id)
     if (epoch < owner.epoch) throw claimFenced(id, epoch, owner.epoch)
     owner.claimed = undefined
     owner.claimants++
@@ -97,17 +97,17 @@ export class Recovery {
       return (await this.#join(owner, { wanted: epoch, isFollowing: true })).claim.seq
     } finally {
       owner.claimants--
-      owners.forgetIdle(owner)
+      owners.evictIfIdle(owner)
     }
   }
 
   /** Batches the claims made in one turn. */
-  #join(owner: Owner, wish: Pick<Claimant, 'wanted' | 'isFollowing'>): Promise<Reading> {
+  #join(owner: Owner, request: Pick<ClaimRequest, 'wanted' | 'isFollowing'>): Promise<RecoveryCursor> {
     return new Promise((resolve, reject) => {
-      this.#claimants.push({ owner, ...wish, resolve, reject })
+      this.#claimants.push({ owner, ...request, resolve, reject })
       if (this.#isDue) return
       this.#isDue = true
-      this.#parts.clock.later(() => void this.#serveAll())
+      this.#deps.clock.later(() => void this.#serveAll())
     })
   }
 
@@ -115,7 +115,7 @@ export class Recovery {
     while (this.#claimants.length > 0) {
       const some = this.#claimants.splice(0, actorsAtOnceMax)
       try {
-        await this.#parts.gate.run(() => this.#serve(some))
+        await this.#deps.gate.run(() => this.#serve(some))
       } catch (error) {
         for (const { reject } of some) reject(error)
       }
@@ -123,12 +123,12 @@ export class Recovery {
     this.#isDue = false
   }
 
-  async #serve(some: readonly Claimant[]): Promise<void> {
+  async #serve(some: readonly ClaimRequest[]): Promise<void> {
     await this.#readHeads(some)
     // A concurrent claimant may have appended meanwhile: fence it and wait for durability.
     for (const { owner } of some) owner.claimed = undefined
     for (const { owner } of some) if (owner.pending > 0) await owner.settled()
-    const found: (readonly [Claimant, Reading])[] = []
+    const found: (readonly [ClaimRequest, RecoveryCursor])[] = []
     for (const claimant of some) {
       try {
         found.push([claimant, this.#claim(claimant)])
@@ -136,27 +136,28 @@ export class Recovery {
         claimant.reject(fault)
       }
     }
-    await this.#prefetch(found.flatMap(([{ isFollowing }, reading]) => (isFollowing ? [] : reading)))
+    await this.#prefetch(found.flatMap(([{ isFollowing }, cursor]) => (isFollowing ? [] : cursor)))
     for (const [{ resolve }, reading] of found) resolve(reading)
   }
 
-  async #readHeads(some: readonly Claimant[]): Promise<void> {
-    const { index, repair, indexedUpTo } = this.#parts
+  async #readHeads(some: readonly ClaimRequest[]): Promise<void> {
+    const { index, repair, indexedUpTo } = this.#deps
     const unknown = some.filter(({ owner }) => owner.stored === undefined)
     if (unknown.length === 0) return
     const heads = await readOr(() => index.heads(unknown.map(({ owner }) => owner.id)), [])
     for (const [place, { owner, reject }] of unknown.entries()) {
       const head = heads[place]
       try {
-        owner.stored = head === undefined ? await repair.actor(owner.id, undefined, indexedUpTo()) : head
+        owner.stored =
+          head === undefined ? await repair.rebuildActor(owner.id, undefined, indexedUpTo()) : head
       } catch (error) {
         reject(error)
       }
     }
   }
 
-  #claim({ owner, wanted, isFollowing }: Claimant): Reading {
-    const { owners, damage } = this.#parts
+  #claim({ owner, wanted, isFollowing }: ClaimRequest): RecoveryCursor {
+    const { owners, damage } = this.#deps
     const head = owner.head(Infinity)
     const last = Math.max(owner.epoch, head.epoch)
     const lowest = isFollowing ? last : last + 1
@@ -182,10 +183,10 @@ export class Recovery {
   }
 
   /** Requires the index lock for a consistent read. */
-  async #prefetch(readings: readonly Reading[]): Promise<void> {
-    const { index } = this.#parts
-    const stored = readings.flatMap((reading) =>
-      reading.owner.stored ? [[reading, reading.owner.stored] as const] : [],
+  async #prefetch(cursors: readonly RecoveryCursor[]): Promise<void> {
+    const { index } = this.#deps
+    const stored = cursors.flatMap((cursor) =>
+      cursor.owner.stored ? [[cursor, cursor.owner.stored] as const] : [],
     )
     const wanted = stored.filter(
       ([{ head }, { pages, wholes }]) => pages > 0 || (wholes > 0 && head.snapshotSeq > 0),
@@ -195,88 +196,87 @@ export class Recovery {
     for (const [place, [reading, head]] of wanted.entries()) {
       reading.values = values[place] ?? none
       const hasMore = head.pages > 1 && head.lastPage > reading.next && head.seq >= reading.next
-      if (hasMore) reading.pages = await begun(index.pages(reading.owner.id, reading.next))
+      if (hasMore) reading.pages = await primed(index.pages(reading.owner.id, reading.next))
     }
   }
 
-  async #deliver(reading: Reading, take: Take): Promise<void> {
-    const { owner } = reading
-    const { gate, repair, indexedUpTo } = this.#parts
+  async #deliver(cursor: RecoveryCursor, take: Take): Promise<void> {
+    const { owner } = cursor
+    const { gate, repair, indexedUpTo } = this.#deps
     try {
-      await this.#read(reading, take)
+      await this.#read(cursor, take)
     } catch (error) {
       if (!isIndexDamage(error)) throw error
       await gate.run(async () => {
         const upTo = indexedUpTo()
-        owner.stored = await repair.actor(owner.id, owner.stored ?? undefined, upTo)
-        reading.pages = undefined
+        owner.stored = await repair.rebuildActor(owner.id, owner.stored ?? undefined, upTo)
+        cursor.pages = undefined
         // The repair may have lost the snapshot: recompute the starting point.
-        if (reading.head.snapshotSeq > 0 && !reading.isWholeTaken) {
-          reading.head = owner.head(Infinity)
-          reading.next = firstCommit(reading.head)
+        if (cursor.head.snapshotSeq > 0 && !cursor.isWholeTaken) {
+          cursor.head = owner.head(Infinity)
+          cursor.next = firstCommit(cursor.head)
         }
-        await this.#prefetch([reading])
+        await this.#prefetch([cursor])
       })
-      await this.#read(reading, take).catch((again: unknown) => {
-        throw isIndexDamage(again) ? damaged(owner.id, reading.next, again.message, again) : again
+      await this.#read(cursor, take).catch((again: unknown) => {
+        throw isIndexDamage(again) ? damaged(owner.id, cursor.next, again.message, again) : again
       })
     }
   }
 
-  async #read(reading: Reading, take: Take): Promise<void> {
-    const { owner, head, tail } = reading
-    if (head.snapshotSeq > 0 && !reading.isWholeTaken) {
+  async #read(cursor: RecoveryCursor, take: Take): Promise<void> {
+    const { owner, head, tail } = cursor
+    if (head.snapshotSeq > 0 && !cursor.isWholeTaken) {
       const whole = tail.findLast(({ kind, seq }) => kind === head.snapshotKind && seq === head.snapshotSeq)
-      take([whole === undefined ? wholeOf(reading) : handOut(whole)])
-      reading.isWholeTaken = true
+      take([whole === undefined ? wholeOf(cursor) : copyRecord(whole)])
+      cursor.isWholeTaken = true
     }
     const { stored } = owner
-    if (stored && stored.pages > 0 && stored.seq >= reading.next) {
-      if (reading.pages === undefined)
-        await this.#take(reading, pageRecords(owner.id, reading.values[1]), take)
-      else for await (const page of reading.pages) await this.#take(reading, page, take)
+    if (stored && stored.pages > 0 && stored.seq >= cursor.next) {
+      if (cursor.pages === undefined) await this.#take(cursor, pageRecords(owner.id, cursor.values[1]), take)
+      else for await (const page of cursor.pages) await this.#take(cursor, page, take)
     }
-    await this.#take(reading, tail, take)
-    if (reading.next === head.seq + 1) return
-    if (head.seq > 0 && !this.#parts.damage.isAccepted(head) && !head.isEnded) {
+    await this.#take(cursor, tail, take)
+    if (cursor.next === head.seq + 1) return
+    if (head.seq > 0 && !this.#deps.damage.isAccepted(head) && !head.isEnded) {
       throw indexDamaged(
-        `Cannot read the index of "${owner.id}": record ${reading.next} of ${head.seq} is missing`,
+        `Cannot read the index of "${owner.id}": record ${cursor.next} of ${head.seq} is missing`,
       )
     }
   }
 
   /** Delivers the next commits in sequence. */
-  async #take(reading: Reading, page: readonly JournalRecord[], take: Take): Promise<void> {
+  async #take(cursor: RecoveryCursor, page: readonly JournalRecord[], take: Take): Promise<void> {
     let some: JournalRecord[] = []
-    const { head, owner } = reading
+    const { head, owner } = cursor
     for (const record of page) {
-      if (record.kind !== 'commit' || record.seq < reading.next || record.seq > head.seq) continue
-      if (record.seq > reading.next && !this.#parts.damage.isAccepted(head)) {
+      if (record.kind !== 'commit' || record.seq < cursor.next || record.seq > head.seq) continue
+      if (record.seq > cursor.next && !this.#deps.damage.isAccepted(head)) {
         throw indexDamaged(
-          `Cannot read the index of "${owner.id}": record ${reading.next} is missing before ${record.seq}`,
+          `Cannot read the index of "${owner.id}": record ${cursor.next} is missing before ${record.seq}`,
         )
       }
-      reading.next = record.seq + 1
-      some.push(handOut(record))
+      cursor.next = record.seq + 1
+      some.push(copyRecord(record))
       if (some.length < recordsInTurnMax) continue
       take(some)
       some = []
-      await new Promise<void>((resolve) => this.#parts.clock.later(resolve))
+      await new Promise<void>((resolve) => this.#deps.clock.later(resolve))
     }
     if (some.length > 0) take(some)
   }
 }
 
-const none: Reading['values'] = [undefined, undefined]
+const none: RecoveryCursor['values'] = [undefined, undefined]
 
-function wholeOf({ owner, head, values }: Reading): JournalRecord {
+function wholeOf({ owner, head, values }: RecoveryCursor): JournalRecord {
   const [whole] = pageRecords(owner.id, values[0])
-  if (whole?.seq === head.snapshotSeq) return handOut(whole)
+  if (whole?.seq === head.snapshotSeq) return copyRecord(whole)
   throw indexDamaged(`Cannot read the index of "${owner.id}": the snapshot at ${head.snapshotSeq} is missing`)
 }
 
 /** Reads the first page now, which pins the iterator to the table's current state. */
-async function begun<T>(pages: AsyncGenerator<T>): Promise<AsyncGenerator<T>> {
+async function primed<T>(pages: AsyncGenerator<T>): Promise<AsyncGenerator<T>> {
   const first = await readOr(() => pages.next(), undefined)
   return (async function* resumed(): AsyncGenerator<T> {
     if (first === undefined) throw indexDamaged('Cannot read the index: its pages cannot be read')

@@ -8,16 +8,20 @@ type Wanted = Pick<Append, 'id' | 'epoch' | 'seq' | 'kind'>
 /** @param owner the current owner's epoch, if any */
 export function fenced(append: Wanted, owner: number | undefined): Fault {
   const whose = owner === undefined ? 'its records have no owner' : `its records belong to epoch ${owner}`
-  return new Fault('journal-fenced', `Cannot append ${shown(append)} with epoch ${append.epoch}: ${whose}`, {
-    hint: 'Let this incarnation stop: the actor continues where it was last recovered.',
-    details: { id: append.id, epoch: append.epoch, ...(owner === undefined ? {} : { owner }) },
-  })
+  return new Fault(
+    'journal-fenced',
+    `Cannot append ${describeRecord(append)} with epoch ${append.epoch}: ${whose}`,
+    {
+      hint: 'Let this incarnation stop: the actor continues where it was last recovered.',
+      details: { id: append.id, epoch: append.epoch, ...(owner === undefined ? {} : { owner }) },
+    },
+  )
 }
 
 export function conflicting(append: Wanted, lastSeq: number): Fault {
   return new Fault(
     'journal-conflict',
-    `Cannot append ${shown(append)}: the last sequence number is ${lastSeq}`,
+    `Cannot append ${describeRecord(append)}: the last sequence number is ${lastSeq}`,
     {
       hint: 'Recover the actor: an earlier append failed, or another writer has appended.',
       details: { id: append.id, seq: append.seq, lastSeq },
@@ -46,7 +50,7 @@ export function tooLarge(append: Append): Fault | undefined {
     bytes > recordBytesMax
       ? `it has ${bytes} bytes, ${recordBytesMax} are allowed`
       : `it has ${tags} tags, ${recordTagsMax} are allowed`
-  return new Fault('record-too-large', `Cannot append ${shown(append)}: ${how}`, {
+  return new Fault('record-too-large', `Cannot append ${describeRecord(append)}: ${how}`, {
     hint: 'Persist less at once, reduce the state, or store large data externally.',
     details: { id: append.id, seq: append.seq, bytes, tags },
   })
@@ -59,6 +63,6 @@ export function closed(attempt: string): Fault {
   })
 }
 
-export function shown({ id, seq, kind }: Pick<Append, 'id' | 'seq' | 'kind'>): string {
+export function describeRecord({ id, seq, kind }: Pick<Append, 'id' | 'seq' | 'kind'>): string {
   return `${kind === 'snapshot' ? 'the snapshot at' : 'record'} ${seq} of "${id}"`
 }

@@ -6,7 +6,7 @@ import { TailRecord } from './tail.ts'
 import type { Checkpoint } from './index/checkpoint.ts'
 import type { Head } from './index/head.ts'
 import type { RecordIndex } from './index/record-index.ts'
-import type { Damage } from './damage.ts'
+import type { DamageTracker } from './damage.ts'
 import type { LogHole, StoredRecord } from './log/stored-record.ts'
 
 /** Records of the log that are read at once. */
@@ -24,22 +24,22 @@ export interface LogReader {
   }>
 }
 
-export interface RepairParts {
+export interface IndexRepairDeps {
   readonly index: RecordIndex
   /** Undefined while the log is being opened. */
   readonly log: () => LogReader | undefined
-  readonly damage: Damage
+  readonly damage: DamageTracker
   readonly checkpoint: () => Checkpoint
   readonly found: (id: string, text: string) => void
 }
 
-export class Repair {
-  readonly #parts: RepairParts
+export class IndexRepair {
+  readonly #deps: IndexRepairDeps
   /** The index could not be written where it is damaged. */
   hasFailed = false
 
-  constructor(parts: RepairParts) {
-    this.#parts = parts
+  constructor(deps: IndexRepairDeps) {
+    this.#deps = deps
   }
 
   /**
@@ -48,8 +48,8 @@ export class Repair {
    * @returns its head up to a position, null if it has no records there
    * @throws {Fault} `journal-damaged` the log does not have them all
    */
-  async actor(id: string, known: Head | undefined, upTo: number): Promise<Head | null> {
-    const { index, damage, checkpoint, found } = this.#parts
+  async rebuildActor(id: string, known: Head | undefined, upTo: number): Promise<Head | null> {
+    const { index, damage, checkpoint, found } = this.#deps
     const { records, hole } = await this.#recordsOf(id, upTo)
     const head = newHead()
     for (const record of records) advance(head, record)
@@ -87,8 +87,8 @@ export class Repair {
     id: string,
     upTo: number,
   ): Promise<{ readonly records: readonly TailRecord[]; readonly hole: LogHole | undefined }> {
-    const { damage } = this.#parts
-    const log = this.#parts.log()
+    const { damage } = this.#deps
+    const log = this.#deps.log()
     if (log === undefined) {
       throw new Fault('index-damaged', `Cannot read the index of "${id}": a value is not what was written`, {
         hint: 'Reopen the journal to rebuild the index from the log.',

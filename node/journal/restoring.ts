@@ -3,10 +3,10 @@ import { Fault } from '../../runtime/fault.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
 import { AppendBatch } from './append-batch.ts'
 import { fromExactJson, toExactJson } from './exact-json.ts'
-import { KnownRecords } from './known-records.ts'
+import { RecordCache } from './known-records.ts'
 import { columnOf, malformed } from './export-line.ts'
 import type { JournalRecord, RecordKind } from '../../runtime/journal.ts'
-import type { Archive } from './archive.ts'
+import type { JournalAdminContext } from './archive.ts'
 import type { RecordLine } from './export-line.ts'
 
 /** Maximum actors per import: about 200 MB of bookkeeping. */
@@ -19,7 +19,7 @@ export interface LinePlace {
   readonly number: number
 }
 
-interface Standing {
+interface ActorProgress {
   /** Sequence number in the file minus that in the journal. */
   shift: number
   /** Number of the last record in the journal, as far as it is known. */
@@ -29,31 +29,31 @@ interface Standing {
   isKnown: boolean
 }
 
-interface Loose {
+interface DeferredLine {
   readonly line: RecordLine
   readonly place: LinePlace
 }
 
-export class Restoring {
-  readonly #archive: Archive
-  readonly #standings = new Map<string, Standing>()
+export class Importer {
+  readonly #archive: JournalAdminContext
+  readonly #progress = new Map<string, ActorProgress>()
   readonly #wakes = new Map<string, number>()
-  readonly #loose = new Map<string, Loose[]>()
+  readonly #loose = new Map<string, DeferredLine[]>()
   readonly #batch: AppendBatch
-  readonly #known: KnownRecords
+  readonly #known: RecordCache
   #looseCount = 0
   #dropped = 0
   #added = 0
   #present = 0
 
-  constructor(archive: Archive) {
+  constructor(archive: JournalAdminContext) {
     this.#archive = archive
     this.#batch = new AppendBatch(archive.journal, archive.clock)
-    this.#known = new KnownRecords(archive.journal)
+    this.#known = new RecordCache(archive.journal)
   }
 
   get counts(): Record<'records' | 'present' | 'loose' | 'actors' | 'renumbered', number> {
-    const added = [...this.#standings.values()].filter(({ isKnown }) => !isKnown)
+    const added = [...this.#progress.values()].filter(({ isKnown }) => !isKnown)
     return {
       records: this.#added,
       present: this.#present,
@@ -72,9 +72,9 @@ export class Restoring {
   /** @throws {Fault} `import-refused` `export-malformed` and those of the journal */
   async take(line: RecordLine, place: LinePlace): Promise<void> {
     const { id } = line
-    const standing = this.#standings.get(id)
-    if (standing !== undefined) {
-      await this.#next(standing, line, place)
+    const progress = this.#progress.get(id)
+    if (progress !== undefined) {
+      await this.#next(progress, line, place)
       return
     }
     if (line.kind === 'commit' && line.seq !== 1) {
@@ -98,7 +98,7 @@ export class Restoring {
 
   /** Releases the import's claims. */
   release(): void {
-    for (const [id, { epoch, isKnown }] of this.#standings)
+    for (const [id, { epoch, isKnown }] of this.#progress)
       if (!isKnown) this.#archive.journal.release(id, epoch)
   }
 
@@ -115,53 +115,53 @@ export class Restoring {
   }
 
   /** Starts an actor at its first usable base record. */
-  async #begin(line: RecordLine, place: LinePlace): Promise<Standing> {
+  async #begin(line: RecordLine, place: LinePlace): Promise<ActorProgress> {
     const { id, seq, epoch } = line
-    if (this.#standings.size >= importActorsMax) throw tooMany(id, place.number)
+    if (this.#progress.size >= importActorsMax) throw tooMany(id, place.number)
     const [first] = await this.#known.from(id, 1)
-    const standing: Standing =
+    const progress: ActorProgress =
       first === undefined
         ? { shift: 0, seq: 0, epoch: 0, isKnown: false }
         : { shift: seq - first.seq, seq: first.seq - 1, epoch: first.epoch, isKnown: true }
-    this.#standings.set(id, standing)
-    if (standing.isKnown) return standing
-    await this.#claim(standing, line, place, epoch)
-    standing.shift = seq - standing.seq - 1
-    return standing
+    this.#progress.set(id, progress)
+    if (progress.isKnown) return progress
+    await this.#claim(progress, line, place, epoch)
+    progress.shift = seq - progress.seq - 1
+    return progress
   }
 
-  async #next(standing: Standing, line: RecordLine, place: LinePlace): Promise<void> {
-    if (standing.isKnown && (await this.#isPresent(standing, line, place))) {
+  async #next(progress: ActorProgress, line: RecordLine, place: LinePlace): Promise<void> {
+    if (progress.isKnown && (await this.#isPresent(progress, line, place))) {
       this.#present++
       return
     }
-    if (standing.isKnown) {
-      const { seq } = standing
-      await this.#claim(standing, line, place)
-      if (standing.seq !== seq)
-        throw refused(line.id, place, `it has ${standing.seq} records, the file ${seq}`)
-    } else if (line.epoch > standing.epoch) await this.#claim(standing, line, place, line.epoch)
-    this.#append(standing, line, place)
+    if (progress.isKnown) {
+      const { seq } = progress
+      await this.#claim(progress, line, place)
+      if (progress.seq !== seq)
+        throw refused(line.id, place, `it has ${progress.seq} records, the file ${seq}`)
+    } else if (line.epoch > progress.epoch) await this.#claim(progress, line, place, line.epoch)
+    this.#append(progress, line, place)
     if (this.#batch.isFull) await this.#batch.flush()
   }
 
   /** Whether the journal has the record, as far as it had any before. @throws {Fault} `import-refused` it has another one */
-  async #isPresent(standing: Standing, line: RecordLine, place: LinePlace): Promise<boolean> {
-    const seq = line.seq - standing.shift
+  async #isPresent(progress: ActorProgress, line: RecordLine, place: LinePlace): Promise<boolean> {
+    const seq = line.seq - progress.shift
     const found = await this.#known.from(line.id, seq)
     const [first] = found
     // A journal need not keep every snapshot.
-    if (first === undefined) return line.kind === 'snapshot' && seq <= standing.seq
+    if (first === undefined) return line.kind === 'snapshot' && seq <= progress.seq
     const same = found.find((record) => record.seq === seq && isAlike(record.kind, line.kind))
     if (same === undefined && line.kind === 'snapshot' && first.seq <= seq) return true
-    if (same === undefined || !this.#says(same, line)) {
+    if (same === undefined || !this.#matches(same, line)) {
       throw refused(line.id, place, `its record ${seq} is not the one of the file`)
     }
-    standing.seq = Math.max(standing.seq, seq)
+    progress.seq = Math.max(progress.seq, seq)
     return true
   }
 
-  #says(record: JournalRecord, line: RecordLine): boolean {
+  #matches(record: JournalRecord, line: RecordLine): boolean {
     const { atMs, tags, body } = record
     if (atMs !== line.atMs || JSON.stringify(tags) !== JSON.stringify(line.tags)) return false
     if (line.body !== undefined) return Buffer.compare(body, line.body) === 0
@@ -172,7 +172,12 @@ export class Restoring {
     }
   }
 
-  async #claim(standing: Standing, { id }: RecordLine, place: LinePlace, wanted?: number): Promise<void> {
+  async #claim(
+    progress: ActorProgress,
+    { id }: RecordLine,
+    place: LinePlace,
+    wanted?: number,
+  ): Promise<void> {
     if (this.#archive.isAlive(id)) throw refused(id, place, 'the actor is running')
     if (this.#batch.has(id)) await this.#batch.flush()
     this.#known.forget(id)
@@ -185,30 +190,30 @@ export class Restoring {
         if (isFenced) return journal.recover(id, undefined, () => {})
         throw error
       })
-    standing.isKnown = false
-    standing.epoch = claim.epoch
-    standing.seq = claim.seq
+    progress.isKnown = false
+    progress.epoch = claim.epoch
+    progress.seq = claim.seq
   }
 
-  #append(standing: Standing, line: RecordLine, place: LinePlace): void {
+  #append(progress: ActorProgress, line: RecordLine, place: LinePlace): void {
     const { id, atMs, tags } = line
     const isSnapshot = line.kind === 'snapshot'
-    let seq = line.seq - standing.shift
+    let seq = line.seq - progress.shift
     // A snapshot with no predecessor, or after a gap, becomes a full-state record.
-    const isBase = isSnapshot && seq > standing.seq
+    const isBase = isSnapshot && seq > progress.seq
     const kind = isBase ? 'whole' : line.kind
-    if (seq !== standing.seq + 1 && (kind === 'whole' || kind === 'end')) {
-      standing.shift = line.seq - standing.seq - 1
-      seq = standing.seq + 1
+    if (seq !== progress.seq + 1 && (kind === 'whole' || kind === 'end')) {
+      progress.shift = line.seq - progress.seq - 1
+      seq = progress.seq + 1
     }
-    if (kind !== 'snapshot' && seq !== standing.seq + 1) {
-      throw refused(id, place, `its record ${line.seq} follows record ${standing.seq + standing.shift}`)
+    if (kind !== 'snapshot' && seq !== progress.seq + 1) {
+      throw refused(id, place, `its record ${line.seq} follows record ${progress.seq + progress.shift}`)
     }
     const wakeMs = this.#wakes.get(id) ?? Infinity
     const body = this.#bodyOf(line, place)
     this.#batch.add({
       id,
-      epoch: standing.epoch,
+      epoch: progress.epoch,
       seq,
       kind,
       atMs,
@@ -217,7 +222,7 @@ export class Restoring {
       ...(kind === 'end' ? {} : { wakeMs }),
     })
     this.#added++
-    if (kind !== 'snapshot') standing.seq = seq
+    if (kind !== 'snapshot') progress.seq = seq
   }
 
   /** @throws {Fault} `export-malformed` if the commit is invalid */

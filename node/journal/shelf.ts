@@ -4,7 +4,7 @@ import { snapshotsKeptMax } from './index/head.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type { Append, JournalHead, JournalRecord } from '../../runtime/journal.ts'
 
-export class Shelf {
+export class MemoryRecords {
   readonly id: string
   /** The highest epoch that has claimed it. */
   epoch: number = 0
@@ -29,7 +29,7 @@ export class Shelf {
   }
 
   /** Returns a fault if the epoch or sequence number is wrong. */
-  flaw(append: Append): Fault | undefined {
+  validate(append: Append): Fault | undefined {
     const { epoch, seq, kind, owner } = append
     const isOwners = (owner ?? epoch) === this.owner && epoch <= this.owner
     if (!isOwners || (owner !== undefined) !== this.isFollowing) return fenced(append, this.owner)

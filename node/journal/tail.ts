@@ -121,7 +121,7 @@ export class TailRecord implements StoredRecord {
 const noTags: readonly string[] = []
 
 /** Copies the body, so that readers cannot mutate stored data. */
-export function handOut(record: JournalRecord): JournalRecord {
+export function copyRecord(record: JournalRecord): JournalRecord {
   const { position, id, seq, epoch, kind, atMs, tags } = record
   const body = Uint8Array.prototype.slice.call(record.body)
   return {

@@ -8,12 +8,12 @@ export const unclosedMax = 5
 /** Uptime after which the crash count resets. */
 export const trialMsMin = 60_000
 
-export class Trial {
+export class CrashLoopGuard {
   readonly #disk: DurableDisk
   readonly #file: string
   readonly #alarm: Alarm
   /** The limit was reached; this process restarts the count. */
-  readonly isLost: boolean
+  readonly isTripped: boolean
 
   private constructor(
     parts: { readonly disk: DurableDisk; readonly clock: Clock },
@@ -22,7 +22,7 @@ export class Trial {
   ) {
     this.#disk = parts.disk
     this.#file = file
-    this.isLost = isLost
+    this.isTripped = isLost
     this.#alarm = parts.clock.alarm(parts.clock.now() + trialMsMin, () => void this.#forget())
   }
 
@@ -30,13 +30,13 @@ export class Trial {
   static async begin(
     parts: { readonly disk: DurableDisk; readonly clock: Clock },
     folder: string,
-  ): Promise<Trial> {
+  ): Promise<CrashLoopGuard> {
     const file = `${folder}/unclosed`
     const before = await countIn(parts.disk, file)
     const isLost = before >= unclosedMax
     // If the disk is unwritable, opening the journal reports it.
     await write(parts.disk, file, isLost ? 1 : before + 1).catch(() => {})
-    return new Trial(parts, file, isLost)
+    return new CrashLoopGuard(parts, file, isLost)
   }
 
   /** Resets the count after a clean close or a failed open. */

@@ -52,7 +52,7 @@ export interface JournalCompactions {
   readonly bytesFreed: number
 }
 
-export interface UpkeepOptions {
+export interface MaintenanceOptions {
   /** Progress in bytes; `done` never decreases, `all` may increase. */
   progress?(done: number, all: number): void
   /** Cancels with `command-cancelled`, leaving the journal intact. */
@@ -79,14 +79,14 @@ export interface CompactReport {
   readonly recordsDropped: number
 }
 
-export interface JournalUpkeep {
+export interface JournalMaintenance {
   /** What was found at opening and since, at most `findingsMax`. */
   readonly findings: readonly JournalFinding[]
   sizes(): JournalSizes
   /** Reads everything that is kept and compares log and index; changes nothing. @throws {Fault} `command-cancelled` `journal-failed` `journal-closed` */
-  verify(options: UpkeepOptions): Promise<VerifyReport>
+  verify(options: MaintenanceOptions): Promise<VerifyReport>
   /** Drops what is not needed any more. @throws {Fault} `command-cancelled` `journal-failed` `journal-full` `journal-closed` */
-  compact(options: UpkeepOptions): Promise<CompactReport>
+  compact(options: MaintenanceOptions): Promise<CompactReport>
   /**
    * Accepts the known damage, so that actors rejected with `journal-damaged` recover from their remaining records.
    * @throws {Fault} `journal-failed` `journal-closed`

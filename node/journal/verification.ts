@@ -4,8 +4,8 @@ import { Fault } from '../../runtime/fault.ts'
 import { recordsOf } from './records-of.ts'
 import { findingsMax } from './upkeep.ts'
 import type { JournalRecord } from '../../runtime/journal.ts'
-import type { Archive } from './archive.ts'
-import type { Following } from './journal-export.ts'
+import type { JournalAdminContext } from './archive.ts'
+import type { ProgressOptions } from './journal-export.ts'
 import type { JournalFinding, VerifyReport } from './upkeep.ts'
 
 /** Heads that are read at once. */
@@ -25,20 +25,23 @@ export interface Verified {
 }
 
 /** Reads everything. @throws {Fault} `command-cancelled` and those of the journal */
-export async function verifyJournal(archive: Archive, { signal, progress }: Following): Promise<Verified> {
+export async function verifyJournal(
+  archive: JournalAdminContext,
+  { signal, progress }: ProgressOptions,
+): Promise<Verified> {
   const { tip } = archive.journal
   const all = archive.upkeep === undefined ? tip : tip * 2
   const files = await archive.upkeep?.verify({
     signal,
     progress: (done, most) => progress?.(most === 0 ? 0 : (done / most) * tip, all),
   })
-  const looking = new Looking(archive, files)
-  await looking.run(signal, (records) => progress?.(all - tip + Math.min(records, tip), all))
-  const { findings, findingsCount, damaged } = looking
+  const verifier = new RecordVerifier(archive, files)
+  await verifier.run(signal, (records) => progress?.(all - tip + Math.min(records, tip), all))
+  const { findings, findingsCount, damaged } = verifier
   return {
     isWhole: damaged === 0,
-    actors: looking.actors,
-    records: looking.records,
+    actors: verifier.actors,
+    records: verifier.records,
     ...(files === undefined ? {} : { bytes: files.bytes, segments: files.segments }),
     findings,
     findingsCount,
@@ -46,8 +49,8 @@ export async function verifyJournal(archive: Archive, { signal, progress }: Foll
   }
 }
 
-class Looking {
-  readonly #archive: Archive
+class RecordVerifier {
+  readonly #archive: JournalAdminContext
   readonly findings: JournalFinding[]
   /** Actors of which damage is known already. */
   readonly #damaged: ReadonlySet<string>
@@ -57,7 +60,7 @@ class Looking {
   actors = 0
   records = 0
 
-  constructor(archive: Archive, files: VerifyReport | undefined) {
+  constructor(archive: JournalAdminContext, files: VerifyReport | undefined) {
     this.#archive = archive
     this.findings = [...(files?.findings ?? [])]
     this.findingsCount = files?.findingsCount ?? 0
@@ -74,7 +77,7 @@ class Looking {
       for (const { id } of heads) {
         if (signal.aborted) throw cancelledFault()
         this.actors++
-        await this.#look(id, signal)
+        await this.#verifyActor(id, signal)
         progress(this.records)
       }
       if (heads.length === 0) return
@@ -82,7 +85,7 @@ class Looking {
     }
   }
 
-  async #look(id: string, signal: AbortSignal): Promise<void> {
+  async #verifyActor(id: string, signal: AbortSignal): Promise<void> {
     let last: JournalRecord | undefined
     try {
       for await (const record of recordsOf(this.#archive.journal, id, 1)) {

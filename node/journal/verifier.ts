@@ -5,31 +5,31 @@ import { checkCancelled } from './compactor.ts'
 import { isIndexDamage } from './recovery.ts'
 import { advance, isSuperseded, newHead } from './index/head.ts'
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
-import type { Checkpointing } from './checkpointing.ts'
-import type { Gate } from './gate.ts'
+import type { Checkpointer } from './checkpointing.ts'
+import type { IndexLock } from './gate.ts'
 import type { Head } from './index/head.ts'
 import type { JournalRecord } from '../../runtime/journal.ts'
 import type { Log } from './log/log.ts'
 import type { RecordIndex } from './index/record-index.ts'
 import type { StoredRecord } from './log/stored-record.ts'
-import type { UpkeepOptions, VerifyReport } from './upkeep.ts'
+import type { MaintenanceOptions, VerifyReport } from './upkeep.ts'
 
 /** Records that are read at once. */
 const recordsAtOnce = 5_000
 /** Heads that are read at once. */
 const headsAtOnce = 1_000
 
-export interface VerifierParts {
+export interface StorageVerifierDeps {
   readonly log: Log
   readonly index: RecordIndex
-  readonly gate: Gate
-  readonly checkpointing: Checkpointing
+  readonly gate: IndexLock
+  readonly checkpointing: Checkpointer
   /** Findings since the journal was opened. */
   readonly findings: Findings
   readonly tip: () => number
 }
 
-interface Account {
+interface LogSummary {
   readonly head: Head
   /** Order-independent checksum of the retained sequenced records. */
   sum: number
@@ -40,19 +40,19 @@ interface Account {
 type Bounds = Pick<Head, 'floor' | 'snapshotSeq' | 'previousSeq'>
 
 /** Memory use is proportional to actors, not records. */
-export class Verifier {
-  readonly #parts: VerifierParts
+export class StorageVerifier {
+  readonly #deps: StorageVerifierDeps
   readonly #findings = new Findings()
-  readonly #accounts = new Map<string, Account>()
+  readonly #summaries = new Map<string, LogSummary>()
   readonly #bounds = new Map<string, Bounds>()
   #records = 0
 
-  constructor(parts: VerifierParts) {
-    this.#parts = parts
+  constructor(deps: StorageVerifierDeps) {
+    this.#deps = deps
   }
 
-  async run(options: UpkeepOptions): Promise<VerifyReport> {
-    const { log, checkpointing, findings, tip } = this.#parts
+  async run(options: MaintenanceOptions): Promise<VerifyReport> {
+    const { log, checkpointing, findings, tip } = this.#deps
     const bytes = log.bytes
     this.#findings.addLog(log.findings, checkpointing.position)
     for (const one of findings.list) if (one.kind === 'compaction') this.#findings.add(one)
@@ -64,7 +64,7 @@ export class Verifier {
     })
     await this.#readLog(upTo, bytes, options)
     await this.#eachHead(options.signal, (id, head) => this.#compare(id, head, upTo))
-    for (const [id, { head }] of this.#accounts) this.#differs(id, head.seq, 'the index does not know it')
+    for (const [id, { head }] of this.#summaries) this.#differs(id, head.seq, 'the index does not know it')
     options.progress?.(bytes, bytes)
     const { list, count, damaged } = this.#findings
     return {
@@ -78,11 +78,11 @@ export class Verifier {
     }
   }
 
-  async #readLog(upTo: number, bytes: number, { signal, progress }: UpkeepOptions): Promise<void> {
+  async #readLog(upTo: number, bytes: number, { signal, progress }: MaintenanceOptions): Promise<void> {
     let from = 1
     while (from <= upTo) {
       checkCancelled(signal, 'verify the journal')
-      const page = await this.#parts.log.read(from, recordsAtOnce)
+      const page = await this.#deps.log.read(from, recordsAtOnce)
       for (const { file, offset, bytes: lost, fromPosition, toPosition } of page.holes) {
         if (lost === 0 || this.#findings.list.some((one) => one.file === file && one.offset === offset))
           continue
@@ -103,32 +103,32 @@ export class Verifier {
 
   #take(record: StoredRecord): void {
     const { id, seq, kind } = record
-    const account = this.#accounts.get(id) ?? { head: newHead(), sum: 0, snapshots: new Map() }
-    this.#accounts.set(id, account)
-    advance(account.head, record)
+    const summary = this.#summaries.get(id) ?? { head: newHead(), sum: 0, snapshots: new Map() }
+    this.#summaries.set(id, summary)
+    advance(summary.head, record)
     const bounds = this.#bounds.get(id) ?? newHead()
     if (isSuperseded(bounds, kind, seq)) return
-    if (kind !== 'snapshot') account.sum = added(account.sum, mark(record))
+    if (kind !== 'snapshot') summary.sum = added(summary.sum, checksumOf(record))
     else if (seq === bounds.snapshotSeq || seq === bounds.previousSeq)
-      account.snapshots.set(seq, mark(record))
+      summary.snapshots.set(seq, checksumOf(record))
   }
 
   async #compare(id: string, head: Head | undefined, upTo: number): Promise<void> {
-    const account = this.#accounts.get(id)
-    this.#accounts.delete(id)
+    const summary = this.#summaries.get(id)
+    this.#summaries.delete(id)
     if (head === undefined) return this.#differs(id, 1, 'what the index knows of them cannot be read')
     // Skip actors that changed during verification.
     if (head.position > upTo || head.floor !== this.#bounds.get(id)?.floor) return
-    if (account === undefined) return this.#differs(id, head.firstSeq, 'the log has none of them')
-    if (account.head.seq !== head.seq || account.head.position !== head.position) {
-      const how = `the log has them up to ${account.head.seq}, the index up to ${head.seq}`
-      if (account.head.seq < head.seq) this.#lost(id, account.head.seq + 1, how)
+    if (summary === undefined) return this.#differs(id, head.firstSeq, 'the log has none of them')
+    if (summary.head.seq !== head.seq || summary.head.position !== head.position) {
+      const how = `the log has them up to ${summary.head.seq}, the index up to ${head.seq}`
+      if (summary.head.seq < head.seq) this.#lost(id, summary.head.seq + 1, how)
       else this.#differs(id, head.seq + 1, how)
       return
     }
     try {
       const sum = await this.#sum(id, head.floor)
-      if (sum !== account.snapshots.values().reduce(added, account.sum))
+      if (sum !== summary.snapshots.values().reduce(added, summary.sum))
         this.#differs(id, head.firstSeq, 'the log and the index have different ones')
     } catch (error) {
       if (!isIndexDamage(error)) throw error
@@ -137,10 +137,10 @@ export class Verifier {
   }
 
   async #sum(id: string, floor: number): Promise<number> {
-    const { index } = this.#parts
+    const { index } = this.#deps
     let sum = 0
     for (const pages of [index.pages(id, floor), index.wholes(id, floor)]) {
-      for await (const page of pages) for (const record of page) sum = added(sum, mark(record))
+      for await (const page of pages) for (const record of page) sum = added(sum, checksumOf(record))
     }
     return sum
   }
@@ -149,7 +149,7 @@ export class Verifier {
     signal: CancelSignal | undefined,
     visit: (id: string, head: Head | undefined) => Promise<void>,
   ): Promise<void> {
-    const { gate, index } = this.#parts
+    const { gate, index } = this.#deps
     let after: string | undefined
     for (;;) {
       checkCancelled(signal, 'verify the journal')
@@ -179,6 +179,6 @@ function added(sum: number, one: number): number {
   return (sum + one) >>> 0
 }
 
-function mark({ seq, kind, body }: JournalRecord): number {
+function checksumOf({ seq, kind, body }: JournalRecord): number {
   return crc32(body, (seq + kind.length * 7) >>> 0)
 }

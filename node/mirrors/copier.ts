@@ -1,36 +1,36 @@
 // Replicates this node's records to one peer, in order per actor.
-import { Copy } from './copy.ts'
-import { CopyPost } from './copy-post.ts'
+import { ReplicaProgress } from './copy.ts'
+import { ReplicationClient } from './copy-post.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { Append } from '../../runtime/journal.ts'
-import type { CopyAnswer } from './copy-letter.ts'
-import type { CopyParts, Keeping, Sent, Settle } from './copy.ts'
-import type { CopyPostParts } from './copy-post.ts'
+import type { ReplicationResponse } from './copy-letter.ts'
+import type { ReplicaProgressDeps, ReplicateOptions, Sent, Settle } from './copy.ts'
+import type { ReplicationClientDeps } from './copy-post.ts'
 
-export interface CopierParts extends CopyPostParts, Omit<CopyParts, 'post' | 'ended'> {}
+export interface ReplicatorDeps extends ReplicationClientDeps, Omit<ReplicaProgressDeps, 'post' | 'ended'> {}
 
 /** A pending acknowledgement. */
-export interface Left {
+export interface PendingAck {
   readonly id: string
   readonly seq: number
   readonly settle: Settle
 }
 
-export class Copier {
-  readonly post: CopyPost<Sent>
-  readonly #parts: CopyParts
-  readonly #copies = new Map<string, Copy>()
+export class Replicator {
+  readonly client: ReplicationClient<Sent>
+  readonly #deps: ReplicaProgressDeps
+  readonly #copies = new Map<string, ReplicaProgress>()
   #refusedSinceMs = Infinity
   #isClosed = false
 
-  constructor(parts: CopierParts) {
-    this.post = new CopyPost(parts, (sent, refused) => this.#answered(sent, refused))
-    this.#parts = { ...parts, post: this.post, ended: (id) => this.#copies.delete(id) }
+  constructor(deps: ReplicatorDeps) {
+    this.client = new ReplicationClient(deps, (sent, refused) => this.#answered(sent, refused))
+    this.#deps = { ...deps, client: this.client, ended: (id) => this.#copies.delete(id) }
   }
 
   /** Time of the oldest unanswered request or unresolved rejection, or Infinity. */
-  get owesSinceMs(): number {
-    return Math.min(this.#refusedSinceMs, this.post.waitingSinceMs ?? Infinity)
+  get laggingSinceMs(): number {
+    return Math.min(this.#refusedSinceMs, this.client.waitingSinceMs ?? Infinity)
   }
 
   /** Number of actors whose replicas lag. */
@@ -50,36 +50,36 @@ export class Copier {
 
   /** An announced record may have failed locally: reopen the replica and discard any divergent records. */
   recall(id: string): void {
-    this.#copies.get(id)?.shut()
+    this.#copies.get(id)?.reset()
   }
 
   /** Sends a locally durable record and settles once it and all earlier ones are durable on the peer. */
-  copy({ id, seq }: Pick<Append, 'id' | 'seq'>, how: Keeping): void {
+  copy({ id, seq }: Pick<Append, 'id' | 'seq'>, how: ReplicateOptions): void {
     if (this.#isClosed) {
       how.settle(nodeGone(id))
       return
     }
     let copy = this.#copies.get(id)
     if (copy === undefined) {
-      copy = new Copy(id, this.#parts)
+      copy = new ReplicaProgress(id, this.#deps)
       this.#copies.set(id, copy)
     }
-    copy.keep(seq, how)
+    copy.replicate(seq, how)
   }
 
   /** Sends a snapshot, best effort; skipped if the replica is not ready. */
   copySnapshot(append: Append): void {
-    this.#copies.get(append.id)?.keepSnapshot(append)
+    this.#copies.get(append.id)?.replicateSnapshot(append)
   }
 
   /** Whether all records up to `seq` are durable on the peer. */
   has(id: string, seq: number): boolean {
-    return this.keptOf(id) >= seq
+    return this.ackedSeqOf(id) >= seq
   }
 
   /** Resolves once all locally durable records are durable on the peer. @throws {Fault} if the outcome is unknown */
   async catchUp(id: string): Promise<void> {
-    const head = await this.#parts.journal.head(id)
+    const head = await this.#deps.journal.head(id)
     if (head === undefined) return
     await new Promise<void>((resolve, reject) => {
       const settle: Settle = (fault) => (fault === undefined ? resolve() : reject(fault))
@@ -88,8 +88,8 @@ export class Copier {
   }
 
   /** The actor's last acknowledged sequence number, or 0. */
-  keptOf(id: string): number {
-    return this.#copies.get(id)?.kept ?? 0
+  ackedSeqOf(id: string): number {
+    return this.#copies.get(id)?.ackedSeq ?? 0
   }
 
   /** Fails the actor's waiters that are bound to this peer. @returns false if there are none */
@@ -103,15 +103,15 @@ export class Copier {
     if (copy?.isIdle === true) copy.end()
   }
 
-  take(answer: CopyAnswer): void {
-    this.post.take(answer)
+  take(answer: ReplicationResponse): void {
+    this.client.take(answer)
   }
 
   /** @returns the pending acknowledgements, for a replacement mirror */
-  close(): Left[] {
+  close(): PendingAck[] {
     this.#isClosed = true
-    this.post.close()
-    const left: Left[] = []
+    this.client.close()
+    const left: PendingAck[] = []
     for (const copy of this.#copies.values())
       for (const { seq, settle, isBound } of copy.end()) {
         if (isBound) settle(nodeGone(copy.id))
@@ -126,11 +126,11 @@ export class Copier {
     for (const [place, { copy, opening, seq }] of sent.entries()) {
       if (!copy.isOpenSince(opening)) continue
       if (refused === undefined || isRefused.has(place)) {
-        this.#refusedSinceMs = Math.min(this.#refusedSinceMs, this.#parts.clock.now())
+        this.#refusedSinceMs = Math.min(this.#refusedSinceMs, this.#deps.clock.now())
         copy.refused()
-      } else if (seq > copy.kept) {
+      } else if (seq > copy.ackedSeq) {
         this.#refusedSinceMs = Infinity
-        copy.arrived(seq)
+        copy.acknowledge(seq)
       }
     }
   }

@@ -2,13 +2,13 @@
 import { checkFrame, frameHeadAt, readRecords } from '../journal/log/frame.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { HomeMark } from '../../actors/cluster/state/command.ts'
-import type { CopyAnswer, CopyQuestion, Found, Opening } from './copy-letter.ts'
+import type { ReplicationResponse, ReplicationRequest, ReplicaStatus, OpenReplica } from './copy-letter.ts'
 import type { Journal } from '../../runtime/journal.ts'
 
 /** Open replicas per peer. */
 export const copiesOpenedMax = 1_000_000
 
-export interface CopyDeskParts {
+export interface ReplicationServerDeps {
   readonly journal: Journal
   /** The actor's root path; undefined if the member does not own it. */
   topOf(member: number, id: string): string | undefined
@@ -18,34 +18,34 @@ export interface CopyDeskParts {
   refused(reason: string): void
 }
 
-export class CopyDesk {
-  readonly #parts: CopyDeskParts
+export class ReplicationServer {
+  readonly #deps: ReplicationServerDeps
   /** By member, the epoch at which each replica was opened. */
   readonly #open = new Map<number, Map<string, number>>()
   readonly #below = new Map<string, Set<string>>()
   /** Records stored. */
   records = 0
 
-  constructor(parts: CopyDeskParts) {
-    this.#parts = parts
+  constructor(deps: ReplicationServerDeps) {
+    this.#deps = deps
   }
 
   /** Must be called in arrival order. @returns undefined for a malformed request */
-  async answer(from: number, question: CopyQuestion): Promise<CopyAnswer | undefined> {
-    const { number } = question
-    switch (question.type) {
+  async handle(from: number, request: ReplicationRequest): Promise<ReplicationResponse | undefined> {
+    const { number } = request
+    switch (request.type) {
       case 'open':
         return {
           type: 'opened',
           number,
-          found: await Promise.all(question.actors.map((one) => this.#begin(from, one))),
+          found: await Promise.all(request.actors.map((one) => this.#begin(from, one))),
         }
       case 'copy': {
-        const refused = await this.#copy(from, question.frame)
+        const refused = await this.#copy(from, request.frame)
         return refused === undefined ? undefined : { type: 'copied', number, refused }
       }
       case 'hold': {
-        const taken = question.roots.map((root) => this.#parts.holds(from, question.since, root))
+        const taken = request.roots.map((root) => this.#deps.holds(from, request.since, root))
         return { type: 'held', number, isMirror: taken.every(Boolean) }
       }
     }
@@ -53,31 +53,31 @@ export class CopyDesk {
 
   /** Closes the replicas of a former member. */
   forget(member: number): void {
-    const { journal } = this.#parts
+    const { journal } = this.#deps
     for (const [id, epoch] of this.#open.get(member) ?? []) journal.release(id, epoch)
     this.#open.delete(member)
   }
 
   /** Closes the replicas of a root and its descendants after it moved or terminated. */
-  release(member: number, top: string): void {
+  release(member: number, rootPath: string): void {
     const open = this.#open.get(member)
-    for (const id of [top, ...(this.#below.get(top) ?? [])]) {
+    for (const id of [rootPath, ...(this.#below.get(rootPath) ?? [])]) {
       const epoch = open?.get(id)
       if (epoch === undefined) continue
       open?.delete(id)
-      this.#parts.journal.release(id, epoch)
+      this.#deps.journal.release(id, epoch)
     }
-    this.#below.delete(top)
+    this.#below.delete(rootPath)
   }
 
-  async #begin(from: number, { id, epoch }: Opening): Promise<Found> {
-    const { topOf } = this.#parts
+  async #begin(from: number, { id, epoch }: OpenReplica): Promise<ReplicaStatus> {
+    const { topOf } = this.#deps
     const open = this.#open.get(from) ?? new Map<string, number>()
     this.#open.set(from, open)
-    const top = topOf(from, id)
-    if (top === undefined || (open.size >= copiesOpenedMax && !open.has(id))) return refusal(0)
+    const rootPath = topOf(from, id)
+    if (rootPath === undefined || (open.size >= copiesOpenedMax && !open.has(id))) return refusal(0)
     open.delete(id)
-    if (top !== id) this.#below.set(top, (this.#below.get(top) ?? new Set()).add(id))
+    if (rootPath !== id) this.#below.set(rootPath, (this.#below.get(rootPath) ?? new Set()).add(id))
     try {
       const found = await this.#follow(id, epoch)
       open.set(id, epoch)
@@ -88,8 +88,8 @@ export class CopyDesk {
   }
 
   /** @returns the last local record; with epoch 0 if the replica is damaged, which forces a full resync */
-  async #follow(id: string, epoch: number): Promise<Pick<Found, 'seq' | 'epoch'>> {
-    const { journal } = this.#parts
+  async #follow(id: string, epoch: number): Promise<Pick<ReplicaStatus, 'seq' | 'epoch'>> {
+    const { journal } = this.#deps
     try {
       const seq = await journal.follow(id, epoch)
       const [last] = seq === 0 ? [] : await journal.read(id, seq, 1)
@@ -107,7 +107,7 @@ export class CopyDesk {
     const head = frameHeadAt(frame, 0, 0, 0)
     const whole = head?.length === frame.length ? checkFrame(head, frame) : undefined
     if (whole === undefined) {
-      this.#parts.refused('copy-malformed')
+      this.#deps.refused('copy-malformed')
       return undefined
     }
     const open = this.#open.get(from)
@@ -118,7 +118,7 @@ export class CopyDesk {
       for (const [place, record] of records.entries()) {
         const { position: _, isCopy: __, ...append } = record
         // Epoch 0 is never valid, so the append fails unless the replica is open.
-        this.#parts.journal.append({ ...append, owner: open?.get(record.id) ?? 0 }, (fault) => {
+        this.#deps.journal.append({ ...append, owner: open?.get(record.id) ?? 0 }, (fault) => {
           if (fault === undefined) this.records++
           else refused.push(place)
           if (--left === 0) resolve(refused)
@@ -128,7 +128,7 @@ export class CopyDesk {
   }
 }
 
-function refusal(fence: number): Found {
+function refusal(fence: number): ReplicaStatus {
   return { isOpen: false, seq: 0, epoch: 0, fence }
 }
 

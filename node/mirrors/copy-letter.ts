@@ -5,30 +5,30 @@ import {
   list,
   record,
   variants,
-  always,
-  whole,
+  constant,
+  uint,
   fromBytes,
   toBytes,
 } from '../../actors/cluster/state/shape.ts'
 import { path } from '../../actors/cluster/state/field.ts'
 import { frameBytesMax } from '../journal/log/layout.ts'
 import type { HomeMark } from '../../actors/cluster/state/command.ts'
-import type { Shape } from '../../actors/cluster/state/shape.ts'
+import type { BinarySchema } from '../../actors/cluster/state/shape.ts'
 
 const format = 1
 /** No home has this epoch; a `hold` with it marks the root as out of sync. */
 export const noEpoch = 0
 /** Actors or roots per message. */
-export const namesInLetterMax = 1_024
+export const namesPerMessageMax = 1_024
 
 /** An actor to replicate, and its owner epoch for the current home. */
-export interface Opening {
+export interface OpenReplica {
   readonly id: string
   readonly epoch: number
 }
 
 /** The state of a replica. */
-export interface Found {
+export interface ReplicaStatus {
   /** Whether it accepts records. */
   readonly isOpen: boolean
   /** Of the last numbered record, 0 if there is none. */
@@ -38,8 +38,8 @@ export interface Found {
   readonly fence: number
 }
 
-export type CopyQuestion =
-  | { readonly type: 'open'; readonly number: number; readonly actors: readonly Opening[] }
+export type ReplicationRequest =
+  | { readonly type: 'open'; readonly number: number; readonly actors: readonly OpenReplica[] }
   /** Records as a frame of the log, in order. */
   | { readonly type: 'copy'; readonly number: number; readonly frame: Uint8Array }
   /** Declares these roots fully replicated as of the given home epochs. @see Member.mirrorsSince */
@@ -50,61 +50,61 @@ export type CopyQuestion =
       readonly roots: readonly HomeMark[]
     }
 
-export type CopyAnswer =
-  | { readonly type: 'opened'; readonly number: number; readonly found: readonly Found[] }
+export type ReplicationResponse =
+  | { readonly type: 'opened'; readonly number: number; readonly found: readonly ReplicaStatus[] }
   /** Lists rejected records by their index in the frame. */
   | { readonly type: 'copied'; readonly number: number; readonly refused: readonly number[] }
   | { readonly type: 'held'; readonly number: number; readonly isMirror: boolean }
 
-export type CopyLetter = CopyQuestion | CopyAnswer
+export type ReplicationMessage = ReplicationRequest | ReplicationResponse
 
-type Of<T extends CopyLetter['type']> = Extract<CopyLetter, { readonly type: T }>
+type Of<T extends ReplicationMessage['type']> = Extract<ReplicationMessage, { readonly type: T }>
 
-const letterShape: Shape<CopyLetter> = variants<CopyLetter>({
+const messageSchema: BinarySchema<ReplicationMessage> = variants<ReplicationMessage>({
   open: [
     1,
     record<Of<'open'>>({
-      type: always('open'),
-      number: whole(),
-      actors: list(record<Opening>({ id: path, epoch: whole() }), namesInLetterMax),
+      type: constant('open'),
+      number: uint(),
+      actors: list(record<OpenReplica>({ id: path, epoch: uint() }), namesPerMessageMax),
     }),
   ],
-  copy: [2, record<Of<'copy'>>({ type: always('copy'), number: whole(), frame: bytes(frameBytesMax) })],
+  copy: [2, record<Of<'copy'>>({ type: constant('copy'), number: uint(), frame: bytes(frameBytesMax) })],
   hold: [
     3,
     record<Of<'hold'>>({
-      type: always('hold'),
-      number: whole(),
-      since: whole(),
-      roots: list(record<HomeMark>({ top: path, epoch: whole() }), namesInLetterMax),
+      type: constant('hold'),
+      number: uint(),
+      since: uint(),
+      roots: list(record<HomeMark>({ top: path, epoch: uint() }), namesPerMessageMax),
     }),
   ],
   opened: [
     4,
     record<Of<'opened'>>({
-      type: always('opened'),
-      number: whole(),
+      type: constant('opened'),
+      number: uint(),
       found: list(
-        record<Found>({ isOpen: flag, seq: whole(), epoch: whole(), fence: whole() }),
-        namesInLetterMax,
+        record<ReplicaStatus>({ isOpen: flag, seq: uint(), epoch: uint(), fence: uint() }),
+        namesPerMessageMax,
       ),
     }),
   ],
   copied: [
     5,
-    record<Of<'copied'>>({ type: always('copied'), number: whole(), refused: list(whole(), Infinity) }),
+    record<Of<'copied'>>({ type: constant('copied'), number: uint(), refused: list(uint(), Infinity) }),
   ],
-  held: [6, record<Of<'held'>>({ type: always('held'), number: whole(), isMirror: flag })],
+  held: [6, record<Of<'held'>>({ type: constant('held'), number: uint(), isMirror: flag })],
 })
 
-export function encodeCopyLetter(letter: CopyLetter): Uint8Array {
-  return toBytes(letterShape, format, letter)
+export function encodeReplicationMessage(message: ReplicationMessage): Uint8Array {
+  return toBytes(messageSchema, format, message)
 }
 
 /** Never throws. @returns undefined if malformed */
-export function decodeCopyLetter(letter: Uint8Array): CopyLetter | undefined {
+export function decodeReplicationMessage(message: Uint8Array): ReplicationMessage | undefined {
   try {
-    return fromBytes(letterShape, format, letter)
+    return fromBytes(messageSchema, format, message)
   } catch {
     return undefined
   }

@@ -1,18 +1,18 @@
 // Sends replication requests to one peer, with batching and a bounded in-flight window.
 import { Fault } from '../../runtime/fault.ts'
 import { Group, recordLength, tagsLength } from '../journal/log/group.ts'
-import { encodeCopyLetter } from './copy-letter.ts'
+import { encodeReplicationMessage } from './copy-letter.ts'
 import type { HomeMark } from '../../actors/cluster/state/command.ts'
 import type { Append } from '../../runtime/journal.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { CopyAnswer, CopyQuestion, Found, Opening } from './copy-letter.ts'
+import type { ReplicationResponse, ReplicationRequest, ReplicaStatus, OpenReplica } from './copy-letter.ts'
 
 /** Record batches in flight; the peer can group-commit them. */
 export const copiesOpenMax = 8
 /** Backpressure threshold for queued bytes. Further records are read from disk later. */
 export const copiesWaitingBytesMax = 1_048_576
 
-export interface CopyPostParts {
+export interface ReplicationClientDeps {
   readonly clock: Clock
   /** The next request id, unique per peer. */
   nextNumber(): number
@@ -20,11 +20,11 @@ export interface CopyPostParts {
   send(bytes: Uint8Array, room: () => void): boolean
 }
 
-type Waiting = (answer: CopyAnswer | undefined) => void
+type Waiting = (answer: ReplicationResponse | undefined) => void
 
 /** @typeParam M the caller's metadata per record */
-export class CopyPost<M> {
-  readonly #parts: CopyPostParts
+export class ReplicationClient<M> {
+  readonly #deps: ReplicationClientDeps
   /** Called per batch with the indexes of rejected records, or undefined if the outcome is unknown. */
   readonly #answered: (marks: readonly M[], refused: readonly number[] | undefined) => void
   readonly #open = new Map<number, { readonly atMs: number; readonly run: Waiting }>()
@@ -37,10 +37,10 @@ export class CopyPost<M> {
   #isClosed = false
 
   constructor(
-    parts: CopyPostParts,
+    deps: ReplicationClientDeps,
     answered: (marks: readonly M[], refused: readonly number[] | undefined) => void,
   ) {
-    this.#parts = parts
+    this.#deps = deps
     this.#answered = answered
   }
 
@@ -65,16 +65,16 @@ export class CopyPost<M> {
     const tagBytes = append.tags.length === 0 ? 0 : tagsLength(append.tags)
     this.#group.add(append, this.#marks.length + 1, recordLength(append, tagBytes), tagBytes)
     this.#marks.push(mark)
-    this.#soon()
+    this.#scheduleFlush()
   }
 
   /**
    * Opens replicas, ordered after all records added so far.
    * @throws {Fault} `node-lost`
    */
-  async open(actors: readonly Opening[]): Promise<readonly Found[]> {
+  async open(actors: readonly OpenReplica[]): Promise<readonly ReplicaStatus[]> {
     if (this.#marks.length > 0) await new Promise<void>((resolve) => this.#whenRoom.push(resolve))
-    const answer = await this.#ask({ type: 'open', number: this.#parts.nextNumber(), actors })
+    const answer = await this.#ask({ type: 'open', number: this.#deps.nextNumber(), actors })
     return answer.type === 'opened' ? answer.found : []
   }
 
@@ -83,11 +83,11 @@ export class CopyPost<M> {
    * @throws {Fault} `node-lost`
    */
   async hold(since: number, roots: readonly HomeMark[]): Promise<boolean> {
-    const answer = await this.#ask({ type: 'hold', number: this.#parts.nextNumber(), since, roots })
+    const answer = await this.#ask({ type: 'hold', number: this.#deps.nextNumber(), since, roots })
     return answer.type === 'held' && answer.isMirror
   }
 
-  take(answer: CopyAnswer): void {
+  take(answer: ReplicationResponse): void {
     const waiting = this.#open.get(answer.number)
     this.#open.delete(answer.number)
     waiting?.run(answer)
@@ -101,49 +101,49 @@ export class CopyPost<M> {
     for (const run of this.#whenRoom.splice(0)) run()
   }
 
-  #ask(question: CopyQuestion): Promise<CopyAnswer> {
+  #ask(request: ReplicationRequest): Promise<ReplicationResponse> {
     return new Promise((resolve, reject) => {
       const run: Waiting = (answer) => (answer === undefined ? reject(gone()) : resolve(answer))
       if (this.#isClosed) reject(gone())
-      else this.#post(question, run)
+      else this.#post(request, run)
     })
   }
 
-  #post(question: CopyQuestion, run: Waiting): void {
-    this.#open.set(question.number, { atMs: this.#parts.clock.now(), run })
-    this.#unsent.push(encodeCopyLetter(question))
+  #post(request: ReplicationRequest, run: Waiting): void {
+    this.#open.set(request.number, { atMs: this.#deps.clock.now(), run })
+    this.#unsent.push(encodeReplicationMessage(request))
     if (this.#unsent.length === 1) this.#sendAll()
   }
 
   #sendAll(): void {
     for (let next = this.#unsent[0]; next !== undefined && !this.#isClosed; next = this.#unsent[0]) {
-      if (!this.#parts.send(next, () => this.#sendAll())) return
+      if (!this.#deps.send(next, () => this.#sendAll())) return
       this.#unsent.shift()
     }
   }
 
-  #soon(): void {
+  #scheduleFlush(): void {
     if (this.#isDue) return
     this.#isDue = true
-    this.#parts.clock.soon(() => {
+    this.#deps.clock.soon(() => {
       this.#isDue = false
-      this.#copy()
+      this.#flush()
     })
   }
 
-  #copy(): void {
+  #flush(): void {
     if (this.#marks.length === 0 || this.#copying >= copiesOpenMax || this.#isClosed) return
     const marks = this.#marks
     this.#marks = []
     this.#copying++
     const frame = this.#group.seal(0, 0)
-    this.#post({ type: 'copy', number: this.#parts.nextNumber(), frame }, (answer) => {
+    this.#post({ type: 'copy', number: this.#deps.nextNumber(), frame }, (answer) => {
       this.#copying--
       this.#answered(marks, answer?.type === 'copied' ? answer.refused : undefined)
-      this.#copy()
+      this.#flush()
     })
     // Encoding copied the frame, so the buffer can be reused.
-    if (this.#group.isThrifty) this.#group.clear()
+    if (this.#group.isReusable) this.#group.clear()
     else this.#group = new Group()
     for (const run of this.#whenRoom.splice(0)) run()
   }

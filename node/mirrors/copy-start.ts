@@ -9,7 +9,7 @@ export interface Mark {
 }
 
 /** The primary's log. */
-export interface Original {
+export interface PrimaryLog {
   /** Numbers of the first record that is kept and of the last; 0 if there is none. */
   readonly firstSeq: number
   readonly seq: number
@@ -17,7 +17,7 @@ export interface Original {
   epochAt(seq: number): Promise<number | undefined>
 }
 
-export interface CopyStart {
+export interface ResumePoint {
   /** Offset from primary to replica sequence numbers. */
   readonly shift: number
   /** The last primary sequence number that the replica has. */
@@ -27,7 +27,7 @@ export interface CopyStart {
 }
 
 /** @param there the replica's last record; `seq` is 0 if it is empty */
-export async function copyStart(there: Mark, original: Original): Promise<CopyStart> {
+export async function resumePoint(there: Mark, original: PrimaryLog): Promise<ResumePoint> {
   const { firstSeq, seq } = original
   if (there.seq === 0 && firstSeq <= 1) return { shift: 0, sent: 0, isAnew: false }
   const same = seq - (seq % numberingSpan) + (there.seq % numberingSpan)

@@ -1,10 +1,10 @@
 // Tracks one actor's replica on a peer and sends its missing records in order.
-import { copyStart } from './copy-start.ts'
+import { resumePoint } from './copy-start.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { Append, Journal, JournalHead, JournalRecord } from '../../runtime/journal.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { CopyPost } from './copy-post.ts'
-import type { Found } from './copy-letter.ts'
+import type { ReplicationClient } from './copy-post.ts'
+import type { ReplicaStatus } from './copy-letter.ts'
 
 /** Records of one actor that are read from the disk at once. */
 export const copyPageRecordsMax = 256
@@ -14,27 +14,27 @@ export const copyRetryMs = 100
 /** Called once a record is durable on the peer, or with a fault if the outcome is unknown. */
 export type Settle = (fault: Fault | undefined) => void
 
-export interface CopyParts {
+export interface ReplicaProgressDeps {
   readonly clock: Clock
   readonly journal: Journal
-  readonly post: CopyPost<Sent>
+  readonly client: ReplicationClient<Sent>
   /** The highest epoch of the actor's current home; undefined if this node no longer owns it. */
   ownerOf(id: string): number | undefined
   /** Called before the replica is reset. */
-  beginsAnew?(id: string): void
+  onReset?(id: string): void
   /** Called once when replication of the actor ends. */
   ended(id: string): void
 }
 
 /** An in-flight record. Its acknowledgement is ignored if the replica was reopened since. */
 export interface Sent {
-  readonly copy: Copy
+  readonly copy: ReplicaProgress
   readonly opening: number
   /** 0 for snapshots. */
   readonly seq: number
 }
 
-export interface Keeping {
+export interface ReplicateOptions {
   /** The record, if still in memory; otherwise it is read from disk. */
   readonly append?: Append | undefined
   readonly settle: Settle
@@ -49,9 +49,9 @@ interface Waiting {
 }
 
 /** The per-actor state of `Replicator`, which documents the methods. Sequence numbers are the primary's. */
-export class Copy {
+export class ReplicaProgress {
   readonly id: string
-  readonly #parts: CopyParts
+  readonly #deps: ReplicaProgressDeps
   /** The epoch with which it was opened; 0 if it is not open. */
   #owner = 0
   /** The cluster's owner epoch when opened. If it changes, another node may have written to the replica. */
@@ -62,52 +62,52 @@ export class Copy {
   #shift = 0
   /** The last sequence numbers sent, acknowledged and required. */
   #sent = 0
-  kept = 0
+  ackedSeq = 0
   #wanted = 0
   /** Whether catch-up is complete, so that the next record can be sent from memory. */
   #isLive = false
-  #isFilling = false
+  #isCatchingUp = false
   #isOver = false
   readonly #waiting: Waiting[] = []
 
-  constructor(id: string, parts: CopyParts) {
+  constructor(id: string, deps: ReplicaProgressDeps) {
     this.id = id
-    this.#parts = parts
+    this.#deps = deps
   }
 
   /** Whether required records are unacknowledged. */
   get isBehind(): boolean {
-    return this.kept < this.#wanted
+    return this.ackedSeq < this.#wanted
   }
 
   get isIdle(): boolean {
-    return this.#waiting.length === 0 && !this.#isFilling
+    return this.#waiting.length === 0 && !this.#isCatchingUp
   }
 
   announce(append: Append): void {
     const isNext = append.kind !== 'snapshot' && this.#isNext(append.seq)
-    if (isNext && this.#inCluster === this.#parts.ownerOf(this.id)) this.#send(append)
+    if (isNext && this.#inCluster === this.#deps.ownerOf(this.id)) this.#send(append)
   }
 
-  keep(seq: number, { append, settle, isBound = false }: Keeping): void {
-    if (this.#owner !== 0 && this.#inCluster !== this.#parts.ownerOf(this.id)) this.shut()
-    if (this.kept >= seq && this.#owner !== 0) {
+  replicate(seq: number, { append, settle, isBound = false }: ReplicateOptions): void {
+    if (this.#owner !== 0 && this.#inCluster !== this.#deps.ownerOf(this.id)) this.reset()
+    if (this.ackedSeq >= seq && this.#owner !== 0) {
       settle(undefined)
       return
     }
     this.#waiting.push({ seq, settle, isBound })
     this.#wanted = Math.max(this.#wanted, seq)
     if (append !== undefined && this.#isNext(seq)) this.#send(append)
-    else if (this.#owner === 0 || this.#sent < this.#wanted) this.#fillSoon()
+    else if (this.#owner === 0 || this.#sent < this.#wanted) this.#scheduleCatchUp()
   }
 
-  keepSnapshot(append: Append): void {
-    if (this.#isLive && append.seq <= this.#sent && !this.#parts.post.isFull) this.#send(append)
+  replicateSnapshot(append: Append): void {
+    if (this.#isLive && append.seq <= this.#sent && !this.#deps.client.isFull) this.#send(append)
   }
 
   /** Discards the known progress. */
-  shut(): void {
-    this.#owner = this.#sent = this.kept = 0
+  reset(): void {
+    this.#owner = this.#sent = this.ackedSeq = 0
     this.#isLive = false
   }
 
@@ -119,12 +119,12 @@ export class Copy {
   /** All records after a rejected one fail too, so reopen the replica. */
   refused(): void {
     this.#owner = 0
-    this.#fillSoon(copyRetryMs)
+    this.#scheduleCatchUp(copyRetryMs)
   }
 
   /** All records up to `seq` are durable on the peer. */
-  arrived(seq: number): void {
-    this.kept = seq
+  acknowledge(seq: number): void {
+    this.ackedSeq = seq
     while ((this.#waiting[0]?.seq ?? Infinity) <= seq) this.#waiting.shift()?.settle(undefined)
   }
 
@@ -145,21 +145,21 @@ export class Copy {
    * @returns the remaining waiters
    */
   end(): readonly Waiting[] {
-    if (!this.#isOver) this.#parts.ended(this.id)
+    if (!this.#isOver) this.#deps.ended(this.id)
     this.#isOver = true
     return this.#waiting.splice(0)
   }
 
   /** Whether a record can be sent from memory. */
   #isNext(seq: number): boolean {
-    return this.#isLive && seq === this.#sent + 1 && !this.#parts.post.isFull
+    return this.#isLive && seq === this.#sent + 1 && !this.#deps.client.isFull
   }
 
   #send(append: Append): void {
     const isNumbered = append.kind !== 'snapshot'
     const { seq, keepFrom } = append
     if (isNumbered) this.#sent = seq
-    this.#parts.post.add(
+    this.#deps.client.add(
       {
         ...append,
         owner: this.#owner,
@@ -170,39 +170,39 @@ export class Copy {
     )
   }
 
-  #fillSoon(delayMs: number = 0): void {
+  #scheduleCatchUp(delayMs: number = 0): void {
     this.#isLive = false
-    if (this.#isFilling || this.#isOver) return
-    this.#isFilling = true
-    const { clock } = this.#parts
-    const begin = (): void => void this.#fill()
+    if (this.#isCatchingUp || this.#isOver) return
+    this.#isCatchingUp = true
+    const { clock } = this.#deps
+    const begin = (): void => void this.#catchUp()
     if (delayMs === 0) clock.soon(begin)
     else clock.alarm(clock.now() + delayMs, begin)
   }
 
   /** Catches up from disk. */
-  async #fill(): Promise<void> {
+  async #catchUp(): Promise<void> {
     if (this.#isOver) return
     try {
       if (this.#owner === 0) await this.#open()
       while (this.#owner !== 0 && this.#sent < this.#wanted && !this.#isOver) await this.#sendPage()
       this.#isLive = this.#owner !== 0
-      this.#isFilling = false
-      if (!this.#isLive && this.#waiting.length > 0) this.#fillSoon(copyRetryMs)
+      this.#isCatchingUp = false
+      if (!this.#isLive && this.#waiting.length > 0) this.#scheduleCatchUp(copyRetryMs)
     } catch (error) {
-      this.#isFilling = false
+      this.#isCatchingUp = false
       this.#owner = 0
-      if (this.#parts.ownerOf(this.id) === undefined) this.#giveUp(error)
-      else this.#fillSoon(copyRetryMs)
+      if (this.#deps.ownerOf(this.id) === undefined) this.#giveUp(error)
+      else this.#scheduleCatchUp(copyRetryMs)
     }
   }
 
   /** Opens the replica and determines where to resume. */
   async #open(): Promise<void> {
     const { id } = this
-    const { journal } = this.#parts
+    const { journal } = this.#deps
     const head = await journal.head(id)
-    const inCluster = this.#parts.ownerOf(id)
+    const inCluster = this.#deps.ownerOf(id)
     if (head === undefined || inCluster === undefined) throw this.#lost()
     let owner = Math.max(inCluster, head.epoch)
     let found = await this.#ask(owner)
@@ -216,39 +216,39 @@ export class Copy {
       const [record] = await journal.read(id, seq, 1)
       return record?.seq === seq && record.kind !== 'snapshot' ? record.epoch : undefined
     }
-    const start = await copyStart(found, { ...head, epochAt })
+    const start = await resumePoint(found, { ...head, epochAt })
     if (this.#isOver) return
     this.#owner = owner
     this.#inCluster = inCluster
     this.#opening++
     this.#shift = start.shift
-    this.#sent = this.kept = start.sent
-    if (start.isAnew) await this.#beginAnew(head)
-    this.arrived(this.kept)
+    this.#sent = this.ackedSeq = start.sent
+    if (start.isAnew) await this.#resetReplica(head)
+    this.acknowledge(this.ackedSeq)
   }
 
   /** Reports the replica as closed if replication ended meanwhile. */
-  async #ask(epoch: number): Promise<Found> {
-    const [found] = this.#isOver ? [] : await this.#parts.post.open([{ id: this.id, epoch }])
+  async #ask(epoch: number): Promise<ReplicaStatus> {
+    const [found] = this.#isOver ? [] : await this.#deps.client.open([{ id: this.id, epoch }])
     return found !== undefined && !this.#isOver ? found : { isOpen: false, seq: 0, epoch: 0, fence: 0 }
   }
 
   /** Resets the replica. If early records were compacted locally, it starts from a snapshot. */
-  async #beginAnew(head: JournalHead): Promise<void> {
+  async #resetReplica(head: JournalHead): Promise<void> {
     const from = head.firstSeq <= 1 ? head.firstSeq : Math.max(head.firstSeq, head.snapshotSeq)
-    const records = await this.#parts.journal.read(this.id, from, copyPageRecordsMax)
+    const records = await this.#deps.journal.read(this.id, from, copyPageRecordsMax)
     if (this.#isOver) return
     const isBase = ({ kind }: JournalRecord): boolean => head.firstSeq <= 1 || kind !== 'commit'
     const base = records.find(isBase)
     if (base === undefined) throw this.#lost()
     const first = appendOf(base)
-    this.#parts.beginsAnew?.(this.id)
+    this.#deps.onReset?.(this.id)
     this.#send({ ...first, seq: first.seq - 1, kind: 'end', body: new Uint8Array(0), tags: [] })
     this.#send({ ...first, kind: first.kind === 'snapshot' ? 'whole' : first.kind })
   }
 
   async #sendPage(): Promise<void> {
-    const { journal, post } = this.#parts
+    const { journal, client: post } = this.#deps
     await post.room()
     const page = await journal.read(this.id, this.#sent + 1, copyPageRecordsMax)
     const head = await journal.head(this.id)

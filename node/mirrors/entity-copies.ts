@@ -1,15 +1,15 @@
 // Replicates the records of passivated entities when shards are acquired or handed off.
-import { bringCopies } from './bring-copies.ts'
+import { transferRecords } from './bring-copies.ts'
 import { shardOf } from '../../actors/cluster/placement/shard-of.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { ClusterFacts, Shard } from '../../actors/cluster/state/cluster-facts.ts'
-import type { Copier } from './copier.ts'
+import type { Replicator } from './copier.ts'
 import type { Journal } from '../../runtime/journal.ts'
 
 /** Page size for listing actors, and the limit on concurrent transfers. */
 const entitiesAtOnceMax = 256
 
-export interface EntityCopyParts {
+export interface EntityReplicationDeps {
   readonly clock: Clock
   readonly journal: Journal
   facts(): ClusterFacts
@@ -17,28 +17,28 @@ export interface EntityCopyParts {
   isOwn(id: string): boolean
   isClosed(): boolean
   /** @throws {Fault} `node-lost` */
-  copierOf(member: number, id: string): Copier
+  replicatorFor(member: number, id: string): Replicator
   /** Replicates a passivated entity to the mirrors. */
   renew(id: string): void
 }
 
-export class EntityCopies {
-  readonly #parts: EntityCopyParts
+export class EntityReplication {
+  readonly #deps: EntityReplicationDeps
   /** Acquired shards that still need replication. */
-  readonly #came = new Set<number>()
-  #isSecuring = false
+  readonly #acquired = new Set<number>()
+  #isSyncing = false
 
-  constructor(parts: EntityCopyParts) {
-    this.#parts = parts
+  constructor(deps: EntityReplicationDeps) {
+    this.#deps = deps
   }
 
   /** Transfers entity records to the shards' next owners. @returns the fully transferred shards */
-  async bring(shards: readonly Shard[]): Promise<readonly Shard[]> {
+  async transfer(shards: readonly Shard[]): Promise<readonly Shard[]> {
     const owners = new Map(shards.map(({ shard, owner }) => [shard, owner]))
     let under: Promise<void>[] = []
     const bring = async (id: string, member: number): Promise<void> => {
       try {
-        await bringCopies(this.#parts.copierOf(member, id), id, this.#parts.clock)
+        await transferRecords(this.#deps.replicatorFor(member, id), id, this.#deps.clock)
       } catch {
         // The new owner is gone or rejects records: keep this shard and continue with the others.
         owners.delete(shardOf(id))
@@ -61,29 +61,29 @@ export class EntityCopies {
    * @param own this node's member number
    * @param which one shard; default all owned shards
    */
-  came(own: number, which?: number): void {
-    const { facts, clock } = this.#parts
+  onShardsAcquired(own: number, which?: number): void {
+    const { facts, clock } = this.#deps
     for (const { shard, owner } of facts().shards())
-      if (owner === own && shard === (which ?? shard)) this.#came.add(shard)
-    if (this.#isSecuring) return
-    this.#isSecuring = true
+      if (owner === own && shard === (which ?? shard)) this.#acquired.add(shard)
+    if (this.#isSyncing) return
+    this.#isSyncing = true
     // Deferred to batch shards and to run outside the apply loop.
-    clock.later(() => void this.#secure())
+    clock.later(() => void this.#sync())
   }
 
-  async #secure(): Promise<void> {
-    const { isClosed, renew } = this.#parts
-    while (this.#came.size > 0 && !isClosed()) {
-      const came = new Set(this.#came)
-      this.#came.clear()
+  async #sync(): Promise<void> {
+    const { isClosed, renew } = this.#deps
+    while (this.#acquired.size > 0 && !isClosed()) {
+      const came = new Set(this.#acquired)
+      this.#acquired.clear()
       for await (const id of this.#own()) if (came.has(shardOf(id))) renew(id)
     }
-    this.#isSecuring = false
+    this.#isSyncing = false
   }
 
   /** The entities of this node that have persisted anything. */
   async *#own(): AsyncGenerator<string> {
-    const { journal, isOwn, isClosed } = this.#parts
+    const { journal, isOwn, isClosed } = this.#deps
     for (let after: string | undefined; !isClosed();) {
       const heads = await journal.heads(after, entitiesAtOnceMax)
       for (const { id } of heads) if (isOwn(id)) yield id

@@ -2,7 +2,7 @@
 import { batchMax } from '../../actors/cluster/state/command.ts'
 import { noEpoch } from './copy-letter.ts'
 import { pause } from '../../runtime/pause.ts'
-import type { Answer } from '../../actors/cluster/state/answer.ts'
+import type { CommandResult } from '../../actors/cluster/state/answer.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { ClusterChange } from '../../actors/cluster/state/change.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
@@ -10,18 +10,18 @@ import type { Command, HomeMark } from '../../actors/cluster/state/command.ts'
 import type { Home } from '../../actors/cluster/state/home.ts'
 
 /** Retry delay for a rehome with an unknown outcome. */
-export const inheritRetryMs = 500
+export const promotionRetryMs = 500
 
-export interface EstateParts {
+export interface PromotionDeps {
   readonly clock: Clock
   facts(): ClusterFacts
   /** This node's number; 0 while it is no member. */
   member(): number
-  propose(command: Command): Promise<Answer>
+  propose(command: Command): Promise<CommandResult>
 }
 
 /** The state tracked for one mirrored member. */
-interface Ward {
+interface MirroredMember {
   /** The view in which its mirrors were set; reports for other views are ignored. */
   since: number
   /** In-sync roots and their home epochs. */
@@ -34,42 +34,42 @@ interface Ward {
 }
 
 /** An unassigned root and its failover target. */
-interface Due extends HomeMark {
+interface PendingFailover extends HomeMark {
   readonly to: number
 }
 
-export class Estate {
-  readonly #parts: EstateParts
-  readonly #wards = new Map<number, Ward>()
+export class Promotion {
+  readonly #deps: PromotionDeps
+  readonly #primaries = new Map<number, MirroredMember>()
   /** The member that just ended, kept while its home changes are delivered. */
-  #late: (Ward & { readonly member: number }) | undefined = undefined
-  readonly #due = new Map<string, Due>()
+  #justEnded: (MirroredMember & { readonly member: number }) | undefined = undefined
+  readonly #due = new Map<string, PendingFailover>()
   #isAsking = false
   #isClosed = false
 
-  constructor(parts: EstateParts) {
-    this.#parts = parts
+  constructor(deps: PromotionDeps) {
+    this.#deps = deps
   }
 
   /** Number of in-sync roots by member. */
   get counts(): ReadonlyMap<number, number> {
-    return new Map([...this.#wards].map(([member, { tops }]) => [member, tops.size]))
+    return new Map([...this.#primaries].map(([member, { tops: rootPaths }]) => [member, rootPaths.size]))
   }
 
   /** Whether it may take over a root of a member. */
-  has(member: number, top: string): boolean {
-    return this.#wards.get(member)?.tops.has(top) === true
+  has(member: number, rootPath: string): boolean {
+    return this.#primaries.get(member)?.tops.has(rootPath) === true
   }
 
   /** Marks a root in sync at a home epoch, or out of sync for `noEpoch`. Returns whether it was accepted as in sync. */
-  hold(member: number, since: number, { top, epoch }: HomeMark): boolean {
-    const ward = this.#wards.get(member)
-    if (epoch === noEpoch) ward?.tops.delete(top)
-    const home = this.#parts.facts().home(top)
-    if (ward === undefined || ward.since !== since || home?.member !== member || home.epoch !== epoch)
+  hold(member: number, since: number, { top: rootPath, epoch }: HomeMark): boolean {
+    const primary = this.#primaries.get(member)
+    if (epoch === noEpoch) primary?.tops.delete(rootPath)
+    const home = this.#deps.facts().home(rootPath)
+    if (primary === undefined || primary.since !== since || home?.member !== member || home.epoch !== epoch)
       return false
-    ward.tops.set(top, epoch)
-    ward.came.delete(top)
+    primary.tops.set(rootPath, epoch)
+    primary.came.delete(rootPath)
     return true
   }
 
@@ -81,8 +81,8 @@ export class Estate {
         return
       case 'member-ended': {
         const { number } = change.member
-        this.#late = { ...(this.#wards.get(number) ?? wardOf(0)), member: number }
-        this.#wards.delete(number)
+        this.#justEnded = { ...(this.#primaries.get(number) ?? newMirroredMember(0)), member: number }
+        this.#primaries.delete(number)
         return
       }
       case 'home-changed':
@@ -94,11 +94,12 @@ export class Estate {
 
   /** After a snapshot skipped changes, keeps only the entries whose mirrors and home are unchanged. */
   renewed(): void {
-    const facts = this.#parts.facts()
-    const isMember = facts.member(this.#parts.member()) !== undefined
-    for (const [number, { since, tops, came }] of this.#wards) {
-      if (!isMember || facts.member(number)?.mirrorsSince !== since) this.#wards.delete(number)
-      for (const [top, epoch] of tops) if (facts.home(top)?.epoch !== epoch) tops.delete(top)
+    const facts = this.#deps.facts()
+    const isMember = facts.member(this.#deps.member()) !== undefined
+    for (const [number, { since, tops: rootPaths, came }] of this.#primaries) {
+      if (!isMember || facts.member(number)?.mirrorsSince !== since) this.#primaries.delete(number)
+      for (const [rootPath, epoch] of rootPaths)
+        if (facts.home(rootPath)?.epoch !== epoch) rootPaths.delete(rootPath)
       came.clear()
     }
     for (const member of facts.members()) this.#mirrorsOf(member)
@@ -117,32 +118,34 @@ export class Estate {
     mirrors: readonly number[]
     mirrorsSince: number
   }): void {
-    const isMirror = mirrors.includes(this.#parts.member())
-    const ward = this.#wards.get(number)
-    if (!isMirror) this.#wards.delete(number)
-    else if (ward === undefined) this.#wards.set(number, wardOf(mirrorsSince))
-    else ward.since = mirrorsSince
+    const isMirror = mirrors.includes(this.#deps.member())
+    const primary = this.#primaries.get(number)
+    if (!isMirror) this.#primaries.delete(number)
+    else if (primary === undefined) this.#primaries.set(number, newMirroredMember(mirrorsSince))
+    else primary.since = mirrorsSince
   }
 
   #homeChanged({
-    top,
+    top: rootPath,
     from,
     to,
     epoch,
     cause,
     home,
   }: ClusterChange & { readonly type: 'home-changed' }): void {
-    this.#due.delete(top)
+    this.#due.delete(rootPath)
     if (cause !== 'lost') {
-      this.#wards.get(from)?.tops.delete(top)
-      this.#wards.get(from)?.came.delete(top)
-      if (cause === 'moved') this.#wards.get(to)?.came.set(top, from)
+      this.#primaries.get(from)?.tops.delete(rootPath)
+      this.#primaries.get(from)?.came.delete(rootPath)
+      if (cause === 'moved') this.#primaries.get(to)?.came.set(rootPath, from)
       return
     }
-    if (from !== this.#late?.member || to !== 0 || home.onLoss !== 'follow') return
-    const heir = this.#late.tops.has(top) ? this.#parts.member() : this.#late.came.get(top)
-    if (heir === undefined) return
-    this.#due.set(top, { top, epoch, to: heir })
+    if (from !== this.#justEnded?.member || to !== 0 || home.onLoss !== 'follow') return
+    const successor = this.#justEnded.tops.has(rootPath)
+      ? this.#deps.member()
+      : this.#justEnded.came.get(rootPath)
+    if (successor === undefined) return
+    this.#due.set(rootPath, { top: rootPath, epoch, to: successor })
     this.#soon()
   }
 
@@ -150,60 +153,60 @@ export class Estate {
     if (this.#isAsking || this.#isClosed) return
     this.#isAsking = true
     // Not while the change is being applied.
-    this.#parts.clock.later(() => void this.#askAll())
+    this.#deps.clock.later(() => void this.#proposeAll())
   }
 
-  async #askAll(): Promise<void> {
+  async #proposeAll(): Promise<void> {
     while (this.#due.size > 0 && !this.#isClosed) {
       const [{ to } = { to: 0 }] = this.#due.values()
       const marks = this.#next(to)
       if (marks.length === 0) continue
       try {
-        const answer = await this.#parts.propose({ type: 'rehome', homes: marks, to })
+        const answer = await this.#deps.propose({ type: 'rehome', homes: marks, to })
         // Retry each root once on its own, so that one conflict does not block the batch.
-        if (answer.type === 'refused' && marks.length > 1) await this.#askEach(marks, to)
-        for (const { top } of marks) this.#due.delete(top)
+        if (answer.type === 'refused' && marks.length > 1) await this.#proposeEach(marks, to)
+        for (const { top: rootPath } of marks) this.#due.delete(rootPath)
       } catch {
-        await pause(this.#parts.clock, inheritRetryMs)
+        await pause(this.#deps.clock, promotionRetryMs)
       }
     }
     this.#isAsking = false
   }
 
-  async #askEach(marks: readonly HomeMark[], to: number): Promise<void> {
-    for (const { top } of marks) {
-      const homes = this.#clanOf(top, to).map((home) => ({ top: home.top, epoch: home.epoch }))
-      if (homes.length > 0) await this.#parts.propose({ type: 'rehome', homes, to })
+  async #proposeEach(marks: readonly HomeMark[], to: number): Promise<void> {
+    for (const { top: rootPath } of marks) {
+      const homes = this.#colocatedGroup(rootPath, to).map((home) => ({ top: home.top, epoch: home.epoch }))
+      if (homes.length > 0) await this.#deps.propose({ type: 'rehome', homes, to })
     }
   }
 
   /** The next batch for one member, keeping colocated roots together. Drops roots that cannot move. */
   #next(to: number): HomeMark[] {
     const marks = new Map<string, HomeMark>()
-    for (const { top, to: heir } of this.#due.values()) {
-      if (marks.has(top) || heir !== to) continue
-      const clan = this.#clanOf(top, to)
-      if (clan.length === 0 || clan.length > batchMax) {
-        this.#due.delete(top)
+    for (const { top: rootPath, to: successor } of this.#due.values()) {
+      if (marks.has(rootPath) || successor !== to) continue
+      const group = this.#colocatedGroup(rootPath, to)
+      if (group.length === 0 || group.length > batchMax) {
+        this.#due.delete(rootPath)
         continue
       }
-      if (marks.size + clan.length > batchMax) break
-      for (const home of clan) marks.set(home.top, { top: home.top, epoch: home.epoch })
+      if (marks.size + group.length > batchMax) break
+      for (const home of group) marks.set(home.top, { top: home.top, epoch: home.epoch })
     }
     return [...marks.values()]
   }
 
   /** A root's colocated group; empty if any of them must wait, is assigned, or has its records elsewhere. */
-  #clanOf(top: string, to: number): Home[] {
-    const facts = this.#parts.facts()
-    const home = facts.home(top)
-    const clan = home === undefined ? [] : [home, ...facts.kinOf(top)]
+  #colocatedGroup(rootPath: string, to: number): Home[] {
+    const facts = this.#deps.facts()
+    const home = facts.home(rootPath)
+    const group = home === undefined ? [] : [home, ...facts.kinOf(rootPath)]
     const isFree = ({ member, onLoss, top: one }: Home): boolean =>
       member === 0 && (onLoss === 'rehome' || this.#due.get(one)?.to === to)
-    return clan.every(isFree) ? clan : []
+    return group.every(isFree) ? group : []
   }
 }
 
-function wardOf(since: number): Ward {
+function newMirroredMember(since: number): MirroredMember {
   return { since, tops: new Map(), came: new Map() }
 }

@@ -6,13 +6,13 @@ import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { Call } from './newest.ts'
 import type { Definitions } from '../definitions.ts'
 import type { Mirrors } from './mirrors.ts'
-import type { SpawnOrder } from '../threads/spawn-order.ts'
+import type { RootSpawnRequest } from '../threads/spawn-order.ts'
 
 /** Attempts to find a source and fetch from it. */
-export const inheritTriesMax = 3
+export const fetchAttemptsMax = 3
 
 /** The cluster services needed to fetch records. */
-export interface InheritanceGround {
+export interface FetchContext {
   /** Undefined on a node without a journal. */
   readonly mirrors: Mirrors | undefined
   readonly facts: ClusterFacts
@@ -21,12 +21,12 @@ export interface InheritanceGround {
   readonly call: Call
 }
 
-export interface InheritanceParts {
+export interface FetchLatestDeps {
   readonly definitions: Definitions
   readonly claims: {
     /** @returns the home epoch, scaled to thread epochs */
-    claim(order: Omit<SpawnOrder, 'epoch'>): Promise<number>
-    release(top: string, epoch: number): void
+    claim(order: Omit<RootSpawnRequest, 'epoch'>): Promise<number>
+    release(rootPath: string, epoch: number): void
   }
 }
 
@@ -35,23 +35,23 @@ export interface InheritanceParts {
  * @returns the claimed epoch
  * @throws {Fault} `name-taken` and other claim faults · `records-unreachable` newer records cannot be fetched
  */
-export async function inherit(
-  order: Omit<SpawnOrder, 'epoch'>,
-  ground: InheritanceGround,
-  { definitions, claims }: InheritanceParts,
+export async function claimAndFetch(
+  order: Omit<RootSpawnRequest, 'epoch'>,
+  context: FetchContext,
+  { definitions, claims }: FetchLatestDeps,
 ): Promise<number> {
-  const { mirrors } = ground
-  const { path: top, definition } = order
+  const { mirrors } = context
+  const { path: rootPath, definition } = order
   if (mirrors === undefined || definitions.find(definition)?.isDurable !== true)
     return await claims.claim(order)
   // A concurrent local spawn is in progress.
-  if (mirrors.legacies.isComing(top)) throw nameTaken(top)
-  return await expecting(top, mirrors, async () => {
+  if (mirrors.retained.isInbound(rootPath)) throw nameTaken(rootPath)
+  return await expecting(rootPath, mirrors, async () => {
     const epoch = await claims.claim(order)
     try {
-      await bringNewest(top, ground, mirrors)
+      await fetchWithRetry(rootPath, context, mirrors)
     } catch (fault) {
-      claims.release(top, epoch / threadEpochs)
+      claims.release(rootPath, epoch / threadEpochs)
       throw fault
     }
     return epoch
@@ -62,41 +62,42 @@ export async function inherit(
  * Fetches the latest records of a root that this node already owns.
  * @throws {Fault} `records-unreachable`
  */
-export async function regain(top: string, ground: InheritanceGround): Promise<void> {
-  const { mirrors } = ground
-  if (mirrors !== undefined) await expecting(top, mirrors, () => bringNewest(top, ground, mirrors))
+export async function fetchLatest(rootPath: string, context: FetchContext): Promise<void> {
+  const { mirrors } = context
+  if (mirrors !== undefined)
+    await expecting(rootPath, mirrors, () => fetchWithRetry(rootPath, context, mirrors))
 }
 
 /** Keeps the root from being reported as in sync until `run` finishes. */
-async function expecting<T>(top: string, mirrors: Mirrors, run: () => Promise<T>): Promise<T> {
-  mirrors.legacies.expect(top)
+async function expecting<T>(rootPath: string, mirrors: Mirrors, run: () => Promise<T>): Promise<T> {
+  mirrors.retained.expect(rootPath)
   try {
     return await run()
   } finally {
-    mirrors.inherited(top)
+    mirrors.onFetched(rootPath)
   }
 }
 
-async function bringNewest(top: string, ground: InheritanceGround, mirrors: Mirrors): Promise<void> {
+async function fetchWithRetry(rootPath: string, context: FetchContext, mirrors: Mirrors): Promise<void> {
   for (let tries = 1; ; tries++) {
-    const from = await mirrors.newest.of(top, (...asked) => ground.call(...asked))
+    const from = await mirrors.replicaQuery.findLatest(rootPath, (...asked) => context.call(...asked))
     if (from === undefined) return
-    mirrors.legacies.expect(top, from)
+    mirrors.retained.expect(rootPath, from)
     try {
-      await ground.call(from, 'move-bequeath', top)
+      await context.call(from, 'move-bequeath', rootPath)
       return
     } catch (fault) {
-      if (tries === inheritTriesMax) throw unreachable(top, ground.facts.member(from)?.name, fault)
+      if (tries === fetchAttemptsMax) throw unreachable(rootPath, context.facts.member(from)?.name, fault)
     } finally {
-      mirrors.desk.release(from, top)
+      mirrors.server.release(from, rootPath)
     }
   }
 }
 
-function unreachable(top: string, node: string | undefined, cause: unknown): Fault {
+function unreachable(rootPath: string, node: string | undefined, cause: unknown): Fault {
   return new Fault(
     'records-unreachable',
-    `Cannot spawn "${top}": node "${node ?? 'that is gone'}" has its newest records, but the transfer failed`,
+    `Cannot spawn "${rootPath}": node "${node ?? 'that is gone'}" has its newest records, but the transfer failed`,
     {
       hint: 'Run "mirrors" with the root\'s name to find its records, and spawn it on that node.',
       cause,

@@ -1,6 +1,6 @@
 // Tracks records retained from terminated roots, and their transfer to the node that respawns them.
 import { idsBelow } from './mirror.ts'
-import { NextNames } from './next-names.ts'
+import { IdCursor } from './next-names.ts'
 import { numberingSpan } from '../../runtime/journal.ts'
 import { threadEpochs } from '../threads/beyond.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
@@ -8,86 +8,86 @@ import type { Home } from '../../actors/cluster/state/home.ts'
 import type { Journal } from '../../runtime/journal.ts'
 
 /** How recent a node's records of a root are: the last writer's epoch and the record count. */
-export interface Trace {
+export interface ReplicaVersion {
   readonly epoch: number
   readonly records: number
 }
 
-export interface LegacyParts {
+export interface RetainedRecordsDeps {
   readonly journal: Journal
   facts(): ClusterFacts
 }
 
-export class Legacies {
-  readonly #parts: LegacyParts
+export class RetainedRecords {
+  readonly #deps: RetainedRecordsDeps
   /** Roots with an outbound transfer. */
-  readonly #leaving = new Set<string>()
+  readonly #outbound = new Set<string>()
   /** Roots with an inbound transfer, and the source member; 0 until known. */
-  readonly #coming = new Map<string, number>()
+  readonly #inbound = new Map<string, number>()
 
-  constructor(parts: LegacyParts) {
-    this.#parts = parts
+  constructor(deps: RetainedRecordsDeps) {
+    this.#deps = deps
   }
 
   /** Whether a local root still awaits its records and must not be treated as complete. */
-  isComing(top: string): boolean {
-    return this.#coming.has(top)
+  isInbound(rootPath: string): boolean {
+    return this.#inbound.has(rootPath)
   }
 
   /** @param from the member allowed to send its records */
-  expect(top: string, from = 0): void {
-    this.#coming.set(top, from)
+  expect(rootPath: string, from = 0): void {
+    this.#inbound.set(rootPath, from)
   }
 
-  arrived(top: string): void {
-    this.#coming.delete(top)
+  arrived(rootPath: string): void {
+    this.#inbound.delete(rootPath)
   }
 
   /** The actor's root path, if its records are expected from that member. */
-  comesWith(id: string, from: number): string | undefined {
-    const home = this.#parts.facts().under(id)
-    return home !== undefined && this.#coming.get(home.top) === from ? home.top : undefined
+  inboundRootOf(id: string, from: number): string | undefined {
+    const home = this.#deps.facts().under(id)
+    return home !== undefined && this.#inbound.get(home.top) === from ? home.top : undefined
   }
 
   /** The destination of the actor's records, if they are being sent. */
-  leavesFor(id: string): Home | undefined {
-    const home = this.#parts.facts().under(id)
-    return home !== undefined && this.#leaving.has(home.top) ? home : undefined
+  outboundHomeOf(id: string): Home | undefined {
+    const home = this.#deps.facts().under(id)
+    return home !== undefined && this.#outbound.has(home.top) ? home : undefined
   }
 
   /** The highest epoch of outbound records: just below the new home's first. */
   ownerOf(id: string, member: number): number | undefined {
-    const home = this.leavesFor(id)
+    const home = this.outboundHomeOf(id)
     return home?.member === member ? home.epoch * threadEpochs - 1 : undefined
   }
 
-  async leave(top: string, bring: () => Promise<void>): Promise<void> {
-    this.#leaving.add(top)
+  async leave(rootPath: string, bring: () => Promise<void>): Promise<void> {
+    this.#outbound.add(rootPath)
     try {
       await bring()
     } finally {
-      this.#leaving.delete(top)
+      this.#outbound.delete(rootPath)
     }
   }
 
   /** The local version of each root, including its descendants. */
-  async traces(tops: readonly string[]): Promise<Trace[]> {
-    const next = new NextNames(this.#parts.journal)
-    const traces = new Map<string, Trace>()
-    for (const top of tops.toSorted((a, b) => (`${a}/` < `${b}/` ? -1 : 1))) {
-      const beginning = `${top}/`
-      const hasSome = (await next.behind(beginning))?.startsWith(beginning) === true
-      traces.set(top, await this.#trace(top, hasSome))
+  async versions(rootPaths: readonly string[]): Promise<ReplicaVersion[]> {
+    const next = new IdCursor(this.#deps.journal)
+    const traces = new Map<string, ReplicaVersion>()
+    for (const rootPath of rootPaths.toSorted((a, b) => (`${a}/` < `${b}/` ? -1 : 1))) {
+      const beginning = `${rootPath}/`
+      const hasSome = (await next.after(beginning))?.startsWith(beginning) === true
+      traces.set(rootPath, await this.#trace(rootPath, hasSome))
     }
-    return tops.map((top) => traces.get(top) ?? noTrace)
+    return rootPaths.map((top) => traces.get(top) ?? emptyVersion)
   }
 
-  async #trace(top: string, hasSomeBelow: boolean): Promise<Trace> {
-    const { journal, facts } = this.#parts
+  async #trace(rootPath: string, hasSomeBelow: boolean): Promise<ReplicaVersion> {
+    const { journal, facts } = this.#deps
     const trace = { epoch: 0, records: 0 }
     // The root's new claim may not be applied here yet.
-    const topOf = (id: string): string => facts().under(id)?.top ?? top
-    for await (const id of hasSomeBelow ? idsBelow({ journal, topOf }, top) : [top]) {
+    const topOf = (id: string): string => facts().under(id)?.top ?? rootPath
+    for await (const id of hasSomeBelow ? idsBelow({ journal, topOf }, rootPath) : [rootPath]) {
       const { seq = 0 } = (await journal.head(id)) ?? {}
       const [last] = seq === 0 ? [] : await journal.read(id, seq, 1)
       trace.epoch = Math.max(trace.epoch, last?.epoch ?? 0)
@@ -98,8 +98,8 @@ export class Legacies {
 }
 
 /** The version of a root without records. */
-export const noTrace: Trace = Object.freeze({ epoch: 0, records: 0 })
+export const emptyVersion: ReplicaVersion = Object.freeze({ epoch: 0, records: 0 })
 
-export function isNewer(one: Trace, other: Trace): boolean {
+export function isNewer(one: ReplicaVersion, other: ReplicaVersion): boolean {
   return one.epoch > other.epoch || (one.epoch === other.epoch && one.records > other.records)
 }

@@ -1,7 +1,7 @@
 // Periodically re-evaluates this node's mirrors and proposes replacements.
 import { nextMirrors } from '../../actors/cluster/placement/next-mirrors.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
-import type { Answer } from '../../actors/cluster/state/answer.ts'
+import type { CommandResult } from '../../actors/cluster/state/answer.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { Command } from '../../actors/cluster/state/command.ts'
 import type { Mirror } from './mirror.ts'
@@ -11,7 +11,7 @@ export const mirrorLateMs = 3_000
 /** Check interval. */
 export const mirrorsEveryMs = 500
 
-export interface MirrorWatchParts {
+export interface MirrorMonitorDeps {
   readonly clock: Clock
   /** Desired number of mirrors. */
   readonly count: number
@@ -20,26 +20,27 @@ export interface MirrorWatchParts {
   facts(): ClusterFacts
   /** This node's number; 0 while it is no member. */
   member(): number
-  propose(command: Command): Promise<Answer>
+  propose(command: Command): Promise<CommandResult>
 }
 
-export class MirrorWatch {
-  readonly #parts: MirrorWatchParts
+export class MirrorMonitor {
+  readonly #deps: MirrorMonitorDeps
   #isAsking = false
   #alarm: Alarm | undefined = undefined
   #isClosed = false
 
   /** Starts immediately. */
-  constructor(parts: MirrorWatchParts) {
-    this.#parts = parts
+  constructor(deps: MirrorMonitorDeps) {
+    this.#deps = deps
     this.#tick()
   }
 
-  look(): void {
-    const { clock, count, mirrors, facts, member, propose } = this.#parts
+  check(): void {
+    const { clock, count, mirrors, facts, member, propose } = this.#deps
     const self = facts().member(member())
     if (self === undefined || this.#isAsking || this.#isClosed) return
-    const isLate = ({ copier }: Mirror): boolean => clock.now() - copier.owesSinceMs >= mirrorLateMs
+    const isLate = ({ replicator }: Mirror): boolean =>
+      clock.now() - replicator.laggingSinceMs >= mirrorLateMs
     const late = new Set(
       mirrors()
         .filter(isLate)
@@ -60,8 +61,8 @@ export class MirrorWatch {
   }
 
   #tick(): void {
-    const { clock } = this.#parts
-    this.look()
+    const { clock } = this.#deps
+    this.check()
     this.#alarm = clock.alarm(clock.now() + mirrorsEveryMs, () => this.#tick())
   }
 }

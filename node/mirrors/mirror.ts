@@ -1,10 +1,10 @@
 // The primary's handle on one mirror: a node that the council assigned to store all its acknowledged records.
-import { Copier } from './copier.ts'
+import { Replicator } from './copier.ts'
 import { copyRetryMs } from './copy.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { namesInLetterMax, noEpoch } from './copy-letter.ts'
+import { namesPerMessageMax, noEpoch } from './copy-letter.ts'
 import type { Append } from '../../runtime/journal.ts'
-import type { CopierParts, Left } from './copier.ts'
+import type { ReplicatorDeps, PendingAck } from './copier.ts'
 import type { Settle } from './copy.ts'
 
 /** Concurrent background syncs of roots. */
@@ -13,14 +13,14 @@ export const rootsAtOnceMax = 64
 const idsAtOnceMax = 1_000
 const idsFirst = 8
 
-export interface MirrorParts extends CopierParts {
+export interface MirrorDeps extends ReplicatorDeps {
   readonly member: number
   /** The view in which the mirrors of this node were last agreed on. */
   since(): number
   /** The root under which an actor lives. */
   topOf(id: string): string | undefined
   /** The root's home epoch; 0 for an entity. */
-  epochOf(top: string): number
+  epochOf(rootPath: string): number
 }
 
 interface Root {
@@ -39,18 +39,18 @@ interface Root {
 
 export class Mirror {
   readonly member: number
-  readonly copier: Copier
-  readonly #parts: MirrorParts
+  readonly replicator: Replicator
+  readonly #deps: MirrorDeps
   readonly #roots = new Map<string, Root>()
   readonly #due = new Set<Root>()
   #ready: Root[] = []
   #running = 0
   #isClosed = false
 
-  constructor(parts: MirrorParts) {
-    this.#parts = parts
-    this.member = parts.member
-    this.copier = new Copier({ ...parts, beginsAnew: (id) => this.#beginsAnew(id) })
+  constructor(deps: MirrorDeps) {
+    this.#deps = deps
+    this.member = deps.member
+    this.replicator = new Replicator({ ...deps, onReset: (id) => this.#onReset(id) })
   }
 
   /** Numbers of in-sync and tracked roots. */
@@ -60,19 +60,19 @@ export class Mirror {
     return { held, roots: this.#roots.size }
   }
 
-  holds(top: string): boolean {
-    return this.#roots.get(top)?.isHeld === true
+  holds(rootPath: string): boolean {
+    return this.#roots.get(rootPath)?.isHeld === true
   }
 
   /** Settles once the record is durable on the mirror and its whole root is in sync. */
-  keep(
-    top: string,
+  replicate(
+    rootPath: string,
     record: Pick<Append, 'id' | 'seq'>,
     how: { append?: Append | undefined; settle: Settle },
   ): void {
     const { append, settle } = how
     const then: Settle = (fault) => {
-      const root = this.#root(top)
+      const root = this.#root(rootPath)
       // After close, the callback comes from the replacement mirror.
       if (fault !== undefined || root.isHeld || this.#isClosed) settle(fault)
       else {
@@ -81,13 +81,13 @@ export class Mirror {
         this.#start(root)
       }
     }
-    this.copier.copy(record, { append, settle: then })
+    this.replicator.copy(record, { append, settle: then })
   }
 
   /** Queues a full sync of a root. @param isAsleep whether it is passivated */
-  secure(top: string, isAsleep = false): void {
-    const isNew = !this.#roots.has(top)
-    const root = this.#root(top)
+  sync(rootPath: string, isAsleep = false): void {
+    const isNew = !this.#roots.has(rootPath)
+    const root = this.#root(rootPath)
     if (root.isHeld || root.isStarted) return
     if (isNew) root.isAsleep = isAsleep
     this.#due.add(root)
@@ -95,49 +95,49 @@ export class Mirror {
   }
 
   /** Resyncs a root that arrived here; a replica from an earlier stay may be stale. */
-  renew(top: string, isAsleep = false): void {
-    const root = this.#roots.get(top)
+  resync(rootPath: string, isAsleep = false): void {
+    const root = this.#roots.get(rootPath)
     if (root?.isStarted === false) root.isHeld = false
-    this.secure(top, isAsleep)
+    this.sync(rootPath, isAsleep)
   }
 
   /** Stops tracking a root that this node no longer owns. */
-  forget(top: string): void {
-    const root = this.#roots.get(top)
+  forget(rootPath: string): void {
+    const root = this.#roots.get(rootPath)
     if (root === undefined) return
-    this.#roots.delete(top)
+    this.#roots.delete(rootPath)
     this.#due.delete(root)
-    for (const settle of root.waiting.splice(0)) settle(notOurs(top))
-    this.copier.forget(top)
+    for (const settle of root.waiting.splice(0)) settle(notOwnerFault(rootPath))
+    this.replicator.forget(rootPath)
   }
 
   /** @returns the pending acknowledgements for a replacement mirror; `seq` is 0 if only the root sync is awaited */
-  close(): Left[] {
+  close(): PendingAck[] {
     this.#isClosed = true
-    const whole = [...this.#roots.values()].flatMap(({ top, waiting }) =>
-      waiting.splice(0).map((settle) => ({ id: top, seq: 0, settle })),
+    const whole = [...this.#roots.values()].flatMap(({ top: rootPath, waiting }) =>
+      waiting.splice(0).map((settle) => ({ id: rootPath, seq: 0, settle })),
     )
-    return [...this.copier.close(), ...whole]
+    return [...this.replicator.close(), ...whole]
   }
 
-  #root(top: string): Root {
-    const known = this.#roots.get(top)
+  #root(rootPath: string): Root {
+    const known = this.#roots.get(rootPath)
     if (known !== undefined) return known
     const state = { isHeld: false, isStarted: false, isAsleep: false, isWhole: false }
-    const root = { top, epoch: 0, ...state, waiting: [] }
-    this.#roots.set(top, root)
+    const root = { top: rootPath, epoch: 0, ...state, waiting: [] }
+    this.#roots.set(rootPath, root)
     return root
   }
 
   /** The mirror must not take over the root until it is in sync again. */
-  #beginsAnew(id: string): void {
-    const top = this.#parts.topOf(id)
-    if (top === undefined) return
-    const root = this.#root(top)
+  #onReset(id: string): void {
+    const rootPath = this.#deps.topOf(id)
+    if (rootPath === undefined) return
+    const root = this.#root(rootPath)
     root.isWhole = root.isHeld = false
-    const nothing = { top, epoch: noEpoch }
-    this.copier.post.hold(this.#parts.since(), [nothing]).catch(() => undefined)
-    this.secure(top)
+    const nothing = { top: rootPath, epoch: noEpoch }
+    this.replicator.client.hold(this.#deps.since(), [nothing]).catch(() => undefined)
+    this.sync(rootPath)
   }
 
   #startSome(): void {
@@ -152,25 +152,25 @@ export class Mirror {
     if (root.isStarted || root.isHeld || this.#isClosed) return
     root.isStarted = true
     this.#running++
-    void this.#bring(root).finally(() => {
+    void this.#syncRoot(root).finally(() => {
       this.#running--
       this.#startSome()
     })
   }
 
-  async #bring(root: Root): Promise<void> {
-    root.epoch = this.#parts.epochOf(root.top)
+  async #syncRoot(root: Root): Promise<void> {
+    root.epoch = this.#deps.epochOf(root.top)
     try {
       do {
         root.isWhole = true
-        for await (const id of idsBelow(this.#parts, root.top)) await this.copier.catchUp(id)
+        for await (const id of idsBelow(this.#deps, root.top)) await this.replicator.catchUp(id)
       } while (!root.isWhole)
       this.#ready.push(root)
-      if (this.#ready.length === 1) this.#parts.clock.soon(() => void this.#tellReady())
+      if (this.#ready.length === 1) this.#deps.clock.soon(() => void this.#reportInSync())
     } catch (error) {
       root.isStarted = false
-      const isOurs = this.#parts.topOf(root.top) === root.top && this.#roots.get(root.top) === root
-      if (isOurs) this.#again(root)
+      const isOurs = this.#deps.topOf(root.top) === root.top && this.#roots.get(root.top) === root
+      if (isOurs) this.#retry(root)
       else {
         const fault = Fault.wrap(error, 'node-lost', `Cannot copy the records of "${root.top}"`)
         for (const settle of root.waiting.splice(0)) settle(fault)
@@ -178,44 +178,46 @@ export class Mirror {
     }
   }
 
-  async #tellReady(): Promise<void> {
+  async #reportInSync(): Promise<void> {
     const ready = this.#ready
     this.#ready = []
-    for (let from = 0; from < ready.length; from += namesInLetterMax) {
-      const some = ready.slice(from, from + namesInLetterMax)
-      const roots = some.flatMap(({ top, epoch, isWhole }) => (isWhole ? { top, epoch } : []))
-      const isMirror = await this.copier.post.hold(this.#parts.since(), roots).catch(() => false)
-      for (const root of some) this.#told(root, isMirror)
+    for (let from = 0; from < ready.length; from += namesPerMessageMax) {
+      const some = ready.slice(from, from + namesPerMessageMax)
+      const roots = some.flatMap(({ top: rootPath, epoch, isWhole }) =>
+        isWhole ? { top: rootPath, epoch } : [],
+      )
+      const isMirror = await this.replicator.client.hold(this.#deps.since(), roots).catch(() => false)
+      for (const root of some) this.#onReported(root, isMirror)
     }
   }
 
-  #told(root: Root, isMirror: boolean): void {
+  #onReported(root: Root, isMirror: boolean): void {
     root.isStarted = false
     root.isHeld = isMirror && root.isWhole
     // The peer may not know yet that it is a mirror.
-    if (!root.isHeld) this.#again(root)
+    if (!root.isHeld) this.#retry(root)
     else for (const settle of root.waiting.splice(0)) settle(undefined)
     if (root.isHeld && root.isAsleep) this.forget(root.top)
   }
 
-  #again(root: Root): void {
-    const { clock } = this.#parts
-    if (!this.#isClosed) clock.alarm(clock.now() + copyRetryMs, () => this.secure(root.top))
+  #retry(root: Root): void {
+    const { clock } = this.#deps
+    if (!this.#isClosed) clock.alarm(clock.now() + copyRetryMs, () => this.sync(root.top))
   }
 }
 
 /** Yields the root and its descendants with records, excluding nested roots. */
 export async function* idsBelow(
-  { journal, topOf }: Pick<MirrorParts, 'journal' | 'topOf'>,
-  top: string,
+  { journal, topOf }: Pick<MirrorDeps, 'journal' | 'topOf'>,
+  rootPath: string,
 ): AsyncGenerator<string> {
-  yield top
-  const beginning = `${top}/`
+  yield rootPath
+  const beginning = `${rootPath}/`
   for (let after = beginning, most = idsFirst; ; most = Math.min(idsAtOnceMax, most * idsFirst)) {
     const heads = await journal.heads(after, most)
     for (const { id } of heads) {
       if (!id.startsWith(beginning)) return
-      if (topOf(id) === top) yield id
+      if (topOf(id) === rootPath) yield id
     }
     const last = heads.at(-1)
     if (last === undefined) return
@@ -223,10 +225,14 @@ export async function* idsBelow(
   }
 }
 
-export function notOurs(top: string): Fault {
-  return new Fault('journal-fenced', `Cannot copy the records of "${top}": this node no longer owns it`, {
-    hint: 'Let this actor stop: it continues at its new home.',
-    outcome: 'unknown',
-    details: { id: top },
-  })
+export function notOwnerFault(rootPath: string): Fault {
+  return new Fault(
+    'journal-fenced',
+    `Cannot copy the records of "${rootPath}": this node no longer owns it`,
+    {
+      hint: 'Let this actor stop: it continues at its new home.',
+      outcome: 'unknown',
+      details: { id: rootPath },
+    },
+  )
 }

@@ -5,7 +5,7 @@ import type { Journal } from '../../runtime/journal.ts'
 const namesAtOnceMin = 8
 const namesAtOnceMax = 1_000
 
-export class NextNames {
+export class IdCursor {
   readonly #journal: Pick<Journal, 'heads'>
   #names: readonly string[] = []
   #at = 0
@@ -17,14 +17,14 @@ export class NextNames {
   }
 
   /** The first id after `name`, if any. Calls must be in ascending order. */
-  async behind(name: string): Promise<string | undefined> {
+  async after(name: string): Promise<string | undefined> {
     this.#uses++
     while (this.#at < this.#names.length && (this.#names[this.#at] ?? '') <= name) this.#at++
-    if (this.#at === this.#names.length && !this.#isEnd) await this.#look(name)
+    if (this.#at === this.#names.length && !this.#isEnd) await this.#fetchPage(name)
     return this.#names[this.#at]
   }
 
-  async #look(name: string): Promise<void> {
+  async #fetchPage(name: string): Promise<void> {
     const isDense = this.#uses * namesAtOnceMin > this.#names.length
     const most = isDense ? Math.min(namesAtOnceMax, this.#names.length * 4) : 0
     const heads = await this.#journal.heads(name, Math.max(namesAtOnceMin, most))

@@ -3,31 +3,31 @@ import { Fault } from '../../runtime/fault.ts'
 import { mirrorsMax } from '../../actors/cluster/state/member.ts'
 import { MirroredJournal } from './mirrored-journal.ts'
 import { Mirrors, mirrorsDefault } from './mirrors.ts'
-import type { Agreement } from '../cluster/agreement.ts'
-import type { ClusterParts } from '../cluster/cluster-parts.ts'
-import type { Moves } from '../cluster/moves/moves.ts'
-import type { MirrorsParts } from './mirrors.ts'
-import type { PeerTalk } from '../cluster/peer-talk.ts'
+import type { CouncilClient } from '../cluster/agreement.ts'
+import type { ClusterDeps } from '../cluster/cluster-parts.ts'
+import type { NodeMoves } from '../cluster/moves/moves.ts'
+import type { MirrorsDeps } from './mirrors.ts'
+import type { PeerConnection } from '../cluster/peer-talk.ts'
 
 /** The cluster services that mirrors need. */
-export interface MirrorGround {
-  readonly agreement: Agreement
+export interface MirrorContext {
+  readonly agreement: CouncilClient
   /** This node's number; 0 while it is no member. */
   readonly member: number
   /** The connection to a member. */
-  talk(member: number): PeerTalk | undefined
+  talk(member: number): PeerConnection | undefined
   onClosed(run: () => Promise<void>): void
   /** Moves transfer records through the mirrors' replicators. */
-  readonly moves: Moves
+  readonly moves: NodeMoves
 }
 
 /** @returns undefined on a node without a journal @throws {Fault} `mirrors-invalid` */
 export function openMirrors(
-  ground: MirrorGround,
-  parts: Pick<ClusterParts, 'clock' | 'runtime' | 'mirrors'> & Pick<MirrorsParts, 'isEntity'>,
+  context: MirrorContext,
+  deps: Pick<ClusterDeps, 'clock' | 'runtime' | 'mirrors'> & Pick<MirrorsDeps, 'isEntity'>,
 ): Mirrors | undefined {
-  const { clock, runtime, mirrors: count = mirrorsDefault } = parts
-  const { agreement } = ground
+  const { clock, runtime, mirrors: count = mirrorsDefault } = deps
+  const { agreement } = context
   if (!Number.isInteger(count) || count < 0 || count > mirrorsMax) throw invalid(count)
   const journal = runtime.host.durability?.journal
   if (!(journal instanceof MirroredJournal)) return undefined
@@ -36,22 +36,22 @@ export function openMirrors(
     journal: journal.own,
     count,
     facts: () => agreement.facts,
-    member: () => ground.member,
+    member: () => context.member,
     propose: (command) => agreement.proposals.propose(command),
-    send: (to, bytes, room) => ground.talk(to)?.wire.send('copies', bytes, room) === true,
+    send: (to, bytes, room) => context.talk(to)?.wire.send('copies', bytes, room) === true,
     catchUp: (run) => agreement.applied.catchUp(run),
-    isEntity: parts.isEntity,
+    isEntity: deps.isEntity,
   })
   agreement.directory.watch(
     (change) => mirrors.changed(change),
     () => mirrors.renewed(),
   )
-  ground.onClosed(async () => mirrors.close())
+  context.onClosed(async () => mirrors.close())
   journal.mirroring = mirrors
-  ground.moves.freight = {
-    bring: (top, member) => mirrors.bring(top, member),
-    traces: (tops) => mirrors.legacies.traces(tops),
-    bequeath: (top, member) => mirrors.bequeath(top, member),
+  context.moves.freight = {
+    bring: (rootPath, member) => mirrors.transfer(rootPath, member),
+    traces: (rootPaths) => mirrors.retained.versions(rootPaths),
+    bequeath: (rootPath, member) => mirrors.sendRetained(rootPath, member),
   }
   return mirrors
 }

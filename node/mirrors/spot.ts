@@ -3,7 +3,7 @@ import { shardOf } from '../../actors/cluster/placement/shard-of.ts'
 import { threadEpochs } from '../threads/beyond.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 
-export interface Spot {
+export interface Ownership {
   /** Path of the enclosing root or entity. */
   readonly top: string
   /** The highest record epoch under this ownership. */
@@ -13,11 +13,11 @@ export interface Spot {
 }
 
 /** @returns undefined if the member does not own the actor */
-export function spotOf(
+export function ownershipOf(
   facts: ClusterFacts,
   id: string,
   { member, isEntity }: { readonly member: number; isEntity(path: string): boolean },
-): Spot | undefined {
+): Ownership | undefined {
   const home = facts.under(id)
   if (home !== undefined) {
     const owner = (home.epoch + 1) * threadEpochs - 1

@@ -3,28 +3,28 @@
 /** Compiles a glob. Matching is O(glob length × path length) in the worst case. */
 export function actorGlob(glob: string): (path: string) => boolean {
   if (!glob.includes('*')) return (path) => path === glob
-  const wanted = glob.split('/')
-  return (path) => fits(wanted, path.split('/'), { any: '**', isSame: segmentFits })
+  const pattern = glob.split('/')
+  return (path) => matches(pattern, path.split('/'), { any: '**', isSame: segmentMatches })
 }
 
-function segmentFits(wanted: string, segment: string): boolean {
-  if (!wanted.includes('*')) return wanted === segment
-  return fits(wanted, segment, { any: '*', isSame: (a, b) => a === b })
+function segmentMatches(pattern: string, segment: string): boolean {
+  if (!pattern.includes('*')) return pattern === segment
+  return matches(pattern, segment, { any: '*', isSame: (a, b) => a === b })
 }
 
 interface Rule {
   /** The wildcard, which matches zero or more elements. */
   readonly any: string
-  readonly isSame: (wanted: string, given: string) => boolean
+  readonly isSame: (pattern: string, given: string) => boolean
 }
 
 /** Backtracks only to the last wildcard: the prefix already matches, and extending an earlier wildcard cannot help. */
-function fits(wanted: ArrayLike<string>, given: ArrayLike<string>, { any, isSame }: Rule): boolean {
+function matches(pattern: ArrayLike<string>, given: ArrayLike<string>, { any, isSame }: Rule): boolean {
   let at = 0
   let afterAny = -1
   let retryFrom = 0
   for (let index = 0; index < given.length;) {
-    const element = wanted[at]
+    const element = pattern[at]
     if (element === any) {
       afterAny = ++at
       retryFrom = index
@@ -37,6 +37,6 @@ function fits(wanted: ArrayLike<string>, given: ArrayLike<string>, { any, isSame
       index = ++retryFrom
     }
   }
-  while (wanted[at] === any) at++
-  return at === wanted.length
+  while (pattern[at] === any) at++
+  return at === pattern.length
 }

@@ -2,33 +2,33 @@
 import { beyondTip, isTruncated, positionOf } from './position.ts'
 import { Fold } from './fold.ts'
 import { Projection } from './projection.ts'
-import { ProjectionRecord } from './projection-record.ts'
-import { sieveOf } from './event-filter.ts'
+import { CheckpointStore } from './projection-record.ts'
+import { compileFilter } from './event-filter.ts'
 import { upcastOf } from './recorded-event.ts'
 import type { AnyProjectionSpec } from './projection-spec.ts'
-import type { Progress, RecordGround } from './projection-record.ts'
+import type { Progress, CheckpointContext } from './projection-record.ts'
 
 /**
  * Claims and loads the checkpoint, or writes the first one.
  * @throws {Fault} `position-invalid` `filter-invalid` `projection-outdated`, and those of the journal
  */
-export async function beginProjection<S>(
-  ground: RecordGround,
+export async function startProjection<S>(
+  context: CheckpointContext,
   spec: AnyProjectionSpec,
 ): Promise<Projection<S>> {
   const attempt = `start the projection "${spec.name}"`
-  const sieve = sieveOf(spec, attempt)
+  const filter = compileFilter(spec, attempt)
   const upcast = spec.upcast ?? upcastOf(spec.definition)
-  const first = positionOf(spec.from ?? 'start', ground.journal.tip, attempt)
-  const record = new ProjectionRecord(ground, spec.name, spec.version ?? 1)
-  const options = { ground, record, handlers: spec.on, sieve, upcast }
+  const first = positionOf(spec.from ?? 'start', context.journal.tip, attempt)
+  const record = new CheckpointStore(context, spec.name, spec.version ?? 1)
+  const options = { ground: context, record, handlers: spec.on, sieve: filter, upcast }
   try {
     const known = await record.claim()
-    const { tip } = ground.journal
+    const { tip } = context.journal
     if (known !== undefined && known.next > tip) throw beyondTip(known.next, tip, attempt)
     const fold = new Fold(options, known ?? newProgress(first, spec))
     if (known === undefined) await record.write(fold.pack())
-    const truncated = await isTruncated(ground.journal, fold.progress.next)
+    const truncated = await isTruncated(context.journal, fold.progress.next)
     return new Projection<S>(options, spec, { fold, truncated })
   } catch (fault) {
     record.release()

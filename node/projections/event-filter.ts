@@ -3,14 +3,14 @@ import { Fault } from '../../runtime/fault.ts'
 import { recordTagsMax } from '../../runtime/journal.ts'
 import { pathBytesMax } from '../../runtime/path.ts'
 import { actorGlob } from './actor-glob.ts'
-import { shownValue } from './shown-value.ts'
+import { describeValue } from './shown-value.ts'
 import type { OldEvent } from '../../runtime/actor.ts'
 import type { JournalRecord } from '../../runtime/journal.ts'
 
 /** Path characters and `*`. */
 const globCharacters = /^[\w.:@+=,~$*/-]+$/
 /** Prefix of the journal ids that hold projection checkpoints. */
-export const ownPrefix = '$projection/'
+export const checkpointPrefix = '$projection/'
 
 /** The fields of a definition that filters use. */
 export interface FilterDefinition {
@@ -38,14 +38,14 @@ export interface EventFilter {
   readonly definition?: FilterDefinition | undefined
 }
 
-export interface Sieve {
+export interface CompiledFilter {
   /** Passed to the journal, which filters by tag. */
   readonly tags: readonly string[] | undefined
-  takes(record: JournalRecord): boolean
+  matches(record: JournalRecord): boolean
 }
 
 /** @throws {Fault} `filter-invalid` */
-export function sieveOf({ actor, tags, definition }: EventFilter, attempt: string): Sieve {
+export function compileFilter({ actor, tags, definition }: EventFilter, attempt: string): CompiledFilter {
   checkTags(tags, attempt)
   const fits = [
     ...(actor === undefined ? [] : [actorGlob(checkedGlob(actor, attempt))]),
@@ -53,14 +53,15 @@ export function sieveOf({ actor, tags, definition }: EventFilter, attempt: strin
   ]
   return {
     tags: tags === undefined ? undefined : [...tags],
-    takes: ({ id, kind }) => kind !== 'snapshot' && !id.startsWith(ownPrefix) && fits.every((fit) => fit(id)),
+    matches: ({ id, kind }) =>
+      kind !== 'snapshot' && !id.startsWith(checkpointPrefix) && fits.every((fit) => fit(id)),
   }
 }
 
 function checkedGlob(glob: unknown, attempt: string): string {
   const isGood = typeof glob === 'string' && glob.length <= pathBytesMax && globCharacters.test(glob)
   if (isGood) return glob
-  throw refused(attempt, `the actor is ${shownValue(glob)}, not a path or glob`)
+  throw refused(attempt, `the actor is ${describeValue(glob)}, not a path or glob`)
 }
 
 function checkedName(definition: FilterDefinition, attempt: string): string {
@@ -75,11 +76,11 @@ function checkTags(tags: unknown, attempt: string): void {
   if (!isList) throw refused(attempt, `the tags are not a list of 1 to ${recordTagsMax} strings`)
   for (const tag of tags as unknown[])
     if (typeof tag !== 'string' || tag === '')
-      throw refused(attempt, `the tag ${shownValue(tag)} is not a non-empty string`)
+      throw refused(attempt, `the tag ${describeValue(tag)} is not a non-empty string`)
 }
 
-function refused(attempt: string, flaw: string): Fault {
-  return new Fault('filter-invalid', `Cannot ${attempt}: ${flaw}`, {
+function refused(attempt: string, problem: string): Fault {
+  return new Fault('filter-invalid', `Cannot ${attempt}: ${problem}`, {
     hint: "Filter by an actor such as 'bank/*', by tags such as ['money'], or by a definition.",
   })
 }

@@ -2,13 +2,13 @@
 import { eventsOf, upcasted, upcastOf } from './recorded-event.ts'
 import { isTruncated, positionOf } from './position.ts'
 import { JournalReader } from './journal-reader.ts'
-import { sieveOf } from './event-filter.ts'
+import { compileFilter } from './event-filter.ts'
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
 import type { CommitCodec } from '../../runtime/commit.ts'
 import type { FeedPage } from '../../runtime/journal.ts'
-import type { EventFilter, Sieve } from './event-filter.ts'
+import type { EventFilter, CompiledFilter } from './event-filter.ts'
 import type { From } from './position.ts'
-import type { ReaderGround } from './journal-reader.ts'
+import type { JournalReaderContext } from './journal-reader.ts'
 import type { RecordedEvent, Upcast } from './recorded-event.ts'
 
 /** Filters and range of an event stream. */
@@ -23,7 +23,7 @@ export interface EventOptions extends EventFilter {
   readonly upcast?: Upcast | undefined
 }
 
-export interface StreamGround extends ReaderGround {
+export interface EventStreamContext extends JournalReaderContext {
   readonly codec: CommitCodec
   /**
    * Registers a reader and returns its unregister function.
@@ -34,20 +34,20 @@ export interface StreamGround extends ReaderGround {
 
 /** Each iteration starts over and reads on demand, so a slow consumer affects only itself. */
 export class EventStream implements AsyncIterable<RecordedEvent> {
-  readonly #ground: StreamGround
+  readonly #context: EventStreamContext
   readonly #options: EventOptions
-  readonly #sieve: Sieve
+  readonly #filter: CompiledFilter
   readonly #upcast: Upcast | undefined
   readonly #from: number
   #isTruncated: boolean | undefined = undefined
 
   /** @throws {Fault} `position-invalid` `filter-invalid` */
-  constructor(ground: StreamGround, options: EventOptions) {
-    this.#ground = ground
+  constructor(context: EventStreamContext, options: EventOptions) {
+    this.#context = context
     this.#options = options
-    this.#sieve = sieveOf(options, 'read events')
+    this.#filter = compileFilter(options, 'read events')
     this.#upcast = options.upcast ?? upcastOf(options.definition)
-    this.#from = positionOf(options.from ?? 'start', ground.journal.tip, 'read events')
+    this.#from = positionOf(options.from ?? 'start', context.journal.tip, 'read events')
   }
 
   /** Whether the journal has been truncated past the start position. Undefined until iteration starts. */
@@ -56,11 +56,11 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<RecordedEvent, void, void> {
-    const { journal } = this.#ground
+    const { journal } = this.#context
     const { signal, live = false } = this.#options
     const until = live ? undefined : journal.tip
-    const reader = new JournalReader(this.#ground, { from: this.#from, until, tags: this.#sieve.tags })
-    const leave = this.#ground.enter(reader)
+    const reader = new JournalReader(this.#context, { from: this.#from, until, tags: this.#filter.tags })
+    const leave = this.#context.enter(reader)
     const close = (): void => reader.close()
     signal?.addEventListener('abort', close, { once: true })
     if (signal?.aborted === true) close()
@@ -83,8 +83,8 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
 
   *#eventsOf({ records }: FeedPage): Generator<RecordedEvent, void, void> {
     for (const record of records) {
-      if (!this.#sieve.takes(record)) continue
-      for (const event of eventsOf(record, this.#ground.codec)) {
+      if (!this.#filter.matches(record)) continue
+      for (const event of eventsOf(record, this.#context.codec)) {
         const now = upcasted(event, this.#upcast)
         if (now !== undefined) yield now
       }

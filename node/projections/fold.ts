@@ -5,74 +5,74 @@ import { JournalReader } from './journal-reader.ts'
 import type { AnyProjectionSpec } from './projection-spec.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type { JournalRecord } from '../../runtime/journal.ts'
-import type { Progress, ProjectionRecord, RecordGround } from './projection-record.ts'
+import type { Progress, CheckpointStore, CheckpointContext } from './projection-record.ts'
 import type { RecordedEvent, Upcast } from './recorded-event.ts'
-import type { Sieve } from './event-filter.ts'
+import type { CompiledFilter } from './event-filter.ts'
 
 export interface FoldOptions {
-  readonly ground: RecordGround
-  readonly record: ProjectionRecord
+  readonly context: CheckpointContext
+  readonly record: CheckpointStore
   readonly handlers: AnyProjectionSpec['on']
-  readonly sieve: Sieve
+  readonly filter: CompiledFilter
   readonly upcast: Upcast | undefined
 }
 
 /** Calls must not overlap. */
 export class Fold {
   readonly #options: FoldOptions
-  #now: { -readonly [K in keyof Progress]: Progress[K] }
+  #progress: { -readonly [K in keyof Progress]: Progress[K] }
   /** The starting point for `undo`. State is mutated in place because copying it per event would be too expensive. */
   #checkpoint: Uint8Array
-  #giveUp: (fault: Fault) => void = () => {}
+  #abort: (fault: Fault) => void = () => {}
 
   constructor(options: FoldOptions, progress: Progress) {
     this.#options = options
-    this.#now = { ...progress }
+    this.#progress = { ...progress }
     this.#checkpoint = options.record.pack(progress)
   }
 
   get progress(): Progress {
-    return this.#now
+    return this.#progress
   }
 
   /** Serializes the state and position. */
   pack(): Uint8Array {
-    return this.#options.record.pack(this.#now)
+    return this.#options.record.pack(this.#progress)
   }
 
   /** Sets the rollback checkpoint. No event may have been applied since it was serialized. */
-  keep(packed: Uint8Array): void {
+  setCheckpoint(packed: Uint8Array): void {
     this.#checkpoint = packed
   }
 
   /** The events of a record that are not applied yet. @throws {Fault} `frame-malformed` */
-  left(record: JournalRecord): RecordedEvent[] {
-    const { ground, sieve } = this.#options
-    if (record.position < this.#now.next || !sieve.takes(record)) return []
-    const done = record.position === this.#now.next ? this.#now.index : 0
-    return eventsOf(record, ground.codec).filter(({ index }) => index >= done)
+  pendingEvents(record: JournalRecord): RecordedEvent[] {
+    const { context, filter } = this.#options
+    if (record.position < this.#progress.next || !filter.matches(record)) return []
+    const done = record.position === this.#progress.next ? this.#progress.index : 0
+    return eventsOf(record, context.codec).filter(({ index }) => index >= done)
   }
 
   /** Applies an event if it has a handler. If this throws, call `undo`: the state may be partly modified. */
   async apply(event: RecordedEvent): Promise<boolean> {
-    const isMeant = await this.#handle(event)
-    if (isMeant) this.#now.applied++
+    const isHandled = await this.#handle(event)
+    if (isHandled) this.#progress.applied++
     this.#passEvent(event)
-    return isMeant
+    return isHandled
   }
 
   /** Skips a failed event, after `undo`. */
   skip(event: RecordedEvent): void {
-    this.#now.skipped++
+    this.#progress.skipped++
     this.#passEvent(event)
     this.#checkpoint = this.pack()
   }
 
   /** Marks all records before `next` as processed. */
-  pass(next: number): void {
-    if (next <= this.#now.next) return
-    this.#now.next = next
-    this.#now.index = 0
+  advance(next: number): void {
+    if (next <= this.#progress.next) return
+    this.#progress.next = next
+    this.#progress.index = 0
   }
 
   /**
@@ -80,35 +80,35 @@ export class Fold {
    * @throws if a handler fails during replay; the fold is then reset to the checkpoint
    */
   async undo(): Promise<void> {
-    const { next, index, skipped } = this.#now
-    this.back()
+    const { next, index, skipped } = this.#progress
+    this.reset()
     try {
       await this.#replay(
         index > 0 ? next + 1 : next,
         (event) => event.position === next && event.index >= index,
       )
     } catch (error) {
-      this.back()
+      this.reset()
       throw error
     }
-    this.#now = { ...this.#now, next, index, skipped }
+    this.#progress = { ...this.#progress, next, index, skipped }
   }
 
   /** Resets to the checkpoint. */
-  back(): void {
-    this.#now = { ...this.#options.record.unpack(this.#checkpoint) }
+  reset(): void {
+    this.#progress = { ...this.#options.record.unpack(this.#checkpoint) }
   }
 
   /** Stops waiting for a hung handler; its `apply` rejects with the fault. */
-  giveUp(fault: Fault): void {
-    this.#giveUp(fault)
+  abort(fault: Fault): void {
+    this.#abort(fault)
   }
 
   async #replay(until: number, isBeyond: (event: RecordedEvent) => boolean): Promise<void> {
-    const { ground, sieve } = this.#options
-    const reader = new JournalReader(ground, { from: this.#now.next, until, tags: sieve.tags })
+    const { context, filter } = this.#options
+    const reader = new JournalReader(context, { from: this.#progress.next, until, tags: filter.tags })
     for (let page = await reader.page(); page !== undefined; page = await reader.page())
-      for (const event of page.records.flatMap((record) => this.left(record)))
+      for (const event of page.records.flatMap((record) => this.pendingEvents(record)))
         if (!isBeyond(event)) await this.apply(event)
   }
 
@@ -116,20 +116,20 @@ export class Fold {
     const { handlers, upcast } = this.#options
     const now = upcasted(event, upcast)
     if (now === undefined || !Object.hasOwn(handlers, now.event)) return false
-    const result = handlers[now.event]?.(this.#now.state, now)
+    const result = handlers[now.event]?.(this.#progress.state, now)
     if (isThenable(result)) await this.#ended(result)
     return true
   }
 
   #ended(result: PromiseLike<unknown>): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#giveUp = reject
+      this.#abort = reject
       whenSettled(result, () => resolve(), reject)
     })
   }
 
   #passEvent({ position, index }: RecordedEvent): void {
-    this.#now.next = position
-    this.#now.index = index + 1
+    this.#progress.next = position
+    this.#progress.index = index + 1
   }
 }

@@ -17,14 +17,14 @@ export interface ReaderOptions {
   readonly tags?: readonly string[] | undefined
 }
 
-export interface ReaderGround {
+export interface JournalReaderContext {
   readonly journal: Journal
   readonly clock: Clock
 }
 
 /** For a single sequential consumer. Holds at most one page. */
 export class JournalReader {
-  readonly #ground: ReaderGround
+  readonly #context: JournalReaderContext
   readonly #until: number | undefined
   readonly #tags: readonly string[] | undefined
   #next: number
@@ -33,8 +33,8 @@ export class JournalReader {
   #isWoken = false
   #endWait: () => void = () => {}
 
-  constructor(ground: ReaderGround, { from, until, tags }: ReaderOptions) {
-    this.#ground = ground
+  constructor(context: JournalReaderContext, { from, until, tags }: ReaderOptions) {
+    this.#context = context
     this.#next = from
     this.#until = until
     this.#tags = tags
@@ -53,7 +53,7 @@ export class JournalReader {
     while (!this.#isClosed) {
       if (this.#isWoken) return this.#emptyPage()
       if (this.#until !== undefined && this.#next >= this.#until) return undefined
-      if (this.#next < this.#ground.journal.tip) return await this.#read()
+      if (this.#next < this.#context.journal.tip) return await this.#read()
       await this.#wait()
     }
     return undefined
@@ -71,14 +71,14 @@ export class JournalReader {
   }
 
   async #read(): Promise<FeedPage | undefined> {
-    const { journal, clock } = this.#ground
+    const { journal, clock } = this.#context
     // Yield to the event loop between pages, since a journal may respond without I/O.
     await new Promise<void>((resolve) => clock.later(resolve))
     if (this.#isClosed) return undefined
     const from = this.#next
     const page = await journal.feed(from, { countMax: this.#countMax, tags: this.#tags })
     invariant(page.next > from, 'A journal read did not advance')
-    this.#fit(page)
+    this.#adjustPageSize(page)
     const end = Math.min(page.next, this.#until ?? Infinity)
     this.#next = end
     // Skip replicated records: they are read on the node that wrote them.
@@ -87,7 +87,7 @@ export class JournalReader {
     return { records: page.records.filter(isOwn), next: end }
   }
 
-  #fit({ records }: FeedPage): void {
+  #adjustPageSize({ records }: FeedPage): void {
     const bytes = records.reduce((sum, { body }) => sum + body.byteLength, 0)
     if (bytes > pageBytesMax) this.#countMax = Math.max(1, this.#countMax >> 1)
     else if (bytes * 2 <= pageBytesMax) this.#countMax = Math.min(projectionReadAheadMax, this.#countMax * 2)
@@ -100,7 +100,7 @@ export class JournalReader {
 
   /** Must be called in the same turn as the tip check, so that no append is missed. */
   #wait(): Promise<void> {
-    const { journal } = this.#ground
+    const { journal } = this.#context
     return new Promise((resolve) => {
       const unlisten = journal.onTip(() => this.#endWait())
       this.#endWait = () => {

@@ -1,6 +1,6 @@
 // Validates and resolves journal start positions.
 import { Fault } from '../../runtime/fault.ts'
-import { shownValue } from './shown-value.ts'
+import { describeValue } from './shown-value.ts'
 import type { Journal } from '../../runtime/journal.ts'
 
 /** The oldest retained record, the next new record, or a position from 1. */
@@ -20,7 +20,7 @@ export function checkPosition(position: unknown, attempt: string): asserts posit
   if (Number.isSafeInteger(position) && (position as number) >= 1) return
   throw new Fault(
     'position-invalid',
-    `Cannot ${attempt}: ${shownValue(position)} is not a whole number from 1 to ${Number.MAX_SAFE_INTEGER}`,
+    `Cannot ${attempt}: ${describeValue(position)} is not a whole number from 1 to ${Number.MAX_SAFE_INTEGER}`,
     { hint: 'Use a position from an event or projection of this journal.' },
   )
 }

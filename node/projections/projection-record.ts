@@ -1,6 +1,6 @@
 // Stores a projection's state and position atomically in the journal, with a single writer.
 import { Fault } from '../../runtime/fault.ts'
-import { ownPrefix } from './event-filter.ts'
+import { checkpointPrefix } from './event-filter.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { CommitCodec } from '../../runtime/commit.ts'
 import type { Journal, JournalRecord } from '../../runtime/journal.ts'
@@ -17,27 +17,27 @@ export interface Progress {
   readonly skipped: number
 }
 
-export interface RecordGround {
+export interface CheckpointContext {
   readonly journal: Journal
   readonly codec: CommitCodec
   readonly clock: Clock
 }
 
-export class ProjectionRecord {
+export class CheckpointStore {
   readonly name: string
   readonly version: number
-  readonly #ground: RecordGround
+  readonly #context: CheckpointContext
   #epoch = 0
   #seq = 0
 
-  constructor(ground: RecordGround, name: string, version: number) {
-    this.#ground = ground
+  constructor(context: CheckpointContext, name: string, version: number) {
+    this.#context = context
     this.name = name
     this.version = version
   }
 
   get #id(): string {
-    return `${ownPrefix}${this.name}`
+    return `${checkpointPrefix}${this.name}`
   }
 
   /**
@@ -47,7 +47,7 @@ export class ProjectionRecord {
    */
   async claim(): Promise<Progress | undefined> {
     let last: JournalRecord | undefined
-    const claim = await this.#ground.journal.recover(this.#id, undefined, (records) => {
+    const claim = await this.#context.journal.recover(this.#id, undefined, (records) => {
       last = records.findLast(({ kind }) => kind === 'whole') ?? last
     })
     this.#epoch = claim.epoch
@@ -61,13 +61,13 @@ export class ProjectionRecord {
    */
   pack(progress: Progress): Uint8Array {
     const state = { version: this.version, data: { ...progress } }
-    return this.#ground.codec.encode({ state }, `save the projection "${this.name}"`).slice()
+    return this.#context.codec.encode({ state }, `save the projection "${this.name}"`).slice()
   }
 
   /** @throws {Fault} `frame-malformed` */
   unpack(bytes: Uint8Array): Progress {
     // The bytes come from `pack`.
-    return this.#ground.codec.decode(bytes).state?.data as Progress
+    return this.#context.codec.decode(bytes).state?.data as Progress
   }
 
   /**
@@ -75,7 +75,7 @@ export class ProjectionRecord {
    * @throws {Fault} those of `Journal.append`
    */
   write(body: Uint8Array): Promise<void> {
-    const { journal, clock } = this.#ground
+    const { journal, clock } = this.#context
     const seq = this.#seq + 1
     return new Promise((resolve, reject) => {
       journal.append(
@@ -102,11 +102,11 @@ export class ProjectionRecord {
   }
 
   release(): void {
-    this.#ground.journal.release(this.#id, this.#epoch)
+    this.#context.journal.release(this.#id, this.#epoch)
   }
 
   #progressIn({ body, seq }: JournalRecord): Progress | undefined {
-    const { state } = this.#ground.codec.decode(body)
+    const { state } = this.#context.codec.decode(body)
     if (state !== undefined && state.version < this.version) return undefined
     if (state !== undefined && state.version > this.version) throw this.#outdated(state.version)
     if (isProgress(state?.data)) return state.data

@@ -1,7 +1,7 @@
 // The argument of `node.project` and its validation.
 import { checkName } from '../../runtime/path.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { shownValue } from './shown-value.ts'
+import { describeValue } from './shown-value.ts'
 import type { EventFilter } from './event-filter.ts'
 import type { From } from './position.ts'
 import type { RecordedEvent, Upcast } from './recorded-event.ts'
@@ -49,10 +49,10 @@ export function checkSpec(spec: AnyProjectionSpec): void {
   if (typeof state !== 'function') refuse(name, 'its state is not a function')
   if (typeof on !== 'object' || on === null) refuse(name, 'its on is not a table of handlers')
   for (const [event, handler] of Object.entries(on))
-    if (typeof handler !== 'function') refuse(name, `its on.${shownValue(event)} is not a function`)
+    if (typeof handler !== 'function') refuse(name, `its on.${describeValue(event)} is not a function`)
   if (upcast !== undefined && typeof upcast !== 'function') refuse(name, 'its upcast is not a function')
   if (onError !== undefined && onError !== 'stop' && onError !== 'skip')
-    refuse(name, `its onError is ${shownValue(onError)}, not stop or skip`)
+    refuse(name, `its onError is ${describeValue(onError)}, not stop or skip`)
   checkRange(name, 'version', [version, Number.MAX_SAFE_INTEGER])
   checkRange(name, 'saveEvents', [saveEvents, saveEventsMax])
   checkRange(name, 'saveMs', [saveMs, saveMsMax])
@@ -61,11 +61,11 @@ export function checkSpec(spec: AnyProjectionSpec): void {
 function checkRange(name: string, field: string, [value, max]: readonly [unknown, number]): void {
   if (value === undefined) return
   if (Number.isSafeInteger(value) && (value as number) >= 1 && (value as number) <= max) return
-  refuse(name, `its ${field} is ${shownValue(value)}, not a whole number from 1 to ${max}`)
+  refuse(name, `its ${field} is ${describeValue(value)}, not a whole number from 1 to ${max}`)
 }
 
-function refuse(name: string, flaw: string): never {
-  throw new Fault('projection-invalid', `Cannot start the projection "${name}": ${flaw}`, {
+function refuse(name: string, problem: string): never {
+  throw new Fault('projection-invalid', `Cannot start the projection "${name}": ${problem}`, {
     hint: 'Fix the spec passed to node.project.',
   })
 }

@@ -9,7 +9,7 @@ import type { Alarm } from '../../runtime/clock.ts'
 import type { AnyProjectionSpec } from './projection-spec.ts'
 import type { Fold, FoldOptions } from './fold.ts'
 import type { JournalRecord } from '../../runtime/journal.ts'
-import type { ProjectionRecord, RecordGround } from './projection-record.ts'
+import type { CheckpointStore, CheckpointContext } from './projection-record.ts'
 import type { RecordedEvent } from './recorded-event.ts'
 
 /** Events handled before yielding to the event loop. */
@@ -28,9 +28,9 @@ export class Projection<S = unknown> implements AsyncDisposable {
   readonly ended: Promise<Fault | undefined>
   /** Whether the journal had been truncated past the start position. */
   readonly truncated: boolean
-  readonly #ground: RecordGround
+  readonly #context: CheckpointContext
   readonly #spec: AnyProjectionSpec
-  readonly #record: ProjectionRecord
+  readonly #record: CheckpointStore
   readonly #fold: Fold
   readonly #reader: JournalReader
   readonly #waits = new PositionWaits()
@@ -42,20 +42,20 @@ export class Projection<S = unknown> implements AsyncDisposable {
   #isSaveDue = false
   #saveAlarm: Alarm | undefined = undefined
   #eventsOfTurn = 0
-  #isGivenUp = false
+  #isAborted = false
 
   /** Starts immediately. `startProjection` has already claimed the checkpoint. */
-  constructor(options: FoldOptions, spec: AnyProjectionSpec, begin: Beginning) {
-    const { ground, record, sieve } = options
+  constructor(options: FoldOptions, spec: AnyProjectionSpec, begin: ProjectionStart) {
+    const { context, record, filter } = options
     this.name = spec.name
     this.truncated = begin.truncated
-    this.#ground = ground
+    this.#context = context
     this.#spec = spec
     this.#record = record
     this.#fold = begin.fold
     this.#savedNext = begin.fold.progress.next
-    this.#reader = new JournalReader(ground, { from: this.#savedNext, tags: sieve.tags })
-    this.ended = this.#live()
+    this.#reader = new JournalReader(context, { from: this.#savedNext, tags: filter.tags })
+    this.ended = this.#runToEnd()
   }
 
   /** The live state. It is mutated in place, so copy what you need to keep. */
@@ -71,7 +71,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
 
   /** Number of journal positions not yet processed. */
   get lag(): number {
-    return Math.max(0, this.#ground.journal.tip - this.#fold.progress.next)
+    return Math.max(0, this.#context.journal.tip - this.#fold.progress.next)
   }
 
   get status(): ProjectionStatus {
@@ -103,7 +103,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
    * @param position defaults to the journal's current last record
    * @throws {Fault} `position-invalid` `projection-waits-full` `projection-stopped`, or the projection's fault
    */
-  async reached(position: number = this.#ground.journal.tip - 1): Promise<void> {
+  async reached(position: number = this.#context.journal.tip - 1): Promise<void> {
     if (position !== 0) checkPosition(position, `wait for the projection "${this.name}"`)
     if (position <= this.position) return
     if (this.#status !== 'running') throw this.#fault ?? stopped(this.name)
@@ -112,11 +112,11 @@ export class Projection<S = unknown> implements AsyncDisposable {
 
   /** Stops after the current handler and writes a checkpoint. Never throws; check `fault`. */
   async stop(): Promise<void> {
-    const { clock } = this.#ground
+    const { clock } = this.#context
     this.#reader.close()
     const alarm = clock.alarm(clock.now() + stopMsMax, () => {
-      this.#isGivenUp = true
-      this.#fold.giveUp(stuck(this.name))
+      this.#isAborted = true
+      this.#fold.abort(stuck(this.name))
     })
     await this.ended
     alarm.cancel()
@@ -126,7 +126,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
     await this.stop()
   }
 
-  async #live(): Promise<Fault | undefined> {
+  async #runToEnd(): Promise<Fault | undefined> {
     const attempt = `Cannot continue the projection "${this.name}"`
     try {
       await this.#run()
@@ -150,7 +150,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
         await this.#take(record)
       }
       if (this.#reader.isClosed) return
-      this.#pass(page.next)
+      this.#advance(page.next)
       await this.#saveIfDue()
     }
   }
@@ -160,19 +160,19 @@ export class Projection<S = unknown> implements AsyncDisposable {
       if (this.#reader.isClosed) return
       await this.#apply(event)
       await this.#saveIfDue()
-      if (++this.#eventsOfTurn >= turnEventsMax) await this.#turn()
+      if (++this.#eventsOfTurn >= turnEventsMax) await this.#yield()
     }
-    this.#pass(record.position + 1)
+    this.#advance(record.position + 1)
   }
 
-  #pass(next: number): void {
-    this.#fold.pass(next)
+  #advance(next: number): void {
+    this.#fold.advance(next)
     this.#waits.passed(this.#fold.progress.next)
   }
 
   async #eventsOf(record: JournalRecord): Promise<RecordedEvent[]> {
     try {
-      return this.#fold.left(record)
+      return this.#fold.pendingEvents(record)
     } catch (error) {
       const { position, id, seq, atMs, tags } = record
       const event = { position, index: 0, actor: id, seq, atMs, event: '(unreadable)', version: 0, tags }
@@ -185,8 +185,8 @@ export class Projection<S = unknown> implements AsyncDisposable {
     try {
       if (await this.#fold.apply(event)) this.#changed()
     } catch (error) {
-      if (this.#isGivenUp) {
-        this.#fold.back()
+      if (this.#isAborted) {
+        this.#fold.reset()
         throw error
       }
       await this.#undo(event)
@@ -215,7 +215,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
   }
 
   #changed(): void {
-    const { clock } = this.#ground
+    const { clock } = this.#context
     const { saveMs = saveMsDefault } = this.#spec
     this.#unsaved++
     this.#saveAlarm ??= clock.alarm(clock.now() + saveMs, () => {
@@ -247,27 +247,27 @@ export class Projection<S = unknown> implements AsyncDisposable {
       await this.#record.write(packed)
     } catch (fault) {
       this.#fault = Fault.wrap(fault, 'projection-failed', `Cannot save the projection "${this.name}"`)
-      if (!isPassing(this.#fault)) throw this.#fault
+      if (!isTransient(this.#fault)) throw this.#fault
       this.#changed()
       return
     }
     this.#fault = undefined
-    this.#fold.keep(packed)
+    this.#fold.setCheckpoint(packed)
   }
 
-  #turn(): Promise<void> {
+  #yield(): Promise<void> {
     this.#eventsOfTurn = 0
-    return new Promise((resolve) => this.#ground.clock.later(resolve))
+    return new Promise((resolve) => this.#context.clock.later(resolve))
   }
 }
 
-export interface Beginning {
+export interface ProjectionStart {
   readonly fold: Fold
   readonly truncated: boolean
 }
 
 /** Whether the write had no effect and can be retried. */
-function isPassing({ code }: Fault): boolean {
+function isTransient({ code }: Fault): boolean {
   return code === 'journal-full' || code === 'journal-busy'
 }
 

@@ -1,5 +1,5 @@
 // Tracks a node's projections and event streams, enforces their limits and closes them at shutdown.
-import { beginProjection } from './begin-projection.ts'
+import { startProjection } from './begin-projection.ts'
 import { checkSpec } from './projection-spec.ts'
 import { EventStream } from './event-stream.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -10,29 +10,29 @@ import type { EventOptions } from './event-stream.ts'
 import type { Journal } from '../../runtime/journal.ts'
 import type { JournalReader } from './journal-reader.ts'
 import type { Projection } from './projection.ts'
-import type { RecordGround } from './projection-record.ts'
+import type { CheckpointContext } from './projection-record.ts'
 
 /** Maximum projections per node, including failed ones that are still listed. */
 export const projectionsMax = 64
 /** Maximum concurrent event streams per node. */
 export const eventStreamsMax = 256
 
-export interface ProjectionsGround {
+export interface ProjectionsContext {
   readonly clock: Clock
   /** Undefined on a node without a journal. */
   durability(): { readonly journal: Journal; readonly codec: CommitCodec } | undefined
 }
 
 export class Projections {
-  readonly #ground: ProjectionsGround
+  readonly #context: ProjectionsContext
   /** By name; the value is undefined during startup. */
   readonly #projections = new Map<string, Projection | undefined>()
-  readonly #beginning = new Set<Promise<unknown>>()
+  readonly #starting = new Set<Promise<unknown>>()
   readonly #readers = new Set<JournalReader>()
   #isClosed = false
 
-  constructor(ground: ProjectionsGround) {
-    this.#ground = ground
+  constructor(context: ProjectionsContext) {
+    this.#context = context
   }
 
   /** Running and failed projections, in start order. */
@@ -52,12 +52,12 @@ export class Projections {
     const any = spec as unknown as AnyProjectionSpec
     checkSpec(any)
     const { name } = any
-    const ground = this.#journal(`start the projection "${name}"`)
+    const context = this.#journal(`start the projection "${name}"`)
     this.#reserve(name)
-    const beginning = beginProjection<S>(ground, any)
-    this.#beginning.add(beginning)
+    const starting = startProjection<S>(context, any)
+    this.#starting.add(starting)
     try {
-      const projection = await beginning
+      const projection = await starting
       this.#projections.set(name, projection)
       void projection.ended.then(() => this.#ended(projection))
       return projection
@@ -65,7 +65,7 @@ export class Projections {
       this.#projections.delete(name)
       throw fault
     } finally {
-      this.#beginning.delete(beginning)
+      this.#starting.delete(starting)
     }
   }
 
@@ -73,14 +73,14 @@ export class Projections {
   async close(): Promise<void> {
     this.#isClosed = true
     for (const reader of this.#readers) reader.close()
-    await Promise.allSettled(this.#beginning)
+    await Promise.allSettled(this.#starting)
     await Promise.all(this.list.map((projection) => projection.stop()))
   }
 
-  #journal(attempt: string): RecordGround {
+  #journal(attempt: string): CheckpointContext {
     if (this.#isClosed) throw closed(attempt)
-    const durability = this.#ground.durability()
-    if (durability !== undefined) return { ...durability, clock: this.#ground.clock }
+    const durability = this.#context.durability()
+    if (durability !== undefined) return { ...durability, clock: this.#context.clock }
     throw new Fault('journal-missing', `Cannot ${attempt}: the node has no journal`, {
       hint: 'Start the node with the option `journal`.',
     })

@@ -68,8 +68,8 @@ export function upcastOf(definition: FilterDefinition | undefined): Upcast | und
   const versions = Object(spec.eventVersions) as Readonly<Record<string, number | undefined>>
   const events = Object(spec.events) as object
   return (event) => {
-    const isOfToday = Object.hasOwn(events, event.name) && event.version >= (versions[event.name] ?? 1)
-    return isOfToday ? event : spec.upcast?.(event)
+    const isCurrent = Object.hasOwn(events, event.name) && event.version >= (versions[event.name] ?? 1)
+    return isCurrent ? event : spec.upcast?.(event)
   }
 }
 

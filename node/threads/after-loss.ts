@@ -39,7 +39,7 @@ export interface LossFacts {
 }
 
 /** `respawn` in the replacement · `quarantine` in the quarantine thread, away from the others · `end` for good, with that exit. */
-export type AfterLoss = {
+export type LossDecision = {
   readonly path: string
   /** The updated history. */
   readonly record: LossRecord
@@ -55,7 +55,7 @@ export type AfterLoss = {
  *   Otherwise half are quarantined, which isolates the culprit by bisection.
  * - Without a quarantine thread, each suspect gets one strike.
  */
-export function afterLoss(roots: readonly LostRoot[], facts: LossFacts): AfterLoss[] {
+export function decideAfterLoss(roots: readonly LostRoot[], facts: LossFacts): LossDecision[] {
   const budget = facts.budget ?? lossBudgetDefault
   const back = roots.filter((root) => !root.isEnding && root.restart !== 'temporary')
   const remembered = new Map(back.map((root) => [root, remember(root.record.losses, facts.nowMs, budget)]))
@@ -64,7 +64,7 @@ export function afterLoss(roots: readonly LostRoot[], facts: LossFacts): AfterLo
     : suspected(back, remembered, facts.hasQuarantine)
   return roots.map((root) => {
     const losses = remembered.get(root)
-    if (losses === undefined) return ends(root)
+    if (losses === undefined) return endDecision(root)
     if (facts.isBlameless)
       return {
         path: root.path,
@@ -72,7 +72,7 @@ export function afterLoss(roots: readonly LostRoot[], facts: LossFacts): AfterLo
         act: placeOf(root),
         why: 'its thread was ended by the node',
       }
-    return comesBack(root, losses, { suspicion: suspicions.get(root), facts, budget })
+    return respawnDecision(root, losses, { suspicion: suspicions.get(root), facts, budget })
   })
 }
 
@@ -110,13 +110,13 @@ function sameFor(roots: readonly LostRoot[], suspicion: Suspicion): Map<LostRoot
   return new Map(roots.map((root) => [root, suspicion]))
 }
 
-function ends({ path, record, isEnding }: LostRoot): AfterLoss {
+function endDecision({ path, record, isEnding }: LostRoot): LossDecision {
   return isEnding
     ? { path, record, act: 'end', exit: STOPPED, why: 'it was already stopping' }
     : { path, record, act: 'end', exit: NODE_LOST, why: 'it is temporary' }
 }
 
-function comesBack(
+function respawnDecision(
   root: LostRoot,
   losses: readonly number[],
   {
@@ -128,7 +128,7 @@ function comesBack(
     readonly facts: LossFacts
     readonly budget: BudgetLimits
   },
-): AfterLoss {
+): LossDecision {
   const { path } = root
   let strikes: readonly number[] = root.record.strikes
   for (let left = suspicion?.strikes ?? 0; left > 0; left--) {

@@ -1,7 +1,7 @@
 // The appends that a worker has batched in one turn, with their completion callbacks.
 import { appendsOf, BatchBuilder } from './record-batch.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { shown } from '../journal/refused-append.ts'
+import { describeRecord } from '../journal/refused-append.ts'
 import type { Append } from '../../runtime/journal.ts'
 import type { RecordBatch } from './record-batch.ts'
 
@@ -13,7 +13,7 @@ interface Waiting {
   readonly refusal: Fault | undefined
 }
 
-export class AppendParcel {
+export class PendingAppends {
   readonly #builder = new BatchBuilder()
   readonly #waiting: Waiting[] = []
   /** Result per append; undefined until the response arrives. */
@@ -55,7 +55,7 @@ export class AppendParcel {
   }
 
   /** Fails every append with an unknown outcome. */
-  lose(cause: Fault): void {
+  failUnknown(cause: Fault): void {
     this.#faults ??= appendsOf(this.take()).map((append) => unanswered(append, cause))
   }
 
@@ -76,9 +76,13 @@ export class AppendParcel {
 }
 
 function unanswered(append: Append, cause: Fault): Fault {
-  return new Fault('journal-failed', `Cannot append ${shown(append)}: the main thread did not respond`, {
-    hint: 'Recover the actor to find out whether the record was stored.',
-    outcome: 'unknown',
-    cause,
-  })
+  return new Fault(
+    'journal-failed',
+    `Cannot append ${describeRecord(append)}: the main thread did not respond`,
+    {
+      hint: 'Recover the actor to find out whether the record was stored.',
+      outcome: 'unknown',
+      cause,
+    },
+  )
 }

@@ -25,7 +25,7 @@ export interface BalanceThread {
 }
 
 /** Two roots and the messages between them each second, both ways. */
-export interface TalkRate {
+export interface TrafficRate {
   readonly a: string
   readonly b: string
   readonly rate: number
@@ -36,10 +36,10 @@ export interface BalanceFacts {
   readonly nowMs: number
   readonly roots: readonly BalanceRoot[]
   readonly threads: readonly BalanceThread[]
-  readonly talk: readonly TalkRate[]
+  readonly talk: readonly TrafficRate[]
 }
 
-export class BalanceBoard {
+export class LoadModel {
   readonly #loads = new Map<number, number>()
   readonly #slots = new Map<string, number>()
   readonly #talk = new Map<string, Map<string, number>>()
@@ -100,7 +100,7 @@ export class BalanceBoard {
   }
 
   /** Net reduction in cross-thread messages per second if the root moved. */
-  kept(path: string, { from, to }: { readonly from: number; readonly to: number }): number {
+  localityGain(path: string, { from, to }: { readonly from: number; readonly to: number }): number {
     let sum = 0
     for (const [other, rate] of this.#talk.get(path) ?? []) {
       const slot = this.#slots.get(other)

@@ -1,13 +1,13 @@
 // The interface through which a node locates remote roots and registers its own. Absent on a standalone node.
 import type { Exit } from '../../runtime/exit.ts'
 import type { Home } from '../../transports/link/record.ts'
-import type { SpawnOrder } from './spawn-order.ts'
+import type { RootSpawnRequest } from './spawn-order.ts'
 import type { HomeEntry } from './homes.ts'
 
 /** Epochs reserved for thread moves within one cluster epoch. */
 export const threadEpochs: number = 2 ** 20
 
-export interface Beyond {
+export interface ClusterDirectory {
   /**
    * Resolves a path to a remote home (negative thread number), or undefined if it is unknown or local. May call
    * back synchronously.
@@ -31,7 +31,7 @@ export interface Beyond {
    * @returns the epoch of its home
    * @throws {Fault} `name-taken` `place-split` `council-unreachable`
    */
-  claim(order: Omit<SpawnOrder, 'epoch'>): Promise<number>
+  claim(order: Omit<RootSpawnRequest, 'epoch'>): Promise<number>
   /** Reports that a local root has ended or failed to start. */
   released(entry: HomeEntry): void
   /** The known claim number of the path's root. Moves preserve it; the next holder of the name gets a higher one. */

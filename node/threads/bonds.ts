@@ -5,16 +5,16 @@ import type { Host } from '../../runtime/cell.ts'
 import type { HomeEntry } from './homes.ts'
 
 /** Watches the root's owner, if any. After a move, the target node sets up its own watch. */
-export function tie(host: Host, entry: HomeEntry): void {
+export function watchOwner(host: Host, entry: HomeEntry): void {
   const { owner, options } = entry.order
   if (owner === undefined) return
   const ref = refAt(host, entry.top)
-  const untie = refAt(host, owner).watch(() => {
+  const unwatch = refAt(host, owner).watch(() => {
     ref.stop()
     const shutdownMs = options.shutdownMs ?? shutdownMsDefault
     if (shutdownMs === Infinity) return
     const late = host.clock.alarm(host.clock.now() + shutdownMs, () => ref.kill())
     entry.whenGone(() => late.cancel())
   })
-  entry.whenGone(untie)
+  entry.whenGone(unwatch)
 }

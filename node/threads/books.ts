@@ -1,5 +1,5 @@
 // Per-thread message counters and their aggregation, including messages in flight between threads.
-import { Outlet } from '../../transports/link/outlet.ts'
+import { OutboundHandler } from '../../transports/link/outlet.ts'
 import type { Audit } from '../../runtime/accounting.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 
@@ -10,7 +10,7 @@ export interface LinkCount {
   readonly read: number
 }
 
-export interface Books {
+export interface ThreadCounters {
   readonly thread: number
   readonly audit: Audit
   readonly links: readonly LinkCount[]
@@ -29,20 +29,20 @@ export interface NodeAudit extends Audit {
   readonly silent: readonly number[]
 }
 
-export function booksOf(thread: number, runtime: Runtime): Books {
+export function countersOf(thread: number, runtime: Runtime): ThreadCounters {
   return { thread, audit: runtime.audit(), ...trafficOf(runtime) }
 }
 
 /** Only the cross-thread counters. */
-export function trafficOf({ host }: Runtime): Pick<Books, 'links' | 'held'> {
-  const { elsewhere } = host
-  if (!(elsewhere instanceof Outlet)) return { links: [], held: 0 }
-  const links = [...elsewhere.roads.links.values()].map(({ thread, messagesSent, messagesRead }) => ({
+export function trafficOf({ host }: Runtime): Pick<ThreadCounters, 'links' | 'held'> {
+  const { remoting: elsewhere } = host
+  if (!(elsewhere instanceof OutboundHandler)) return { links: [], held: 0 }
+  const links = [...elsewhere.router.links.values()].map(({ thread, messagesSent, messagesRead }) => ({
     thread,
     sent: messagesSent,
     read: messagesRead,
   }))
-  return { links, held: elsewhere.roads.held }
+  return { links, held: elsewhere.router.held }
 }
 
 /**
@@ -51,9 +51,9 @@ export function trafficOf({ host }: Runtime): Pick<Books, 'links' | 'held'> {
  * @param later a second sample, taken after all threads responded, so it covers every message read in the first
  * @param slotOf maps a thread id to its user-visible slot
  */
-export function mergeBooks(
-  books: readonly Books[],
-  later: ReadonlyMap<number, Pick<Books, 'links' | 'held'>>,
+export function mergeCounters(
+  counters: readonly ThreadCounters[],
+  later: ReadonlyMap<number, Pick<ThreadCounters, 'links' | 'held'>>,
   facts: {
     readonly lostThreads: number
     readonly silent: readonly number[]
@@ -61,15 +61,15 @@ export function mergeBooks(
   },
 ): NodeAudit {
   const { slotOf, lostThreads, silent } = facts
-  const differences = books.flatMap(({ thread, audit }) =>
+  const differences = counters.flatMap(({ thread, audit }) =>
     audit.differences.map((difference) => `thread ${slotOf(thread)}: ${difference}`),
   )
   let onTheWay = 0
-  for (const { thread } of books) {
+  for (const { thread } of counters) {
     const sent = later.get(thread)
     onTheWay += sent?.held ?? 0
     for (const link of sent?.links ?? []) {
-      const read = books
+      const read = counters
         .find((other) => other.thread === link.thread)
         ?.links.find((back) => back.thread === thread)
       if (read === undefined) continue
@@ -82,9 +82,9 @@ export function mergeBooks(
     }
   }
   return {
-    ...sumsOf(books.map(({ audit }) => audit)),
+    ...sumsOf(counters.map(({ audit }) => audit)),
     onTheWay,
-    threads: books.length,
+    threads: counters.length,
     lostThreads,
     silent,
     isBalanced: differences.length === 0,

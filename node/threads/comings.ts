@@ -1,28 +1,28 @@
 // Tracks names that this node is claiming in the cluster, so that lookups can wait for the result.
-import { upwards } from '../../runtime/path.ts'
+import { findInAncestors } from '../../runtime/path.ts'
 
-interface Coming {
+interface PendingClaim {
   /** Concurrent claims of the name; at most one succeeds. */
   claims: number
   /** Bounded by the number of watches. */
   readonly waiting: (() => void)[]
 }
 
-export class Comings {
-  readonly #comings = new Map<string, Coming>()
+export class PendingClaims {
+  readonly #pending = new Map<string, PendingClaim>()
 
   /** @param claim settles when the root has a local home or the claim has failed */
-  async during<T>(top: string, claim: () => Promise<T>): Promise<T> {
-    const coming = this.#comings.get(top) ?? { claims: 0, waiting: [] }
-    this.#comings.set(top, coming)
-    coming.claims++
+  async during<T>(rootPath: string, claim: () => Promise<T>): Promise<T> {
+    const pending = this.#pending.get(rootPath) ?? { claims: 0, waiting: [] }
+    this.#pending.set(rootPath, pending)
+    pending.claims++
     try {
       return await claim()
     } finally {
-      coming.claims--
-      if (coming.claims === 0) {
-        this.#comings.delete(top)
-        for (const run of coming.waiting) run()
+      pending.claims--
+      if (pending.claims === 0) {
+        this.#pending.delete(rootPath)
+        for (const run of pending.waiting) run()
       }
     }
   }
@@ -32,8 +32,8 @@ export class Comings {
    * none.
    */
   after(path: string, run: () => void): boolean {
-    const coming = upwards(path, (top) => this.#comings.get(top))
-    coming?.waiting.push(run)
-    return coming !== undefined
+    const pending = findInAncestors(path, (rootPath) => this.#pending.get(rootPath))
+    pending?.waiting.push(run)
+    return pending !== undefined
   }
 }

@@ -1,11 +1,11 @@
 // A node's worker threads, by slot. Starts them, checks their liveness and keeps a spare ready as a replacement.
 import { Deadline } from '../../runtime/deadline.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { judgeStall, stallBegin, stallLimits } from './stall.ts'
+import { detectStall, initialStallState, stallLimits } from './stall.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { Thread, ThreadUsage, Threads } from '../../runtime/threads.ts'
 import type { ThreadStatus } from './place.ts'
-import type { Stall, StallLimits } from './stall.ts'
+import type { StallState, StallLimits } from './stall.ts'
 
 /** Worker threads of one node, the spare and the dedicated ones included. */
 export const threadsMax = 64
@@ -15,7 +15,7 @@ export const heapMiBDefault = 2_048
 /** Grace period for a thread to exit after its wire closes, or to flush messages after its last root ends. */
 export const endMsMax = 1_000
 
-export interface CrewOptions {
+export interface WorkerPoolOptions {
   readonly name: string
   readonly strict: boolean
   readonly journal: boolean
@@ -28,16 +28,16 @@ export interface CrewOptions {
   load(): readonly string[]
 }
 
-export interface CrewEvents {
+export interface WorkerPoolEvents {
   /** Links the new thread to the main thread; called before anything else happens to it. */
   started(thread: Thread): void
   /** The thread has exited. */
-  lost(member: Member, why: Fault): void
+  lost(member: PoolWorker, why: Fault): void
   /** Sends a liveness probe. */
   ping(thread: number): Promise<unknown>
 }
 
-export class Member {
+export class PoolWorker {
   readonly thread: Thread
   readonly id: number
   /** User-visible number, inherited by its replacement. 0 for the spare. */
@@ -54,7 +54,7 @@ export class Member {
   readyMs: number | undefined = undefined
   isLost = false
   pongs = 0
-  stall: Stall
+  stall: StallState
   usage: ThreadUsage
 
   constructor(thread: Thread, slot: number, nowMs: number) {
@@ -62,7 +62,7 @@ export class Member {
     this.id = thread.id
     this.slot = slot
     this.usage = thread.usage()
-    this.stall = stallBegin({ atMs: nowMs, usage: this.usage, pongs: 0, isLoading: true })
+    this.stall = initialStallState({ atMs: nowMs, usage: this.usage, pongs: 0, isLoading: true })
     // Avoid an unhandled rejection if no caller awaits readiness.
     this.ready.promise.catch(() => undefined)
   }
@@ -75,23 +75,23 @@ export class Member {
   }
 }
 
-export class Crew {
+export class WorkerPool {
   readonly #threads: Threads
   readonly #host: Host
-  readonly #options: CrewOptions
-  readonly #events: CrewEvents
+  readonly #options: WorkerPoolOptions
+  readonly #events: WorkerPoolEvents
   readonly #limits: StallLimits
-  readonly #members = new Map<number, Member>()
+  readonly #members = new Map<number, PoolWorker>()
   /** Empty threads awaiting termination. */
-  readonly #retired = new Set<Member>()
-  readonly #look: Deadline = new Deadline(() => this.#lookAtAll())
+  readonly #retired = new Set<PoolWorker>()
+  readonly #nextCheck: Deadline = new Deadline(() => this.#checkAll())
   #lastId = 0
   #isStopped = false
   replaced = 0
   /** Replacement count per slot. */
   readonly replacedIn: Map<number, number> = new Map()
 
-  constructor(threads: Threads, host: Host, options: CrewOptions, events: CrewEvents) {
+  constructor(threads: Threads, host: Host, options: WorkerPoolOptions, events: WorkerPoolEvents) {
     this.#threads = threads
     this.#host = host
     this.#options = options
@@ -99,16 +99,16 @@ export class Crew {
     this.#limits = stallLimits(options.threadStallMs)
   }
 
-  get members(): Member[] {
+  get members(): PoolWorker[] {
     return [...this.#members.values()]
   }
 
   /** The worker threads that have a slot, in its order. */
-  get serving(): Member[] {
+  get serving(): PoolWorker[] {
     return this.members.filter(({ slot }) => slot > 0).toSorted((a, b) => a.slot - b.slot)
   }
 
-  member(id: number): Member | undefined {
+  member(id: number): PoolWorker | undefined {
     return this.#members.get(id)
   }
 
@@ -117,7 +117,7 @@ export class Crew {
     return this.#members.get(id)?.slot ?? 0
   }
 
-  inSlot(slot: number): Member | undefined {
+  inSlot(slot: number): PoolWorker | undefined {
     return this.members.find((member) => member.slot === slot)
   }
 
@@ -127,13 +127,13 @@ export class Crew {
    */
   async open(count: number): Promise<void> {
     for (let slot = 1; slot <= count; slot++) this.start(slot)
-    this.#host.timers.add(this.#look, this.#host.clock.now() + this.#limits.lookMs)
+    this.#host.timers.add(this.#nextCheck, this.#host.clock.now() + this.#limits.lookMs)
     await Promise.all(this.serving.map((member) => member.ready.promise))
     if (!this.#isStopped && count > 0) this.start(0)
   }
 
   /** @throws {Fault} `threads-full` */
-  start(slot: number): Member {
+  start(slot: number): PoolWorker {
     const count = this.#members.size + this.#retired.size
     if (count >= threadsMax) {
       throw new Fault('threads-full', `Cannot start a thread: ${count} of ${threadsMax} run`, {
@@ -154,7 +154,7 @@ export class Crew {
       ...(lease === undefined ? {} : { lease }),
     }
     const thread = this.#threads.start(request, { lost: (why) => this.#lost(id, why) })
-    const member = new Member(thread, slot, this.#host.clock.now())
+    const member = new PoolWorker(thread, slot, this.#host.clock.now())
     this.#events.started(thread)
     for (const other of this.#members.values()) if (!other.isLost) thread.connect(other.thread)
     this.#members.set(id, member)
@@ -168,7 +168,7 @@ export class Crew {
     if (fault !== undefined) {
       member.isUnfit = true
       member.ready.reject(fault)
-      void this.giveUp(member, fault)
+      void this.terminate(member, fault)
       return
     }
     member.isReady = true
@@ -177,14 +177,14 @@ export class Crew {
   }
 
   /** Starts a further thread, with the next slot. @throws {Fault} `threads-full` */
-  add(kind: 'dedicated' | 'quarantine'): Member {
+  add(kind: 'dedicated' | 'quarantine'): PoolWorker {
     const member = this.start(Math.max(0, ...this.serving.map(({ slot }) => slot)) + 1)
     member.kind = kind
     return member
   }
 
   /** Gives a lost thread's slot to the spare and starts a new spare. */
-  replace(lost: Member): void {
+  replace(lost: PoolWorker): void {
     this.replaced++
     // Do not restart a spare that never became ready: it would fail again.
     if (lost.slot === 0) {
@@ -201,7 +201,7 @@ export class Crew {
   }
 
   /** Frees an empty thread's slot and terminates the thread after a grace period for in-flight messages. */
-  retire(member: Member): void {
+  retire(member: PoolWorker): void {
     const { timers, clock } = this.#host
     member.isLost = true
     this.#members.delete(member.id)
@@ -210,7 +210,7 @@ export class Crew {
   }
 
   /** Terminates a thread and reports it as lost. */
-  async giveUp(member: Member, why: Fault): Promise<void> {
+  async terminate(member: PoolWorker, why: Fault): Promise<void> {
     if (member.isLost) return
     member.isLost = true
     await member.thread.terminate()
@@ -218,25 +218,25 @@ export class Crew {
   }
 
   /** Terminates a thread whose wire has closed, unless it exits within the grace period. */
-  expectEnd(member: Member): void {
+  expectEnd(member: PoolWorker): void {
     const { timers, clock } = this.#host
     const why = new Fault('thread-lost', `Cannot continue thread ${member.slot}: its wire was closed`, {
       hint: 'Report this as a runtime bug, unless another event explains it.',
     })
-    timers.add(new Deadline(() => void this.giveUp(member, why)), clock.now() + endMsMax)
+    timers.add(new Deadline(() => void this.terminate(member, why)), clock.now() + endMsMax)
   }
 
   /** Ends all threads. */
   async close(): Promise<void> {
     this.#isStopped = true
-    this.#host.timers.remove(this.#look)
+    this.#host.timers.remove(this.#nextCheck)
     const all = [...this.members, ...this.#retired]
     await Promise.all(all.map((member) => member.thread.terminate()))
     this.#retired.clear()
     this.#members.clear()
   }
 
-  async #dismiss(member: Member): Promise<void> {
+  async #dismiss(member: PoolWorker): Promise<void> {
     await member.thread.terminate()
     this.#retired.delete(member)
   }
@@ -248,19 +248,19 @@ export class Crew {
     this.#gone(member, why)
   }
 
-  #gone(member: Member, why: Fault): void {
+  #gone(member: PoolWorker, why: Fault): void {
     this.#members.delete(member.id)
     member.ready.reject(why)
     if (!this.#isStopped) this.#events.lost(member, why)
   }
 
-  #lookAtAll(): void {
+  #checkAll(): void {
     const { clock, timers } = this.#host
-    for (const member of this.members) this.#lookAt(member)
-    if (!this.#isStopped) timers.add(this.#look, clock.now() + this.#limits.lookMs)
+    for (const member of this.members) this.#check(member)
+    if (!this.#isStopped) timers.add(this.#nextCheck, clock.now() + this.#limits.lookMs)
   }
 
-  #lookAt(member: Member): void {
+  #check(member: PoolWorker): void {
     if (member.isLost) return
     const usage = member.thread.usage()
     const activeMs = usage.activeMs - member.usage.activeMs
@@ -268,14 +268,14 @@ export class Crew {
     member.loadShare = activeMs + idleMs > 0 ? activeMs / (activeMs + idleMs) : member.loadShare
     member.usage = usage
     const { pongs, isReady } = member
-    const sight = { atMs: this.#host.clock.now(), usage, pongs, isLoading: !isReady }
-    const { stall, verdict, silentMs } = judgeStall(member.stall, sight, this.#limits)
+    const sample = { atMs: this.#host.clock.now(), usage, pongs, isLoading: !isReady }
+    const { stall, verdict, silentMs } = detectStall(member.stall, sample, this.#limits)
     member.stall = stall
     if (verdict === 'ping') void this.#ping(member)
-    if (verdict === 'stalled') void this.giveUp(member, stalledFault(member, silentMs))
+    if (verdict === 'stalled') void this.terminate(member, stalledFault(member, silentMs))
   }
 
-  async #ping(member: Member): Promise<void> {
+  async #ping(member: PoolWorker): Promise<void> {
     try {
       await this.#events.ping(member.id)
       member.pongs++
@@ -285,7 +285,7 @@ export class Crew {
   }
 }
 
-function stalledFault({ slot, id }: Member, silentMs: number): Fault {
+function stalledFault({ slot, id }: PoolWorker, silentMs: number): Fault {
   return new Fault(
     'thread-stalled',
     `Cannot continue thread ${slot}: its event loop was blocked for ${silentMs} ms`,

@@ -11,7 +11,7 @@ const aborted = 2
 const numberMax = 2 ** 28
 
 /** Atomic in all threads, and readable after the thread that decided has died. */
-export class Decisions {
+export class CommitFlags {
   readonly words: Int32Array
   readonly #free: number[] = []
   #last = 0
@@ -23,7 +23,7 @@ export class Decisions {
   }
 
   /** Flags in use. Valid only on the allocating thread. */
-  get underWay(): number {
+  get inFlight(): number {
     return movesMax - this.#free.length
   }
 

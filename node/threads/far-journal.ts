@@ -1,6 +1,6 @@
 // A worker thread's proxy for the journal on the main thread.
-import { AppendParcel } from './append-parcel.ts'
-import { closed, shown, tooLarge } from '../journal/refused-append.ts'
+import { PendingAppends } from './append-parcel.ts'
+import { closed, describeRecord, tooLarge } from '../journal/refused-append.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { journalPageBytesMax, journalPageRecordsMax } from './journal-desk.ts'
 import { recordOverheadBytes, recordsOf } from './record-batch.ts'
@@ -16,54 +16,57 @@ import type {
   JournalHead,
   JournalRecord,
 } from '../../runtime/journal.ts'
-import type { Calls, Notes } from './orders.ts'
+import type { ThreadCalls, ThreadNotifications } from './orders.ts'
 
 /** Maximum append bytes in flight per thread. A single batch may exceed it. */
-export const farJournalBytesMax = 8_388_608
+export const journalClientBytesMax = 8_388_608
 /** Maximum append bytes queued in the worker. */
-export const farJournalWaitingBytesMax = 33_554_432
+export const journalClientWaitingBytesMax = 33_554_432
 /** Maximum appends queued in the worker. */
-export const farJournalWaitingMax = 65_536
+export const journalClientWaitingMax = 65_536
 /** A batch of this size is closed before the turn ends. */
-const parcelBytesMin = 1_048_576
+const batchBytesMin = 1_048_576
 /** Length of the first page, before record sizes are known. */
 const firstPageRecords = 64
 
-type Wakes = Calls['journal-wakes']['answer']
+type Wakes = ThreadCalls['journal-wakes']['answer']
 
-export interface FarJournalParts {
+export interface JournalClientDeps {
   readonly thread: number
   readonly clock: Clock
   /** Calls the main thread. Calls and notifications share one FIFO order. */
-  call<V extends keyof Calls>(verb: V, input: Calls[V]['input']): Promise<Calls[V]['answer']>
-  tell(verb: 'journal-release', input: Notes['journal-release']): void
+  call<V extends keyof ThreadCalls>(
+    method: V,
+    input: ThreadCalls[V]['input'],
+  ): Promise<ThreadCalls[V]['answer']>
+  tell(method: 'journal-release', input: ThreadNotifications['journal-release']): void
 }
 
 /**
  * Batches appends per turn. Requests are sent in order, even under backpressure, so a claim sees all earlier
  * appends. Appends from a lost thread are fenced by epoch.
  */
-export class FarJournal implements Journal {
-  readonly #parts: FarJournalParts
-  #open = new AppendParcel()
+export class JournalClient implements Journal {
+  readonly #deps: JournalClientDeps
+  #open = new PendingAppends()
   /** Unsent batches, and the requests queued behind them. */
-  #outgoing: (AppendParcel | (() => void))[] = []
+  #outgoing: (PendingAppends | (() => void))[] = []
   /** Sent or empty batches. Their callbacks run in this order. */
-  readonly #sent: AppendParcel[] = []
-  #underWayBytes = 0
+  readonly #sent: PendingAppends[] = []
+  #inFlightBytes = 0
   #waitingBytes = 0
   #waitingCount = 0
   #isDue = false
   #isClosed = false
   readonly #emptied: (() => void)[] = []
 
-  constructor(parts: FarJournalParts) {
-    this.#parts = parts
+  constructor(deps: JournalClientDeps) {
+    this.#deps = deps
   }
 
   /** @throws {Fault} `journal-elsewhere` */
   get tip(): number {
-    throw this.#elsewhere('read the journal tip')
+    throw this.#mainThreadOnly('read the journal tip')
   }
 
   async recover(
@@ -87,7 +90,7 @@ export class FarJournal implements Journal {
 
   /** @throws {Fault} `journal-elsewhere` */
   async follow(): Promise<number> {
-    throw this.#elsewhere('copy records of another node')
+    throw this.#mainThreadOnly('copy records of another node')
   }
 
   append(append: Append, done: Done): void {
@@ -98,12 +101,12 @@ export class FarJournal implements Journal {
       this.#waitingBytes += this.#open.bytes - before
       this.#waitingCount++
     } else this.#open.refuse(fault, done)
-    if (this.#open.bytes >= parcelBytesMin) this.#close()
+    if (this.#open.bytes >= batchBytesMin) this.#close()
     this.#schedule()
   }
 
   release(id: string, epoch: number): void {
-    if (!this.#isClosed) this.#inTurn(() => this.#parts.tell('journal-release', { id, epoch }))
+    if (!this.#isClosed) this.#enqueue(() => this.#deps.tell('journal-release', { id, epoch }))
   }
 
   async read(id: string, fromSeq: number, countMax: number): Promise<readonly JournalRecord[]> {
@@ -127,12 +130,12 @@ export class FarJournal implements Journal {
 
   /** @throws {Fault} `journal-elsewhere` */
   onTip(): () => void {
-    throw this.#elsewhere('follow the journal')
+    throw this.#mainThreadOnly('follow the journal')
   }
 
   /** @throws {Fault} `journal-elsewhere` */
   async head(): Promise<JournalHead | undefined> {
-    throw this.#elsewhere('look for one actor in the journal')
+    throw this.#mainThreadOnly('look for one actor in the journal')
   }
 
   heads(after_: string | undefined, countMax: number): Promise<readonly JournalHead[]> {
@@ -180,22 +183,22 @@ export class FarJournal implements Journal {
   }
 
   /** Sends a request after all earlier appends. */
-  #ask<V extends keyof Calls>(
+  #ask<V extends keyof ThreadCalls>(
     attempt: string,
-    verb: V,
-    input: Calls[V]['input'],
-  ): Promise<Calls[V]['answer']> {
+    method: V,
+    input: ThreadCalls[V]['input'],
+  ): Promise<ThreadCalls[V]['answer']> {
     return new Promise((resolve, reject) => {
       if (this.#isClosed) {
         reject(closed(attempt))
         return
       }
-      this.#inTurn(() => void this.#parts.call(verb, input).then(resolve, reject))
+      this.#enqueue(() => void this.#deps.call(method, input).then(resolve, reject))
     })
   }
 
   /** Runs after all earlier appends have been sent; immediately if none are queued. */
-  #inTurn(run: () => void): void {
+  #enqueue(run: () => void): void {
     this.#close()
     this.#outgoing.push(run)
     this.#pump()
@@ -204,14 +207,14 @@ export class FarJournal implements Journal {
   #close(): void {
     if (this.#open.isEmpty) return
     this.#outgoing.push(this.#open)
-    this.#open = new AppendParcel()
+    this.#open = new PendingAppends()
   }
 
   /** Defers to the end of the turn, so callbacks never run synchronously. */
   #schedule(): void {
     if (this.#isDue) return
     this.#isDue = true
-    this.#parts.clock.soon(() => {
+    this.#deps.clock.soon(() => {
       this.#isDue = false
       this.#close()
       this.#pump()
@@ -224,37 +227,37 @@ export class FarJournal implements Journal {
     let gone = 0
     for (; gone < length; gone++) {
       const next = this.#outgoing[gone]
-      if (next instanceof AppendParcel && !this.#hasRoom(next.bytes)) break
-      if (next instanceof AppendParcel) this.#send(next)
+      if (next instanceof PendingAppends && !this.#hasRoom(next.bytes)) break
+      if (next instanceof PendingAppends) this.#send(next)
       else next?.()
     }
     this.#outgoing = this.#outgoing.slice(gone)
   }
 
   #hasRoom(bytes: number): boolean {
-    return this.#underWayBytes === 0 || this.#underWayBytes + bytes <= farJournalBytesMax
+    return this.#inFlightBytes === 0 || this.#inFlightBytes + bytes <= journalClientBytesMax
   }
 
-  #send(parcel: AppendParcel): void {
-    this.#sent.push(parcel)
-    const { bytes, count } = parcel
+  #send(batch: PendingAppends): void {
+    this.#sent.push(batch)
+    const { bytes, count } = batch
     this.#waitingBytes -= bytes
     this.#waitingCount -= count
     if (count === 0) {
-      parcel.answer(null)
+      batch.answer(null)
       this.#schedule()
       return
     }
-    this.#underWayBytes += bytes
+    this.#inFlightBytes += bytes
     const answered = (): void => {
-      this.#underWayBytes -= bytes
+      this.#inFlightBytes -= bytes
       this.#schedule()
     }
-    void this.#parts
-      .call('journal-append', parcel.take())
+    void this.#deps
+      .call('journal-append', batch.take())
       .then(
-        (faults) => parcel.answer(faults),
-        (fault: unknown) => parcel.lose(Fault.wrap(fault, 'call-failed', 'Cannot append')),
+        (faults) => batch.answer(faults),
+        (fault: unknown) => batch.failUnknown(Fault.wrap(fault, 'call-failed', 'Cannot append')),
       )
       .then(answered)
   }
@@ -273,16 +276,16 @@ export class FarJournal implements Journal {
   }
 
   #refusal(append: Append): Fault | undefined {
-    if (this.#isClosed) return closed(`append ${shown(append)}`)
+    if (this.#isClosed) return closed(`append ${describeRecord(append)}`)
     const isFull =
-      this.#waitingCount >= farJournalWaitingMax ||
-      this.#waitingBytes + append.body.byteLength + recordOverheadBytes > farJournalWaitingBytesMax
+      this.#waitingCount >= journalClientWaitingMax ||
+      this.#waitingBytes + append.body.byteLength + recordOverheadBytes > journalClientWaitingBytesMax
     return tooLarge(append) ?? (isFull ? this.#busy(append) : undefined)
   }
 
   #busy(append: Append): Fault {
-    const held = `${this.#waitingCount} of ${farJournalWaitingMax} appends and ${this.#waitingBytes} of ${farJournalWaitingBytesMax} bytes`
-    return new Fault('journal-busy', `Cannot append ${shown(append)}: ${held} wait for the disk`, {
+    const held = `${this.#waitingCount} of ${journalClientWaitingMax} appends and ${this.#waitingBytes} of ${journalClientWaitingBytesMax} bytes`
+    return new Fault('journal-busy', `Cannot append ${describeRecord(append)}: ${held} wait for the disk`, {
       hint: 'Retry when pending appends have completed, or persist less often.',
       details: { id: append.id, waitingCount: this.#waitingCount, waitingBytes: this.#waitingBytes },
     })
@@ -299,8 +302,8 @@ export class FarJournal implements Journal {
     )
   }
 
-  #elsewhere(attempt: string): Fault {
-    return new Fault('journal-elsewhere', `Cannot ${attempt}: this is thread ${this.#parts.thread}`, {
+  #mainThreadOnly(attempt: string): Fault {
+    return new Fault('journal-elsewhere', `Cannot ${attempt}: this is thread ${this.#deps.thread}`, {
       hint: 'Do it in the main thread of the node.',
     })
   }

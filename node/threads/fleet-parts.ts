@@ -2,14 +2,14 @@
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { ChildOptions } from '../../runtime/supervision.ts'
 import type { Definitions } from '../definitions.ts'
-import type { EntityKeeper } from '../entities/entity-keeper.ts'
+import type { EntityManager } from '../entities/entity-keeper.ts'
 import type { MoveStep } from './mover.ts'
 import type { OnLoss } from '../../actors/cluster/state/home.ts'
-import type { PlaceWish } from './place.ts'
+import type { PlaceRequest } from './place.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import type { Threads } from '../../runtime/threads.ts'
 
-export interface FleetParts {
+export interface ThreadCoordinatorDeps {
   readonly name: string
   readonly runtime: Runtime
   readonly definitions: Definitions
@@ -17,8 +17,8 @@ export interface FleetParts {
   readonly strict: boolean
   readonly threadStallMs?: number | undefined
   readonly threadHeapMiBMax?: number | undefined
-  readonly failpoint?: ((thread: number, step: MoveStep, top: string) => void) | undefined
-  readonly entities: EntityKeeper
+  readonly failpoint?: ((thread: number, step: MoveStep, rootPath: string) => void) | undefined
+  readonly entities: EntityManager
   /** Whether workers may run actors only while the node holds a lease. */
   readonly isLeased?: boolean | undefined
 }
@@ -27,7 +27,7 @@ export interface RootRequest {
   readonly definition: ActorDefinition
   /** Undefined to generate a name. */
   readonly name: string | undefined
-  readonly wish: PlaceWish
+  readonly wish: PlaceRequest
   readonly options: ChildOptions
   readonly args: readonly unknown[]
   /** Cluster only: the policy for the loss of this node. */

@@ -1,146 +1,150 @@
 // Coordinates a node's threads: spawns roots, moves them, and respawns them after a thread is lost.
-import { Border, isNode } from '../../transports/link/border.ts'
+import { IdTranslator, isNode } from '../../transports/link/border.ts'
 import { auditOf } from './bookkeeping.ts'
-import { Crew } from './crew.ts'
+import { WorkerPool } from './crew.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { HeadOffice } from './head-office.ts'
-import { Inquiries } from './inquiries.ts'
+import { NodeDirectory } from './head-office.ts'
+import { MainThreadHandler } from './inquiries.ts'
 import { invariant } from '../../runtime/invariant.ts'
-import { Journeys, moveDeadlineMsDefault } from './journeys.ts'
-import { JournalDesk } from './journal-desk.ts'
-import { LeaseWord } from './lease-word.ts'
-import { Loading } from './loading.ts'
-import { Losses } from './losses.ts'
+import { ThreadMoves, moveDeadlineMsDefault } from './journeys.ts'
+import { JournalServer } from './journal-desk.ts'
+import { SharedLease } from './lease-word.ts'
+import { ModuleLoader } from './loading.ts'
+import { ThreadLossHandler } from './losses.ts'
 import { Mover } from './mover.ts'
-import { Resident } from './resident.ts'
-import { Returns } from './returns.ts'
-import { ResidentDesk } from './resident-desk.ts'
-import { Starts } from './starts.ts'
-import { awakenerOf } from './waking.ts'
+import { RootHost } from './resident.ts'
+import { Respawner } from './returns.ts'
+import { ThreadRpcHandler } from './resident-desk.ts'
+import { RootSpawner } from './starts.ts'
+import { createActivator } from './waking.ts'
 import type { LocalRef } from '../../runtime/ref.ts'
-import type { Desk } from '../../transports/link/reception.ts'
-import type { FleetParts, RootRequest } from './fleet-parts.ts'
+import type { LinkRpcHandler } from '../../transports/link/reception.ts'
+import type { ThreadCoordinatorDeps, RootRequest } from './fleet-parts.ts'
 import type { Link } from '../../transports/link/link.ts'
-import type { SpawnOrder } from './spawn-order.ts'
+import type { RootSpawnRequest } from './spawn-order.ts'
 import type { Home } from '../../transports/link/record.ts'
-import type { EntityKeeper } from '../entities/entity-keeper.ts'
-import type { FarAwakener } from '../entities/far-awakener.ts'
-import type { Books, NodeAudit } from './books.ts'
-import type { Calls, MoveOutcome, Notes } from './orders.ts'
+import type { EntityManager } from '../entities/entity-keeper.ts'
+import type { ThreadedActivator } from '../entities/far-awakener.ts'
+import type { ThreadCounters, NodeAudit } from './books.ts'
+import type { ThreadCalls, MoveOutcome, ThreadNotifications } from './orders.ts'
 
-export class Fleet {
+export class ThreadCoordinator {
   /** Translates thread ids for other nodes. */
-  readonly border: Border = new Border()
+  readonly border: IdTranslator = new IdTranslator()
   /** Whether a peer may send on behalf of a sender. Allows everything on a standalone node. */
-  maySpeak: (node: number, sender: string, sentOnBy: number, to: string) => boolean = () => true
+  isSenderAuthorized: (node: number, sender: string, sentOnBy: number, to: string) => boolean = () => true
   /** Handles RPCs from other nodes. */
-  nodeDesk: Desk | undefined = undefined
-  readonly office: HeadOffice
-  readonly resident: Resident
-  readonly crew: Crew
-  readonly #parts: FleetParts
-  readonly #desk: ResidentDesk
-  readonly journeys: Journeys
-  readonly #losses: Losses
+  peerHandler: LinkRpcHandler | undefined = undefined
+  readonly office: NodeDirectory
+  readonly resident: RootHost
+  readonly crew: WorkerPool
+  readonly #deps: ThreadCoordinatorDeps
+  readonly #handler: ThreadRpcHandler
+  readonly journeys: ThreadMoves
+  readonly #losses: ThreadLossHandler
   /** Undefined on a node without a journal. */
-  readonly #journal: JournalDesk | undefined
-  readonly #loading: Loading
-  readonly #starts: Starts
-  #lease = new LeaseWord()
+  readonly #journal: JournalServer | undefined
+  readonly #loader: ModuleLoader
+  readonly #spawner: RootSpawner
+  #lease = new SharedLease()
   #isStopping = false
 
-  constructor(parts: FleetParts) {
-    const { runtime, definitions, failpoint } = parts
-    this.#parts = parts
-    this.#journal = this.#journalDesk()
-    this.office = new HeadOffice(() => this.resident)
+  constructor(deps: ThreadCoordinatorDeps) {
+    const { runtime, definitions, failpoint } = deps
+    this.#deps = deps
+    this.#journal = this.#createJournalServer()
+    this.office = new NodeDirectory(() => this.resident)
     this.office.homes.isRunning = (thread) => thread === 0 || this.crew.member(thread) !== undefined
     this.office.homes.emptied = (thread) => this.#emptied(thread)
-    this.office.sleepers = this.#awakener(parts.entities)
+    this.office.sleepers = this.#createActivator(deps.entities)
     const { office, border } = this
-    const inquiries = new Inquiries({ office, border, host: runtime.host, journal: this.#journal })
-    this.#desk = new ResidentDesk(() => ({
+    const inquiries = new MainThreadHandler({ office, border, host: runtime.host, journal: this.#journal })
+    this.#handler = new ThreadRpcHandler(() => ({
       resident: this.resident,
       mover,
-      otherCall: ({ thread }, verb, input) => inquiries.answer(thread, verb, input),
-      otherNote: (link, verb, input) => this.#note(link.thread, verb, input),
+      otherCall: ({ thread }, method, input) => inquiries.handle(thread, method, input),
+      otherNote: (link, method, input) => this.#handleNotification(link.thread, method, input),
     }))
-    this.resident = this.#residentOf(parts)
+    this.resident = this.#createRootHost(deps)
     const mover = new Mover(
       this.resident,
       this.office.decisions,
-      failpoint === undefined ? undefined : (step, top) => failpoint(0, step, top),
+      failpoint === undefined ? undefined : (step, rootPath) => failpoint(0, step, rootPath),
     )
-    this.crew = this.#crewOf(parts)
-    const { crew, resident } = this
+    this.crew = this.#createPool(deps)
+    const { crew, resident: rootHost } = this
     const shared = {
       host: runtime.host,
       office,
       crew,
-      resident,
+      resident: rootHost,
       journal: this.#journal,
-      spawn: (thread: number, order: SpawnOrder) => this.call(thread, 'spawn', order),
-      wasLost: (thread: number, fault: unknown) => resident.station.wasLost(thread, fault),
+      spawn: (thread: number, order: RootSpawnRequest) => this.call(thread, 'spawn', order),
+      wasLost: (thread: number, fault: unknown) => rootHost.station.wasLost(thread, fault),
     }
-    this.#loading = new Loading({ definitions, crew, load: (thread, url) => this.call(thread, 'load', url) })
-    this.#starts = new Starts({ ...shared, loading: this.#loading })
-    const returns = new Returns(shared)
-    this.journeys = new Journeys({
+    this.#loader = new ModuleLoader({
+      definitions,
+      crew,
+      load: (thread, url) => this.call(thread, 'load', url),
+    })
+    this.#spawner = new RootSpawner({ ...shared, loading: this.#loader })
+    const returns = new Respawner(shared)
+    this.journeys = new ThreadMoves({
       ...shared,
       returns,
       nowMs: () => runtime.host.clock.now(),
-      isHosted: (definition) => this.#loading.isHosted(definition),
+      isHosted: (definition) => this.#loader.isHosted(definition),
       leave: (thread, order) => this.call(thread, 'leave', order),
     })
-    this.#losses = new Losses({ ...shared, returns, isStopping: () => this.#isStopping })
+    this.#losses = new ThreadLossHandler({ ...shared, returns, isStopping: () => this.#isStopping })
   }
 
-  #crewOf(parts: FleetParts): Crew {
+  #createPool(deps: ThreadCoordinatorDeps): WorkerPool {
     const options = {
-      name: parts.name,
-      strict: parts.strict,
+      name: deps.name,
+      strict: deps.strict,
       journal: this.#journal !== undefined,
-      threadStallMs: parts.threadStallMs,
-      heapMiBMax: parts.threadHeapMiBMax,
+      threadStallMs: deps.threadStallMs,
+      heapMiBMax: deps.threadHeapMiBMax,
       decisions: this.office.decisions.words,
-      lease: () => (parts.isLeased === true ? this.#lease.words : undefined),
-      load: () => parts.definitions.sources(),
+      lease: () => (deps.isLeased === true ? this.#lease.words : undefined),
+      load: () => deps.definitions.sources(),
     }
-    return new Crew(parts.threads, parts.runtime.host, options, {
+    return new WorkerPool(deps.threads, deps.runtime.host, options, {
       started: (thread) => void this.resident.station.link(thread.id, thread.wire),
-      lost: (member, why) => void this.#losses.take(member, why),
+      lost: (member, why) => void this.#losses.handle(member, why),
       ping: (thread) => this.call(thread, 'ping', null),
     })
   }
 
-  #residentOf({ runtime, definitions }: FleetParts): Resident {
-    return new Resident({
+  #createRootHost({ runtime, definitions }: ThreadCoordinatorDeps): RootHost {
+    return new RootHost({
       thread: 0,
       runtime,
       definitions,
       office: this.office,
       desk: {
-        call: (link, verb, input) => this.#deskFor(link).call(link, verb, input),
-        control: (link, verb, input) => this.#deskFor(link).control(link, verb, input),
+        call: (link, method, input) => this.#handlerFor(link).call(link, method, input),
+        control: (link, method, input) => this.#handlerFor(link).control(link, method, input),
       },
       border: this.border,
-      maySpeak: (...said) => this.maySpeak(...said),
+      maySpeak: (...said) => this.isSenderAuthorized(...said),
       lost: (thread) => this.#losses.expect(thread),
     })
   }
 
   /** Peers get a separate handler, so that they cannot call thread-internal methods. */
-  #deskFor({ thread }: Link): Desk {
-    if (!isNode(thread)) return this.#desk
-    invariant(this.nodeDesk !== undefined, 'A peer was linked to a standalone node')
-    return this.nodeDesk
+  #handlerFor({ thread }: Link): LinkRpcHandler {
+    if (!isNode(thread)) return this.#handler
+    invariant(this.peerHandler !== undefined, 'A peer was linked to a standalone node')
+    return this.peerHandler
   }
 
   /** Switches entity activation to multi-threaded mode. */
-  #awakener(keeper: EntityKeeper): FarAwakener<Home> {
-    keeper.goFar()
-    return awakenerOf({
-      host: this.#parts.runtime.host,
+  #createActivator(keeper: EntityManager): ThreadedActivator<Home> {
+    keeper.useThreads()
+    return createActivator({
+      host: this.#deps.runtime.host,
       homes: this.office.homes,
       keeper,
       threads: () => this.crew.serving.map(({ id }) => id),
@@ -154,10 +158,10 @@ export class Fleet {
     })
   }
 
-  #journalDesk(): JournalDesk | undefined {
-    const { durability } = this.#parts.runtime.host
+  #createJournalServer(): JournalServer | undefined {
+    const { durability } = this.#deps.runtime.host
     const isAlive = (thread: number): boolean => this.crew.member(thread)?.isLost === false
-    return durability === undefined ? undefined : new JournalDesk(durability.journal, isAlive)
+    return durability === undefined ? undefined : new JournalServer(durability.journal, isAlive)
   }
 
   /**
@@ -170,19 +174,19 @@ export class Fleet {
 
   /** Imports a module here and in every thread. @throws {Fault} those of `Definitions.load`, here or in one of them */
   load(file: string): Promise<string[]> {
-    return this.#loading.load(file)
+    return this.#loader.load(file)
   }
 
   /** Calls a method on a worker, or on the main thread (0). */
-  async call<V extends keyof Calls>(
+  async call<V extends keyof ThreadCalls>(
     thread: number,
-    verb: V,
-    input: Calls[V]['input'],
-  ): Promise<Calls[V]['answer']> {
+    method: V,
+    input: ThreadCalls[V]['input'],
+  ): Promise<ThreadCalls[V]['answer']> {
     // Both ends run this package, so the response matches `ThreadCalls`.
     const answer =
-      thread === 0 ? this.#desk.answer(verb, input) : this.resident.station.call(thread, verb, input)
-    return (await answer) as Calls[V]['answer']
+      thread === 0 ? this.#handler.handle(method, input) : this.resident.station.call(thread, method, input)
+    return (await answer) as ThreadCalls[V]['answer']
   }
 
   /**
@@ -190,15 +194,15 @@ export class Fleet {
    * @throws {Fault} those of `node.spawn`
    */
   spawn(request: RootRequest): Promise<LocalRef> {
-    return this.#starts.spawn(request)
+    return this.#spawner.spawn(request)
   }
 
   /**
    * Starts a root that the cluster has failed over to this node.
    * @throws {Fault} those of a spawn
    */
-  takeOver(order: SpawnOrder): Promise<LocalRef> {
-    return this.#starts.takeOver(order)
+  takeOver(order: RootSpawnRequest): Promise<LocalRef> {
+    return this.#spawner.takeOver(order)
   }
 
   /**
@@ -211,22 +215,22 @@ export class Fleet {
 
   /** Audits the message counters of all threads. */
   books(): Promise<NodeAudit> {
-    const books = (thread: number): Promise<Books> => this.call(thread, 'books', null)
+    const books = (thread: number): Promise<ThreadCounters> => this.call(thread, 'books', null)
     const slotOf = (thread: number): number => this.slotOf(thread)
-    return auditOf({ runtime: this.#parts.runtime, crew: this.crew, slotOf, books })
+    return auditOf({ runtime: this.#deps.runtime, crew: this.crew, slotOf, books })
   }
 
   /** Passivates the eligible entities of these shards on all threads. */
-  async lull(shards: readonly number[]): Promise<void> {
+  async passivateShards(shards: readonly number[]): Promise<void> {
     const threads = [0, ...this.crew.members.map(({ id }) => id)]
     // A lost thread has no active entities.
     await Promise.all(threads.map((thread) => this.call(thread, 'lull', shards).catch(() => null)))
   }
 
   /** Stops an entity between messages and forwards its mailbox to its new node. */
-  oust(path: string): void {
+  handOffEntity(path: string): void {
     const thread = this.office.homes.get(path)?.thread
-    if (thread === 0) this.resident.take('oust', path)
+    if (thread === 0) this.resident.handleNotification('oust', path)
     else if (thread !== undefined) this.resident.station.control(thread, 'oust', path)
   }
 
@@ -245,7 +249,7 @@ export class Fleet {
   disown(): void {
     this.#lease.extend(-Infinity)
     // Use a new lease, so that old workers cannot resume before they terminate.
-    this.#lease = new LeaseWord()
+    this.#lease = new SharedLease()
     for (const entry of this.office.homes.entries()) this.office.homes.release(entry)
     this.resident.disown()
     this.office.lastExits.clear()
@@ -259,7 +263,7 @@ export class Fleet {
     const members = this.crew.members
     const ends = members.map(({ id }) => this.call(id, 'stop', null).catch(() => null))
     await Promise.all(ends)
-    await this.#parts.runtime.stop()
+    await this.#deps.runtime.stop()
     await this.crew.close()
   }
 
@@ -268,7 +272,7 @@ export class Fleet {
    * @throws {Fault} those of `place`
    */
   placeFor(path: string, request: Pick<RootRequest, 'definition' | 'wish'>): number {
-    return this.#starts.placeFor(path, request)
+    return this.#spawner.placeFor(path, request)
   }
 
   slotOf(thread: number): number {
@@ -281,13 +285,14 @@ export class Fleet {
     if (member?.kind === 'dedicated' && !member.isLost) this.crew.retire(member)
   }
 
-  #note(thread: number, verb: string, input: unknown): void {
-    if (verb !== 'ready') {
-      if (verb === 'journal-release') this.#journal?.release(input as Notes['journal-release'])
-      else this.office.note(verb, input)
+  #handleNotification(thread: number, method: string, input: unknown): void {
+    if (method !== 'ready') {
+      if (method === 'journal-release')
+        this.#journal?.release(input as ThreadNotifications['journal-release'])
+      else this.office.handleNotification(method, input)
       return
     }
-    const { fault } = input as Notes['ready']
+    const { fault } = input as ThreadNotifications['ready']
     this.crew.ready(thread, fault === null ? undefined : Fault.from(fault))
   }
 }

@@ -2,55 +2,55 @@
 import { capturedPaths } from '../../runtime/captured.ts'
 import { threadEpochs } from './beyond.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { Comings } from './comings.ts'
-import { Decisions } from './decisions.ts'
-import { Homes } from './homes.ts'
+import { PendingClaims } from './comings.ts'
+import { CommitFlags } from './decisions.ts'
+import { HomeTable } from './homes.ts'
 import { LastExits } from './last-exits.ts'
-import { tie } from './bonds.ts'
+import { watchOwner } from './bonds.ts'
 import { NODE_LOST } from '../../runtime/exit.ts'
-import { Watches } from './watches.ts'
-import type { WatchOrder } from './watches.ts'
+import { NodeWatches } from './watches.ts'
+import type { WatchMethod } from './watches.ts'
 import type { Captured } from '../../runtime/captured.ts'
 import type { DeadReason } from '../../runtime/dead-letters.ts'
 import type { Exit } from '../../runtime/exit.ts'
 import type { Home } from '../../transports/link/record.ts'
-import type { FarAwakener } from '../entities/far-awakener.ts'
-import type { Beyond } from './beyond.ts'
+import type { ThreadedActivator } from '../entities/far-awakener.ts'
+import type { ClusterDirectory } from './beyond.ts'
 import type { HomeEntry } from './homes.ts'
-import type { Office } from './office.ts'
-import type { Notes } from './orders.ts'
-import type { Resident } from './resident.ts'
-import type { FarWatcher } from './watch-broker.ts'
+import type { DirectoryClient } from './office.ts'
+import type { ThreadNotifications } from './orders.ts'
+import type { RootHost } from './resident.ts'
+import type { RemoteWatcher } from './watch-broker.ts'
 
-export class HeadOffice implements Office {
-  readonly homes: Homes = new Homes()
-  readonly comings: Comings = new Comings()
-  readonly decisions: Decisions = new Decisions()
+export class NodeDirectory implements DirectoryClient {
+  readonly homes: HomeTable = new HomeTable()
+  readonly comings: PendingClaims = new PendingClaims()
+  readonly decisions: CommitFlags = new CommitFlags()
   /** The entity activator, if any. */
-  sleepers: FarAwakener<Home> | undefined = undefined
+  sleepers: ThreadedActivator<Home> | undefined = undefined
   /** The cluster directory; undefined on a standalone node. */
-  beyond: Beyond | undefined = undefined
-  readonly #resident: () => Resident
-  #wakings = 0
-  readonly watches: Watches
+  beyond: ClusterDirectory | undefined = undefined
+  readonly #rootHost: () => RootHost
+  #activations = 0
+  readonly watches: NodeWatches
   readonly lastExits: LastExits = new LastExits()
 
-  /** @param resident returns the main thread's root host, which is constructed later */
-  constructor(resident: () => Resident) {
-    this.#resident = resident
-    this.watches = new Watches({
+  /** @param rootHost returns the main thread's root host, which is constructed later */
+  constructor(rootHost: () => RootHost) {
+    this.#rootHost = rootHost
+    this.watches = new NodeWatches({
       homes: this.homes,
       comings: this.comings,
       beyond: () => this.beyond,
       sleepers: () => this.sleepers,
-      endOf: (top) => this.lastExits.at(top),
-      lastExitAt: (path) => this.lastExits.at(path) ?? resident().lastExitAt(path),
+      endOf: (rootPath) => this.lastExits.at(rootPath),
+      lastExitAt: (path) => this.lastExits.at(path) ?? rootHost().lastExitAt(path),
       tellEnd: (watcher, path, exit) => this.tellEnd(watcher, path, exit),
-      order: (thread, verb, input) => this.#order(thread, verb, input),
+      order: (thread, method, input) => this.#send(thread, method, input),
     })
     this.homes.begun = (entry) => {
       this.lastExits.forget(entry.top)
-      tie(resident().station.runtime.host, entry)
+      watchOwner(rootHost().station.runtime.host, entry)
       this.watches.began(entry)
     }
   }
@@ -60,13 +60,13 @@ export class HeadOffice implements Office {
     // The root may move to another node before the lookup completes.
     else if (this.homes.under(path) !== undefined)
       this.homes.resolve(path, (home) => {
-        if (home === undefined) this.#resolveBeyond(path, answer)
+        if (home === undefined) this.#resolveInCluster(path, answer)
         else answer(home)
       })
-    else this.#resolveBeyond(path, answer)
+    else this.#resolveInCluster(path, answer)
   }
 
-  #resolveBeyond(path: string, answer: (home: Home | undefined) => void): void {
+  #resolveInCluster(path: string, answer: (home: Home | undefined) => void): void {
     this.beyond?.resolve(path, (home) => {
       // The root may have moved here during the lookup.
       if (home === undefined) this.homes.resolve(path, answer)
@@ -75,8 +75,8 @@ export class HeadOffice implements Office {
   }
 
   awaken(path: string, waitMs: number, answer: (found: Home | DeadReason | undefined) => void): void {
-    if (this.#wakes(path))
-      this.sleepers?.awaken(path, waitMs, (found) => {
+    if (this.#canActivate(path))
+      this.sleepers?.activate(path, waitMs, (found) => {
         // The shard may have moved while the activation waited for capacity.
         if (found === undefined && this.beyond?.keeps(path) === false) this.awaken(path, waitMs, answer)
         else answer(found)
@@ -85,13 +85,13 @@ export class HeadOffice implements Office {
     else
       this.resolve(path, (home) => {
         // This node may have acquired the shard, or learned of the entity type, during the lookup.
-        if (home === undefined && this.#wakes(path)) this.awaken(path, waitMs, answer)
+        if (home === undefined && this.#canActivate(path)) this.awaken(path, waitMs, answer)
         else answer(home)
       })
   }
 
   /** True for a locally owned entity path that is not below another root. */
-  #wakes(path: string): boolean {
+  #canActivate(path: string): boolean {
     const isHere = this.beyond?.keeps(path) !== false
     return isHere && this.sleepers?.owns(path) === true && (this.homes.under(path)?.top ?? path) === path
   }
@@ -102,20 +102,22 @@ export class HeadOffice implements Office {
    */
   epochFor(path: string): number {
     const { beyond, homes } = this
-    return beyond === undefined ? homes.nextEpoch : beyond.epochOf(path) + (++this.#wakings % threadEpochs)
+    return beyond === undefined
+      ? homes.nextEpoch
+      : beyond.epochOf(path) + (++this.#activations % threadEpochs)
   }
 
-  watch(path: string, watcher: FarWatcher): void {
+  watch(path: string, watcher: RemoteWatcher): void {
     this.watches.watch(path, watcher)
   }
 
-  unwatch(path: string, watcher: FarWatcher): void {
+  unwatch(path: string, watcher: RemoteWatcher): void {
     this.watches.unwatch(path, watcher)
   }
 
   ended(path: string, exit: Exit): void {
     // During a respawn, only the spawn response tells an exit from a failed start: see `finishRespawn`.
-    if (this.homes.get(path)?.trial === undefined) this.watches.ended(path, exit)
+    if (this.homes.get(path)?.respawnAttempt === undefined) this.watches.ended(path, exit)
   }
 
   tellEnd(watcher: string, path: string, exit: Exit): void {
@@ -123,7 +125,7 @@ export class HeadOffice implements Office {
     if (entry === undefined) this.beyond?.tellEnd(watcher, path, exit)
     // Wait for any move of the watcher, or the notification could reach its old home.
     entry?.whenSettled(() => {
-      if (this.homes.under(watcher) === entry) this.#order(entry.thread, 'hear', { watcher, path, exit })
+      if (this.homes.under(watcher) === entry) this.#send(entry.thread, 'hear', { watcher, path, exit })
       else this.tellEnd(watcher, path, exit)
     })
   }
@@ -137,92 +139,92 @@ export class HeadOffice implements Office {
     for (const [index, path] of capturedPaths(captured).entries()) {
       const cell = captured.cells[index]
       for (const target of cell?.watches ?? []) this.unwatch(target, { path })
-      if (cell?.isWatched === true) this.watches.observeAnew(path)
+      if (cell?.isWatched === true) this.watches.reobserve(path)
     }
   }
 
-  placed(top: string): void {
-    const entry = this.homes.get(top)
+  placed(rootPath: string): void {
+    const entry = this.homes.get(rootPath)
     if (entry === undefined || entry.state === 'moving') return
-    const { roads } = this.#resident().station
+    const { roads } = this.#rootHost().station
     // Replace any cached route to a previous root of this name, because other threads follow it.
     roads.moved(entry.home)
     entry.settle()
     // Release messages that wait for a cluster lookup: they may include a flush marker that the root needs before it
     // can move. Entities skip this, because the activator responds directly and the scan would be quadratic.
-    if (!entry.isEntity) roads.placed(top)
+    if (!entry.isEntity) roads.placed(rootPath)
   }
 
-  gone({ top, thread, epoch }: Home, exit: Exit): void {
-    const entry = this.homes.get(top)
+  gone({ top: rootPath, thread, epoch }: Home, exit: Exit): void {
+    const entry = this.homes.get(rootPath)
     if (entry === undefined) return
     // An exit reported by the move's target implies that the move committed.
     if (thread === entry.move?.target && epoch === entry.epoch + 1)
       this.homes.change(entry, entry.epoch, thread)
     if (entry.epoch !== epoch || entry.thread !== thread) return
-    if (entry.trial === undefined) this.#leave(entry, exit)
+    if (entry.respawnAttempt === undefined) this.#leave(entry, exit)
     else {
-      entry.trial.exit = exit
+      entry.respawnAttempt.exit = exit
       entry.state = 'returning'
     }
   }
 
   /** Finishes a respawn attempt: the root is running, has ended since, or was released for another node to try. */
-  returned(entry: HomeEntry): void {
-    const { top, trial } = entry
-    const isHere = this.homes.get(top) === entry
-    entry.trial = undefined
+  finishRespawn(entry: HomeEntry): void {
+    const { top: rootPath, respawnAttempt: trial } = entry
+    const isHere = this.homes.get(rootPath) === entry
+    entry.respawnAttempt = undefined
     if (trial?.exit !== undefined && isHere) {
-      this.ended(top, trial.exit)
+      this.ended(rootPath, trial.exit)
       this.#leave(entry, trial.exit)
       return
     }
     // This is the final exit unless a later attempt succeeds.
-    if (trial?.exit !== undefined) this.lastExits.note(top, trial.exit)
-    this.watches.observeAnew(top)
+    if (trial?.exit !== undefined) this.lastExits.record(rootPath, trial.exit)
+    this.watches.reobserve(rootPath)
   }
 
-  note(verb: string, input: unknown): void {
-    switch (verb) {
+  handleNotification(method: string, input: unknown): void {
+    switch (method) {
       case 'watch': {
-        const { path, watcher } = input as Notes['watch']
+        const { path, watcher } = input as ThreadNotifications['watch']
         this.watch(path, watcher)
         return
       }
       case 'unwatch': {
-        const { path, watcher } = input as Notes['unwatch']
+        const { path, watcher } = input as ThreadNotifications['unwatch']
         this.unwatch(path, watcher)
         return
       }
       case 'ended': {
-        const { path, exit } = input as Notes['ended']
+        const { path, exit } = input as ThreadNotifications['ended']
         this.ended(path, exit)
         return
       }
       case 'tell-end': {
-        const { watcher, path, exit } = input as Notes['tell-end']
+        const { watcher, path, exit } = input as ThreadNotifications['tell-end']
         this.tellEnd(watcher, path, exit)
         return
       }
       case 'placed':
-        this.placed(input as Notes['placed'])
+        this.placed(input as ThreadNotifications['placed'])
         return
       case 'gone':
-        this.gone((input as Notes['gone']).home, (input as Notes['gone']).exit)
+        this.gone((input as ThreadNotifications['gone']).home, (input as ThreadNotifications['gone']).exit)
     }
   }
 
   /** Ends a root without respawning it. Emits the failure here, since its thread is gone. */
-  ends(entry: HomeEntry, exit: Exit): void {
-    const { events } = this.#resident().station.runtime.host
+  abandon(entry: HomeEntry, exit: Exit): void {
+    const { events } = this.#rootHost().station.runtime.host
     const { cause, fault } = exit
     if (cause === 'failed' && fault !== undefined)
       events.emit('failed', { path: entry.top }, Fault.from(fault))
     const isBelow = (path: string): boolean => path !== entry.top && this.homes.under(path) === entry
     const below = this.watches.watched(isBelow)
     // Threads may have cached its home before the start failed.
-    const wasSeen = entry.trial !== undefined
-    entry.trial = undefined
+    const wasSeen = entry.respawnAttempt !== undefined
+    entry.respawnAttempt = undefined
     // Notify before releasing the home; afterwards its descendants would resolve as never-existed.
     this.ended(entry.top, exit)
     for (const path of below) this.ended(path, NODE_LOST)
@@ -233,19 +235,19 @@ export class HeadOffice implements Office {
   #leave(entry: HomeEntry, exit: Exit): void {
     const { home } = entry
     this.#release(entry, exit)
-    this.#resident().station.roads.endedAt(home)
+    this.#rootHost().station.roads.endedAt(home)
   }
 
   #release(entry: HomeEntry, exit: Exit): void {
     // Entities have no last exit: watching one reactivates it.
-    if (!entry.isEntity) this.lastExits.note(entry.top, exit)
+    if (!entry.isEntity) this.lastExits.record(entry.top, exit)
     this.homes.release(entry, exit)
   }
 
   /** Sends a notification to a worker or to the main thread. */
-  #order<V extends WatchOrder>(thread: number, verb: V, input: Notes[V]): void {
-    const resident = this.#resident()
-    if (thread === 0) resident.take(verb, input)
-    else resident.station.control(thread, verb, input)
+  #send<V extends WatchMethod>(thread: number, method: V, input: ThreadNotifications[V]): void {
+    const rootHost = this.#rootHost()
+    if (thread === 0) rootHost.handleNotification(method, input)
+    else rootHost.station.control(thread, method, input)
   }
 }

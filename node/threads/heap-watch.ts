@@ -6,9 +6,9 @@ export const headroomMiB = 2_048
 /** A heap this far over its limit is terminated without trying garbage collection. */
 export const excessMiBMax = 256
 /** Polling interval while process memory grows. */
-export const lookMs = 50
+export const pollMs = 50
 /** Polling interval otherwise; too short for a thread to use up the headroom. */
-export const calmLookMs = 200
+export const idlePollMs = 200
 /** Process growth that triggers a check of all heaps. */
 export const growthMiBMin = 16
 /** Timeout for a requested garbage collection. */
@@ -23,7 +23,7 @@ export function usedMiB(statistics: {
 }
 
 /** The heap of one thread. */
-export interface WatchedHeap {
+export interface MonitoredHeap {
   readonly mibMax: number
   /** See `usedMiB`; undefined if the thread is gone. */
   usedMiB(): Promise<number | undefined>
@@ -33,7 +33,7 @@ export interface WatchedHeap {
   full(): void
 }
 
-interface Look {
+interface HeapCheck {
   /** When the thread was asked to collect. */
   askedMs: number | undefined
   /** A query is pending. A thread stuck in native code never responds. */
@@ -44,10 +44,10 @@ interface Look {
  * A responsive thread gets to collect garbage before it is terminated. Allocating gigabytes between two polls can
  * still abort the process.
  */
-export class HeapWatch {
+export class HeapMonitor {
   readonly #clock: Clock
   readonly #processMiB: () => number
-  readonly #heaps = new Map<WatchedHeap, Look>()
+  readonly #heaps = new Map<MonitoredHeap, HeapCheck>()
   #alarm: Alarm | undefined = undefined
   /** Minimum process memory since all heaps were last checked. */
   #leastMiB = 0
@@ -59,12 +59,12 @@ export class HeapWatch {
     this.#processMiB = processMiB
   }
 
-  add(heap: WatchedHeap): void {
+  add(heap: MonitoredHeap): void {
     this.#heaps.set(heap, { askedMs: undefined, isUnderWay: false })
     if (this.#alarm === undefined) this.#wait()
   }
 
-  remove(heap: WatchedHeap): void {
+  remove(heap: MonitoredHeap): void {
     this.#heaps.delete(heap)
     if (this.#heaps.size > 0) return
     this.#alarm?.cancel()
@@ -72,30 +72,30 @@ export class HeapWatch {
   }
 
   /** The thread has collected its garbage. */
-  collected(heap: WatchedHeap, leftMiB: number): void {
-    const look = this.#heaps.get(heap)
-    if (look === undefined) return
-    look.askedMs = undefined
+  collected(heap: MonitoredHeap, leftMiB: number): void {
+    const check = this.#heaps.get(heap)
+    if (check === undefined) return
+    check.askedMs = undefined
     if (leftMiB > heap.mibMax) heap.full()
   }
 
   #wait(): void {
-    const ms = this.#isCalm ? calmLookMs : lookMs
+    const ms = this.#isCalm ? idlePollMs : pollMs
     this.#alarm = this.#clock.alarm(this.#clock.now() + ms, () => {
-      this.#lookAtAll()
+      this.#checkAll()
       this.#wait()
     })
   }
 
   /** Checks process memory first, because querying a thread wakes it. */
-  #lookAtAll(): void {
+  #checkAll(): void {
     const processMiB = this.#processNow()
     this.#leastMiB = Math.min(this.#leastMiB, processMiB)
     const hasGrown = processMiB - this.#leastMiB >= growthMiBMin
     if (hasGrown) this.#leastMiB = processMiB
     this.#isCalm = !hasGrown && this.#heaps.values().every(({ askedMs }) => askedMs === undefined)
-    for (const [heap, look] of this.#heaps) {
-      if ((hasGrown || look.askedMs !== undefined) && !look.isUnderWay) void this.#lookAt(heap, look)
+    for (const [heap, check] of this.#heaps) {
+      if ((hasGrown || check.askedMs !== undefined) && !check.isUnderWay) void this.#check(heap, check)
     }
   }
 
@@ -108,17 +108,17 @@ export class HeapWatch {
     }
   }
 
-  async #lookAt(heap: WatchedHeap, look: Look): Promise<void> {
-    look.isUnderWay = true
+  async #check(heap: MonitoredHeap, check: HeapCheck): Promise<void> {
+    check.isUnderWay = true
     const holdsMiB = (await heap.usedMiB()) ?? 0
-    look.isUnderWay = false
+    check.isUnderWay = false
     if (!this.#heaps.has(heap)) return
     const nowMs = this.#clock.now()
-    if (holdsMiB <= heap.mibMax) look.askedMs = undefined
+    if (holdsMiB <= heap.mibMax) check.askedMs = undefined
     else if (holdsMiB > heap.mibMax + excessMiBMax) heap.full()
-    else if (look.askedMs === undefined) {
-      look.askedMs = nowMs
+    else if (check.askedMs === undefined) {
+      check.askedMs = nowMs
       heap.collect()
-    } else if (nowMs - look.askedMs >= collectMsMax) heap.full()
+    } else if (nowMs - check.askedMs >= collectMsMax) heap.full()
   }
 }

@@ -1,13 +1,13 @@
 // The authoritative table of which thread hosts each root, kept on the main thread.
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
-import { upwards } from '../../runtime/path.ts'
+import { findInAncestors } from '../../runtime/path.ts'
 import type { Exit } from '../../runtime/exit.ts'
 import type { RestartType } from '../../runtime/supervision.ts'
 import type { Home } from '../../transports/link/record.ts'
 import type { LossRecord } from './after-loss.ts'
-import type { MoveOrder } from './orders.ts'
-import type { SpawnOrder } from './spawn-order.ts'
+import type { ThreadMoveRequest } from './orders.ts'
+import type { RootSpawnRequest } from './spawn-order.ts'
 
 /**
  * `starting` until the root is in its thread · `settled` · `moving` from one thread to another · `returning` its thread was lost, and it is
@@ -16,7 +16,7 @@ import type { SpawnOrder } from './spawn-order.ts'
 export type HomeState = 'starting' | 'settled' | 'moving' | 'returning'
 
 /** A start that is retried on failure. */
-export interface Trial {
+export interface RespawnAttempt {
   /** An exit reported during the attempt. Only the spawn response tells whether the start itself failed. */
   exit: Exit | undefined
 }
@@ -24,7 +24,7 @@ export interface Trial {
 /** One root. */
 export class HomeEntry {
   readonly top: string
-  readonly order: SpawnOrder
+  readonly order: RootSpawnRequest
   thread: number
   epoch: number
   state: HomeState = 'starting'
@@ -33,13 +33,13 @@ export class HomeEntry {
   /** Failed over from a lost node: the start is retried and the name stays reserved. */
   isInherited = false
   /** Set while it respawns after a thread or node loss. */
-  trial: Trial | undefined = undefined
+  respawnAttempt: RespawnAttempt | undefined = undefined
   /** Determines whether it respawns after a thread loss. */
   restart: RestartType = 'transient'
   /** Cluster epoch of an anonymous root that was registered later. */
   claimed: number | undefined = undefined
   /** The move in progress. */
-  move: MoveOrder | undefined = undefined
+  move: ThreadMoveRequest | undefined = undefined
   /** When it was moved last, by the main thread's clock. */
   movedMs: number | undefined = undefined
   losses: LossRecord = { losses: [], strikes: [] }
@@ -48,7 +48,7 @@ export class HomeEntry {
   /** Called once, when it has no home in this node any more. */
   #whenGone: (() => void)[] | undefined = []
 
-  constructor(order: SpawnOrder, thread: number) {
+  constructor(order: RootSpawnRequest, thread: number) {
     this.top = order.path
     this.order = order
     this.thread = thread
@@ -88,7 +88,7 @@ export class HomeEntry {
   }
 }
 
-export class Homes {
+export class HomeTable {
   readonly #entries = new Map<string, HomeEntry>()
   #lastEpoch = 0
   /** Whether a thread has not been lost. */
@@ -118,20 +118,20 @@ export class Homes {
     return this.#entries.values()
   }
 
-  get(top: string): HomeEntry | undefined {
-    return this.#entries.get(top)
+  get(rootPath: string): HomeEntry | undefined {
+    return this.#entries.get(rootPath)
   }
 
   /** @throws {Fault} `name-taken` */
-  claim(order: SpawnOrder, thread: number): HomeEntry {
+  claim(order: RootSpawnRequest, thread: number): HomeEntry {
     if (this.#entries.has(order.path)) throw nameTaken(order.path)
     const entry = new HomeEntry(order, thread)
     this.#lastEpoch = Math.max(this.#lastEpoch, entry.epoch)
     this.#entries.set(entry.top, entry)
     this.#count(thread, 1)
-    for (const beginning of beginningsOf(entry.top)) {
-      const below = this.#below.get(beginning)
-      if (below === undefined) this.#below.set(beginning, new Set([entry.top]))
+    for (const prefix of prefixesOf(entry.top)) {
+      const below = this.#below.get(prefix)
+      if (below === undefined) this.#below.set(prefix, new Set([entry.top]))
       else below.add(entry.top)
     }
     this.begun(entry)
@@ -143,10 +143,10 @@ export class Homes {
     if (this.#entries.get(entry.top) !== entry) return
     this.#entries.delete(entry.top)
     this.#count(entry.thread, -1)
-    for (const beginning of beginningsOf(entry.top)) {
-      const below = this.#below.get(beginning)
+    for (const prefix of prefixesOf(entry.top)) {
+      const below = this.#below.get(prefix)
       below?.delete(entry.top)
-      if (below?.size === 0) this.#below.delete(beginning)
+      if (below?.size === 0) this.#below.delete(prefix)
     }
     if (entry.isEntity) this.released(entry, exit)
     this.ended(entry)
@@ -156,7 +156,7 @@ export class Homes {
 
   /** The root with the longest path that is a prefix of `path`. */
   under(path: string): HomeEntry | undefined {
-    return upwards(path, (top) => this.#entries.get(top))
+    return findInAncestors(path, (rootPath) => this.#entries.get(rootPath))
   }
 
   /** Resolves a path, waiting until its root has a home. */
@@ -173,9 +173,9 @@ export class Homes {
   }
 
   /** Roots whose path is a prefix or an extension of this path. They all share a thread. */
-  kinOf(path: string): HomeEntry[] {
-    const above = beginningsOf(path).flatMap((beginning) => this.#entries.get(beginning) ?? [])
-    const below = [...(this.#below.get(path) ?? [])].flatMap((top) => this.#entries.get(top) ?? [])
+  colocatedWith(path: string): HomeEntry[] {
+    const above = prefixesOf(path).flatMap((prefix) => this.#entries.get(prefix) ?? [])
+    const below = [...(this.#below.get(path) ?? [])].flatMap((rootPath) => this.#entries.get(rootPath) ?? [])
     return [...above, ...below]
   }
 
@@ -222,7 +222,7 @@ export function nameTaken(path: string): Fault {
 }
 
 /** `a`, `a/b` of `a/b/c`. */
-function beginningsOf(path: string): string[] {
+function prefixesOf(path: string): string[] {
   const found: string[] = []
   for (let cut = path.indexOf('/'); cut > 0; cut = path.indexOf('/', cut + 1)) found.push(path.slice(0, cut))
   return found

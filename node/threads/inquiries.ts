@@ -1,39 +1,39 @@
 // Handles the RPCs that only the main thread serves: lookups, activation, remote spawns and the journal.
-import type { Border } from '../../transports/link/border.ts'
-import type { Calls } from './orders.ts'
-import type { HeadOffice } from './head-office.ts'
+import type { IdTranslator } from '../../transports/link/border.ts'
+import type { ThreadCalls } from './orders.ts'
+import type { NodeDirectory } from './head-office.ts'
 import type { Home } from '../../transports/link/record.ts'
 import type { Host } from '../../runtime/cell.ts'
-import type { JournalDesk } from './journal-desk.ts'
+import type { JournalServer } from './journal-desk.ts'
 
-export interface InquiryParts {
-  readonly office: HeadOffice
-  readonly border: Border
+export interface MainThreadHandlerDeps {
+  readonly office: NodeDirectory
+  readonly border: IdTranslator
   readonly host: Host
   /** Undefined on a node without a journal. */
-  readonly journal: JournalDesk | undefined
+  readonly journal: JournalServer | undefined
 }
 
-export class Inquiries {
-  readonly #parts: InquiryParts
+export class MainThreadHandler {
+  readonly #deps: MainThreadHandlerDeps
 
-  constructor(parts: InquiryParts) {
-    this.#parts = parts
+  constructor(deps: MainThreadHandlerDeps) {
+    this.#deps = deps
   }
 
   /** @returns undefined for any other method */
-  answer(thread: number, verb: string, input: unknown): Promise<unknown> | undefined {
-    const { office, host, journal } = this.#parts
-    if (verb === 'resolve')
+  handle(thread: number, method: string, input: unknown): Promise<unknown> | undefined {
+    const { office, host, journal } = this.#deps
+    if (method === 'resolve')
       return new Promise((resolve) =>
         office.resolve(input as string, (home) => resolve(this.#homeFor(thread, home))),
       )
-    if (verb === 'start-far') {
-      const { child, owner } = input as Calls['start-far']['input']
-      return host.abroad?.start(child, owner).then(() => null)
+    if (method === 'start-far') {
+      const { child, owner } = input as ThreadCalls['start-far']['input']
+      return host.remoteSpawner?.start(child, owner).then(() => null)
     }
-    if (verb !== 'awaken') return journal?.answer(thread, verb, input)
-    const { path, waitMs } = input as Calls['awaken']['input']
+    if (method !== 'awaken') return journal?.handle(thread, method, input)
+    const { path, waitMs } = input as ThreadCalls['awaken']['input']
     return new Promise((resolve) =>
       office.awaken(path, waitMs, (found) =>
         resolve(typeof found === 'string' ? found : this.#homeFor(thread, found)),
@@ -43,6 +43,6 @@ export class Inquiries {
 
   /** Translates a home for a worker, which reaches other nodes through the main thread. */
   #homeFor(thread: number, home: Home | undefined): Home | null {
-    return home === undefined ? null : this.#parts.border.homeOut(home, thread)
+    return home === undefined ? null : this.#deps.border.homeOut(home, thread)
   }
 }

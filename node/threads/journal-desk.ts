@@ -2,7 +2,7 @@
 import { appendsOf, BatchBuilder, recordOverheadBytes } from './record-batch.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type { Journal, JournalRecord } from '../../runtime/journal.ts'
-import type { Calls } from './orders.ts'
+import type { ThreadCalls } from './orders.ts'
 import type { RecordBatch } from './record-batch.ts'
 
 /** Maximum bytes per response. A single record may exceed it. */
@@ -10,7 +10,7 @@ export const journalPageBytesMax = 4_194_304
 /** Maximum records per response. */
 export const journalPageRecordsMax = 1_000
 /** Maximum worker claims tracked for release when their thread is lost. */
-export const farOwnersMax = 1_000_000
+export const remoteOwnersMax = 1_000_000
 
 /** A claim and the last known thread of its holder. */
 interface Owner {
@@ -18,7 +18,7 @@ interface Owner {
   thread: number
 }
 
-export class JournalDesk {
+export class JournalServer {
   readonly #journal: Journal
   readonly #isAlive: (thread: number) => boolean
   readonly #owners = new Map<string, Owner>()
@@ -33,22 +33,22 @@ export class JournalDesk {
    * Returns undefined for non-journal methods. Inputs come from local threads and are trusted to match
    * `ThreadCalls`.
    */
-  answer(thread: number, verb: string, input: unknown): Promise<unknown> | undefined {
-    switch (verb) {
+  handle(thread: number, method: string, input: unknown): Promise<unknown> | undefined {
+    switch (method) {
       case 'journal-append':
-        return this.#append(input as Calls['journal-append']['input'])
+        return this.#append(input as ThreadCalls['journal-append']['input'])
       case 'journal-recover':
-        return this.#recover(thread, input as Calls['journal-recover']['input'])
+        return this.#recover(thread, input as ThreadCalls['journal-recover']['input'])
       case 'journal-read':
-        return this.#read(input as Calls['journal-read']['input'])
+        return this.#read(input as ThreadCalls['journal-read']['input'])
       case 'journal-feed':
-        return this.#feed(input as Calls['journal-feed']['input'])
+        return this.#feed(input as ThreadCalls['journal-feed']['input'])
       case 'journal-heads': {
-        const { after, countMax } = input as Calls['journal-heads']['input']
+        const { after, countMax } = input as ThreadCalls['journal-heads']['input']
         return this.#journal.heads(after ?? undefined, countMax)
       }
       case 'journal-wakes': {
-        const { untilMs, countMax } = input as Calls['journal-wakes']['input']
+        const { untilMs, countMax } = input as ThreadCalls['journal-wakes']['input']
         return this.#journal.wakes(untilMs, countMax)
       }
       default:
@@ -73,7 +73,7 @@ export class JournalDesk {
     }
   }
 
-  #append(batch: RecordBatch): Promise<Calls['journal-append']['answer']> {
+  #append(batch: RecordBatch): Promise<ThreadCalls['journal-append']['answer']> {
     const appends = appendsOf(batch)
     const faults: (Fault | null)[] = appends.map(() => null)
     let left = appends.length
@@ -91,8 +91,8 @@ export class JournalDesk {
   /** Returns only the first page. The client fetches the rest, so nothing is buffered here. */
   async #recover(
     thread: number,
-    { id, epoch }: Calls['journal-recover']['input'],
-  ): Promise<Calls['journal-recover']['answer']> {
+    { id, epoch }: ThreadCalls['journal-recover']['input'],
+  ): Promise<ThreadCalls['journal-recover']['answer']> {
     const page = new BatchBuilder()
     let isAll = true
     const claim = await this.#journal.recover(id, epoch ?? undefined, (records) => {
@@ -107,7 +107,7 @@ export class JournalDesk {
     const last = this.#owners.get(id)
     // Concurrent claims may complete out of order; keep the higher epoch.
     if (last !== undefined && last.epoch > owner.epoch) return
-    if (last === undefined && this.#owners.size >= farOwnersMax) {
+    if (last === undefined && this.#owners.size >= remoteOwnersMax) {
       const [oldest = id] = this.#owners.keys()
       this.#owners.delete(oldest)
     }
@@ -115,7 +115,7 @@ export class JournalDesk {
   }
 
   /** `skip` omits records already read, since a snapshot shares its commit's sequence number. */
-  async #read({ id, fromSeq, countMax, skip }: Calls['journal-read']['input']): Promise<RecordBatch> {
+  async #read({ id, fromSeq, countMax, skip }: ThreadCalls['journal-read']['input']): Promise<RecordBatch> {
     const page = new BatchBuilder()
     const most = Math.min(countMax, journalPageRecordsMax)
     const records = await this.#journal.read(id, fromSeq, most + skip)
@@ -127,7 +127,7 @@ export class JournalDesk {
     from,
     countMax,
     tags,
-  }: Calls['journal-feed']['input']): Promise<Calls['journal-feed']['answer']> {
+  }: ThreadCalls['journal-feed']['input']): Promise<ThreadCalls['journal-feed']['answer']> {
     const page = new BatchBuilder()
     const most = Math.min(countMax, journalPageRecordsMax)
     const { records, next } = await this.#journal.feed(from, { countMax: most, tags: tags ?? undefined })

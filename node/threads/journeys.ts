@@ -3,7 +3,7 @@ import { NODE_LOST } from '../../runtime/exit.ts'
 import {
   actorUnknown,
   dedicatedTo,
-  kinStay,
+  sharesPathPrefix,
   movesFull,
   notRoot,
   notSettled,
@@ -12,50 +12,50 @@ import {
 } from './refused-journey.ts'
 import { threadLost } from './station.ts'
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
-import type { Crew } from './crew.ts'
-import type { HeadOffice } from './head-office.ts'
+import type { WorkerPool } from './crew.ts'
+import type { NodeDirectory } from './head-office.ts'
 import type { HomeEntry } from './homes.ts'
-import type { MoveOrder, MoveOutcome } from './orders.ts'
-import type { Returns } from './returns.ts'
+import type { ThreadMoveRequest, MoveOutcome } from './orders.ts'
+import type { Respawner } from './returns.ts'
 
 /** Default time that a move waits for running handlers. */
 export const moveDeadlineMsDefault = 5_000
 
 /** The target of a move: a node, a thread, or both. `signal` cancels a node move until it commits. */
-export type MoveWish = { readonly deadlineMs?: number } & (
+export type MoveTarget = { readonly deadlineMs?: number } & (
   | { readonly node: string; readonly thread?: number; readonly signal?: CancelSignal }
   | { readonly node?: undefined; readonly thread: number }
 )
 
-export interface JourneyParts {
-  readonly office: HeadOffice
-  readonly crew: Crew
-  readonly returns: Returns
+export interface ThreadMovesDeps {
+  readonly office: NodeDirectory
+  readonly crew: WorkerPool
+  readonly returns: Respawner
   nowMs(): number
   isHosted(definition: string): boolean
-  leave(thread: number, order: MoveOrder): Promise<MoveOutcome>
+  leave(thread: number, order: ThreadMoveRequest): Promise<MoveOutcome>
 }
 
-export type MoveManner = Pick<MoveOrder, 'deadlineMs' | 'isPassing'>
+export type ThreadMoveOptions = Pick<ThreadMoveRequest, 'deadlineMs' | 'isPassing'>
 
-export interface Journey {
+export interface ThreadMovePlan {
   readonly entry: HomeEntry
   readonly target: number
 }
 
-export class Journeys {
-  readonly #parts: JourneyParts
+export class ThreadMoves {
+  readonly #deps: ThreadMovesDeps
 
-  constructor(parts: JourneyParts) {
-    this.#parts = parts
+  constructor(deps: ThreadMovesDeps) {
+    this.#deps = deps
   }
 
   /**
    * Moves a root and all below it to another thread.
    * @throws {Fault} `actor-unknown` `thread-unknown` `move-refused` `moves-full`, and those of the move itself
    */
-  async move(path: string, slot: number, { deadlineMs, isPassing }: MoveManner): Promise<MoveOutcome> {
-    const { office, leave, nowMs } = this.#parts
+  async move(path: string, slot: number, { deadlineMs, isPassing }: ThreadMoveOptions): Promise<MoveOutcome> {
+    const { office, leave, nowMs } = this.#deps
     const { entry, target } = this.plan(path, slot)
     if (target === entry.thread) return { actors: 0, pausedMs: 0 }
     const decision = office.decisions.begin()
@@ -80,8 +80,8 @@ export class Journeys {
   }
 
   /** @throws {Fault} `actor-unknown` `thread-unknown` `move-refused` */
-  plan(path: string, slot: number): Journey {
-    const { crew, isHosted } = this.#parts
+  plan(path: string, slot: number): ThreadMovePlan {
+    const { crew, isHosted } = this.#deps
     const entry = this.movable(path)
     const member = slot === 0 ? undefined : crew.inSlot(slot)
     const target = slot === 0 ? 0 : member?.id
@@ -97,25 +97,25 @@ export class Journeys {
    * @throws {Fault} `actor-unknown` `move-refused`
    */
   movable(path: string): HomeEntry {
-    const { homes } = this.#parts.office
+    const { homes } = this.#deps.office
     const entry = homes.get(path)
     if (entry === undefined) {
       const under = homes.under(path)
       throw under === undefined ? actorUnknown(path) : notRoot(path, under.top)
     }
-    const [kin] = homes.kinOf(path)
-    if (kin !== undefined) throw kinStay(path, kin.top)
-    if (entry.trial !== undefined) throw notSettled(path, 'returning')
+    const [kin] = homes.colocatedWith(path)
+    if (kin !== undefined) throw sharesPathPrefix(path, kin.top)
+    if (entry.respawnAttempt !== undefined) throw notSettled(path, 'returning')
     if (entry.state === 'settled') return entry
     throw notSettled(path, entry.state)
   }
 
   #ended(entry: HomeEntry): void {
-    const { office, crew, returns } = this.#parts
+    const { office, crew, returns } = this.#deps
     entry.move = undefined
     if (office.homes.get(entry.top) !== entry) return
     if (entry.thread === 0 || crew.member(entry.thread) !== undefined) entry.settle()
-    else if (entry.isEntity) office.ends(entry, NODE_LOST)
-    else void returns.take([entry], { kind: 'shared', slot: 0 }, threadLost(entry.thread, 'continue'))
+    else if (entry.isEntity) office.abandon(entry, NODE_LOST)
+    else void returns.recover([entry], { kind: 'shared', slot: 0 }, threadLost(entry.thread, 'continue'))
   }
 }

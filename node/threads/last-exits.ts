@@ -8,20 +8,20 @@ export class LastExits {
   /** By path, oldest first. */
   readonly #exits = new Map<string, Exit>()
 
-  at(top: string): Exit | undefined {
-    return this.#exits.get(top)
+  at(rootPath: string): Exit | undefined {
+    return this.#exits.get(rootPath)
   }
 
-  note(top: string, exit: Exit): void {
-    this.#exits.delete(top)
-    this.#exits.set(top, exit)
+  record(rootPath: string, exit: Exit): void {
+    this.#exits.delete(rootPath)
+    this.#exits.set(rootPath, exit)
     const [oldest] = this.#exits.keys()
     if (this.#exits.size > exitsKeptMax && oldest !== undefined) this.#exits.delete(oldest)
   }
 
   /** Called when a new root takes the path. */
-  forget(top: string): void {
-    this.#exits.delete(top)
+  forget(rootPath: string): void {
+    this.#exits.delete(rootPath)
   }
 
   /** Called when other nodes have taken over the roots, which makes local exits stale. */

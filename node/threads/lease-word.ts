@@ -3,7 +3,7 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { Runnable, Scheduler } from '../../runtime/scheduler.ts'
 
 /** How often a frozen worker checks for renewal: about a fifth of a heartbeat. */
-export const leaseLookMs = 20
+export const leasePollMs = 20
 
 const state = 0
 const until = 1
@@ -14,7 +14,7 @@ const states = { never: 0, until: 1 } as const
  * expiry is the low 32 bits of the main thread's clock in milliseconds; the comparison wraps after a suspension of
  * 24.8 days.
  */
-export class LeaseWord {
+export class SharedLease {
   readonly words: Int32Array
 
   /** @param words an existing shared array; a new lease starts revoked */
@@ -40,26 +40,26 @@ export class LeaseWord {
 }
 
 /** Freezes the scheduler when the lease expires and resumes it on renewal. */
-export function obeyLease<R extends Runnable>(
-  word: LeaseWord,
+export function enforceLease<R extends Runnable>(
+  lease: SharedLease,
   scheduler: Scheduler<R>,
   clock: Clock,
   aheadMs: number,
 ): void {
-  const mayAct = (): boolean => word.holds(clock.now() + aheadMs)
-  let isLooking = false
-  const look = (): void => {
-    clock.alarm(clock.now() + leaseLookMs, () => {
-      if (!mayAct()) return look()
-      isLooking = false
+  const mayAct = (): boolean => lease.holds(clock.now() + aheadMs)
+  let isPolling = false
+  const poll = (): void => {
+    clock.alarm(clock.now() + leasePollMs, () => {
+      if (!mayAct()) return poll()
+      isPolling = false
       scheduler.thaw()
     })
   }
   scheduler.guard(() => {
     const may = mayAct()
-    if (may || isLooking) return may
-    isLooking = true
-    look()
+    if (may || isPolling) return may
+    isPolling = true
+    poll()
     return false
   })
 }

@@ -1,30 +1,30 @@
 // Loads modules on all threads before their definitions can be spawned.
 import { Fault } from '../../runtime/fault.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
-import type { Crew, Member } from './crew.ts'
-import type { Definitions, Prepared } from '../definitions.ts'
+import type { WorkerPool, PoolWorker } from './crew.ts'
+import type { Definitions, PreparedModule } from '../definitions.ts'
 
-export interface LoadingParts {
+export interface ModuleLoaderDeps {
   readonly definitions: Definitions
-  readonly crew: Crew
+  readonly crew: WorkerPool
   /** Has one thread load a module. */
   load(thread: number, url: string): Promise<unknown>
 }
 
-export class Loading {
-  readonly #parts: LoadingParts
+export class ModuleLoader {
+  readonly #deps: ModuleLoaderDeps
   /** The modules that all threads have loaded. */
   readonly #hosted: Set<string>
 
   /** Construct before the workers start: they begin with the modules already loaded here. */
-  constructor(parts: LoadingParts) {
-    this.#parts = parts
-    this.#hosted = new Set(parts.definitions.sources())
+  constructor(deps: ModuleLoaderDeps) {
+    this.#deps = deps
+    this.#hosted = new Set(deps.definitions.sources())
   }
 
   /** Whether the threads have loaded it. Its module counts, not its name: a program may have another definition of that name. */
   isHosted(name: string, definition?: ActorDefinition): boolean {
-    const { definitions } = this.#parts
+    const { definitions } = this.#deps
     const source = definitions.sourceOf(name)
     if (source === undefined || !this.#hosted.has(source)) return false
     return definition === undefined || definitions.find(name) === definition
@@ -35,15 +35,15 @@ export class Loading {
    * @throws {Fault} the first fault of `Definitions.load`, naming the thread
    */
   async load(file: string): Promise<string[]> {
-    const prepared = await this.#parts.definitions.prepare(file)
+    const prepared = await this.#deps.definitions.prepare(file)
     const names = await this.#loadEverywhere(prepared)
     this.#hosted.add(prepared.url)
     return names
   }
 
   /** Registers the definitions last, so that none can be spawned before every thread has it. */
-  async #loadEverywhere(prepared: Prepared): Promise<string[]> {
-    const { crew, load } = this.#parts
+  async #loadEverywhere(prepared: PreparedModule): Promise<string[]> {
+    const { crew, load } = this.#deps
     const done = new Set<number>()
     for (;;) {
       const missing = crew.members.filter(({ id, isLost }) => !isLost && !done.has(id))
@@ -55,7 +55,7 @@ export class Loading {
   }
 }
 
-async function loadIn({ slot }: Member, load: () => Promise<unknown>): Promise<void> {
+async function loadIn({ slot }: PoolWorker, load: () => Promise<unknown>): Promise<void> {
   try {
     await load()
   } catch (error) {

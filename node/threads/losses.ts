@@ -1,57 +1,57 @@
 // Handles the loss of a thread: settles its moves, notifies the other threads, and respawns or ends its roots.
 import { NODE_LOST } from '../../runtime/exit.ts'
-import type { Crew, Member } from './crew.ts'
+import type { WorkerPool, PoolWorker } from './crew.ts'
 import type { Fault } from '../../runtime/fault.ts'
-import type { HeadOffice } from './head-office.ts'
+import type { NodeDirectory } from './head-office.ts'
 import type { HomeEntry } from './homes.ts'
 import type { Host } from '../../runtime/cell.ts'
-import type { JournalDesk } from './journal-desk.ts'
-import type { Resident } from './resident.ts'
-import type { Returns } from './returns.ts'
+import type { JournalServer } from './journal-desk.ts'
+import type { RootHost } from './resident.ts'
+import type { Respawner } from './returns.ts'
 
-export interface LossParts {
+export interface ThreadLossHandlerDeps {
   readonly host: Host
-  readonly office: HeadOffice
-  readonly crew: Crew
-  readonly resident: Resident
-  readonly returns: Returns
+  readonly office: NodeDirectory
+  readonly crew: WorkerPool
+  readonly resident: RootHost
+  readonly returns: Respawner
   /** Undefined on a node without a journal. */
-  readonly journal: JournalDesk | undefined
+  readonly journal: JournalServer | undefined
   /** Roots are not respawned during shutdown. */
   readonly isStopping: () => boolean
 }
 
-export class Losses {
-  readonly #parts: LossParts
+export class ThreadLossHandler {
+  readonly #deps: ThreadLossHandlerDeps
 
-  constructor(parts: LossParts) {
-    this.#parts = parts
+  constructor(deps: ThreadLossHandlerDeps) {
+    this.#deps = deps
   }
 
   /** Stops resolving roots to a dying thread. Its exit supplies the reason. */
   expect(thread: number): void {
-    const { crew, office } = this.#parts
+    const { crew, office } = this.#deps
     for (const entry of office.homes.on(thread)) if (entry.state === 'settled') entry.state = 'returning'
     const member = crew.member(thread)
     if (member !== undefined) crew.expectEnd(member)
   }
 
   /** Resolves once all roots of the lost thread have respawned or ended. */
-  async take(member: Member, why: Fault): Promise<void> {
-    const { host, office, crew, returns } = this.#parts
+  async handle(member: PoolWorker, why: Fault): Promise<void> {
+    const { host, office, crew, returns } = this.#deps
     host.events.emit('thread-lost', { path: `thread ${member.slot}` }, why)
-    const entries = this.#sort(member)
-    this.#tell(member)
+    const entries = this.#lostRoots(member)
+    this.#notifyLoss(member)
     // Moving roots are handled when their move finishes.
     const staying = entries.filter(({ move }) => move === undefined)
-    if (this.#parts.isStopping()) {
-      for (const entry of entries) office.ends(entry, NODE_LOST)
+    if (this.#deps.isStopping()) {
+      for (const entry of entries) office.abandon(entry, NODE_LOST)
       return
     }
     crew.replace(member)
     // Entities are reactivated by their next message.
-    for (const entry of staying) if (entry.isEntity) office.ends(entry, NODE_LOST)
-    await returns.take(
+    for (const entry of staying) if (entry.isEntity) office.abandon(entry, NODE_LOST)
+    await returns.recover(
       staying.filter(({ isEntity }) => !isEntity),
       member,
       why,
@@ -59,10 +59,10 @@ export class Losses {
   }
 
   /** The roots still hosted on the thread when it was lost. */
-  #sort(member: Member): HomeEntry[] {
-    const { homes, watches } = this.#parts.office
+  #lostRoots(member: PoolWorker): HomeEntry[] {
+    const { homes, watches } = this.#deps.office
     const { placed = [], starting = [] } = Object.groupBy(homes.on(member.id), (entry) =>
-      comesBack(entry) ? 'placed' : 'starting',
+      isRecoverable(entry) ? 'placed' : 'starting',
     )
     for (const entry of starting) entry.state = 'starting'
     const entries = placed.filter((entry) => !this.#hasLeft(entry))
@@ -73,16 +73,16 @@ export class Losses {
   }
 
   /** Notifies everything that may be waiting for the thread. */
-  #tell({ id }: Member): void {
-    const { crew, journal, office, resident } = this.#parts
-    for (const other of crew.members) resident.station.control(other.id, 'lost', id)
-    resident.station.threadLost(id)
+  #notifyLoss({ id }: PoolWorker): void {
+    const { crew, journal, office, resident: rootHost } = this.#deps
+    for (const other of crew.members) rootHost.station.control(other.id, 'lost', id)
+    rootHost.station.threadLost(id)
     journal?.threadLost(id, (path) => office.homes.under(path)?.thread)
   }
 
   /** A move that committed before its source died stays committed. */
   #hasLeft(entry: HomeEntry): boolean {
-    const { decisions, homes } = this.#parts.office
+    const { decisions, homes } = this.#deps.office
     const { move } = entry
     if (move === undefined || decisions.abort(move) === 'aborted') return false
     homes.change(entry, move.home.epoch, move.target)
@@ -91,6 +91,6 @@ export class Losses {
 }
 
 /** A root that is still starting fails its spawn call instead. An inherited root has no such caller. */
-function comesBack({ hasStarted, isInherited, move }: HomeEntry): boolean {
+function isRecoverable({ hasStarted, isInherited, move }: HomeEntry): boolean {
   return hasStarted || isInherited || move !== undefined
 }

@@ -1,38 +1,38 @@
 // Builds the capture and restore contexts that reconnect watches, asks and refs across a move.
-import { Far } from '../../runtime/far.ts'
+import { RemoteAddress } from '../../runtime/far.ts'
 import { refAt } from '../../runtime/ref.ts'
 import type { CaptureContext } from '../../runtime/capture.ts'
 import type { Origin } from '../../runtime/envelope.ts'
 import type { RestoreContext } from '../../runtime/furnish.ts'
-import type { Resident } from './resident.ts'
+import type { RootHost } from './resident.ts'
 
 /** @param originOf serializes the reply address of a pending ask */
-export function captureContextOf(resident: Resident, originOf: (origin: Origin) => unknown): CaptureContext {
-  const { host } = resident.station.runtime
+export function captureContextOf(rootHost: RootHost, originOf: (origin: Origin) => unknown): CaptureContext {
+  const { host } = rootHost.station.runtime
   return {
     origin: originOf,
-    watchedBy: (cell, token, hear) => resident.handWatchOver(cell, token, hear),
-    watches: (path, target) => resident.watchFor(path, target),
+    watchedBy: (cell, token, hear) => rootHost.handWatchOver(cell, token, hear),
+    watches: (path, target) => rootHost.watchFor(path, target),
     signal: (path, signal) => {
-      if (signal.type === 'down') resident.tellEnd(path, signal.ref.path, signal.exit)
+      if (signal.type === 'down') rootHost.tellEnd(path, signal.ref.path, signal.exit)
     },
     offer: (envelope, timeoutMs) => {
-      const to = new Far(envelope.to.path)
-      return host.elsewhere?.offer(to, envelope, timeoutMs) ?? Promise.resolve()
+      const to = new RemoteAddress(envelope.to.path)
+      return host.remoting?.offer(to, envelope, timeoutMs) ?? Promise.resolve()
     },
   }
 }
 
 /** @param originOf deserializes that reply address */
-export function restoreContextOf(resident: Resident, originOf: (data: unknown) => Origin): RestoreContext {
-  const { definitions } = resident
-  const { host } = resident.station.runtime
+export function restoreContextOf(rootHost: RootHost, originOf: (data: unknown) => Origin): RestoreContext {
+  const { definitions } = rootHost
+  const { host } = rootHost.station.runtime
   return {
     definitionOf: (name) => definitions.get(name),
     origin: originOf,
-    party: (path) => new Far(path),
+    party: (path) => new RemoteAddress(path),
     ref: (path) => refAt(host, path),
-    watches: (cell, path) => resident.watch(path, { path: cell.path }),
-    watched: (cell) => resident.report(cell),
+    watches: (cell, path) => rootHost.watch(path, { path: cell.path }),
+    watched: (cell) => rootHost.report(cell),
   }
 }

@@ -2,9 +2,9 @@
 import type { DeadReason } from '../../runtime/dead-letters.ts'
 import type { Exit } from '../../runtime/exit.ts'
 import type { Home } from '../../transports/link/record.ts'
-import type { FarWatcher } from './watch-broker.ts'
+import type { RemoteWatcher } from './watch-broker.ts'
 
-export interface Office {
+export interface DirectoryClient {
   /** Resolves a path; undefined if no root is a prefix of it. May call back synchronously. */
   resolve(path: string, answer: (home: Home | undefined) => void): void
   /**
@@ -12,14 +12,14 @@ export interface Office {
    * an unknown path.
    */
   awaken(path: string, waitMs: number, answer: (found: Home | DeadReason | undefined) => void): void
-  watch(path: string, watcher: FarWatcher): void
-  unwatch(path: string, watcher: FarWatcher): void
+  watch(path: string, watcher: RemoteWatcher): void
+  unwatch(path: string, watcher: RemoteWatcher): void
   /** Reports the exit of an observed actor. */
   ended(path: string, exit: Exit): void
   /** Delivers an exit to a watching actor, wherever it runs. */
   tellEnd(watcher: string, path: string, exit: Exit): void
   /** Reports that a root can receive messages. */
-  placed(top: string): void
+  placed(rootPath: string): void
   /** A root has ended. */
   gone(home: Home, exit: Exit): void
 }

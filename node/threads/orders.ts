@@ -1,21 +1,21 @@
 // The RPC protocol between the threads of a node.
 import type { Exit } from '../../runtime/exit.ts'
-import type { FarChild } from '../../runtime/abroad.ts'
+import type { RemoteChild } from '../../runtime/abroad.ts'
 import type { Fault, FaultRecord } from '../../runtime/fault.ts'
 import type { Claim, JournalHead } from '../../runtime/journal.ts'
 import type { Captured } from '../../runtime/captured.ts'
 import type { Home } from '../../transports/link/record.ts'
-import type { VerbOrder } from '../verbs/verb-order.ts'
+import type { CommandRequest } from '../verbs/verb-order.ts'
 import type { DeadReason } from '../../runtime/dead-letters.ts'
-import type { WardFacts } from '../entities/ward-facts.ts'
-import type { Books } from './books.ts'
+import type { ActivationStats } from '../entities/ward-facts.ts'
+import type { ThreadCounters } from './books.ts'
 import type { RecordBatch } from './record-batch.ts'
-import type { Shares } from './shares.ts'
-import type { SpawnOrder } from './spawn-order.ts'
-import type { Survey } from './survey.ts'
-import type { FarWatcher } from './watch-broker.ts'
+import type { ThreadLoad } from './shares.ts'
+import type { RootSpawnRequest } from './spawn-order.ts'
+import type { PreflightReport } from './survey.ts'
+import type { RemoteWatcher } from './watch-broker.ts'
 
-export interface MoveOrder {
+export interface ThreadMoveRequest {
   /** The source home. */
   readonly home: Home
   readonly target: number
@@ -38,16 +38,19 @@ export interface MoveOutcome {
 }
 
 /** Request and response types by method. */
-export interface Calls extends JournalCalls {
+export interface ThreadCalls extends JournalCalls {
   /** Spawns a root; responds when its start has finished. */
-  spawn: { readonly input: SpawnOrder; readonly answer: null }
+  spawn: { readonly input: RootSpawnRequest; readonly answer: null }
   /** Moves a root away; responds on commit or abort. */
-  leave: { readonly input: MoveOrder; readonly answer: MoveOutcome }
+  leave: { readonly input: ThreadMoveRequest; readonly answer: MoveOutcome }
   /** Runs the preflight check for a move. */
-  survey: { readonly input: { readonly path: string; readonly isWeighed: boolean }; readonly answer: Survey }
+  survey: {
+    readonly input: { readonly path: string; readonly isWeighed: boolean }
+    readonly answer: PreflightReport
+  }
   /** Restores a moved root; success means that the move committed. */
   arrive: {
-    readonly input: { readonly order: MoveOrder; readonly captured: Captured }
+    readonly input: { readonly order: ThreadMoveRequest; readonly captured: Captured }
     readonly answer: null
   }
   /** Imports a module. */
@@ -57,7 +60,10 @@ export interface Calls extends JournalCalls {
   /** Liveness probe. */
   ping: { readonly input: null; readonly answer: null }
   /** Main thread only: spawns a root on another node. */
-  'start-far': { readonly input: { readonly child: FarChild; readonly owner: string }; readonly answer: null }
+  'start-far': {
+    readonly input: { readonly child: RemoteChild; readonly owner: string }
+    readonly answer: null
+  }
   /** Main thread only: resolves a path. */
   resolve: { readonly input: string; readonly answer: Home | null }
   /** Main thread only: activates an entity. */
@@ -70,13 +76,13 @@ export interface Calls extends JournalCalls {
   /** Passivates the eligible entities of these shards. */
   lull: { readonly input: readonly number[]; readonly answer: null }
   /** Reports active entities by type. */
-  wards: { readonly input: null; readonly answer: readonly WardFacts[] }
+  wards: { readonly input: null; readonly answer: readonly ActivationStats[] }
   /** Runs an admin command on this thread; returns JSON text. */
-  verb: { readonly input: VerbOrder; readonly answer: string }
+  verb: { readonly input: CommandRequest; readonly answer: string }
   /** Returns the message counters. */
-  books: { readonly input: null; readonly answer: Books }
+  books: { readonly input: null; readonly answer: ThreadCounters }
   /** Returns the load per root. */
-  shares: { readonly input: null; readonly answer: Shares }
+  shares: { readonly input: null; readonly answer: ThreadLoad }
 }
 
 /** Methods served by `JournalServer`; see `Journal`. */
@@ -117,15 +123,15 @@ interface JournalCalls {
 }
 
 /** One-way messages by method. */
-export interface Notes {
+export interface ThreadNotifications {
   /** The worker's startup result. */
   ready: { readonly fault: FaultRecord | null }
   /** A root can receive messages. */
   placed: string
   /** A root has ended. */
   gone: { readonly home: Home; readonly exit: Exit }
-  watch: { readonly path: string; readonly watcher: FarWatcher }
-  unwatch: { readonly path: string; readonly watcher: FarWatcher }
+  watch: { readonly path: string; readonly watcher: RemoteWatcher }
+  unwatch: { readonly path: string; readonly watcher: RemoteWatcher }
   /** Requests an exit report. Between nodes, `id` identifies the request and `claim` the incarnation. */
   observe: { readonly path: string; readonly id: number; readonly claim?: number | undefined }
   /** The entity has no remote watchers left and may passivate. */

@@ -20,7 +20,7 @@ export type Place =
   | { readonly near: Pick<Ref, 'path'> }
 
 /** A `Place` with the ref reduced to its path. */
-export type PlaceWish =
+export type PlaceRequest =
   | 'auto'
   | 'main'
   | 'dedicated'
@@ -41,7 +41,7 @@ export interface ThreadFacts {
 }
 
 /** An existing root whose path is a prefix or an extension of the new root's. */
-export interface Kin {
+export interface ColocatedRoot {
   readonly path: string
   readonly slot: number
 }
@@ -53,7 +53,7 @@ export interface PlaceFacts {
   readonly isHosted: boolean
   /** All worker threads; none if the node was started without. */
   readonly threads: readonly ThreadFacts[]
-  readonly kin: readonly Kin[]
+  readonly kin: readonly ColocatedRoot[]
   /** Slot of the `near` actor; undefined if it does not exist. */
   readonly nearSlot?: number | undefined
 }
@@ -69,22 +69,22 @@ export type Placement =
  * workers.
  * @returns a fault instead of a place: `place-split` `place-invalid` `thread-unknown` `actor-unknown`
  */
-export function place(wish: PlaceWish, facts: PlaceFacts): Placement | Fault {
-  const wished = wish === 'auto' ? undefined : wishedPlace(wish, facts)
-  if (Fault.is(wished)) return wished
+export function place(request: PlaceRequest, facts: PlaceFacts): Placement | Fault {
+  const requested = request === 'auto' ? undefined : requestedPlace(request, facts)
+  if (Fault.is(requested)) return requested
   const kin = facts.kin[0]
   const apart = facts.kin.find(({ slot }) => slot !== kin?.slot)
-  if (kin !== undefined && apart !== undefined) return parted(facts, `${shown(kin)} and ${shown(apart)}`)
+  if (kin !== undefined && apart !== undefined) return splitFault(facts, `${shown(kin)} and ${shown(apart)}`)
   if (kin !== undefined && kin.slot !== 0 && !facts.isHosted)
-    return parted(facts, `${shown(kin)}, where its definition is not loaded`)
-  if (wished === undefined) return kin === undefined ? roomiest(facts) : beside(kin)
-  if (kin === undefined) return wished
-  if ('slot' in wished && wished.slot === kin.slot) return wished
-  return parted(facts, `${shown(kin)}, but ${wished.why}`)
+    return splitFault(facts, `${shown(kin)}, where its definition is not loaded`)
+  if (requested === undefined) return kin === undefined ? leastLoaded(facts) : colocateWith(kin)
+  if (kin === undefined) return requested
+  if ('slot' in requested && requested.slot === kin.slot) return requested
+  return splitFault(facts, `${shown(kin)}, but ${requested.why}`)
 }
 
 /** Reads the option `place`. @throws {Fault} `place-invalid` */
-export function readPlace(value: unknown): PlaceWish {
+export function readPlace(value: unknown): PlaceRequest {
   if (value === undefined || value === 'auto') return 'auto'
   if (value === 'main' || value === 'dedicated') return value
   if (typeof value === 'object' && value !== null) {
@@ -102,18 +102,18 @@ export function readPlace(value: unknown): PlaceWish {
   })
 }
 
-function wishedPlace(wish: Exclude<PlaceWish, 'auto'>, facts: PlaceFacts): Placement | Fault {
-  if (wish === 'main') return { slot: 0, why: 'the main thread was asked for' }
-  if (wish === 'dedicated') return dedicated(facts)
-  if ('near' in wish) {
+function requestedPlace(request: Exclude<PlaceRequest, 'auto'>, facts: PlaceFacts): Placement | Fault {
+  if (request === 'main') return { slot: 0, why: 'the main thread was asked for' }
+  if (request === 'dedicated') return dedicated(facts)
+  if ('near' in request) {
     const slot = facts.nearSlot
     if (slot !== undefined)
-      return hosted(slot, `"${wish.near}" lives in ${threadText(slot)}, and near it was asked for`, facts)
-    return new Fault('actor-unknown', `Cannot place "${facts.path}" near "${wish.near}": no such actor`, {
+      return hosted(slot, `"${request.near}" lives in ${threadText(slot)}, and near it was asked for`, facts)
+    return new Fault('actor-unknown', `Cannot place "${facts.path}" near "${request.near}": no such actor`, {
       hint: 'Spawn that one first, or place it elsewhere.',
     })
   }
-  const { thread } = wish
+  const { thread } = request
   const found = facts.threads.find(({ slot }) => slot === thread)
   if (thread !== 0 && found === undefined) return unknown(thread, facts)
   if (found?.status === 'dedicated')
@@ -138,7 +138,7 @@ function hosted(slot: number, why: string, facts: PlaceFacts): Placement | Fault
 }
 
 /** Scores both root count and utilization, because the load of new roots has not been measured yet. */
-function roomiest(facts: PlaceFacts): Placement {
+function leastLoaded(facts: PlaceFacts): Placement {
   const { threads } = facts
   if (threads.length === 0) return { slot: 0, why: 'the node has no threads' }
   if (!facts.isHosted) return { slot: 0, why: 'its definition is not loaded in the threads' }
@@ -164,11 +164,11 @@ function loadOf(share: number): number {
   return Number.isNaN(share) ? 1 : Math.min(1, Math.max(0, share))
 }
 
-function beside(kin: Kin): Placement {
+function colocateWith(kin: ColocatedRoot): Placement {
   return { slot: kin.slot, why: `it shares a path with ${shown(kin)}` }
 }
 
-function parted(facts: PlaceFacts, how: string): Fault {
+function splitFault(facts: PlaceFacts, how: string): Fault {
   return new Fault(
     'place-split',
     `Cannot place "${facts.path}": it shares a path, and so a thread, with ${how}`,
@@ -197,7 +197,7 @@ function unknown(thread: number, facts: PlaceFacts): Fault {
   )
 }
 
-function shown({ path, slot }: Kin): string {
+function shown({ path, slot }: ColocatedRoot): string {
   return `"${path}" in ${threadText(slot)}`
 }
 

@@ -4,54 +4,54 @@ import { Fault } from '../../runtime/fault.ts'
 import { findHogs } from './quarantine.ts'
 import { ratesOf } from './root-rates.ts'
 import type { Host } from '../../runtime/cell.ts'
-import type { Crew } from './crew.ts'
+import type { WorkerPool } from './crew.ts'
 import type { Hog, QuarantinePolicy } from './quarantine.ts'
-import type { ThreadShares } from './root-rates.ts'
-import type { Shares } from './shares.ts'
+import type { ThreadLoadSample } from './root-rates.ts'
+import type { ThreadLoad } from './shares.ts'
 
 /** A root must exceed the threshold in every sample of the window. */
-const looksInTime = 4
+const samplesPerWindow = 4
 /** Minimum sampling interval; each sample visits all actors. */
-const lookMsMin = 250
+const sampleMsMin = 250
 
-export interface QuarantineParts {
+export interface QuarantineDeps {
   readonly host: Host
-  readonly crew: Crew
+  readonly crew: WorkerPool
   readonly policy: QuarantinePolicy
   /**
    * Fetches a thread's load per root.
    * @throws {Fault} `thread-lost`
    */
-  shares(thread: number): Promise<Shares>
+  shares(thread: number): Promise<ThreadLoad>
   move(path: string, slot: number): Promise<unknown>
 }
 
-export class QuarantineWatch {
-  readonly #parts: QuarantineParts
-  readonly #lookMs: number
-  readonly #next: Deadline = new Deadline(() => void this.#look())
-  #seen: readonly ThreadShares[] = []
+export class QuarantineMonitor {
+  readonly #deps: QuarantineDeps
+  readonly #intervalMs: number
+  readonly #next: Deadline = new Deadline(() => void this.#sample())
+  #seen: readonly ThreadLoadSample[] = []
   #since: ReadonlyMap<string, number> = new Map()
   #isClosed = false
 
-  constructor(parts: QuarantineParts) {
-    this.#parts = parts
-    this.#lookMs = Math.max(lookMsMin, parts.policy.forMs / looksInTime)
+  constructor(deps: QuarantineDeps) {
+    this.#deps = deps
+    this.#intervalMs = Math.max(sampleMsMin, deps.policy.forMs / samplesPerWindow)
     this.#wait()
   }
 
   close(): void {
     this.#isClosed = true
-    this.#parts.host.timers.remove(this.#next)
+    this.#deps.host.timers.remove(this.#next)
   }
 
   #wait(): void {
-    const { timers, clock } = this.#parts.host
-    if (!this.#isClosed) timers.add(this.#next, clock.now() + this.#lookMs)
+    const { timers, clock } = this.#deps.host
+    if (!this.#isClosed) timers.add(this.#next, clock.now() + this.#intervalMs)
   }
 
-  async #look(): Promise<void> {
-    const { policy, host } = this.#parts
+  async #sample(): Promise<void> {
+    const { policy, host } = this.#deps
     try {
       const seen = await this.#sharesOfAll()
       const { hogs, since } = findHogs(ratesOf(this.#seen, seen), this.#since, {
@@ -61,7 +61,7 @@ export class QuarantineWatch {
       this.#seen = seen
       this.#since = since
       // Move sequentially, since each move pauses a root.
-      for (const hog of hogs) if (!this.#isClosed) await this.#sendAway(hog)
+      for (const hog of hogs) if (!this.#isClosed) await this.#quarantine(hog)
     } catch (error) {
       // Thread loss is handled elsewhere; retry at the next sample.
       if (!Fault.is(error)) throw error
@@ -70,14 +70,14 @@ export class QuarantineWatch {
   }
 
   /** Samples shared threads only. */
-  async #sharesOfAll(): Promise<ThreadShares[]> {
-    const { crew, shares } = this.#parts
+  async #sharesOfAll(): Promise<ThreadLoadSample[]> {
+    const { crew, shares } = this.#deps
     const asked = crew.serving.filter(({ kind, isReady }) => kind === 'shared' && isReady)
     return await Promise.all(asked.map(async ({ slot, id }) => ({ slot, id, data: await shares(id) })))
   }
 
-  async #sendAway({ path, why }: Hog): Promise<void> {
-    const { crew, move, host } = this.#parts
+  async #quarantine({ path, why }: Hog): Promise<void> {
+    const { crew, move, host } = this.#deps
     const subject = { path }
     try {
       const known = crew.serving.find(({ kind, isLost }) => kind === 'quarantine' && !isLost)

@@ -48,10 +48,10 @@ export function findHogs(
   since: ReadonlyMap<string, number>,
   { policy, nowMs }: { readonly policy: QuarantinePolicy; readonly nowMs: number },
 ): HogSearch {
-  const crowd = new Map<number, number>()
-  for (const { slot } of roots) crowd.set(slot, (crowd.get(slot) ?? 0) + 1)
+  const rootCounts = new Map<number, number>()
+  for (const { slot } of roots) rootCounts.set(slot, (rootCounts.get(slot) ?? 0) + 1)
   const over = roots.filter(
-    ({ cpuShare, slot, moves }) => moves && cpuShare >= policy.cpuShare && (crowd.get(slot) ?? 0) > 1,
+    ({ cpuShare, slot, moves }) => moves && cpuShare >= policy.cpuShare && (rootCounts.get(slot) ?? 0) > 1,
   )
   const next = new Map(over.map(({ path }) => [path, since.get(path) ?? nowMs]))
   const hogs = over.flatMap(({ path, cpuShare }) => {
@@ -73,8 +73,8 @@ export function readQuarantine(value: unknown): QuarantinePolicy | undefined {
   const share = numberIn(cpuShare, { min: cpuShareMin, max: 1 })
   const ms = numberIn(forMs, { min: forMsMin, max: forMsMax })
   if (share !== undefined && ms !== undefined) return { cpuShare: share, forMs: ms }
-  const [name, flaw] = share === undefined ? ['cpuShare', cpuShare] : ['forMs', forMs]
-  const text = typeof flaw === 'number' ? String(flaw) : `a ${typeof flaw}`
+  const [name, problem] = share === undefined ? ['cpuShare', cpuShare] : ['forMs', forMs]
+  const text = typeof problem === 'number' ? String(problem) : `a ${typeof problem}`
   const bounds = share === undefined ? `${cpuShareMin} to 1` : `${forMsMin} to ${forMsMax} ms`
   throw new Fault(
     'quarantine-invalid',

@@ -1,6 +1,6 @@
 // Pure planner for moving roots between threads.
-import { BalanceBoard } from './balance-board.ts'
-import type { BalanceFacts, BalanceRoot, TalkRate } from './balance-board.ts'
+import { LoadModel } from './balance-board.ts'
+import type { BalanceFacts, BalanceRoot, TrafficRate } from './balance-board.ts'
 
 /** Maximum moves per plan. Each pauses a root, and their effect should be measured before planning more. */
 const movesMaxDefault = 10
@@ -45,21 +45,21 @@ export interface PlannedMove {
 export function planMoves(goal: Goal, facts: BalanceFacts, options: BalanceOptions = {}): PlannedMove[] {
   const tolerance = options.toleranceShare ?? toleranceShareDefault
   const recoveryMs = options.recoveryMs ?? recoveryMsDefault
-  const board = new BalanceBoard(facts)
+  const model = new LoadModel(facts)
   const free = new Set(
     facts.roots.filter(
       ({ slot, moves, movedMs }) =>
-        moves && board.has(slot) && (movedMs === undefined || facts.nowMs >= movedMs + recoveryMs),
+        moves && model.has(slot) && (movedMs === undefined || facts.nowMs >= movedMs + recoveryMs),
     ),
   )
   const plan: PlannedMove[] = []
   while (plan.length < (options.movesMax ?? movesMaxDefault)) {
     const next =
       goal === 'spread'
-        ? spreading(board, free, tolerance)
-        : joining(board, { free, tolerance, talk: facts.talk })
+        ? nextSpreadMove(model, free, tolerance)
+        : nextAffinityMove(model, { free, tolerance, talk: facts.talk })
     if (next === undefined) break
-    board.move(next.root, next.to)
+    model.move(next.root, next.to)
     free.delete(next.root)
     const { root, from, to, gain, why } = next
     plan.push({ path: root.path, from, to, gain, why })
@@ -69,7 +69,7 @@ export function planMoves(goal: Goal, facts: BalanceFacts, options: BalanceOptio
 
 /** How far the busiest and the idlest thread are apart. */
 export function imbalance(facts: BalanceFacts): number {
-  return new BalanceBoard(facts).imbalance
+  return new LoadModel(facts).imbalance
 }
 
 interface Candidate {
@@ -81,28 +81,28 @@ interface Candidate {
 }
 
 /** Picks a move from the busiest possible source to the idlest possible target. */
-function spreading(
-  board: BalanceBoard,
+function nextSpreadMove(
+  model: LoadModel,
   free: ReadonlySet<BalanceRoot>,
   tolerance: number,
 ): Candidate | undefined {
-  const slots = board.slotsByLoad()
+  const slots = model.slotsByLoad()
   for (const from of slots.toReversed()) {
-    const roots = [...free].filter((root) => board.slotOf(root.path) === from)
+    const roots = [...free].filter((root) => model.slotOf(root.path) === from)
     for (const to of slots) {
-      const gap = board.load(from) - board.load(to)
+      const gap = model.load(from) - model.load(to)
       if (gap <= tolerance) break
-      const root = bestToGive(board, roots, { from, to, gap, gainMin: tolerance * gainOfTolerance })
+      const root = bestToGive(model, roots, { from, to, gap, gainMin: tolerance * gainOfTolerance })
       if (root === undefined) continue
-      const why = `thread ${from} is ${percent(board.load(from))} busy, thread ${to} ${percent(board.load(to))}; it takes ${percent(board.loadOf(root))}`
-      return { root, from, to, gain: relief(board.loadOf(root), gap), why }
+      const why = `thread ${from} is ${percent(model.load(from))} busy, thread ${to} ${percent(model.load(to))}; it takes ${percent(model.loadOf(root))}`
+      return { root, from, to, gain: relief(model.loadOf(root), gap), why }
     }
   }
   return undefined
 }
 
 function bestToGive(
-  board: BalanceBoard,
+  model: LoadModel,
   roots: readonly BalanceRoot[],
   between: { readonly from: number; readonly to: number; readonly gap: number; readonly gainMin: number },
 ): BalanceRoot | undefined {
@@ -110,10 +110,10 @@ function bestToGive(
   let best: BalanceRoot | undefined
   let bestGain = 0
   for (const root of roots) {
-    const relieved = relief(board.loadOf(root), gap)
+    const relieved = relief(model.loadOf(root), gap)
     if (relieved < gainMin || relieved <= 0) continue
     // Account for the cross-thread traffic that the move adds or saves.
-    const gain = relieved + board.kept(root.path, { from, to }) * crossingShare
+    const gain = relieved + model.localityGain(root.path, { from, to }) * crossingShare
     if (gain > bestGain || (gain === bestGain && best !== undefined && root.path < best.path)) {
       best = root
       bestGain = gain
@@ -128,8 +128,8 @@ function relief(load: number, gap: number): number {
 }
 
 /** The move that keeps most messages within a thread. */
-function joining(
-  board: BalanceBoard,
+function nextAffinityMove(
+  model: LoadModel,
   {
     free,
     tolerance,
@@ -137,7 +137,7 @@ function joining(
   }: {
     readonly free: ReadonlySet<BalanceRoot>
     readonly tolerance: number
-    readonly talk: readonly TalkRate[]
+    readonly talk: readonly TrafficRate[]
   },
 ): Candidate | undefined {
   const byPath = new Map([...free].map((root) => [root.path, root]))
@@ -147,26 +147,26 @@ function joining(
       [a, b],
       [b, a],
     ] as const) {
-      const candidate = toJoin(board, byPath.get(path), { other, tolerance })
+      const candidate = affinityCandidate(model, byPath.get(path), { other, tolerance })
       if (candidate !== undefined && (best === undefined || isBetter(candidate, best))) best = candidate
     }
   }
   return best
 }
 
-function toJoin(
-  board: BalanceBoard,
+function affinityCandidate(
+  model: LoadModel,
   root: BalanceRoot | undefined,
   { other, tolerance }: { readonly other: string; readonly tolerance: number },
 ): Candidate | undefined {
-  const to = board.slotOf(other)
-  const from = root === undefined ? undefined : board.slotOf(root.path)
+  const to = model.slotOf(other)
+  const from = root === undefined ? undefined : model.slotOf(root.path)
   if (root === undefined || from === undefined || to === undefined || from === to) return undefined
-  const gain = board.kept(root.path, { from, to })
+  const gain = model.localityGain(root.path, { from, to })
   if (!(gain >= gainRateMin)) return undefined
-  const after = board.imbalanceAfter(root, to)
-  if (after > Math.max(tolerance, board.imbalance) + roundingShare) return undefined
-  const rate = Math.round(board.rateBetween(root.path, other))
+  const after = model.imbalanceAfter(root, to)
+  if (after > Math.max(tolerance, model.imbalance) + roundingShare) return undefined
+  const rate = Math.round(model.rateBetween(root.path, other))
   const why = `it and "${other}" in thread ${to} send each other ${rate} messages/s; ${Math.round(gain)} fewer cross in all`
   return { root, from, to, gain, why }
 }

@@ -26,17 +26,17 @@ export function actorUnknown(path: string): Fault {
   })
 }
 
-export function notRoot(path: string, top: string): Fault {
+export function notRoot(path: string, rootPath: string): Fault {
   return new Fault(
     'move-refused',
-    `Cannot move "${path}": it is not a root, it lives and moves with "${top}"`,
+    `Cannot move "${path}": it is not a root, it lives and moves with "${rootPath}"`,
     {
-      hint: `Move "${top}".`,
+      hint: `Move "${rootPath}".`,
     },
   )
 }
 
-export function kinStay(path: string, kin: string): Fault {
+export function sharesPathPrefix(path: string, kin: string): Fault {
   return new Fault('move-refused', `Cannot move "${path}": it shares its path with the root "${kin}"`, {
     hint: 'Give movable roots paths that are not prefixes of each other.',
   })
@@ -54,7 +54,7 @@ export function dedicatedTo(path: string, slot: number): Fault {
   })
 }
 
-export function aloneInMain(path: string): Fault {
+export function noMoveTarget(path: string): Fault {
   return new Fault('thread-unknown', `Cannot move "${path}": the node has no threads, and is in no cluster`, {
     hint: 'Start it with the option `threads` or `cluster`, and say where to.',
   })

@@ -1,99 +1,99 @@
 // Dispatches the RPCs that every thread serves.
-import { booksOf } from './books.ts'
-import { sharesOf } from './shares.ts'
-import { surveyOf } from './survey.ts'
+import { countersOf } from './books.ts'
+import { threadLoadOf } from './shares.ts'
+import { preflightOf } from './survey.ts'
 import { rootAt } from './uprooting.ts'
-import { wardFacts } from '../entities/ward-facts.ts'
+import { activationStats } from '../entities/ward-facts.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { Link } from '../../transports/link/link.ts'
-import type { Desk } from '../../transports/link/reception.ts'
-import type { VerbOrder } from '../verbs/verb-order.ts'
+import type { LinkRpcHandler } from '../../transports/link/reception.ts'
+import type { CommandRequest } from '../verbs/verb-order.ts'
 import type { Mover } from './mover.ts'
-import type { Calls } from './orders.ts'
-import type { Resident } from './resident.ts'
-import type { Station } from './station.ts'
+import type { ThreadCalls } from './orders.ts'
+import type { RootHost } from './resident.ts'
+import type { Endpoint } from './station.ts'
 
 /** Supplied lazily, because the endpoint needs the handler first. */
-export interface DeskParts {
-  readonly resident: Resident
+export interface ThreadRpcHandlerDeps {
+  readonly resident: RootHost
   readonly mover: Mover
   /** Runs an admin command. Absent on the main thread, which runs them directly. */
-  verb?(order: VerbOrder): unknown
+  verb?(order: CommandRequest): unknown
   /** Handles additional methods. */
-  otherCall?(link: Link, verb: string, input: unknown): unknown
-  otherNote?(link: Link, verb: string, input: unknown): void
+  otherCall?(link: Link, method: string, input: unknown): unknown
+  otherNote?(link: Link, method: string, input: unknown): void
 }
 
-export class ResidentDesk implements Desk {
-  readonly #parts: () => DeskParts
+export class ThreadRpcHandler implements LinkRpcHandler {
+  readonly #deps: () => ThreadRpcHandlerDeps
 
-  constructor(parts: () => DeskParts) {
-    this.#parts = parts
+  constructor(deps: () => ThreadRpcHandlerDeps) {
+    this.#deps = deps
   }
 
-  call(link: Link, verb: string, input: unknown): unknown {
-    const parts = this.#parts()
-    const own = parts.otherCall?.(link, verb, input)
-    return own === undefined ? this.answer(verb, input) : own
+  call(link: Link, method: string, input: unknown): unknown {
+    const deps = this.#deps()
+    const own = deps.otherCall?.(link, method, input)
+    return own === undefined ? this.handle(method, input) : own
   }
 
   /** Also called directly by the main thread. Inputs are trusted to match `ThreadCalls`. */
-  answer(verb: string, input: unknown): unknown {
-    const { resident, mover, verb: run } = this.#parts()
-    const { station } = resident
-    switch (verb) {
+  handle(method: string, input: unknown): unknown {
+    const { resident: rootHost, mover, verb: run } = this.#deps()
+    const { station: endpoint } = rootHost
+    switch (method) {
       case 'spawn':
-        return resident.spawn(input as Calls['spawn']['input'])
+        return rootHost.spawn(input as ThreadCalls['spawn']['input'])
       case 'leave':
-        return mover.leave(input as Calls['leave']['input'])
+        return mover.leave(input as ThreadCalls['leave']['input'])
       case 'arrive': {
-        const { order, captured } = input as Calls['arrive']['input']
+        const { order, captured } = input as ThreadCalls['arrive']['input']
         mover.arrive(order, captured)
         return null
       }
       case 'survey': {
-        const { path, isWeighed } = input as Calls['survey']['input']
-        return surveyOf(rootAt(station, { top: path }), { isWeighed })
+        const { path, isWeighed } = input as ThreadCalls['survey']['input']
+        return preflightOf(rootAt(endpoint, { top: path }), { isWeighed })
       }
       case 'load':
-        return resident.definitions.load(input as string)
+        return rootHost.definitions.load(input as string)
       case 'stop':
-        return stop(station)
+        return stop(endpoint)
       case 'ping':
         return null
       case 'evict': {
-        const { name, count } = input as Calls['evict']['input']
-        return resident.evict(name ?? undefined, count)
+        const { name, count } = input as ThreadCalls['evict']['input']
+        return rootHost.evict(name ?? undefined, count)
       }
       case 'lull':
-        return resident.lull(input as Calls['lull']['input'])
+        return rootHost.passivateShards(input as ThreadCalls['lull']['input'])
       case 'wards':
-        return [...resident.residents.wards()].map(wardFacts)
+        return [...rootHost.residents.lrus()].map(activationStats)
       case 'books':
-        return booksOf(station.thread, station.runtime)
+        return countersOf(endpoint.thread, endpoint.runtime)
       case 'shares':
-        return sharesOf(station.runtime)
+        return threadLoadOf(endpoint.runtime)
       default:
-        if (verb === 'verb' && run !== undefined) return run(input as Calls['verb']['input'])
-        throw unknownVerb(verb)
+        if (method === 'verb' && run !== undefined) return run(input as ThreadCalls['verb']['input'])
+        throw unknownMethod(method)
     }
   }
 
-  control(link: Link, verb: string, input: unknown): void {
-    const { resident, otherNote } = this.#parts()
-    if (!resident.take(verb, input)) otherNote?.(link, verb, input)
+  control(link: Link, method: string, input: unknown): void {
+    const { resident: rootHost, otherNote } = this.#deps()
+    if (!rootHost.handleNotification(method, input)) otherNote?.(link, method, input)
   }
 }
 
 /** Stops all actors and flushes a worker's appends. The main thread's journal stays open. */
-async function stop({ runtime, thread }: Station): Promise<void> {
+async function stop({ runtime, thread }: Endpoint): Promise<void> {
   await runtime.stop()
   runtime.close()
   if (thread > 0) await runtime.host.durability?.journal.close()
 }
 
-function unknownVerb(verb: string): Fault {
-  return new Fault('call-unknown', `Cannot call "${verb}" on a thread: unknown method`, {
+function unknownMethod(method: string): Fault {
+  return new Fault('call-unknown', `Cannot call "${method}" on a thread: unknown method`, {
     hint: 'Report this as a bug of the runtime: all threads of a node run the same code.',
   })
 }

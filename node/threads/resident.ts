@@ -1,38 +1,45 @@
 // Hosts roots on one thread: spawns them, reports their exits and delivers remote watch notifications.
-import { away, ended as endedFlag, settling } from '../../runtime/cell-flags.ts'
+import { detached, ended as endedFlag, settling } from '../../runtime/cell-flags.ts'
 import { NEVER_EXISTED } from '../../runtime/exit.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { killForGood } from '../../runtime/ending.ts'
+import { killPermanently } from '../../runtime/ending.ts'
 import { subtree } from '../../runtime/quiesce.ts'
-import { hearFar, lastExit, observe, unobserve, watcherOf, whenEnded } from '../../runtime/watches.ts'
+import {
+  notifyRemoteExit,
+  lastExit,
+  observe,
+  unobserve,
+  watcherOf,
+  whenEnded,
+} from '../../runtime/watches.ts'
 import { shardOf } from '../../actors/cluster/placement/shard-of.ts'
 import { activate } from '../../runtime/spawn.ts'
-import { oust } from '../entities/ousting.ts'
-import { Residents } from '../entities/residents.ts'
-import { Station } from './station.ts'
+import { stopForHandoff } from '../entities/ousting.ts'
+import { ActivationTable } from '../entities/residents.ts'
+import { Endpoint } from './station.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { Watcher } from '../../runtime/elsewhere.ts'
 import type { EventKind } from '../../runtime/event-log.ts'
-import type { Departure } from '../../runtime/departure.ts'
+import type { CapturedSubtree } from '../../runtime/departure.ts'
 import type { Exit } from '../../runtime/exit.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
-import type { Desk } from '../../transports/link/reception.ts'
-import type { Border } from '../../transports/link/border.ts'
+import type { LinkRpcHandler } from '../../transports/link/reception.ts'
+import type { IdTranslator } from '../../transports/link/border.ts'
 import type { Home } from '../../transports/link/record.ts'
 import type { Definitions } from '../definitions.ts'
-import type { Office } from './office.ts'
-import type { Notes } from './orders.ts'
-import type { SpawnOrder } from './spawn-order.ts'
-import type { FarWatcher } from './watch-broker.ts'
+import type { DirectoryClient } from './office.ts'
+import type { ThreadNotifications } from './orders.ts'
+import type { RootSpawnRequest } from './spawn-order.ts'
+import type { RemoteWatcher } from './watch-broker.ts'
 
-export interface ResidentParts {
+export interface RootHostDeps {
   readonly thread: number
   readonly runtime: Runtime
   readonly definitions: Definitions
-  readonly office: Office
-  readonly desk: Desk
-  readonly border?: Border | undefined
+  readonly office: DirectoryClient
+  readonly desk: LinkRpcHandler
+  readonly border?: IdTranslator | undefined
   maySpeak?(node: number, sender: string, sentOnBy: number, to: string): boolean
   lost?(thread: number): void
 }
@@ -43,26 +50,26 @@ const endKinds: ReadonlySet<EventKind> = new Set(['stopped', 'killed', 'passivat
 /** Watch token that the node uses on behalf of remote watchers. */
 const report = {}
 
-export class Resident {
-  readonly station: Station
+export class RootHost {
+  readonly station: Endpoint
   readonly definitions: Definitions
   /** The active entities on this thread. */
-  readonly residents: Residents
+  readonly residents: ActivationTable
   /** Captured roots whose move is undecided. */
-  readonly uprooted: Set<Departure> = new Set()
-  readonly #office: Office
+  readonly uprooted: Set<CapturedSubtree> = new Set()
+  readonly #directory: DirectoryClient
   /** Local callbacks that watch remote actors. */
-  readonly #hearers = new Map<number, (exit: Exit) => void>()
-  #lastHearer = 0
+  readonly #watchCallbacks = new Map<number, (exit: Exit) => void>()
+  #lastCallbackId = 0
   /** Events before this sequence number predate `disown`; their exits are stale. */
   #disownedAt = 0
 
-  constructor(parts: ResidentParts) {
-    const { thread, runtime, definitions, office, desk } = parts
+  constructor(deps: RootHostDeps) {
+    const { thread, runtime, definitions, office, desk } = deps
     this.definitions = definitions
-    this.residents = new Residents(runtime.host)
-    this.#office = office
-    this.station = new Station({
+    this.residents = new ActivationTable(runtime.host)
+    this.#directory = office
+    this.station = new Endpoint({
       thread,
       runtime,
       desk,
@@ -72,9 +79,9 @@ export class Resident {
         watch: (path, watcher) => this.watch(path, watcher),
         ended: (path, exit) => office.ended(path, exit),
       },
-      border: parts.border,
-      maySpeak: (...said) => parts.maySpeak?.(...said) !== false,
-      lost: (other) => parts.lost?.(other),
+      border: deps.border,
+      maySpeak: (...said) => deps.maySpeak?.(...said) !== false,
+      lost: (other) => deps.lost?.(other),
     })
   }
 
@@ -83,12 +90,12 @@ export class Resident {
    * @param given its definition, where that is at hand; else the loaded one of that name
    * @throws {Fault} those of `node.spawn`, `definition-differs`
    */
-  async spawn(order: SpawnOrder, given?: ActorDefinition): Promise<void> {
+  async spawn(order: RootSpawnRequest, given?: ActorDefinition): Promise<void> {
     const { runtime } = this.station
     const definition = given ?? this.definitions.get(order.definition)
     if (definition.version !== order.version) throw differs(order, definition.version)
     if (order.idleMs !== undefined) {
-      this.#wake(order, order.idleMs, definition)
+      this.#activate(order, order.idleMs, definition)
       return
     }
     const name = order.number === undefined ? { name: order.path } : {}
@@ -101,25 +108,25 @@ export class Resident {
     })
     const cell = runtime.cellAt(order.path)
     const home = { top: order.path, thread: this.station.thread, epoch: order.epoch }
-    if (cell === undefined) this.#office.gone(home, this.lastExitAt(order.path))
+    if (cell === undefined) this.#directory.gone(home, this.lastExitAt(order.path))
     else {
       this.adopt(cell, home)
-      this.#office.placed(order.path)
+      this.#directory.placed(order.path)
     }
     await started
   }
 
   /** Activates an entity without waiting; its supervisor handles start failures. */
-  #wake({ path, epoch, args }: SpawnOrder, idleMs: number, definition: ActorDefinition): void {
+  #activate({ path, epoch, args }: RootSpawnRequest, idleMs: number, definition: ActorDefinition): void {
     const { runtime, thread } = this.station
     const cell = activate(runtime.guardian, { definition, options: path, args })
     const home = { top: path, thread, epoch }
     if ((cell.flags & endedFlag) !== 0) {
-      this.#office.gone(home, lastExit(cell))
+      this.#directory.gone(home, lastExit(cell))
       return
     }
     this.adopt(cell, home, idleMs)
-    this.#office.placed(path)
+    this.#directory.placed(path)
   }
 
   /** Passivates idle entities of one or any definition and resolves with the count. */
@@ -135,18 +142,18 @@ export class Resident {
    */
   handWatchesOn(): void {
     const cells = this.#cells()
-    for (const { path, rareIfAny } of cells)
+    for (const { path, extrasIfAny: rareIfAny } of cells)
       for (const [token, hear] of rareIfAny?.watchers ?? [])
         if (token !== report && watcherOf(token) === undefined) this.watch(path, { hear })
-    for (const cell of cells) if (cell.rareIfAny !== undefined) cell.rare.watchers = undefined
+    for (const cell of cells) if (cell.extrasIfAny !== undefined) cell.extras.watchers = undefined
   }
 
   /** Kills all roots, including captured ones, because other nodes now own them. */
   disown(): void {
     const cells = this.#cells()
-    for (const root of this.station.runtime.guardian.children()) killForGood(root)
+    for (const root of this.station.runtime.guardian.children()) killPermanently(root)
     // Make existing refs resolve remotely.
-    for (const cell of cells) if ((cell.flags & endedFlag) !== 0) cell.flags |= away
+    for (const cell of cells) if ((cell.flags & endedFlag) !== 0) cell.flags |= detached
     for (const departure of this.uprooted) departure.discard()
     this.uprooted.clear()
     this.#disownedAt = this.station.runtime.host.events.count
@@ -157,8 +164,8 @@ export class Resident {
   }
 
   /** Passivates the eligible entities of these shards. */
-  async lull(shards: readonly number[]): Promise<null> {
-    await this.residents.lull((path) => shards.includes(shardOf(path)))
+  async passivateShards(shards: readonly number[]): Promise<null> {
+    await this.residents.passivateMatching((path) => shards.includes(shardOf(path)))
     return null
   }
 
@@ -170,42 +177,42 @@ export class Resident {
     const { roads } = this.station
     if (idleMs !== undefined) this.residents.admit(root, idleMs)
     // Messages sent from here to its previous home may still be in flight.
-    if (roads.local.came(home)) for (const cell of subtree(root)) cell.flags |= settling
+    if (roads.local.movedIn(home)) for (const cell of subtree(root)) cell.flags |= settling
     whenEnded(root, (exit) => {
-      if (roads.local.epochOf(home.top) === home.epoch) roads.local.gone(home.top)
-      this.#office.gone(home, exit)
+      if (roads.local.epochOf(home.top) === home.epoch) roads.local.stopped(home.top)
+      this.#directory.gone(home, exit)
     })
     roads.placed(home.top)
   }
 
   /** Returns false for an unknown method. */
-  take(verb: string, input: unknown): boolean {
-    switch (verb) {
+  handleNotification(method: string, input: unknown): boolean {
+    switch (method) {
       case 'observe':
-        this.observe((input as Notes['observe']).path)
+        this.observe((input as ThreadNotifications['observe']).path)
         return true
       case 'unobserve': {
-        const cell = this.station.runtime.cellAt(input as Notes['unobserve'])
+        const cell = this.station.runtime.cellAt(input as ThreadNotifications['unobserve'])
         if (cell !== undefined) unobserve(cell, report)
         return true
       }
       case 'hear': {
-        const { watcher, path, exit } = input as Notes['hear']
-        this.hear(watcher, path, exit)
+        const { watcher, path, exit } = input as ThreadNotifications['hear']
+        this.notifyActor(watcher, path, exit)
         return true
       }
       case 'heard': {
-        const { id, exit } = input as Notes['heard']
-        this.heard(id, exit)
+        const { id, exit } = input as ThreadNotifications['heard']
+        this.notifyCallback(id, exit)
         return true
       }
       case 'oust': {
-        const cell = this.station.runtime.cellAt(input as Notes['oust'])
-        if (cell !== undefined) oust(cell)
+        const cell = this.station.runtime.cellAt(input as ThreadNotifications['oust'])
+        if (cell !== undefined) stopForHandoff(cell)
         return true
       }
       case 'lost':
-        this.station.threadLost(input as Notes['lost'])
+        this.station.threadLost(input as ThreadNotifications['lost'])
         return true
       default:
         return false
@@ -215,24 +222,25 @@ export class Resident {
   /** Reports an actor's exit, immediately if it has already ended. */
   observe(path: string): void {
     const cell = this.station.runtime.cellAt(path)
-    if (cell === undefined || (cell.flags & endedFlag) !== 0) this.#office.ended(path, this.lastExitAt(path))
+    if (cell === undefined || (cell.flags & endedFlag) !== 0)
+      this.#directory.ended(path, this.lastExitAt(path))
     else this.report(cell)
   }
 
   report(cell: Cell): void {
-    observe(cell, report, (exit) => this.#office.ended(cell.path, exit))
+    observe(cell, report, (exit) => this.#directory.ended(cell.path, exit))
   }
 
   /** Delivers a remote exit to a local actor. */
-  hear(watcher: string, path: string, exit: Exit): void {
+  notifyActor(watcher: string, path: string, exit: Exit): void {
     const cell = this.station.runtime.cellAt(watcher)
-    if (cell !== undefined) hearFar(cell, path, exit)
+    if (cell !== undefined) notifyRemoteExit(cell, path, exit)
   }
 
   /** Delivers a remote exit to a local callback. */
-  heard(id: number, exit: Exit): void {
-    const hear = this.#hearers.get(id)
-    this.#hearers.delete(id)
+  notifyCallback(id: number, exit: Exit): void {
+    const hear = this.#watchCallbacks.get(id)
+    this.#watchCallbacks.delete(id)
     hear?.(exit)
   }
 
@@ -240,12 +248,12 @@ export class Resident {
   watch(path: string, watcher: Watcher): () => void {
     const { hear } = watcher
     if (hear === undefined) return this.#watchAs(path, { path: watcher.path })
-    const id = ++this.#lastHearer
-    this.#hearers.set(id, hear)
-    const takeBack = this.#watchAs(path, { thread: this.station.thread, id })
+    const id = ++this.#lastCallbackId
+    this.#watchCallbacks.set(id, hear)
+    const unwatch = this.#watchAs(path, { thread: this.station.thread, id })
     return () => {
-      this.#hearers.delete(id)
-      takeBack()
+      this.#watchCallbacks.delete(id)
+      unwatch()
     }
   }
 
@@ -263,12 +271,12 @@ export class Resident {
 
   /** Forwards an exit to a watcher that has moved away. */
   tellEnd(watcher: string, path: string, exit: Exit): void {
-    this.#office.tellEnd(watcher, path, exit)
+    this.#directory.tellEnd(watcher, path, exit)
   }
 
-  #watchAs(path: string, watcher: FarWatcher): () => void {
-    this.#office.watch(path, watcher)
-    return () => this.#office.unwatch(path, watcher)
+  #watchAs(path: string, watcher: RemoteWatcher): () => void {
+    this.#directory.watch(path, watcher)
+    return () => this.#directory.unwatch(path, watcher)
   }
 
   /** The latest exit at a path that is still in the event log. */
@@ -285,11 +293,11 @@ export class Resident {
 }
 
 /** An anonymous root keeps its generated name across nodes. */
-function isNamedByNode({ number, path }: SpawnOrder): boolean {
+function isNamedByNode({ number, path }: RootSpawnRequest): boolean {
   return number === undefined && path.includes('$')
 }
 
-function differs(order: SpawnOrder, version: number): Fault {
+function differs(order: RootSpawnRequest, version: number): Fault {
   return new Fault(
     'definition-differs',
     `Cannot spawn "${order.path}": it is "${order.definition}" of version ${order.version}, and version ${version} is loaded in its thread`,

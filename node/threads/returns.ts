@@ -1,47 +1,51 @@
 // Respawns or ends the roots of a lost thread, as the loss policy decides.
-import { afterLoss } from './after-loss.ts'
+import { decideAfterLoss } from './after-loss.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { pause } from './within-time.ts'
-import type { AfterLoss } from './after-loss.ts'
-import type { Crew, Member } from './crew.ts'
+import type { LossDecision } from './after-loss.ts'
+import type { WorkerPool, PoolWorker } from './crew.ts'
 import type { Host } from '../../runtime/cell.ts'
-import type { HeadOffice } from './head-office.ts'
+import type { NodeDirectory } from './head-office.ts'
 import type { HomeEntry } from './homes.ts'
-import type { SpawnOrder } from './spawn-order.ts'
+import type { RootSpawnRequest } from './spawn-order.ts'
 
 /** Start attempts before a root is ended, for example while the disk is full. */
 export const returnTriesMax = 6
 /** Initial retry delay; doubles with each attempt. */
 export const returnRetryMs = 250
 
-export interface ReturnsParts {
+export interface RespawnerDeps {
   readonly host: Host
-  readonly crew: Crew
-  readonly office: HeadOffice
-  spawn(thread: number, order: SpawnOrder): Promise<unknown>
+  readonly crew: WorkerPool
+  readonly office: NodeDirectory
+  spawn(thread: number, order: RootSpawnRequest): Promise<unknown>
   /** Whether that fault of a spawn says that the thread itself was lost. */
   wasLost(thread: number, fault: unknown): boolean
 }
 
-export class Returns {
-  readonly #parts: ReturnsParts
+export class Respawner {
+  readonly #deps: RespawnerDeps
 
-  constructor(parts: ReturnsParts) {
-    this.#parts = parts
+  constructor(deps: RespawnerDeps) {
+    this.#deps = deps
   }
 
   /** Resolves when each root has respawned or ended. */
-  async take(entries: readonly HomeEntry[], lost: Pick<Member, 'kind' | 'slot'>, why: Fault): Promise<void> {
-    const roots = entries.map(({ top, restart, losses }) => ({
-      path: top,
+  async recover(
+    entries: readonly HomeEntry[],
+    lost: Pick<PoolWorker, 'kind' | 'slot'>,
+    why: Fault,
+  ): Promise<void> {
+    const roots = entries.map(({ top: rootPath, restart, losses }) => ({
+      path: rootPath,
       restart,
       isEnding: false,
       wasRunning: undefined,
       home: lost.kind,
       record: losses,
     }))
-    const decided = afterLoss(roots, {
-      nowMs: this.#parts.host.clock.now(),
+    const decided = decideAfterLoss(roots, {
+      nowMs: this.#deps.host.clock.now(),
       isBlameless: why.code === 'thread-terminated',
       hasQuarantine: true,
     })
@@ -54,29 +58,29 @@ export class Returns {
 
   async #act(
     entry: HomeEntry,
-    decision: AfterLoss,
+    decision: LossDecision,
     { slot, why }: { readonly slot: number; readonly why: Fault },
   ): Promise<void> {
     entry.losses = decision.record
     if (decision.act === 'end') {
-      this.#parts.office.ends(entry, decision.exit)
+      this.#deps.office.abandon(entry, decision.exit)
       return
     }
     const member = decision.act === 'quarantine' ? this.#quarantine() : this.#successor(slot)
-    if (member === undefined) this.#parts.office.ends(entry, { cause: 'node-lost', fault: why.toJSON() })
+    if (member === undefined) this.#deps.office.abandon(entry, { cause: 'node-lost', fault: why.toJSON() })
     else await this.#respawn(entry, member)
   }
 
   /** The lost thread's replacement, or else any shared thread. */
-  #successor(slot: number): Member | undefined {
-    const { crew } = this.#parts
+  #successor(slot: number): PoolWorker | undefined {
+    const { crew } = this.#deps
     const successor = slot === 0 ? undefined : crew.inSlot(slot)
     return successor ?? crew.serving.find(({ kind, isLost }) => kind === 'shared' && !isLost)
   }
 
   /** The quarantine thread, or a shared thread if the pool is full. */
-  #quarantine(): Member | undefined {
-    const { crew } = this.#parts
+  #quarantine(): PoolWorker | undefined {
+    const { crew } = this.#deps
     const known = crew.serving.find(({ kind, isLost }) => kind === 'quarantine' && !isLost)
     if (known !== undefined) return known
     try {
@@ -87,28 +91,28 @@ export class Returns {
     }
   }
 
-  async #respawn(entry: HomeEntry, member: Member): Promise<void> {
-    const { host, office, spawn, wasLost } = this.#parts
+  async #respawn(entry: HomeEntry, member: PoolWorker): Promise<void> {
+    const { host, office, spawn, wasLost } = this.#deps
     office.homes.rehome(entry, member.id)
-    const { epoch, top } = entry
-    const isOurs = (): boolean => office.homes.get(top) === entry && entry.epoch === epoch
+    const { epoch, top: rootPath } = entry
+    const isOurs = (): boolean => office.homes.get(rootPath) === entry && entry.epoch === epoch
     for (let tries = 1; isOurs(); tries++) {
       entry.state = 'returning'
-      entry.trial = { exit: undefined }
+      entry.respawnAttempt = { exit: undefined }
       const fault = await spawn(member.id, { ...entry.order, epoch }).then(
         () => undefined,
-        (error: unknown) => Fault.wrap(error, 'start-failed', `Cannot start "${top}" again`),
+        (error: unknown) => Fault.wrap(error, 'start-failed', `Cannot start "${rootPath}" again`),
       )
       // If this thread was lost too, the handling of that loss takes over.
       if (!isOurs() || wasLost(member.id, fault)) return
       // If the root was stopped meanwhile, its supervisor decides whether it restarts.
       if (fault === undefined || fault.code === 'start-abandoned') {
-        office.returned(entry)
+        office.finishRespawn(entry)
         return
       }
       // The thread may have reported it as placed before the start failed.
       entry.state = 'returning'
-      if (tries === returnTriesMax) office.ends(entry, { cause: 'failed', fault: fault.toJSON() })
+      if (tries === returnTriesMax) office.abandon(entry, { cause: 'failed', fault: fault.toJSON() })
       else await pause(host, returnRetryMs * 2 ** (tries - 1))
     }
   }

@@ -1,6 +1,6 @@
 // Samples a thread's cumulative load per root and its outgoing message counts.
 import { descendants } from '../../runtime/lookup.ts'
-import { Outlet } from '../../transports/link/outlet.ts'
+import { OutboundHandler } from '../../transports/link/outlet.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 
@@ -8,7 +8,7 @@ import type { Runtime } from '../../runtime/runtime.ts'
 export const sharesMax = 50_000
 
 /** Totals for a subtree since it arrived on this thread. */
-export interface Share {
+export interface RootLoad {
   readonly path: string
   readonly cpuMs: number
   readonly handled: number
@@ -16,28 +16,28 @@ export interface Share {
   readonly moves: boolean
 }
 
-export interface Shares {
+export interface ThreadLoad {
   /** By this thread's own clock. */
   readonly nowMs: number
-  readonly roots: readonly Share[]
+  readonly roots: readonly RootLoad[]
   /** Messages that this thread has sent, by the root that they were for. */
   readonly sent: readonly (readonly [top: string, count: number])[]
 }
 
 /** Costs a walk over all actors. */
-export function sharesOf({ guardian, host }: Runtime): Shares {
-  const { clock, elsewhere } = host
-  const roots: Share[] = []
+export function threadLoadOf({ guardian, host }: Runtime): ThreadLoad {
+  const { clock, remoting: elsewhere } = host
+  const roots: RootLoad[] = []
   for (let root = guardian.firstChild; root !== undefined; root = root.next) {
     if (roots.length >= sharesMax) break
-    roots.push(shareOf(root))
+    roots.push(rootLoadOf(root))
   }
-  const roads = elsewhere instanceof Outlet ? [...elsewhere.roads.all()] : []
-  const sent = roads.slice(0, sharesMax).map(({ top, sent: count }) => [top, count] as const)
+  const roads = elsewhere instanceof OutboundHandler ? [...elsewhere.router.all()] : []
+  const sent = roads.slice(0, sharesMax).map(({ top: rootPath, sent: count }) => [rootPath, count] as const)
   return { nowMs: clock.now(), roots, sent }
 }
 
-function shareOf(root: Cell): Share {
+function rootLoadOf(root: Cell): RootLoad {
   let { cpuMs, handled } = root
   let moves = root.definition.spec.moves !== false
   for (const cell of descendants(root)) {

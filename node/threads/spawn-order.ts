@@ -4,7 +4,7 @@ import type { OnLoss } from '../../actors/cluster/state/home.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { ChildOptions } from '../../runtime/supervision.ts'
 
-export interface SpawnOrder {
+export interface RootSpawnRequest {
   /** The full path, generated for anonymous roots. */
   readonly path: string
   /** The counter in a generated name. */
@@ -25,7 +25,7 @@ export interface SpawnOrder {
 }
 
 /** Builds the request for a root's first incarnation. */
-export function orderOf(root: {
+export function spawnRequestOf(root: {
   readonly path: string
   readonly number: number | undefined
   readonly definition: ActorDefinition
@@ -36,7 +36,7 @@ export function orderOf(root: {
   readonly onLoss?: OnLoss | undefined
   readonly isSingleton?: boolean | undefined
   readonly owner?: string | undefined
-}): SpawnOrder {
+}): RootSpawnRequest {
   const { path, number, definition, args, options, epoch, idleMs, onLoss, isSingleton, owner } = root
   return {
     path,

@@ -10,7 +10,7 @@ export const threadStallMsMin = 100
 export const threadStallMsMax = 86_400_000
 /** How long a thread may block while starting or loading modules. */
 export const threadStartMsMax = 10_000
-const looksInStall = 4
+const samplesPerStall = 4
 
 export interface StallLimits {
   readonly stallMs: number
@@ -19,7 +19,7 @@ export interface StallLimits {
   readonly lookMs: number
 }
 
-export interface Sight {
+export interface ThreadSample {
   /** The monitor's monotonic time. */
   readonly atMs: number
   readonly usage: ThreadUsage
@@ -36,8 +36,8 @@ export interface Sight {
 export type StallVerdict = 'well' | 'loading' | 'ping' | 'stalled'
 
 /** State carried between samples. */
-export interface Stall {
-  readonly sight: Sight
+export interface StallState {
+  readonly sight: ThreadSample
   /** Time without activity, discounted for late samples. */
   readonly silentMs: number
   /** Time since the probe, if one was sent. */
@@ -45,8 +45,8 @@ export interface Stall {
   readonly isStarted: boolean
 }
 
-export interface StallJudgement {
-  readonly stall: Stall
+export interface StallResult {
+  readonly stall: StallState
   readonly verdict: StallVerdict
   /** For the event and the fault, in whole milliseconds. */
   readonly silentMs: number
@@ -61,10 +61,10 @@ export function stallLimits(stallMs: number = threadStallMsDefault): StallLimits
       { hint: 'Give threadStallMs in milliseconds, or leave it out for 1,000.' },
     )
   }
-  return { stallMs, startMsMax: Math.max(threadStartMsMax, stallMs), lookMs: stallMs / looksInStall }
+  return { stallMs, startMsMax: Math.max(threadStartMsMax, stallMs), lookMs: stallMs / samplesPerStall }
 }
 
-export function stallBegin(sight: Sight): Stall {
+export function initialStallState(sight: ThreadSample): StallState {
   return { sight, silentMs: 0, askedMs: undefined, isStarted: false }
 }
 
@@ -73,7 +73,7 @@ export function stallBegin(sight: Sight): Stall {
  * shows none. The later a sample is, the less silence it adds: if the monitor was starved of CPU, the thread
  * probably was too.
  */
-export function judgeStall(before: Stall, sight: Sight, limits: StallLimits): StallJudgement {
+export function detectStall(before: StallState, sight: ThreadSample, limits: StallLimits): StallResult {
   const { usage, pongs } = sight
   const last = before.sight
   const hasTurned = usage.turns !== last.usage.turns || pongs !== last.pongs
@@ -85,7 +85,7 @@ export function judgeStall(before: Stall, sight: Sight, limits: StallLimits): St
       silentMs: 0,
     }
   }
-  const passedMs = heldAgainst(Math.max(0, sight.atMs - last.atMs), limits)
+  const passedMs = countedMs(Math.max(0, sight.atMs - last.atMs), limits)
   const silentMs = before.silentMs + passedMs
   const askedMs = before.askedMs === undefined ? undefined : before.askedMs + passedMs
   const verdict = verdictOf({ silentMs, askedMs, isBusyStarting: !isStarted || sight.isLoading }, limits)
@@ -94,7 +94,7 @@ export function judgeStall(before: Stall, sight: Sight, limits: StallLimits): St
 }
 
 /** Elapsed time, discounted if the sample is late. */
-function heldAgainst(passedMs: number, { lookMs }: StallLimits): number {
+function countedMs(passedMs: number, { lookMs }: StallLimits): number {
   return passedMs <= lookMs ? passedMs : lookMs ** 2 / passedMs
 }
 

@@ -1,36 +1,36 @@
 // Spawns new and failed-over roots on this node, and cleans up after failed starts.
 import { Fault } from '../../runtime/fault.ts'
 import { nameTaken } from './homes.ts'
-import { newName, orderOf } from './spawn-order.ts'
+import { newName, spawnRequestOf } from './spawn-order.ts'
 import { NODE_LOST } from '../../runtime/exit.ts'
 import { place } from './place.ts'
 import { refAt } from '../../runtime/ref.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { HomeEntry } from './homes.ts'
-import type { Loading } from './loading.ts'
+import type { ModuleLoader } from './loading.ts'
 import type { LocalRef } from '../../runtime/ref.ts'
-import type { Member } from './crew.ts'
-import type { Resident } from './resident.ts'
-import type { ReturnsParts } from './returns.ts'
+import type { PoolWorker } from './crew.ts'
+import type { RootHost } from './resident.ts'
+import type { RespawnerDeps } from './returns.ts'
 import type { RootRequest } from './fleet-parts.ts'
-import type { SpawnOrder } from './spawn-order.ts'
+import type { RootSpawnRequest } from './spawn-order.ts'
 import type { ThreadFacts } from './place.ts'
 
-export interface StartParts extends ReturnsParts {
-  readonly resident: Resident
-  readonly loading: Loading
+export interface RootSpawnerDeps extends RespawnerDeps {
+  readonly resident: RootHost
+  readonly loading: ModuleLoader
 }
 
-export class Starts {
-  readonly #parts: StartParts
+export class RootSpawner {
+  readonly #deps: RootSpawnerDeps
 
-  constructor(parts: StartParts) {
-    this.#parts = parts
+  constructor(deps: RootSpawnerDeps) {
+    this.#deps = deps
   }
 
   /** Starts a new root. @throws {Fault} those of `node.spawn` */
   async spawn(request: RootRequest): Promise<LocalRef> {
-    const { host, office } = this.#parts
+    const { host, office } = this.#deps
     const { definition, name, wish: _, ...rest } = request
     const { homes, beyond, comings } = office
     const isTaken = (path: string): boolean => beyond?.hasHome(path) === true
@@ -38,10 +38,12 @@ export class Starts {
     if (homes.get(path) !== undefined) throw nameTaken(path)
     const thread = this.placeFor(path, request)
     const order = { ...rest, path, number, definition }
-    const begin = (epoch: number): HomeEntry => homes.claim(orderOf({ ...order, epoch }), thread)
+    const begin = (epoch: number): HomeEntry => homes.claim(spawnRequestOf({ ...order, epoch }), thread)
     const isClaimed = beyond !== undefined && name !== undefined
     const entry = isClaimed
-      ? await comings.during(path, async () => begin(await beyond.claim(orderOf({ ...order, epoch: 0 }))))
+      ? await comings.during(path, async () =>
+          begin(await beyond.claim(spawnRequestOf({ ...order, epoch: 0 }))),
+        )
       : begin(homes.nextEpoch)
     return await this.#begin(entry, definition)
   }
@@ -50,14 +52,14 @@ export class Starts {
    * Starts a root that has failed over from a lost node.
    * @throws {Fault} those of a spawn
    */
-  async takeOver(order: SpawnOrder): Promise<LocalRef> {
-    const { resident, office } = this.#parts
-    const definition = resident.definitions.get(order.definition)
+  async takeOver(order: RootSpawnRequest): Promise<LocalRef> {
+    const { resident: rootHost, office } = this.#deps
+    const definition = rootHost.definitions.get(order.definition)
     const thread = this.placeFor(order.path, { definition, wish: 'auto' })
     // The lost node may have run another version of the definition.
     const entry = office.homes.claim({ ...order, version: definition.version }, thread)
     entry.isInherited = true
-    entry.trial = { exit: undefined }
+    entry.respawnAttempt = { exit: undefined }
     try {
       const ref = await this.#begin(entry, definition)
       // If it ended with its thread before the start was acknowledged, its name still has to be released.
@@ -65,17 +67,17 @@ export class Starts {
       return ref
     } finally {
       // If its thread was lost, a new respawn attempt owns the entry.
-      if (entry.epoch === order.epoch) office.returned(entry)
+      if (entry.epoch === order.epoch) office.finishRespawn(entry)
     }
   }
 
   async #begin(entry: HomeEntry, definition: ActorDefinition): Promise<LocalRef> {
-    const { host, office, resident, spawn, wasLost } = this.#parts
+    const { host, office, resident: rootHost, spawn, wasLost } = this.#deps
     const { order, thread } = entry
     const { path, options } = order
     entry.restart = options.restart ?? definition.spec.child?.restart ?? entry.restart
     try {
-      if (thread === 0) await resident.spawn(order, definition)
+      if (thread === 0) await rootHost.spawn(order, definition)
       else await spawn(thread, order)
     } catch (fault) {
       const isLost = wasLost(thread, fault)
@@ -84,7 +86,7 @@ export class Starts {
       const hasMoved = entry.move !== undefined || entry.thread !== thread
       // Ignore the fault if the root has moved, which implies it started, or is inherited and will be respawned.
       if (!hasMoved && !(entry.isInherited && (isLost || isAbandoned))) {
-        if (isLost) office.ends(entry, NODE_LOST)
+        if (isLost) office.abandon(entry, NODE_LOST)
         else if (isAbandoned) entry.hasStarted = true
         else office.homes.release(entry)
         throw fault
@@ -99,14 +101,14 @@ export class Starts {
    * @throws {Fault} those of `place`
    */
   placeFor(path: string, { definition, wish }: Pick<RootRequest, 'definition' | 'wish'>): number {
-    const { crew, loading, office } = this.#parts
+    const { crew, loading, office } = this.#deps
     const { homes } = office
     const near = typeof wish === 'object' && 'near' in wish ? homes.under(wish.near) : undefined
     const placement = place(wish, {
       path,
       isHosted: loading.isHosted(definition.name, definition),
       threads: crew.serving.map((member) => this.#factsOf(member)),
-      kin: homes.kinOf(path).map((kin) => ({ path: kin.top, slot: crew.slotOf(kin.thread) })),
+      kin: homes.colocatedWith(path).map((kin) => ({ path: kin.top, slot: crew.slotOf(kin.thread) })),
       ...(near === undefined ? {} : { nearSlot: crew.slotOf(near.thread) }),
     })
     if (Fault.is(placement)) throw placement
@@ -114,8 +116,8 @@ export class Starts {
     return crew.add('dedicated').id
   }
 
-  #factsOf({ slot, status, loadShare, id }: Member): ThreadFacts {
-    const roots = this.#parts.office.homes.countOn(id)
+  #factsOf({ slot, status, loadShare, id }: PoolWorker): ThreadFacts {
+    const roots = this.#deps.office.homes.countOn(id)
     return { slot, status: status === 'spare' ? 'up' : status, loadShare, roots }
   }
 }

@@ -1,68 +1,68 @@
 // Connects one runtime to other threads and nodes: links, routing and RPC.
 import { Ask } from '../../runtime/ask.ts'
-import { Askers } from '../../transports/link/askers.ts'
-import { Arrivals } from '../../transports/link/arrivals.ts'
+import { ReplyRouter } from '../../transports/link/askers.ts'
+import { InboundHandler } from '../../transports/link/arrivals.ts'
 import { isNode } from '../../transports/link/border.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { Link } from '../../transports/link/link.ts'
-import { Outlet } from '../../transports/link/outlet.ts'
+import { OutboundHandler } from '../../transports/link/outlet.ts'
 import { ReplyTable } from '../../transports/link/reply-table.ts'
-import { Roads } from '../../transports/link/roads.ts'
+import { RemoteRouter } from '../../transports/link/roads.ts'
 import { refAt } from '../../runtime/ref.ts'
-import { endSpoilt, travellersOf } from '../../transports/link/unsent.ts'
-import type { ArrivalParts } from '../../transports/link/arrivals.ts'
-import type { Border } from '../../transports/link/border.ts'
-import type { Desk } from '../../transports/link/reception.ts'
-import type { Guide } from '../../transports/link/guide.ts'
+import { failUnencodable, toRoutedMessages } from '../../transports/link/unsent.ts'
+import type { InboundHandlerDeps } from '../../transports/link/arrivals.ts'
+import type { IdTranslator } from '../../transports/link/border.ts'
+import type { LinkRpcHandler } from '../../transports/link/reception.ts'
+import type { Resolver } from '../../transports/link/guide.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
-import type { Traveller } from '../../transports/link/traveller.ts'
+import type { RoutedMessage } from '../../transports/link/traveller.ts'
 import type { Wire } from '../../runtime/wire.ts'
 
-export interface StationParts {
+export interface EndpointDeps {
   /** Its number; 0 is the main thread. */
   readonly thread: number
   readonly runtime: Runtime
-  readonly guide: Guide
-  readonly desk: Desk
+  readonly guide: Resolver
+  readonly desk: LinkRpcHandler
   /** Main thread only: translates thread ids for other nodes. */
-  readonly border?: Border | undefined
+  readonly border?: IdTranslator | undefined
   /** Whether a peer may send or forward a message on behalf of this sender. */
   maySpeak?(node: number, sender: string, sentOnBy: number, to: string): boolean
   /** Called when a link closes, before its routes are resolved again. */
   lost?(thread: number): void
 }
 
-export class Station {
+export class Endpoint {
   readonly thread: number
   readonly runtime: Runtime
   readonly replies: ReplyTable = new ReplyTable()
-  readonly roads: Roads
-  readonly askers: Askers
-  readonly arrivals: Arrivals
+  readonly roads: RemoteRouter
+  readonly askers: ReplyRouter
+  readonly arrivals: InboundHandler
   /** Records that were written to threads that died before they read them. */
   lostRecords = 0
-  readonly #parts: StationParts
-  readonly #at: ArrivalParts
+  readonly #deps: EndpointDeps
+  readonly #at: InboundHandlerDeps
 
-  constructor(parts: StationParts) {
-    const { thread, runtime, guide, desk } = parts
+  constructor(deps: EndpointDeps) {
+    const { thread, runtime, guide, desk } = deps
     const { host } = runtime
     this.thread = thread
     this.runtime = runtime
-    this.#parts = parts
+    this.#deps = deps
     const ways = { host, thread, replies: this.replies, guide }
-    this.roads = new Roads(ways)
-    this.askers = new Askers(ways, this.roads.links)
-    const maySpeak = parts.maySpeak?.bind(parts) ?? ((): boolean => true)
-    this.#at = { ...ways, askers: this.askers, border: parts.border, maySpeak }
-    this.arrivals = new Arrivals(this.#at, this.roads, desk)
-    host.elsewhere = new Outlet(ways, this.roads)
+    this.roads = new RemoteRouter(ways)
+    this.askers = new ReplyRouter(ways, this.roads.links)
+    const maySpeak = deps.maySpeak?.bind(deps) ?? ((): boolean => true)
+    this.#at = { ...ways, replyRouter: this.askers, border: deps.border, maySpeak }
+    this.arrivals = new InboundHandler(this.#at, this.roads, desk)
+    host.remoting = new OutboundHandler(ways, this.roads)
   }
 
   /** Opens a link to a thread, or to a node (negative id). */
   link(thread: number, wire: Wire, bulk?: Wire): Link {
     const { host } = this.runtime
-    const { border } = this.#parts
+    const { border } = this.#deps
     const refOf = (path: string): unknown => refAt(host, path)
     const parts = { thread, wire, bulk, clock: host.clock, border, refAt: refOf }
     return new Link(parts, {
@@ -70,7 +70,7 @@ export class Station {
       arrived: (from, arrival) => this.arrivals.take(from, arrival),
       closed: (closed) => this.#closed(closed),
       room: (free) => this.roads.room(free),
-      spoilt: (_link, spoilt, fault) => endSpoilt(this.#at, spoilt, fault),
+      encodeFailed: (_link, spoilt, fault) => failUnencodable(this.#at, spoilt, fault),
     })
   }
 
@@ -78,8 +78,8 @@ export class Station {
    * Calls a method on another runtime.
    * @throws {Fault} `thread-lost`, or the remote fault
    */
-  call(thread: number, verb: string, input: unknown): Promise<unknown> {
-    return this.#ask(thread, verb, (link, id) => link.call(id, verb, input))
+  call(thread: number, method: string, input: unknown): Promise<unknown> {
+    return this.#ask(thread, method, (link, id) => link.call(id, method, input))
   }
 
   /**
@@ -88,21 +88,22 @@ export class Station {
    */
   callInBulk(
     thread: number,
-    verb: string,
+    method: string,
     input: unknown,
     transfer: readonly ArrayBuffer[] = [],
   ): Promise<unknown> {
-    return this.#ask(thread, verb, (link, id) => link.callInBulk(id, verb, input, transfer))
+    return this.#ask(thread, method, (link, id) => link.callInBulk(id, method, input, transfer))
   }
 
-  #ask(thread: number, verb: string, send: (link: Link, id: number) => void): Promise<unknown> {
+  #ask(thread: number, method: string, send: (link: Link, id: number) => void): Promise<unknown> {
     const link = this.roads.links.get(thread)
     return new Promise((resolve, reject) => {
       if (link === undefined || link.isClosed) {
-        reject(threadLost(thread, `do "${verb}"`))
+        reject(threadLost(thread, `do "${method}"`))
         return
       }
-      const refuse = (fault: unknown): void => reject(Fault.wrap(fault, 'call-failed', `Cannot do "${verb}"`))
+      const refuse = (fault: unknown): void =>
+        reject(Fault.wrap(fault, 'call-failed', `Cannot do "${method}"`))
       const id = this.replies.open({ settle: resolve, refuse }, thread)
       try {
         send(link, id)
@@ -133,17 +134,17 @@ export class Station {
   }
 
   /** Sends the buffered records now. */
-  hurry(thread: number): void {
-    this.roads.links.get(thread)?.hurry()
+  flush(thread: number): void {
+    this.roads.links.get(thread)?.flushSignals()
   }
 
   /** Sends a notification; dropped if there is no link. */
-  control(thread: number, verb: string, input: unknown): void {
-    this.roads.links.get(thread)?.control(verb, input)
+  control(thread: number, method: string, input: unknown): void {
+    this.roads.links.get(thread)?.control(method, input)
   }
 
   /** Fails all calls pending on a thread or node with an unknown outcome. */
-  giveUp(thread: number): void {
+  failPendingCalls(thread: number): void {
     for (const waiting of this.replies.takeAll(thread, new Set()))
       waiting.refuse(threadLost(thread, 'receive a reply'))
   }
@@ -158,11 +159,11 @@ export class Station {
   #closed(link: Link): void {
     const { thread } = link
     if (this.roads.links.get(thread) !== link) return
-    this.#parts.lost?.(thread)
+    this.#deps.lost?.(thread)
     const { lostWays } = this.arrivals
     // Senders that routed through that node see their own wire close and reroute.
     if (isNode(thread)) lostWays.nodeLost(thread)
-    const unsent = lostWays.kept(link, travellersOf(link.takeUnsent(), this.#at))
+    const unsent = lostWays.kept(link, toRoutedMessages(link.takeUnsent(), this.#at))
     const { written, taken } = link.wire.counts('messages')
     this.lostRecords += written - taken
     for (const waiting of this.replies.takeAll(thread, unsentAsks(unsent, this.thread)))
@@ -172,11 +173,11 @@ export class Station {
 }
 
 /** Ids of local asks that were never sent and will be rerouted. */
-function unsentAsks(travellers: readonly Traveller[], thread: number): Set<number> {
+function unsentAsks(messages: readonly RoutedMessage[], thread: number): Set<number> {
   return new Set(
-    travellers.flatMap((traveller) => {
-      if (traveller.type === 'offer') return traveller.offer.replyTo === thread ? [traveller.offer.id] : []
-      const origin = traveller.type === 'message' ? traveller.envelope.origin : undefined
+    messages.flatMap((message) => {
+      if (message.type === 'offer') return message.offer.replyTo === thread ? [message.offer.id] : []
+      const origin = message.type === 'message' ? message.envelope.origin : undefined
       return origin instanceof Ask ? [origin.id] : []
     }),
   )

@@ -1,8 +1,8 @@
 // The preflight check of a move: the subtree's size, the definitions it needs, and any obstacle.
-import { captureFlaw, pinFlaw } from '../../runtime/capture-flaw.ts'
+import { findCaptureFault, findPinnedFault } from '../../runtime/capture-flaw.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { isEnvoy } from '../../runtime/envoy.ts'
+import { isRemoteChildProxy } from '../../runtime/envoy.ts'
 import { subtree } from '../../runtime/quiesce.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
@@ -12,7 +12,7 @@ export const weighedActorsMax = 1_000
 /** Messages of one mailbox that are measured, likewise. */
 const weighedMessagesMax = 100
 
-export interface Survey {
+export interface PreflightReport {
   readonly actors: number
   /** Messages that wait or are stashed. */
   readonly messages: number
@@ -29,39 +29,39 @@ export interface Survey {
 }
 
 /** @param isWeighed also measure and validate the data, not just the definitions */
-export function surveyOf(root: Cell, { isWeighed }: { readonly isWeighed: boolean }): Survey {
+export function preflightOf(root: Cell, { isWeighed }: { readonly isWeighed: boolean }): PreflightReport {
   const cells = subtree(root)
   // Remote child proxies are built into every node.
-  const loaded = cells.filter((cell) => !isEnvoy(cell))
+  const loaded = cells.filter((cell) => !isRemoteChildProxy(cell))
   const definitions = new Set(loaded.map(({ definition: { name, version } }) => `${name}@${version}`))
-  const flaw = isWeighed ? captureFlaw(root) : pinFlaw(root)
+  const problem = isWeighed ? findCaptureFault(root) : findPinnedFault(root)
   return {
     actors: cells.length,
-    messages: cells.reduce((sum, cell) => sum + cell.waiting + (cell.rareIfAny?.stash?.length ?? 0), 0),
-    bytes: isWeighed ? weightOfAll(cells) : 0,
+    messages: cells.reduce((sum, cell) => sum + cell.waiting + (cell.extrasIfAny?.stash?.length ?? 0), 0),
+    bytes: isWeighed ? estimateSize(cells) : 0,
     definitions: [...definitions],
     goesAnywhere: loaded.every(({ definition }) => definition.spec.moves === 'anywhere'),
     durable: cells.flatMap((cell) => (cell.definition.isDurable ? [cell.path] : [])),
-    flaw: flaw?.toJSON() ?? null,
+    flaw: problem?.toJSON() ?? null,
   }
 }
 
-function weightOfAll(cells: readonly Cell[]): number {
+function estimateSize(cells: readonly Cell[]): number {
   const encoder = new Encoder()
   const weighed = cells.slice(0, weighedActorsMax)
-  const bytes = weighed.reduce((sum, cell) => sum + weightOf(cell, encoder), 0)
+  const bytes = weighed.reduce((sum, cell) => sum + actorSize(cell, encoder), 0)
   return Math.round((bytes * cells.length) / weighed.length)
 }
 
-function weightOf(cell: Cell, encoder: Encoder): number {
+function actorSize(cell: Cell, encoder: Encoder): number {
   const waiting = cell.mailbox.peek(weighedMessagesMax).map(({ name, payload }) => [name, payload])
-  const mail = weigh(waiting, encoder)
+  const mail = encodedSize(waiting, encoder)
   const all = waiting.length === 0 ? mail : (mail * cell.waiting) / waiting.length
-  return cell.path.length + weigh(cell.state, encoder) + weigh(cell.args, encoder) + all
+  return cell.path.length + encodedSize(cell.state, encoder) + encodedSize(cell.args, encoder) + all
 }
 
 /** Unserializable values count as 0 bytes. */
-function weigh(value: unknown, encoder: Encoder): number {
+function encodedSize(value: unknown, encoder: Encoder): number {
   try {
     encoder.admit(value, 'measure an actor')
     return encoder.admittedBytes + encoder.attachedBytes

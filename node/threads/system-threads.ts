@@ -7,14 +7,14 @@ import { invariant } from '../../runtime/invariant.ts'
 import { newThreadWire, openThreadWire } from '../../transports/thread/thread-wire-ends.ts'
 import { SystemClock } from '../system-clock.ts'
 import { spinMsDefault } from '../../transports/thread/thread-wire.ts'
-import { HeapWatch, headroomMiB, usedMiB } from './heap-watch.ts'
+import { HeapMonitor, headroomMiB, usedMiB } from './heap-watch.ts'
 import { crashedFault, exitedFault, memoryFullFault, terminatedFault } from './lost-thread.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type { Thread, ThreadListener, ThreadRequest, Threads, ThreadUsage } from '../../runtime/threads.ts'
 import type { Wire } from '../../runtime/wire.ts'
 import type { ThreadWireEnd } from '../../transports/thread/thread-wire-ends.ts'
-import type { WatchedHeap } from './heap-watch.ts'
+import type { MonitoredHeap } from './heap-watch.ts'
 import type { ThreadCollection, ThreadConnection, ThreadStart } from './thread-start.ts'
 
 /** Space for young objects in a thread's heap, in MiB. */
@@ -45,14 +45,14 @@ export class SystemThreads implements Threads {
   readonly cores: number
   readonly #clock: Clock
   readonly #body: string | undefined
-  readonly #watch: HeapWatch
+  readonly #watch: HeapMonitor
   #alive = 0
 
   constructor(options: SystemThreadsOptions) {
     this.cores = options.cores ?? availableParallelism()
     this.#clock = options.clock
     this.#body = options.body
-    this.#watch = new HeapWatch(options.clock, () => process.memoryUsage.rss() / 2 ** 20)
+    this.#watch = new HeapMonitor(options.clock, () => process.memoryUsage.rss() / 2 ** 20)
   }
 
   start(request: ThreadRequest, listener: ThreadListener): Thread {
@@ -68,12 +68,12 @@ export class SystemThreads implements Threads {
   }
 }
 
-interface ThreadParts extends Pick<ThreadStart, 'request' | 'spinMs' | 'body'> {
+interface ThreadDeps extends Pick<ThreadStart, 'request' | 'spinMs' | 'body'> {
   readonly clock: Clock
-  readonly watch: HeapWatch
+  readonly watch: HeapMonitor
 }
 
-class SystemThread implements Thread, WatchedHeap {
+class SystemThread implements Thread, MonitoredHeap {
   readonly id: number
   readonly wire: Wire
   readonly mibMax: number
@@ -84,8 +84,8 @@ class SystemThread implements Thread, WatchedHeap {
   #why: Fault | undefined = undefined
   #isGone = false
 
-  constructor(parts: ThreadParts, lost: (why: Fault) => void) {
-    const { request, clock, watch, spinMs, body } = parts
+  constructor(deps: ThreadDeps, lost: (why: Fault) => void) {
+    const { request, clock, watch, spinMs, body } = deps
     const [own, theirs] = newThreadWire()
     this.id = request.id
     this.mibMax = request.heapMiBMax

@@ -1,4 +1,4 @@
 // Entry point of a worker thread.
-import { becomeThread } from './worker-inside.ts'
+import { bootstrapWorker } from './worker-inside.ts'
 
-await becomeThread()
+await bootstrapWorker()

@@ -3,14 +3,14 @@ import { capture } from '../../runtime/capture.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { quiesce } from '../../runtime/quiesce.ts'
 import { settling } from '../../runtime/cell-flags.ts'
-import { pause, within } from './within-time.ts'
+import { pause, withTimeout } from './within-time.ts'
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
 import type { CaptureContext } from '../../runtime/capture.ts'
 import type { Cell } from '../../runtime/cell.ts'
-import type { Departure } from '../../runtime/departure.ts'
+import type { CapturedSubtree } from '../../runtime/departure.ts'
 import type { Home } from '../../transports/link/record.ts'
-import type { Resident } from './resident.ts'
-import type { Station } from './station.ts'
+import type { RootHost } from './resident.ts'
+import type { Endpoint } from './station.ts'
 
 /** Timeout for responses from other runtimes during a move. */
 export const arriveMsMax = 10_000
@@ -20,7 +20,7 @@ export const clearTriesMax = 20
 /** Delay between those attempts. */
 const clearPauseMs = 5
 
-export interface UprootOrder {
+export interface DetachRequest {
   /** The source home. */
   readonly home: Home
   /** How long to wait for running handlers. */
@@ -29,75 +29,76 @@ export interface UprootOrder {
   readonly signal?: CancelSignal | undefined
 }
 
-export class Uprooting {
-  readonly #station: Station
+export class RootDetacher {
+  readonly #endpoint: Endpoint
   /** Shared per runtime, so that removal from the cluster can discard all captured roots. */
-  readonly #uprooted: Set<Departure>
-  readonly #failpoint: ((step: 'quiesced' | 'captured', top: string) => void) | undefined
+  readonly #detached: Set<CapturedSubtree>
+  readonly #failpoint: ((step: 'quiesced' | 'captured', rootPath: string) => void) | undefined
 
   constructor(
-    { station, uprooted }: Pick<Resident, 'station' | 'uprooted'>,
-    failpoint: ((step: 'quiesced' | 'captured', top: string) => void) | undefined,
+    { station: endpoint, uprooted }: Pick<RootHost, 'station' | 'uprooted'>,
+    failpoint: ((step: 'quiesced' | 'captured', rootPath: string) => void) | undefined,
   ) {
-    this.#station = station
-    this.#uprooted = uprooted
+    this.#endpoint = endpoint
+    this.#detached = uprooted
     this.#failpoint = failpoint
   }
 
   /** Waits for messages in flight from the root's previous move, which could otherwise be reordered. */
-  async settled({ home, deadlineMs }: UprootOrder): Promise<void> {
-    if ((rootAt(this.#station, home).flags & settling) === 0) return
-    const { roads, runtime } = this.#station
+  async settled({ home, deadlineMs }: DetachRequest): Promise<void> {
+    if ((rootAt(this.#endpoint, home).flags & settling) === 0) return
+    const { roads, runtime } = this.#endpoint
     const settled = new Promise<void>((resolve) => roads.local.whenSettled(home.top, resolve))
-    await within(runtime.host, deadlineMs, settled)
+    await withTimeout(runtime.host, deadlineMs, settled)
   }
 
   /**
    * Captures a root once its sent messages are flushed, so that messages from its new home cannot overtake them.
    * @throws {Fault} `move-busy` a handler runs too long, or messages stay queued for receivers that are also moving
    */
-  async uproot(root: Cell, order: UprootOrder, context: CaptureContext): Promise<Departure> {
-    const { clearing } = this.#station.arrivals
-    const { top } = order.home
+  async detach(root: Cell, order: DetachRequest, context: CaptureContext): Promise<CapturedSubtree> {
+    const { clearing } = this.#endpoint.arrivals
+    const { top: rootPath } = order.home
     for (let tries = 1; ; tries++) {
-      const departure = await this.#depart(root, order, context)
+      const departure = await this.#capture(root, order, context)
       try {
         // Check this first: a queued message released during the flush would follow the flush markers.
-        const waits = clearing.holdsFrom(top)
+        const waits = clearing.holdsFrom(rootPath)
         // Usually nothing is unread, and the move continues in the same turn.
         const isClear =
-          !waits && (clearing.isClear || (await within(root.host, arriveMsMax, clearing.clear(top))))
+          !waits &&
+          (clearing.isClear || (await withTimeout(root.host, arriveMsMax, clearing.clear(rootPath))))
         if (isClear) return departure
       } catch (error) {
-        this.plantBack(order.home, departure)
+        this.abort(order.home, departure)
         throw error
       }
-      this.plantBack(order.home, departure)
-      if (tries === clearTriesMax) throw unclear(top)
+      this.abort(order.home, departure)
+      if (tries === clearTriesMax) throw undeliveredMessages(rootPath)
       await pause(root.host, clearPauseMs)
     }
   }
 
   /** Resumes the root here and delivers held messages locally. */
-  plantBack({ top, epoch }: Home, departure: Departure): void {
-    const { roads } = this.#station
-    const isOurs = this.#uprooted.delete(departure)
+  abort({ top: rootPath, epoch }: Home, departure: CapturedSubtree): void {
+    const { roads } = this.#endpoint
+    const isOurs = this.#detached.delete(departure)
     if (isOurs) departure.release()
-    roads.local.stayed(top, epoch)
-    if (!isOurs) roads.local.gone(top)
+    roads.local.moveAborted(rootPath, epoch)
+    if (!isOurs) roads.local.stopped(rootPath)
   }
 
   /** Discards the local copy and forwards held and later messages to the new home. */
-  giveAway(home: Home, departure: Departure): void {
-    this.#uprooted.delete(departure)
+  commit(home: Home, departure: CapturedSubtree): void {
+    this.#detached.delete(departure)
     departure.discard()
-    this.#station.roads.local.left(home)
+    this.#endpoint.roads.local.movedOut(home)
   }
 
-  async #depart(root: Cell, order: UprootOrder, context: CaptureContext): Promise<Departure> {
+  async #capture(root: Cell, order: DetachRequest, context: CaptureContext): Promise<CapturedSubtree> {
     const { home, deadlineMs, signal } = order
-    if (signal?.aborted === true) throw takenBack(home.top)
-    const { promise, resolve, reject } = Promise.withResolvers<Departure>()
+    if (signal?.aborted === true) throw moveCancelled(home.top)
+    const { promise, resolve, reject } = Promise.withResolvers<CapturedSubtree>()
     const giveUp = quiesce(root, { deadlineMs }, (result) => {
       if (result !== 'still') {
         reject(result)
@@ -106,23 +107,23 @@ export class Uprooting {
       try {
         this.#failpoint?.('quiesced', home.top)
         const departure = capture(root, context)
-        this.#uprooted.add(departure)
-        this.#station.roads.local.leaving(home)
+        this.#detached.add(departure)
+        this.#endpoint.roads.local.moveStarted(home)
         this.#failpoint?.('captured', home.top)
         resolve(departure)
       } catch (error) {
         reject(Fault.wrap(error, 'move-failed', `Cannot move "${home.top}"`))
       }
     })
-    const recalled = (): void => {
+    const onAbort = (): void => {
       giveUp()
-      reject(takenBack(home.top))
+      reject(moveCancelled(home.top))
     }
-    signal?.addEventListener('abort', recalled, { once: true })
+    signal?.addEventListener('abort', onAbort, { once: true })
     try {
       return await promise
     } finally {
-      signal?.removeEventListener('abort', recalled)
+      signal?.removeEventListener('abort', onAbort)
     }
   }
 }
@@ -132,26 +133,26 @@ export class Uprooting {
  * @throws {Fault} `actor-unknown` if it has ended
  */
 export function rootAt(
-  { runtime, roads }: Pick<Station, 'runtime' | 'roads'>,
-  { top, epoch = roads.local.epochOf(top) }: Pick<Home, 'top'> & Partial<Home>,
+  { runtime, roads }: Pick<Endpoint, 'runtime' | 'roads'>,
+  { top: rootPath, epoch = roads.local.epochOf(rootPath) }: Pick<Home, 'top'> & Partial<Home>,
 ): Cell {
-  const root = runtime.cellAt(top)
-  if (root !== undefined && roads.local.epochOf(top) === epoch) return root
-  throw new Fault('actor-unknown', `Cannot move "${top}": it has ended`, {
+  const root = runtime.cellAt(rootPath)
+  if (root !== undefined && roads.local.epochOf(rootPath) === epoch) return root
+  throw new Fault('actor-unknown', `Cannot move "${rootPath}": it has ended`, {
     hint: 'Run "tree" to list actors.',
   })
 }
 
-export function takenBack(top: string): Fault {
-  return new Fault('move-given-up', `Cannot move "${top}": the move was cancelled before it committed`, {
+export function moveCancelled(rootPath: string): Fault {
+  return new Fault('move-given-up', `Cannot move "${rootPath}": the move was cancelled before it committed`, {
     hint: 'No action is needed: the actor keeps running where it was.',
   })
 }
 
-function unclear(top: string): Fault {
+function undeliveredMessages(rootPath: string): Fault {
   return new Fault(
     'move-busy',
-    `Cannot move "${top}": its messages are still queued for moving receivers after ${clearTriesMax} attempts`,
+    `Cannot move "${rootPath}": its messages are still queued for moving receivers after ${clearTriesMax} attempts`,
     { hint: 'Retry when the other moves have finished.' },
   )
 }

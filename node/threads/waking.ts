@@ -1,23 +1,23 @@
 // Places, activates and evicts entities on a node with worker threads.
 import { Fault } from '../../runtime/fault.ts'
-import { FarAwakener } from '../entities/far-awakener.ts'
+import { ThreadedActivator } from '../entities/far-awakener.ts'
 import { keyOf } from '../entities/register.ts'
-import { Pins } from '../entities/pins.ts'
-import { orderOf } from './spawn-order.ts'
+import { ThreadAffinity } from '../entities/pins.ts'
+import { spawnRequestOf } from './spawn-order.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { Home } from '../../transports/link/record.ts'
-import type { EntityKeeper } from '../entities/entity-keeper.ts'
-import type { EntityKind } from '../entities/register.ts'
-import type { Homes } from './homes.ts'
-import type { Calls } from './orders.ts'
-import type { PlaceWish } from './place.ts'
-import type { SpawnOrder } from './spawn-order.ts'
+import type { EntityManager } from '../entities/entity-keeper.ts'
+import type { EntityType } from '../entities/register.ts'
+import type { HomeTable } from './homes.ts'
+import type { ThreadCalls } from './orders.ts'
+import type { PlaceRequest } from './place.ts'
+import type { RootSpawnRequest } from './spawn-order.ts'
 
-export interface WakingParts {
+export interface EntityActivationDeps {
   readonly host: Host
-  readonly homes: Homes
-  readonly keeper: EntityKeeper
+  readonly homes: HomeTable
+  readonly keeper: EntityManager
   /** Ids of all workers except the spare. */
   threads(): readonly number[]
   isStopping(): boolean
@@ -29,52 +29,59 @@ export interface WakingParts {
    * Chooses the thread for a root.
    * @throws {Fault} those of `place`
    */
-  placeFor(path: string, request: { readonly definition: ActorDefinition; readonly wish: PlaceWish }): number
+  placeFor(
+    path: string,
+    request: { readonly definition: ActorDefinition; readonly wish: PlaceRequest },
+  ): number
   /**
    * Spawns on a thread; only the main thread uses `definition`.
    * @throws {Fault} `thread-lost` and those of a spawn
    */
-  spawn(thread: number, order: SpawnOrder, definition: ActorDefinition): Promise<unknown>
-  evict(thread: number, input: Calls['evict']['input']): Promise<number>
+  spawn(thread: number, order: RootSpawnRequest, definition: ActorDefinition): Promise<unknown>
+  evict(thread: number, input: ThreadCalls['evict']['input']): Promise<number>
 }
 
-export function awakenerOf(parts: WakingParts): FarAwakener<Home> {
-  const { host, homes, keeper } = parts
+export function createActivator(deps: EntityActivationDeps): ThreadedActivator<Home> {
+  const { host, homes, keeper } = deps
   const { register, cooldowns, waiting } = keeper
-  const pins = new Pins()
+  const pins = new ThreadAffinity()
   // Round-robin cursor for eviction.
   let turn = 0
-  const awakener = new FarAwakener<Home>({
+  const activator = new ThreadedActivator<Home>({
     host,
     register,
     cooldowns,
     waiting,
     resolve: (path, answer) => homes.resolve(path, answer),
-    keeps: (path) => parts.keeps(path),
+    keeps: (path) => deps.keeps(path),
     hasHome: (path) => homes.get(path) !== undefined,
-    start: (path, kind) => start(parts, path, { kind, pin: pins.take(path, host.clock.now()) }),
+    start: (path, kind) => start(deps, path, { kind, pin: pins.take(path, host.clock.now()) }),
     evict: async (name, count) => {
-      const threads = [0, ...parts.threads()]
+      const threads = [0, ...deps.threads()]
       let evicted = 0
       for (let left = threads.length; left > 0 && evicted < count; left--) {
         const thread = threads[turn++ % threads.length] ?? 0
-        evicted += await evictIn(parts, thread, { name: name ?? null, count: count - evicted })
+        evicted += await evictIn(deps, thread, { name: name ?? null, count: count - evicted })
       }
       return evicted
     },
   })
-  homes.released = ({ top, thread }, exit) => {
+  homes.released = ({ top: rootPath, thread }, exit) => {
     // A lost thread's unsent messages are gone, so no affinity is needed.
-    if (exit !== undefined && exit.cause !== 'node-lost') pins.note(top, thread, host.clock.now())
-    awakener.released(top, exit)
+    if (exit !== undefined && exit.cause !== 'node-lost') pins.note(rootPath, thread, host.clock.now())
+    activator.released(rootPath, exit)
   }
-  return awakener
+  return activator
 }
 
 /** A lost or blocked thread evicts nothing. */
-async function evictIn(parts: WakingParts, thread: number, input: Calls['evict']['input']): Promise<number> {
+async function evictIn(
+  deps: EntityActivationDeps,
+  thread: number,
+  input: ThreadCalls['evict']['input'],
+): Promise<number> {
   try {
-    return await parts.evict(thread, input)
+    return await deps.evict(thread, input)
   } catch (error) {
     if (Fault.is(error)) return 0
     throw error
@@ -82,27 +89,27 @@ async function evictIn(parts: WakingParts, thread: number, input: Calls['evict']
 }
 
 async function start(
-  parts: WakingParts,
+  deps: EntityActivationDeps,
   path: string,
-  { kind, pin }: { readonly kind: EntityKind; readonly pin: number | undefined },
+  { kind, pin }: { readonly kind: EntityType; readonly pin: number | undefined },
 ): Promise<void> {
-  const { homes } = parts
+  const { homes } = deps
   const { definition, rules } = kind
-  if (parts.isStopping()) throw stopping(path)
-  const isOpen = pin === 0 || (pin !== undefined && parts.threads().includes(pin))
-  const thread = isOpen ? pin : parts.placeFor(path, { definition, wish: rules.place })
-  const order = orderOf({
+  if (deps.isStopping()) throw stopping(path)
+  const isOpen = pin === 0 || (pin !== undefined && deps.threads().includes(pin))
+  const thread = isOpen ? pin : deps.placeFor(path, { definition, wish: rules.place })
+  const order = spawnRequestOf({
     path,
     number: undefined,
     definition,
     args: [keyOf(path)],
     options: {},
-    epoch: parts.epochFor(path),
+    epoch: deps.epochFor(path),
     idleMs: rules.idleMs,
   })
   const entry = homes.claim(order, thread)
   try {
-    await parts.spawn(thread, order, definition)
+    await deps.spawn(thread, order, definition)
     entry.hasStarted = true
   } catch (error) {
     // A move implies that the entity has started.

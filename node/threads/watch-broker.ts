@@ -3,11 +3,11 @@ import { isNode } from '../../transports/link/border.ts'
 import type { Exit } from '../../runtime/exit.ts'
 
 /** A serializable watcher: an actor by path, a callback by thread and id, or a node with its latest request id. */
-export type FarWatcher =
+export type RemoteWatcher =
   | { readonly path: string; readonly thread?: undefined; readonly id?: undefined }
   | { readonly path?: undefined; readonly thread: number; readonly id: number }
 
-export interface BrokerActs {
+export interface BrokerCallbacks {
   /**
    * Requests one exit report for a path, which may already have ended.
    * @param last the exit to report if no actor exists
@@ -17,11 +17,11 @@ export interface BrokerActs {
    * Notifies a watcher.
    * @param claim the ended actor's claim, if known
    */
-  tell(watcher: FarWatcher, path: string, exit: Exit, claim?: number): void
+  tell(watcher: RemoteWatcher, path: string, exit: Exit, claim?: number): void
 }
 
 interface Watch {
-  readonly watcher: FarWatcher
+  readonly watcher: RemoteWatcher
   /** The claim of the incarnation being watched. */
   readonly claim: number | undefined
   /** Added after the exit report was requested. */
@@ -31,10 +31,10 @@ interface Watch {
 /** Notifies each watcher once. Moves of either side do not affect the table. */
 export class WatchBroker {
   readonly #watches = new Map<string, Map<string, Watch>>()
-  readonly #acts: BrokerActs
+  readonly #callbacks: BrokerCallbacks
 
-  constructor(acts: BrokerActs) {
-    this.#acts = acts
+  constructor(callbacks: BrokerCallbacks) {
+    this.#callbacks = callbacks
   }
 
   has(path: string): boolean {
@@ -48,7 +48,7 @@ export class WatchBroker {
   }
 
   /** @param claim the claim of the incarnation being watched */
-  watch(path: string, watcher: FarWatcher, claim?: number): void {
+  watch(path: string, watcher: RemoteWatcher, claim?: number): void {
     const watches = this.#watches.get(path)
     const watch = { watcher, claim, hasJoined: watches !== undefined }
     if (watches !== undefined) {
@@ -56,10 +56,10 @@ export class WatchBroker {
       return
     }
     this.#watches.set(path, new Map([[keyOf(watcher), watch]]))
-    this.#acts.observe(path)
+    this.#callbacks.observe(path)
   }
 
-  unwatch(path: string, watcher: FarWatcher): void {
+  unwatch(path: string, watcher: RemoteWatcher): void {
     const watchers = this.#watches.get(path)
     watchers?.delete(keyOf(watcher))
     // The hosting thread still reports the exit, which is then ignored.
@@ -76,13 +76,14 @@ export class WatchBroker {
     if (watches === undefined) return
     const later = new Map<string, Watch>()
     // `never-existed` is stale for watchers added after the request: the actor may have started since.
-    const isNobody = exit.cause === 'never-existed'
+    const neverExisted = exit.cause === 'never-existed'
     for (const [key, watch] of watches)
-      if (isNobody ? watch.hasJoined : isLater(watch, claim)) later.set(key, { ...watch, hasJoined: false })
-      else this.#acts.tell(watch.watcher, path, exit, claim)
+      if (neverExisted ? watch.hasJoined : isLater(watch, claim))
+        later.set(key, { ...watch, hasJoined: false })
+      else this.#callbacks.tell(watch.watcher, path, exit, claim)
     if (later.size === 0) return
     this.#watches.set(path, later)
-    this.#acts.observe(path, isNobody ? undefined : exit)
+    this.#callbacks.observe(path, neverExisted ? undefined : exit)
   }
 
   /** Removes a thread's watch callbacks. */
@@ -119,6 +120,6 @@ function isLater({ claim: meant }: Watch, claim: number | undefined): boolean {
   return meant !== undefined && claim !== undefined && meant > claim
 }
 
-function keyOf({ path, thread = 0, id }: FarWatcher): string {
+function keyOf({ path, thread = 0, id }: RemoteWatcher): string {
   return path ?? (isNode(thread) ? `${thread}` : `${thread}:${id}`)
 }

@@ -4,7 +4,7 @@ import { Fault } from '../../runtime/fault.ts'
 import type { Host } from '../../runtime/cell.ts'
 
 /** @throws {Fault} `thread-silent` on timeout */
-export async function within<T>(host: Host, ms: number, promise: Promise<T>): Promise<T> {
+export async function withTimeout<T>(host: Host, ms: number, promise: Promise<T>): Promise<T> {
   const { promise: over, reject } = Promise.withResolvers<never>()
   const deadline = new Deadline(() =>
     reject(

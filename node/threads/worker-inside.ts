@@ -26,7 +26,7 @@ export interface ThreadBody {
  * Runs this worker as a thread of the node. An unhandled rejection always ends it, regardless of process flags: it
  * may be failed actor work that no supervisor would otherwise see.
  */
-export async function becomeThread(): Promise<void> {
+export async function bootstrapWorker(): Promise<void> {
   process.on('unhandledRejection', (reason) => {
     throw reason
   })
@@ -34,20 +34,20 @@ export async function becomeThread(): Promise<void> {
   // Only SystemThreads starts workers with this entry, and it gives them a ThreadStart.
   const start = workerData as ThreadStart
   const clock = new SystemClock()
-  const inside = new WorkerInside(start, clock)
+  const inside = new WorkerContext(start, clock)
   const { runThread } =
     start.body === undefined ? await import('./thread.ts') : ((await import(start.body)) as ThreadBody)
   await runThread(inside, { clock, random: new SystemRandom() })
 }
 
-class WorkerInside implements ThreadInside {
+class WorkerContext implements ThreadInside {
   readonly request: ThreadRequest
   readonly wire: Wire
   readonly aheadMs: number
   readonly #start: ThreadStart
   readonly #clock: Clock
   readonly #wires: [id: number, wire: Wire][] = []
-  readonly #hearers: ((id: number, wire: Wire) => void)[] = []
+  readonly #listeners: ((id: number, wire: Wire) => void)[] = []
 
   constructor(start: ThreadStart, clock: SystemClock) {
     this.request = start.request
@@ -69,14 +69,14 @@ class WorkerInside implements ThreadInside {
   }
 
   onConnect(connected: (id: number, wire: Wire) => void): void {
-    this.#hearers.push(connected)
+    this.#listeners.push(connected)
     for (const [id, wire] of this.#wires) connected(id, wire)
   }
 
   #connected({ id, end }: ThreadConnection): void {
     const wire = openThreadWire(end, this.#clock, { spinMs: this.#start.spinMs })
     this.#wires.push([id, wire])
-    for (const hear of this.#hearers) hear(id, wire)
+    for (const listener of this.#listeners) listener(id, wire)
   }
 }
 

@@ -4,7 +4,11 @@ import {
   pemOf,
   readCertificate,
 } from '../../transports/libp2p/identity/certificate-reader.ts'
-import { drawSerial, writeAuthority, writeLeaf } from '../../transports/libp2p/identity/certificate-writer.ts'
+import {
+  randomSerial,
+  writeAuthority,
+  writeLeaf,
+} from '../../transports/libp2p/identity/certificate-writer.ts'
 import { certificateBytesMax } from '../../transports/libp2p/identity/der-reader.ts'
 import { toHex } from '../../transports/libp2p/identity/byte-text.ts'
 import { PrivateKey, sha256 } from '../../transports/libp2p/identity/keys.ts'
@@ -32,7 +36,7 @@ export const earlierMsDefault = 300_000
 export type AuthorityStage = 'steady' | 'published' | 'switched'
 
 /** A certificate request with verified proofs. */
-export interface LeafWish {
+export interface CertificateRequest {
   readonly peer: PeerId
   /** ML-DSA-65, in DER. */
   readonly publicKey: Uint8Array
@@ -113,14 +117,14 @@ export class Authority {
   }
 
   /** Signs a node certificate. @param kind set by the token, never by the requester @returns DER */
-  issue({ peer, publicKey, proof }: LeafWish, kind: NodeKind, nowMs: number): Uint8Array {
+  issue({ peer, publicKey, proof }: CertificateRequest, kind: NodeKind, nowMs: number): Uint8Array {
     const { current, lifeMs } = this.#state
     const order = {
       name: peer,
       publicKey,
       uris: [spiffeId({ cluster: this.cluster, kind, peer })],
       proof,
-      serial: drawSerial(),
+      serial: randomSerial(),
       startsMs: nowMs - earlierMsDefault,
       endsMs: nowMs + lifeMs,
     }

@@ -7,12 +7,12 @@ import { readToken, writeToken } from './join-token.ts'
 import { issueOwnLeaf } from './leaf.ts'
 import { requestJoin } from './request-join.ts'
 import { addRevocation } from './revocations.ts'
-import { TokenShelf } from './token-shelf.ts'
+import { TokenStore } from './token-shelf.ts'
 import type { JoinKind } from './token-shelf.ts'
 import {
-  keepAuthority,
-  keepGrant,
-  keepIdentity,
+  saveAuthority,
+  saveGrant,
+  saveIdentity,
   noAuthority,
   readAuthority,
   readIdentity,
@@ -23,15 +23,15 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { PeerId } from '../../runtime/transport.ts'
 import type { AuthorityStage } from './authority.ts'
 import type { JoinToken } from './join-token.ts'
-import type { AskDesk } from './request-join.ts'
+import type { SendJoinRequest } from './request-join.ts'
 import type { Revocation } from './revocations.ts'
 import type { TrustFolderOptions } from './trust-folder.ts'
 
-export interface TrustVerbOptions extends TrustFolderOptions {
+export interface TrustCommandOptions extends TrustFolderOptions {
   readonly clock: Clock
 }
 
-export interface FoundOptions extends TrustVerbOptions {
+export interface FoundOptions extends TrustCommandOptions {
   /** 16 lowercase base32 characters; random by default. */
   readonly cluster?: string | undefined
   /** Certificate lifetime; default `leafLifeMsDefault`. */
@@ -55,13 +55,13 @@ export async function foundCluster(path: string, options: FoundOptions): Promise
   const authority = Authority.make(cluster, nowMs, leafLifeMs)
   const folder = await TrustFolder.make(path, cluster, options)
   const identity = IdentityKey.make()
-  await keepIdentity(folder, identity)
-  await keepAuthority(folder, authority)
-  await keepGrant(folder, { leaf: issueOwnLeaf(authority, identity, nowMs), roots: authority.roots })
+  await saveIdentity(folder, identity)
+  await saveAuthority(folder, authority)
+  await saveGrant(folder, { leaf: issueOwnLeaf(authority, identity, nowMs), roots: authority.roots })
   return { cluster, peer: identity.peer }
 }
 
-export interface TokenVerbOptions extends TrustVerbOptions {
+export interface TokenCommandOptions extends TrustCommandOptions {
   /** Multiaddrs of nodes with the authority's key. */
   readonly addresses: readonly string[]
   /** Default `tokenLifeMsDefault`. */
@@ -75,24 +75,24 @@ export interface TokenVerbOptions extends TrustVerbOptions {
  * @returns the token text, a secret
  * @throws {Fault} `authority-missing` · those of `TokenStore.make` and `TrustFolder.open`
  */
-export async function makeToken(path: string, options: TokenVerbOptions): Promise<string> {
+export async function makeToken(path: string, options: TokenCommandOptions): Promise<string> {
   const { clock, addresses, lifeMs, kind } = options
   const folder = await TrustFolder.open(path, options)
   const authority = await readAuthority(folder)
   if (authority === undefined) throw noAuthority(path)
   const order = { addresses, lifeMs, kind, fingerprint: authority.fingerprint }
-  return writeToken(await new TokenShelf(folder).make(order, clock.wall()))
+  return writeToken(await new TokenStore(folder).make(order, clock.wall()))
 }
 
 /** A channel to a token's join server, which must first pass `verifyByFingerprint`. */
-export interface DeskCall {
+export interface JoinChannel {
   /** See writeJoinRequest. */
   readonly binding: Uint8Array
-  readonly ask: AskDesk
+  readonly ask: SendJoinRequest
 }
 
-export interface JoinOptions extends TrustVerbOptions {
-  readonly call: (token: JoinToken) => Promise<DeskCall>
+export interface JoinOptions extends TrustCommandOptions {
+  readonly call: (token: JoinToken) => Promise<JoinChannel>
 }
 
 /**
@@ -118,9 +118,9 @@ async function joinWith(
   if (folder.cluster !== token.cluster || (await folder.read('leaf')) !== undefined) throw joined(folder)
   // Persist the identity first, so that a retry after a lost response comes from the same peer.
   const identity = (await readIdentity(folder)) ?? IdentityKey.make()
-  await keepIdentity(folder, identity)
+  await saveIdentity(folder, identity)
   const { binding, ask } = await call(token)
-  await keepGrant(folder, await requestJoin(token, { identity, clock, binding }, ask))
+  await saveGrant(folder, await requestJoin(token, { identity, clock, binding }, ask))
   return { cluster: token.cluster, peer: identity.peer }
 }
 
@@ -131,7 +131,7 @@ async function joinWith(
 export async function revoke(
   path: string,
   revocation: Omit<Revocation, 'atMs'>,
-  options: TrustVerbOptions,
+  options: TrustCommandOptions,
 ): Promise<void> {
   const folder = await TrustFolder.open(path, options)
   await addRevocation(folder, { ...revocation, atMs: options.clock.wall() })
@@ -141,13 +141,13 @@ export async function revoke(
  * Advances the authority's rotation offline. A running node uses `Trust.rotate`.
  * @throws {Fault} `folder-locked` · `authority-missing` · `rotation-early` · those of `TrustFolder.open`
  */
-export async function rotateAuthority(path: string, options: TrustVerbOptions): Promise<AuthorityStage> {
+export async function rotateAuthority(path: string, options: TrustCommandOptions): Promise<AuthorityStage> {
   const folder = await TrustFolder.open(path, options)
   await using trust = await Trust.open(folder, options.clock)
   return (await trust.rotate()).stage
 }
 
-async function openOrMake(path: string, cluster: string, options: TrustVerbOptions): Promise<TrustFolder> {
+async function openOrMake(path: string, cluster: string, options: TrustCommandOptions): Promise<TrustFolder> {
   try {
     return await TrustFolder.open(path, options)
   } catch (error) {

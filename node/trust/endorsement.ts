@@ -18,10 +18,10 @@ export function endorse(cluster: string, roots: readonly string[], key: PrivateK
 export function isEndorsed(
   cluster: string,
   { roots, signature }: EndorsedRoots,
-  believed: readonly string[],
+  trusted: readonly string[],
 ): boolean {
   const bytes = signedBytes(cluster, roots)
-  const known = believed.map((pem) => ({ pem, ...readCertificate(certificateFromPem(pem)) }))
+  const known = trusted.map((pem) => ({ pem, ...readCertificate(certificateFromPem(pem)) }))
   const youngest = known.toSorted((a, b) => b.startsMs - a.startsMs)[0]
   // A list without the newest trusted root is a replay.
   if (youngest === undefined || !roots.includes(youngest.pem)) return false

@@ -6,7 +6,7 @@ import { field, readFields, textBytes, textField, writeFields } from './fields.t
 
 export const joinAnswerBytesMax = 65_536
 
-export type JoinAnswer =
+export type JoinResponse =
   | {
       readonly kind: 'granted'
       /** In DER. */
@@ -16,7 +16,7 @@ export type JoinAnswer =
     }
   | { readonly kind: 'refused'; readonly code: string; readonly message: string; readonly hint: string }
 
-export function writeJoinAnswer(answer: JoinAnswer): Uint8Array {
+export function writeJoinResponse(answer: JoinResponse): Uint8Array {
   if (answer.kind === 'refused') {
     const { code, message, hint } = answer
     return writeFields(
@@ -36,7 +36,7 @@ export function writeJoinAnswer(answer: JoinAnswer): Uint8Array {
 }
 
 /** @throws {Fault} `join-malformed` */
-export function readJoinAnswer(bytes: Uint8Array): JoinAnswer {
+export function readJoinResponse(bytes: Uint8Array): JoinResponse {
   const start = new TextDecoder().decode(bytes.subarray(0, refusedKind.length))
   if (start === refusedKind) {
     const fields = readFields(refusedKind, bytes, joinAnswerBytesMax)
@@ -58,7 +58,7 @@ export function readJoinAnswer(bytes: Uint8Array): JoinAnswer {
 }
 
 /** Converts the server's rejection to a local fault. */
-export function refusal(answer: JoinAnswer & { readonly kind: 'refused' }): Fault {
+export function refusal(answer: JoinResponse & { readonly kind: 'refused' }): Fault {
   const { code, message, hint } = answer
   return new Fault('join-refused', `Cannot get a certificate: the cluster answers "${message}" (${code})`, {
     hint: hint === '' ? 'Check the log of the responding node.' : hint,

@@ -2,24 +2,24 @@
 import { Fault } from '../../runtime/fault.ts'
 import { readCertificate } from '../../transports/libp2p/identity/certificate-reader.ts'
 import { verifyLeaf } from '../../transports/libp2p/identity/verify-peer.ts'
-import { writeJoinAnswer } from './join-answer.ts'
+import { writeJoinResponse } from './join-answer.ts'
 import { readJoinRequest } from './join-request.ts'
-import { TryGate } from './try-gate.ts'
+import { JoinRateLimiter } from './try-gate.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { NodeKind, PeerId } from '../../runtime/transport.ts'
 import type { Authority } from './authority.ts'
-import type { JoinAnswer } from './join-answer.ts'
-import type { ShownRequest } from './join-request.ts'
-import type { TokenShelf } from './token-shelf.ts'
+import type { JoinResponse } from './join-answer.ts'
+import type { VerifiedRequest } from './join-request.ts'
+import type { TokenStore } from './token-shelf.ts'
 
 /** Limit on concurrent requests. */
 export const joinsAtOnceMax = 64
 /** Grace period in which an expired certificate can still be renewed. */
-export const returnMsMax: number = 604_800_000
+export const renewalGraceMsMax: number = 604_800_000
 
-export interface JoinDeskOptions {
+export interface JoinServerOptions {
   readonly clock: Clock
-  readonly tokens: TokenShelf
+  readonly tokens: TokenStore
   /** Returns the current authority. */
   readonly authority: () => Authority
   /** See CredentialSource. */
@@ -37,15 +37,15 @@ export interface Caller {
 }
 
 /** Transport-agnostic: bytes in, bytes out. */
-export class JoinDesk {
-  readonly #options: JoinDeskOptions
-  readonly #gate: TryGate
+export class JoinServer {
+  readonly #options: JoinServerOptions
+  readonly #limiter: JoinRateLimiter
   readonly #counts = new Map<string, number>()
-  #underWay = 0
+  #inFlight = 0
 
-  constructor(options: JoinDeskOptions) {
+  constructor(options: JoinServerOptions) {
     this.#options = options
-    this.#gate = new TryGate(options.clock)
+    this.#limiter = new JoinRateLimiter(options.clock)
   }
 
   /** Request counts by outcome: `joined`, `renewed` or a fault code. */
@@ -59,25 +59,25 @@ export class JoinDesk {
   }
 
   /** Handles a request. Never throws; internal details go only to the error callback. */
-  async answer(request: Uint8Array, caller: Caller, onTrouble?: (fault: Fault) => void): Promise<Uint8Array> {
-    if (this.#gate.isCrowded(caller.source)) return this.#refuse(crowded(caller.source))
-    if (this.#underWay >= joinsAtOnceMax) return this.#refuse(busy())
-    this.#underWay++
+  async answer(request: Uint8Array, caller: Caller, onError?: (fault: Fault) => void): Promise<Uint8Array> {
+    if (this.#limiter.isLimited(caller.source)) return this.#refuse(rateLimited(caller.source))
+    if (this.#inFlight >= joinsAtOnceMax) return this.#refuse(busy())
+    this.#inFlight++
     try {
       const shown = readJoinRequest(request, caller.binding)
       const answer = await this.#grant(shown, caller)
       this.#count(shown.right.kind === 'token' ? 'joined' : 'renewed')
-      return writeJoinAnswer(answer)
+      return writeJoinResponse(answer)
     } catch (error) {
       const fault = Fault.wrap(error, 'join-failed', 'Cannot answer a request for a certificate')
-      onTrouble?.(fault)
+      onError?.(fault)
       return this.#refuse(fault)
     } finally {
-      this.#underWay--
+      this.#inFlight--
     }
   }
 
-  async #grant(shown: ShownRequest, caller: Caller): Promise<JoinAnswer> {
+  async #grant(shown: VerifiedRequest, caller: Caller): Promise<JoinResponse> {
     const { clock, tokens } = this.#options
     const authority = this.#options.authority()
     if (shown.cluster !== authority.cluster) throw otherCluster(shown.cluster, authority.cluster)
@@ -96,7 +96,7 @@ export class JoinDesk {
   #formerKind(certificate: Uint8Array, peer: PeerId, nowMs: number): NodeKind {
     const { cluster, roots } = this.#options.authority()
     const { endsMs } = readCertificate(certificate)
-    const atMs = nowMs >= endsMs && nowMs < endsMs + returnMsMax ? endsMs - 1 : nowMs
+    const atMs = nowMs >= endsMs && nowMs < endsMs + renewalGraceMsMax ? endsMs - 1 : nowMs
     const { admits } = this.#options
     return verifyLeaf(certificate, { cluster, expected: peer, roots, nowMs: atMs, admits }).kind
   }
@@ -105,8 +105,8 @@ export class JoinDesk {
     this.#count(fault.code)
     const isOurs =
       fault.code === 'disk-failed' || fault.code === 'trust-damaged' || fault.code === 'key-exposed'
-    const { code, message, hint } = isOurs || fault.code === 'join-failed' ? ownTrouble() : fault
-    return writeJoinAnswer({ kind: 'refused', code, message, hint })
+    const { code, message, hint } = isOurs || fault.code === 'join-failed' ? internalFault() : fault
+    return writeJoinResponse({ kind: 'refused', code, message, hint })
   }
 
   /** The map is bounded: codes are constants, never client input. */
@@ -116,7 +116,7 @@ export class JoinDesk {
 }
 
 /** Hides paths and causes from non-members. */
-function ownTrouble(): Fault {
+function internalFault(): Fault {
   return new Fault(
     'join-failed',
     'Cannot answer a request for a certificate: the node cannot use its trust folder',
@@ -126,7 +126,7 @@ function ownTrouble(): Fault {
   )
 }
 
-function crowded(source: string): Fault {
+function rateLimited(source: string): Fault {
   return new Fault(
     'join-crowded',
     `Cannot answer a request for a certificate: too many have come from ${source}`,

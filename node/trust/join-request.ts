@@ -19,16 +19,16 @@ import { field, malformed, readFields, textBytes, textField, writeFields } from 
 import { tokenIdBytes } from './join-token.ts'
 import type { PrivateKey } from '../../transports/libp2p/identity/keys.ts'
 import type { IdentityKey } from '../../transports/libp2p/identity/identity-key.ts'
-import type { LeafWish } from './authority.ts'
+import type { CertificateRequest } from './authority.ts'
 import type { Fields } from './fields.ts'
 import type { JoinToken } from './join-token.ts'
 import type { Leaf } from './leaf.ts'
-import type { ShownToken } from './token-shelf.ts'
+import type { PresentedToken } from './token-shelf.ts'
 
 export const joinRequestBytesMax = 16_384
 
 /** The credential that authorizes a request. */
-export type JoinRight =
+export type JoinCredential =
   | { readonly kind: 'token'; readonly token: Pick<JoinToken, 'id' | 'secret'> }
   | { readonly kind: 'renewal'; readonly former: Leaf }
 
@@ -37,19 +37,19 @@ export interface JoinRequest {
   readonly identity: IdentityKey
   /** Made for this request; it never leaves the node. */
   readonly leafKey: PrivateKey
-  readonly right: JoinRight
+  readonly right: JoinCredential
 }
 
 /** The credential as the server receives it. */
-export type ShownRight =
-  | { readonly kind: 'token'; readonly token: ShownToken }
+export type PresentedCredential =
+  | { readonly kind: 'token'; readonly token: PresentedToken }
   /** In DER. Its key signed the request, but the certificate itself is not verified yet. */
   | { readonly kind: 'renewal'; readonly certificate: Uint8Array }
 
 /** A request signed with both the node key and the leaf key, for this channel. */
-export interface ShownRequest extends LeafWish {
+export interface VerifiedRequest extends CertificateRequest {
   readonly cluster: string
-  readonly right: ShownRight
+  readonly right: PresentedCredential
 }
 
 /** @param binding the channel binding; empty if the channel has authenticated the peer */
@@ -76,7 +76,7 @@ export function writeJoinRequest(request: JoinRequest, binding: Uint8Array): Uin
  * @throws {Fault} `join-malformed` · `join-unproven` a signature is invalid for this channel ·
  * `certificate-invalid`
  */
-export function readJoinRequest(bytes: Uint8Array, binding: Uint8Array): ShownRequest {
+export function readJoinRequest(bytes: Uint8Array, binding: Uint8Array): VerifiedRequest {
   const fields = readFields(kind, bytes, joinRequestBytesMax)
   const cluster = textField(fields, at.cluster, 64)
   const publicKey = field(fields, at.publicKey, 1, 2_048)
@@ -88,7 +88,7 @@ export function readJoinRequest(bytes: Uint8Array, binding: Uint8Array): ShownRe
   const bySelf = isSignedBy('ed25519', ed25519PublicKey(raw), text, field(fields, at.nodeSignature, 64))
   const byLeaf = isSignedBy('ml-dsa-65', publicKey, text, field(fields, at.leafSignature, 1, 4_096))
   if (!bySelf || !byLeaf) throw unproven(bySelf ? 'the new key' : "the node's key")
-  return { cluster, peer: peerIdOf(raw), publicKey, proof, right: shownRight(fields, text) }
+  return { cluster, peer: peerIdOf(raw), publicKey, proof, right: readCredential(fields, text) }
 }
 
 const kind = 'troupe join request 1\n'
@@ -106,7 +106,7 @@ const at = {
   tokenProof: 203,
 } as const
 
-function shownRight(fields: Fields, text: Uint8Array): ShownRight {
+function readCredential(fields: Fields, text: Uint8Array): PresentedCredential {
   if (!fields.has(at.former)) {
     const id = toHex(field(fields, at.tokenId, tokenIdBytes))
     const shown = field(fields, at.tokenProof, 32)

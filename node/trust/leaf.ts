@@ -21,7 +21,7 @@ export interface Leaf {
   readonly endsMs: number
 }
 
-export interface LeafPlace {
+export interface LeafContext {
   readonly cluster: string
   readonly peer: PeerId
   /** In PEM. */
@@ -33,7 +33,7 @@ export interface LeafPlace {
  * Verifies a certificate and pairs it with its key.
  * @throws {Fault} `leaf-foreign` the key is not that of the certificate · those of `verifyLeaf`
  */
-export function makeLeaf(key: PrivateKey, certificate: Uint8Array, place: LeafPlace): Leaf {
+export function makeLeaf(key: PrivateKey, certificate: Uint8Array, place: LeafContext): Leaf {
   const { cluster, peer, roots, nowMs } = place
   const proven = verifyLeaf(certificate, { cluster, expected: peer, roots, nowMs, admits: () => true })
   const { publicKey, startsMs } = readCertificate(certificate)
@@ -72,7 +72,7 @@ export function writeLeafRecord({ key, certificate }: Leaf): Uint8Array {
  * Reads a stored leaf, even if expired.
  * @throws {Fault} `join-malformed` · `key-unreadable` · those of `makeLeaf`
  */
-export function readLeafRecord(bytes: Uint8Array, place: LeafPlace): Leaf {
+export function readLeafRecord(bytes: Uint8Array, place: LeafContext): Leaf {
   const fields = readFields(recordKind, bytes, leafRecordBytesMax)
   const certificate = field(fields, 2, 1, certificateBytesMax)
   const { startsMs, endsMs } = readCertificate(certificate)

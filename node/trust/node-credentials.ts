@@ -39,7 +39,7 @@ export class NodeCredentials implements CredentialSource {
     this.#leaf = leaf
     this.#roots = roots
     this.#revoked = revokedNames(revocations)
-    this.#current = this.#made()
+    this.#current = this.#build()
   }
 
   /** May hold an expired certificate, which peers reject; see `isExpired`. */
@@ -56,7 +56,7 @@ export class NodeCredentials implements CredentialSource {
   }
 
   /** An expired certificate must be renewed before the node can connect. */
-  get isOver(): boolean {
+  get isExpired(): boolean {
     return this.#clock.wall() >= this.#leaf.endsMs
   }
 
@@ -79,27 +79,27 @@ export class NodeCredentials implements CredentialSource {
     makeLeaf(leaf.key, leaf.certificate, { cluster: this.#cluster, peer: this.peer, roots, nowMs })
     this.#leaf = leaf
     this.#roots = roots
-    this.#current = this.#made()
-    this.#tell()
+    this.#current = this.#build()
+    this.#notify()
   }
 
   /**
    * Replaces the trusted roots.
    * @param roots in PEM
    */
-  believe(roots: readonly string[]): void {
+  setRoots(roots: readonly string[]): void {
     this.#roots = roots
-    this.#current = this.#made()
-    this.#tell()
+    this.#current = this.#build()
+    this.#notify()
   }
 
   /** Replaces the revocation list. Watchers recheck their connections with `admits`. */
   revoke(revocations: readonly Revocation[]): void {
     this.#revoked = revokedNames(revocations)
-    this.#tell()
+    this.#notify()
   }
 
-  #made(): Credentials {
+  #build(): Credentials {
     return {
       cluster: this.#cluster,
       key: pemOf(this.#leaf.key.pkcs8(), 'PRIVATE KEY'),
@@ -109,7 +109,7 @@ export class NodeCredentials implements CredentialSource {
     }
   }
 
-  #tell(): void {
+  #notify(): void {
     for (const { changed } of this.#watchers) changed()
   }
 }

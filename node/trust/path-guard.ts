@@ -32,13 +32,18 @@ export class SystemPathGuard implements PathGuard {
     const state = await stateOf(path, kind)
     // Allow root as owner: it can read everything anyway, and often owns mounted secrets.
     const user = process.getuid?.()
-    const flaw = state === undefined ? undefined : flawOf(state, kind, user === undefined ? [] : [user, 0])
-    if (flaw !== undefined) throw exposed(path, flaw, kind)
+    const problem =
+      state === undefined ? undefined : permissionProblem(state, kind, user === undefined ? [] : [user, 0])
+    if (problem !== undefined) throw exposed(path, problem, kind)
   }
 }
 
 /** Describes the permission problem, if any. @param owners allowed user ids; empty on platforms without them */
-export function flawOf(state: PathState, kind: PathKind, owners: readonly number[]): string | undefined {
+export function permissionProblem(
+  state: PathState,
+  kind: PathKind,
+  owners: readonly number[],
+): string | undefined {
   const wanted = kind === 'folder' ? 'folder' : 'file'
   if (state.kind === 'link') return 'it is a symbolic link'
   if (state.kind !== wanted) return `it is not a ${wanted}`
@@ -61,9 +66,9 @@ async function stateOf(path: string, kind: PathKind): Promise<PathState | undefi
   }
 }
 
-function exposed(path: string, flaw: string, kind: PathKind): Fault {
+function exposed(path: string, problem: string, kind: PathKind): Fault {
   const mode = kind === 'folder' ? '700' : '600'
-  return new Fault('key-exposed', `Cannot use "${escapeText(path, 300)}": ${flaw}`, {
+  return new Fault('key-exposed', `Cannot use "${escapeText(path, 300)}": ${problem}`, {
     hint: `Find out who had access, then put a ${kind === 'folder' ? 'folder' : 'file'} of your own with mode ${mode} there.`,
     details: { path },
   })

@@ -32,7 +32,7 @@ export class Renewal {
   /** Starts immediately, even with an expired leaf. */
   constructor(options: RenewalOptions) {
     this.#options = options
-    this.#look()
+    this.#check()
   }
 
   /** Stops scheduling renewals; one in progress continues. */
@@ -41,18 +41,18 @@ export class Renewal {
     this.#alarm?.cancel()
   }
 
-  #look(): void {
+  #check(): void {
     if (this.#isStopped) return
     const { clock, leaf } = this.#options
     const leftMs = renewalDueMs(leaf()) - clock.wall()
-    if (leftMs > 0) this.#lookIn(Math.min(leftMs, renewalLookMsMax))
+    if (leftMs > 0) this.#scheduleCheck(Math.min(leftMs, renewalLookMsMax))
     else void this.#renew()
   }
 
-  #lookIn(ms: number): void {
+  #scheduleCheck(ms: number): void {
     if (this.#isStopped) return
     const { clock } = this.#options
-    this.#alarm = clock.alarm(clock.now() + ms, () => this.#look())
+    this.#alarm = clock.alarm(clock.now() + ms, () => this.#check())
   }
 
   async #renew(): Promise<void> {
@@ -60,11 +60,11 @@ export class Renewal {
     try {
       await renew()
       this.#failures = 0
-      this.#lookIn(renewalRetryMsBounds[0])
+      this.#scheduleCheck(renewalRetryMsBounds[0])
     } catch (error) {
       if (this.#isStopped) return
       const [min, max] = renewalRetryMsBounds
-      this.#lookIn(Math.min(min * 2 ** this.#failures++, max))
+      this.#scheduleCheck(Math.min(min * 2 ** this.#failures++, max))
       failed(
         Fault.wrap(error, 'renewal-failed', 'Cannot renew the certificate'),
         leaf().endsMs - clock.wall(),

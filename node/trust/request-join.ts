@@ -2,7 +2,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import { PrivateKey } from '../../transports/libp2p/identity/keys.ts'
 import { fingerprintOf } from '../../transports/libp2p/identity/verify-peer.ts'
-import { readJoinAnswer, refusal } from './join-answer.ts'
+import { readJoinResponse, refusal } from './join-answer.ts'
 import { writeJoinRequest } from './join-request.ts'
 import { makeLeaf } from './leaf.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -11,7 +11,7 @@ import type { JoinToken } from './join-token.ts'
 import type { Leaf } from './leaf.ts'
 
 /** Sends a request to an authenticated join server and returns its response. */
-export type AskDesk = (request: Uint8Array) => Promise<Uint8Array>
+export type SendJoinRequest = (request: Uint8Array) => Promise<Uint8Array>
 
 export interface Applicant {
   readonly identity: IdentityKey
@@ -31,12 +31,20 @@ export interface Grant {
  * Joins with a token. If the answer is lost the same node may ask again with the same token.
  * @throws {Fault} `token-expired` before anything is sent · `join-refused` · `join-malformed` · `authority-foreign` · those of `makeLeaf`
  */
-export async function requestJoin(token: JoinToken, applicant: Applicant, ask: AskDesk): Promise<Grant> {
+export async function requestJoin(
+  token: JoinToken,
+  applicant: Applicant,
+  ask: SendJoinRequest,
+): Promise<Grant> {
   const { clock } = applicant
-  if (clock.wall() >= token.endsMs) throw over(token.endsMs)
+  if (clock.wall() >= token.endsMs) throw tokenExpired(token.endsMs)
   const { id, secret, cluster, fingerprint } = token
   const right = { kind: 'token', token: { id, secret } } as const
-  return exchange({ cluster, right, believes: (root) => fingerprintOf(root) === fingerprint }, applicant, ask)
+  return exchange(
+    { cluster, right, isTrusted: (root) => fingerprintOf(root) === fingerprint },
+    applicant,
+    ask,
+  )
 }
 
 /**
@@ -46,44 +54,44 @@ export async function requestJoin(token: JoinToken, applicant: Applicant, ask: A
 export async function requestRenewal(
   former: { readonly leaf: Leaf; readonly cluster: string; readonly roots: readonly string[] },
   applicant: Applicant,
-  ask: AskDesk,
+  ask: SendJoinRequest,
 ): Promise<Grant> {
   const { leaf, cluster, roots } = former
   const right = { kind: 'renewal', former: leaf } as const
-  return exchange({ cluster, right, believes: (root) => roots.includes(root) }, applicant, ask)
+  return exchange({ cluster, right, isTrusted: (root) => roots.includes(root) }, applicant, ask)
 }
 
 interface Exchange {
   readonly cluster: string
   readonly right: Parameters<typeof writeJoinRequest>[0]['right']
   /** Whether a root was trusted before the response. */
-  readonly believes: (root: string) => boolean
+  readonly isTrusted: (root: string) => boolean
 }
 
 async function exchange(
-  { cluster, right, believes }: Exchange,
+  { cluster, right, isTrusted: believes }: Exchange,
   applicant: Applicant,
-  ask: AskDesk,
+  ask: SendJoinRequest,
 ): Promise<Grant> {
   const { identity, clock, binding } = applicant
   const leafKey = PrivateKey.make('ml-dsa-65')
-  const answer = readJoinAnswer(await ask(writeJoinRequest({ cluster, identity, leafKey, right }, binding)))
+  const answer = readJoinResponse(await ask(writeJoinRequest({ cluster, identity, leafKey, right }, binding)))
   if (answer.kind === 'refused') throw refusal(answer)
   const { certificate, roots } = answer
-  const believed = roots.filter(believes)
-  if (believed.length === 0) throw foreignAuthority()
+  const trusted = roots.filter(believes)
+  if (trusted.length === 0) throw foreignAuthority()
   // Verify against already trusted roots. Only their owner can have signed the fresh key, which vouches for the other
   // root too.
   const leaf = makeLeaf(leafKey, certificate, {
     cluster,
     peer: identity.peer,
-    roots: believed,
+    roots: trusted,
     nowMs: clock.wall(),
   })
   return { leaf, roots }
 }
 
-function over(endsMs: number): Fault {
+function tokenExpired(endsMs: number): Fault {
   return new Fault(
     'token-expired',
     `Cannot join: the token has expired at ${new Date(endsMs).toISOString()}`,

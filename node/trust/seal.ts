@@ -15,7 +15,7 @@ export const saltBytes = 16
 export const checkBytes = 16
 
 /** Key derivation parameters, stored in plaintext. */
-export interface SealRecipe {
+export interface KeyDerivationParams {
   readonly cluster: string
   readonly salt: Uint8Array
   /** Of scrypt: N is 2 to this power, r is 8, p is 1. */
@@ -23,7 +23,7 @@ export interface SealRecipe {
 }
 
 /** Encrypts with AES-256-GCM. The key never leaves it. */
-export class Seal {
+export class FileCipher {
   readonly #key: Uint8Array
   /** Key check value: distinguishes a wrong passphrase from a damaged file without revealing either. */
   readonly check: Uint8Array
@@ -34,13 +34,13 @@ export class Seal {
   }
 
   /** Takes a fraction of a second on purpose, on another thread. */
-  static async derive(passphrase: string, recipe: SealRecipe): Promise<Seal> {
-    const root = await scrypted(passphrase, recipe)
+  static async derive(passphrase: string, params: KeyDerivationParams): Promise<FileCipher> {
+    const root = await scrypted(passphrase, params)
     const [key, check] = await Promise.all([
-      expanded(root, `troupe trust files of ${recipe.cluster}`, keyBytes),
-      expanded(root, `troupe trust check of ${recipe.cluster}`, checkBytes),
+      expanded(root, `troupe trust files of ${params.cluster}`, keyBytes),
+      expanded(root, `troupe trust check of ${params.cluster}`, checkBytes),
     ])
-    return new Seal(key, check)
+    return new FileCipher(key, check)
   }
 
   hasCheck(check: Uint8Array): boolean {
@@ -48,16 +48,16 @@ export class Seal {
   }
 
   /** @param name the file name, authenticated as associated data */
-  close(name: string, bytes: Uint8Array): Uint8Array {
+  encrypt(name: string, bytes: Uint8Array): Uint8Array {
     const nonce = secretBytes(nonceBytes)
     const cipher = createCipheriv('aes-256-gcm', this.#key, nonce)
     cipher.setAAD(Buffer.from(name))
-    const hidden = [cipher.update(bytes), cipher.final()]
-    return Uint8Array.from(Buffer.concat([nonce, ...hidden, cipher.getAuthTag()]))
+    const ciphertext = [cipher.update(bytes), cipher.final()]
+    return Uint8Array.from(Buffer.concat([nonce, ...ciphertext, cipher.getAuthTag()]))
   }
 
   /** @throws {Fault} `trust-damaged` if authentication fails */
-  open(name: string, sealed: Uint8Array): Uint8Array {
+  decrypt(name: string, sealed: Uint8Array): Uint8Array {
     if (sealed.byteLength < nonceBytes + tagBytes) throw damaged(name, 'it is too short')
     const end = sealed.byteLength - tagBytes
     const decipher = createDecipheriv('aes-256-gcm', this.#key, sealed.subarray(0, nonceBytes), {
@@ -66,8 +66,8 @@ export class Seal {
     decipher.setAAD(Buffer.from(name))
     decipher.setAuthTag(sealed.subarray(end))
     try {
-      const shown = decipher.update(sealed.subarray(nonceBytes, end))
-      return Uint8Array.from(Buffer.concat([shown, decipher.final()]))
+      const plaintext = decipher.update(sealed.subarray(nonceBytes, end))
+      return Uint8Array.from(Buffer.concat([plaintext, decipher.final()]))
     } catch {
       throw damaged(name, 'it was modified or renamed')
     }
@@ -81,7 +81,7 @@ export function damaged(name: string, reason: string): Fault {
   })
 }
 
-function scrypted(passphrase: string, { salt, power }: SealRecipe): Promise<Buffer> {
+function scrypted(passphrase: string, { salt, power }: KeyDerivationParams): Promise<Buffer> {
   const N = 2 ** power
   const options = { N, r: 8, p: 1, maxmem: 2 * 1_024 * N }
   return new Promise((resolve, reject) => {

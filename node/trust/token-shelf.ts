@@ -26,7 +26,7 @@ export const tokensMax = 1_000
 export type JoinKind = Exclude<NodeKind, 'initial'>
 export const joinKinds: readonly JoinKind[] = ['trusted', 'local', 'proxy']
 
-export interface TokenOrder {
+export interface TokenRequest {
   /** The node kind to grant. Default `trusted`. */
   readonly kind?: JoinKind | undefined
   /** Multiaddrs of join servers. */
@@ -37,14 +37,14 @@ export interface TokenOrder {
 }
 
 /** Proof of possession of a token's secret. */
-export interface ShownToken {
+export interface PresentedToken {
   readonly id: string
   /** @param hash of the secret */
   isProvenBy(hash: Uint8Array): boolean
 }
 
 /** Creating tokens needs no lock; spending them requires the folder's lock. */
-export class TokenShelf {
+export class TokenStore {
   readonly #folder: TrustFolder
   /** Serializes concurrent calls to `spend`. */
   #last: Promise<unknown> = Promise.resolve()
@@ -57,7 +57,7 @@ export class TokenShelf {
    * Creates a token and deletes expired ones.
    * @throws {Fault} `life-invalid` · `address-invalid` · `tokens-full` · `disk-failed`
    */
-  async make(order: TokenOrder, nowMs: number): Promise<JoinToken> {
+  async make(order: TokenRequest, nowMs: number): Promise<JoinToken> {
     const { addresses, fingerprint, lifeMs = tokenLifeMsDefault, kind = 'trusted' } = order
     checkLife(lifeMs)
     checkAddresses(addresses)
@@ -71,7 +71,7 @@ export class TokenShelf {
       [2, timeBytes(endsMs)],
       [3, textBytes(kind)],
     ])
-    await this.#folder.write(`${shelf}/${id}`, writeFields(tokenKind, record))
+    await this.#folder.write(`${tokensFolder}/${id}`, writeFields(tokenKind, record))
     return { cluster: this.#folder.cluster, id, secret, fingerprint, endsMs, addresses }
   }
 
@@ -80,14 +80,14 @@ export class TokenShelf {
    * @returns the granted node kind
    * @throws {Fault} `token-unknown` · `token-expired` · `token-spent` · `disk-failed`
    */
-  spend(token: ShownToken, peer: PeerId, nowMs: number): Promise<JoinKind> {
+  spend(token: PresentedToken, peer: PeerId, nowMs: number): Promise<JoinKind> {
     const spent = this.#last.then(() => this.#spend(token, peer, nowMs))
     this.#last = spent.catch(() => undefined)
     return spent
   }
 
-  async #spend(token: ShownToken, peer: PeerId, nowMs: number): Promise<JoinKind> {
-    const name = `${shelf}/${token.id}`
+  async #spend(token: PresentedToken, peer: PeerId, nowMs: number): Promise<JoinKind> {
+    const name = `${tokensFolder}/${token.id}`
     const record = await this.#folder.read(name)
     if (record === undefined) throw unknown()
     const { hash, endsMs, kind } = readRecord(record)
@@ -112,11 +112,11 @@ export class TokenShelf {
    * @returns how many are left
    */
   async #sweep(nowMs: number): Promise<number> {
-    const names = await this.#folder.names(shelf)
+    const names = await this.#folder.names(tokensFolder)
     const ids = names.filter((name) => !name.endsWith(spentEnding))
     let left = 0
     for (const id of ids) {
-      const record = await this.#folder.read(`${shelf}/${id}`)
+      const record = await this.#folder.read(`${tokensFolder}/${id}`)
       if (record !== undefined && nowMs < readRecord(record).endsMs) left++
       else await this.#forget(id)
     }
@@ -125,12 +125,12 @@ export class TokenShelf {
 
   /** Deletes the token before its spent marker, so that a crash cannot make it reusable. */
   async #forget(id: string): Promise<void> {
-    await this.#folder.remove(`${shelf}/${id}`)
-    await this.#folder.remove(`${shelf}/${id}${spentEnding}`)
+    await this.#folder.remove(`${tokensFolder}/${id}`)
+    await this.#folder.remove(`${tokensFolder}/${id}${spentEnding}`)
   }
 }
 
-const shelf = 'tokens'
+const tokensFolder = 'tokens'
 const spentEnding = '.spent'
 const tokenKind = 'troupe token 1\n'
 const spentKind = 'troupe spent 1\n'

@@ -1,15 +1,15 @@
 // The trust folder: a node's encrypted identity files, written atomically and durably.
 import { Fault } from '../../runtime/fault.ts'
-import { troubleOf } from '../../runtime/disk-fault.ts'
+import { diskErrorKindOf } from '../../runtime/disk-fault.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { secretBytes } from '../../transports/libp2p/identity/keys.ts'
 import { isClusterId } from './cluster-id.ts'
 import { field, readFields, textBytes, textField, writeFields } from './fields.ts'
-import { checkBytes, damaged, saltBytes, Seal, scryptPowerBounds, scryptPowerDefault } from './seal.ts'
+import { checkBytes, damaged, saltBytes, FileCipher, scryptPowerBounds, scryptPowerDefault } from './seal.ts'
 import { checkPassphrase } from './passphrase.ts'
 import type { DiskFile, DiskLock, DurableDisk } from '../../runtime/disk.ts'
 import type { PathGuard } from './path-guard.ts'
-import type { SealRecipe } from './seal.ts'
+import type { KeyDerivationParams } from './seal.ts'
 
 export interface TrustFolderOptions {
   readonly disk: DurableDisk
@@ -34,12 +34,17 @@ export class TrustFolder {
   readonly cluster: string
   readonly #disk: DurableDisk
   readonly #guard: PathGuard
-  readonly #seal: Seal
+  readonly #cipher: FileCipher
 
-  private constructor(path: string, cluster: string, seal: Seal, { disk, guard }: TrustFolderOptions) {
+  private constructor(
+    path: string,
+    cluster: string,
+    cipher: FileCipher,
+    { disk, guard }: TrustFolderOptions,
+  ) {
     this.path = path
     this.cluster = cluster
-    this.#seal = seal
+    this.#cipher = cipher
     this.#disk = disk
     this.#guard = guard
   }
@@ -53,16 +58,16 @@ export class TrustFolder {
     const { disk, guard, scryptPower = scryptPowerDefault } = options
     await disk.makeFolder(path)
     await guard.check(path, 'folder')
-    const recipe: SealRecipe = { cluster, salt: secretBytes(saltBytes), power: scryptPower }
-    const seal = await Seal.derive(options.passphrase, recipe)
+    const params: KeyDerivationParams = { cluster, salt: secretBytes(saltBytes), power: scryptPower }
+    const cipher = await FileCipher.derive(options.passphrase, params)
     const lock = await disk.lock(path)
     try {
       if ((await disk.names(path)).includes(headName)) throw taken(path)
-      await put(disk, path, headName, writeHead(recipe, seal.check))
+      await put(disk, path, headName, writeHead(params, cipher.check))
     } finally {
       await lock.release()
     }
-    return new TrustFolder(path, cluster, seal, options)
+    return new TrustFolder(path, cluster, cipher, options)
   }
 
   /** @throws {Fault} `trust-missing` · `trust-damaged` · `passphrase-wrong` · `key-exposed` · `disk-failed` */
@@ -72,12 +77,12 @@ export class TrustFolder {
     await guard.check(`${path}/${headName}`, 'file')
     const bytes = await get(disk, `${path}/${headName}`)
     if (bytes === undefined) throw missing(path)
-    const { recipe, check } = readHead(bytes)
-    const sealing = Seal.derive(passphrase, recipe)
+    const { recipe: params, check } = readHead(bytes)
+    const sealing = FileCipher.derive(passphrase, params)
     options.deriving?.()
-    const seal = await sealing
-    if (!seal.hasCheck(check)) throw wrongPassphrase(path)
-    return new TrustFolder(path, recipe.cluster, seal, options)
+    const cipher = await sealing
+    if (!cipher.hasCheck(check)) throw wrongPassphrase(path)
+    return new TrustFolder(path, params.cluster, cipher, options)
   }
 
   /**
@@ -88,7 +93,7 @@ export class TrustFolder {
     const whole = `${this.path}/${name}${ending}`
     await this.#guard.check(whole, 'file')
     const sealed = await get(this.#disk, whole)
-    return sealed === undefined ? undefined : this.#seal.open(name, sealed)
+    return sealed === undefined ? undefined : this.#cipher.decrypt(name, sealed)
   }
 
   /**
@@ -100,7 +105,7 @@ export class TrustFolder {
     const folder = slash === -1 ? this.path : `${this.path}/${name.slice(0, slash)}`
     if (slash !== -1) await this.#disk.makeFolder(folder)
     await this.#guard.check(folder, 'folder')
-    await put(this.#disk, folder, `${name.slice(slash + 1)}${ending}`, this.#seal.close(name, bytes))
+    await put(this.#disk, folder, `${name.slice(slash + 1)}${ending}`, this.#cipher.encrypt(name, bytes))
   }
 
   /** Does nothing if it is not there. */
@@ -108,7 +113,7 @@ export class TrustFolder {
     try {
       await this.#disk.remove(`${this.path}/${name}${ending}`)
     } catch (error) {
-      if (troubleOf(error) !== 'missing') throw error
+      if (diskErrorKindOf(error) !== 'missing') throw error
     }
   }
 
@@ -118,7 +123,7 @@ export class TrustFolder {
       const names = await this.#disk.names(`${this.path}/${folder}`)
       return names.filter((name) => name.endsWith(ending)).map((name) => name.slice(0, -ending.length))
     } catch (error) {
-      if (troubleOf(error) === 'missing') return []
+      if (diskErrorKindOf(error) === 'missing') return []
       throw error
     }
   }
@@ -137,7 +142,7 @@ const headKind = 'troupe trust 1\n'
 const ending = '.sealed'
 const temporary = '.new'
 
-function writeHead({ cluster, salt, power }: SealRecipe, check: Uint8Array): Uint8Array {
+function writeHead({ cluster, salt, power }: KeyDerivationParams, check: Uint8Array): Uint8Array {
   return writeFields(
     headKind,
     new Map([
@@ -149,7 +154,7 @@ function writeHead({ cluster, salt, power }: SealRecipe, check: Uint8Array): Uin
   )
 }
 
-function readHead(bytes: Uint8Array): { readonly recipe: SealRecipe; readonly check: Uint8Array } {
+function readHead(bytes: Uint8Array): { readonly recipe: KeyDerivationParams; readonly check: Uint8Array } {
   try {
     const fields = readFields(headKind, bytes, trustFileBytesMax)
     const cluster = textField(fields, 1, 64)
@@ -190,7 +195,7 @@ async function get(disk: DurableDisk, path: string): Promise<Uint8Array | undefi
   try {
     file = await disk.open(path, 'read')
   } catch (error) {
-    if (troubleOf(error) === 'missing') return undefined
+    if (diskErrorKindOf(error) === 'missing') return undefined
     throw error
   }
   try {

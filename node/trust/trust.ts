@@ -6,18 +6,18 @@ import { Fault } from '../../runtime/fault.ts'
 import { Authority } from './authority.ts'
 import { field, readFields, writeFields } from './fields.ts'
 import { isEndorsed } from './endorsement.ts'
-import { JoinDesk } from './join-desk.ts'
+import { JoinServer } from './join-desk.ts'
 import { issueOwnLeaf, readLeafRecord, writeLeafRecord } from './leaf.ts'
 import { NodeCredentials } from './node-credentials.ts'
 import { requestRenewal } from './request-join.ts'
 import { addRevocation, markAgreed, readRevocations, removeRevocation } from './revocations.ts'
 import { damaged } from './seal.ts'
-import { TokenShelf } from './token-shelf.ts'
+import { TokenStore } from './token-shelf.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { DiskLock } from '../../runtime/disk.ts'
 import type { EndorsedRoots } from './endorsement.ts'
-import type { Leaf, LeafPlace } from './leaf.ts'
-import type { AskDesk, Grant } from './request-join.ts'
+import type { Leaf, LeafContext } from './leaf.ts'
+import type { SendJoinRequest, Grant } from './request-join.ts'
 import type { Revocation, Revoked } from './revocations.ts'
 import type { NodeKind } from '../../runtime/transport.ts'
 import type { TrustFolder } from './trust-folder.ts'
@@ -28,24 +28,24 @@ export class Trust {
   readonly identity: IdentityKey
   readonly credentials: NodeCredentials
   /** The join server; undefined on a node without the authority's key. */
-  readonly desk: JoinDesk | undefined
+  readonly joinServer: JoinServer | undefined
   readonly #clock: Clock
   readonly #lock: DiskLock
   #authority: Authority | undefined
 
-  private constructor(folder: TrustFolder, clock: Clock, parts: Parts) {
+  private constructor(folder: TrustFolder, clock: Clock, deps: Parts) {
     this.folder = folder
     this.#clock = clock
-    this.#lock = parts.lock
-    this.identity = parts.identity
-    this.#authority = parts.authority
-    this.credentials = new NodeCredentials({ clock, cluster: folder.cluster, ...parts })
-    const tokens = new TokenShelf(folder)
+    this.#lock = deps.lock
+    this.identity = deps.identity
+    this.#authority = deps.authority
+    this.credentials = new NodeCredentials({ clock, cluster: folder.cluster, ...deps })
+    const tokens = new TokenStore(folder)
     const admits = this.credentials.admits.bind(this.credentials)
-    this.desk =
-      parts.authority === undefined
+    this.joinServer =
+      deps.authority === undefined
         ? undefined
-        : new JoinDesk({ clock, tokens, admits, authority: () => this.#signs() })
+        : new JoinServer({ clock, tokens, admits, authority: () => this.#requireAuthority() })
   }
 
   /**
@@ -56,7 +56,7 @@ export class Trust {
   static async open(folder: TrustFolder, clock: Clock): Promise<Trust> {
     const lock = await folder.lock()
     try {
-      return new Trust(folder, clock, { lock, ...(await readParts(folder, clock.wall())) })
+      return new Trust(folder, clock, { lock, ...(await readStoredTrust(folder, clock.wall())) })
     } catch (error) {
       await lock.release()
       throw error
@@ -91,7 +91,7 @@ export class Trust {
    * @throws {Fault} `disk-failed` · those of NodeCredentials.install
    */
   async take(grant: Grant): Promise<void> {
-    await keepGrant(this.folder, grant)
+    await saveGrant(this.folder, grant)
     this.credentials.install(grant.leaf, grant.roots)
   }
 
@@ -100,34 +100,34 @@ export class Trust {
    * @param binding see writeJoinRequest
    * @throws {Fault} those of `requestRenewal`
    */
-  async renew(ask: AskDesk, binding: Uint8Array): Promise<void> {
+  async renew(ask: SendJoinRequest, binding: Uint8Array): Promise<void> {
     const { identity, credentials, cluster } = this
     const former = { leaf: credentials.leaf, cluster, roots: credentials.roots }
     await this.take(await requestRenewal(former, { identity, clock: this.#clock, binding }, ask))
   }
 
   /** Renews through the local join server, on the founder. */
-  renewAlone(): Promise<void> {
-    const { desk, identity } = this
-    if (desk === undefined) return Promise.reject(noAuthority(this.folder.path))
+  renewLocally(): Promise<void> {
+    const { joinServer, identity } = this
+    if (joinServer === undefined) return Promise.reject(noAuthority(this.folder.path))
     const caller = { source: 'this node', binding: new Uint8Array(0), peer: identity.peer }
-    return this.renew((request) => desk.answer(request, caller), caller.binding)
+    return this.renew((request) => joinServer.answer(request, caller), caller.binding)
   }
 
   /**
    * Accepts a new root list from any source if a trusted authority signed it.
    * @throws {Fault} `authority-foreign` no trusted signature · `disk-failed`
    */
-  async believe(endorsed: EndorsedRoots): Promise<void> {
+  async acceptRoots(endorsed: EndorsedRoots): Promise<void> {
     const { cluster, credentials } = this
     if (endorsed.roots.join() === credentials.roots.join()) return
     if (!isEndorsed(cluster, endorsed, credentials.roots)) throw unendorsed()
-    await this.#believe(endorsed.roots)
+    await this.#storeRoots(endorsed.roots)
   }
 
-  async #believe(roots: readonly string[]): Promise<void> {
+  async #storeRoots(roots: readonly string[]): Promise<void> {
     await this.folder.write(rootsName, writeRoots(roots))
-    this.credentials.believe(roots)
+    this.credentials.setRoots(roots)
   }
 
   /**
@@ -145,7 +145,7 @@ export class Trust {
   }
 
   /** Lifts a revocation on behalf of the council. */
-  async pardon(revoked: Revoked): Promise<void> {
+  async unrevoke(revoked: Revoked): Promise<void> {
     await removeRevocation(this.folder, revoked)
     await this.reload()
   }
@@ -160,10 +160,10 @@ export class Trust {
    * @throws {Fault} `authority-missing` · `rotation-early` · `disk-failed`
    */
   async rotate(): Promise<Authority> {
-    const next = this.#signs().rotate(this.#clock.wall())
+    const next = this.#requireAuthority().rotate(this.#clock.wall())
     await this.folder.write(authorityName, next.record())
     this.#authority = next
-    await this.#believe(next.roots)
+    await this.#storeRoots(next.roots)
     // The chain presented to joining nodes must end at the signing root.
     if (next.stage === 'switched') await this.#issueOwn(next)
     return next
@@ -174,7 +174,7 @@ export class Trust {
     return this.take({ leaf, roots: authority.roots })
   }
 
-  #signs(): Authority {
+  #requireAuthority(): Authority {
     if (this.#authority === undefined) throw noAuthority(this.folder.path)
     return this.#authority
   }
@@ -188,12 +188,12 @@ function unendorsed(): Fault {
   )
 }
 
-interface Parts extends Kept {
+interface Parts extends StoredTrust {
   readonly lock: DiskLock
 }
 
 /** The folder's contents. */
-interface Kept {
+interface StoredTrust {
   readonly identity: IdentityKey
   readonly authority: Authority | undefined
   readonly roots: readonly string[]
@@ -201,7 +201,7 @@ interface Kept {
   readonly revocations: readonly Revocation[]
 }
 
-async function readParts(folder: TrustFolder, nowMs: number): Promise<Kept> {
+async function readStoredTrust(folder: TrustFolder, nowMs: number): Promise<StoredTrust> {
   const identity = await readIdentity(folder)
   const authority = await readAuthority(folder)
   const roots = authority?.roots ?? (await readRoots(folder))
@@ -214,12 +214,12 @@ async function readParts(folder: TrustFolder, nowMs: number): Promise<Kept> {
   }
   if (leaf !== undefined && leaf.endsMs > nowMs) return { identity, authority, roots, leaf, revocations }
   const own = issueOwnLeaf(authority, identity, nowMs)
-  await keepGrant(folder, { leaf: own, roots })
+  await saveGrant(folder, { leaf: own, roots })
   return { identity, authority, roots, leaf: own, revocations }
 }
 
 /** Undefined if missing, or if its issuer has been retired. */
-export async function readLeaf(folder: TrustFolder, place: LeafPlace): Promise<Leaf | undefined> {
+export async function readLeaf(folder: TrustFolder, place: LeafContext): Promise<Leaf | undefined> {
   const record = await folder.read(leafName)
   if (record === undefined) return undefined
   try {
@@ -243,7 +243,7 @@ export async function readIdentity(folder: TrustFolder): Promise<IdentityKey | u
   return record === undefined ? undefined : within(identityName, () => IdentityKey.read(record))
 }
 
-export function keepIdentity(folder: TrustFolder, identity: IdentityKey): Promise<void> {
+export function saveIdentity(folder: TrustFolder, identity: IdentityKey): Promise<void> {
   return folder.write(identityName, identity.protobuf())
 }
 
@@ -255,12 +255,12 @@ export async function readAuthority(folder: TrustFolder): Promise<Authority | un
     : within(authorityName, () => Authority.read(folder.cluster, record))
 }
 
-export function keepAuthority(folder: TrustFolder, authority: Authority): Promise<void> {
+export function saveAuthority(folder: TrustFolder, authority: Authority): Promise<void> {
   return folder.write(authorityName, authority.record())
 }
 
 /** Writes the leaf last, because its presence marks the join as complete. */
-export async function keepGrant(folder: TrustFolder, { leaf, roots }: Grant): Promise<void> {
+export async function saveGrant(folder: TrustFolder, { leaf, roots }: Grant): Promise<void> {
   await folder.write(rootsName, writeRoots(roots))
   await folder.write(leafName, writeLeafRecord(leaf))
 }

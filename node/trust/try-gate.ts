@@ -12,7 +12,7 @@ interface Window {
   count: number
 }
 
-export class TryGate {
+export class JoinRateLimiter {
   readonly #clock: Clock
   /** In LRU order. */
   readonly #windows = new Map<string, Window>()
@@ -22,7 +22,7 @@ export class TryGate {
   }
 
   /** Counts an attempt and returns whether it exceeds the limit. */
-  isCrowded(source: string): boolean {
+  isLimited(source: string): boolean {
     const now = this.#clock.now()
     const found = this.#windows.get(source)
     const window =

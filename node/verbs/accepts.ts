@@ -1,12 +1,12 @@
 // Validates an external payload against the schema declared for its message.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { nearest } from '../../runtime/nearest.ts'
+import { suggestName } from '../../runtime/nearest.ts'
 import { unlessAborted } from './within.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 
-export interface OutsideMessage {
+export interface ExternalMessage {
   /** The actor's path, for the fault. */
   readonly actor: string
   readonly definition: ActorDefinition
@@ -24,7 +24,7 @@ const issuesMax = 20
  * @throws {Fault} `payload-refused` the schema lists issues, or threw
  * @throws {Fault} `command-cancelled` the signal was aborted before the schema had answered
  */
-export async function accepted(outside: OutsideMessage, signal: AbortSignal): Promise<unknown> {
+export async function validateMessage(outside: ExternalMessage, signal: AbortSignal): Promise<unknown> {
   const { definition, message, payload } = outside
   if (!definition.understands(message)) throw messageUnknown(outside)
   const accepts = definition.spec.accepts as
@@ -38,7 +38,7 @@ export async function accepted(outside: OutsideMessage, signal: AbortSignal): Pr
 }
 
 async function validate(
-  outside: OutsideMessage,
+  outside: ExternalMessage,
   schema: StandardSchemaV1,
   signal: AbortSignal,
 ): Promise<StandardSchemaV1.Result<unknown>> {
@@ -53,7 +53,7 @@ async function validate(
   }
 }
 
-function refused(outside: OutsideMessage, issues: readonly StandardSchemaV1.Issue[]): Fault {
+function refused(outside: ExternalMessage, issues: readonly StandardSchemaV1.Issue[]): Fault {
   const told = issues
     .slice(0, issuesMax)
     .map((issue) => ({ path: pathOf(issue), message: escapeText(issue.message, 300) }))
@@ -74,9 +74,9 @@ function pathOf(issue: StandardSchemaV1.Issue): string {
   return `$${keys.map((key) => (typeof key === 'number' ? `[${key}]` : `.${escapeText(String(key), 60)}`)).join('')}`
 }
 
-function messageUnknown({ actor, definition, message }: OutsideMessage): Fault {
+function messageUnknown({ actor, definition, message }: ExternalMessage): Fault {
   const messages = definition.messages()
-  const near = nearest(message, messages)
+  const near = suggestName(message, messages)
   const all =
     messages.length === 0 ? 'It defines no messages.' : `Valid messages: ${messages.slice(0, 50).join(', ')}.`
   const shown = escapeText(message, 60)

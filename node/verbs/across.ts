@@ -1,34 +1,34 @@
 // Selects the cluster nodes that a command runs on.
-import { clusterOf } from './cluster-of.ts'
+import { requireCluster } from './cluster-of.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { memberCalled } from './member-called.ts'
+import { requireMember } from './member-called.ts'
 import type { Member } from '../../actors/cluster/state/member.ts'
 import type { Node } from '../node.ts'
 import type { Sources } from './source.ts'
-import type { NodePart } from './spot.ts'
+import type { NodeResult } from './spot.ts'
 
 /** The `--node` value that selects every node. */
 const everyNode = 'all'
 
 /** The target when `--node` is omitted. */
-export type Unasked = 'own' | 'all'
+export type DefaultTarget = 'own' | 'all'
 
 /** Fan-out rules for a single-result command. */
-export interface Across<I, D> {
-  unasked(input: I): Unasked
+export interface FanOut<I, D> {
+  unasked(input: I): DefaultTarget
   /** Merges the nodes' results. The local result, if any, comes first. */
-  merge(parts: readonly NodePart<D>[], input: I): D
+  merge(parts: readonly NodeResult<D>[], input: I): D
 }
 
 /** Fan-out rules for a streaming command. */
-export interface StreamAcross<I, R> {
-  unasked(input: I): Unasked
+export interface StreamFanOut<I, R> {
+  unasked(input: I): DefaultTarget
   /** Merges the nodes' streams. Records already carry their node name. */
   merge(sources: Sources<R>, input: I): AsyncIterable<R>
 }
 
 /** The remote targets, and whether the local node is included. */
-export interface Asked {
+export interface TargetNodes {
   readonly members: readonly Member[]
   readonly isOwn: boolean
   /** The node was selected by name, so a timeout is a fault. */
@@ -40,16 +40,16 @@ export interface Asked {
  * @returns undefined: this node alone, as if there were no cluster
  * @throws {Fault} `cluster-missing` `node-unknown`
  */
-export function nodesAsked(
+export function targetNodes(
   node: Node,
   verb: string,
-  { input, unasked }: { readonly input: unknown; readonly unasked: Unasked },
-): Asked | undefined {
+  { input, unasked }: { readonly input: unknown; readonly unasked: DefaultTarget },
+): TargetNodes | undefined {
   const { node: named } = Object(input) as { readonly node?: string }
   const { cluster } = node
   const wanted = named ?? (unasked === 'all' ? everyNode : node.name)
   if (cluster === undefined) {
-    if (wanted !== node.name && wanted !== everyNode) clusterOf(node, `${verb} --node ${named}`)
+    if (wanted !== node.name && wanted !== everyNode) requireCluster(node, `${verb} --node ${named}`)
     return undefined
   }
   if (wanted === everyNode) {
@@ -58,10 +58,10 @@ export function nodesAsked(
   }
   if (wanted === node.name)
     return named === undefined ? undefined : { members: [], isOwn: true, isNamed: true }
-  return { members: [memberCalled(cluster.facts, wanted, `${verb} --node`)], isOwn: false, isNamed: true }
+  return { members: [requireMember(cluster.facts, wanted, `${verb} --node`)], isOwn: false, isNamed: true }
 }
 
-export function nodeSilent(node: string, verb: string, ms: number): Fault {
+export function nodeTimedOut(node: string, verb: string, ms: number): Fault {
   return new Fault('node-silent', `Cannot run "${verb}" on node "${node}": timed out after ${ms} ms`, {
     hint: 'Check its connection with "nodes" and its status with "why NODE".',
     outcome: 'unknown',

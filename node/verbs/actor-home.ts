@@ -5,13 +5,13 @@ import { gather } from './gather.ts'
 import { paths } from './paths.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { expired, unlessAborted, within } from './within.ts'
-import { deathFault } from '../../runtime/router.ts'
+import { deadLetterFault } from '../../runtime/router.ts'
 import type { DeadReason } from '../../runtime/dead-letters.ts'
 import type { Node } from '../node.ts'
 import type { Home } from '../../transports/link/record.ts'
-import type { Fleet } from '../threads/fleet.ts'
-import type { Spot } from './spot.ts'
-import type { VerbContext } from './verb.ts'
+import type { ThreadCoordinator } from '../threads/fleet.ts'
+import type { ThreadLocation } from './spot.ts'
+import type { CommandContext } from './verb.ts'
 
 /** Maximum suggestion candidates per thread. */
 const comparedMax = 1_000
@@ -27,16 +27,16 @@ const homesLookedMax = 10_000
  * @throws {Fault} an activation fault, if `wakes` is set
  */
 export async function homeOf(
-  { office }: Fleet,
+  { office }: ThreadCoordinator,
   { path, wakes }: { readonly path: string; readonly wakes?: true },
-  { signal }: VerbContext,
+  { signal }: CommandContext,
 ): Promise<Home | undefined> {
   const answer = new Promise<Home | DeadReason | undefined>((resolve) => {
     if (wakes === true) office.awaken(path, 0, resolve)
     else office.resolve(path, resolve)
   })
   const found = await unlessAborted(signal, answer)
-  if (typeof found === 'string') throw deathFault({ to: { path }, name: 'the message' }, found)
+  if (typeof found === 'string') throw deadLetterFault({ to: { path }, name: 'the message' }, found)
   return found
 }
 
@@ -47,7 +47,7 @@ export async function homeOf(
 export async function settledHome(
   { fleet, cluster, runtime }: Node,
   where: { readonly path: string; readonly wakes?: true },
-  { signal }: Pick<VerbContext, 'signal'>,
+  { signal }: Pick<CommandContext, 'signal'>,
 ): Promise<Home | undefined> {
   if (fleet === undefined) return undefined
   const home = homeOf(fleet, where, { signal })
@@ -63,9 +63,9 @@ export async function settledHome(
   )
 }
 
-export function spotOf(fleet: Fleet, { thread }: Home): Spot {
-  const spot = { slot: fleet.slotOf(thread), id: thread }
-  return fleet.crew.serving.length === 0 ? { ...spot, isOnly: true } : spot
+export function threadOf(fleet: ThreadCoordinator, { thread }: Home): ThreadLocation {
+  const location = { slot: fleet.slotOf(thread), id: thread }
+  return fleet.crew.serving.length === 0 ? { ...location, isOnly: true } : location
 }
 
 export function isUnknown(fault: unknown): boolean {
@@ -76,7 +76,7 @@ export function isUnknown(fault: unknown): boolean {
 export async function unknownAnywhere(
   node: Node,
   path: string,
-  { signal }: Pick<VerbContext, 'signal'>,
+  { signal }: Pick<CommandContext, 'signal'>,
 ): Promise<Fault> {
   const named = namesLike(node, path.slice(0, 1))
   for (const start of [path.slice(0, 1), '']) {
@@ -90,10 +90,10 @@ export async function unknownAnywhere(
 
 function namesLike({ cluster }: Node, start: string): string[] {
   const found: string[] = []
-  let looked = 0
-  for (const { top } of cluster?.facts.homes() ?? []) {
-    if (top.startsWith(start)) found.push(top)
-    if (++looked >= homesLookedMax || found.length >= comparedMax) break
+  let scanned = 0
+  for (const { top: rootPath } of cluster?.facts.homes() ?? []) {
+    if (rootPath.startsWith(start)) found.push(rootPath)
+    if (++scanned >= homesLookedMax || found.length >= comparedMax) break
   }
   return found
 }

@@ -2,26 +2,26 @@
 import { Fault } from '../../runtime/fault.ts'
 import { refAt } from '../../runtime/ref.ts'
 import type { Ref } from '../../runtime/actor.ts'
-import type { Archive } from '../journal/archive.ts'
-import type { Ground } from './ground.ts'
+import type { JournalAdminContext } from '../journal/archive.ts'
+import type { ThreadContext } from './ground.ts'
 
 /** The part of a node that journal commands need. They run in the main thread. */
-type Keeper = Ground & { find?(path: string): Ref | undefined }
+type JournalOwner = ThreadContext & { find?(path: string): Ref | undefined }
 
 /** @throws {Fault} `journal-missing` */
-export function archiveOf(ground: Keeper, attempt: string): Archive {
-  const { host } = ground.runtime
+export function journalAccess(local: JournalOwner, attempt: string): JournalAdminContext {
+  const { host } = local.runtime
   const { durability } = host
   if (durability === undefined) throw journalMissing(attempt)
   return {
     journal: durability.journal,
     codec: durability.codec,
-    upkeep: ground.journalUpkeep,
+    upkeep: local.journalUpkeep,
     clock: host.clock,
-    node: ground.name,
+    node: local.name,
     cluster: undefined,
     refAt: (path) => refAt(host, path),
-    isAlive: (path) => (ground.find === undefined ? host.cellAt(path) : ground.find(path)) !== undefined,
+    isAlive: (path) => (local.find === undefined ? host.cellAt(path) : local.find(path)) !== undefined,
   }
 }
 

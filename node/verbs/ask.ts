@@ -1,10 +1,10 @@
 // ask: sends a message and waits for the reply.
-import { accepted } from './accepts.ts'
+import { validateMessage } from './accepts.ts'
 import { actorUnknown, receiverAt } from './actor-at.ts'
 import { duration, message, optionOr, path, payload } from './parameter.ts'
 import { unlessAborted } from './within.ts'
 import type { Plain } from '../plain.ts'
-import type { Verb } from './verb.ts'
+import type { AdminCommand } from './verb.ts'
 
 export interface AskInput {
   readonly actor: string
@@ -13,7 +13,7 @@ export interface AskInput {
   readonly timeout: number
 }
 
-export interface Asked {
+export interface AskResult {
   readonly path: string
   readonly message: string
   /** Left out if the handler returned nothing. */
@@ -21,7 +21,7 @@ export interface Asked {
   readonly tookMs: number
 }
 
-export const ask: Verb<AskInput, Asked> = {
+export const ask: AdminCommand<AskInput, AskResult> = {
   name: 'ask',
   summary: 'Send a message and wait for the reply.',
   details: 'After a timeout the outcome is unknown: the message may still be handled.',
@@ -36,16 +36,16 @@ export const ask: Verb<AskInput, Asked> = {
   },
   examples: ['ask clicks value', `ask hi greet 'Ada'`, 'ask clicks value --timeout 200ms'],
   where: ({ actor }) => ({ in: 'home', path: actor, wakes: true }),
-  async run(ground, input, { signal }) {
-    const { definition } = receiverAt(ground, input.actor)
-    const value = await accepted({ ...input, definition }, signal)
-    const ref = ground.runtime.find(input.actor)
-    if (ref === undefined) throw actorUnknown(ground, input.actor)
-    const { clock } = ground.runtime.host
+  async run(local, input, { signal }) {
+    const { definition } = receiverAt(local, input.actor)
+    const value = await validateMessage({ ...input, definition }, signal)
+    const ref = local.runtime.find(input.actor)
+    if (ref === undefined) throw actorUnknown(local, input.actor)
+    const { clock } = local.runtime.host
     const startMs = clock.now()
     const reply = await unlessAborted(signal, ref.ask(input.message, value, { timeoutMs: input.timeout }))
     const tookMs = Math.round((clock.now() - startMs) * 1_000) / 1_000
-    const shown = ground.operator.plain(reply, 'whole')
+    const shown = local.operator.plain(reply, 'whole')
     return {
       path: ref.path,
       message: input.message,

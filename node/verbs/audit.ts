@@ -4,15 +4,15 @@ import { sumsOf } from '../threads/books.ts'
 import { inMain } from './where.ts'
 import type { Audit } from '../../runtime/accounting.ts'
 import type { NodeAudit } from '../threads/books.ts'
-import type { MainVerb } from './verb.ts'
-import type { NodePart } from './spot.ts'
+import type { MainThreadCommand } from './verb.ts'
+import type { NodeResult } from './spot.ts'
 
 export interface AuditInput {
   readonly node: string | undefined
 }
 
 /** `onTheWay`, `threads`, `lostThreads` and `silent` are there on a node with threads. */
-export type Audited = Audit &
+export type AuditResult = Audit &
   Partial<NodeAudit> & {
     /** The nodes included; omitted for a local audit. */
     readonly nodes?: readonly string[]
@@ -21,7 +21,7 @@ export type Audited = Audit &
 /** Maximum mismatches reported. */
 const differencesMax = 100
 
-export const audit: MainVerb<AuditInput, Audited> = {
+export const audit: MainThreadCommand<AuditInput, AuditResult> = {
   name: 'audit',
   summary: 'Check the message counters: accepted = handled + waiting + stashed + in progress + dead.',
   details:
@@ -35,22 +35,22 @@ export const audit: MainVerb<AuditInput, Audited> = {
   where: () => inMain,
   across: { unasked: () => 'own', merge: auditOfNodes },
   async run(node) {
-    const books = node.fleet === undefined ? node.audit() : await node.auditAll()
-    return { ...books, differences: books.differences.slice(0, differencesMax) }
+    const counters = node.fleet === undefined ? node.audit() : await node.auditAll()
+    return { ...counters, differences: counters.differences.slice(0, differencesMax) }
   },
 }
 
 /** Sums the nodes' counters. Messages in transit between nodes are not counted. */
-function auditOfNodes(parts: readonly NodePart<Audited>[]): Audited {
-  const books = parts.map(({ data }) => data)
-  const sum = (of: (one: Audited) => number | undefined): number =>
-    books.reduce((total, one) => total + (of(one) ?? 0), 0)
+function auditOfNodes(parts: readonly NodeResult<AuditResult>[]): AuditResult {
+  const counters = parts.map(({ data }) => data)
+  const sum = (of: (one: AuditResult) => number | undefined): number =>
+    counters.reduce((total, one) => total + (of(one) ?? 0), 0)
   return {
-    ...sumsOf(books),
+    ...sumsOf(counters),
     onTheWay: sum(({ onTheWay }) => onTheWay),
     threads: sum(({ threads }) => threads ?? 1),
     lostThreads: sum(({ lostThreads }) => lostThreads),
-    isBalanced: books.every(({ isBalanced }) => isBalanced),
+    isBalanced: counters.every(({ isBalanced }) => isBalanced),
     differences: parts
       .flatMap(({ node, data }) => data.differences.map((difference) => `${node}: ${difference}`))
       .slice(0, differencesMax),

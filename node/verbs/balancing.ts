@@ -1,15 +1,15 @@
 // Measures root load and inter-thread traffic, then plans and executes moves between threads.
 import { Fault } from '../../runtime/fault.ts'
 import { imbalance, planMoves } from '../threads/rebalance.ts'
-import { callerIn, ratesOf, talkOf } from '../threads/root-rates.ts'
+import { callerIn, ratesOf, trafficRatesOf } from '../threads/root-rates.ts'
 import { gather } from './gather.ts'
-import { shares } from './shares.ts'
+import { rootLoadProbe } from './shares.ts'
 import { unlessAborted, within } from './within.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 import type { Node } from '../node.ts'
 import type { BalanceFacts, BalanceRoot, BalanceThread } from '../threads/balance-board.ts'
-import type { Fleet } from '../threads/fleet.ts'
-import type { ThreadShares } from '../threads/root-rates.ts'
+import type { ThreadCoordinator } from '../threads/fleet.ts'
+import type { ThreadLoadSample } from '../threads/root-rates.ts'
 import type { Goal, PlannedMove } from '../threads/rebalance.ts'
 
 export interface BalanceInput {
@@ -26,7 +26,7 @@ export interface BalanceMove extends PlannedMove {
   readonly fault: FaultRecord | null
 }
 
-export interface Balanced {
+export interface BalanceResult {
   readonly goal: Goal
   /** Measurement period. */
   readonly overMs: number
@@ -44,16 +44,16 @@ export async function balance(
   goal: Goal,
   { over, limit, dryRun }: BalanceInput,
   signal: AbortSignal,
-): Promise<Balanced> {
+): Promise<BalanceResult> {
   const { fleet } = node
   if (fleet === undefined) throw noThreads(goal)
-  const looked = { input: null, signal }
-  const before = await gather(node, shares, looked)
+  const scanned = { input: null, signal }
+  const before = await gather(node, rootLoadProbe, scanned)
   const { clock } = node.runtime.host
   await within(clock, { ms: over, signal }, new Promise<never>(() => {}))
-  const after = await gather(node, shares, looked)
+  const after = await gather(node, rootLoadProbe, scanned)
   const facts = factsOf(fleet, { before: before.parts, after: after.parts, nowMs: clock.now() })
-  const plan = planMoves(goal, facts, { movesMax: limit }).map(inWords)
+  const plan = planMoves(goal, facts, { movesMax: limit }).map(withReadableReason)
   const moves: BalanceMove[] = []
   for (const planned of plan) {
     // Sequential: each move pauses a root, and the command may be cancelled between moves.
@@ -70,13 +70,17 @@ export async function balance(
 }
 
 /** Rewords the pseudo-root that represents a thread's senders, so it does not read as an actor path. */
-function inWords(move: PlannedMove): PlannedMove {
+function withReadableReason(move: PlannedMove): PlannedMove {
   return { ...move, why: move.why.replace(/"thread (\d+)" in thread \1/, 'senders in thread $1') }
 }
 
 const untried = { outcome: 'planned', pausedMs: null, fault: null } as const
 
-async function tryMove(fleet: Fleet, planned: PlannedMove, signal: AbortSignal): Promise<BalanceMove> {
+async function tryMove(
+  fleet: ThreadCoordinator,
+  planned: PlannedMove,
+  signal: AbortSignal,
+): Promise<BalanceMove> {
   try {
     const { pausedMs } = await unlessAborted(signal, fleet.move(planned.path, planned.to))
     return { ...planned, outcome: 'moved', pausedMs: Math.round(pausedMs * 1_000) / 1_000, fault: null }
@@ -94,13 +98,13 @@ function afterwards(facts: BalanceFacts, moves: readonly BalanceMove[]): Balance
   return { ...facts, roots: facts.roots.map((root) => ({ ...root, slot: to.get(root.path) ?? root.slot })) }
 }
 
-interface Looks {
-  readonly before: readonly ThreadShares[]
-  readonly after: readonly ThreadShares[]
+interface Samples {
+  readonly before: readonly ThreadLoadSample[]
+  readonly after: readonly ThreadLoadSample[]
   readonly nowMs: number
 }
 
-function factsOf(fleet: Fleet, { before, after, nowMs }: Looks): BalanceFacts {
+function factsOf(fleet: ThreadCoordinator, { before, after, nowMs }: Samples): BalanceFacts {
   const { homes } = fleet.office
   const roots = ratesOf(before, after).map((root) =>
     Object.assign({ movedMs: homes.get(root.path)?.movedMs }, root),
@@ -110,7 +114,12 @@ function factsOf(fleet: Fleet, { before, after, nowMs }: Looks): BalanceFacts {
     status: status === 'spare' ? ('up' as const) : status,
     otherShare: 0,
   }))
-  return { nowMs, roots: [...roots, ...callersOf(threads)], threads, talk: talkOf({ before, after, roots }) }
+  return {
+    nowMs,
+    roots: [...roots, ...callersOf(threads)],
+    threads,
+    talk: trafficRatesOf({ before, after, roots }),
+  }
 }
 
 function callersOf(threads: readonly BalanceThread[]): BalanceRoot[] {

@@ -1,15 +1,15 @@
 // Probe for the size of a root's subtree and anything that prevents moving it.
 import { actorAt } from './actor-at.ts'
-import { surveyOf } from '../threads/survey.ts'
+import { preflightOf } from '../threads/survey.ts'
 import type { Probe } from './probe.ts'
-import type { Survey } from '../threads/survey.ts'
+import type { PreflightReport } from '../threads/survey.ts'
 
-export type Burden = Pick<Survey, 'actors' | 'messages' | 'bytes' | 'flaw'>
+export type PreflightResult = Pick<PreflightReport, 'actors' | 'messages' | 'bytes' | 'flaw'>
 
-export const burden: Probe<{ readonly path: string }, Burden> = {
+export const preflightProbe: Probe<{ readonly path: string }, PreflightResult> = {
   name: 'burden',
-  run(ground, { path }) {
-    const { actors, messages, bytes, flaw } = surveyOf(actorAt(ground, path), { isWeighed: true })
+  run(local, { path }) {
+    const { actors, messages, bytes, flaw } = preflightOf(actorAt(local, path), { isWeighed: true })
     return { actors, messages, bytes, flaw }
   },
 }

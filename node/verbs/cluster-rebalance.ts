@@ -1,15 +1,15 @@
 // cluster rebalance: moves roots closer to their senders.
 import { balanceParameters } from './balance-parameters.ts'
-import { clusterOf } from './cluster-of.ts'
+import { requireCluster } from './cluster-of.ts'
 import { inMain } from './where.ts'
-import { makeMoves, onlyPlanned } from './node-moves.ts'
-import { nearTalkers } from '../../actors/cluster/placement/near-talkers.ts'
+import { executeMoves, onlyPlanned } from './node-moves.ts'
+import { planAffinity } from '../../actors/cluster/placement/near-talkers.ts'
 import { unlessAborted } from './within.ts'
 import type { BalanceInput } from './balancing.ts'
-import type { MainVerb } from './verb.ts'
-import type { SpreadOut } from './cluster-spread.ts'
+import type { MainThreadCommand } from './verb.ts'
+import type { SpreadResult } from './cluster-spread.ts'
 
-export const clusterRebalance: MainVerb<BalanceInput, SpreadOut> = {
+export const clusterRebalance: MainThreadCommand<BalanceInput, SpreadResult> = {
   name: 'cluster rebalance',
   summary: 'Move each root to the node that sends it the most messages, unless that node is much busier.',
   details:
@@ -22,9 +22,9 @@ export const clusterRebalance: MainVerb<BalanceInput, SpreadOut> = {
   examples: ['cluster rebalance --dry-run', 'cluster rebalance --over 5s'],
   where: () => inMain,
   async run(node, { over, limit, dryRun }, context) {
-    const cluster = clusterOf(node, 'cluster rebalance')
+    const cluster = requireCluster(node, 'cluster rebalance')
     const talks = await unlessAborted(context.signal, cluster.moves.talks(over))
-    const plan = nearTalkers(cluster.facts, talks, limit)
-    return { moves: dryRun ? onlyPlanned(plan) : await makeMoves(cluster, plan, context) }
+    const plan = planAffinity(cluster.facts, talks, limit)
+    return { moves: dryRun ? onlyPlanned(plan) : await executeMoves(cluster, plan, context) }
   },
 }

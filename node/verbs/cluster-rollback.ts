@@ -1,13 +1,13 @@
 // cluster rollback: moves roots to nodes with older code and downgrades their state.
-import { clusterOf } from './cluster-of.ts'
+import { requireCluster } from './cluster-of.ts'
 import { definition, flag, option, text } from './parameter.ts'
-import { foresee } from './foresight.ts'
+import { dryRunMoves } from './foresight.ts'
 import { inMain } from './where.ts'
-import { makeMoves } from './node-moves.ts'
+import { executeMoves } from './node-moves.ts'
 import { unlessAborted } from './within.ts'
-import { upgrading } from '../../actors/cluster/placement/upgrading.ts'
-import type { MainVerb } from './verb.ts'
-import type { NodeMoveEnd } from './node-moves.ts'
+import { planUpgrade } from '../../actors/cluster/placement/upgrading.ts'
+import type { MainThreadCommand } from './verb.ts'
+import type { NodeMoveResult } from './node-moves.ts'
 
 export interface RollbackInput {
   readonly definition: string | undefined
@@ -16,10 +16,10 @@ export interface RollbackInput {
 }
 
 export interface RolledBack {
-  readonly moves: readonly NodeMoveEnd[]
+  readonly moves: readonly NodeMoveResult[]
 }
 
-export const clusterRollback: MainVerb<RollbackInput, RolledBack> = {
+export const clusterRollback: MainThreadCommand<RollbackInput, RolledBack> = {
   name: 'cluster rollback',
   summary: 'Move roots back to nodes with older code, keeping their current state.',
   details:
@@ -36,12 +36,18 @@ export const clusterRollback: MainVerb<RollbackInput, RolledBack> = {
   examples: ['cluster rollback --dry-run', 'cluster rollback --definition basket'],
   where: () => inMain,
   async run(node, { definition: name, label, dryRun }, context) {
-    const cluster = clusterOf(node, 'cluster rollback')
+    const cluster = requireCluster(node, 'cluster rollback')
     const nameless = await unlessAborted(context.signal, cluster.moves.allNameless())
-    const plan = upgrading(cluster.facts, { definition: name, label, towards: 'oldest', share: 1, nameless })
+    const plan = planUpgrade(cluster.facts, {
+      definition: name,
+      label,
+      towards: 'oldest',
+      share: 1,
+      nameless,
+    })
     const { moves } = dryRun
-      ? await foresee(cluster, plan, context)
-      : { moves: await makeMoves(cluster, plan, context) }
+      ? await dryRunMoves(cluster, plan, context)
+      : { moves: await executeMoves(cluster, plan, context) }
     return { moves }
   },
 }

@@ -1,24 +1,24 @@
 // cluster spread: evens out load across nodes.
-import { clusterOf } from './cluster-of.ts'
+import { requireCluster } from './cluster-of.ts'
 import { count, flag, optionOr } from './parameter.ts'
 import { inMain } from './where.ts'
-import { levelling } from '../../actors/cluster/placement/levelling.ts'
-import { makeMoves, onlyPlanned } from './node-moves.ts'
-import type { MainVerb } from './verb.ts'
-import type { NodeMoveEnd } from './node-moves.ts'
+import { planSpread } from '../../actors/cluster/placement/levelling.ts'
+import { executeMoves, onlyPlanned } from './node-moves.ts'
+import type { MainThreadCommand } from './verb.ts'
+import type { NodeMoveResult } from './node-moves.ts'
 
 export interface SpreadInput {
   readonly limit: number
   readonly dryRun: boolean
 }
 
-export interface SpreadOut {
-  readonly moves: readonly NodeMoveEnd[]
+export interface SpreadResult {
+  readonly moves: readonly NodeMoveResult[]
 }
 
 const limitMax = 100_000
 
-export const clusterSpread: MainVerb<SpreadInput, SpreadOut> = {
+export const clusterSpread: MainThreadCommand<SpreadInput, SpreadResult> = {
   name: 'cluster spread',
   summary: 'Move running roots between nodes to even out the load.',
   details:
@@ -33,8 +33,8 @@ export const clusterSpread: MainVerb<SpreadInput, SpreadOut> = {
   examples: ['cluster spread --dry-run', 'cluster spread'],
   where: () => inMain,
   async run(node, { limit, dryRun }, context) {
-    const cluster = clusterOf(node, 'cluster spread')
-    const plan = levelling(cluster.facts, limit)
-    return { moves: dryRun ? onlyPlanned(plan) : await makeMoves(cluster, plan, context) }
+    const cluster = requireCluster(node, 'cluster spread')
+    const plan = planSpread(cluster.facts, limit)
+    return { moves: dryRun ? onlyPlanned(plan) : await executeMoves(cluster, plan, context) }
   },
 }

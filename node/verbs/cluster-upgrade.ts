@@ -1,18 +1,18 @@
 // cluster upgrade: moves a percentage of roots to newer code, monitors them, and rolls back on failure.
-import { clusterOf } from './cluster-of.ts'
+import { requireCluster } from './cluster-of.ts'
 import { count, definition, duration, flag, option, optionOr, text } from './parameter.ts'
 import { unlessAborted, within } from './within.ts'
-import { foresee } from './foresight.ts'
+import { dryRunMoves } from './foresight.ts'
 import { inMain } from './where.ts'
-import { makeMoves } from './node-moves.ts'
-import { Probation } from './probation.ts'
-import { upgrading } from '../../actors/cluster/placement/upgrading.ts'
+import { executeMoves } from './node-moves.ts'
+import { CanaryMonitor } from './probation.ts'
+import { planUpgrade } from '../../actors/cluster/placement/upgrading.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { MainVerb } from './verb.ts'
+import type { MainThreadCommand } from './verb.ts'
 import type { NodeMove } from '../../actors/cluster/placement/levelling.ts'
-import type { NodeMoveEnd } from './node-moves.ts'
-import type { OneWay } from './foresight.ts'
-import type { Worse } from './faring.ts'
+import type { NodeMoveResult } from './node-moves.ts'
+import type { IrreversibleMove } from './foresight.ts'
+import type { Regression } from './faring.ts'
 
 export interface UpgradeInput {
   readonly definition: string | undefined
@@ -22,24 +22,24 @@ export interface UpgradeInput {
   readonly dryRun: boolean
 }
 
-export interface Upgraded {
+export interface UpgradeResult {
   readonly percent: number
-  readonly moves: readonly NodeMoveEnd[]
+  readonly moves: readonly NodeMoveResult[]
   /** Duration of monitoring. */
   readonly watchedMs: number
   /** Roots that restarted or exited abnormally after moving. */
   readonly failing: readonly string[]
   /** Definitions whose failure rate increased. */
-  readonly worse: readonly Worse[]
+  readonly worse: readonly Regression[]
   /** The command was cancelled; moved roots stay on their new nodes. */
   readonly wasInterrupted: boolean
   /** Planned roots that cannot be rolled back. */
-  readonly oneWay: readonly OneWay[]
+  readonly oneWay: readonly IrreversibleMove[]
   /** Results of the automatic rollback. */
-  readonly back: readonly NodeMoveEnd[]
+  readonly back: readonly NodeMoveResult[]
 }
 
-export const clusterUpgrade: MainVerb<UpgradeInput, Upgraded> = {
+export const clusterUpgrade: MainThreadCommand<UpgradeInput, UpgradeResult> = {
   name: 'cluster upgrade',
   summary: 'Move roots to nodes with newer code, upgrading their state, and roll back if they fail.',
   details:
@@ -70,23 +70,23 @@ export const clusterUpgrade: MainVerb<UpgradeInput, Upgraded> = {
   ],
   where: () => inMain,
   async run(node, { definition: name, label, percent, watch, dryRun }, context) {
-    const cluster = clusterOf(node, 'cluster upgrade')
+    const cluster = requireCluster(node, 'cluster upgrade')
     const nameless = await unlessAborted(context.signal, cluster.moves.allNameless())
     const share = percent / 100
-    const wish = { definition: name, label, towards: 'newest', share, nameless } as const
-    const plan = upgrading(cluster.facts, wish)
-    const { moves: foreseen, oneWay } = await foresee(cluster, plan, context)
+    const request = { definition: name, label, towards: 'newest', share, nameless } as const
+    const plan = planUpgrade(cluster.facts, request)
+    const { moves: foreseen, oneWay } = await dryRunMoves(cluster, plan, context)
     if (dryRun || plan.length === 0) return { percent, moves: foreseen, oneWay, ...notWatched }
     // Start monitoring first, to catch roots that fail while others are still moving.
-    using probation = new Probation(node, cluster, plan)
-    await probation.begin(context.signal)
-    const moves = await makeMoves(cluster, plan, context)
+    using monitor = new CanaryMonitor(node, cluster, plan)
+    await monitor.begin(context.signal)
+    const moves = await executeMoves(cluster, plan, context)
     const watchedMs = await watchedFor(node.runtime.host.clock, watch, context.signal)
     const moved = new Set(moves.filter(({ outcome }) => outcome === 'moved').map(({ path }) => path))
-    const verdict = await probation.end(moved, context.signal)
-    const isWell = verdict.failing.length === 0 && verdict.worse.length === 0
-    const isOver = isWell || context.signal.aborted
-    const back = isOver ? [] : await makeMoves(cluster, turnedRound(moves), context)
+    const verdict = await monitor.end(moved, context.signal)
+    const isHealthy = verdict.failing.length === 0 && verdict.worse.length === 0
+    const isOver = isHealthy || context.signal.aborted
+    const back = isOver ? [] : await executeMoves(cluster, reverseMoves(moves), context)
     return { percent, moves, oneWay, watchedMs, ...verdict, wasInterrupted: context.signal.aborted, back }
   },
 }
@@ -102,7 +102,7 @@ async function watchedFor(clock: Clock, ms: number, signal: AbortSignal): Promis
   return Math.round(clock.now() - fromMs)
 }
 
-function turnedRound(moves: readonly NodeMoveEnd[]): NodeMove[] {
+function reverseMoves(moves: readonly NodeMoveResult[]): NodeMove[] {
   const moved = moves.filter(({ outcome }) => outcome === 'moved')
   return moved.map(({ path, from, to }) => ({
     path,

@@ -1,18 +1,18 @@
 // cluster: reports the council, lease and replicated state as seen by this node.
-import { clusterOf } from './cluster-of.ts'
+import { requireCluster } from './cluster-of.ts'
 import { inMain } from './where.ts'
 import { mirrorsOf } from './mirrors.ts'
-import { refusedCounts } from '../cluster/refused-counts.ts'
-import { seatOf } from '../cluster/seat.ts'
+import { rejectionCounts } from '../cluster/refused-counts.ts'
+import { voterIdOf } from '../cluster/seat.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { CouncilRole } from '../../actors/cluster/council/council.ts'
-import type { MainVerb } from './verb.ts'
+import type { MainThreadCommand } from './verb.ts'
 import type { MirrorLine } from './mirrors.ts'
 import type { MemberStatus } from '../../actors/cluster/state/member.ts'
 
 export type ClusterInput = Readonly<Record<string, never>>
 
-export interface ClusterStanding {
+export interface ClusterStatus {
   readonly cluster: string
   /** The local node and its member number (0 before it joins). */
   readonly node: string
@@ -47,7 +47,7 @@ export interface ClusterStanding {
 /** Maximum roots scanned for `unsettled`. */
 const homesLookedMax = 100_000
 
-export const cluster: MainVerb<ClusterInput, ClusterStanding> = {
+export const cluster: MainThreadCommand<ClusterInput, ClusterStatus> = {
   name: 'cluster',
   summary: 'Show the cluster status as seen by this node: council, lease, homes and shards.',
   details:
@@ -59,7 +59,7 @@ export const cluster: MainVerb<ClusterInput, ClusterStanding> = {
   examples: ['cluster', 'cluster --json'],
   where: () => inMain,
   run(node) {
-    const own = clusterOf(node, 'cluster')
+    const own = requireCluster(node, 'cluster')
     const { facts, member } = own
     const { leader, role, term, voters, committed, applied } = own.agreement.council
     return {
@@ -67,10 +67,10 @@ export const cluster: MainVerb<ClusterInput, ClusterStanding> = {
       node: node.name,
       member,
       view: facts.view,
-      leader: leader === undefined ? null : nameOfSeat(own, leader),
+      leader: leader === undefined ? null : voterName(own, leader),
       role,
       term,
-      voters: voters.map((seat) => nameOfSeat(own, seat)),
+      voters: voters.map((seat) => voterName(own, seat)),
       committed,
       applied,
       mayAct: own.mayAct,
@@ -82,13 +82,13 @@ export const cluster: MainVerb<ClusterInput, ClusterStanding> = {
       unsettled: unsettled(own),
       shards: shards(own),
       mirrors: mirrorsOf(own, node.runtime.host.clock.now()),
-      refused: refusedCounts(own),
+      refused: rejectionCounts(own),
     }
   },
 }
 
-function nameOfSeat({ facts }: Cluster, seat: number): string {
-  const member = [...facts.members()].find(({ peer }) => seatOf(peer) === seat)
+function voterName({ facts }: Cluster, seat: number): string {
+  const member = [...facts.members()].find(({ peer }) => voterIdOf(peer) === seat)
   return member?.name ?? `voter ${seat}`
 }
 
@@ -104,11 +104,11 @@ function statuses({ facts }: Cluster): Record<MemberStatus, number> {
 }
 
 function unsettled({ facts }: Cluster): number {
-  let looked = 0
+  let scanned = 0
   let count = 0
   for (const { isSettled, member } of facts.homes()) {
     if (!isSettled && member !== 0) count++
-    if (++looked >= homesLookedMax) break
+    if (++scanned >= homesLookedMax) break
   }
   return count
 }

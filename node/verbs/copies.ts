@@ -6,10 +6,10 @@ import type { Located } from './spot.ts'
 import type { Node } from '../node.ts'
 
 /** `home` owns the actor · `mirror` replicates the home · `former` neither, such as a previous home */
-export type CopyPart = 'home' | 'mirror' | 'former'
+export type ReplicaRole = 'home' | 'mirror' | 'former'
 
-export interface CopyLine extends Located {
-  readonly part: CopyPart
+export interface ReplicaRow extends Located {
+  readonly part: ReplicaRole
   /** Last stored sequence number, or 0. A replica may number from a higher base. */
   readonly seq: number
   /** Records behind the home; null if the home did not respond. */
@@ -19,11 +19,11 @@ export interface CopyLine extends Located {
 }
 
 /** This node's replica status; undefined if it has no records and no role for the actor. */
-export async function copyAt(
+export async function replicaStatus(
   { runtime }: Pick<Node, 'runtime'>,
   { facts, member, mirrors }: Cluster,
   id: string,
-): Promise<CopyLine | undefined> {
+): Promise<ReplicaRow | undefined> {
   const head = await runtime.host.durability?.journal.head(id)
   const top = facts.under(id)
   const { owner = 0, from = 0 } = top === undefined ? (facts.shards()[shardOf(id)] ?? {}) : {}
@@ -32,14 +32,14 @@ export async function copyAt(
   const part = home === member ? 'home' : isMirror ? 'mirror' : 'former'
   if (head === undefined && (top === undefined || part === 'former')) return undefined
   // Entities fail over with their shard, which is assigned to a mirror.
-  const isHeir = isMirror && (top === undefined || mirrors?.estate.has(home, top.top) === true)
+  const isHeir = isMirror && (top === undefined || mirrors?.promotion.has(home, top.top) === true)
   return { part, seq: head?.seq ?? 0, behind: part === 'home' ? 0 : null, isHeir }
 }
 
 /** Computes each replica's lag behind the home. */
-export function withLags(lines: readonly CopyLine[]): CopyLine[] {
+export function withLags(lines: readonly ReplicaRow[]): ReplicaRow[] {
   const home = lines.find(({ part }) => part === 'home')
   if (home === undefined) return [...lines]
-  const lag = ({ seq }: CopyLine): number => Math.max(0, (home.seq % numberingSpan) - (seq % numberingSpan))
+  const lag = ({ seq }: ReplicaRow): number => Math.max(0, (home.seq % numberingSpan) - (seq % numberingSpan))
   return lines.map((line) => ({ ...line, behind: lag(line) }))
 }

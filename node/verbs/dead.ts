@@ -1,19 +1,19 @@
 // dead: lists and replays dead letters.
 import { Fault } from '../../runtime/fault.ts'
 import { actorUnknown, isUnder } from './actor-at.ts'
-import { livesSomewhere } from './ground.ts'
+import { mayExist } from './ground.ts'
 import { argumentInvalid } from './input.ts'
-import { idFrom, letterFrom, letterOf } from './letter.ts'
+import { idFrom, withThreadId, deadLetterView } from './letter.ts'
 import { acrossNodes, count, option, optional, optionOr, path, text } from './parameter.ts'
 import { listedDefault } from './scan.ts'
 import type { DeadLetter } from '../../runtime/dead-letters.ts'
-import type { Letter } from './letter.ts'
-import type { Ground } from './ground.ts'
+import type { DeadLetterView } from './letter.ts'
+import type { ThreadContext } from './ground.ts'
 import { sumCounts } from '../threads/books.ts'
 import { locatedAt } from './spot.ts'
-import type { Part } from './spot.ts'
-import type { Verb } from './verb.ts'
-import type { Where } from './where.ts'
+import type { ThreadResult } from './spot.ts'
+import type { AdminCommand } from './verb.ts'
+import type { Routing } from './where.ts'
 
 export interface DeadInput {
   readonly path: string | undefined
@@ -23,9 +23,9 @@ export interface DeadInput {
   readonly node: string | undefined
 }
 
-export interface Dead {
+export interface DeadLetterList {
   /** The most recent dead letters, oldest first. */
-  readonly letters: readonly Letter[]
+  readonly letters: readonly DeadLetterView[]
   /** Retained dead letters that match the filters. */
   readonly kept: number
   /** Total since the node started. */
@@ -35,7 +35,7 @@ export interface Dead {
   readonly replayed: readonly (number | string)[]
 }
 
-export const dead: Verb<DeadInput, Dead> = {
+export const dead: AdminCommand<DeadInput, DeadLetterList> = {
   name: 'dead',
   summary: 'List dead letters, or resend them with --replay.',
   details:
@@ -67,15 +67,15 @@ export const dead: Verb<DeadInput, Dead> = {
         limit,
       ),
   },
-  async run(ground, { path: top, reason, replay, limit }) {
-    const { deadLetters } = ground.runtime.host
+  async run(local, { path: rootPath, reason, replay, limit }) {
+    const { deadLetters } = local.runtime.host
     const fits = deadLetters
       .list()
-      .filter((letter) => isUnder(letter.envelope.to.path, top) && isOf(letter, reason))
-    const replayed = replay === undefined ? [] : await send(ground, replay, fits)
+      .filter((letter) => isUnder(letter.envelope.to.path, rootPath) && isOf(letter, reason))
+    const replayed = replay === undefined ? [] : await send(local, replay, fits)
     const kept = replay === undefined ? fits : fits.filter(({ id }) => replayed.includes(id))
     return {
-      letters: kept.slice(-limit).map((letter) => letterOf(ground, letter)),
+      letters: kept.slice(-limit).map((letter) => deadLetterView(local, letter)),
       kept: kept.length,
       total: deadLetters.total,
       reasons: deadLetters.counts(),
@@ -85,7 +85,7 @@ export const dead: Verb<DeadInput, Dead> = {
 }
 
 /** A replay by id runs only in the thread that holds the dead letter. */
-function placeOf(input: DeadInput): Where<Dead> {
+function placeOf(input: DeadInput): Routing<DeadLetterList> {
   const [, thread, letter] = /^(?:(\d{1,10})\.)?(\d{1,15})$/.exec(input.replay ?? '') ?? []
   if (letter === undefined) return { in: 'all', merge: (parts) => mergeDead(parts, input.limit) }
   const own = { ...input, replay: letter }
@@ -99,18 +99,18 @@ function placeOf(input: DeadInput): Where<Dead> {
 }
 
 /** Merges the threads' dead letters by time. */
-export function mergeDead(parts: readonly Part<Dead>[], limit: number): Dead {
+export function mergeDead(parts: readonly ThreadResult<DeadLetterList>[], limit: number): DeadLetterList {
   return mergedDead(
-    parts.map(({ data, ...spot }) => ({
+    parts.map(({ data, ...location }) => ({
       ...data,
-      letters: data.letters.map((letter) => letterFrom(letter, spot)),
-      replayed: data.replayed.map((letter) => idFrom(letter, spot)),
+      letters: data.letters.map((letter) => withThreadId(letter, location)),
+      replayed: data.replayed.map((letter) => idFrom(letter, location)),
     })),
     limit,
   )
 }
 
-function mergedDead(all: readonly Dead[], limit: number): Dead {
+function mergedDead(all: readonly DeadLetterList[], limit: number): DeadLetterList {
   const letters = all.flatMap((one) => one.letters)
   return {
     letters: letters.toSorted((a, b) => (a.at < b.at ? -1 : a.at > b.at ? 1 : 0)).slice(-limit),
@@ -125,33 +125,32 @@ function isOf(letter: DeadLetter, reason: string | undefined): boolean {
   return reason === undefined || letter.reason === reason
 }
 
-async function send(ground: Ground, which: string, fits: readonly DeadLetter[]): Promise<number[]> {
-  if (which === 'all') return await sendAll(ground, fits)
+async function send(local: ThreadContext, which: string, fits: readonly DeadLetter[]): Promise<number[]> {
+  if (which === 'all') return await sendAll(local, fits)
   const id = Number(which)
   if (!/^\d{1,15}$/.test(which))
     throw argumentInvalid({ verb: 'dead', name: 'replay' }, which, 'an id from the list, or "all"')
   const letter = fits.find((kept) => kept.id === id)
   if (letter === undefined) throw letterUnknown(which)
-  if (!(await livesSomewhere(ground, letter.envelope.to.path)))
-    throw actorUnknown(ground, letter.envelope.to.path)
-  resend(ground, letter)
+  if (!(await mayExist(local, letter.envelope.to.path))) throw actorUnknown(local, letter.envelope.to.path)
+  resend(local, letter)
   return [id]
 }
 
-async function sendAll(ground: Ground, fits: readonly DeadLetter[]): Promise<number[]> {
+async function sendAll(local: ThreadContext, fits: readonly DeadLetter[]): Promise<number[]> {
   const receivers = [...new Set(fits.map(({ envelope }) => envelope.to.path))]
-  const isThere = await Promise.all(receivers.map((receiver) => livesSomewhere(ground, receiver)))
+  const isThere = await Promise.all(receivers.map((receiver) => mayExist(local, receiver)))
   const living = new Set(receivers.filter((_, index) => isThere[index]))
   const wanted = fits.filter(
     ({ reason, envelope }) => reason !== 'message-poisoned' && living.has(envelope.to.path),
   )
-  for (const letter of wanted) resend(ground, letter)
+  for (const letter of wanted) resend(local, letter)
   return wanted.map(({ id }) => id)
 }
 
-function resend({ operator, runtime }: Ground, letter: DeadLetter): void {
+function resend({ operator, runtime }: ThreadContext, letter: DeadLetter): void {
   const cell = runtime.cellAt(letter.envelope.to.path)
-  if (cell === undefined) operator.replayAway(runtime, letter)
+  if (cell === undefined) operator.replayRemote(runtime, letter)
   else operator.replay(letter, cell)
 }
 

@@ -4,14 +4,14 @@ import { locatedAt } from './spot.ts'
 import { inMain } from './where.ts'
 import type { LoadedDefinition } from '../definitions.ts'
 import type { Located } from './spot.ts'
-import type { MainVerb } from './verb.ts'
+import type { MainThreadCommand } from './verb.ts'
 
 export interface DefinitionsInput {
   readonly definition: string | undefined
   readonly node: string | undefined
 }
 
-export interface Kind extends Located {
+export interface DefinitionRow extends Located {
   readonly name: string
   readonly version: number
   readonly messages: readonly string[]
@@ -22,11 +22,11 @@ export interface Kind extends Located {
   readonly source: string
 }
 
-export interface Kinds {
-  readonly definitions: readonly Kind[]
+export interface DefinitionList {
+  readonly definitions: readonly DefinitionRow[]
 }
 
-export const definitions: MainVerb<DefinitionsInput, Kinds> = {
+export const definitions: MainThreadCommand<DefinitionsInput, DefinitionList> = {
   name: 'definitions',
   summary: 'List the loaded actor definitions and their messages.',
   risk: 'low',
@@ -41,16 +41,16 @@ export const definitions: MainVerb<DefinitionsInput, Kinds> = {
       definitions: parts.flatMap(({ data, node }) => data.definitions.map((kind) => locatedAt(kind, node))),
     }),
   },
-  run(ground, { definition: name }) {
-    if (name !== undefined) ground.definitions.get(name)
-    const loaded = ground.definitions
+  run(local, { definition: name }) {
+    if (name !== undefined) local.definitions.get(name)
+    const loaded = local.definitions
       .list()
       .filter((one) => name === undefined || one.definition.name === name)
-    return { definitions: loaded.map(kindOf) }
+    return { definitions: loaded.map(definitionRow) }
   },
 }
 
-function kindOf({ definition: of, source }: LoadedDefinition): Kind {
+function definitionRow({ definition: of, source }: LoadedDefinition): DefinitionRow {
   return {
     name: of.name,
     version: of.version,

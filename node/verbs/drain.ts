@@ -1,15 +1,15 @@
 // drain: moves all roots off a node and excludes it from placement.
-import { clusterOf } from './cluster-of.ts'
-import { emptying } from '../../actors/cluster/placement/emptying.ts'
-import { evacuate } from '../cluster/moves/evacuation.ts'
+import { requireCluster } from './cluster-of.ts'
+import { planDrain } from '../../actors/cluster/placement/emptying.ts'
+import { drainNode } from '../cluster/moves/evacuation.ts'
 import { flag, nodeName } from './parameter.ts'
 import { inMain } from './where.ts'
-import { memberCalled } from './member-called.ts'
+import { requireMember } from './member-called.ts'
 import { unlessAborted, within } from './within.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
-import type { MainVerb, VerbContext } from './verb.ts'
+import type { MainThreadCommand, CommandContext } from './verb.ts'
 import type { MemberStatus } from '../../actors/cluster/state/member.ts'
 
 export interface DrainInput {
@@ -20,13 +20,13 @@ export interface DrainInput {
 }
 
 /** A root still on the node, with its planned target or the reason it could not move. */
-export interface Staying {
+export interface RemainingRoot {
   readonly path: string
   readonly to: string | null
   readonly fault: FaultRecord | null
 }
 
-export interface Drained {
+export interface DrainResult {
   readonly node: string
   readonly number: number
   readonly status: MemberStatus
@@ -35,7 +35,7 @@ export interface Drained {
   readonly pausedMsMax: number
   /** The number of remaining roots, and the first few. */
   readonly roots: number
-  readonly staying: readonly Staying[]
+  readonly staying: readonly RemainingRoot[]
   /** Shards that the node still owns or is handing off. */
   readonly shards: number
 }
@@ -43,7 +43,7 @@ export interface Drained {
 /** Maximum remaining roots listed. */
 const stayingMax = 20
 
-export const drain: MainVerb<DrainInput, Drained> = {
+export const drain: MainThreadCommand<DrainInput, DrainResult> = {
   name: 'drain',
   summary: 'Move all roots off a node and stop placing new ones on it.',
   details:
@@ -62,14 +62,14 @@ export const drain: MainVerb<DrainInput, Drained> = {
   examples: ['drain b', 'drain b --dry-run', 'drain b --undo'],
   where: () => inMain,
   async run(node, { node: name, undo, noMove, dryRun }, context) {
-    const cluster = clusterOf(node, 'drain')
-    const { number } = memberCalled(cluster.facts, name, 'drain')
+    const cluster = requireCluster(node, 'drain')
+    const { number } = requireMember(cluster.facts, name, 'drain')
     if (dryRun) return await answerOf(cluster, name, nothingMoved)
     const order = undo ? cluster.agreement.proposals.order({ type: 'up', number }) : cluster.drain(number)
     await unlessAborted<unknown>(context.signal, order)
     if (undo || noMove) return await answerOf(cluster, name, nothingMoved)
-    const away = await bringAway(cluster, number, context)
-    await shardsGone(cluster, number, { clock: node.runtime.host.clock, signal: context.signal })
+    const away = await moveRootsOff(cluster, number, context)
+    await awaitShardHandoff(cluster, number, { clock: node.runtime.host.clock, signal: context.signal })
     return await answerOf(cluster, name, away)
   },
 }
@@ -78,7 +78,7 @@ export const drain: MainVerb<DrainInput, Drained> = {
 const shardsMsMax = 10_000
 
 /** Waits until the member has no pending shard handoffs. */
-async function shardsGone(
+async function awaitShardHandoff(
   { facts, agreement }: Cluster,
   number: number,
   { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
@@ -96,25 +96,25 @@ async function shardsGone(
   }
 }
 
-interface BroughtAway {
+interface DrainProgress {
   readonly moved: number
   readonly pausedMsMax: number
   readonly faults: ReadonlyMap<string, FaultRecord>
 }
 
-const nothingMoved: BroughtAway = { moved: 0, pausedMsMax: 0, faults: new Map() }
+const nothingMoved: DrainProgress = { moved: 0, pausedMsMax: 0, faults: new Map() }
 
-async function bringAway(
+async function moveRootsOff(
   cluster: Cluster,
   number: number,
-  { signal, progress }: VerbContext,
-): Promise<BroughtAway> {
+  { signal, progress }: CommandContext,
+): Promise<DrainProgress> {
   const nameless = await cluster.moves.nameless(number)
   const all = cluster.facts.homeCountOf(number) + nameless.length
   const faults = new Map<string, FaultRecord>()
   let moved = 0
   let pausedMsMax = 0
-  for await (const { path, moved: trip, fault } of evacuate(cluster, number, { signal, nameless })) {
+  for await (const { path, moved: trip, fault } of drainNode(cluster, number, { signal, nameless })) {
     if (trip === undefined) faults.set(path, fault.toJSON())
     else {
       moved++
@@ -128,13 +128,13 @@ async function bringAway(
 async function answerOf(
   { facts, moves }: Cluster,
   node: string,
-  { moved, pausedMsMax, faults }: BroughtAway,
-): Promise<Drained> {
-  const { number, status } = memberCalled(facts, node, 'drain')
+  { moved, pausedMsMax, faults }: DrainProgress,
+): Promise<DrainResult> {
+  const { number, status } = requireMember(facts, node, 'drain')
   const nameless = await moves.nameless(number)
-  const staying = emptying(facts, number, { nameless })
+  const staying = planDrain(facts, number, { nameless })
     .slice(0, stayingMax)
-    .map(({ top, to = null }) => ({ path: top, to, fault: faults.get(top) ?? null }))
+    .map(({ top: rootPath, to = null }) => ({ path: rootPath, to, fault: faults.get(rootPath) ?? null }))
   return {
     node,
     number,

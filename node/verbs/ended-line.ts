@@ -4,7 +4,7 @@ import { explain } from '../../actors/cluster/failure/explain.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { DecisionFact, Ended, MemberEnd } from '../../actors/cluster/state/decision.ts'
 
-export interface EndedLine {
+export interface DepartureView {
   readonly node: string
   readonly number: number
   readonly end: MemberEnd
@@ -23,7 +23,7 @@ export interface EndedLine {
   readonly lines: readonly string[]
 }
 
-export function endedLine(facts: ClusterFacts, ended: Ended): EndedLine {
+export function departureView(facts: ClusterFacts, ended: Ended): DepartureView {
   const { number, name, end, view, decision, rehomed, waiting, stopped } = ended
   return {
     node: name,

@@ -1,16 +1,16 @@
 // entities: lists entity types with their activation statistics.
 import { Fault } from '../../runtime/fault.ts'
 import { sumCounts } from '../threads/books.ts'
-import { within } from '../threads/within-time.ts'
-import { wardFacts } from '../entities/ward-facts.ts'
+import { withTimeout } from '../threads/within-time.ts'
+import { activationStats } from '../entities/ward-facts.ts'
 import { acrossNodes } from './parameter.ts'
 import { inMain } from './where.ts'
 import { locatedAt } from './spot.ts'
 import type { Node } from '../node.ts'
-import type { EntityKind } from '../entities/register.ts'
-import type { WardFacts } from '../entities/ward-facts.ts'
-import type { Located, NodePart } from './spot.ts'
-import type { MainVerb } from './verb.ts'
+import type { EntityType } from '../entities/register.ts'
+import type { ActivationStats } from '../entities/ward-facts.ts'
+import type { Located, NodeResult } from './spot.ts'
+import type { MainThreadCommand } from './verb.ts'
 
 export interface EntitiesInput {
   readonly node: string | undefined
@@ -44,9 +44,9 @@ export interface EntityList {
 }
 
 /** Timeout for a thread's entity statistics. */
-const wardsMsMax = 500
+const statsTimeoutMs = 500
 
-export const entities: MainVerb<EntitiesInput, EntityList> = {
+export const entities: MainThreadCommand<EntitiesInput, EntityList> = {
   name: 'entities',
   summary: 'List entity types with their active, activated and passivated counts.',
   details:
@@ -60,7 +60,7 @@ export const entities: MainVerb<EntitiesInput, EntityList> = {
   across: { unasked: () => 'own', merge: entitiesOfNodes },
   async run(node) {
     const { register, waiting } = node.entityKeeper
-    const wards = await wardsOf(node)
+    const wards = await entityStats(node)
     const lines = [...register.kinds()].map((kind) => lineOf(kind, wards))
     return {
       entities: lines.toSorted((a, b) => (a.definition < b.definition ? -1 : 1)),
@@ -71,7 +71,7 @@ export const entities: MainVerb<EntitiesInput, EntityList> = {
   },
 }
 
-function entitiesOfNodes(parts: readonly NodePart<EntityList>[]): EntityList {
+function entitiesOfNodes(parts: readonly NodeResult<EntityList>[]): EntityList {
   const sum = (of: (list: EntityList) => number): number =>
     parts.reduce((total, { data }) => total + of(data), 0)
   return {
@@ -82,13 +82,13 @@ function entitiesOfNodes(parts: readonly NodePart<EntityList>[]): EntityList {
   }
 }
 
-async function wardsOf({ fleet, runtime, entityKeeper }: Node): Promise<readonly WardFacts[]> {
-  if (fleet === undefined) return [...entityKeeper.residents.wards()].map(wardFacts)
+async function entityStats({ fleet, runtime, entityKeeper }: Node): Promise<readonly ActivationStats[]> {
+  if (fleet === undefined) return [...entityKeeper.residents.lrus()].map(activationStats)
   const threads = [0, ...fleet.crew.serving.map(({ id }) => id)]
   const answers = await Promise.all(
     threads.map(async (thread) => {
       try {
-        return await within(runtime.host, wardsMsMax, fleet.call(thread, 'wards', null))
+        return await withTimeout(runtime.host, statsTimeoutMs, fleet.call(thread, 'wards', null))
       } catch (error) {
         if (Fault.is(error)) return []
         throw error
@@ -98,7 +98,10 @@ async function wardsOf({ fleet, runtime, entityKeeper }: Node): Promise<readonly
   return answers.flat()
 }
 
-function lineOf({ definition, rules, resident, tally }: EntityKind, wards: readonly WardFacts[]): EntityLine {
+function lineOf(
+  { definition, rules, resident, tally }: EntityType,
+  wards: readonly ActivationStats[],
+): EntityLine {
   const own = wards.filter(({ name }) => name === definition.name)
   const revived = own.reduce((sum, ward) => sum + ward.revived, 0)
   return {

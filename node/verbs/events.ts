@@ -3,9 +3,9 @@ import { count, flag, option, repeated, text } from './parameter.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { inMain } from './where.ts'
 import type { EventStream } from '../projections/event-stream.ts'
-import type { Ground } from './ground.ts'
+import type { ThreadContext } from './ground.ts'
 import type { Plain } from '../plain.ts'
-import type { StreamingVerb } from './verb.ts'
+import type { StreamingAdminCommand } from './verb.ts'
 
 export interface EventsInput {
   readonly from: number | undefined
@@ -30,7 +30,7 @@ export interface EventLine {
   readonly tags: readonly string[]
 }
 
-export const events: StreamingVerb<EventsInput, EventLine> = {
+export const events: StreamingAdminCommand<EventsInput, EventLine> = {
   name: 'events',
   summary: 'Show persisted events in journal order.',
   details:
@@ -54,25 +54,25 @@ export const events: StreamingVerb<EventsInput, EventLine> = {
     'events --follow',
   ],
   where: () => inMain,
-  run: (ground, input, { signal }) => lines(ground, input, streamOf(ground, input, signal)),
+  run: (local, input, { signal }) => lines(local, input, streamOf(local, input, signal)),
 }
 
-function streamOf(ground: Ground, input: EventsInput, signal: AbortSignal): EventStream {
-  const { projections } = ground
+function streamOf(local: ThreadContext, input: EventsInput, signal: AbortSignal): EventStream {
+  const { projections } = local
   if (projections === undefined) throw noJournal()
   const { actor, tag, follow: live, from = live ? 'now' : 'start' } = input
   return projections.events({ from, actor, live, signal, tags: tag.length === 0 ? undefined : tag })
 }
 
 async function* lines(
-  ground: Ground,
+  local: ThreadContext,
   input: EventsInput,
   stream: EventStream,
 ): AsyncGenerator<EventLine, void, void> {
   let left = input.count ?? Infinity
   for await (const { atMs, payload, ...event } of stream) {
     const at = new Date(atMs).toISOString()
-    yield { ...event, at, payload: ground.operator.plain(payload) ?? null }
+    yield { ...event, at, payload: local.operator.plain(payload) ?? null }
     left--
     if (left === 0) return
   }

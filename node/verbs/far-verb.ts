@@ -1,10 +1,10 @@
 // Client that runs an admin command in another thread or node.
 import { unlessAborted } from './within.ts'
-import type { Fleet } from '../threads/fleet.ts'
-import type { RecordBatch, VerbOrder } from './verb-order.ts'
+import type { ThreadCoordinator } from '../threads/fleet.ts'
+import type { RecordBatch, CommandRequest } from './verb-order.ts'
 
-export interface FarErrand {
-  readonly fleet: Fleet
+export interface RemoteCall {
+  readonly fleet: ThreadCoordinator
   readonly thread: number
   readonly name: string
   readonly input: unknown
@@ -17,15 +17,15 @@ let lastId = 0
  * Runs a single-result command. Cancellation is forwarded to the remote side.
  * @throws {Fault} the command's faults, `thread-lost`, `command-cancelled`
  */
-export async function runFar(errand: FarErrand, signal: AbortSignal): Promise<unknown> {
-  const { name, input } = errand
+export async function runRemote(call: RemoteCall, signal: AbortSignal): Promise<unknown> {
+  const { name, input } = call
   const id = ++lastId
-  const answer = order(errand, { act: 'run', id, name, input })
+  const answer = send(call, { act: 'run', id, name, input })
   try {
     const text = await unlessAborted(signal, answer)
     return text === '' ? undefined : (JSON.parse(text) as unknown)
   } catch (fault) {
-    if (signal.aborted) cancel(errand, id)
+    if (signal.aborted) cancel(call, id)
     // Avoid an unhandled rejection.
     answer.catch(() => undefined)
     throw fault
@@ -33,31 +33,31 @@ export async function runFar(errand: FarErrand, signal: AbortSignal): Promise<un
 }
 
 /** A batch and the number of records dropped before it. */
-export type FarBatch = Pick<RecordBatch, 'records' | 'dropped'>
+export type RemoteBatch = Pick<RecordBatch, 'records' | 'dropped'>
 
 /**
  * Opens a remote stream immediately; the caller must iterate it. Batches are pulled one at a time.
  * @throws {Fault} during iteration: the command's faults, `thread-lost`
  */
-export function openFar(errand: FarErrand, signal: AbortSignal): AsyncIterable<FarBatch> {
-  const { name, input } = errand
+export function openRemote(call: RemoteCall, signal: AbortSignal): AsyncIterable<RemoteBatch> {
+  const { name, input } = call
   const id = ++lastId
-  const opened = order(errand, { act: 'open', id, name, input })
+  const opened = send(call, { act: 'open', id, name, input })
   opened.catch(() => undefined)
-  return batches(errand, { id, opened, signal })
+  return batches(call, { id, opened, signal })
 }
 
 async function* batches(
-  errand: FarErrand,
+  call: RemoteCall,
   {
     id,
     opened,
     signal,
   }: { readonly id: number; readonly opened: Promise<string>; readonly signal: AbortSignal },
-): AsyncGenerator<FarBatch, void, void> {
+): AsyncGenerator<RemoteBatch, void, void> {
   let isOpen = true
   const stop = (): void => {
-    if (isOpen) cancel(errand, id)
+    if (isOpen) cancel(call, id)
     isOpen = false
   }
   signal.addEventListener('abort', stop, { once: true })
@@ -65,7 +65,7 @@ async function* batches(
     await opened
     if (signal.aborted) return
     for (;;) {
-      const batch = JSON.parse(await order(errand, { act: 'next', id })) as RecordBatch
+      const batch = JSON.parse(await send(call, { act: 'next', id })) as RecordBatch
       if (batch.isEnd) isOpen = false
       yield batch
       if (batch.isEnd) return
@@ -79,11 +79,11 @@ async function* batches(
   }
 }
 
-function cancel(errand: FarErrand, id: number): void {
+function cancel(call: RemoteCall, id: number): void {
   // A thread that is lost has nothing left to cancel.
-  order(errand, { act: 'cancel', id }).catch(() => undefined)
+  send(call, { act: 'cancel', id }).catch(() => undefined)
 }
 
-function order({ fleet, thread }: FarErrand, verb: VerbOrder): Promise<string> {
+function send({ fleet, thread }: RemoteCall, verb: CommandRequest): Promise<string> {
   return fleet.call(thread, 'verb', verb)
 }

@@ -5,14 +5,14 @@ import type { Tally } from '../../runtime/accounting.ts'
 import { isAbnormal } from '../../runtime/exit.ts'
 
 /** Minimum failures above the baseline's prediction; fewer may be noise. */
-export const surplusMin = 5
+export const excessFailuresMin = 5
 /** A failure rate that is tolerated regardless of the baseline. */
-export const shareFreeMax = 0.01
+export const toleratedFailureRate = 0.01
 /** Maximum factor by which the failure rate may grow or the success rate may shrink. */
-export const shareGrowthMax = 2
+export const rateGrowthMax = 2
 
 /** One root that has moved. */
-export interface Trial {
+export interface CanarySample {
   readonly path: string
   /** Undefined if the counters were unavailable. */
   readonly before: RootTally | undefined
@@ -22,27 +22,27 @@ export interface Trial {
 }
 
 /** Message counters summed over the moved roots of one definition. */
-export interface Worse {
+export interface Regression {
   readonly definition: string
   /** From spawn until the move. */
   readonly before: Tally
   readonly since: Tally
 }
 
-export interface Verdict {
+export interface CanaryResult {
   /** Roots that restarted, exited abnormally or cannot be found. */
   readonly failing: readonly string[]
-  readonly worse: readonly Worse[]
+  readonly worse: readonly Regression[]
 }
 
 /**
  * A single restart fails a root. Failure rates are compared per definition, because per-root samples are too small
  * to avoid false positives among thousands of roots.
  */
-export function faring(trials: readonly Trial[]): Verdict {
-  const sums = new Map<string, Worse>()
+export function evaluateCanary(trials: readonly CanarySample[]): CanaryResult {
+  const sums = new Map<string, Regression>()
   for (const { before, after } of trials) {
-    if (before === undefined || after === undefined || isAnew(before, after)) continue
+    if (before === undefined || after === undefined || wasRespawned(before, after)) continue
     const { definition } = after
     const sum = sums.get(definition) ?? { definition, before: none, since: none }
     const since = { good: after.good - before.good, failed: after.failed - before.failed }
@@ -61,25 +61,25 @@ export function faring(trials: readonly Trial[]): Verdict {
 const none: Tally = { good: 0, failed: 0 }
 
 /** Without a baseline, only an exit or a missing root counts as a failure. */
-function hasFailed({ before, after, exit }: Trial): boolean {
+function hasFailed({ before, after, exit }: CanarySample): boolean {
   if (exit !== undefined) return isAbnormal(exit)
   if (before === undefined || after === undefined) return after === undefined
-  return after.restarts > before.restarts || isAnew(before, after)
+  return after.restarts > before.restarts || wasRespawned(before, after)
 }
 
 /** Counters are monotonic, so a decrease means the root was respawned after a thread loss. */
-function isAnew(before: Tally, after: Tally): boolean {
+function wasRespawned(before: Tally, after: Tally): boolean {
   return after.good + after.failed < before.good + before.failed
 }
 
-function isWorse({ before, since }: Worse): boolean {
-  const was = shareOf(before)
-  const is = shareOf(since)
-  if (since.failed - was * (since.good + since.failed) < surplusMin) return false
-  return is > Math.max(shareFreeMax, was * shareGrowthMax) || 1 - is < (1 - was) / shareGrowthMax
+function isWorse({ before, since }: Regression): boolean {
+  const was = failureRate(before)
+  const is = failureRate(since)
+  if (since.failed - was * (since.good + since.failed) < excessFailuresMin) return false
+  return is > Math.max(toleratedFailureRate, was * rateGrowthMax) || 1 - is < (1 - was) / rateGrowthMax
 }
 
-export function shareOf({ good, failed }: Tally): number {
+export function failureRate({ good, failed }: Tally): number {
   return failed === 0 ? 0 : failed / (good + failed)
 }
 

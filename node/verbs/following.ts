@@ -3,7 +3,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { expired, within } from './within.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { EventKind, LifecycleEvent } from '../../runtime/event-log.ts'
-import type { Ground } from './ground.ts'
+import type { ThreadContext } from './ground.ts'
 
 /**
  * Calls `follow`, which must not throw, for each event from now on.
@@ -11,12 +11,12 @@ import type { Ground } from './ground.ts'
  * @returns the way to end it
  * @throws {Fault} `followers-full`
  */
-export function following(
-  ground: Ground,
+export function subscribeToEvents(
+  local: ThreadContext,
   attempt: string,
   follow: (event: LifecycleEvent) => void,
 ): () => void {
-  const { events } = ground.runtime.host
+  const { events } = local.runtime.host
   if (!events.follow(follow)) {
     throw new Fault('followers-full', `Cannot ${attempt}: too many event subscribers`, {
       hint: 'Stop another "tail" first.',
@@ -40,11 +40,11 @@ export interface ActAndEvent {
  * @returns false if none came in time
  * @throws {Fault} `command-cancelled`
  */
-export async function followedBy(
-  ground: Ground,
+export async function actAndAwaitEvent(
+  local: ThreadContext,
   { cell, kinds, act, ms, signal }: ActAndEvent,
 ): Promise<boolean> {
-  const { events, clock } = ground.runtime.host
+  const { events, clock } = local.runtime.host
   const { promise, resolve } = Promise.withResolvers<void>()
   const follow = ({ subject, kind }: LifecycleEvent): void => {
     if (subject === cell && kinds.includes(kind)) resolve()

@@ -2,33 +2,33 @@
 import { Fault } from '../../runtime/fault.ts'
 import { movesAtOnceDefault } from '../cluster/moves/moves.ts'
 import { onlyPlanned } from './node-moves.ts'
-import { pooled } from '../cluster/moves/pooled.ts'
+import { mapConcurrent } from '../cluster/moves/pooled.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 import type { NodeMove } from '../../actors/cluster/placement/levelling.ts'
-import type { NodeMoveEnd } from './node-moves.ts'
-import type { VerbContext } from './verb.ts'
+import type { NodeMoveResult } from './node-moves.ts'
+import type { CommandContext } from './verb.ts'
 
 /** A root that could not be moved back from its target. */
-export interface OneWay {
+export interface IrreversibleMove {
   readonly path: string
   readonly fault: FaultRecord
 }
 
-export interface Foresight {
+export interface DryRunResult {
   /** As planned, or refused with the reason. */
-  readonly moves: readonly NodeMoveEnd[]
-  readonly oneWay: readonly OneWay[]
+  readonly moves: readonly NodeMoveResult[]
+  readonly oneWay: readonly IrreversibleMove[]
 }
 
 /** Runs each root's preflight check on its node, without measuring its size. */
-export async function foresee(
+export async function dryRunMoves(
   { moves }: Pick<Cluster, 'moves'>,
   plan: readonly NodeMove[],
-  { signal }: Pick<VerbContext, 'signal'>,
-): Promise<Foresight> {
-  const ends = new Map<string, NodeMoveEnd>(onlyPlanned(plan).map((move) => [move.path, move]))
-  const oneWay: OneWay[] = []
+  { signal }: Pick<CommandContext, 'signal'>,
+): Promise<DryRunResult> {
+  const ends = new Map<string, NodeMoveResult>(onlyPlanned(plan).map((move) => [move.path, move]))
+  const oneWay: IrreversibleMove[] = []
   const one = async (move: NodeMove): Promise<Fault | undefined> => {
     const { path, to: node } = move
     try {
@@ -45,7 +45,7 @@ export async function foresee(
     if (fault !== undefined && end !== undefined)
       ends.set(move.path, { ...end, outcome: 'refused', fault: fault.toJSON() })
   }
-  const all = pooled(plan, refuse, { atOnceMax: movesAtOnceDefault, isOver: () => signal.aborted })
+  const all = mapConcurrent(plan, refuse, { atOnceMax: movesAtOnceDefault, isOver: () => signal.aborted })
   while ((await all.next()).done !== true);
   return { moves: [...ends.values()], oneWay: oneWay.toSorted((a, b) => (a.path < b.path ? -1 : 1)) }
 }

@@ -1,50 +1,54 @@
 // Scatter-gather over all threads of a node, with a timeout.
 import { Fault } from '../../runtime/fault.ts'
-import { runFar } from './far-verb.ts'
+import { runRemote } from './far-verb.ts'
 import { expired, within } from './within.ts'
 import type { Node } from '../node.ts'
-import type { Fleet } from '../threads/fleet.ts'
-import type { Ground } from './ground.ts'
-import type { Part, Spot } from './spot.ts'
+import type { ThreadCoordinator } from '../threads/fleet.ts'
+import type { ThreadContext } from './ground.ts'
+import type { ThreadResult, ThreadLocation } from './spot.ts'
 
 /** Default timeout; a blocked thread never responds. */
 export const gatherMsMax = 2_000
 
 /** A command or probe that can run in any thread. */
-export interface Question<I, D> {
+export interface ThreadQuery<I, D> {
   readonly name: string
-  run(ground: Ground, input: I, context: { readonly signal: AbortSignal }): D | Promise<D>
+  run(local: ThreadContext, input: I, context: { readonly signal: AbortSignal }): D | Promise<D>
 }
 
 export interface Gathered<D> {
   /** In the order of their slots, the main thread's first. */
-  readonly parts: readonly Part<D>[]
+  readonly parts: readonly ThreadResult<D>[]
   /** Slots of the threads that timed out or were lost. */
   readonly silent: readonly number[]
 }
 
 /** Of a node without threads. */
-const onlySpot: Spot = { slot: 0, id: 0, isOnly: true }
+const onlyThread: ThreadLocation = { slot: 0, id: 0, isOnly: true }
 
 /** The main thread and all workers that serve; the spare one has no actors. */
-export function spotsOf({ crew }: Fleet): Spot[] {
-  if (crew.serving.length === 0) return [onlySpot]
+export function servingThreads({ crew }: ThreadCoordinator): ThreadLocation[] {
+  if (crew.serving.length === 0) return [onlyThread]
   return [{ slot: 0, id: 0 }, ...crew.serving.map(({ slot, id }) => ({ slot, id }))]
 }
 
 /** Queries one thread. @throws {Fault} the query's faults, `thread-lost`, `command-cancelled` */
 export async function askThread<I, D>(
   node: Node,
-  { spot, question, input }: { readonly spot: Spot; readonly question: Question<I, D>; readonly input: I },
+  {
+    spot: location,
+    question,
+    input,
+  }: { readonly spot: ThreadLocation; readonly question: ThreadQuery<I, D>; readonly input: I },
   signal: AbortSignal,
-): Promise<Part<D>> {
+): Promise<ThreadResult<D>> {
   const { fleet } = node
   const data =
-    spot.id === 0 || fleet === undefined
+    location.id === 0 || fleet === undefined
       ? await question.run(node, input, { signal })
       : // The remote thread runs the same query, so the result has type D.
-        ((await runFar({ fleet, thread: spot.id, name: question.name, input }, signal)) as D)
-  return { ...spot, data }
+        ((await runRemote({ fleet, thread: location.id, name: question.name, input }, signal)) as D)
+  return { ...location, data }
 }
 
 /**
@@ -54,7 +58,7 @@ export async function askThread<I, D>(
  */
 export async function gather<I, D>(
   node: Node,
-  question: Question<I, D>,
+  question: ThreadQuery<I, D>,
   {
     input,
     signal,
@@ -63,11 +67,15 @@ export async function gather<I, D>(
 ): Promise<Gathered<D>> {
   const { fleet } = node
   const { clock } = node.runtime.host
-  const spots = fleet === undefined ? [{ slot: 0, id: 0 }] : spotsOf(fleet)
+  const locations = fleet === undefined ? [{ slot: 0, id: 0 }] : servingThreads(fleet)
   const answers = await Promise.all(
-    spots.map(async (spot) => {
+    locations.map(async (location) => {
       try {
-        return await within(clock, { ms, signal }, askThread(node, { spot, question, input }, signal))
+        return await within(
+          clock,
+          { ms, signal },
+          askThread(node, { spot: location, question, input }, signal),
+        )
       } catch (error) {
         if (Fault.is(error) && error.code === 'thread-lost') return expired
         throw error
@@ -76,6 +84,6 @@ export async function gather<I, D>(
   )
   return {
     parts: answers.filter((answer) => answer !== expired),
-    silent: spots.filter((_, index) => answers[index] === expired).map(({ slot }) => slot),
+    silent: locations.filter((_, index) => answers[index] === expired).map(({ slot }) => slot),
   }
 }

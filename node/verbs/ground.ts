@@ -1,13 +1,13 @@
 // The per-thread context that admin commands run against.
-import { Outlet } from '../../transports/link/outlet.ts'
+import { OutboundHandler } from '../../transports/link/outlet.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import type { Definitions } from '../definitions.ts'
-import type { JournalUpkeep } from '../journal/upkeep.ts'
+import type { JournalMaintenance } from '../journal/upkeep.ts'
 import type { Operator } from '../operator.ts'
 import type { Projections } from '../projections/projections.ts'
 
 /** In the main thread this is the `Node`. */
-export interface Ground {
+export interface ThreadContext {
   readonly name: string
   readonly runtime: Runtime
   readonly definitions: Definitions
@@ -15,13 +15,13 @@ export interface Ground {
   /** Main thread only. */
   readonly projections?: Projections
   /** Journal maintenance; undefined for in-memory journals and in worker threads. */
-  readonly journalUpkeep?: JournalUpkeep | undefined
+  readonly journalUpkeep?: JournalMaintenance | undefined
 }
 
 /** Whether an actor may exist at the path. For a remote path only the root is checked. */
-export async function livesSomewhere({ runtime }: Ground, path: string): Promise<boolean> {
+export async function mayExist({ runtime }: ThreadContext, path: string): Promise<boolean> {
   if (runtime.cellAt(path) !== undefined) return true
-  const { elsewhere } = runtime.host
-  if (!(elsewhere instanceof Outlet)) return false
-  return await new Promise((resolve) => elsewhere.roads.resolve(path, (home) => resolve(home !== undefined)))
+  const { remoting: elsewhere } = runtime.host
+  if (!(elsewhere instanceof OutboundHandler)) return false
+  return await new Promise((resolve) => elsewhere.router.resolve(path, (home) => resolve(home !== undefined)))
 }

@@ -4,9 +4,9 @@ import { wallText } from './moment.ts'
 import type { EventKind, LifecycleEvent } from '../../runtime/event-log.ts'
 import type { Plain } from '../plain.ts'
 import type { Placed } from './spot.ts'
-import type { Ground } from './ground.ts'
+import type { ThreadContext } from './ground.ts'
 
-export interface Happening extends Placed {
+export interface EventView extends Placed {
   readonly seq: number
   readonly at: string
   readonly kind: EventKind
@@ -18,21 +18,24 @@ export interface Happening extends Placed {
 }
 
 /** The path is computed here rather than when the event is recorded. */
-export function happeningOf(ground: Ground, { seq, kind, subject, atMs, detail }: LifecycleEvent): Happening {
+export function eventView(
+  local: ThreadContext,
+  { seq, kind, subject, atMs, detail }: LifecycleEvent,
+): EventView {
   return {
     seq,
-    at: wallText(ground, atMs),
+    at: wallText(local, atMs),
     kind,
     path: subject.path,
     text: textOf(detail),
-    detail: detailOf(ground, detail),
+    detail: detailOf(local, detail),
   }
 }
 
-function detailOf(ground: Ground, detail: unknown): Plain {
+function detailOf(local: ThreadContext, detail: unknown): Plain {
   // A record is plain data by its type.
   if (Fault.is(detail)) return detail.toJSON() as unknown as Plain
-  return ground.operator.plain(detail) ?? null
+  return local.operator.plain(detail) ?? null
 }
 
 function textOf(detail: unknown): string {

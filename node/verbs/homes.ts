@@ -1,13 +1,13 @@
 // homes: lists the named roots of the cluster, and which node has each of them.
 import { actorGlob } from '../projections/actor-glob.ts'
-import { clusterOf } from './cluster-of.ts'
+import { requireCluster } from './cluster-of.ts'
 import { count, nodeName, option, optional, optionOr, text } from './parameter.ts'
 import { inMain } from './where.ts'
 import { listedDefault, listedMax } from './scan.ts'
-import { memberCalled } from './member-called.ts'
+import { requireMember } from './member-called.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { Home, OnLoss } from '../../actors/cluster/state/home.ts'
-import type { MainVerb } from './verb.ts'
+import type { MainThreadCommand } from './verb.ts'
 
 export interface HomesInput {
   readonly glob: string | undefined
@@ -38,7 +38,7 @@ export interface HomeList {
   readonly total: number
 }
 
-export const homes: MainVerb<HomesInput, HomeList> = {
+export const homes: MainThreadCommand<HomesInput, HomeList> = {
   name: 'homes',
   summary: 'List the named roots of the cluster with their node, epoch and node-loss policy.',
   details:
@@ -57,10 +57,10 @@ export const homes: MainVerb<HomesInput, HomeList> = {
   examples: ['homes', `homes 'bank/*'`, 'homes --node b'],
   where: () => inMain,
   run(node, { glob, node: named, limit }) {
-    const { facts } = clusterOf(node, 'homes')
+    const { facts } = requireCluster(node, 'homes')
     const isWanted = glob === undefined ? () => true : actorGlob(glob)
     const wanted =
-      named === undefined ? facts.homes() : facts.homesOf(memberCalled(facts, named, 'homes --node').number)
+      named === undefined ? facts.homes() : facts.homesOf(requireMember(facts, named, 'homes --node').number)
     const lines: HomeLine[] = []
     let total = 0
     for (const home of wanted) {
@@ -73,9 +73,9 @@ export const homes: MainVerb<HomesInput, HomeList> = {
 }
 
 function lineOf(facts: ClusterFacts, home: Home): HomeLine {
-  const { top, member, epoch, onLoss, definition, isSettled, isSingleton, node } = home
+  const { top: rootPath, member, epoch, onLoss, definition, isSettled, isSingleton, node } = home
   return {
-    path: top,
+    path: rootPath,
     node: facts.member(member)?.name ?? '',
     member,
     epoch,

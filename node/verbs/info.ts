@@ -5,11 +5,11 @@ import { path } from './parameter.ts'
 import { placedAt } from './spot.ts'
 import type { Overflow } from '../../runtime/actor.ts'
 import type { ActorView } from '../../runtime/inspect.ts'
-import type { DurableLife } from '../../runtime/durable/durable-life.ts'
+import type { DurableContext } from '../../runtime/durable/durable-life.ts'
 import type { RestartType } from '../../runtime/supervision.ts'
 import type { EntityView } from '../entities/entity-view.ts'
 import type { Placed } from './spot.ts'
-import type { Verb } from './verb.ts'
+import type { AdminCommand } from './verb.ts'
 
 export interface InfoInput {
   readonly actor: string
@@ -49,7 +49,7 @@ export interface JournalView {
   readonly durableTimers: number
 }
 
-export const info: Verb<InfoInput, Info> = {
+export const info: AdminCommand<InfoInput, Info> = {
   name: 'info',
   summary: "Show an actor's definition, messages, options and counters.",
   risk: 'low',
@@ -60,15 +60,15 @@ export const info: Verb<InfoInput, Info> = {
   where: ({ actor }) => ({
     in: 'home',
     path: actor,
-    placed: ({ data, ...spot }) => placedAt(data, spot),
+    placed: ({ data, ...location }) => placedAt(data, location),
   }),
-  run(ground, { actor }) {
-    const cell = actorAt(ground, actor)
-    const { definition, spec, rareIfAny: rare, host } = cell
-    const begunMs = ground.operator.begunMs(cell)
-    const nowMs = host.clock.wall() - ground.runtime.startedAtWallMs
+  run(local, { actor }) {
+    const cell = actorAt(local, actor)
+    const { definition, spec, extrasIfAny: rare, host } = cell
+    const begunMs = local.operator.begunMs(cell)
+    const nowMs = host.clock.wall() - local.runtime.startedAtWallMs
     return {
-      ...ground.operator.describe(cell),
+      ...local.operator.describe(cell),
       parent: cell.parent?.path ?? '',
       messages: definition.messages(),
       behaviours: [...definition.behaviours.keys()],
@@ -87,8 +87,8 @@ export const info: Verb<InfoInput, Info> = {
   },
 }
 
-function journalOf(durable: DurableLife | undefined): JournalView | null {
+function journalOf(durable: DurableContext | undefined): JournalView | null {
   if (durable === undefined) return null
   const { seq, epoch, duties } = durable
-  return { seq, epoch, letters: duties.lettersCount, durableTimers: duties.timers.size }
+  return { seq, epoch, letters: duties.unackedCount, durableTimers: duties.timers.size }
 }

@@ -1,7 +1,7 @@
 // Validates command input against the declared parameters and applies defaults.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { nearest } from '../../runtime/nearest.ts'
+import { suggestName } from '../../runtime/nearest.ts'
 import { durationText, optionName, parametersOf, usageOf } from './usage.ts'
 import type { AnyParameter } from './parameter.ts'
 import type { AnySignature } from './verb.ts'
@@ -29,7 +29,7 @@ export function optionUnknown(signature: AnySignature, name: string): Fault {
   const options = parametersOf(signature).flatMap(([key, { place }]) =>
     place === 'option' ? [optionName(key)] : [],
   )
-  const near = nearest(name, options)
+  const near = suggestName(name, options)
   const all =
     options.length === 0
       ? 'It takes no options.'
@@ -108,7 +108,7 @@ function checkNumber(place: ArgumentPlace, parameter: AnyParameter, value: unkno
 function checkChoice(place: ArgumentPlace, parameter: AnyParameter, value: unknown): void {
   const choices = parameter.choices ?? []
   if (typeof value === 'string' && choices.includes(value)) return
-  const near = typeof value === 'string' ? nearest(value, choices) : undefined
+  const near = typeof value === 'string' ? suggestName(value, choices) : undefined
   const allowed = `one of ${choices.join(', ')}`
   throw argumentInvalid(
     place,

@@ -6,9 +6,9 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { Source, SourceBatch, Sources } from './source.ts'
 
 /** The reordering window. */
-const togetherMs = 20
+const reorderWindowMs = 20
 /** Polling interval for new sources. */
-const lookMs = 250
+const pollMs = 250
 /** Maximum records sorted at once. */
 const sortedMax = 10_000
 
@@ -36,7 +36,7 @@ async function* inOrder<R>(
     for (;;) {
       const first = await joined.feed.take(sortedMax)
       if (first.length === 0) break
-      if (!joined.isEnded) await pause(clock, togetherMs)
+      if (!joined.isEnded) await pause(clock, reorderWindowMs)
       const records = [...first, ...joined.feed.takeNow(sortedMax)].toSorted(compare)
       for (const record of records.slice(0, left)) yield record
       left -= records.length
@@ -61,7 +61,7 @@ class Joined<R> {
   constructor(sources: Sources<R>, recordsOf: (batch: SourceBatch<R>) => readonly R[]) {
     this.#sources = sources
     this.#recordsOf = recordsOf
-    this.#look()
+    this.#poll()
   }
 
   close(): void {
@@ -76,10 +76,10 @@ class Joined<R> {
     this.feed.end()
   }
 
-  #look(): void {
+  #poll(): void {
     const { clock } = this.#sources
     for (const source of this.#sources.fresh()) void this.#follow(source)
-    this.#alarm = clock.alarm(clock.now() + lookMs, () => this.#look())
+    this.#alarm = clock.alarm(clock.now() + pollMs, () => this.#poll())
   }
 
   async #follow({ batches, id }: Source<R>): Promise<void> {
@@ -95,6 +95,6 @@ class Joined<R> {
     this.#iterators.delete(iterator)
     if (this.#iterators.size === 0 || this.fault !== undefined) this.#end()
     // All sources have the same limits, but a blocked thread never reaches them: end shortly after the main thread.
-    else if (id === 0) this.#alarm = clock.alarm(clock.now() + lookMs, () => this.#end())
+    else if (id === 0) this.#alarm = clock.alarm(clock.now() + pollMs, () => this.#end())
   }
 }

@@ -1,14 +1,14 @@
 // journal compact: removes obsolete records.
 import { Fault } from '../../runtime/fault.ts'
-import { archiveOf } from './archive-of.ts'
+import { journalAccess } from './archive-of.ts'
 import { inMain } from './where.ts'
-import type { Archive } from '../journal/archive.ts'
-import type { CompactReport, JournalUpkeep } from '../journal/upkeep.ts'
-import type { MainVerb, VerbContext } from './verb.ts'
+import type { JournalAdminContext } from '../journal/archive.ts'
+import type { CompactReport, JournalMaintenance } from '../journal/upkeep.ts'
+import type { MainThreadCommand, CommandContext } from './verb.ts'
 
 export type JournalCompactInput = Readonly<Record<string, never>>
 
-export const journalCompact: MainVerb<JournalCompactInput, CompactReport> = {
+export const journalCompact: MainThreadCommand<JournalCompactInput, CompactReport> = {
   name: 'journal compact',
   summary: 'Reclaim the space used by forgotten actors and by records older than the retained snapshots.',
   risk: 'high',
@@ -17,7 +17,7 @@ export const journalCompact: MainVerb<JournalCompactInput, CompactReport> = {
   parameters: {},
   examples: ['journal compact'],
   where: () => inMain,
-  run: (node, _input, context) => compactJournal(archiveOf(node, 'compact the journal'), context),
+  run: (node, _input, context) => compactJournal(journalAccess(node, 'compact the journal'), context),
 }
 
 /**
@@ -25,15 +25,15 @@ export const journalCompact: MainVerb<JournalCompactInput, CompactReport> = {
  * @throws {Fault} `upkeep-missing`
  */
 export async function compactJournal(
-  archive: Archive,
-  { signal, progress }: VerbContext,
+  archive: JournalAdminContext,
+  { signal, progress }: CommandContext,
 ): Promise<CompactReport> {
-  const upkeep = upkeepOf(archive, 'compact the journal')
+  const upkeep = requireMaintenance(archive, 'compact the journal')
   return await upkeep.compact({ signal, ...(progress === undefined ? {} : { progress }) })
 }
 
 /** @throws {Fault} `upkeep-missing` */
-export function upkeepOf({ upkeep }: Archive, attempt: string): JournalUpkeep {
+export function requireMaintenance({ upkeep }: JournalAdminContext, attempt: string): JournalMaintenance {
   if (upkeep !== undefined) return upkeep
   throw new Fault('upkeep-missing', `Cannot ${attempt}: not supported by an in-memory journal`, {
     hint: 'Start the node with --journal FOLDER to use a journal on disk.',

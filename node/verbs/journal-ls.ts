@@ -1,14 +1,14 @@
 // journal ls: lists the actors that have records.
 import { actorGlob } from '../projections/actor-glob.ts'
 import { cancelledFault } from './within.ts'
-import { archiveOf } from './archive-of.ts'
+import { journalAccess } from './archive-of.ts'
 import { dateText } from './date-text.ts'
 import { count, option, optional, optionOr, path, text } from './parameter.ts'
 import { listedDefault, listedMax } from './scan.ts'
 import { inMain } from './where.ts'
 import type { Journal, JournalHead } from '../../runtime/journal.ts'
-import type { Archive } from '../journal/archive.ts'
-import type { MainVerb, VerbContext } from './verb.ts'
+import type { JournalAdminContext } from '../journal/archive.ts'
+import type { MainThreadCommand, CommandContext } from './verb.ts'
 
 /** Maximum actors scanned per listing; takes under a second. */
 export const headsLookedMax = 200_000
@@ -22,7 +22,7 @@ export interface JournalLsInput {
 }
 
 /** One actor of a journal. */
-export interface Kept {
+export interface JournalActor {
   readonly path: string
   /** Numbers of the first and the last record that are kept. */
   readonly firstSeq: number
@@ -37,13 +37,13 @@ export interface Kept {
   readonly isEnded: boolean
 }
 
-export interface KeptList {
-  readonly actors: readonly Kept[]
+export interface JournalActorList {
+  readonly actors: readonly JournalActor[]
   /** Cursor for `--after`; null on the last page. */
   readonly after: string | null
 }
 
-export const journalLs: MainVerb<JournalLsInput, KeptList> = {
+export const journalLs: MainThreadCommand<JournalLsInput, JournalActorList> = {
   name: 'journal ls',
   summary: 'List the actors that have journal records, running or not, sorted by path.',
   risk: 'low',
@@ -59,26 +59,26 @@ export const journalLs: MainVerb<JournalLsInput, KeptList> = {
   },
   examples: ['journal ls', `journal ls 'bank/*'`, 'journal ls --after bank/ada --limit 1000'],
   where: () => inMain,
-  run: (node, input, context) => listKept(archiveOf(node, 'list the journal'), input, context),
+  run: (node, input, context) => listJournalActors(journalAccess(node, 'list the journal'), input, context),
 }
 
 /** Also used offline. */
-export async function listKept(
-  { journal }: Archive,
+export async function listJournalActors(
+  { journal }: JournalAdminContext,
   { glob, after, limit }: JournalLsInput,
-  { signal }: VerbContext,
-): Promise<KeptList> {
+  { signal }: CommandContext,
+): Promise<JournalActorList> {
   const isWanted = glob === undefined ? () => true : actorGlob(glob)
   const start = (glob ?? '').split('*', 1)[0] ?? ''
-  const actors: Kept[] = []
-  let looked = 0
+  const actors: JournalActor[] = []
+  let scanned = 0
   for await (const head of headsFrom(journal, firstAfter(after, start))) {
     if (signal.aborted) throw cancelledFault()
     if (!head.id.startsWith(start) && head.id > start) break
     if (actors.length === limit) return { actors, after: actors.at(-1)?.path ?? null }
-    looked++
-    if (isWanted(head.id)) actors.push(keptOf(head))
-    if (looked === headsLookedMax) return { actors, after: head.id }
+    scanned++
+    if (isWanted(head.id)) actors.push(journalActor(head))
+    if (scanned === headsLookedMax) return { actors, after: head.id }
   }
   return { actors, after: null }
 }
@@ -102,7 +102,7 @@ async function* headsFrom(
   }
 }
 
-function keptOf(head: JournalHead): Kept {
+function journalActor(head: JournalHead): JournalActor {
   const { id, firstSeq, seq, epoch, atMs, snapshotSeq, wakeMs, isEnded } = head
   return {
     path: id,

@@ -1,18 +1,18 @@
 // journal show: decodes one actor's records.
 import { Fault } from '../../runtime/fault.ts'
 import { escapeText } from '../../runtime/escape.ts'
-import { archiveOf } from './archive-of.ts'
+import { journalAccess } from './archive-of.ts'
 import { dateText } from './date-text.ts'
 import { count, option, path } from './parameter.ts'
 import { recordsOf } from '../journal/records-of.ts'
-import { saidBy } from './said.ts'
+import { commitEntries } from './said.ts'
 import { inMain } from './where.ts'
 import type { JournalRecord, RecordKind } from '../../runtime/journal.ts'
 import type { CommitCodec } from '../../runtime/commit.ts'
-import type { Archive } from '../journal/archive.ts'
+import type { JournalAdminContext } from '../journal/archive.ts'
 import type { NumberBounds } from './parameter.ts'
-import type { Said } from './said.ts'
-import type { StreamingVerb, VerbContext } from './verb.ts'
+import type { RecordEntry } from './said.ts'
+import type { StreamingAdminCommand, CommandContext } from './verb.ts'
 
 export const seqBounds: NumberBounds = { min: 1, max: Number.MAX_SAFE_INTEGER }
 
@@ -33,10 +33,10 @@ export interface ShownRecord {
   readonly position: number
   readonly tags: readonly string[]
   readonly bytes: number
-  readonly says: readonly Said[]
+  readonly says: readonly RecordEntry[]
 }
 
-export const journalShow: StreamingVerb<JournalShowInput, ShownRecord> = {
+export const journalShow: StreamingAdminCommand<JournalShowInput, ShownRecord> = {
   name: 'journal show',
   summary: "Show an actor's journal records: events, states, timers, reliable messages and replies.",
   details: 'Large payloads are truncated and marked $cut; "journal export" writes them in full.',
@@ -52,8 +52,12 @@ export const journalShow: StreamingVerb<JournalShowInput, ShownRecord> = {
   examples: ['journal show bank/ada', 'journal show bank/ada --from 100 --limit 20'],
   where: () => inMain,
   subject: ({ actor }) => actor,
-  run: (ground, input, context) =>
-    showRecords(archiveOf(ground, `show the records of "${escapeText(input.actor, 120)}"`), input, context),
+  run: (local, input, context) =>
+    showRecords(
+      journalAccess(local, `show the records of "${escapeText(input.actor, 120)}"`),
+      input,
+      context,
+    ),
 }
 
 /**
@@ -61,9 +65,9 @@ export const journalShow: StreamingVerb<JournalShowInput, ShownRecord> = {
  * @throws {Fault} `record-unknown`
  */
 export async function* showRecords(
-  archive: Archive,
+  archive: JournalAdminContext,
   { actor, from = 1, to = Infinity, limit = Infinity }: JournalShowInput,
-  { signal }: Pick<VerbContext, 'signal'>,
+  { signal }: Pick<CommandContext, 'signal'>,
 ): AsyncGenerator<ShownRecord, void, void> {
   let shown = 0
   for await (const record of recordsOf(archive.journal, actor, from)) {
@@ -75,7 +79,7 @@ export async function* showRecords(
 }
 
 export async function recordUnknown(
-  { journal }: Pick<Archive, 'journal'>,
+  { journal }: Pick<JournalAdminContext, 'journal'>,
   id: string,
   from: number,
 ): Promise<Fault> {
@@ -101,13 +105,13 @@ function shownOf(record: JournalRecord, codec: CommitCodec): ShownRecord {
     position,
     tags,
     bytes: body.byteLength,
-    says: body.byteLength === 0 ? [] : saidIn(body, codec),
+    says: body.byteLength === 0 ? [] : decodeEntries(body, codec),
   }
 }
 
-function saidIn(body: Uint8Array, codec: CommitCodec): Said[] {
+function decodeEntries(body: Uint8Array, codec: CommitCodec): RecordEntry[] {
   try {
-    return saidBy(codec.decode(body))
+    return commitEntries(codec.decode(body))
   } catch (error) {
     if (Fault.is(error)) return [{ what: 'unreadable', reason: error.message }]
     throw error

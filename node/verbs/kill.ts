@@ -1,9 +1,9 @@
 // kill: terminates an actor immediately.
 import { actorAt } from './actor-at.ts'
-import { followedBy } from './following.ts'
+import { actAndAwaitEvent } from './following.ts'
 import { flag, path } from './parameter.ts'
 import type { ActorStatus } from '../../runtime/inspect.ts'
-import type { Verb } from './verb.ts'
+import type { AdminCommand } from './verb.ts'
 
 export interface KillInput {
   readonly actor: string
@@ -20,7 +20,7 @@ export interface Killed {
 /** How long to wait for the supervisor's decision. */
 const answerMsMax = 1_000
 
-export const kill: Verb<KillInput, Killed> = {
+export const kill: AdminCommand<KillInput, Killed> = {
   name: 'kill',
   summary: 'Terminate an actor immediately, skipping its stop hook; its supervisor may restart it.',
   details: 'The message in progress becomes a dead letter. Queued messages are kept for the restarted actor.',
@@ -33,18 +33,18 @@ export const kill: Verb<KillInput, Killed> = {
   },
   examples: ['kill clicks', 'kill clicks --for-good'],
   where: ({ actor }) => ({ in: 'home', path: actor }),
-  async run(ground, { actor, forGood }, { signal }) {
-    const cell = actorAt(ground, actor)
+  async run(local, { actor, forGood }, { signal }) {
+    const cell = actorAt(local, actor)
     const { path: of } = cell
-    const act = (): void => (forGood ? ground.operator.killForGood(cell) : ground.operator.kill(cell))
-    await followedBy(ground, {
+    const act = (): void => (forGood ? local.operator.killForGood(cell) : local.operator.kill(cell))
+    await actAndAwaitEvent(local, {
       cell,
       kinds: ['restarted', 'backoff', 'stopped', 'killed'],
       act,
       ms: answerMsMax,
       signal,
     })
-    const { status, restarts } = ground.operator.describe(cell)
+    const { status, restarts } = local.operator.describe(cell)
     return { path: of, status, restarts }
   },
 }

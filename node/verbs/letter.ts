@@ -2,11 +2,11 @@
 import { wallText } from './moment.ts'
 import type { DeadLetter } from '../../runtime/dead-letters.ts'
 import type { Plain } from '../plain.ts'
-import type { Located, Spot } from './spot.ts'
-import type { Ground } from './ground.ts'
+import type { Located, ThreadLocation } from './spot.ts'
+import type { ThreadContext } from './ground.ts'
 
 /** One message that was not handled. */
-export interface Letter extends Located {
+export interface DeadLetterView extends Located {
   /** The id for `--replay`. In a worker it is prefixed with the thread id: `3.17`. */
   readonly id: number | string
   readonly at: string
@@ -21,25 +21,31 @@ export interface Letter extends Located {
 }
 
 /** Qualifies the id with the thread id rather than the slot, because a replacement thread restarts numbering. */
-export function letterFrom<L extends { readonly id: number | string }>(letter: L, { id }: Spot): L {
+export function withThreadId<L extends { readonly id: number | string }>(
+  letter: L,
+  { id }: ThreadLocation,
+): L {
   return id === 0 ? letter : { ...letter, id: idFrom(letter.id, { id }) }
 }
 
 /** `3.17`. */
-export function idFrom(letter: number | string, { id }: Pick<Spot, 'id'>): number | string {
+export function idFrom(letter: number | string, { id }: Pick<ThreadLocation, 'id'>): number | string {
   return id === 0 ? letter : `${id}.${letter}`
 }
 
 /** Describes a dead letter. */
-export function letterOf(ground: Ground, { id, atMs, reason, envelope, fault }: DeadLetter): Letter {
+export function deadLetterView(
+  local: ThreadContext,
+  { id, atMs, reason, envelope, fault }: DeadLetter,
+): DeadLetterView {
   return {
     id,
-    at: wallText(ground, atMs),
+    at: wallText(local, atMs),
     reason,
     path: envelope.to.path,
     message: envelope.name,
     from: envelope.from?.path ?? '',
-    payload: ground.operator.plain(envelope.payload) ?? null,
+    payload: local.operator.plain(envelope.payload) ?? null,
     fault: fault === undefined ? '' : `${fault.code}: ${fault.message}`,
   }
 }

@@ -2,7 +2,7 @@
 import { file } from './parameter.ts'
 import { unlessAborted } from './within.ts'
 import { inMain } from './where.ts'
-import type { MainVerb } from './verb.ts'
+import type { MainThreadCommand } from './verb.ts'
 
 export interface LoadInput {
   readonly file: string
@@ -13,7 +13,7 @@ export interface Loaded {
   readonly definitions: readonly string[]
 }
 
-export const load: MainVerb<LoadInput, Loaded> = {
+export const load: MainThreadCommand<LoadInput, Loaded> = {
   name: 'load',
   summary: 'Load a module of actor definitions so that they can be spawned by name.',
   details: 'A module is loaded only once; restart the node to pick up changes. It must load in every thread.',

@@ -5,8 +5,8 @@ import { listedDefault, listedMax, Scan } from './scan.ts'
 import { locatedAt, placedAt } from './spot.ts'
 import { homeOrAll } from './where.ts'
 import type { ActorStatus, ActorView } from '../../runtime/inspect.ts'
-import type { NodePart, Part, Placed } from './spot.ts'
-import type { Verb } from './verb.ts'
+import type { NodeResult, ThreadResult, Placed } from './spot.ts'
+import type { AdminCommand } from './verb.ts'
 
 export interface LsInput {
   readonly path: string | undefined
@@ -24,7 +24,7 @@ export interface Listed {
 
 const statuses: readonly ActorStatus[] = ['running', 'starting', 'busy', 'suspended', 'stopping', 'failed']
 
-export const ls: Verb<LsInput, Listed> = {
+export const ls: AdminCommand<LsInput, Listed> = {
   name: 'ls',
   summary: 'List actors, parents before their children.',
   risk: 'low',
@@ -41,38 +41,40 @@ export const ls: Verb<LsInput, Listed> = {
     node: acrossNodes('all'),
   },
   examples: ['ls', 'ls bank --status failed', 'ls --definition counter --limit 1000'],
-  where: ({ path: top, limit }) => homeOrAll(top, (parts) => mergeListed(parts, limit)),
+  where: ({ path: rootPath, limit }) => homeOrAll(rootPath, (parts) => mergeListed(parts, limit)),
   across: {
-    unasked: ({ path: top }) => (top === undefined ? 'all' : 'own'),
+    unasked: ({ path: rootPath }) => (rootPath === undefined ? 'all' : 'own'),
     merge: (parts, { limit }) => listedOfNodes(parts, limit),
   },
-  run(ground, { path: top, definition: name, status, limit }) {
-    if (name !== undefined) ground.definitions.get(name)
+  run(local, { path: rootPath, definition: name, status, limit }) {
+    if (name !== undefined) local.definitions.get(name)
     const actors: ActorView[] = []
-    const isNarrowed = top !== undefined || name !== undefined || status !== undefined
+    const isNarrowed = rootPath !== undefined || name !== undefined || status !== undefined
     const scan = new Scan('ls')
     let total = 0
-    for (const cell of actorsUnder(ground, top)) {
+    for (const cell of actorsUnder(local, rootPath)) {
       // Without a filter the total is already known.
       if (!isNarrowed && actors.length === limit) break
       scan.step()
       if (name !== undefined && cell.definition.name !== name) continue
-      const view = actors.length < limit || status !== undefined ? ground.operator.describe(cell) : undefined
+      const view = actors.length < limit || status !== undefined ? local.operator.describe(cell) : undefined
       if (status !== undefined && view?.status !== status) continue
       total++
       if (view !== undefined && actors.length < limit) actors.push(view)
     }
-    return { actors, total: isNarrowed ? total : ground.runtime.host.totals.actors }
+    return { actors, total: isNarrowed ? total : local.runtime.host.totals.actors }
   },
 }
 
-function listedOfNodes(parts: readonly NodePart<Listed>[], limit: number): Listed {
+function listedOfNodes(parts: readonly NodeResult<Listed>[], limit: number): Listed {
   const actors = parts.flatMap(({ data, node }) => data.actors.map((actor) => locatedAt(actor, node)))
   return { actors: actors.slice(0, limit), total: parts.reduce((sum, { data }) => sum + data.total, 0) }
 }
 
 /** Concatenates the threads' lists, main thread first. */
-export function mergeListed(parts: readonly Part<Listed>[], limit: number): Listed {
-  const actors = parts.flatMap(({ data, ...spot }) => data.actors.map((actor) => placedAt(actor, spot)))
+export function mergeListed(parts: readonly ThreadResult<Listed>[], limit: number): Listed {
+  const actors = parts.flatMap(({ data, ...location }) =>
+    data.actors.map((actor) => placedAt(actor, location)),
+  )
   return { actors: actors.slice(0, limit), total: parts.reduce((sum, { data }) => sum + data.total, 0) }
 }

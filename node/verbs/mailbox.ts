@@ -4,15 +4,15 @@ import { count, optionOr, path } from './parameter.ts'
 import type { Overflow } from '../../runtime/actor.ts'
 import type { Envelope } from '../../runtime/envelope.ts'
 import type { Plain } from '../plain.ts'
-import type { Ground } from './ground.ts'
-import type { Verb } from './verb.ts'
+import type { ThreadContext } from './ground.ts'
+import type { AdminCommand } from './verb.ts'
 
 export interface MailboxInput {
   readonly actor: string
   readonly peek: number
 }
 
-export interface Waiting {
+export interface QueuedMessage {
   /** 1-based queue position. */
   readonly position: number
   readonly message: string
@@ -22,7 +22,7 @@ export interface Waiting {
   readonly payload: Plain
 }
 
-export interface Line {
+export interface MailboxView {
   readonly path: string
   readonly waiting: number
   readonly stashed: number
@@ -30,10 +30,10 @@ export interface Line {
   readonly overflow: Overflow
   /** Senders waiting for mailbox capacity. */
   readonly offers: number
-  readonly messages: readonly Waiting[]
+  readonly messages: readonly QueuedMessage[]
 }
 
-export const mailbox: Verb<MailboxInput, Line> = {
+export const mailbox: AdminCommand<MailboxInput, MailboxView> = {
   name: 'mailbox',
   summary: "Show an actor's queued messages in delivery order.",
   risk: 'low',
@@ -45,9 +45,9 @@ export const mailbox: Verb<MailboxInput, Line> = {
   },
   examples: ['mailbox clicks', 'mailbox clicks --peek 100'],
   where: ({ actor }) => ({ in: 'home', path: actor }),
-  run(ground, { actor, peek }) {
-    const cell = actorAt(ground, actor)
-    const rare = cell.rareIfAny
+  run(local, { actor, peek }) {
+    const cell = actorAt(local, actor)
+    const rare = cell.extrasIfAny
     return {
       path: cell.path,
       waiting: cell.waiting,
@@ -55,18 +55,18 @@ export const mailbox: Verb<MailboxInput, Line> = {
       messagesMax: cell.definition.messagesMax,
       overflow: cell.definition.overflow,
       offers: rare?.offers?.size ?? 0,
-      messages: cell.mailbox.peek(peek).map((envelope, index) => waitingOf(ground, envelope, index + 1)),
+      messages: cell.mailbox.peek(peek).map((envelope, index) => waitingOf(local, envelope, index + 1)),
     }
   },
 }
 
-function waitingOf(ground: Ground, envelope: Envelope, position: number): Waiting {
+function waitingOf(local: ThreadContext, envelope: Envelope, position: number): QueuedMessage {
   const isTimer = envelope.origin !== undefined && envelope.from === envelope.to
   return {
     position,
     message: envelope.name,
     from: envelope.from?.path ?? '',
     kind: isTimer ? 'timer' : envelope.origin === undefined ? 'tell' : 'ask',
-    payload: ground.operator.plain(envelope.payload) ?? null,
+    payload: local.operator.plain(envelope.payload) ?? null,
   }
 }

@@ -1,7 +1,7 @@
 // Looks up a cluster member by name.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { nearest } from '../../runtime/nearest.ts'
+import { suggestName } from '../../runtime/nearest.ts'
 import type { ClusterFacts } from '../../actors/cluster/state/cluster-facts.ts'
 import type { Member } from '../../actors/cluster/state/member.ts'
 
@@ -9,11 +9,11 @@ import type { Member } from '../../actors/cluster/state/member.ts'
 const shownMax = 10
 
 /** @throws {Fault} `node-unknown` */
-export function memberCalled(facts: ClusterFacts, name: string, verb: string): Member {
+export function requireMember(facts: ClusterFacts, name: string, verb: string): Member {
   const found = facts.memberByName(name)
   if (found !== undefined) return found
   const names = [...facts.members()].map((member) => member.name)
-  const near = nearest(name, names)
+  const near = suggestName(name, names)
   const shown = names.slice(0, shownMax).join(', ')
   const left = names.length > shownMax ? ` and ${names.length - shownMax} more` : ''
   throw new Fault('node-unknown', `Cannot run "${verb}": unknown node "${escapeText(name, 120)}"`, {

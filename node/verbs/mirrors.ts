@@ -1,13 +1,13 @@
 // mirrors: reports journal replicas and their lag.
 import { acrossNodes, optional, path } from './parameter.ts'
-import { clusterOf } from './cluster-of.ts'
-import { copyAt, withLags } from './copies.ts'
+import { requireCluster } from './cluster-of.ts'
+import { replicaStatus, withLags } from './copies.ts'
 import { inMain } from './where.ts'
 import { locatedAt } from './spot.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import type { CopyLine } from './copies.ts'
+import type { ReplicaRow } from './copies.ts'
 import type { Located } from './spot.ts'
-import type { MainVerb } from './verb.ts'
+import type { MainThreadCommand } from './verb.ts'
 
 export interface MirrorsInput {
   readonly actor: string | undefined
@@ -30,10 +30,10 @@ export interface MirrorLine extends Located {
 export interface MirrorList {
   readonly mirrors: readonly MirrorLine[]
   /** Per-node status of the requested actor. */
-  readonly copies: readonly CopyLine[]
+  readonly copies: readonly ReplicaRow[]
 }
 
-export const mirrors: MainVerb<MirrorsInput, MirrorList> = {
+export const mirrors: MainThreadCommand<MirrorsInput, MirrorList> = {
   name: 'mirrors',
   summary: 'Show the journal replicas of each node and their replication lag.',
   details:
@@ -52,9 +52,9 @@ export const mirrors: MainVerb<MirrorsInput, MirrorList> = {
     }),
   },
   async run(node, { actor }) {
-    const cluster = clusterOf(node, 'mirrors')
+    const cluster = requireCluster(node, 'mirrors')
     if (actor === undefined) return { mirrors: mirrorsOf(cluster, node.runtime.host.clock.now()), copies: [] }
-    const copy = await copyAt(node, cluster, actor)
+    const copy = await replicaStatus(node, cluster, actor)
     return { mirrors: [], copies: copy === undefined ? [] : [copy] }
   },
 }
@@ -63,10 +63,10 @@ export const mirrors: MainVerb<MirrorsInput, MirrorList> = {
 export function mirrorsOf({ facts, mirrors: own }: Cluster, nowMs: number): MirrorLine[] {
   if (own === undefined) return []
   if (own.all.length === 0) return [{ mirror: null, roots: 0, held: 0, behind: 0, lateMs: 0 }]
-  return own.all.map(({ member, counts, copier }) => ({
+  return own.all.map(({ member, counts, replicator: copier }) => ({
     mirror: facts.member(member)?.name ?? `member ${member}`,
     ...counts,
     behind: copier.behind,
-    lateMs: Math.max(0, Math.round(nowMs - copier.owesSinceMs)),
+    lateMs: Math.max(0, Math.round(nowMs - copier.laggingSinceMs)),
   }))
 }

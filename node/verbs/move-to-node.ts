@@ -1,14 +1,14 @@
 // The node-to-node case of `move`.
-import { clusterOf } from './cluster-of.ts'
+import { requireCluster } from './cluster-of.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { memberCalled } from './member-called.ts'
+import { requireMember } from './member-called.ts'
 import { notMoved } from './moved.ts'
 import { unlessAborted } from './within.ts'
 import type { Moved } from './moved.ts'
 import type { Node } from '../node.ts'
-import type { VerbContext } from './verb.ts'
+import type { CommandContext } from './verb.ts'
 
-interface Wish {
+interface NodeMoveInput {
   readonly actor: string
   /** The name of a node. */
   readonly to: string
@@ -22,11 +22,11 @@ interface Wish {
  */
 export async function moveToNode(
   node: Node,
-  { actor, to: name, timeout, dryRun }: Wish,
-  { signal, progress }: VerbContext,
+  { actor, to: name, timeout, dryRun }: NodeMoveInput,
+  { signal, progress }: CommandContext,
 ): Promise<Moved> {
-  const { facts, moves } = clusterOf(node, `move ${actor} ${name}`)
-  const target = { node: memberCalled(facts, name, 'move').name, deadlineMs: timeout }
+  const { facts, moves } = requireCluster(node, `move ${actor} ${name}`)
+  const target = { node: requireMember(facts, name, 'move').name, deadlineMs: timeout }
   const { from: fromNode, to: toNode, ...plan } = await unlessAborted(signal, moves.plan(actor, target))
   const all = { ...plan, from: null, to: null, fromNode, toNode }
   if (dryRun || fromNode === toNode) return { ...all, ...notMoved }

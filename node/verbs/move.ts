@@ -1,13 +1,13 @@
 // move: moves an actor and all below it to another thread or node.
 import { Fault } from '../../runtime/fault.ts'
-import { burden } from './burden.ts'
+import { preflightProbe } from './burden.ts'
 import { askThread } from './gather.ts'
 import { duration, flag, nodeName, optionOr, path } from './parameter.ts'
 import { moveToNode } from './move-to-node.ts'
 import { unlessAborted } from './within.ts'
 import { inMain } from './where.ts'
 import type { Node } from '../node.ts'
-import type { MainVerb } from './verb.ts'
+import type { MainThreadCommand } from './verb.ts'
 import { notMoved } from './moved.ts'
 import type { Moved } from './moved.ts'
 
@@ -19,7 +19,7 @@ export interface MoveInput {
   readonly dryRun: boolean
 }
 
-export const move: MainVerb<MoveInput, Moved> = {
+export const move: MainThreadCommand<MoveInput, Moved> = {
   name: 'move',
   summary: 'Move a running actor and its descendants to another thread or node.',
   details:
@@ -83,10 +83,14 @@ async function planOf(
   const { fleet } = node
   if (fleet === undefined) throw noThreads(actor)
   const { entry } = fleet.journeys.plan(actor, thread)
-  const spot = { id: entry.thread, slot: fleet.slotOf(entry.thread) }
-  const { data } = await askThread(node, { spot, question: burden, input: { path: actor } }, signal)
+  const location = { id: entry.thread, slot: fleet.slotOf(entry.thread) }
+  const { data } = await askThread(
+    node,
+    { spot: location, question: preflightProbe, input: { path: actor } },
+    signal,
+  )
   const { flaw, ...weight } = data
-  const ends = { from: spot.slot, to: thread, fromNode: null, toNode: null, pauseMs: null, oneWay: null }
+  const ends = { from: location.slot, to: thread, fromNode: null, toNode: null, pauseMs: null, oneWay: null }
   return { path: actor, ...ends, ...weight, whyNot: flaw }
 }
 

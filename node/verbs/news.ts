@@ -1,27 +1,27 @@
 // Probe that streams selected lifecycle events from one thread.
 import { Feed } from './feed.ts'
-import { following } from './following.ts'
-import { happeningOf } from './happening.ts'
+import { subscribeToEvents } from './following.ts'
+import { eventView } from './happening.ts'
 import type { EventKind, LifecycleEvent } from '../../runtime/event-log.ts'
-import type { Happening } from './happening.ts'
-import type { StreamQuestion } from './opened-sources.ts'
+import type { EventView } from './happening.ts'
+import type { StreamQuery } from './opened-sources.ts'
 
-export interface NewsInput {
+export interface EventsProbeInput {
   readonly kinds: readonly EventKind[]
 }
 
-export const news: StreamQuestion<NewsInput, Happening> = {
+export const eventsProbe: StreamQuery<EventsProbeInput, EventView> = {
   name: 'news',
-  run(ground, { kinds }, { signal }) {
-    const feed = new Feed<Happening>(() => {
+  run(local, { kinds }, { signal }) {
+    const feed = new Feed<EventView>(() => {
       unfollow()
       signal.removeEventListener('abort', end)
     })
     const end = (): void => feed.end()
     const hear = (event: LifecycleEvent): void => {
-      if (kinds.includes(event.kind)) feed.push(happeningOf(ground, event))
+      if (kinds.includes(event.kind)) feed.push(eventView(local, event))
     }
-    const unfollow = following(ground, 'follow the events', hear)
+    const unfollow = subscribeToEvents(local, 'follow the events', hear)
     signal.addEventListener('abort', end, { once: true })
     return feed
   },

@@ -2,10 +2,10 @@
 import type { Cluster } from '../cluster/cluster.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 import type { NodeMove } from '../../actors/cluster/placement/levelling.ts'
-import type { VerbContext } from './verb.ts'
+import type { CommandContext } from './verb.ts'
 
 /** A planned move and its outcome. */
-export interface NodeMoveEnd extends NodeMove {
+export interface NodeMoveResult extends NodeMove {
   readonly outcome: 'planned' | 'moved' | 'refused'
   readonly pausedMs: number | null
   /** Why it was refused; null if it was not. */
@@ -13,13 +13,13 @@ export interface NodeMoveEnd extends NodeMove {
 }
 
 /** After cancellation, moves that have not started are reported as `planned`. */
-export async function makeMoves(
+export async function executeMoves(
   { moves }: Cluster,
   plan: readonly NodeMove[],
-  { signal, progress }: VerbContext,
-): Promise<NodeMoveEnd[]> {
+  { signal, progress }: CommandContext,
+): Promise<NodeMoveResult[]> {
   const targets = new Map(plan.map(({ path, to }) => [path, to]))
-  const ends = new Map<string, NodeMoveEnd>(onlyPlanned(plan).map((move) => [move.path, move]))
+  const ends = new Map<string, NodeMoveResult>(onlyPlanned(plan).map((move) => [move.path, move]))
   let done = 0
   const all = moves.moveAll(targets.keys(), (path) => ({ node: targets.get(path) ?? '' }), { signal })
   for await (const { path, moved, fault } of all) {
@@ -32,6 +32,6 @@ export async function makeMoves(
   return [...ends.values()]
 }
 
-export function onlyPlanned(plan: readonly NodeMove[]): NodeMoveEnd[] {
+export function onlyPlanned(plan: readonly NodeMove[]): NodeMoveResult[] {
   return plan.map((move) => ({ ...move, outcome: 'planned', pausedMs: null, fault: null }))
 }

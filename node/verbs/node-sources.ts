@@ -1,36 +1,36 @@
 // Opens a command's stream on several nodes, including members that join later.
 import { Fault } from '../../runtime/fault.ts'
 import { locatedAt } from './spot.ts'
-import type { Asked } from './across.ts'
+import type { TargetNodes } from './across.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { FarBatch } from './far-verb.ts'
+import type { RemoteBatch } from './far-verb.ts'
 import type { Member } from '../../actors/cluster/state/member.ts'
 import type { Source, SourceBatch, Sources } from './source.ts'
 
-export interface NodeSourceParts<R> {
+export interface NodeSourceDeps<R> {
   readonly name: string
   readonly clock: Clock
   /** The current targets. */
-  asked(): Asked
+  asked(): TargetNodes
   own(): AsyncIterable<R>
-  far(member: Member): AsyncIterable<FarBatch>
+  far(member: Member): AsyncIterable<RemoteBatch>
 }
 
 /** The local source has id 0; a remote source has its negated member number. */
 export class NodeSources<R> implements Sources<R> {
   readonly #opened = new Set<number>()
-  readonly #parts: NodeSourceParts<R>
+  readonly #deps: NodeSourceDeps<R>
 
-  constructor(parts: NodeSourceParts<R>) {
-    this.#parts = parts
+  constructor(deps: NodeSourceDeps<R>) {
+    this.#deps = deps
   }
 
   get clock(): Clock {
-    return this.#parts.clock
+    return this.#deps.clock
   }
 
   fresh(): Source<R>[] {
-    const { name, own, far, asked } = this.#parts
+    const { name, own, far, asked } = this.#deps
     const { isOwn, members, isNamed } = asked()
     const sources = isOwn && this.#isNew(0) ? [{ slot: 0, id: 0, batches: oneByOne(own(), name) }] : []
     const others = members.filter(({ number }) => this.#isNew(number))
@@ -58,7 +58,7 @@ async function* oneByOne<R>(
 }
 
 async function* located<R>(
-  batches: AsyncIterable<FarBatch>,
+  batches: AsyncIterable<RemoteBatch>,
   { number, name }: Member,
 ): AsyncGenerator<SourceBatch<R>, void, void> {
   for await (const { records, dropped } of batches) {

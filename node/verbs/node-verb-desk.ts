@@ -3,38 +3,38 @@ import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { gather } from './gather.ts'
 import { inputOf } from './input.ts'
-import { newsOf } from './news-of.ts'
-import { newsInput, pathsInput, talliesInput } from './probe-input.ts'
+import { nodeEvents } from './news-of.ts'
+import { eventsProbeInput, pathsInput, talliesInput } from './probe-input.ts'
 import { paths } from './paths.ts'
-import { performHere } from './perform-here.ts'
-import { performStreamHere } from './perform-stream.ts'
-import { pulse, pulseName } from './pulse.ts'
+import { executeOnNode } from './perform-here.ts'
+import { executeStreamOnNode } from './perform-stream.ts'
+import { nodeStats, nodeStatsName } from './pulse.ts'
 import { tallies, talliesOf } from './tallies.ts'
-import { VerbDesk } from './verb-desk.ts'
-import { verbs } from './table.ts'
-import type { AnyVerb, MainVerb, StreamingVerb } from './verb.ts'
+import { CommandServer } from './verb-desk.ts'
+import { adminCommands } from './table.ts'
+import type { AnyAdminCommand, MainThreadCommand, StreamingAdminCommand } from './verb.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Node } from '../node.ts'
-import type { VerbOrder } from './verb-order.ts'
-import type { VerbRunner } from './verb-desk.ts'
+import type { CommandRequest } from './verb-order.ts'
+import type { CommandRunner } from './verb-desk.ts'
 
 /** Starts serving. A member's commands are cancelled when its membership or this node's ends. */
-export function serveVerbs(node: Node, cluster: Cluster): void {
-  const desk = new NodeVerbDesk(node)
-  cluster.errands.onVerb = (order, member) => desk.take(order, member)
+export function serveAdminCommands(node: Node, cluster: Cluster): void {
+  const server = new NodeCommandServer(node)
+  cluster.errands.onCommand = (order, member) => server.handle(order, member)
   const { directory } = cluster.agreement
   directory.watch(
     (change) => {
-      if (change.type === 'member-ended') desk.ended(change.member.number)
+      if (change.type === 'member-ended') server.ended(change.member.number)
     },
-    () => desk.keep((member) => directory.facts.member(member) !== undefined),
+    () => server.keep((member) => directory.facts.member(member) !== undefined),
   )
 }
 
-export class NodeVerbDesk {
+export class NodeCommandServer {
   readonly #node: Node
-  readonly #runner: VerbRunner
-  readonly #desks = new Map<number, VerbDesk>()
+  readonly #runner: CommandRunner
+  readonly #servers = new Map<number, CommandServer>()
 
   constructor(node: Node) {
     this.#node = node
@@ -42,58 +42,58 @@ export class NodeVerbDesk {
   }
 
   /** Handles a member's request. @throws {Fault} `command-unknown` `streams-full`, and the command's faults */
-  take(order: VerbOrder, member: number): Promise<string> {
-    let desk = this.#desks.get(member)
-    if (desk === undefined) {
-      desk = new VerbDesk(this.#node, this.#runner)
-      this.#desks.set(member, desk)
+  handle(order: CommandRequest, member: number): Promise<string> {
+    let server = this.#servers.get(member)
+    if (server === undefined) {
+      server = new CommandServer(this.#node, this.#runner)
+      this.#servers.set(member, server)
     }
-    return desk.take(order)
+    return server.handle(order)
   }
 
   /** Cancels the commands of a former member. */
   ended(member: number): void {
-    this.#desks.get(member)?.close()
-    this.#desks.delete(member)
+    this.#servers.get(member)?.close()
+    this.#servers.delete(member)
   }
 
   keep(isMember: (member: number) => boolean): void {
-    for (const member of this.#desks.keys()) if (!isMember(member)) this.ended(member)
+    for (const member of this.#servers.keys()) if (!isMember(member)) this.ended(member)
   }
 }
 
 /** Remote input is validated like console input. */
-function onNode(node: Node): VerbRunner {
+function onNode(node: Node): CommandRunner {
   return {
     run(name, input, signal) {
-      if (name === pulseName) return pulse(node)
+      if (name === nodeStatsName) return nodeStats(node)
       if (name === paths.name) return pathsOf(node, input, signal)
       if (name === tallies.name) return talliesOf(node, talliesInput(input), signal)
       const verb = named(name, 'once')
       const checked = checkedInput(verb, input)
       // The registry erases types; `inputOf` has validated the input.
-      return performHere(node, verb as unknown as MainVerb<unknown, unknown>, checked, {
+      return executeOnNode(node, verb as unknown as MainThreadCommand<unknown, unknown>, checked, {
         signal,
         isFar: true,
       })
     },
     open(name, input, signal) {
-      if (name === 'news') return newsOf(node, newsInput(input), signal)
+      if (name === 'news') return nodeEvents(node, eventsProbeInput(input), signal)
       const verb = named(name, 'stream')
-      const stream = verb as unknown as StreamingVerb<unknown, unknown>
-      return performStreamHere(node, stream, checkedInput(verb, input), { signal, isFar: true })
+      const stream = verb as unknown as StreamingAdminCommand<unknown, unknown>
+      return executeStreamOnNode(node, stream, checkedInput(verb, input), { signal, isFar: true })
     },
   }
 }
 
-function named(name: string, answers: AnyVerb['answers']): AnyVerb {
-  const verb = verbs.find((one) => one.name === name && one.answers === answers)
+function named(name: string, answers: AnyAdminCommand['answers']): AnyAdminCommand {
+  const verb = adminCommands.find((one) => one.name === name && one.answers === answers)
   if (verb !== undefined) return verb
   throw refused(name, 'unknown command')
 }
 
 /** @throws {Fault} `command-unknown` for local-only commands, and the faults of `inputOf` */
-function checkedInput(verb: AnyVerb, given: unknown): unknown {
+function checkedInput(verb: AnyAdminCommand, given: unknown): unknown {
   const known: Record<string, unknown> = {}
   for (const [key, value] of Object.entries(Object(given) as Record<string, unknown>))
     if (value !== undefined) known[key] = value

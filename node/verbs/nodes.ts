@@ -1,17 +1,17 @@
 // nodes: lists cluster members and their connectivity from this node.
-import { clusterOf } from './cluster-of.ts'
+import { requireCluster } from './cluster-of.ts'
 import { expired, within } from './within.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { inMain } from './where.ts'
 import { invariant } from '../../runtime/invariant.ts'
-import { pulse, pulseFrom, pulseName } from './pulse.ts'
-import { runFar } from './far-verb.ts'
-import { seatOf } from '../cluster/seat.ts'
+import { nodeStats, parseNodeStats, nodeStatsName } from './pulse.ts'
+import { runRemote } from './far-verb.ts'
+import { voterIdOf } from '../cluster/seat.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import type { MainVerb } from './verb.ts'
+import type { MainThreadCommand } from './verb.ts'
 import type { Member, MemberStatus } from '../../actors/cluster/state/member.ts'
 import type { Node } from '../node.ts'
-import type { Pulse } from './pulse.ts'
+import type { NodeStats } from './pulse.ts'
 import type { NodeKind } from '../../runtime/transport.ts'
 
 export type NodesInput = Readonly<Record<string, never>>
@@ -55,9 +55,9 @@ export interface NodeList {
 }
 
 /** Timeout for a node's statistics. */
-const pulseMsMax = 500
+const pingTimeoutMs = 500
 
-export const nodes: MainVerb<NodesInput, NodeList> = {
+export const nodes: MainThreadCommand<NodesInput, NodeList> = {
   name: 'nodes',
   summary: 'List cluster members with their status, load and connectivity.',
   details: 'An unresponsive node remains a member until the council removes it; see "views".',
@@ -68,36 +68,36 @@ export const nodes: MainVerb<NodesInput, NodeList> = {
   examples: ['nodes', 'nodes --json'],
   where: () => inMain,
   async run(node, _input, { signal }) {
-    const cluster = clusterOf(node, 'nodes')
+    const cluster = requireCluster(node, 'nodes')
     const { facts } = cluster
     const members = [...facts.members()]
-    const heard = await Promise.all(members.map((member) => hear(node, member, signal)))
+    const heard = await Promise.all(members.map((member) => ping(node, member, signal)))
     const lines = members.map((member, index) => lineOf(cluster, member, heard[index] ?? nothing))
     return { cluster: cluster.id, node: node.name, view: facts.view, nodes: lines }
   },
 }
 
-interface Heard {
-  readonly pulse: Pulse | undefined
+interface PingResult {
+  readonly pulse: NodeStats | undefined
   readonly rttMs: number | undefined
 }
 
-const nothing: Heard = { pulse: undefined, rttMs: undefined }
+const nothing: PingResult = { pulse: undefined, rttMs: undefined }
 
-async function hear(node: Node, member: Member, signal: AbortSignal): Promise<Heard> {
+async function ping(node: Node, member: Member, signal: AbortSignal): Promise<PingResult> {
   const { cluster, fleet, runtime } = node
-  if (cluster?.member === member.number) return { pulse: pulse(node), rttMs: 0 }
+  if (cluster?.member === member.number) return { pulse: nodeStats(node), rttMs: 0 }
   invariant(fleet !== undefined, 'A cluster node must have a thread coordinator')
   const { clock } = runtime.host
   const startMs = clock.now()
   const took = (): number => Math.round((clock.now() - startMs) * 1_000) / 1_000
-  const enough = new AbortController()
-  const errand = { fleet, thread: -member.number, name: pulseName, input: null }
+  const cancellation = new AbortController()
+  const call = { fleet, thread: -member.number, name: nodeStatsName, input: null }
   try {
-    const asked = runFar(errand, AbortSignal.any([signal, enough.signal]))
-    const answer = await within(clock, { ms: pulseMsMax, signal }, asked)
-    if (answer !== expired) return { pulse: pulseFrom(answer), rttMs: took() }
-    enough.abort()
+    const asked = runRemote(call, AbortSignal.any([signal, cancellation.signal]))
+    const answer = await within(clock, { ms: pingTimeoutMs, signal }, asked)
+    if (answer !== expired) return { pulse: parseNodeStats(answer), rttMs: took() }
+    cancellation.abort()
     return nothing
   } catch (error) {
     if (signal.aborted || !Fault.is(error)) throw error
@@ -106,7 +106,7 @@ async function hear(node: Node, member: Member, signal: AbortSignal): Promise<He
   }
 }
 
-function lineOf(cluster: Cluster, member: Member, { pulse: own, rttMs }: Heard): NodeLine {
+function lineOf(cluster: Cluster, member: Member, { pulse: own, rttMs }: PingResult): NodeLine {
   const { number, name, kind, status, load, hosts, labels, addresses } = member
   return {
     name,
@@ -128,7 +128,7 @@ function lineOf(cluster: Cluster, member: Member, { pulse: own, rttMs }: Heard):
 }
 
 function councilMark({ agreement }: Cluster, { peer }: Member): NodeLine['council'] {
-  const seat = seatOf(peer)
+  const seat = voterIdOf(peer)
   if (agreement.council.leader === seat) return 'leader'
   return agreement.council.voters.includes(seat) ? 'voter' : ''
 }

@@ -7,10 +7,10 @@ import { recordUnknown } from './journal-show.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { JournalRecord } from '../../runtime/journal.ts'
 import type { Commit } from '../../runtime/commit.ts'
-import type { Archive } from '../journal/archive.ts'
-import type { Ground } from './ground.ts'
+import type { JournalAdminContext } from '../journal/archive.ts'
+import type { ThreadContext } from './ground.ts'
 
-export interface PastOf {
+export interface ReplayTarget {
   readonly id: string
   readonly definition: ActorDefinition
   /** Arguments for the state factory. */
@@ -27,12 +27,17 @@ export interface Step {
  * Finds the definition from an explicit name, the running actor, or the first segment of an entity path.
  * @throws {Fault} `definition-unknown` `argument-missing`
  */
-export function pastOf(ground: Ground, id: string, name: string | undefined, attempt: string): PastOf {
-  const cell = ground.runtime.cellAt(id)
-  if (name !== undefined) return { id, definition: ground.definitions.get(name), args: cell?.args ?? [] }
+export function replayTarget(
+  local: ThreadContext,
+  id: string,
+  name: string | undefined,
+  attempt: string,
+): ReplayTarget {
+  const cell = local.runtime.cellAt(id)
+  if (name !== undefined) return { id, definition: local.definitions.get(name), args: cell?.args ?? [] }
   if (cell !== undefined) return { id, definition: cell.definition, args: cell.args }
   const [family = '', ...key] = id.split('/')
-  const entity = ground.definitions.find(family)
+  const entity = local.definitions.find(family)
   if (entity !== undefined && key.length > 0) return { id, definition: entity, args: [key.join('/')] }
   throw new Fault(
     'argument-missing',
@@ -43,13 +48,13 @@ export function pastOf(ground: Ground, id: string, name: string | undefined, att
   )
 }
 
-export class Past {
-  readonly #archive: Archive
-  readonly #of: PastOf
+export class HistoricalState {
+  readonly #archive: JournalAdminContext
+  readonly #of: ReplayTarget
   #replay: Replay
   #seq = 0
 
-  constructor(archive: Archive, of: PastOf) {
+  constructor(archive: JournalAdminContext, of: ReplayTarget) {
     this.#archive = archive
     this.#of = of
     this.#replay = new Replay(of, freshState(of))
@@ -102,7 +107,7 @@ export class Past {
 }
 
 /** @throws {Fault} `start-failed` the state factory threw */
-function freshState({ id, definition, args }: PastOf): unknown {
+function freshState({ id, definition, args }: ReplayTarget): unknown {
   try {
     return definition.spec.state?.(...args)
   } catch (error) {

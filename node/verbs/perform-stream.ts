@@ -2,59 +2,59 @@
 import { actorUnknown } from './actor-at.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { isNode } from '../../transports/link/border.ts'
-import { isUnknown, settledHome, spotOf, unknownAnywhere } from './actor-home.ts'
+import { isUnknown, settledHome, threadOf, unknownAnywhere } from './actor-home.ts'
 import { locatedAt } from './spot.ts'
-import { nodesAsked } from './across.ts'
+import { targetNodes } from './across.ts'
 import { NodeSources } from './node-sources.ts'
-import { openFar } from './far-verb.ts'
-import { openSource, OpenedSources } from './opened-sources.ts'
-import type { Asked } from './across.ts'
+import { openRemote } from './far-verb.ts'
+import { openSource, ThreadSources } from './opened-sources.ts'
+import type { TargetNodes } from './across.ts'
 import type { Node } from '../node.ts'
 import type { Home } from '../../transports/link/record.ts'
-import type { Fleet } from '../threads/fleet.ts'
+import type { ThreadCoordinator } from '../threads/fleet.ts'
 import type { SourceRequest } from './opened-sources.ts'
 import type { SourceBatch } from './source.ts'
-import type { StreamingVerb, VerbContext } from './verb.ts'
+import type { StreamingAdminCommand, CommandContext } from './verb.ts'
 import type { AtHome } from './where.ts'
 
 /**
  * Starts the command on its target nodes immediately. The caller must iterate the result.
  * @throws {Fault} immediately or during iteration: the command's faults, `thread-lost` `node-lost`
  */
-export function performStream<I, R>(
+export function executeStream<I, R>(
   node: Node,
-  verb: StreamingVerb<I, R>,
+  verb: StreamingAdminCommand<I, R>,
   input: I,
-  context: VerbContext,
+  context: CommandContext,
 ): AsyncIterable<R> {
   const { across } = verb
-  const ask = (): Asked | undefined =>
+  const ask = (): TargetNodes | undefined =>
     across === undefined || context.isFar === true
       ? undefined
-      : nodesAsked(node, verb.name, { input, unasked: across.unasked(input) })
+      : targetNodes(node, verb.name, { input, unasked: across.unasked(input) })
   const first = ask()
-  if (across === undefined || first === undefined) return performStreamHere(node, verb, input, context)
+  if (across === undefined || first === undefined) return executeStreamOnNode(node, verb, input, context)
   const { fleet, runtime, name } = node
   invariant(fleet !== undefined, 'A cluster node must have a thread coordinator')
-  const enough = new AbortController()
-  const signal = AbortSignal.any([context.signal, enough.signal])
+  const cancellation = new AbortController()
+  const signal = AbortSignal.any([context.signal, cancellation.signal])
   const sources = new NodeSources<R>({
     name,
     clock: runtime.host.clock,
     // Resolve a named node only once, so that polling does not throw after it leaves.
     asked: () => (first.isNamed ? first : (ask() ?? first)),
-    own: () => performStreamHere(node, verb, input, { ...context, signal, isFar: true }),
-    far: ({ number }) => openFar({ fleet, thread: -number, name: verb.name, input }, signal),
+    own: () => executeStreamOnNode(node, verb, input, { ...context, signal, isFar: true }),
+    far: ({ number }) => openRemote({ fleet, thread: -number, name: verb.name, input }, signal),
   })
-  return untilLeft(across.merge(sources, input), enough)
+  return abortOnReturn(across.merge(sources, input), cancellation)
 }
 
 /** Starts the command on this node, or on the node that hosts its actor. */
-export function performStreamHere<I, R>(
+export function executeStreamOnNode<I, R>(
   node: Node,
-  verb: StreamingVerb<I, R>,
+  verb: StreamingAdminCommand<I, R>,
   input: I,
-  context: VerbContext,
+  context: CommandContext,
 ): AsyncIterable<R> {
   const { fleet } = node
   const where = fleet === undefined ? undefined : verb.where(input)
@@ -64,21 +64,21 @@ export function performStreamHere<I, R>(
     if (subject === undefined) return verb.run(node, input, context)
     return inMainOf({ node, verb, input, context }, subject)
   }
-  const enough = new AbortController()
-  const signal = AbortSignal.any([context.signal, enough.signal])
+  const cancellation = new AbortController()
+  const signal = AbortSignal.any([context.signal, cancellation.signal])
   const request = { node, verb, input, signal, isFar: context.isFar === true }
   const records =
     where.in === 'all'
-      ? where.merge(new OpenedSources(node, (spot) => openSource(request, spot)))
+      ? where.merge(new ThreadSources(node, (location) => openSource(request, location)))
       : streamAtHome(request, { fleet, where })
-  return untilLeft(records, enough)
+  return abortOnReturn(records, cancellation)
 }
 
 interface MainRequest<I, R> {
   readonly node: Node
-  readonly verb: StreamingVerb<I, R>
+  readonly verb: StreamingAdminCommand<I, R>
   readonly input: I
-  readonly context: VerbContext
+  readonly context: CommandContext
 }
 
 /** Runs in the main thread of the node that hosts the actor. */
@@ -93,26 +93,26 @@ async function* inMainOf<I, R>(
     return
   }
   const name = cluster?.facts.member(-home.thread)?.name ?? ''
-  const batches = openFar({ fleet, thread: home.thread, name: verb.name, input }, context.signal)
+  const batches = openRemote({ fleet, thread: home.thread, name: verb.name, input }, context.signal)
   // The remote node runs the same command, so the records have type R.
   for await (const { records } of batches)
     for (const record of records as readonly R[]) yield locatedAt(record, name)
 }
 
 /** Cancels remote streams when the consumer stops, since they may be idle indefinitely. */
-async function* untilLeft<R>(
+async function* abortOnReturn<R>(
   records: AsyncIterable<R>,
-  enough: AbortController,
+  cancellation: AbortController,
 ): AsyncGenerator<R, void, void> {
   try {
     yield* records
   } finally {
-    enough.abort()
+    cancellation.abort()
   }
 }
 
 interface StreamHome<R> {
-  readonly fleet: Fleet
+  readonly fleet: ThreadCoordinator
   readonly where: Pick<AtHome<R>, 'path' | 'placed'>
 }
 
@@ -153,9 +153,9 @@ async function* recordsOf<I, R>(
   { batches, home }: HomeStream<R>,
 ): AsyncGenerator<R, void, void> {
   const other = isNode(home.thread) ? cluster?.facts.member(-home.thread)?.name : undefined
-  for await (const { records, ...spot } of batches)
+  for await (const { records, ...location } of batches)
     for (const data of records) {
-      const record = other === undefined ? (placed?.({ ...spot, data }) ?? data) : data
+      const record = other === undefined ? (placed?.({ ...location, data }) ?? data) : data
       yield cluster === undefined || isFar ? record : locatedAt(record, other ?? name)
     }
 }
@@ -173,5 +173,5 @@ async function openAtHome<I, R>(
   if (home === undefined) return undefined
   // The actor has moved; the calling node retries the lookup.
   if (isNode(home.thread) && request.isFar) throw actorUnknown(request.node, where.path)
-  return { home, batches: openSource(request, spotOf(fleet, home)) }
+  return { home, batches: openSource(request, threadOf(fleet, home)) }
 }

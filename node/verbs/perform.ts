@@ -2,54 +2,54 @@
 import { expired, within } from './within.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
-import { nodesAsked, nodeSilent } from './across.ts'
-import { performHere } from './perform-here.ts'
-import { runFar } from './far-verb.ts'
-import type { Across, Asked } from './across.ts'
+import { targetNodes, nodeTimedOut } from './across.ts'
+import { executeOnNode } from './perform-here.ts'
+import { runRemote } from './far-verb.ts'
+import type { FanOut, TargetNodes } from './across.ts'
 import type { Incomplete } from './perform-here.ts'
 import type { Member } from '../../actors/cluster/state/member.ts'
 import type { Node } from '../node.ts'
-import type { NodePart } from './spot.ts'
-import type { MainVerb, Verb, VerbContext } from './verb.ts'
+import type { NodeResult } from './spot.ts'
+import type { MainThreadCommand, AdminCommand, CommandContext } from './verb.ts'
 
 /** Timeout for a remote node; longer than that node's timeout for its own threads. */
 export const nodesMsMax = 3_000
 
 interface Round<I, D> {
   readonly node: Node
-  readonly verb: Verb<I, D> | MainVerb<I, D>
-  readonly across: Across<I, D>
+  readonly verb: AdminCommand<I, D> | MainThreadCommand<I, D>
+  readonly across: FanOut<I, D>
   readonly input: I
-  readonly context: VerbContext
+  readonly context: CommandContext
 }
 
 /**
  * Runs a command. All fan-out to nodes happens here.
  * @throws {Fault} the command's faults; `thread-lost` or `node-lost` with an unknown outcome for a mutating command
  */
-export function perform<I, D>(
+export function execute<I, D>(
   node: Node,
-  verb: Verb<I, D> | MainVerb<I, D>,
+  verb: AdminCommand<I, D> | MainThreadCommand<I, D>,
   input: I,
-  context: VerbContext,
+  context: CommandContext,
 ): D | Promise<D> {
   const { across } = verb
-  if (across === undefined || context.isFar === true) return performHere(node, verb, input, context)
-  const asked = nodesAsked(node, verb.name, { input, unasked: across.unasked(input) })
-  if (asked === undefined) return performHere(node, verb, input, context)
+  if (across === undefined || context.isFar === true) return executeOnNode(node, verb, input, context)
+  const asked = targetNodes(node, verb.name, { input, unasked: across.unasked(input) })
+  if (asked === undefined) return executeOnNode(node, verb, input, context)
   return inNodes({ node, verb, across, input, context }, asked)
 }
 
-type Answer<D> = NodePart<D> | { readonly node: string; readonly silence: string }
+type Answer<D> = NodeResult<D> | { readonly node: string; readonly silence: string }
 
-async function inNodes<I, D>(round: Round<I, D>, { members, isOwn, isNamed }: Asked): Promise<D> {
+async function inNodes<I, D>(round: Round<I, D>, { members, isOwn, isNamed }: TargetNodes): Promise<D> {
   const own = isOwn ? [inOwn(round)] : []
   const answers = await Promise.all([...own, ...members.map((member) => inMember(round, member, isNamed))])
   const parts = answers.filter((answer) => 'data' in answer)
   const rest = answers.filter((answer) => 'silence' in answer)
-  const silent = rest.filter(({ silence }) => silence === silenceLate).map(({ node }) => node)
+  const silent = rest.filter(({ silence }) => silence === timedOut).map(({ node }) => node)
   const refused = rest
-    .filter(({ silence }) => silence !== silenceLate)
+    .filter(({ silence }) => silence !== timedOut)
     .map(({ node, silence }) => ({ node, code: silence }))
   const lacking: Incomplete = {
     ...(silent.length === 0 ? {} : { silentNodes: silent }),
@@ -59,10 +59,10 @@ async function inNodes<I, D>(round: Round<I, D>, { members, isOwn, isNamed }: As
 }
 
 /** Marks a timeout; any other value is a fault code. */
-const silenceLate = ''
+const timedOut = ''
 
 async function inOwn<I, D>({ node, verb, input, context }: Round<I, D>): Promise<Answer<D>> {
-  return { node: node.name, data: await performHere(node, verb, input, { ...context, isFar: true }) }
+  return { node: node.name, data: await executeOnNode(node, verb, input, { ...context, isFar: true }) }
 }
 
 async function inMember<I, D>(round: Round<I, D>, member: Member, isNamed: boolean): Promise<Answer<D>> {
@@ -70,18 +70,18 @@ async function inMember<I, D>(round: Round<I, D>, member: Member, isNamed: boole
   const { fleet, runtime } = node
   invariant(fleet !== undefined, 'A cluster node must have a thread coordinator')
   const { signal } = context
-  const enough = new AbortController()
-  const errand = { fleet, thread: -member.number, name: verb.name, input }
+  const cancellation = new AbortController()
+  const call = { fleet, thread: -member.number, name: verb.name, input }
   try {
-    const answer = runFar(errand, AbortSignal.any([signal, enough.signal]))
+    const answer = runRemote(call, AbortSignal.any([signal, cancellation.signal]))
     const data = await within(runtime.host.clock, { ms: nodesMsMax, signal }, answer)
     // The remote node runs the same command, so the result has type D.
     if (data !== expired) return { node: member.name, data: data as D }
-    enough.abort()
-    if (isNamed) throw nodeSilent(member.name, verb.name, nodesMsMax)
-    return { node: member.name, silence: silenceLate }
+    cancellation.abort()
+    if (isNamed) throw nodeTimedOut(member.name, verb.name, nodesMsMax)
+    return { node: member.name, silence: timedOut }
   } catch (error) {
     if (isNamed || signal.aborted || !Fault.is(error)) throw error
-    return { node: member.name, silence: error.code === 'node-lost' ? silenceLate : error.code }
+    return { node: member.name, silence: error.code === 'node-lost' ? timedOut : error.code }
   }
 }

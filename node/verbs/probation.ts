@@ -1,30 +1,30 @@
 // Collects counters and exits of roots before and after an upgrade.
 import { expired, within } from './within.ts'
-import { faring } from './faring.ts'
+import { evaluateCanary } from './faring.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { nodesMsMax } from './perform.ts'
 import { refAt } from '../../runtime/ref.ts'
-import { runFar } from './far-verb.ts'
+import { runRemote } from './far-verb.ts'
 import { tallies, talliedRootsMax, talliesOf } from './tallies.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Exit } from '../../runtime/exit.ts'
 import type { Node } from '../node.ts'
 import type { NodeMove } from '../../actors/cluster/placement/levelling.ts'
 import type { RootTally } from './tallies.ts'
-import type { Verdict } from './faring.ts'
+import type { CanaryResult } from './faring.ts'
 
 /** Maximum roots monitored. Each needs a watch, so larger plans are sampled evenly. */
-const onProbationMax = 10_000
+const monitoredRootsMax = 10_000
 /** Lookup attempts for a root that has just moved. */
-const looksMax = 3
+const attemptsMax = 3
 
 /** A root's node at planning time; the cluster does not track unnamed roots until they move. */
-type Whereabouts = Pick<NodeMove, 'path' | 'from'>
+type RootLocation = Pick<NodeMove, 'path' | 'from'>
 
-export class Probation implements Disposable {
+export class CanaryMonitor implements Disposable {
   readonly #node: Node
   readonly #cluster: Cluster
-  readonly #roots: readonly Whereabouts[]
+  readonly #roots: readonly RootLocation[]
   readonly #exits = new Map<string, Exit>()
   readonly #unwatch: (() => void)[]
   #before: ReadonlyMap<string, RootTally> = new Map()
@@ -33,7 +33,7 @@ export class Probation implements Disposable {
   constructor(node: Node, cluster: Cluster, plan: readonly NodeMove[]) {
     this.#node = node
     this.#cluster = cluster
-    const step = Math.max(1, Math.ceil(plan.length / onProbationMax))
+    const step = Math.max(1, Math.ceil(plan.length / monitoredRootsMax))
     this.#roots = plan.filter((_, index) => index % step === 0)
     this.#unwatch = this.#roots.map(({ path }) =>
       refAt(node.runtime.host, path).watch((exit) => void this.#exits.set(path, exit)),
@@ -49,14 +49,14 @@ export class Probation implements Disposable {
   }
 
   /** Evaluates the moved roots. After cancellation only exits are considered. */
-  async end(moved: ReadonlySet<string>, signal: AbortSignal): Promise<Verdict> {
+  async end(moved: ReadonlySet<string>, signal: AbortSignal): Promise<CanaryResult> {
     const roots = this.#roots.filter(({ path }) => moved.has(path))
     const after = await this.#count(roots, signal).catch((fault: unknown) => {
       if (!signal.aborted) throw fault
       return undefined
     })
     const known = after === undefined ? roots.filter(({ path }) => this.#exits.has(path)) : roots
-    return faring(
+    return evaluateCanary(
       known.map(({ path }) => ({
         path,
         before: this.#before.get(path),
@@ -70,13 +70,13 @@ export class Probation implements Disposable {
     for (const unwatch of this.#unwatch) unwatch()
   }
 
-  async #count(roots: readonly Whereabouts[], signal: AbortSignal): Promise<Map<string, RootTally>> {
+  async #count(roots: readonly RootLocation[], signal: AbortSignal): Promise<Map<string, RootTally>> {
     const found = new Map<string, RootTally>()
-    for (let looksLeft = looksMax; looksLeft > 0; looksLeft--) {
+    for (let attemptsLeft = attemptsMax; attemptsLeft > 0; attemptsLeft--) {
       const missing = roots.filter(({ path }) => !found.has(path) && !this.#exits.has(path))
       if (missing.length === 0) break
       // The root may just have moved: catch up with the council before retrying.
-      if (looksLeft < looksMax)
+      if (attemptsLeft < attemptsMax)
         await new Promise((resolve) => this.#cluster.agreement.applied.catchUp(resolve))
       const answers = await Promise.all([...this.#byMember(missing)].map((ask) => this.#ask(ask, signal)))
       for (const tally of answers.flat()) found.set(tally.path, tally)
@@ -84,7 +84,7 @@ export class Probation implements Disposable {
     return found
   }
 
-  #byMember(roots: readonly Whereabouts[]): Map<number, string[]> {
+  #byMember(roots: readonly RootLocation[]): Map<number, string[]> {
     const { facts } = this.#cluster
     const byMember = new Map<number, string[]>()
     for (const { path, from } of roots) {
@@ -104,9 +104,13 @@ export class Probation implements Disposable {
     const { clock } = this.#node.runtime.host
     const answers: RootTally[] = []
     for (let at = 0; at < paths.length; at += talliedRootsMax) {
-      const tops = paths.slice(at, at + talliedRootsMax)
+      const rootPaths = paths.slice(at, at + talliedRootsMax)
       try {
-        const answer = await within(clock, { ms: nodesMsMax, signal }, this.#askOne(member, tops, signal))
+        const answer = await within(
+          clock,
+          { ms: nodesMsMax, signal },
+          this.#askOne(member, rootPaths, signal),
+        )
         if (answer === expired) break
         answers.push(...answer)
       } catch (fault) {
@@ -117,11 +121,14 @@ export class Probation implements Disposable {
     return answers
   }
 
-  async #askOne(member: number, tops: readonly string[], signal: AbortSignal): Promise<RootTally[]> {
+  async #askOne(member: number, rootPaths: readonly string[], signal: AbortSignal): Promise<RootTally[]> {
     const { fleet } = this.#node
     if (member === this.#cluster.member || fleet === undefined)
-      return await talliesOf(this.#node, tops, signal)
+      return await talliesOf(this.#node, rootPaths, signal)
     // The remote node runs the same probe.
-    return (await runFar({ fleet, thread: -member, name: tallies.name, input: tops }, signal)) as RootTally[]
+    return (await runRemote(
+      { fleet, thread: -member, name: tallies.name, input: rootPaths },
+      signal,
+    )) as RootTally[]
   }
 }

@@ -3,7 +3,7 @@ import { eventKinds } from '../../runtime/event-log.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { talliedRootsMax } from './tallies.ts'
 import type { EventKind } from '../../runtime/event-log.ts'
-import type { NewsInput } from './news.ts'
+import type { EventsProbeInput } from './news.ts'
 import type { PathsInput } from './paths.ts'
 
 /** Limits on prefix length and result count. */
@@ -35,7 +35,7 @@ function isPathText(value: unknown): boolean {
 }
 
 /** @throws {Fault} `argument-invalid` */
-export function newsInput(input: unknown): NewsInput {
+export function eventsProbeInput(input: unknown): EventsProbeInput {
   const { kinds } = Object(input) as { readonly kinds?: unknown }
   if (!Array.isArray(kinds)) throw malformed('news')
   return { kinds: eventKinds.filter((kind: EventKind) => kinds.includes(kind)) }

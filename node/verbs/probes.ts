@@ -1,12 +1,12 @@
 // The registry of probes.
-import { burden } from './burden.ts'
-import { news } from './news.ts'
+import { preflightProbe } from './burden.ts'
+import { eventsProbe } from './news.ts'
 import { paths } from './paths.ts'
-import { shares } from './shares.ts'
+import { rootLoadProbe } from './shares.ts'
 import { tallies } from './tallies.ts'
-import { vitals } from './vitals.ts'
+import { threadStatsProbe } from './vitals.ts'
 import type { AnyProbe, AnyStreamProbe } from './probe.ts'
 
-export const probes: readonly AnyProbe[] = [burden, paths, shares, tallies, vitals]
+export const probes: readonly AnyProbe[] = [preflightProbe, paths, rootLoadProbe, tallies, threadStatsProbe]
 
-export const streamProbes: readonly AnyStreamProbe[] = [news]
+export const streamProbes: readonly AnyStreamProbe[] = [eventsProbe]

@@ -3,7 +3,7 @@ import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { inMain } from './where.ts'
 import { optional, text } from './parameter.ts'
-import type { MainVerb } from './verb.ts'
+import type { MainThreadCommand } from './verb.ts'
 import type { Plain } from '../plain.ts'
 import type { Projection, ProjectionStatus } from '../projections/projection.ts'
 
@@ -31,7 +31,7 @@ export interface ProjectionList {
   readonly state?: Plain
 }
 
-export const projections: MainVerb<ProjectionsInput, ProjectionList> = {
+export const projections: MainThreadCommand<ProjectionsInput, ProjectionList> = {
   name: 'projections',
   summary: 'List projections and their progress, or show the state of one.',
   details: 'A failed projection stays listed until it is restarted.',

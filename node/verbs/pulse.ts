@@ -2,9 +2,9 @@
 import type { Node } from '../node.ts'
 
 /** Must differ from every command name. */
-export const pulseName = 'pulse'
+export const nodeStatsName = 'pulse'
 
-export interface Pulse {
+export interface NodeStats {
   /** The node's lease has expired. */
   readonly isFrozen: boolean
   readonly actors: number
@@ -12,7 +12,7 @@ export interface Pulse {
   readonly takingOver: number
 }
 
-export function pulse({ cluster, runtime }: Node): Pulse {
+export function nodeStats({ cluster, runtime }: Node): NodeStats {
   return {
     isFrozen: cluster?.isFrozen !== false,
     actors: runtime.host.totals.actors,
@@ -21,8 +21,8 @@ export function pulse({ cluster, runtime }: Node): Pulse {
 }
 
 /** Validates a remote response; undefined if it is malformed. */
-export function pulseFrom(value: unknown): Pulse | undefined {
-  const { isFrozen, actors, takingOver } = Object(value) as Partial<Record<keyof Pulse, unknown>>
+export function parseNodeStats(value: unknown): NodeStats | undefined {
+  const { isFrozen, actors, takingOver } = Object(value) as Partial<Record<keyof NodeStats, unknown>>
   if (typeof isFrozen !== 'boolean' || typeof actors !== 'number' || typeof takingOver !== 'number')
     return undefined
   return { isFrozen, actors, takingOver }

@@ -2,10 +2,10 @@
 import { balance } from './balancing.ts'
 import { balanceParameters } from './balance-parameters.ts'
 import { inMain } from './where.ts'
-import type { Balanced, BalanceInput } from './balancing.ts'
-import type { MainVerb } from './verb.ts'
+import type { BalanceResult, BalanceInput } from './balancing.ts'
+import type { MainThreadCommand } from './verb.ts'
 
-export const rebalance: MainVerb<BalanceInput, Balanced> = {
+export const rebalance: MainThreadCommand<BalanceInput, BalanceResult> = {
   name: 'rebalance',
   summary: 'Move actors to the thread that sends them the most messages, keeping the load balanced.',
   details:

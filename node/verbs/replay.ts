@@ -1,15 +1,15 @@
 // replay: streams an actor's events with the state after each.
 import { escapeText } from '../../runtime/escape.ts'
-import { archiveOf } from './archive-of.ts'
+import { journalAccess } from './archive-of.ts'
 import { dateText } from './date-text.ts'
 import { recordUnknown, seqBounds } from './journal-show.ts'
 import { count, definition, option, path } from './parameter.ts'
-import { Past, pastOf } from './past.ts'
+import { HistoricalState, replayTarget } from './past.ts'
 import { inMain } from './where.ts'
 import type { Plain } from '../plain.ts'
-import type { Ground } from './ground.ts'
+import type { ThreadContext } from './ground.ts'
 import type { Step } from './past.ts'
-import type { StreamingVerb, VerbContext } from './verb.ts'
+import type { StreamingAdminCommand, CommandContext } from './verb.ts'
 
 export interface ReplayInput {
   readonly actor: string
@@ -29,7 +29,7 @@ export interface ReplayStep {
   readonly state?: Plain
 }
 
-export const replay: StreamingVerb<ReplayInput, ReplayStep> = {
+export const replay: StreamingAdminCommand<ReplayInput, ReplayStep> = {
   name: 'replay',
   summary: "Replay an actor's journal events and show the state after each.",
   details:
@@ -50,25 +50,25 @@ export const replay: StreamingVerb<ReplayInput, ReplayStep> = {
 }
 
 async function* steps(
-  ground: Ground,
+  local: ThreadContext,
   { actor, from = 1, to = Infinity, definition: name }: ReplayInput,
-  { signal }: VerbContext,
+  { signal }: CommandContext,
 ): AsyncGenerator<ReplayStep, void, void> {
   const attempt = `replay "${escapeText(actor, 120)}"`
-  const archive = archiveOf(ground, attempt)
-  const past = new Past(archive, pastOf(ground, actor, name, attempt))
+  const archive = journalAccess(local, attempt)
+  const past = new HistoricalState(archive, replayTarget(local, actor, name, attempt))
   let last = 0
   for await (const step of past.steps(to)) {
     if (signal.aborted) return
     last = step.record.seq
     if (last < from) past.apply(step)
-    else yield* stepsOf(ground, past, step)
+    else yield* stepsOf(local, past, step)
   }
   if (last < from) throw await recordUnknown(archive, actor, from)
 }
 
 /** A record that changes no state takes no step. */
-function stepsOf(ground: Ground, past: Past, step: Step): ReplayStep[] {
+function stepsOf(local: ThreadContext, past: HistoricalState, step: Step): ReplayStep[] {
   const { record, commit } = step
   const { seq, kind } = record
   const at = dateText(record.atMs)
@@ -81,18 +81,18 @@ function stepsOf(ground: Ground, past: Past, step: Step): ReplayStep[] {
       seq,
       at,
       event,
-      ...shown(ground, 'payload', payload),
-      ...shown(ground, 'state', past.state),
+      ...shown(local, 'payload', payload),
+      ...shown(local, 'state', past.state),
     })
   })
   const saysState = isNews && (commit.state !== undefined || kind === 'end')
   if (saysState && events.length === 0)
-    found.push({ seq, at, event: null, ...shown(ground, 'state', past.state) })
+    found.push({ seq, at, event: null, ...shown(local, 'state', past.state) })
   return found
 }
 
 function shown<K extends string>(
-  { operator }: Ground,
+  { operator }: ThreadContext,
   key: K,
   value: unknown,
 ): { readonly [P in K]?: Plain } {

@@ -1,11 +1,11 @@
 // restart: restarts an actor.
 import { Fault } from '../../runtime/fault.ts'
 import { actorAt } from './actor-at.ts'
-import { followedBy } from './following.ts'
+import { actAndAwaitEvent } from './following.ts'
 import { duration, optionOr, path } from './parameter.ts'
 import { durationText } from './usage.ts'
 import type { ActorStatus } from '../../runtime/inspect.ts'
-import type { Verb } from './verb.ts'
+import type { AdminCommand } from './verb.ts'
 
 export interface RestartInput {
   readonly actor: string
@@ -18,7 +18,7 @@ export interface Restarted {
   readonly restarts: number
 }
 
-export const restart: Verb<RestartInput, Restarted> = {
+export const restart: AdminCommand<RestartInput, Restarted> = {
   name: 'restart',
   summary: 'Restart an actor with fresh state, keeping its mailbox.',
   details:
@@ -35,17 +35,17 @@ export const restart: Verb<RestartInput, Restarted> = {
   },
   examples: ['restart clicks'],
   where: ({ actor }) => ({ in: 'home', path: actor }),
-  async run(ground, input, { signal }) {
-    const cell = actorAt(ground, input.actor)
+  async run(local, input, { signal }) {
+    const cell = actorAt(local, input.actor)
     const { path: of } = cell
-    const isBegun = await followedBy(ground, {
+    const isBegun = await actAndAwaitEvent(local, {
       cell,
       kinds: ['restarted', 'stopped', 'killed'],
-      act: () => ground.operator.restart(cell),
+      act: () => local.operator.restart(cell),
       ms: input.timeout,
       signal,
     })
-    const { status, restarts } = ground.operator.describe(cell)
+    const { status, restarts } = local.operator.describe(cell)
     if (isBegun) return { path: of, status, restarts }
     throw new Fault(
       'restart-expired',

@@ -2,7 +2,7 @@
 import { actorAt } from './actor-at.ts'
 import { path } from './parameter.ts'
 import type { ActorStatus } from '../../runtime/inspect.ts'
-import type { Verb } from './verb.ts'
+import type { AdminCommand } from './verb.ts'
 
 export interface ResumeInput {
   readonly actor: string
@@ -16,7 +16,7 @@ export interface Resumed {
   readonly isNew: boolean
 }
 
-export const resume: Verb<ResumeInput, Resumed> = {
+export const resume: AdminCommand<ResumeInput, Resumed> = {
   name: 'resume',
   summary: 'Resume message processing for a suspended actor.',
   risk: 'high',
@@ -25,10 +25,10 @@ export const resume: Verb<ResumeInput, Resumed> = {
   parameters: { actor: path('actor path') },
   examples: ['resume clicks'],
   where: ({ actor }) => ({ in: 'home', path: actor }),
-  run(ground, { actor }) {
-    const cell = actorAt(ground, actor)
-    const isNew = ground.operator.resume(cell)
-    const { path: of, status, waiting } = ground.operator.describe(cell)
+  run(local, { actor }) {
+    const cell = actorAt(local, actor)
+    const isNew = local.operator.resume(cell)
+    const { path: of, status, waiting } = local.operator.describe(cell)
     return { path: of, status, waiting, isNew }
   },
 }

@@ -1,12 +1,12 @@
 // Zips one record per source into a single record, paced by the main thread's stream.
 import { expired, within } from './within.ts'
 import type { Source, SourceBatch, Sources } from './source.ts'
-import type { Part, Spot } from './spot.ts'
+import type { ThreadResult, ThreadLocation } from './spot.ts'
 
 /** How long a round waits for threads that are late with their records, in milliseconds. */
 const lateMsMax = 500
 
-interface Stream<R> extends Spot {
+interface Stream<R> extends ThreadLocation {
   readonly iterator: AsyncIterator<SourceBatch<R>>
   /** A pending read, carried over to the next round. */
   next: Promise<IteratorResult<SourceBatch<R>>> | undefined
@@ -15,7 +15,7 @@ interface Stream<R> extends Spot {
 /** Starts immediately and runs until the main stream ends. Late sources miss the round. The caller must iterate it. */
 export function inRounds<R>(
   sources: Sources<R>,
-  merge: (parts: readonly Part<R>[]) => R,
+  merge: (parts: readonly ThreadResult<R>[]) => R,
 ): AsyncGenerator<R, void, void> {
   return rounds(sources, sources.fresh().map(begin), merge)
 }
@@ -23,7 +23,7 @@ export function inRounds<R>(
 async function* rounds<R>(
   sources: Sources<R>,
   begun: Stream<R>[],
-  merge: (parts: readonly Part<R>[]) => R,
+  merge: (parts: readonly ThreadResult<R>[]) => R,
 ): AsyncGenerator<R, void, void> {
   const { clock } = sources
   const signal = new AbortController().signal
@@ -48,8 +48,8 @@ async function* rounds<R>(
   }
 }
 
-function begin<R>({ batches, ...spot }: Source<R>): Stream<R> {
-  return { ...spot, iterator: batches[Symbol.asyncIterator](), next: undefined }
+function begin<R>({ batches, ...location }: Source<R>): Stream<R> {
+  return { ...location, iterator: batches[Symbol.asyncIterator](), next: undefined }
 }
 
 async function next<R>(stream: Stream<R>): Promise<IteratorResult<SourceBatch<R>>> {
@@ -64,9 +64,9 @@ function isEnd(result: IteratorResult<unknown> | typeof expired | undefined): bo
 }
 
 /** Keeps only the newest record of a batch. */
-function partOf<R>(result: IteratorResult<SourceBatch<R>>): Part<R>[] {
+function partOf<R>(result: IteratorResult<SourceBatch<R>>): ThreadResult<R>[] {
   if (result.done === true) return []
-  const { records, dropped: _past, ...spot } = result.value
+  const { records, dropped: _past, ...location } = result.value
   const data = records.at(-1)
-  return data === undefined ? [] : [{ ...spot, data }]
+  return data === undefined ? [] : [{ ...location, data }]
 }

@@ -1,11 +1,11 @@
 // Serializable view of a commit's entries, in the order they are applied.
 import { plain } from '../plain.ts'
 import { dateText } from './date-text.ts'
-import type { Commit, JournalEvent, Letter, TimerChange } from '../../runtime/commit.ts'
+import type { Commit, JournalEvent, ReliableMessage, TimerChange } from '../../runtime/commit.ts'
 import type { Plain } from '../plain.ts'
 
 /** One part; payloads are left out where there are none. */
-export type Said =
+export type RecordEntry =
   | { readonly what: 'event'; readonly name: string; readonly payload?: Plain; readonly version: number }
   | { readonly what: 'state'; readonly state?: Plain; readonly version: number }
   | {
@@ -32,7 +32,7 @@ export type Said =
   /** Its bytes cannot be read. */
   | { readonly what: 'unreadable'; readonly reason: string }
 
-export function saidBy(commit: Commit): Said[] {
+export function commitEntries(commit: Commit): RecordEntry[] {
   const {
     events = [],
     state,
@@ -44,32 +44,32 @@ export function saidBy(commit: Commit): Said[] {
     replies = [],
   } = commit
   return [
-    ...events.map(eventSaid),
+    ...events.map(eventEntry),
     ...(state === undefined
       ? []
       : [{ what: 'state', ...shown('state', state.data), version: state.version } as const]),
-    ...timers.map(timerSaid),
+    ...timers.map(timerEntry),
     ...(sender === undefined ? [] : [{ what: 'sender', sender } as const]),
-    ...sent.map(letterSaid),
-    ...arrived.map(([to, upTo]): Said => ({ what: 'arrived', to, upTo })),
-    ...handled.map(([from, signed, upTo]): Said => ({ what: 'handled', from, sender: signed, upTo })),
-    ...replies.map(replySaid),
+    ...sent.map(reliableMessageEntry),
+    ...arrived.map(([to, upTo]): RecordEntry => ({ what: 'arrived', to, upTo })),
+    ...handled.map(([from, signed, upTo]): RecordEntry => ({ what: 'handled', from, sender: signed, upTo })),
+    ...replies.map(replyEntry),
   ]
 }
 
-function eventSaid([name, payload, version]: JournalEvent): Said {
+function eventEntry([name, payload, version]: JournalEvent): RecordEntry {
   return { what: 'event', name, ...shown('payload', payload), version }
 }
 
-function letterSaid({ to, number, name, payload }: Letter): Said {
+function reliableMessageEntry({ to, number, name, payload }: ReliableMessage): RecordEntry {
   return { what: 'letter', to, number, name, ...shown('payload', payload) }
 }
 
-function replySaid([key, ...reply]: NonNullable<Commit['replies']>[number]): Said {
+function replyEntry([key, ...reply]: NonNullable<Commit['replies']>[number]): RecordEntry {
   return { what: 'reply', key, ...shown('reply', reply[0]) }
 }
 
-function timerSaid(timer: TimerChange): Said {
+function timerEntry(timer: TimerChange): RecordEntry {
   const { key } = timer
   if (timer.name === undefined) return { what: 'timer-ended', key }
   const { name, payload, dueMs, periodMs = null, catchUp } = timer

@@ -1,17 +1,17 @@
 // cluster simulate-partition: predicts which nodes would continue, freeze or be removed in a partition.
 import { argumentInvalid } from './input.ts'
-import { clusterOf } from './cluster-of.ts'
+import { requireCluster } from './cluster-of.ts'
 import { cutBetween, simulatePartition } from '../../actors/cluster/failure/partition.ts'
 import { inMain } from './where.ts'
 import { isOpen } from '../../actors/cluster/state/member.ts'
-import { memberCalled } from './member-called.ts'
-import { seatOf } from '../cluster/seat.ts'
+import { requireMember } from './member-called.ts'
+import { voterIdOf } from '../cluster/seat.ts'
 import { text } from './parameter.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import type { MainVerb } from './verb.ts'
+import type { MainThreadCommand } from './verb.ts'
 import type {
   PartitionFacts,
-  PartitionFate,
+  MemberOutcome,
   PartitionMember,
 } from '../../actors/cluster/failure/partition.ts'
 
@@ -23,7 +23,7 @@ export interface SimulatedNode {
   readonly node: string
   /** Which side it is on, from 1. */
   readonly side: number
-  readonly fate: PartitionFate
+  readonly fate: MemberOutcome
   /** Roots it would take over. */
   readonly gains: number
 }
@@ -44,7 +44,7 @@ export interface Simulated {
 /** Maximum roots counted per member. */
 const homesCountedMax = 100_000
 
-export const simulate: MainVerb<SimulateInput, Simulated> = {
+export const simulate: MainThreadCommand<SimulateInput, Simulated> = {
   name: 'cluster simulate-partition',
   summary: 'Predict the outcome of a network partition without causing one.',
   details:
@@ -56,7 +56,7 @@ export const simulate: MainVerb<SimulateInput, Simulated> = {
   examples: [`cluster simulate-partition --sides 'a,b|c'`, 'cluster simulate-partition --sides c'],
   where: () => inMain,
   run(node, { sides: text_ }) {
-    const cluster = clusterOf(node, 'cluster simulate-partition')
+    const cluster = requireCluster(node, 'cluster simulate-partition')
     const sides = sidesFrom(cluster, text_)
     const facts = factsOf(cluster, sides)
     const outcome = simulatePartition(facts)
@@ -87,7 +87,7 @@ function sidesFrom({ facts }: Cluster, written: string): number[][] {
       .split(',')
       .map((name) => name.trim())
       .filter((name) => name !== '')
-      .map((name) => memberCalled(facts, name, place.verb).number),
+      .map((name) => requireMember(facts, name, place.verb).number),
   )
   const all = named.flat()
   if (new Set(all).size < all.length) throw argumentInvalid(place, written, 'sides that share no node')
@@ -108,14 +108,14 @@ function factsOf(cluster: Cluster, sides: readonly (readonly number[])[]): Parti
   const members: PartitionMember[] = [...facts.members()].map((member) => ({
     member: member.number,
     name: member.name,
-    isVoter: voters.includes(seatOf(member.peer)),
+    isVoter: voters.includes(voterIdOf(member.peer)),
     roots: rootsOf(cluster, member.number),
     canHost: isOpen(member),
   }))
   const cut = sides.flatMap((side, index) =>
     sides.slice(index + 1).flatMap((other) => cutBetween(side, other)),
   )
-  const leading = [...facts.members()].find(({ peer }) => seatOf(peer) === leader)
+  const leading = [...facts.members()].find(({ peer }) => voterIdOf(peer) === leader)
   return { members, leader: leading?.number, cut }
 }
 

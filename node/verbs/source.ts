@@ -1,15 +1,15 @@
 // Types for the per-thread and per-node streams of a command.
 import type { Clock } from '../../runtime/clock.ts'
-import type { Spot } from './spot.ts'
+import type { ThreadLocation } from './spot.ts'
 
 /** A batch from one thread and the number of records dropped before it. */
-export interface SourceBatch<R> extends Spot {
+export interface SourceBatch<R> extends ThreadLocation {
   readonly records: readonly R[]
   readonly dropped: number
 }
 
 /** Ends without an error if its thread is lost. */
-export interface Source<R> extends Spot {
+export interface Source<R> extends ThreadLocation {
   readonly batches: AsyncIterable<SourceBatch<R>>
 }
 

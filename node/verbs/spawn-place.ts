@@ -2,12 +2,12 @@
 import { argumentInvalid } from './input.ts'
 import { homeOf } from './actor-home.ts'
 import { isNode } from '../../transports/link/border.ts'
-import { clusterOf } from './cluster-of.ts'
+import { requireCluster } from './cluster-of.ts'
 import type { ClusterPlace } from '../../runtime/actor.ts'
 import type { Located } from './spot.ts'
 import type { Node } from '../node.ts'
 import type { RootOptions } from '../node-options.ts'
-import type { LossWish } from '../../actors/cluster/state/home.ts'
+import type { LossPolicy } from '../../actors/cluster/state/home.ts'
 import type { Place } from '../threads/place.ts'
 import type { NodeKind } from '../../runtime/transport.ts'
 
@@ -33,7 +33,7 @@ export interface PlaceInput {
   readonly label: string | undefined
   readonly kind: NodeKind | undefined
   readonly near: string | undefined
-  readonly onNodeLoss: LossWish | undefined
+  readonly onNodeLoss: LossPolicy | undefined
 }
 
 /**
@@ -45,16 +45,16 @@ export function placeOf(
   input: PlaceInput,
 ): Pick<RootOptions, 'place' | 'onNodeLoss'> {
   const { place, node, anywhere, label, kind, near, onNodeLoss } = input
-  const wishes: (readonly [name: string, place: ClusterPlace])[] = [
+  const placements: (readonly [name: string, place: ClusterPlace])[] = [
     ...(node === undefined ? [] : [['node', { node }] as const]),
     ...(anywhere ? [['anywhere', 'anywhere'] as const] : []),
     ...(label === undefined ? [] : [['label', { label }] as const]),
     ...(kind === undefined ? [] : [['kind', { kind }] as const]),
     ...(near === undefined ? [] : [['near', { near: { path: near } }] as const]),
   ]
-  const [first, second] = wishes
-  if (first !== undefined) clusterOf(owner, `spawn --${first[0]}`)
-  if (onNodeLoss !== undefined) clusterOf(owner, 'spawn --on-node-loss')
+  const [first, second] = placements
+  if (first !== undefined) requireCluster(owner, `spawn --${first[0]}`)
+  if (onNodeLoss !== undefined) requireCluster(owner, 'spawn --on-node-loss')
   const other = second?.[0] ?? (place === undefined ? undefined : 'place')
   if (first !== undefined && other !== undefined)
     throw argumentInvalid(

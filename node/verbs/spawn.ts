@@ -13,13 +13,13 @@ import {
 } from './parameter.ts'
 import { nodeOf, placeOf } from './spawn-place.ts'
 import { placedAt } from './spot.ts'
-import { spotOf } from './actor-home.ts'
+import { threadOf } from './actor-home.ts'
 import { unlessAborted } from './within.ts'
 import { inMain } from './where.ts'
-import type { LossWish } from '../../actors/cluster/state/home.ts'
+import type { LossPolicy } from '../../actors/cluster/state/home.ts'
 import type { RestartType } from '../../runtime/supervision.ts'
 import type { Placed } from './spot.ts'
-import type { MainVerb } from './verb.ts'
+import type { MainThreadCommand } from './verb.ts'
 import type { NodeKind } from '../../runtime/transport.ts'
 
 export interface SpawnInput {
@@ -34,7 +34,7 @@ export interface SpawnInput {
   readonly label: string | undefined
   readonly kind: NodeKind | undefined
   readonly near: string | undefined
-  readonly onNodeLoss: LossWish | undefined
+  readonly onNodeLoss: LossPolicy | undefined
 }
 
 export interface Spawned extends Placed {
@@ -45,10 +45,10 @@ export interface Spawned extends Placed {
 /** Requests a generated name when arguments follow. */
 const noPath = '-'
 const memberKinds: readonly NodeKind[] = ['initial', 'trusted', 'local', 'proxy']
-const losses: readonly LossWish[] = ['rehome', 'wait', 'stop']
+const losses: readonly LossPolicy[] = ['rehome', 'wait', 'stop']
 const restartTypes: readonly RestartType[] = ['permanent', 'transient', 'temporary']
 
-export const spawn: MainVerb<SpawnInput, Spawned> = {
+export const spawn: MainThreadCommand<SpawnInput, Spawned> = {
   name: 'spawn',
   summary: 'Spawn an actor and wait until it has started.',
   details:
@@ -94,6 +94,6 @@ export const spawn: MainVerb<SpawnInput, Spawned> = {
     const { fleet } = node
     const home = fleet?.office.homes.get(ref.path)
     if (fleet === undefined || home === undefined) return spawned
-    return placedAt(spawned, spotOf(fleet, home))
+    return placedAt(spawned, threadOf(fleet, home))
   },
 }

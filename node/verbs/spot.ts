@@ -1,18 +1,18 @@
 // Types that tag a result with its thread or node.
 
 /** A thread's user-facing slot and its unique id. Both are 0 for the main thread. */
-export interface Spot {
+export interface ThreadLocation {
   readonly slot: number
   readonly id: number
   /** The node has no workers, so output omits the thread. */
   readonly isOnly?: true
 }
 
-export interface Part<D> extends Spot {
+export interface ThreadResult<D> extends ThreadLocation {
   readonly data: D
 }
 
-export interface NodePart<D> {
+export interface NodeResult<D> {
   readonly node: string
   readonly data: D
 }
@@ -28,7 +28,7 @@ export interface Placed extends Located {
 }
 
 /** Tags a value with its thread. */
-export function placedAt<T extends object>(value: T, { slot, isOnly }: Spot): T & Placed {
+export function placedAt<T extends object>(value: T, { slot, isOnly }: ThreadLocation): T & Placed {
   return isOnly === true ? value : { ...value, thread: slot }
 }
 

@@ -2,10 +2,10 @@
 import { balance } from './balancing.ts'
 import { balanceParameters } from './balance-parameters.ts'
 import { inMain } from './where.ts'
-import type { Balanced, BalanceInput } from './balancing.ts'
-import type { MainVerb } from './verb.ts'
+import type { BalanceResult, BalanceInput } from './balancing.ts'
+import type { MainThreadCommand } from './verb.ts'
 
-export const spread: MainVerb<BalanceInput, Balanced> = {
+export const spread: MainThreadCommand<BalanceInput, BalanceResult> = {
   name: 'spread',
   summary: 'Move actors between threads to even out the load.',
   details:

@@ -24,10 +24,10 @@ function stackOf(error: Error): string {
 }
 
 /** In the built package all of them are in `shared`. */
-const ownFloors = ['runtime', 'supervisors', 'shared'].map(
-  (floor) => new URL(`../../${floor}/`, import.meta.url).href,
+const runtimeFolders = ['runtime', 'supervisors', 'shared'].map(
+  (folder) => new URL(`../../${folder}/`, import.meta.url).href,
 )
 
 function isOwn(line: string): boolean {
-  return ownFloors.some((floor) => line.includes(floor))
+  return runtimeFolders.some((folder) => line.includes(folder))
 }

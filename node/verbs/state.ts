@@ -2,14 +2,14 @@
 import { Fault } from '../../runtime/fault.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { actorAt } from './actor-at.ts'
-import { archiveOf } from './archive-of.ts'
+import { journalAccess } from './archive-of.ts'
 import { recordUnknown, seqBounds } from './journal-show.ts'
 import { count, definition, option, path, text } from './parameter.ts'
-import { Past, pastOf } from './past.ts'
+import { HistoricalState, replayTarget } from './past.ts'
 import { inMain } from './where.ts'
 import type { Plain } from '../plain.ts'
-import type { Ground } from './ground.ts'
-import type { Verb } from './verb.ts'
+import type { ThreadContext } from './ground.ts'
+import type { AdminCommand } from './verb.ts'
 
 export interface StateInput {
   readonly actor: string
@@ -18,7 +18,7 @@ export interface StateInput {
   readonly definition: string | undefined
 }
 
-export interface Shown {
+export interface StateResult {
   readonly path: string
   readonly version: number
   /** Omitted for historical state. */
@@ -29,7 +29,7 @@ export interface Shown {
   readonly state?: Plain
 }
 
-export const state: Verb<StateInput, Shown> = {
+export const state: AdminCommand<StateInput, StateResult> = {
   name: 'state',
   summary: "Show an actor's state.",
   details:
@@ -47,37 +47,37 @@ export const state: Verb<StateInput, Shown> = {
   examples: ['state clicks', 'state hi --path met.0', 'state bank/ada --at 120'],
   where: ({ actor, at }) => (at === undefined ? { in: 'home', path: actor } : inMain),
   subject: ({ actor, at }) => (at === undefined ? undefined : actor),
-  run(ground, input) {
-    if (input.at !== undefined) return stateAt(ground, input, input.at)
-    const cell = actorAt(ground, input.actor)
+  run(local, input) {
+    if (input.at !== undefined) return stateAt(local, input, input.at)
+    const cell = actorAt(local, input.actor)
     const { definition: of, behaviour } = cell
     return {
       path: cell.path,
       version: of.version,
       behaviour: behaviour.name,
-      ...shownState(ground, input, cell.state),
+      ...shownState(local, input, cell.state),
     }
   },
 }
 
 /** The state after a record. @throws {Fault} `journal-missing` `record-unknown` and those of `pastOf` and of a recovery */
-async function stateAt(ground: Ground, input: StateInput, at: number): Promise<Shown> {
+async function stateAt(local: ThreadContext, input: StateInput, at: number): Promise<StateResult> {
   const attempt = `show the state of "${escapeText(input.actor, 120)}" at ${at}`
-  const archive = archiveOf(ground, attempt)
-  const of = pastOf(ground, input.actor, input.definition, attempt)
-  const past = new Past(archive, of)
+  const archive = journalAccess(local, attempt)
+  const of = replayTarget(local, input.actor, input.definition, attempt)
+  const past = new HistoricalState(archive, of)
   for await (const step of past.steps(at)) past.apply(step)
   if (past.seq !== at) throw await recordUnknown(archive, input.actor, at)
   return {
     path: input.actor,
     version: of.definition.version,
     seq: at,
-    ...shownState(ground, input, past.state),
+    ...shownState(local, input, past.state),
   }
 }
 
-function shownState(ground: Ground, input: StateInput, value: unknown): Pick<Shown, 'state'> {
-  const shown = ground.operator.plain(
+function shownState(local: ThreadContext, input: StateInput, value: unknown): Pick<StateResult, 'state'> {
+  const shown = local.operator.plain(
     input.path === undefined ? value : partOf(value, input.path, input.actor),
   )
   return shown === undefined ? {} : { state: shown }

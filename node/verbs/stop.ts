@@ -5,7 +5,7 @@ import { duration, optionOr, path } from './parameter.ts'
 import { durationText } from './usage.ts'
 import { expired, within } from './within.ts'
 import type { Exit } from '../../runtime/exit.ts'
-import type { Verb } from './verb.ts'
+import type { AdminCommand } from './verb.ts'
 
 export interface StopInput {
   readonly actor: string
@@ -17,7 +17,7 @@ export interface Stopped {
   readonly exit: Exit
 }
 
-export const stop: Verb<StopInput, Stopped> = {
+export const stop: AdminCommand<StopInput, Stopped> = {
   name: 'stop',
   summary: 'Stop an actor permanently, after draining its mailbox and stopping its children.',
   details:
@@ -34,13 +34,13 @@ export const stop: Verb<StopInput, Stopped> = {
   },
   examples: ['stop clicks'],
   where: ({ actor }) => ({ in: 'home', path: actor }),
-  async run(ground, input, { signal }) {
-    const cell = actorAt(ground, input.actor)
+  async run(local, input, { signal }) {
+    const cell = actorAt(local, input.actor)
     const { path: of } = cell
     const exit = await within(
-      ground.runtime.host.clock,
+      local.runtime.host.clock,
       { ms: input.timeout, signal },
-      ground.operator.stop(cell),
+      local.operator.stop(cell),
     )
     if (exit !== expired) return { path: of, exit }
     throw new Fault(

@@ -2,7 +2,7 @@
 import { actorAt } from './actor-at.ts'
 import { path } from './parameter.ts'
 import type { ActorStatus } from '../../runtime/inspect.ts'
-import type { Verb } from './verb.ts'
+import type { AdminCommand } from './verb.ts'
 
 export interface SuspendInput {
   readonly actor: string
@@ -16,7 +16,7 @@ export interface Suspended {
   readonly isNew: boolean
 }
 
-export const suspend: Verb<SuspendInput, Suspended> = {
+export const suspend: AdminCommand<SuspendInput, Suspended> = {
   name: 'suspend',
   summary: "Pause an actor's message processing until it is resumed.",
   details: 'A running handler is allowed to finish.',
@@ -26,10 +26,10 @@ export const suspend: Verb<SuspendInput, Suspended> = {
   parameters: { actor: path('actor path') },
   examples: ['suspend clicks'],
   where: ({ actor }) => ({ in: 'home', path: actor }),
-  run(ground, { actor }) {
-    const cell = actorAt(ground, actor)
-    const isNew = ground.operator.suspend(cell)
-    const { path: of, status, waiting } = ground.operator.describe(cell)
+  run(local, { actor }) {
+    const cell = actorAt(local, actor)
+    const isNew = local.operator.suspend(cell)
+    const { path: of, status, waiting } = local.operator.describe(cell)
     return { path: of, status, waiting, isNew }
   },
 }

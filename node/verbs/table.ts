@@ -44,9 +44,9 @@ import { tree } from './tree.ts'
 import { views } from './views.ts'
 import { watch } from './watch.ts'
 import { why } from './why.ts'
-import type { AnyVerb } from './verb.ts'
+import type { AnyAdminCommand } from './verb.ts'
 
-export const verbs: readonly AnyVerb[] = [
+export const adminCommands: readonly AnyAdminCommand[] = [
   spawn,
   tell,
   ask,

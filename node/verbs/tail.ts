@@ -1,17 +1,17 @@
 // tail: streams lifecycle events.
 import { isUnder } from './actor-at.ts'
 import { Feed } from './feed.ts'
-import { following } from './following.ts'
-import { happeningOf } from './happening.ts'
+import { subscribeToEvents } from './following.ts'
+import { eventView } from './happening.ts'
 import { interleaved } from './interleave.ts'
 import { acrossNodes, choice, count, duration, option, optional, path } from './parameter.ts'
 import { eventKinds } from '../../runtime/event-log.ts'
 import type { EventKind, LifecycleEvent } from '../../runtime/event-log.ts'
-import type { Happening } from './happening.ts'
-import type { Ground } from './ground.ts'
+import type { EventView } from './happening.ts'
+import type { ThreadContext } from './ground.ts'
 import { placedAt } from './spot.ts'
 import type { SourceBatch } from './source.ts'
-import type { StreamingVerb } from './verb.ts'
+import type { StreamingAdminCommand } from './verb.ts'
 
 export interface TailInput {
   readonly path: string | undefined
@@ -24,7 +24,7 @@ export interface TailInput {
 
 const dayMs = 86_400_000
 
-export const tail: StreamingVerb<TailInput, Happening> = {
+export const tail: StreamingAdminCommand<TailInput, EventView> = {
   name: 'tail',
   summary: 'Stream actor lifecycle events until cancelled or a limit is reached.',
   details:
@@ -50,11 +50,11 @@ export const tail: StreamingVerb<TailInput, Happening> = {
     merge: (sources, { count: most }) =>
       interleaved(sources, { recordsOf: recordsOfNode, compare: byTime, count: most ?? Infinity }),
   },
-  run: (ground, input, { signal }) => happenings(ground, input, follow(ground, input, signal)),
+  run: (local, input, { signal }) => filteredEvents(local, input, follow(local, input, signal)),
 }
 
 /** A thread's batch, with a warning if events were dropped. */
-export function recordsOf(batch: SourceBatch<Happening>): Happening[] {
+export function recordsOf(batch: SourceBatch<EventView>): EventView[] {
   const { records } = batch
   return withLost(
     records.map((record) => placedAt(record, batch)),
@@ -64,15 +64,15 @@ export function recordsOf(batch: SourceBatch<Happening>): Happening[] {
 }
 
 /** Like `recordsOf` for a node's batch, whose records already carry their origin. */
-export function recordsOfNode(batch: SourceBatch<Happening>): Happening[] {
+export function recordsOfNode(batch: SourceBatch<EventView>): EventView[] {
   return withLost([...batch.records], batch, 'node')
 }
 
 function withLost(
-  records: Happening[],
-  { dropped, slot }: SourceBatch<Happening>,
+  records: EventView[],
+  { dropped, slot }: SourceBatch<EventView>,
   of: 'thread' | 'node',
-): Happening[] {
+): EventView[] {
   const [first] = records
   if (dropped === 0 || first === undefined) return records
   const text = `warn: dropped ${dropped} events from this ${of}: the reader is too slow`
@@ -81,30 +81,30 @@ function withLost(
 }
 
 /** The older one first. */
-export function byTime(a: Happening, b: Happening): number {
+export function byTime(a: EventView, b: EventView): number {
   return a.at < b.at ? -1 : a.at > b.at ? 1 : 0
 }
 
-async function* happenings(
-  ground: Ground,
+async function* filteredEvents(
+  local: ThreadContext,
   input: TailInput,
   feed: Feed<LifecycleEvent>,
-): AsyncGenerator<Happening> {
+): AsyncGenerator<EventView> {
   let left = input.count ?? Infinity
   for await (const event of feed) {
     if (input.kind !== undefined && event.kind !== input.kind) continue
     if (!isUnder(event.subject.path, input.path)) continue
-    yield happeningOf(ground, event)
+    yield eventView(local, event)
     left--
     if (left === 0) return
   }
 }
 
 /** Retained events within `since`, followed by live events. */
-function follow(ground: Ground, input: TailInput, signal: AbortSignal): Feed<LifecycleEvent> {
-  const { events, clock } = ground.runtime.host
+function follow(local: ThreadContext, input: TailInput, signal: AbortSignal): Feed<LifecycleEvent> {
+  const { events, clock } = local.runtime.host
   const end = (): void => feed.end()
-  const unfollow = following(ground, 'follow the events', (event) => feed.push(event))
+  const unfollow = subscribeToEvents(local, 'follow the events', (event) => feed.push(event))
   const alarm = input.for === undefined ? undefined : clock.alarm(clock.now() + input.for, end)
   const feed = new Feed<LifecycleEvent>(() => {
     unfollow()
@@ -112,7 +112,7 @@ function follow(ground: Ground, input: TailInput, signal: AbortSignal): Feed<Lif
     signal.removeEventListener('abort', end)
   })
   if (input.since !== undefined) {
-    const fromMs = clock.wall() - ground.runtime.startedAtWallMs - input.since
+    const fromMs = clock.wall() - local.runtime.startedAtWallMs - input.since
     for (const event of events.recent()) if (event.atMs >= fromMs) feed.push(event)
   }
   if (signal.aborted) end()

@@ -1,10 +1,10 @@
 // Probe for the succeeded and failed message counts of root subtrees.
 import { actorsUnder } from './actor-at.ts'
-import { away } from '../../runtime/cell-flags.ts'
+import { detached } from '../../runtime/cell-flags.ts'
 import { gather } from './gather.ts'
 import { tallyOf } from '../../runtime/accounting.ts'
 import type { Cell } from '../../runtime/cell.ts'
-import type { Ground } from './ground.ts'
+import type { ThreadContext } from './ground.ts'
 import type { Node } from '../node.ts'
 import type { Probe } from './probe.ts'
 import type { Tally } from '../../runtime/accounting.ts'
@@ -25,32 +25,32 @@ export interface RootTally extends Tally {
 /** Omits roots that are not in this thread. */
 export const tallies: Probe<readonly string[], RootTally[]> = {
   name: 'tallies',
-  run: (ground, tops) =>
-    tops.flatMap((top) => {
-      const root = ground.runtime.cellAt(top)
-      return root === undefined || (root.flags & away) !== 0 ? [] : [rootTally(ground, top, root)]
+  run: (local, rootPaths) =>
+    rootPaths.flatMap((rootPath) => {
+      const root = local.runtime.cellAt(rootPath)
+      return root === undefined || (root.flags & detached) !== 0 ? [] : [rootTally(local, rootPath, root)]
     }),
 }
 
 /** Collects the counts from all threads. */
 export async function talliesOf(
   node: Node,
-  tops: readonly string[],
+  rootPaths: readonly string[],
   signal: AbortSignal,
 ): Promise<RootTally[]> {
-  const { parts } = await gather(node, tallies, { input: tops, signal })
+  const { parts } = await gather(node, tallies, { input: rootPaths, signal })
   return parts.flatMap(({ data }) => data)
 }
 
-function rootTally(ground: Ground, path: string, root: Cell): RootTally {
+function rootTally(local: ThreadContext, path: string, root: Cell): RootTally {
   let good = 0
   let failed = 0
   let actorsLeft = talliedActorsMax
-  for (const cell of actorsUnder(ground, path)) {
+  for (const cell of actorsUnder(local, path)) {
     const own = tallyOf(cell)
     good += own.good
     failed += own.failed
     if (--actorsLeft === 0) break
   }
-  return { path, definition: root.definition.name, restarts: root.rareIfAny?.restarts ?? 0, good, failed }
+  return { path, definition: root.definition.name, restarts: root.extrasIfAny?.restarts ?? 0, good, failed }
 }

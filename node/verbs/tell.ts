@@ -1,8 +1,8 @@
 // tell: sends a message without waiting for a reply.
-import { accepted } from './accepts.ts'
+import { validateMessage } from './accepts.ts'
 import { receiverAt } from './actor-at.ts'
 import { message, path, payload } from './parameter.ts'
-import type { Verb } from './verb.ts'
+import type { AdminCommand } from './verb.ts'
 
 export interface TellInput {
   readonly actor: string
@@ -10,14 +10,14 @@ export interface TellInput {
   readonly payload: unknown
 }
 
-export interface Told {
+export interface TellResult {
   readonly path: string
   readonly message: string
   /** Messages in its mailbox, this one included unless it is being handled already. */
   readonly waiting: number
 }
 
-export const tell: Verb<TellInput, Told> = {
+export const tell: AdminCommand<TellInput, TellResult> = {
   name: 'tell',
   summary: 'Send a message without waiting for a reply.',
   details: 'Use "why" and "dead" to see handler failures.',
@@ -35,12 +35,12 @@ export const tell: Verb<TellInput, Told> = {
     'tell bank/ada deposit {amount: 5, note: "thanks"}',
   ],
   where: ({ actor }) => ({ in: 'home', path: actor, wakes: true }),
-  async run(ground, input, { signal }) {
-    const { definition } = receiverAt(ground, input.actor)
-    const value = await accepted({ ...input, definition }, signal)
+  async run(local, input, { signal }) {
+    const { definition } = receiverAt(local, input.actor)
+    const value = await validateMessage({ ...input, definition }, signal)
     // Validation is asynchronous, so the actor may have stopped or been replaced.
-    const cell = receiverAt(ground, input.actor)
-    ground.operator.tell(cell, input.message, value)
+    const cell = receiverAt(local, input.actor)
+    local.operator.tell(cell, input.message, value)
     return { path: cell.path, message: input.message, waiting: cell.waiting }
   },
 }

@@ -1,16 +1,16 @@
 // threads: lists the threads of the node.
 import { gather } from './gather.ts'
-import { vitals } from './vitals.ts'
+import { threadStatsProbe } from './vitals.ts'
 import { acrossNodes } from './parameter.ts'
 import { inMain } from './where.ts'
 import { locatedAt } from './spot.ts'
 import type { Node } from '../node.ts'
-import type { Fleet } from '../threads/fleet.ts'
-import type { Member } from '../threads/crew.ts'
+import type { ThreadCoordinator } from '../threads/fleet.ts'
+import type { PoolWorker } from '../threads/crew.ts'
 import type { ThreadStatus } from '../threads/place.ts'
 import type { Located } from './spot.ts'
-import type { MainVerb } from './verb.ts'
-import type { Vitals } from './vitals.ts'
+import type { MainThreadCommand } from './verb.ts'
+import type { ThreadStats } from './vitals.ts'
 
 export interface ThreadsInput {
   readonly node: string | undefined
@@ -45,7 +45,7 @@ export interface ThreadList {
 /** Timeout for a thread's statistics. */
 const vitalsMsMax = 500
 
-export const threads: MainVerb<ThreadsInput, ThreadList> = {
+export const threads: MainThreadCommand<ThreadsInput, ThreadList> = {
   name: 'threads',
   summary: 'List the threads of the node with their actor counts and load.',
   details:
@@ -67,7 +67,7 @@ export const threads: MainVerb<ThreadsInput, ThreadList> = {
   async run(node, _input, { signal }) {
     const { fleet } = node
     const asked = new Set(fleet?.crew.serving.flatMap(({ id, isReady }) => (isReady ? [id] : [])))
-    const { parts } = await gather(node, vitals, { input: null, signal, ms: vitalsMsMax })
+    const { parts } = await gather(node, threadStatsProbe, { input: null, signal, ms: vitalsMsMax })
     const byId = new Map(parts.map(({ id, data }) => [id, data]))
     const main = mainLine(node, byId.get(0))
     if (fleet === undefined) return { threads: [main], replaced: 0 }
@@ -81,7 +81,7 @@ export const threads: MainVerb<ThreadsInput, ThreadList> = {
   },
 }
 
-function mainLine({ fleet, runtime }: Node, vital: Vitals | undefined): ThreadLine {
+function mainLine({ fleet, runtime }: Node, vital: ThreadStats | undefined): ThreadLine {
   const { host, startedAtWallMs, guardian } = runtime
   return {
     slot: 0,
@@ -99,13 +99,13 @@ function mainLine({ fleet, runtime }: Node, vital: Vitals | undefined): ThreadLi
 
 interface Known {
   readonly node: Node
-  readonly fleet: Fleet
-  readonly vital: Vitals | undefined
+  readonly fleet: ThreadCoordinator
+  readonly vital: ThreadStats | undefined
   /** The query timed out. */
   readonly isSilent: boolean
 }
 
-function lineOf(member: Member, { node, fleet, vital, isSilent }: Known): ThreadLine {
+function lineOf(member: PoolWorker, { node, fleet, vital, isSilent }: Known): ThreadLine {
   const { slot, id, status, loadShare, readyMs, thread } = member
   return {
     slot: slot === 0 ? null : slot,

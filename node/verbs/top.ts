@@ -7,10 +7,10 @@ import { locatedAt, placedAt } from './spot.ts'
 import { within } from './within.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import { sampleKey } from '../sampler.ts'
-import type { Look, Sample, SampleOrder } from '../sampler.ts'
-import type { Ground } from './ground.ts'
-import type { Part, Placed } from './spot.ts'
-import type { StreamingVerb } from './verb.ts'
+import type { SampleResult, Sample, SampleOrder } from '../sampler.ts'
+import type { ThreadContext } from './ground.ts'
+import type { ThreadResult, Placed } from './spot.ts'
+import type { StreamingAdminCommand } from './verb.ts'
 
 export interface TopInput {
   readonly path: string | undefined
@@ -41,7 +41,7 @@ export interface Frame {
 
 export const sampleOrders: readonly SampleOrder[] = ['mailbox', 'rate', 'restarts', 'wait', 'cpu']
 
-export const top: StreamingVerb<TopInput, Frame> = {
+export const top: StreamingAdminCommand<TopInput, Frame> = {
   name: 'top',
   summary: 'Show the busiest actors, refreshed every second.',
   details:
@@ -60,7 +60,7 @@ export const top: StreamingVerb<TopInput, Frame> = {
   },
   examples: ['top', 'top bank --sort wait', 'top --sort cpu', 'top --once --json'],
   where: ({ path: of, sort, limit }) => {
-    const merge = (parts: readonly Part<Frame>[]): Frame => mergeFrames(parts, { sort, limit })
+    const merge = (parts: readonly ThreadResult<Frame>[]): Frame => mergeFrames(parts, { sort, limit })
     if (of !== undefined) return { in: 'home', path: of, placed: (part) => merge([part]) }
     return { in: 'all', merge: (sources) => inRounds(sources, merge) }
   },
@@ -68,32 +68,38 @@ export const top: StreamingVerb<TopInput, Frame> = {
     unasked: ({ path: of }) => (of === undefined ? 'all' : 'own'),
     merge: (sources, { sort, limit }) => inRounds(sources, (parts) => framesOfNodes(parts, { sort, limit })),
   },
-  run(ground, input, { signal }) {
-    const sampler = ground.operator.sampler()
-    const look = (): Look =>
-      sampler.look(scanned(ground, input.path), ground.runtime.host.clock.now(), {
+  run(local, input, { signal }) {
+    const sampler = local.operator.sampler()
+    const look = (): SampleResult =>
+      sampler.sample(scanned(local, input.path), local.runtime.host.clock.now(), {
         order: input.sort,
         limit: input.limit,
       })
     // Take a baseline sample for the rates.
     look()
-    return frames(ground, input, { look, signal })
+    return frames(local, input, { look, signal })
   },
 }
 
 /** Merges the threads' frames from one round. */
 export function mergeFrames(
-  parts: readonly Part<Frame>[],
+  parts: readonly ThreadResult<Frame>[],
   { sort, limit }: Pick<TopInput, 'sort' | 'limit'>,
 ): Frame {
   return summed(
-    parts.map(({ data, ...spot }) => ({ ...data, rows: data.rows.map((row) => placedAt(row, spot)) })),
+    parts.map(({ data, ...location }) => ({
+      ...data,
+      rows: data.rows.map((row) => placedAt(row, location)),
+    })),
     { sort, limit },
   )
 }
 
 /** Merges the nodes' frames from one round. */
-function framesOfNodes(parts: readonly Part<Frame>[], order: Pick<TopInput, 'sort' | 'limit'>): Frame {
+function framesOfNodes(
+  parts: readonly ThreadResult<Frame>[],
+  order: Pick<TopInput, 'sort' | 'limit'>,
+): Frame {
   const all = parts.map(({ data }) => ({
     ...data,
     rows: data.rows.map((row) => locatedAt(row, data.node)),
@@ -121,17 +127,17 @@ function summed(all: readonly Frame[], { sort, limit }: Pick<TopInput, 'sort' | 
 }
 
 async function* frames(
-  ground: Ground,
+  local: ThreadContext,
   input: TopInput,
-  { look, signal }: { readonly look: () => Look; readonly signal: AbortSignal },
+  { look, signal }: { readonly look: () => SampleResult; readonly signal: AbortSignal },
 ): AsyncGenerator<Frame> {
-  const { clock, totals, deadLetters } = ground.runtime.host
+  const { clock, totals, deadLetters } = local.runtime.host
   for (let left = input.once ? 1 : (input.count ?? Infinity); left > 0; left--) {
     await within(clock, { ms: input.every, signal }, new Promise<never>(() => {}))
     const { samples, ...sums } = look()
     yield {
       at: new Date(clock.wall()).toISOString(),
-      node: ground.name,
+      node: local.name,
       sort: input.sort,
       ...sums,
       restarts: totals.restarts,
@@ -141,9 +147,9 @@ async function* frames(
   }
 }
 
-function* scanned(ground: Ground, of: string | undefined): Generator<Cell> {
+function* scanned(local: ThreadContext, of: string | undefined): Generator<Cell> {
   const scan = new Scan('top')
-  for (const cell of actorsUnder(ground, of)) {
+  for (const cell of actorsUnder(local, of)) {
     scan.step()
     yield cell
   }

@@ -4,8 +4,8 @@ import { Feed } from './feed.ts'
 import { clockText } from './moment.ts'
 import { count, duration, optionOr, path } from './parameter.ts'
 import type { TraceStep } from '../../runtime/trace.ts'
-import type { Ground } from './ground.ts'
-import type { StreamingVerb } from './verb.ts'
+import type { ThreadContext } from './ground.ts'
+import type { StreamingAdminCommand } from './verb.ts'
 
 export interface TraceInput {
   readonly actor: string
@@ -26,7 +26,7 @@ export interface Step {
   readonly outcome: string
 }
 
-export const trace: StreamingVerb<TraceInput, Step> = {
+export const trace: StreamingAdminCommand<TraceInput, Step> = {
   name: 'trace',
   summary: 'Trace the messages that pass through an actor.',
   details: 'Stops after --count steps or after --for, whichever comes first.',
@@ -40,23 +40,23 @@ export const trace: StreamingVerb<TraceInput, Step> = {
   },
   examples: ['trace clicks', 'trace clicks --count 4 --for 1m'],
   where: ({ actor }) => ({ in: 'home', path: actor }),
-  run(ground, input, { signal }) {
-    const cell = actorAt(ground, input.actor)
+  run(local, input, { signal }) {
+    const cell = actorAt(local, input.actor)
     const feed = new Feed<TraceStep>(() => {
       end()
       signal.removeEventListener('abort', end)
     })
-    const end = ground.runtime.traces.start(
+    const end = local.runtime.traces.start(
       cell,
       { stepsMax: input.count, forMs: input.for },
       { onStep: (step) => feed.push(step), onEnd: () => feed.end() },
     )
     if (signal.aborted) end()
     signal.addEventListener('abort', end, { once: true })
-    return steps(ground, feed)
+    return steps(local, feed)
   },
 }
 
-async function* steps(ground: Ground, feed: Feed<TraceStep>): AsyncGenerator<Step> {
-  for await (const { atMs, to, ...step } of feed) yield { at: clockText(ground, atMs), path: to, ...step }
+async function* steps(local: ThreadContext, feed: Feed<TraceStep>): AsyncGenerator<Step> {
+  for await (const { atMs, to, ...step } of feed) yield { at: clockText(local, atMs), path: to, ...step }
 }

@@ -6,8 +6,8 @@ import { locatedAt, placedAt } from './spot.ts'
 import { homeOrAll } from './where.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { ActorView } from '../../runtime/inspect.ts'
-import type { NodePart, Part, Placed } from './spot.ts'
-import type { Verb } from './verb.ts'
+import type { NodeResult, ThreadResult, Placed } from './spot.ts'
+import type { AdminCommand } from './verb.ts'
 
 export interface TreeInput {
   readonly path: string | undefined
@@ -31,7 +31,7 @@ export interface NodeCount {
   readonly left: number
 }
 
-export interface Grown {
+export interface TreeResult {
   /** The first node, if there are several. */
   readonly node: string
   /** Per-node counts, local node first; omitted for a local query. */
@@ -47,7 +47,7 @@ export interface Grown {
 
 const depthMax = 256
 
-export const tree: Verb<TreeInput, Grown> = {
+export const tree: AdminCommand<TreeInput, TreeResult> = {
   name: 'tree',
   summary: 'Show the supervision tree.',
   risk: 'low',
@@ -63,12 +63,12 @@ export const tree: Verb<TreeInput, Grown> = {
     node: acrossNodes('all'),
   },
   examples: ['tree', 'tree bank --depth 2'],
-  where: ({ path: top, limit }) => homeOrAll(top, (parts) => mergeGrown(parts, limit)),
+  where: ({ path: rootPath, limit }) => homeOrAll(rootPath, (parts) => mergeTrees(parts, limit)),
   across: {
-    unasked: ({ path: top }) => (top === undefined ? 'all' : 'own'),
-    merge: (parts, { limit }) => grownInNodes(parts, limit),
+    unasked: ({ path: rootPath }) => (rootPath === undefined ? 'all' : 'own'),
+    merge: (parts, { limit }) => mergeNodeTrees(parts, limit),
   },
-  run(ground, { path: top, depth, limit }) {
+  run(local, { path: rootPath, depth, limit }) {
     const room = { left: limit }
     const grow = (cell: Cell, levels: number): Branch => {
       room.left--
@@ -81,33 +81,33 @@ export const tree: Verb<TreeInput, Grown> = {
         below.push(grow(child, levels - 1))
       }
       return {
-        ...ground.operator.describe(cell),
+        ...local.operator.describe(cell),
         name: cell.name,
         below,
         left: cell.childCount - below.length,
       }
     }
-    const { guardian, host } = ground.runtime
+    const { guardian, host } = local.runtime
     const branches: Branch[] = []
-    if (top !== undefined) branches.push(grow(actorAt(ground, top), depth))
+    if (rootPath !== undefined) branches.push(grow(actorAt(local, rootPath), depth))
     else {
       for (let root = guardian.firstChild; root !== undefined && room.left > 0; root = root.next)
         branches.push(grow(root, depth))
     }
-    const left = top === undefined ? guardian.childCount - branches.length : 0
-    return { node: ground.name, path: top ?? null, branches, left, total: host.totals.actors }
+    const left = rootPath === undefined ? guardian.childCount - branches.length : 0
+    return { node: local.name, path: rootPath ?? null, branches, left, total: host.totals.actors }
   },
 }
 
 /** Merges the threads' trees, main thread first, up to `limit` actors. */
-export function mergeGrown(parts: readonly Part<Grown>[], limit: number): Grown {
+export function mergeTrees(parts: readonly ThreadResult<TreeResult>[], limit: number): TreeResult {
   const room = { left: limit }
   const branches: Branch[] = []
   let left = 0
-  for (const { data, ...spot } of parts) {
+  for (const { data, ...location } of parts) {
     left += data.left
     for (const branch of data.branches) {
-      if (room.left > 0) branches.push(placedAt(pruned(branch, room), spot))
+      if (room.left > 0) branches.push(placedAt(pruned(branch, room), location))
       else left++
     }
   }
@@ -115,7 +115,7 @@ export function mergeGrown(parts: readonly Part<Grown>[], limit: number): Grown 
   return { node: parts[0]?.data.node ?? '', path: parts[0]?.data.path ?? null, branches, left, total }
 }
 
-function grownInNodes(parts: readonly NodePart<Grown>[], limit: number): Grown {
+function mergeNodeTrees(parts: readonly NodeResult<TreeResult>[], limit: number): TreeResult {
   const room = { left: limit }
   const nodes: NodeCount[] = []
   const branches: Branch[] = []

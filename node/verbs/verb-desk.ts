@@ -2,16 +2,16 @@
 import { Fault } from '../../runtime/fault.ts'
 import { Feed } from './feed.ts'
 import { probes, streamProbes } from './probes.ts'
-import { verbs } from './table.ts'
-import type { Ground } from './ground.ts'
-import type { RecordBatch, VerbOrder } from './verb-order.ts'
+import { adminCommands } from './table.ts'
+import type { ThreadContext } from './ground.ts'
+import type { RecordBatch, CommandRequest } from './verb-order.ts'
 
 /** Maximum records per batch. Batches are pulled, so a stream cannot flood the wire. */
 export const batchRecordsMax = 256
 /** Maximum open streams; equal to the event subscriber limit. */
 export const streamsOpenMax = 64
 /** Maximum concurrent single-result commands. */
-export const verbsRunningMax = 256
+export const commandsRunningMax = 256
 
 /** An open stream. Its feed buffers unfetched records and counts overflow. */
 interface Stream {
@@ -22,20 +22,20 @@ interface Stream {
 }
 
 /** Runs commands by name. */
-export interface VerbRunner {
+export interface CommandRunner {
   /** @returns a JSON-serializable result @throws {Fault} `command-unknown` and the command's faults */
   run(name: string, input: unknown, signal: AbortSignal): unknown
   /** Starts a stream immediately. Throws like `run`. */
   open(name: string, input: unknown, signal: AbortSignal): AsyncIterable<unknown>
 }
 
-export class VerbDesk {
-  readonly #runner: VerbRunner
+export class CommandServer {
+  readonly #runner: CommandRunner
   readonly #streams = new Map<number, Stream>()
   readonly #running = new Map<number, AbortController>()
 
   /** @param runner defaults to running commands in this thread */
-  constructor(ground: Ground, runner: VerbRunner = inThread(ground)) {
+  constructor(local: ThreadContext, runner: CommandRunner = inThread(local)) {
     this.#runner = runner
   }
 
@@ -46,24 +46,25 @@ export class VerbDesk {
   }
 
   /** Handles a request. @throws {Fault} `command-unknown` `streams-full`, and the command's faults */
-  async take(order: VerbOrder): Promise<string> {
-    switch (order.act) {
+  async handle(request: CommandRequest): Promise<string> {
+    switch (request.act) {
       case 'run':
-        return await this.#run(order)
+        return await this.#run(request)
       case 'open':
-        this.#open(order)
+        this.#open(request)
         return ''
       case 'next':
-        return JSON.stringify(await this.#next(order.id))
+        return JSON.stringify(await this.#next(request.id))
       case 'cancel':
-        this.#running.get(order.id)?.abort()
-        this.#end(order.id)
+        this.#running.get(request.id)?.abort()
+        this.#end(request.id)
         return ''
     }
   }
 
-  async #run({ id, name, input }: VerbOrder & { readonly act: 'run' }): Promise<string> {
-    if (this.#running.size >= verbsRunningMax) throw deskFull(name, `${verbsRunningMax} running commands`)
+  async #run({ id, name, input }: CommandRequest & { readonly act: 'run' }): Promise<string> {
+    if (this.#running.size >= commandsRunningMax)
+      throw limitReached(name, `${commandsRunningMax} running commands`)
     const controller = new AbortController()
     this.#running.set(id, controller)
     try {
@@ -73,8 +74,8 @@ export class VerbDesk {
     }
   }
 
-  #open({ id, name, input }: VerbOrder & { readonly act: 'open' }): void {
-    if (this.#streams.size >= streamsOpenMax) throw deskFull(name, `${streamsOpenMax} open streams`)
+  #open({ id, name, input }: CommandRequest & { readonly act: 'open' }): void {
+    if (this.#streams.size >= streamsOpenMax) throw limitReached(name, `${streamsOpenMax} open streams`)
     const controller = new AbortController()
     const stream: Stream = { feed: new Feed(), controller, fault: undefined, dropped: 0 }
     const records = this.#runner.open(name, input, controller.signal)
@@ -104,28 +105,28 @@ export class VerbDesk {
 }
 
 /** The main thread has already validated the input, and runs node-wide commands itself. */
-function inThread(ground: Ground): VerbRunner {
+function inThread(local: ThreadContext): CommandRunner {
   return {
     run(name, input, signal) {
-      const verb = [...verbs, ...probes].find((one) => one.name === name)
-      if (verb === undefined || ('answers' in verb && verb.answers !== 'once')) throw verbUnknown(name)
-      return (verb as RunnableHere).run(ground, input, { signal })
+      const verb = [...adminCommands, ...probes].find((one) => one.name === name)
+      if (verb === undefined || ('answers' in verb && verb.answers !== 'once')) throw commandUnknown(name)
+      return (verb as RunnableHere).run(local, input, { signal })
     },
     open(name, input, signal) {
-      const streams = verbs.filter(({ answers }) => answers === 'stream')
+      const streams = adminCommands.filter(({ answers }) => answers === 'stream')
       const verb = [...streams, ...streamProbes].find((one) => one.name === name)
-      if (verb === undefined) throw verbUnknown(name)
-      return (verb as StreamHere).run(ground, input, { signal })
+      if (verb === undefined) throw commandUnknown(name)
+      return (verb as StreamHere).run(local, input, { signal })
     },
   }
 }
 
 interface RunnableHere {
-  run(ground: Ground, input: unknown, context: { readonly signal: AbortSignal }): unknown
+  run(local: ThreadContext, input: unknown, context: { readonly signal: AbortSignal }): unknown
 }
 
 interface StreamHere {
-  run(ground: Ground, input: unknown, context: { readonly signal: AbortSignal }): AsyncIterable<unknown>
+  run(local: ThreadContext, input: unknown, context: { readonly signal: AbortSignal }): AsyncIterable<unknown>
 }
 
 async function follow(records: AsyncIterable<unknown>, stream: Stream): Promise<void> {
@@ -138,13 +139,13 @@ async function follow(records: AsyncIterable<unknown>, stream: Stream): Promise<
   }
 }
 
-function verbUnknown(name: string): Fault {
+function commandUnknown(name: string): Fault {
   return new Fault('command-unknown', `Cannot run "${name}" in a thread: unknown command`, {
     hint: 'Report this as a bug in Troupe.',
   })
 }
 
-function deskFull(name: string, how: string): Fault {
+function limitReached(name: string, how: string): Fault {
   return new Fault('streams-full', `Cannot start "${name}": this caller already has ${how}`, {
     hint: 'Stop another "tail", "top" or "trace" first.',
   })

@@ -1,7 +1,7 @@
 // The protocol for running admin commands in another thread or node.
 
 /** The caller chooses a unique `id`. Responses are JSON text. */
-export type VerbOrder =
+export type CommandRequest =
   /** Runs a single-result command or probe. The response is its result, or empty for undefined. */
   | { readonly act: 'run'; readonly id: number; readonly name: string; readonly input: unknown }
   /** Opens a stream. The response is empty. */

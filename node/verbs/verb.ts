@@ -1,9 +1,9 @@
 // Types that describe an admin command independently of its front end (console, HTTP or inspector).
 import type { Node } from '../node.ts'
-import type { Across, StreamAcross } from './across.ts'
-import type { Ground } from './ground.ts'
+import type { FanOut, StreamFanOut } from './across.ts'
+import type { ThreadContext } from './ground.ts'
 import type { AnyParameter, Parameters } from './parameter.ts'
-import type { AnyWhere, InMain, StreamWhere, Where } from './where.ts'
+import type { AnyRouting, InMain, StreamRouting, Routing } from './where.ts'
 
 /** `low` reads a few actors · `medium` scans or streams · `high` changes state */
 export type Risk = 'low' | 'medium' | 'high'
@@ -15,7 +15,7 @@ export type Risk = 'low' | 'medium' | 'high'
 export type Role = 'view' | 'trace' | 'operate' | 'admin'
 
 /** Command metadata other than the parameters. */
-export interface Headline {
+export interface CommandMetadata {
   readonly name: string
   /** One imperative sentence. */
   readonly summary: string
@@ -28,16 +28,16 @@ export interface Headline {
 }
 
 /** Metadata and the parameters for input `I`. */
-export interface Signature<I> extends Headline {
+export interface Signature<I> extends CommandMetadata {
   readonly parameters: Parameters<I>
 }
 
 /** A type-erased signature. */
-export interface AnySignature extends Headline {
+export interface AnySignature extends CommandMetadata {
   readonly parameters: Readonly<Record<string, AnyParameter>>
 }
 
-export interface VerbContext {
+export interface CommandContext {
   /** Aborted when the caller cancels. */
   readonly signal: AbortSignal
   /** Receives progress updates. */
@@ -47,7 +47,7 @@ export interface VerbContext {
 }
 
 /** Cluster routing other than by an actor's home. */
-export interface Reach<I, A> {
+export interface ClusterRouting<I, A> {
   /** Enables fan-out through the `node` parameter. */
   readonly across?: A
   /** For a main-thread command: the actor whose node should run it. */
@@ -55,37 +55,37 @@ export interface Reach<I, A> {
 }
 
 /** A command with one JSON-serializable result. It never prints. */
-export interface Verb<I, D> extends Signature<I>, Reach<I, Across<I, D>> {
+export interface AdminCommand<I, D> extends Signature<I>, ClusterRouting<I, FanOut<I, D>> {
   readonly answers: 'once'
   /** Not called on a node without threads. */
-  where(input: I): Where<D>
-  run(ground: Ground, input: I, context: VerbContext): D | Promise<D>
+  where(input: I): Routing<D>
+  run(local: ThreadContext, input: I, context: CommandContext): D | Promise<D>
 }
 
 /** A single-result command that runs in the main thread with access to the whole node. */
-export interface MainVerb<I, D> extends Signature<I>, Reach<I, Across<I, D>> {
+export interface MainThreadCommand<I, D> extends Signature<I>, ClusterRouting<I, FanOut<I, D>> {
   readonly answers: 'once'
   where(input: I): InMain
-  run(node: Node, input: I, context: VerbContext): D | Promise<D>
+  run(node: Node, input: I, context: CommandContext): D | Promise<D>
 }
 
 /** A command that streams records until it reaches a limit or is cancelled. */
-export interface StreamingVerb<I, R> extends Signature<I>, Reach<I, StreamAcross<I, R>> {
+export interface StreamingAdminCommand<I, R> extends Signature<I>, ClusterRouting<I, StreamFanOut<I, R>> {
   readonly answers: 'stream'
   /** Not called on a node without threads. */
-  where(input: I): StreamWhere<R>
+  where(input: I): StreamRouting<R>
   /**
    * Starts immediately. The caller must iterate the result, or its resources leak.
    * @throws {Fault} if the stream cannot start
    */
-  run(ground: Ground, input: I, context: VerbContext): AsyncIterable<R>
+  run(local: ThreadContext, input: I, context: CommandContext): AsyncIterable<R>
 }
 
 /** A type-erased command. Its input must come from `inputOf`. */
-export interface AnyVerb extends AnySignature {
+export interface AnyAdminCommand extends AnySignature {
   readonly answers: 'once' | 'stream'
   readonly across?: unknown
-  where(input: never): AnyWhere
+  where(input: never): AnyRouting
   subject?(input: never): string | undefined
-  run(node: Node, input: never, context: VerbContext): unknown
+  run(node: Node, input: never, context: CommandContext): unknown
 }

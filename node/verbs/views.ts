@@ -1,14 +1,14 @@
 // views: shows the membership history.
-import { clusterOf } from './cluster-of.ts'
+import { requireCluster } from './cluster-of.ts'
 import { count, optionOr } from './parameter.ts'
 import { decisionsMax } from '../../actors/cluster/state/decision.ts'
-import { endedLine } from './ended-line.ts'
-import { happeningOf } from './happening.ts'
+import { departureView } from './ended-line.ts'
+import { eventView } from './happening.ts'
 import { inMain } from './where.ts'
-import type { EndedLine } from './ended-line.ts'
+import type { DepartureView } from './ended-line.ts'
 import type { EventKind } from '../../runtime/event-log.ts'
-import type { Happening } from './happening.ts'
-import type { MainVerb } from './verb.ts'
+import type { EventView } from './happening.ts'
+import type { MainThreadCommand } from './verb.ts'
 
 export interface ViewsInput {
   readonly limit: number
@@ -18,9 +18,9 @@ export interface Views {
   readonly cluster: string
   readonly view: number
   /** Recent departures, oldest first; identical on all nodes. */
-  readonly ended: readonly EndedLine[]
+  readonly ended: readonly DepartureView[]
   /** Recent membership events seen by this node, oldest first. */
-  readonly events: readonly Happening[]
+  readonly events: readonly EventView[]
 }
 
 /** The kinds of events that are about nodes. */
@@ -35,7 +35,7 @@ export const nodeKinds: readonly EventKind[] = [
 
 const viewsDefault = 20
 
-export const views: MainVerb<ViewsInput, Views> = {
+export const views: MainThreadCommand<ViewsInput, Views> = {
   name: 'views',
   summary: 'Show the membership history: recent departures with their reasons, and events seen by this node.',
   details: `The cluster retains the last ${decisionsMax} departures with their evidence. Use "why NODE" for details.`,
@@ -51,7 +51,7 @@ export const views: MainVerb<ViewsInput, Views> = {
   examples: ['views', 'views --limit 100'],
   where: () => inMain,
   run(node, { limit }) {
-    const { facts, id } = clusterOf(node, 'views')
+    const { facts, id } = requireCluster(node, 'views')
     const events = node.runtime.host.events.recent().filter(({ kind }) => nodeKinds.includes(kind))
     return {
       cluster: id,
@@ -59,8 +59,8 @@ export const views: MainVerb<ViewsInput, Views> = {
       ended: facts
         .ended()
         .slice(-limit)
-        .map((ended) => endedLine(facts, ended)),
-      events: [...events].slice(-limit).map((event) => happeningOf(node, event)),
+        .map((ended) => departureView(facts, ended)),
+      events: [...events].slice(-limit).map((event) => eventView(node, event)),
     }
   },
 }

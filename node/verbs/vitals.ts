@@ -2,13 +2,13 @@
 import { memoryUsage } from 'node:process'
 import type { Probe } from './probe.ts'
 
-export interface Vitals {
+export interface ThreadStats {
   readonly actors: number
   /** Heap in use, including garbage. */
   readonly heapMiB: number
 }
 
-export const vitals: Probe<null, Vitals> = {
+export const threadStatsProbe: Probe<null, ThreadStats> = {
   name: 'vitals',
   run: ({ runtime }) => ({
     actors: runtime.host.totals.actors,

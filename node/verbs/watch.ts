@@ -1,14 +1,14 @@
 // watch: waits for an actor to terminate.
 import { Fault } from '../../runtime/fault.ts'
 import { info } from './info.ts'
-import { perform } from './perform.ts'
+import { execute } from './perform.ts'
 import { duration, optionOr, path } from './parameter.ts'
 import { durationText } from './usage.ts'
 import { expired, within } from './within.ts'
 import { inMain } from './where.ts'
 import { refAt } from '../../runtime/ref.ts'
 import type { Exit } from '../../runtime/exit.ts'
-import type { MainVerb } from './verb.ts'
+import type { MainThreadCommand } from './verb.ts'
 
 export interface WatchInput {
   readonly actor: string
@@ -20,7 +20,7 @@ export interface Watched {
   readonly exit: Exit
 }
 
-export const watch: MainVerb<WatchInput, Watched> = {
+export const watch: MainThreadCommand<WatchInput, Watched> = {
   name: 'watch',
   summary: 'Wait for an actor to terminate and show its exit reason.',
   details: 'A restart does not count as termination.',
@@ -34,7 +34,7 @@ export const watch: MainVerb<WatchInput, Watched> = {
   examples: ['watch clicks', 'watch clicks --for 10s'],
   where: () => inMain,
   async run(node, input, { signal }) {
-    const { path: of } = await perform(node, info, { actor: input.actor }, { signal })
+    const { path: of } = await execute(node, info, { actor: input.actor }, { signal })
     const { promise, resolve } = Promise.withResolvers<Exit>()
     // `find` does not know unnamed roots on other nodes, but `info` has confirmed that the actor exists.
     const unwatch = (node.find(of) ?? refAt(node.runtime.host, of)).watch(resolve)

@@ -2,7 +2,7 @@
 import type { Fault } from '../../runtime/fault.ts'
 import type { Node } from '../node.ts'
 import type { Sources } from './source.ts'
-import type { Part } from './spot.ts'
+import type { ThreadResult } from './spot.ts'
 
 /** In the main thread alone. */
 export interface InMain {
@@ -16,9 +16,9 @@ export interface AtHome<D> {
   /** Activate a passivated entity. */
   readonly wakes?: true
   /** Tags the result with its origin. */
-  placed?(part: Part<D>): D
+  placed?(part: ThreadResult<D>): D
   /** Merges the threads' records of an actor that has stopped. */
-  former?(parts: readonly Part<D>[]): D
+  former?(parts: readonly ThreadResult<D>[]): D
   /** Fallback if no actor has the path. */
   otherwise?(node: Node): D | undefined
 }
@@ -29,7 +29,7 @@ export interface InThread<D> {
   readonly id: number
   /** For that thread. */
   readonly input: unknown
-  placed(part: Part<D>): D
+  placed(part: ThreadResult<D>): D
   /** The fault to throw if the thread no longer exists. */
   gone(): Fault
 }
@@ -38,10 +38,10 @@ export interface InThread<D> {
 export interface InAll<D> {
   readonly in: 'all'
   /** Merges the results, which are in slot order. */
-  merge(parts: readonly Part<D>[]): D
+  merge(parts: readonly ThreadResult<D>[]): D
 }
 
-export type Where<D> = InMain | AtHome<D> | InThread<D> | InAll<D>
+export type Routing<D> = InMain | AtHome<D> | InThread<D> | InAll<D>
 
 /** Streams of all threads. */
 export interface StreamsOfAll<R> {
@@ -50,14 +50,17 @@ export interface StreamsOfAll<R> {
 }
 
 /** Routing for a streaming command. */
-export type StreamWhere<R> = InMain | Pick<AtHome<R>, 'in' | 'path' | 'placed'> | StreamsOfAll<R>
+export type StreamRouting<R> = InMain | Pick<AtHome<R>, 'in' | 'path' | 'placed'> | StreamsOfAll<R>
 
 /** A type-erased routing decision. */
-export type AnyWhere = { readonly in: 'main' | 'home' | 'thread' | 'all' }
+export type AnyRouting = { readonly in: 'main' | 'home' | 'thread' | 'all' }
 
 export const inMain: InMain = Object.freeze({ in: 'main' })
 
 /** Routes to the actor's thread if a path is given, otherwise to all threads. */
-export function homeOrAll<D>(path: string | undefined, merge: (parts: readonly Part<D>[]) => D): Where<D> {
+export function homeOrAll<D>(
+  path: string | undefined,
+  merge: (parts: readonly ThreadResult<D>[]) => D,
+): Routing<D> {
   return path === undefined ? { in: 'all', merge } : { in: 'home', path, placed: (part) => merge([part]) }
 }

@@ -1,10 +1,10 @@
 // `why` for a node: membership status, suspicion and past departures.
-import { endedLine } from './ended-line.ts'
+import { departureView } from './ended-line.ts'
 import { explain } from '../../actors/cluster/failure/explain.ts'
-import type { EndedLine } from './ended-line.ts'
+import type { DepartureView } from './ended-line.ts'
 import type { MemberStatus } from '../../actors/cluster/state/member.ts'
 import type { Node } from '../node.ts'
-import type { Opinion } from '../../actors/cluster/failure/opinion.ts'
+import type { Suspicion } from '../../actors/cluster/failure/opinion.ts'
 
 export interface WhyNode {
   /** Distinguishes this from an actor's diagnosis. */
@@ -14,11 +14,11 @@ export interface WhyNode {
   readonly number: number | null
   readonly status: MemberStatus | null
   /** The local node's suspicion, if any. */
-  readonly opinion: Opinion | null
+  readonly opinion: Suspicion | null
   /** The pending decision; empty unless this node is the leader. */
   readonly pending: readonly string[]
   /** Past incarnations, oldest first. */
-  readonly ended: readonly EndedLine[]
+  readonly ended: readonly DepartureView[]
 }
 
 /** Undefined for a name that no node has or had. */
@@ -37,6 +37,6 @@ export function whyNode({ cluster }: Node, name: string): WhyNode | undefined {
     status: member?.status ?? null,
     opinion: opinion ?? null,
     pending: pending === undefined ? [] : explain(pending),
-    ended: ended.map((one) => endedLine(facts, one)),
+    ended: ended.map((one) => departureView(facts, one)),
   }
 }

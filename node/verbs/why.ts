@@ -1,10 +1,10 @@
 // why: diagnoses an actor or a node.
-import { away } from '../../runtime/cell-flags.ts'
+import { detached } from '../../runtime/cell-flags.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { actorUnknown } from './actor-at.ts'
-import { happeningOf } from './happening.ts'
-import { letterOf, letterFrom } from './letter.ts'
+import { eventView } from './happening.ts'
+import { deadLetterView, withThreadId } from './letter.ts'
 import { path } from './parameter.ts'
 import { placedAt } from './spot.ts'
 import { stackHead } from './stack-head.ts'
@@ -14,11 +14,11 @@ import type { Exit } from '../../runtime/exit.ts'
 import type { Fault, FaultRecord } from '../../runtime/fault.ts'
 import type { ActorView } from '../../runtime/inspect.ts'
 import type { Backoff, RestartType, Strategy } from '../../runtime/supervision.ts'
-import type { Happening } from './happening.ts'
-import type { Letter } from './letter.ts'
-import type { Ground } from './ground.ts'
-import type { Part, Placed } from './spot.ts'
-import type { Verb } from './verb.ts'
+import type { EventView } from './happening.ts'
+import type { DeadLetterView } from './letter.ts'
+import type { ThreadContext } from './ground.ts'
+import type { ThreadResult, Placed } from './spot.ts'
+import type { AdminCommand } from './verb.ts'
 import type { WhyNode } from './why-node.ts'
 
 export interface WhyInput {
@@ -31,7 +31,7 @@ export interface LastFault extends FaultRecord {
 }
 
 /** Supervision settings and restart budget usage. */
-export interface Care {
+export interface SupervisionView {
   /** The supervising actor's path; the node's name for a root. */
   readonly supervisor: string
   readonly strategy: Strategy
@@ -52,20 +52,20 @@ export interface Why extends ActorView, Placed {
   readonly exit: Exit | null
   readonly fault: LastFault | null
   /** Null once it has ended. */
-  readonly care: Care | null
+  readonly care: SupervisionView | null
   /** Its last events, the oldest first. */
-  readonly events: readonly Happening[]
+  readonly events: readonly EventView[]
   /** Its last dead letters, the oldest first. */
-  readonly letters: readonly Letter[]
+  readonly letters: readonly DeadLetterView[]
 }
 
 const eventsMax = 20
 const lettersMax = 10
 
 /** Of an actor, or of a node of the cluster. */
-export type Account = Why | WhyNode
+export type Diagnosis = Why | WhyNode
 
-export const why: Verb<WhyInput, Account> = {
+export const why: AdminCommand<WhyInput, Diagnosis> = {
   name: 'why',
   summary: 'Diagnose an actor: show its current activity, last failure, restarts, events and dead letters.',
   details:
@@ -79,49 +79,52 @@ export const why: Verb<WhyInput, Account> = {
   where: ({ actor }) => ({
     in: 'home',
     path: actor,
-    placed: ({ data, ...spot }) => (isOfNode(data) ? data : whyFrom({ data, ...spot })),
+    placed: ({ data, ...location }) => (isOfNode(data) ? data : whyFrom({ data, ...location })),
     former: (parts) =>
-      latest(parts.flatMap(({ data, ...spot }) => (isOfNode(data) ? [] : { data, ...spot }))),
+      latest(parts.flatMap(({ data, ...location }) => (isOfNode(data) ? [] : { data, ...location }))),
     otherwise: (node) => whyNode(node, actor),
   }),
-  run(ground, { actor }) {
-    const cell = ground.runtime.cellAt(actor) ?? ground.operator.former(ground.runtime, actor)
-    if (cell === undefined || actor === '' || (cell.flags & away) !== 0) throw actorUnknown(ground, actor)
-    const { events, deadLetters } = ground.runtime.host
+  run(local, { actor }) {
+    const cell = local.runtime.cellAt(actor) ?? local.operator.former(local.runtime, actor)
+    if (cell === undefined || actor === '' || (cell.flags & detached) !== 0) throw actorUnknown(local, actor)
+    const { events, deadLetters } = local.runtime.host
     const { path: of } = cell
-    const view = ground.operator.describe(cell)
+    const view = local.operator.describe(cell)
     const isGone = view.status === 'ended'
-    const rare = cell.rareIfAny
+    const rare = cell.extrasIfAny
     return {
       ...view,
       exit: isGone ? (rare?.exit ?? { cause: 'stopped' }) : null,
       fault: rare?.lastFault === undefined ? null : faultOf(rare.lastFault),
-      care: isGone ? null : careOf(ground, cell),
+      care: isGone ? null : supervisionView(local, cell),
       events: events
         .recent()
         .filter(({ subject }) => subject.path === of)
         .slice(-eventsMax)
-        .map((event) => happeningOf(ground, event)),
+        .map((event) => eventView(local, event)),
       letters: deadLetters
         .list()
         .filter(({ envelope }) => envelope.to.path === of)
         .slice(-lettersMax)
-        .map((letter) => letterOf(ground, letter)),
+        .map((letter) => deadLetterView(local, letter)),
     }
   },
 }
 
-export function isOfNode(account: Account): account is WhyNode {
+export function isOfNode(account: Diagnosis): account is WhyNode {
   return 'about' in account
 }
 
 /** Tags a diagnosis with its thread. */
-export function whyFrom({ data, ...spot }: Part<Why>): Why {
-  return { ...placedAt(data, spot), letters: data.letters.map((letter) => letterFrom(letter, spot)) }
+export function whyFrom({ data, ...location }: ThreadResult<Why>): Why {
+  return {
+    ...placedAt(data, location),
+    letters: data.letters.map((letter) => withThreadId(letter, location)),
+  }
 }
 
 /** Picks the diagnosis with the newest event when several threads have a record of a stopped actor. */
-export function latest(parts: readonly Part<Why>[]): Why {
+export function latest(parts: readonly ThreadResult<Why>[]): Why {
   const [last] = parts.toSorted((a, b) => (lastAt(a.data) < lastAt(b.data) ? 1 : -1))
   invariant(last !== undefined, 'Expected a diagnosis from at least one thread')
   return whyFrom(last)
@@ -135,13 +138,13 @@ function faultOf(fault: Fault): LastFault {
   return { ...fault.toJSON(), stack: stackHead(fault.cause ?? fault).map((line) => escapeText(line, 300)) }
 }
 
-function careOf(ground: Ground, cell: Cell): Care | null {
-  const outlook = ground.operator.outlook(cell)
+function supervisionView(local: ThreadContext, cell: Cell): SupervisionView | null {
+  const outlook = local.operator.supervisionStatus(cell)
   if (outlook === undefined) return null
   const { supervision, child, spent, left, attempt } = outlook
   const above = cell.parent?.path ?? ''
   return {
-    supervisor: above === '' ? ground.name : above,
+    supervisor: above === '' ? local.name : above,
     strategy: supervision.strategy,
     intensity: supervision.intensity,
     periodMs: supervision.periodMs,

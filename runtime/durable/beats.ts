@@ -1,38 +1,38 @@
 // Schedules an incarnation's durable timers by wall time. Each firing is a message from the actor to itself.
-import { afterBeat, afterSleep } from './catch-up.ts'
-import { away, closed, down, ended } from '../cell-flags.ts'
-import { beatIn, beatName } from './reserved.ts'
+import { afterFiring, afterActivation } from './catch-up.ts'
+import { detached, closed, down, ended } from '../cell-flags.ts'
+import { parseReminder, reminderName } from './reserved.ts'
 import { deliver, drop } from '../router.ts'
-import { Duty } from './duty.ts'
+import { DeliveryReceipt } from './duty.ts'
 import { Envelope } from '../envelope.ts'
 import { inboxOf } from './inbox.ts'
-import type { BeatBox, DurableLife, Staged } from './durable-life.ts'
+import type { ReminderHandler, DurableContext, Staged } from './durable-life.ts'
 import type { Cell } from '../cell.ts'
 import type { DurableTimer } from './duties.ts'
 import type { Mark } from './duty.ts'
 import type { TimerEntry } from '../timer-queue.ts'
 
 /** Longest interval between wall-clock checks, since the monotonic clock does not follow adjustments. */
-const lookMs = 60_000
+const clockCheckMs = 60_000
 /** Retry delay after a firing could not be committed. */
 const retryMs = 1_000
 
 /** A firing that is queued, or was dropped from the mailbox. */
-interface SentBeat {
+interface PendingFiring {
   readonly dueMs: number
   readonly atMs: number
 }
 
-export class Beats implements TimerEntry, BeatBox {
+export class Reminders implements TimerEntry, ReminderHandler {
   dueMs = 0
   seq = 0
   heapIndex = -1
   readonly #cell: Cell
-  readonly #durable: DurableLife
-  readonly #sent = new Map<string, SentBeat>()
+  readonly #durable: DurableContext
+  readonly #sent = new Map<string, PendingFiring>()
   #notBeforeMs = -Infinity
 
-  constructor(cell: Cell, durable: DurableLife) {
+  constructor(cell: Cell, durable: DurableContext) {
     this.#cell = cell
     this.#durable = durable
   }
@@ -43,12 +43,12 @@ export class Beats implements TimerEntry, BeatBox {
   }
 
   /** Applies the `skip` policy at activation; the changes commit with the start hooks. */
-  wake(): void {
+  skipMissed(): void {
     const nowMs = this.#cell.host.clock.wall()
     for (const timer of this.#durable.duties.timers.values()) {
-      const next = afterSleep(timer, nowMs)
+      const next = afterActivation(timer, nowMs)
       if (next.skipped === 0) continue
-      this.count(next.skipped)
+      this.countSkipped(next.skipped)
       const { timers = [] } = this.#durable.stage()
       timers.push(next.timer ?? { key: timer.key })
       this.#durable.stage().timers = timers
@@ -62,9 +62,10 @@ export class Beats implements TimerEntry, BeatBox {
     timers.remove(this)
     const wallMs = clock.wall()
     let nextMs = Infinity
-    for (const timer of this.#durable.duties.timers.values()) nextMs = Math.min(nextMs, this.#lookAt(timer))
+    for (const timer of this.#durable.duties.timers.values())
+      nextMs = Math.min(nextMs, this.#nextCheckMs(timer))
     if (nextMs === Infinity) return
-    const waitMs = Math.min(lookMs, Math.max(0, nextMs - wallMs))
+    const waitMs = Math.min(clockCheckMs, Math.max(0, nextMs - wallMs))
     timers.add(this, Math.max(this.#notBeforeMs, clock.now() + waitMs))
   }
 
@@ -74,14 +75,17 @@ export class Beats implements TimerEntry, BeatBox {
 
   due(): void {
     const cell = this.#cell
-    if (cell.rareIfAny?.durable !== this.#durable || (cell.flags & (away | closed | down | ended)) !== 0)
+    if (
+      cell.extrasIfAny?.durable !== this.#durable ||
+      (cell.flags & (detached | closed | down | ended)) !== 0
+    )
       return
     const wallMs = cell.host.clock.wall()
     for (const timer of this.#durable.duties.timers.values()) {
-      if (this.#lookAt(timer) > wallMs) continue
+      if (this.#nextCheckMs(timer) > wallMs) continue
       const { key, dueMs } = timer
       this.#sent.set(key, { dueMs, atMs: wallMs })
-      deliver(cell, new Envelope(cell, beatName, { key, dueMs }, cell, undefined))
+      deliver(cell, new Envelope(cell, reminderName, { key, dueMs }, cell, undefined))
     }
     this.arm()
   }
@@ -89,26 +93,30 @@ export class Beats implements TimerEntry, BeatBox {
   /** Unwraps a firing into its user message, unless it is stale. */
   take(outer: Envelope): Envelope | 'taken' | 'dropped' {
     const cell = this.#cell
-    const beat = beatIn(outer.payload)
-    if (beat === undefined) {
+    const firing = parseReminder(outer.payload)
+    if (firing === undefined) {
       drop(cell, outer, 'message-unknown')
       return 'dropped'
     }
-    const timer = this.#durable.duties.timers.get(beat.key)
-    if (timer === undefined || timer.dueMs !== beat.dueMs) {
-      this.forget(beat.key, beat.dueMs)
+    const timer = this.#durable.duties.timers.get(firing.key)
+    if (timer === undefined || timer.dueMs !== firing.dueMs) {
+      this.forget(firing.key, firing.dueMs)
       return 'taken'
     }
-    const duty = new Duty(cell, new BeatMark(this, this.#durable, timer), inboxOf(cell).tries)
-    return new Envelope(cell, timer.name, timer.payload, cell, duty)
+    const receipt = new DeliveryReceipt(
+      cell,
+      new ReminderMark(this, this.#durable, timer),
+      inboxOf(cell).tries,
+    )
+    return new Envelope(cell, timer.name, timer.payload, cell, receipt)
   }
 
-  count(skipped: number): void {
+  countSkipped(skipped: number): void {
     this.#cell.host.totals.timerBeatsSkipped += skipped
   }
 
-  nextOf(timer: DurableTimer): ReturnType<typeof afterBeat> {
-    return afterBeat(timer, this.#cell.host.clock.wall())
+  nextOf(timer: DurableTimer): ReturnType<typeof afterFiring> {
+    return afterFiring(timer, this.#cell.host.clock.wall())
   }
 
   /** Removes a firing from the pending set. */
@@ -116,7 +124,7 @@ export class Beats implements TimerEntry, BeatBox {
     if (this.#sent.get(key)?.dueMs === dueMs) this.#sent.delete(key)
   }
 
-  again(key: string, dueMs: number): void {
+  retry(key: string, dueMs: number): void {
     this.forget(key, dueMs)
     this.#notBeforeMs = this.#cell.host.clock.now() + retryMs
     this.arm()
@@ -129,28 +137,28 @@ export class Beats implements TimerEntry, BeatBox {
   }
 
   /** A queued firing is rechecked only in case the mailbox dropped it. */
-  #lookAt({ key, dueMs }: DurableTimer): number {
+  #nextCheckMs({ key, dueMs }: DurableTimer): number {
     const sent = this.#sent.get(key)
-    return sent?.dueMs === dueMs ? sent.atMs + lookMs : dueMs
+    return sent?.dueMs === dueMs ? sent.atMs + clockCheckMs : dueMs
   }
 }
 
-class BeatMark implements Mark {
+class ReminderMark implements Mark {
   readonly key: string
-  readonly #beats: Beats
-  readonly #durable: DurableLife
+  readonly #beats: Reminders
+  readonly #durable: DurableContext
   readonly #timer: DurableTimer
-  readonly #next: ReturnType<typeof afterBeat>
+  readonly #next: ReturnType<typeof afterFiring>
 
-  constructor(beats: Beats, durable: DurableLife, timer: DurableTimer) {
+  constructor(beats: Reminders, durable: DurableContext, timer: DurableTimer) {
     this.#beats = beats
     this.#durable = durable
     this.#timer = timer
     this.#next = beats.nextOf(timer)
-    this.key = `${beatName} ${timer.key} ${timer.dueMs}`
+    this.key = `${reminderName} ${timer.key} ${timer.dueMs}`
   }
 
-  get isKept(): boolean {
+  get isRecorded(): boolean {
     return this.#durable.duties.timers.get(this.#timer.key)?.dueMs !== this.#timer.dueMs
   }
 
@@ -158,16 +166,16 @@ class BeatMark implements Mark {
     ;(staged.timers ??= []).push(this.#next.timer ?? { key: this.#timer.key })
   }
 
-  keep(): void {
+  recordInMemory(): void {
     // Only durable actors have such timers.
   }
 
   done(): void {
     this.#beats.forget(this.#timer.key, this.#timer.dueMs)
-    this.#beats.count(this.#next.skipped)
+    this.#beats.countSkipped(this.#next.skipped)
   }
 
   failed(): void {
-    this.#beats.again(this.#timer.key, this.#timer.dueMs)
+    this.#beats.retry(this.#timer.key, this.#timer.dueMs)
   }
 }

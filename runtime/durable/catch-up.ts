@@ -5,13 +5,13 @@ import type { DurableTimer } from './duties.ts'
 export const catchUpBeatsMax = 1_000
 
 /** `timer` is undefined if the timer has finished. */
-export interface NextBeat {
+export interface NextFiring {
   readonly timer: DurableTimer | undefined
   readonly skipped: number
 }
 
 /** Advances at a fixed rate, aligned with the first firing. */
-export function afterBeat(timer: DurableTimer, nowMs: number): NextBeat {
+export function afterFiring(timer: DurableTimer, nowMs: number): NextFiring {
   const { periodMs, dueMs } = timer
   if (periodMs === undefined) return { timer: undefined, skipped: 0 }
   const missed = Math.floor(Math.max(0, nowMs - dueMs) / periodMs)
@@ -20,7 +20,7 @@ export function afterBeat(timer: DurableTimer, nowMs: number): NextBeat {
 }
 
 /** Drops overdue firings under `skip`; other policies are unaffected. */
-export function afterSleep(timer: DurableTimer, nowMs: number): NextBeat {
+export function afterActivation(timer: DurableTimer, nowMs: number): NextFiring {
   const { periodMs, dueMs, catchUp } = timer
   if (catchUp !== 'skip' || dueMs > nowMs) return { timer, skipped: 0 }
   if (periodMs === undefined) return { timer: undefined, skipped: 1 }

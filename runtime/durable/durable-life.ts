@@ -1,7 +1,7 @@
 // The kernel's interface to an incarnation's persistence.
 import type { Claim, Journal } from '../journal.ts'
 import type { Commit, CommitCodec, JournalEvent } from '../commit.ts'
-import type { Duties } from './duties.ts'
+import type { DeliveryState } from './duties.ts'
 import type { Envelope } from '../envelope.ts'
 import type { Fault } from '../fault.ts'
 
@@ -28,18 +28,18 @@ export type Staged = {
 } & { sender?: string }
 
 /** A sender's highest handled sequence number. */
-export type HandledLetters = NonNullable<Commit['handled']>[number]
+export type HandledMark = NonNullable<Commit['handled']>[number]
 
 /** Receiver state for reliable messages; survives restarts. */
-export interface LetterBook {
+export interface ReliableInbox {
   /** No acknowledgements are pending. */
   readonly isQuiet: boolean
   /** Captures a non-durable actor's deduplication marks for a move. */
-  capture(): readonly HandledLetters[]
+  capture(): readonly HandledMark[]
 }
 
 /** Sender state for reliable messages. */
-export interface LetterBox {
+export interface ReliableOutbox {
   /** Unacknowledged messages, including uncommitted ones. */
   readonly count: number
   /**
@@ -54,14 +54,14 @@ export interface LetterBox {
 }
 
 /** The durable timers of an actor. */
-export interface BeatBox {
+export interface ReminderHandler {
   /** Handles a firing; see `dispatchSystemMessage`. */
   take(outer: Envelope): Envelope | 'taken' | 'dropped'
 }
 
-export interface DurableLife {
-  readonly letters: LetterBox
-  readonly beats: BeatBox
+export interface DurableContext {
+  readonly outbox: ReliableOutbox
+  readonly reminders: ReminderHandler
   /** No reliable messages or timer firings are pending. */
   readonly isQuiet: boolean
   /** The running handler needs a final commit, regardless of earlier ones. */
@@ -69,9 +69,9 @@ export interface DurableLife {
   /** Sequence number of the last durable, applied record. */
   readonly seq: number
   readonly epoch: number
-  readonly duties: Duties
+  readonly duties: DeliveryState
   /** Set if the actor must restart: a commit has an unknown outcome or cannot be applied. */
-  readonly spoilt: Fault | undefined
+  readonly fatalFault: Fault | undefined
   /** Returns the mutable changes for the next commit. */
   stage(): Staged
   readonly staged: Staged | undefined
@@ -97,10 +97,10 @@ export interface DurableLife {
   capture(): CapturedDurable
 }
 
-export function endDurableLife({
+export function releaseDurableContext({
   rareIfAny,
 }: {
-  readonly rareIfAny: { durable: DurableLife | undefined } | undefined
+  readonly rareIfAny: { durable: DurableContext | undefined } | undefined
 }): void {
   if (rareIfAny?.durable === undefined) return
   rareIfAny.durable.release()

@@ -1,11 +1,11 @@
 // Starts and cancels durable timers as part of the actor's next commit.
-import { cancelTick } from '../tick.ts'
-import { checkRunning } from './running.ts'
+import { cancelTimer } from '../tick.ts'
+import { checkInHandler } from './running.ts'
 import { Fault } from '../fault.ts'
 import type { CatchUp } from '../commit.ts'
 import type { Cell } from '../cell.ts'
-import type { DurableLife } from './durable-life.ts'
-import type { TickMessage, TickTime } from '../tick.ts'
+import type { DurableContext } from './durable-life.ts'
+import type { TimerMessage, TimerSchedule } from '../tick.ts'
 
 /** Durable timers per actor; each commit scans them all. */
 export const durableTimersMax = 1_000
@@ -20,18 +20,18 @@ const catchUps: ReadonlySet<unknown> = new Set(['skip', 'once', 'each'])
  */
 export function startDurableTimer(
   cell: Cell,
-  message: TickMessage,
-  time: TickTime,
+  message: TimerMessage,
+  time: TimerSchedule,
   catchUp: CatchUp = 'once',
 ): void {
   const attempt = `Cannot start durable timer "${message.key}" of "${cell.path}"`
-  const durable = cell.rareIfAny?.durable
+  const durable = cell.extrasIfAny?.durable
   if (durable === undefined) {
     throw new Fault('actor-volatile', `${attempt}: its definition has neither events nor durable`, {
       hint: 'Leave durable out, or make the definition durable.',
     })
   }
-  checkRunning(cell, attempt)
+  checkInHandler(cell, attempt)
   checkMessage(cell, attempt, message)
   checkTime(attempt, time, catchUp)
   const { duties } = durable
@@ -46,28 +46,28 @@ export function startDurableTimer(
   const dueMs = cell.host.clock.wall() + time.delayMs
   const timer = { key, name, payload, dueMs, periodMs: time.periodMs, catchUp }
   cell.host.durability?.codec.encode({ timers: [timer] }, `start durable timer "${key}" of "${cell.path}"`)
-  cancelTick(cell, key)
+  cancelTimer(cell, key)
   const staged = durable.stage()
   ;(staged.timers ??= []).push(timer)
 }
 
 /** Returns whether the timer existed. */
 export function cancelDurableTimer(cell: Cell, key: string): boolean {
-  const durable = cell.rareIfAny?.durable
+  const durable = cell.extrasIfAny?.durable
   if (durable === undefined || !hasTimer(durable, key)) return false
-  checkRunning(cell, `Cannot cancel durable timer "${key}" of "${cell.path}"`)
+  checkInHandler(cell, `Cannot cancel durable timer "${key}" of "${cell.path}"`)
   const staged = durable.stage()
   ;(staged.timers ??= []).push({ key })
   return true
 }
 
-function hasTimer({ duties, ahead, staged }: DurableLife, key: string): boolean {
+function hasTimer({ duties, ahead, staged }: DurableContext, key: string): boolean {
   const changes = [...ahead, ...(staged === undefined ? [] : [staged])].flatMap(({ timers = [] }) => timers)
   const last = changes.findLast((change) => change.key === key)
   return last === undefined ? duties.timers.has(key) : last.name !== undefined
 }
 
-function checkMessage(cell: Cell, attempt: string, { key, name }: TickMessage): void {
+function checkMessage(cell: Cell, attempt: string, { key, name }: TimerMessage): void {
   if (typeof key !== 'string' || key === '') {
     throw new Fault('timer-invalid', `${attempt}: its key is not a non-empty string`, {
       hint: 'Pass a non-empty string as the key.',
@@ -79,7 +79,7 @@ function checkMessage(cell: Cell, attempt: string, { key, name }: TickMessage): 
   })
 }
 
-function checkTime(attempt: string, { delayMs, periodMs }: TickTime, catchUp: unknown): void {
+function checkTime(attempt: string, { delayMs, periodMs }: TimerSchedule, catchUp: unknown): void {
   const min = periodMs === undefined ? 0 : 1
   const ms = periodMs ?? delayMs
   if (!(ms >= min && ms <= durableDelayMsMax)) {

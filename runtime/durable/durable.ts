@@ -1,15 +1,15 @@
 // Appends an incarnation's commits in order and applies each once it is durable.
 import { appliedTo } from './replay.ts'
-import { Beats } from './beats.ts'
-import { committing, down, ended, halting, restless } from '../cell-flags.ts'
+import { Reminders } from './beats.ts'
+import { committing, down, ended, halting, quiescePending } from '../cell-flags.ts'
 import { Fault } from '../fault.ts'
 import { Outbox } from './outbox.ts'
 import { RecordWriter } from './record-writer.ts'
 import { Staging } from './staging.ts'
 import type { Cell } from '../cell.ts'
-import type { CapturedDurable, Durability, DurableLife, Staged } from './durable-life.ts'
+import type { CapturedDurable, Durability, DurableContext, Staged } from './durable-life.ts'
 import type { Commit, JournalEvent } from '../commit.ts'
-import type { Duties } from './duties.ts'
+import type { DeliveryState } from './duties.ts'
 import type { RecordKind } from '../journal.ts'
 import type { ReplayOf } from './replay.ts'
 
@@ -22,8 +22,8 @@ interface Appended {
   readonly staged: Staged | undefined
 }
 
-export class Durable implements DurableLife {
-  readonly duties: Duties
+export class Durable implements DurableContext {
+  readonly duties: DeliveryState
   seq: number
   readonly epoch: number
   readonly #cell: Cell
@@ -31,26 +31,26 @@ export class Durable implements DurableLife {
   readonly #of: ReplayOf
   /** Sequence number of the last appended record. */
   #nextSeq: number
-  #underWay = 0
+  #inFlight = 0
   readonly #staging: Staging
-  #letters: Outbox | undefined = undefined
-  #beats: Beats | undefined = undefined
+  #outbox: Outbox | undefined = undefined
+  #reminders: Reminders | undefined = undefined
   #snapshotSeq: number
   #wakeMs: number
   /** A rejected append; later ones fail with it until all in flight have completed. */
   #refused: Fault | undefined = undefined
   /** A commit has an unknown outcome or cannot be applied, so the actor must recover. */
-  #spoilt: Fault | undefined = undefined
+  #fatalFault: Fault | undefined = undefined
   /** The handler has returned; a failed unawaited write now fails the handler. */
   #isSettling = false
-  #unheard: Fault | undefined = undefined
+  #unobservedFault: Fault | undefined = undefined
   /** A failed save, after which the in-memory state differs from the journal. */
   #lostState: Fault | undefined = undefined
-  #isOver = false
+  #isReleased = false
   readonly #waiting: (() => void)[] = []
   isHeld = false
 
-  constructor(cell: Cell, durability: Durability, captured: CapturedDurable, duties: Duties) {
+  constructor(cell: Cell, durability: Durability, captured: CapturedDurable, duties: DeliveryState) {
     this.#cell = cell
     this.#writer = new RecordWriter(cell, durability, captured.epoch)
     this.#of = { definition: cell.definition, id: this.#writer.id }
@@ -63,8 +63,8 @@ export class Durable implements DurableLife {
     this.#wakeMs = captured.wakeMs
   }
 
-  get spoilt(): Fault | undefined {
-    return this.#spoilt
+  get fatalFault(): Fault | undefined {
+    return this.#fatalFault
   }
 
   get staged(): Staged | undefined {
@@ -75,23 +75,23 @@ export class Durable implements DurableLife {
     return this.#staging.ahead
   }
 
-  get letters(): Outbox {
-    this.#letters ??= new Outbox(this.#cell, this)
-    return this.#letters
+  get outbox(): Outbox {
+    this.#outbox ??= new Outbox(this.#cell, this)
+    return this.#outbox
   }
 
-  get beats(): Beats {
-    this.#beats ??= new Beats(this.#cell, this)
-    return this.#beats
+  get reminders(): Reminders {
+    this.#reminders ??= new Reminders(this.#cell, this)
+    return this.#reminders
   }
 
   get isQuiet(): boolean {
-    return this.duties.lettersCount === 0 && (this.#beats?.isQuiet ?? true)
+    return this.duties.unackedCount === 0 && (this.#reminders?.isQuiet ?? true)
   }
 
   start(): void {
-    if (this.duties.letters.size > 0) this.letters.start()
-    if (this.duties.timers.size > 0) this.beats.arm()
+    if (this.duties.unacked.size > 0) this.outbox.start()
+    if (this.duties.timers.size > 0) this.reminders.arm()
   }
 
   stage(): Staged {
@@ -111,7 +111,7 @@ export class Durable implements DurableLife {
   }
 
   forget(): Promise<void> {
-    this.#letters?.renew()
+    this.#outbox?.renew()
     return this.#append('end', {}, undefined)
   }
 
@@ -122,22 +122,22 @@ export class Durable implements DurableLife {
       const kind = this.#cell.definition.keepsState ? 'whole' : 'commit'
       void this.#append(kind, kind === 'whole' ? this.#whole(staged) : staged, staged)
     }
-    if (this.#underWay > 0) await new Promise<void>((resolve) => this.#waiting.push(resolve))
+    if (this.#inFlight > 0) await new Promise<void>((resolve) => this.#waiting.push(resolve))
     this.#isSettling = false
     // Otherwise a later save would persist the changed state without the changes staged with it.
-    if (hasFailed || this.#unheard !== undefined) this.#spoilt ??= this.#lostState
+    if (hasFailed || this.#unobservedFault !== undefined) this.#fatalFault ??= this.#lostState
     this.#lostState = undefined
-    const fault = this.#spoilt ?? this.#unheard
-    this.#unheard = undefined
+    const fault = this.#fatalFault ?? this.#unobservedFault
+    this.#unobservedFault = undefined
     this.#staging.clear()
-    this.#calm()
+    this.#clearCommitting()
     if (fault !== undefined) throw fault
   }
 
   snapshot(recordsMin: number = 1): void {
     const { definition } = this.#cell
     if (this.seq - this.#snapshotSeq < recordsMin || definition.keepsState) return
-    if (this.#isOver || this.#spoilt !== undefined) return
+    if (this.#isReleased || this.#fatalFault !== undefined) return
     // Retain the previous snapshot and later events as a fallback if this one is damaged.
     const keepFrom = definition.spec.snapshots?.deletesEvents === true ? this.#snapshotSeq : undefined
     const commit = { state: this.#state, ...this.duties.capture() }
@@ -153,9 +153,9 @@ export class Durable implements DurableLife {
   }
 
   release(): void {
-    this.#isOver = true
-    this.#letters?.stop()
-    this.#beats?.stop()
+    this.#isReleased = true
+    this.#outbox?.stop()
+    this.#reminders?.stop()
     this.#writer.release()
   }
 
@@ -180,13 +180,13 @@ export class Durable implements DurableLife {
 
   #takeStaged(): Staged | undefined {
     // After a rejection, append nothing until the writes in flight have drained.
-    if ((this.#spoilt ?? this.#refused) !== undefined) return undefined
-    return this.#staging.take(this.#letters)
+    if ((this.#fatalFault ?? this.#refused) !== undefined) return undefined
+    return this.#staging.take(this.#outbox)
   }
 
   /** @param staged the commit's delivery-state changes */
   #append(kind: RecordKind, commit: Commit, staged: Staged | undefined): Promise<void> {
-    const refusal = this.#spoilt ?? this.#refused
+    const refusal = this.#fatalFault ?? this.#refused
     if (refusal !== undefined) return this.#refusal(refusal)
     const seq = this.#nextSeq + 1
     const wakeMs = this.#wakeMsAfter(staged)
@@ -214,7 +214,7 @@ export class Durable implements DurableLife {
     if (staged !== undefined) this.#staging.ahead.push(staged)
     this.#wakeMs = kind === 'end' ? Infinity : wakeMs
     this.#nextSeq = seq
-    this.#underWay++
+    this.#inFlight++
     this.#cell.flags |= committing
     return promise
   }
@@ -227,7 +227,7 @@ export class Durable implements DurableLife {
 
   /** Returns a rejected promise that cannot cause an unhandled rejection. */
   #refusal(fault: Fault): Promise<void> {
-    const refused = Promise.reject(this.#heard(fault))
+    const refused = Promise.reject(this.#recordFault(fault))
     refused.catch(ignore)
     return refused
   }
@@ -236,31 +236,32 @@ export class Durable implements DurableLife {
   #ended(appended: Appended, failure: Fault | undefined): Fault | undefined {
     if (appended.staged !== undefined) this.#staging.ended(failure !== undefined)
     this.#done(appended, failure)
-    const why = failure ?? this.#spoilt
-    return why === undefined ? undefined : this.#heard(why)
+    const why = failure ?? this.#fatalFault
+    return why === undefined ? undefined : this.#recordFault(why)
   }
 
   /** Saves a fault for `settle`, since a finished handler cannot observe it. */
-  #heard(fault: Fault): Fault {
+  #recordFault(fault: Fault): Fault {
     if (this.#cell.definition.keepsState) this.#lostState ??= fault
-    if (this.#isSettling) this.#unheard ??= fault
+    if (this.#isSettling) this.#unobservedFault ??= fault
     return fault
   }
 
   #done({ seq, kind, commit, staged }: Appended, fault: Fault | undefined): void {
-    this.#underWay--
-    if (this.#isOver) return
+    this.#inFlight--
+    if (this.#isReleased) return
     if (fault !== undefined) {
       // The stored wake time is now unknown.
       this.#wakeMs = Number.NaN
       // Sequence numbers are consecutive, so a conflict without an earlier rejection means another writer.
       const isOthers = fault.code === 'journal-conflict' && this.#refused === undefined
-      if (fault.outcome === 'unknown' || fault.code === 'journal-fenced' || isOthers) this.#spoilt ??= fault
+      if (fault.outcome === 'unknown' || fault.code === 'journal-fenced' || isOthers)
+        this.#fatalFault ??= fault
       else this.#refused ??= fault
       return
     }
     // After a record fails to apply, later ones would see the wrong state.
-    if (this.#spoilt !== undefined) return
+    if (this.#fatalFault !== undefined) return
     if (kind === 'end') {
       this.duties.clear()
       // The state still reflects deleted events, so this incarnation must not snapshot.
@@ -277,7 +278,11 @@ export class Durable implements DurableLife {
     try {
       for (const event of events ?? noEvents) cell.state = appliedTo(cell.state, this.#of, seq, event)
     } catch (error) {
-      this.#spoilt = Fault.wrap(error, 'event-failed', `Cannot apply record ${seq} to "${this.#writer.id}"`)
+      this.#fatalFault = Fault.wrap(
+        error,
+        'event-failed',
+        `Cannot apply record ${seq} to "${this.#writer.id}"`,
+      )
       return
     } finally {
       host.hooks--
@@ -285,32 +290,32 @@ export class Durable implements DurableLife {
     this.seq = seq
     if (staged === undefined) return
     this.duties.apply(staged)
-    if (staged.sent !== undefined || staged.arrived !== undefined) this.letters.applied(staged)
-    if (staged.timers !== undefined) this.beats.arm()
+    if (staged.sent !== undefined || staged.arrived !== undefined) this.outbox.applied(staged)
+    if (staged.timers !== undefined) this.reminders.arm()
   }
 
   #drained(): void {
-    if (this.#underWay > 0) return
+    if (this.#inFlight > 0) return
     this.#refused = undefined
     this.#nextSeq = this.seq
-    if (this.#waiting.length === 0) this.#calm()
+    if (this.#waiting.length === 0) this.#clearCommitting()
     else for (const run of this.#waiting.splice(0)) run()
-    if (this.#spoilt !== undefined && !this.#isOver) this.#failIfIdle(this.#spoilt)
+    if (this.#fatalFault !== undefined && !this.#isReleased) this.#failIfIdle(this.#fatalFault)
   }
 
-  #calm(): void {
-    const isStill = this.#underWay === 0 && this.#staging.isEmpty
-    if (!isStill || this.#spoilt !== undefined || this.isHeld) return
+  #clearCommitting(): void {
+    const isIdle = this.#inFlight === 0 && this.#staging.isEmpty
+    if (!isIdle || this.#fatalFault !== undefined || this.isHeld) return
     const cell = this.#cell
     cell.flags &= ~committing
-    if ((cell.flags & restless) !== 0) cell.host.pauses?.stirred(cell)
+    if ((cell.flags & quiescePending) !== 0) cell.host.quiescence?.stateChanged(cell)
   }
 
   /** Restarts the actor when no handler is waiting to observe the fault. */
   #failIfIdle(fault: Fault): void {
     const cell = this.#cell
     if (cell.isBusy || (cell.flags & (down | halting | ended)) !== 0) return
-    cell.rare.lastFault = fault
+    cell.extras.lastFault = fault
     cell.host.events.emit('failed', cell, fault)
     cell.flags |= down
     cell.host.supervision.failed(cell, fault, 'restart')

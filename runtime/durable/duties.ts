@@ -1,5 +1,5 @@
 // Delivery state rebuilt from commits: durable timers, unacknowledged messages, deduplication marks and cached replies.
-import type { Commit, Letter, TimerChange } from '../commit.ts'
+import type { Commit, ReliableMessage, TimerChange } from '../commit.ts'
 
 /** Idempotency keys retained per actor; the oldest is evicted first. */
 export const repliesMax = 1_000
@@ -13,24 +13,24 @@ export interface Handled {
   readonly upTo: number
 }
 
-export class Duties {
+export class DeliveryState {
   /** This actor's sender id, chosen at its first reliable send. */
   sender: string | undefined = undefined
   // Allocated lazily: most actors need none, and five empty maps would dominate their memory.
   #timers: Map<string, DurableTimer> | undefined = undefined
-  #letters: Map<string, Letter[]> | undefined = undefined
+  #unacked: Map<string, ReliableMessage[]> | undefined = undefined
   #lastNumbers: Map<string, number> | undefined = undefined
   #handled: Map<string, Handled> | undefined = undefined
   #replies: Map<string, { readonly reply?: unknown }> | undefined = undefined
-  #lettersCount = 0
+  #unackedCount = 0
 
   get timers(): ReadonlyMap<string, DurableTimer> {
     return this.#timers ?? nothing
   }
 
   /** Unacknowledged messages by receiver, in sequence order. */
-  get letters(): ReadonlyMap<string, readonly Letter[]> {
-    return this.#letters ?? nothing
+  get unacked(): ReadonlyMap<string, readonly ReliableMessage[]> {
+    return this.#unacked ?? nothing
   }
 
   /** The last sequence number per receiver. */
@@ -57,26 +57,26 @@ export class Duties {
     )
   }
 
-  copy(): Duties {
-    const copy = new Duties()
+  copy(): DeliveryState {
+    const copy = new DeliveryState()
     copy.apply(this.capture())
     return copy
   }
 
   clear(): void {
     this.sender = undefined
-    this.#timers = this.#letters = this.#lastNumbers = this.#handled = this.#replies = undefined
-    this.#lettersCount = 0
+    this.#timers = this.#unacked = this.#lastNumbers = this.#handled = this.#replies = undefined
+    this.#unackedCount = 0
   }
 
   /** Unix time at which the actor must be active after these commits: 0 for now, Infinity for never. */
   wakeMsAfter(commits: readonly Commit[]): number {
-    if (commits.length === 0 && this.timers.size === 0 && this.letters.size === 0) return Infinity
+    if (commits.length === 0 && this.timers.size === 0 && this.unacked.size === 0) return Infinity
     if (commits.some(({ sent }) => sent !== undefined && sent.length > 0)) return 0
-    if (this.letters.size > 0) {
+    if (this.unacked.size > 0) {
       const arrived = new Map(commits.flatMap((commit) => commit.arrived ?? []))
-      for (const [to, letters] of this.letters)
-        if ((letters.at(-1)?.number ?? 0) > (arrived.get(to) ?? 0)) return 0
+      for (const [to, messages] of this.unacked)
+        if ((messages.at(-1)?.number ?? 0) > (arrived.get(to) ?? 0)) return 0
     }
     const changes = commits.flatMap((commit) => commit.timers ?? [])
     if (this.timers.size === 0 && changes.length === 0) return Infinity
@@ -90,8 +90,8 @@ export class Duties {
     return wakeMs
   }
 
-  get lettersCount(): number {
-    return this.#lettersCount
+  get unackedCount(): number {
+    return this.#unackedCount
   }
 
   apply(commit: Commit): void {
@@ -100,7 +100,7 @@ export class Duties {
       else (this.#timers ??= new Map()).set(timer.key, timer)
     }
     if (commit.sender !== undefined) this.sender = commit.sender
-    for (const letter of commit.sent ?? []) this.#send(letter)
+    for (const message of commit.sent ?? []) this.#send(message)
     for (const [to, upTo] of commit.arrived ?? []) this.#arrived(to, upTo)
     for (const mark of commit.handled ?? []) this.#mark(mark)
     for (const reply of commit.replies ?? []) this.#reply(reply)
@@ -112,7 +112,7 @@ export class Duties {
     return {
       ...(this.sender === undefined ? {} : { sender: this.sender }),
       timers: [...this.timers.values()],
-      sent: [...this.letters.values()].flat(),
+      sent: [...this.unacked.values()].flat(),
       arrived: this.#arrivals(),
       handled: [...this.handled].map(([from, { sender, upTo }]) => [from, sender, upTo] as const),
       replies: [...this.replies].map(([key, kept]) =>
@@ -134,28 +134,28 @@ export class Duties {
     if (replies.size > repliesMax && oldest !== undefined) replies.delete(oldest)
   }
 
-  #send(letter: Letter): void {
-    const all = (this.#letters ??= new Map<string, Letter[]>())
-    const letters = all.get(letter.to)
-    if (letters === undefined) all.set(letter.to, [letter])
-    else letters.push(letter)
-    this.#lettersCount++
-    ;(this.#lastNumbers ??= new Map()).set(letter.to, letter.number)
+  #send(message: ReliableMessage): void {
+    const all = (this.#unacked ??= new Map<string, ReliableMessage[]>())
+    const messages = all.get(message.to)
+    if (messages === undefined) all.set(message.to, [message])
+    else messages.push(message)
+    this.#unackedCount++
+    ;(this.#lastNumbers ??= new Map()).set(message.to, message.number)
   }
 
   #arrived(to: string, upTo: number): void {
-    const waiting = this.letters.get(to) ?? []
+    const waiting = this.unacked.get(to) ?? []
     const left = waiting.filter(({ number }) => number > upTo)
-    this.#lettersCount -= waiting.length - left.length
-    if (left.length > 0) this.#letters?.set(to, left)
-    else this.#letters?.delete(to)
+    this.#unackedCount -= waiting.length - left.length
+    if (left.length > 0) this.#unacked?.set(to, left)
+    else this.#unacked?.delete(to)
     if ((this.lastNumbers.get(to) ?? 0) < upTo) (this.#lastNumbers ??= new Map()).set(to, upTo)
   }
 
   /** Highest acknowledged number per receiver, so numbering continues when nothing is outstanding. */
   #arrivals(): (readonly [string, number])[] {
     return [...this.lastNumbers].map(([to, last]) => {
-      const first = this.letters.get(to)?.[0]
+      const first = this.unacked.get(to)?.[0]
       return [to, first === undefined ? last : first.number - 1] as const
     })
   }

@@ -1,9 +1,9 @@
 // Marks a message as handled in its handler's own commit. Until then the message is redelivered.
 import { Fault } from '../fault.ts'
 import type { Cell } from '../cell.ts'
-import type { DutyOf, Origin, Outcome } from '../envelope.ts'
+import type { Receipt, Origin, Outcome } from '../envelope.ts'
 import type { Directive } from '../supervision.ts'
-import type { DurableLife, Staged } from './durable-life.ts'
+import type { DurableContext, Staged } from './durable-life.ts'
 
 /** Default attempts for a reliable message or durable timer firing. */
 export const dutyTriesDefault = 3
@@ -17,8 +17,8 @@ export interface Mark {
   /** Adds the mark to a durable actor's next commit. */
   stage(staged: Staged): void
   /** Records the mark for a non-durable actor. */
-  keep(): void
-  readonly isKept: boolean
+  recordInMemory(): void
+  readonly isRecorded: boolean
   /** The message was handled or quarantined. */
   done(): void
   /** The message must be redelivered. */
@@ -28,15 +28,15 @@ export interface Mark {
 /** Attempt counts of unfinished messages; survives restarts. */
 export type Tries = Map<string, number>
 
-export class Duty implements Origin, DutyOf {
+export class DeliveryReceipt implements Origin, Receipt {
   readonly isAsk = false
   readonly wanted = true
   readonly cause = undefined
   readonly #cell: Cell
   readonly #mark: Mark
   readonly #tries: Tries
-  readonly #life: number
-  readonly #durable: DurableLife | undefined
+  readonly #incarnation: number
+  readonly #durable: DurableContext | undefined
   /** Marked as handled because every attempt failed. */
   #isGivenUp = false
   #isCounted = false
@@ -45,17 +45,17 @@ export class Duty implements Origin, DutyOf {
     this.#cell = cell
     this.#mark = mark
     this.#tries = tries
-    this.#life = cell.life
-    this.#durable = cell.rareIfAny?.durable
+    this.#incarnation = cell.incarnation
+    this.#durable = cell.extrasIfAny?.durable
     this.stage()
   }
 
-  get duty(): DutyOf {
+  get receipt(): Receipt {
     return this
   }
 
-  get isSentAgain(): boolean {
-    return !this.#mark.isKept
+  get willBeRedelivered(): boolean {
+    return !this.#mark.isRecorded
   }
 
   get isPoisoned(): boolean {
@@ -66,14 +66,14 @@ export class Duty implements Origin, DutyOf {
     if (this.#durable !== undefined) this.#mark.stage(this.#durable.stage())
   }
 
-  async ends(outcome: Outcome): Promise<unknown> {
+  async complete(outcome: Outcome): Promise<unknown> {
     const durable = this.#durable
     const cell = this.#cell
     await durable?.settle('error' in outcome)
     if (!('error' in outcome)) return outcome.reply
     const { error } = outcome
-    if (durable === undefined || cell.life !== this.#life) throw error
-    if (this.#isOverAfter(error, cell.host.supervision.directive(cell, error))) {
+    if (durable === undefined || cell.incarnation !== this.#incarnation) throw error
+    if (this.#isFinalFailure(error, cell.host.supervision.directive(cell, error))) {
       this.stage()
       await durable.settle(false)
     }
@@ -81,11 +81,11 @@ export class Duty implements Origin, DutyOf {
   }
 
   failed(error: unknown, directive: Directive): void {
-    if (this.#durable === undefined && this.#isOverAfter(error, directive)) this.#mark.keep()
+    if (this.#durable === undefined && this.#isFinalFailure(error, directive)) this.#mark.recordInMemory()
   }
 
   settle(): void {
-    if (this.#durable === undefined) this.#mark.keep()
+    if (this.#durable === undefined) this.#mark.recordInMemory()
     this.#end()
   }
 
@@ -94,7 +94,7 @@ export class Duty implements Origin, DutyOf {
   }
 
   #end(): void {
-    if (!this.#mark.isKept) {
+    if (!this.#mark.isRecorded) {
       this.#mark.failed()
       return
     }
@@ -103,10 +103,10 @@ export class Duty implements Origin, DutyOf {
   }
 
   /** An expected failure is final; others are retried up to the limit. */
-  #isOverAfter(error: unknown, directive: Directive): boolean {
-    if (this.#mark.isKept || this.#isCounted) return false
+  #isFinalFailure(error: unknown, directive: Directive): boolean {
+    if (this.#mark.isRecorded || this.#isCounted) return false
     this.#isCounted = true
-    if (isOfJournal(error)) return false
+    if (isJournalFault(error)) return false
     if (directive === 'resume') return true
     const tries = this.#countTry(this.#mark.key)
     this.#isGivenUp = tries >= (this.#cell.definition.spec.triesMax ?? dutyTriesDefault)
@@ -125,6 +125,6 @@ export class Duty implements Origin, DutyOf {
 }
 
 /** Journal faults are not the message's fault and do not count as attempts. */
-function isOfJournal(error: unknown): boolean {
+function isJournalFault(error: unknown): boolean {
   return Fault.is(error) && error.code.startsWith('journal-')
 }

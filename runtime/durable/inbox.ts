@@ -1,17 +1,17 @@
 // Receives reliable messages: deduplication, ordering and batched acknowledgements.
-import { ackName, letterIn, letterName } from './reserved.ts'
-import { away, ended } from '../cell-flags.ts'
+import { ackName, parseReliable, reliableName } from './reserved.ts'
+import { detached, ended } from '../cell-flags.ts'
 import { Deadline } from '../deadline.ts'
 import { drop } from '../router.ts'
-import { Duty } from './duty.ts'
+import { DeliveryReceipt } from './duty.ts'
 import { Envelope } from '../envelope.ts'
 import { outsideOfActors } from '../context.ts'
 import { refAt } from '../ref.ts'
 import type { Cell } from '../cell.ts'
-import type { AckMessage, LetterMessage } from './reserved.ts'
+import type { AckMessage, ReliablePayload } from './reserved.ts'
 import type { Handled } from './duties.ts'
 import type { Mark } from './duty.ts'
-import type { HandledLetters, LetterBook, Staged } from './durable-life.ts'
+import type { HandledMark, ReliableInbox, Staged } from './durable-life.ts'
 
 /** Reliable senders tracked per actor. None is evicted, since that could allow duplicates. */
 export const sendersMax = 100_000
@@ -21,15 +21,15 @@ const acksTogetherMax = 16
 const ackDelayMs = 10
 
 /** Survives restarts. Also holds a non-durable actor's marks, which move with it. */
-export class Inbox implements LetterBook {
+export class Inbox implements ReliableInbox {
   readonly tries: Map<string, number> = new Map()
   readonly #cell: Cell
   readonly #marks = new Map<string, Handled>()
   #acks = new Map<string, AckMessage>()
   /** Messages handled since the last flush. */
-  #untold = 0
+  #pendingAcks = 0
   #isDue = false
-  readonly #tellLater: Deadline = new Deadline(() => this.#tell())
+  readonly #flushTimer: Deadline = new Deadline(() => this.#flushAcks())
 
   constructor(cell: Cell) {
     this.#cell = cell
@@ -37,16 +37,16 @@ export class Inbox implements LetterBook {
 
   /** Highest handled sequence number per sender. */
   handled(): ReadonlyMap<string, Handled> {
-    return this.#cell.rareIfAny?.durable?.duties.handled ?? this.#marks
+    return this.#cell.extrasIfAny?.durable?.duties.handled ?? this.#marks
   }
 
   /** Records a mark for a non-durable actor. */
-  keep([from, sender, upTo]: HandledLetters): void {
+  keep([from, sender, upTo]: HandledMark): void {
     this.#marks.set(from, { sender, upTo })
   }
 
   /** The marks of an actor without a journal as plain data. */
-  capture(): readonly HandledLetters[] {
+  capture(): readonly HandledMark[] {
     return [...this.#marks].map(([from, { sender, upTo }]) => [from, sender, upTo])
   }
 
@@ -60,47 +60,47 @@ export class Inbox implements LetterBook {
     const waiting = this.#acks.get(from)
     const isOlder = waiting?.sender === sender && waiting.upTo > upTo
     if (!isOlder) this.#acks.set(from, { by: this.#cell.path, sender, upTo, hasGap })
-    this.#untold++
+    this.#pendingAcks++
     const { mailbox, host } = this.#cell
-    if (hasGap || mailbox.isEmpty || this.#untold >= acksTogetherMax) this.#tellSoon()
-    else if (this.#tellLater.heapIndex < 0) host.timers.add(this.#tellLater, host.clock.now() + ackDelayMs)
+    if (hasGap || mailbox.isEmpty || this.#pendingAcks >= acksTogetherMax) this.#flushSoon()
+    else if (this.#flushTimer.heapIndex < 0) host.timers.add(this.#flushTimer, host.clock.now() + ackDelayMs)
   }
 
-  #tellSoon(): void {
+  #flushSoon(): void {
     if (this.#isDue) return
     this.#isDue = true
-    this.#cell.host.clock.later(outsideOfActors(() => this.#tell()))
+    this.#cell.host.clock.later(outsideOfActors(() => this.#flushAcks()))
   }
 
-  #tell(): void {
+  #flushAcks(): void {
     const acks = this.#acks
     const cell = this.#cell
     this.#acks = new Map()
-    this.#untold = 0
+    this.#pendingAcks = 0
     this.#isDue = false
-    cell.host.timers.remove(this.#tellLater)
+    cell.host.timers.remove(this.#flushTimer)
     // After a move, the sender's retry is acknowledged at the new location.
-    if ((cell.flags & (away | ended)) !== 0) return
+    if ((cell.flags & (detached | ended)) !== 0) return
     for (const [from, ack] of acks) refAt(cell.host, from).tellFrom(cell, ackName, ack)
   }
 }
 
 export function inboxOf(cell: Cell): Inbox {
-  const { rare } = cell
-  rare.inbox ??= new Inbox(cell)
+  const { extras } = cell
+  extras.inbox ??= new Inbox(cell)
   // Only this module assigns `inbox`.
-  return rare.inbox as Inbox
+  return extras.inbox as Inbox
 }
 
 /** Unwraps the message if it is next in sequence; discards duplicates and out-of-order messages. */
-export function takeLetter(cell: Cell, outer: Envelope): Envelope | 'taken' | 'dropped' {
-  const letter = letterIn(outer.payload)
-  if (letter === undefined) {
+export function receiveReliable(cell: Cell, outer: Envelope): Envelope | 'taken' | 'dropped' {
+  const message = parseReliable(outer.payload)
+  if (message === undefined) {
     drop(cell, outer, 'message-unknown')
     return 'dropped'
   }
   const inbox = inboxOf(cell)
-  const { from, sender, number, settled } = letter
+  const { from, sender, number, settled } = message
   const known = inbox.handled().get(from)
   // `settled` lets a receiver that lost its marks resume at the right number.
   const upTo = Math.max(known?.sender === sender ? known.upTo : 0, settled)
@@ -115,36 +115,36 @@ export function takeLetter(cell: Cell, outer: Envelope): Envelope | 'taken' | 'd
     drop(cell, outer, 'senders-full')
     return 'dropped'
   }
-  const duty = new Duty(cell, new LetterMark(inbox, letter), inbox.tries)
-  return new Envelope(cell, letter.name, letter.payload, outer.from, duty)
+  const receipt = new DeliveryReceipt(cell, new ReliableMark(inbox, message), inbox.tries)
+  return new Envelope(cell, message.name, message.payload, outer.from, receipt)
 }
 
-class LetterMark implements Mark {
+class ReliableMark implements Mark {
   readonly key: string
   readonly #inbox: Inbox
-  readonly #letter: LetterMessage
+  readonly #message: ReliablePayload
 
-  constructor(inbox: Inbox, letter: LetterMessage) {
+  constructor(inbox: Inbox, message: ReliablePayload) {
     this.#inbox = inbox
-    this.#letter = letter
-    this.key = triesKey(letter)
+    this.#message = message
+    this.key = triesKey(message)
   }
 
-  get isKept(): boolean {
-    const known = this.#inbox.handled().get(this.#letter.from)
-    return known?.sender === this.#letter.sender && known.upTo >= this.#letter.number
+  get isRecorded(): boolean {
+    const known = this.#inbox.handled().get(this.#message.from)
+    return known?.sender === this.#message.sender && known.upTo >= this.#message.number
   }
 
   stage(staged: Staged): void {
     ;(staged.handled ??= []).push(this.#handled)
   }
 
-  keep(): void {
+  recordInMemory(): void {
     this.#inbox.keep(this.#handled)
   }
 
   done(): void {
-    const { from, sender, number } = this.#letter
+    const { from, sender, number } = this.#message
     this.#inbox.acknowledge(from, sender, { upTo: number, hasGap: false })
   }
 
@@ -152,12 +152,12 @@ class LetterMark implements Mark {
     // The sender tries again, after its backoff.
   }
 
-  get #handled(): HandledLetters {
-    const { from, sender, number } = this.#letter
+  get #handled(): HandledMark {
+    const { from, sender, number } = this.#message
     return [from, sender, number]
   }
 }
 
-function triesKey({ from, sender, number }: Pick<LetterMessage, 'from' | 'sender' | 'number'>): string {
-  return `${letterName} ${from} ${sender} ${number}`
+function triesKey({ from, sender, number }: Pick<ReliablePayload, 'from' | 'sender' | 'number'>): string {
+  return `${reliableName} ${from} ${sender} ${number}`
 }

@@ -1,8 +1,8 @@
 // The sliding window and retransmission timer for one reliable sender and receiver.
-import { away, ended } from '../cell-flags.ts'
+import { detached, ended } from '../cell-flags.ts'
 import { refAt } from '../ref.ts'
 import type { Cell } from '../cell.ts'
-import type { Letter } from '../commit.ts'
+import type { ReliableMessage } from '../commit.ts'
 import type { LocalRef } from '../ref.ts'
 import type { TimerEntry } from '../timer-queue.ts'
 
@@ -11,18 +11,18 @@ export const lettersUnderWayMax = 64
 /** Bounds of the retransmission timeout, which doubles per attempt. */
 export const letterRetryMsBounds = { min: 1_000, max: 30_000 } as const
 
-export interface LaneParts {
+export interface SendWindowDeps {
   /** Consecutively numbered messages without a committed acknowledgement. */
-  letters(): readonly Letter[]
+  unacked(): readonly ReliableMessage[]
   isOver(): boolean
-  send(ref: LocalRef, letter: Letter, settled: number): void
+  send(ref: LocalRef, message: ReliableMessage, settled: number): void
 }
 
 /**
  * Go-Back-N: the receiver accepts only in order, so everything after a lost message is resent. While it does not
  * respond, only the first message is retried, to avoid flooding an absent receiver.
  */
-export class Lane implements TimerEntry {
+export class SendWindow implements TimerEntry {
   dueMs = 0
   seq = 0
   heapIndex = -1
@@ -30,7 +30,7 @@ export class Lane implements TimerEntry {
   /** Highest cumulative acknowledgement. */
   acked = 0
   readonly #cell: Cell
-  readonly #parts: LaneParts
+  readonly #deps: SendWindowDeps
   readonly #ref: LocalRef
   #sent: number
   #attempt = 0
@@ -39,10 +39,10 @@ export class Lane implements TimerEntry {
   #sinceMs: number
   #waitMs: number = letterRetryMsBounds.min
 
-  constructor(cell: Cell, to: string, parts: LaneParts) {
+  constructor(cell: Cell, to: string, deps: SendWindowDeps) {
     this.#cell = cell
     this.to = to
-    this.#parts = parts
+    this.#deps = deps
     this.#ref = refAt(cell.host, to)
     this.acked = this.#written
     this.#sent = this.acked
@@ -56,8 +56,8 @@ export class Lane implements TimerEntry {
 
   /** Sends as many messages as the window allows. */
   push(): void {
-    const letters = this.#parts.letters()
-    const last = Math.min(letters.at(-1)?.number ?? 0, this.acked + lettersUnderWayMax)
+    const messages = this.#deps.unacked()
+    const last = Math.min(messages.at(-1)?.number ?? 0, this.acked + lettersUnderWayMax)
     if (this.#isAway || last <= this.acked) return
     if (this.#sent <= this.acked) this.#sinceMs = this.#cell.host.clock.now()
     while (this.#sent < last) this.#send(++this.#sent)
@@ -67,7 +67,7 @@ export class Lane implements TimerEntry {
   acknowledge(upTo: number, hasGap: boolean): void {
     const { timers, clock } = this.#cell.host
     // An acknowledgement beyond the last message is meant for another sender.
-    if (upTo > (this.#parts.letters().at(-1)?.number ?? 0)) return
+    if (upTo > (this.#deps.unacked().at(-1)?.number ?? 0)) return
     if (upTo > this.acked) {
       const nowMs = clock.now()
       // Only the retried message was acknowledged, so the rest of its window was lost: resend it now.
@@ -89,7 +89,7 @@ export class Lane implements TimerEntry {
 
   /** Retransmits the first unacknowledged message on timeout. */
   due(): void {
-    if (this.#isAway || this.#parts.isOver() || this.#parts.letters().length <= this.unwritten) return
+    if (this.#isAway || this.#deps.isOver() || this.#deps.unacked().length <= this.unwritten) return
     this.#attempt++
     this.#gapAt = -1
     this.#send(this.acked + 1)
@@ -103,19 +103,19 @@ export class Lane implements TimerEntry {
   }
 
   get #written(): number {
-    const [first] = this.#parts.letters()
+    const [first] = this.#deps.unacked()
     return first === undefined ? this.acked : first.number - 1
   }
 
   get #isAway(): boolean {
-    return (this.#cell.flags & (away | ended)) !== 0
+    return (this.#cell.flags & (detached | ended)) !== 0
   }
 
   #send(number: number): void {
-    const letters = this.#parts.letters()
-    const [first] = letters
-    const letter = first === undefined ? undefined : letters[number - first.number]
-    if (letter !== undefined) this.#parts.send(this.#ref, letter, this.acked)
+    const messages = this.#deps.unacked()
+    const [first] = messages
+    const message = first === undefined ? undefined : messages[number - first.number]
+    if (message !== undefined) this.#deps.send(this.#ref, message, this.acked)
   }
 
   #arm(): void {

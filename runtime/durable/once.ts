@@ -2,103 +2,103 @@
 import { drop } from '../router.ts'
 import { Envelope } from '../envelope.ts'
 import { Fault } from '../fault.ts'
-import { onceIn } from './reserved.ts'
+import { parseOnce } from './reserved.ts'
 import type { Cell } from '../cell.ts'
-import type { DurableLife } from './durable-life.ts'
-import type { DutyOf, Origin, Outcome } from '../envelope.ts'
+import type { DurableContext } from './durable-life.ts'
+import type { Receipt, Origin, Outcome } from '../envelope.ts'
 
 /** Largest cached reply, in bytes. For a larger one only the key is stored. */
 export const replyBytesMax = 16_384
 
 /** Distinguishes a thrown fault from a returned one. */
-type Kept = { readonly reply: unknown } | { readonly fault: Fault }
+type CachedResult = { readonly reply: unknown } | { readonly fault: Fault }
 
 /** Unwraps the ask, or answers from the cache if its key is known. */
-export function takeOnce(cell: Cell, outer: Envelope): Envelope | 'taken' | 'dropped' {
-  const once = onceIn(outer.payload)
+export function receiveIdempotentAsk(cell: Cell, outer: Envelope): Envelope | 'taken' | 'dropped' {
+  const once = parseOnce(outer.payload)
   const { origin } = outer
   if (once === undefined || origin?.isAsk !== true || cell.behaviour.find(once.name) === undefined) {
     drop(cell, outer, 'message-unknown')
     return 'dropped'
   }
-  const durable = cell.rareIfAny?.durable
+  const durable = cell.extrasIfAny?.durable
   if (durable === undefined) {
     origin.refuse(volatile(cell, once.name))
     return 'taken'
   }
   const kept = durable.duties.replies.get(once.key)
   if (kept !== undefined) {
-    answer(origin, kept.reply as Kept | undefined, replyLost(cell, once.name, once.key))
+    answer(origin, kept.reply as CachedResult | undefined, replyLost(cell, once.name, once.key))
     return 'taken'
   }
-  const inner = new Once(cell, durable, { origin, key: once.key, name: once.name })
+  const inner = new IdempotentAsk(cell, durable, { origin, key: once.key, name: once.name })
   return new Envelope(cell, once.name, once.payload, outer.from, inner)
 }
 
-function answer(origin: Origin, kept: Kept | undefined, lost: Fault): void {
+function answer(origin: Origin, kept: CachedResult | undefined, lost: Fault): void {
   if (kept === undefined) origin.refuse(lost)
   else if ('fault' in kept) origin.refuse(kept.fault)
   else origin.settle(kept.reply)
 }
 
-interface OnceParts {
+interface IdempotentAskDeps {
   readonly origin: Origin
   readonly key: string
   readonly name: string
 }
 
-class Once implements Origin, DutyOf {
+class IdempotentAsk implements Origin, Receipt {
   readonly isAsk = true
   /** Retrying is up to the caller. */
-  readonly isSentAgain = false
+  readonly willBeRedelivered = false
   readonly isPoisoned = false
   readonly #cell: Cell
-  readonly #durable: DurableLife
-  readonly #parts: OnceParts
-  readonly #life: number
+  readonly #durable: DurableContext
+  readonly #deps: IdempotentAskDeps
+  readonly #incarnation: number
 
-  constructor(cell: Cell, durable: DurableLife, parts: OnceParts) {
+  constructor(cell: Cell, durable: DurableContext, deps: IdempotentAskDeps) {
     this.#cell = cell
     this.#durable = durable
-    this.#parts = parts
-    this.#life = cell.life
+    this.#deps = deps
+    this.#incarnation = cell.incarnation
     this.stage()
     // The reply needs a final commit, regardless of earlier ones.
     durable.isHeld = true
   }
 
   get wanted(): boolean {
-    return this.#parts.origin.wanted
+    return this.#deps.origin.wanted
   }
 
   get cause(): Envelope | undefined {
-    return this.#parts.origin.cause
+    return this.#deps.origin.cause
   }
 
-  get duty(): DutyOf {
+  get receipt(): Receipt {
     return this
   }
 
   stage(): void {
     const staged = this.#durable.stage()
-    ;(staged.replies ??= []).push([this.#parts.key])
+    ;(staged.replies ??= []).push([this.#deps.key])
   }
 
   settle(reply: unknown): void {
-    this.#parts.origin.settle(reply)
+    this.#deps.origin.settle(reply)
   }
 
   refuse(fault: Fault): void {
-    this.#parts.origin.refuse(fault)
+    this.#deps.origin.refuse(fault)
   }
 
   failed(): void {
     // `complete` has already decided what to cache.
   }
 
-  async ends(outcome: Outcome): Promise<unknown> {
+  async complete(outcome: Outcome): Promise<unknown> {
     const durable = this.#durable
-    const { key } = this.#parts
+    const { key } = this.#deps
     durable.isHeld = false
     if (!('error' in outcome)) {
       this.#stage({ reply: outcome.reply })
@@ -107,24 +107,27 @@ class Once implements Origin, DutyOf {
     }
     const { error } = outcome
     await durable.settle(true)
-    if (this.#cell.life === this.#life && (durable.duties.replies.has(key) || this.#isAnswer(error))) {
+    if (
+      this.#cell.incarnation === this.#incarnation &&
+      (durable.duties.replies.has(key) || this.#isAnswer(error))
+    ) {
       this.#stage({ fault: this.#faultOf(error) })
       await durable.settle(false)
     }
     throw error
   }
 
-  #stage(kept: Kept): void {
-    const { key } = this.#parts
+  #stage(kept: CachedResult): void {
+    const { key } = this.#deps
     const staged = this.#durable.stage()
     const others = (staged.replies ?? []).filter(([one]) => one !== key)
-    staged.replies = [...others, this.#isKeepable(kept) ? [key, kept] : [key]]
+    staged.replies = [...others, this.#isCacheable(kept) ? [key, kept] : [key]]
   }
 
-  #isKeepable(kept: Kept): boolean {
+  #isCacheable(kept: CachedResult): boolean {
     const { codec } = this.#cell.host.durability ?? {}
     try {
-      const bytes = codec?.encode({ replies: [['', kept]] }, `cache the reply to "${this.#parts.name}"`)
+      const bytes = codec?.encode({ replies: [['', kept]] }, `cache the reply to "${this.#deps.name}"`)
       return (bytes?.byteLength ?? 0) <= replyBytesMax
     } catch {
       return false
@@ -138,7 +141,7 @@ class Once implements Origin, DutyOf {
   }
 
   #faultOf(error: unknown): Fault {
-    const attempt = `Cannot handle "${this.#parts.name}" in "${this.#cell.path}"`
+    const attempt = `Cannot handle "${this.#deps.name}" in "${this.#cell.path}"`
     return Fault.wrap(error, 'handler-failed', attempt)
   }
 }

@@ -1,16 +1,16 @@
 // A transactional outbox: retries a durable actor's reliable messages until they are acknowledged.
-import { ackIn, arrivedName, letterName } from './reserved.ts'
-import { away, closed, down, ended } from '../cell-flags.ts'
+import { parseAck, arrivedName, reliableName } from './reserved.ts'
+import { detached, closed, down, ended } from '../cell-flags.ts'
 import { Deadline } from '../deadline.ts'
 import { Envelope } from '../envelope.ts'
 import { deliver } from '../router.ts'
 import { Fault } from '../fault.ts'
-import { checkRunning } from './running.ts'
-import { Lane } from './lane.ts'
-import type { AckMessage, LetterMessage } from './reserved.ts'
+import { checkInHandler } from './running.ts'
+import { SendWindow } from './lane.ts'
+import type { AckMessage, ReliablePayload } from './reserved.ts'
 import type { Cell } from '../cell.ts'
-import type { Commit, Letter } from '../commit.ts'
-import type { DurableLife, LetterBox, Staged } from './durable-life.ts'
+import type { Commit, ReliableMessage } from '../commit.ts'
+import type { DurableContext, ReliableOutbox, Staged } from './durable-life.ts'
 
 /** Unacknowledged reliable messages per actor. */
 export const outboxLettersMax = 10_000
@@ -19,16 +19,16 @@ const arrivalsMax = 1_000
 /** Longest delay before acknowledgements are committed. A crash only causes retransmission. */
 const arrivalsMs = 1_000
 
-export class Outbox implements LetterBox {
+export class Outbox implements ReliableOutbox {
   readonly #cell: Cell
-  readonly #durable: DurableLife
-  readonly #lanes = new Map<string, Lane>()
+  readonly #durable: DurableContext
+  readonly #windows = new Map<string, SendWindow>()
   /** Windows with uncommitted acknowledgements. */
-  readonly #dirty = new Set<Lane>()
+  readonly #dirty = new Set<SendWindow>()
   readonly #writeLater: Deadline
   #sender: string | undefined = undefined
 
-  constructor(cell: Cell, durable: DurableLife) {
+  constructor(cell: Cell, durable: DurableContext) {
     this.#cell = cell
     this.#durable = durable
     this.#sender = durable.duties.sender
@@ -38,7 +38,7 @@ export class Outbox implements LetterBox {
   /** Unacknowledged messages, including uncommitted ones. */
   get count(): number {
     const { duties, ahead, staged } = this.#durable
-    let count = duties.lettersCount + (staged?.sent?.length ?? 0)
+    let count = duties.unackedCount + (staged?.sent?.length ?? 0)
     for (const { sent } of ahead) count += sent?.length ?? 0
     return count
   }
@@ -46,7 +46,7 @@ export class Outbox implements LetterBox {
   /** @throws {Fault} `outbox-full` `payload-unencodable` `payload-too-large` */
   send(to: string, name: string, payload: unknown): void {
     const { path, host } = this.#cell
-    checkRunning(this.#cell, `Cannot tell "${to}" "${name}" reliably from "${path}"`)
+    checkInHandler(this.#cell, `Cannot tell "${to}" "${name}" reliably from "${path}"`)
     const { count } = this
     if (count >= outboxLettersMax) {
       throw new Fault(
@@ -56,11 +56,11 @@ export class Outbox implements LetterBox {
       )
     }
     // The sequence number is assigned when the record is built.
-    const letter: Letter = { to, number: 0, name, payload }
-    host.durability?.codec.encode({ sent: [letter] }, `tell "${to}" "${name}" reliably`)
+    const message: ReliableMessage = { to, number: 0, name, payload }
+    host.durability?.codec.encode({ sent: [message] }, `tell "${to}" "${name}" reliably`)
     const draft = this.#durable.stage()
-    ;(draft.sent ??= []).push(letter)
-    this.#sender ??= this.#drawn()
+    ;(draft.sent ??= []).push(message)
+    this.#sender ??= this.#newSenderId()
     if (this.#durable.duties.sender !== this.#sender) draft.sender = this.#sender
   }
 
@@ -70,30 +70,30 @@ export class Outbox implements LetterBox {
   }
 
   start(): void {
-    for (const to of this.#durable.duties.letters.keys()) this.#lane(to).push()
+    for (const to of this.#durable.duties.unacked.keys()) this.#windowFor(to).push()
   }
 
   stop(): void {
-    for (const lane of this.#lanes.values()) lane.stop()
+    for (const sendWindow of this.#windows.values()) sendWindow.stop()
     this.#cell.host.timers.remove(this.#writeLater)
   }
 
   applied({ sent, arrived }: Commit): void {
-    const { letters } = this.#durable.duties
+    const { unacked: messages } = this.#durable.duties
     for (const [to] of arrived ?? []) {
-      const lane = this.#lanes.get(to)
-      if (lane === undefined || lane.unwritten > 0) continue
-      this.#dirty.delete(lane)
-      if (letters.has(to)) continue
-      lane.stop()
-      this.#lanes.delete(to)
+      const sendWindow = this.#windows.get(to)
+      if (sendWindow === undefined || sendWindow.unwritten > 0) continue
+      this.#dirty.delete(sendWindow)
+      if (messages.has(to)) continue
+      sendWindow.stop()
+      this.#windows.delete(to)
     }
     const receivers = new Set(sent?.map(({ to }) => to))
-    for (const to of receivers) this.#lane(to).push()
+    for (const to of receivers) this.#windowFor(to).push()
   }
 
   take(payload: unknown): boolean {
-    const ack = ackIn(payload)
+    const ack = parseAck(payload)
     if (ack === undefined) return false
     if (ack.sender !== this.#durable.duties.sender) return true
     this.#acked(ack)
@@ -113,11 +113,11 @@ export class Outbox implements LetterBox {
   }
 
   #acked({ by, upTo, hasGap }: AckMessage): void {
-    const lane = this.#lanes.get(by)
-    if (lane === undefined) return
-    lane.acknowledge(upTo, hasGap)
-    if (lane.unwritten === 0) return
-    this.#dirty.add(lane)
+    const sendWindow = this.#windows.get(by)
+    if (sendWindow === undefined) return
+    sendWindow.acknowledge(upTo, hasGap)
+    if (sendWindow.unwritten === 0) return
+    this.#dirty.add(sendWindow)
     let unwritten = 0
     for (const one of this.#dirty) unwritten += one.unwritten
     if (unwritten >= arrivalsMax) this.write()
@@ -130,34 +130,35 @@ export class Outbox implements LetterBox {
   /** Requests that commit through the mailbox, so it runs between messages. */
   #wantWrite(): void {
     const cell = this.#cell
-    if (cell.rareIfAny?.durable !== this.#durable || this.#dirty.size === 0) return
-    if ((cell.flags & (away | closed | down | ended)) === 0)
+    if (cell.extrasIfAny?.durable !== this.#durable || this.#dirty.size === 0) return
+    if ((cell.flags & (detached | closed | down | ended)) === 0)
       deliver(cell, new Envelope(cell, arrivedName, undefined, cell, undefined))
   }
 
-  #lane(to: string): Lane {
-    const known = this.#lanes.get(to)
+  #windowFor(to: string): SendWindow {
+    const known = this.#windows.get(to)
     if (known !== undefined) return known
-    const lane = new Lane(this.#cell, to, {
-      letters: () => this.#durable.duties.letters.get(to) ?? none,
-      isOver: () => this.#cell.rareIfAny?.durable !== this.#durable,
-      send: (ref, letter, settled) => ref.tellFrom(this.#cell, letterName, this.#message(letter, settled)),
+    const sendWindow = new SendWindow(this.#cell, to, {
+      unacked: () => this.#durable.duties.unacked.get(to) ?? none,
+      isOver: () => this.#cell.extrasIfAny?.durable !== this.#durable,
+      send: (ref, message, settled) =>
+        ref.tellFrom(this.#cell, reliableName, this.#message(message, settled)),
     })
-    this.#lanes.set(to, lane)
-    return lane
+    this.#windows.set(to, sendWindow)
+    return sendWindow
   }
 
-  #message({ number, name, payload }: Letter, settled: number): LetterMessage {
+  #message({ number, name, payload }: ReliableMessage, settled: number): ReliablePayload {
     // The id is committed with the first message.
     const sender = this.#durable.duties.sender ?? ''
     return { from: this.#cell.path, sender, number, settled, name, payload }
   }
 
   /** 104 random bits. */
-  #drawn(): string {
+  #newSenderId(): string {
     const { random } = this.#cell.host
     return random.integer(2 ** 52).toString(36) + random.integer(2 ** 52).toString(36)
   }
 }
 
-const none: readonly Letter[] = Object.freeze([])
+const none: readonly ReliableMessage[] = Object.freeze([])

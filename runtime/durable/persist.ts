@@ -3,7 +3,7 @@ import { checkPayload } from '../ref.ts'
 import { escapeText } from '../escape.ts'
 import { Fault } from '../fault.ts'
 import type { Cell } from '../cell.ts'
-import type { DurableLife } from './durable-life.ts'
+import type { DurableContext } from './durable-life.ts'
 import type { JournalEvent } from '../commit.ts'
 
 /** Events that one commit may hold. */
@@ -31,7 +31,7 @@ export function persistEvents(
   return durable.persist(events.map((event) => checked(cell, event[0], event[1])))
 }
 
-function persisting(cell: Cell): DurableLife {
+function persisting(cell: Cell): DurableContext {
   const durable = durableOf(cell, 'persist')
   if (cell.definition.keepsState) throw volatile(cell, 'persist', 'it uses durable state, not events')
   return durable
@@ -49,11 +49,11 @@ export function saveState(cell: Cell): Promise<void> {
   const durable = durableOf(cell, 'save the state')
   if (!cell.definition.keepsState) throw volatile(cell, 'save the state', 'it is event-sourced')
   if (cell.host.isStrict) {
-    const flaw = cell.host.flawOf(cell.state)
-    if (flaw !== undefined) {
+    const problem = cell.host.findPayloadProblem(cell.state)
+    if (problem !== undefined) {
       throw new Fault(
         'payload-unencodable',
-        `Cannot save the state of "${cell.path}": ${flaw.path} is ${flaw.what}`,
+        `Cannot save the state of "${cell.path}": ${problem.path} is ${problem.what}`,
         { hint: 'Keep plain data, Map, Set, Date, bytes, refs or Faults in the state.' },
       )
     }
@@ -67,7 +67,7 @@ export function saveState(cell: Cell): Promise<void> {
  */
 export function forgetAll(cell: Cell): Promise<void> {
   const durable = durableOf(cell, 'forget')
-  const { count } = durable.letters
+  const { count } = durable.outbox
   if (count > 0) {
     throw new Fault(
       'letters-waiting',
@@ -80,12 +80,12 @@ export function forgetAll(cell: Cell): Promise<void> {
   const forgotten = durable.forget()
   // Restage the current message's mark so that it is not redelivered.
   const inHand = cell.host.current?.to === cell ? cell.host.current : cell.current
-  inHand?.origin?.duty?.stage()
+  inHand?.origin?.receipt?.stage()
   return forgotten
 }
 
-function durableOf(cell: Cell, attempt: string): DurableLife {
-  const durable = cell.rareIfAny?.durable
+function durableOf(cell: Cell, attempt: string): DurableContext {
+  const durable = cell.extrasIfAny?.durable
   if (durable === undefined) throw volatile(cell, attempt, 'its definition has neither events nor durable')
   return durable
 }

@@ -8,6 +8,6 @@ import type { Cell } from '../cell.ts'
  */
 export function isQuiet(cell: Cell): boolean {
   if ((cell.flags & committing) !== 0) return false
-  const rare = cell.rareIfAny
-  return rare === undefined || ((rare.inbox?.isQuiet ?? true) && (rare.durable?.isQuiet ?? true))
+  const extras = cell.extrasIfAny
+  return extras === undefined || ((extras.inbox?.isQuiet ?? true) && (extras.durable?.isQuiet ?? true))
 }

@@ -1,6 +1,6 @@
 // Recovers a durable actor from its journal or from a capture.
 import { Durable } from './durable.ts'
-import { Duties } from './duties.ts'
+import { DeliveryState } from './duties.ts'
 import { Fault } from '../fault.ts'
 import { inContextOf } from '../context.ts'
 import { Envelope } from '../envelope.ts'
@@ -16,18 +16,18 @@ import type { JournalRecord } from '../journal.ts'
  * Replays the journal, then runs the `recovered` and `started` hooks.
  * @throws {Fault} those of `Journal.recover` and `Replay.take`; what the hooks throw
  */
-export async function recoverLife(cell: Cell): Promise<void> {
-  const { host, life } = cell
+export async function recoverActor(cell: Cell): Promise<void> {
+  const { host, incarnation } = cell
   const { spec } = cell.definition
   const durability = durabilityOf(cell)
   const { durable, state } = await recovered(cell, durability)
-  if (cell.life !== life) {
+  if (cell.incarnation !== incarnation) {
     durability.journal.release(cell.path, durable.epoch)
     return
   }
   cell.state = state
-  cell.rare.durable = durable
-  if (durable.duties.timers.size > 0) durable.beats.wake()
+  cell.extras.durable = durable
+  if (durable.duties.timers.size > 0) durable.reminders.skipMissed()
   durable.start()
   const self = host.makeSelf(cell)
   cell.self = self
@@ -38,7 +38,7 @@ export async function recoverLife(cell: Cell): Promise<void> {
       inContextOf(new Envelope(cell, 'started', undefined, undefined, undefined), hook, self),
     )
     await durable.settle(false)
-    if (cell.life !== life) return
+    if (cell.incarnation !== incarnation) return
   }
 }
 
@@ -57,7 +57,7 @@ export function journalMissing(path: string): Fault {
 
 /** Rebuilds the durable context of a moved actor. */
 export function restoreDurable(cell: Cell, captured: CapturedDurable): Durable {
-  const duties = new Duties()
+  const duties = new DeliveryState()
   duties.apply(captured.duties)
   return new Durable(cell, durabilityOf(cell), captured, duties)
 }
@@ -66,7 +66,7 @@ export function restoreDurable(cell: Cell, captured: CapturedDurable): Durable {
  * Claims the replicated records of an actor that moved from another node, fencing the previous writer.
  * @throws {Fault} `journal-conflict` some are missing · those of `Journal.recover`
  */
-export async function takeRecordsOver(cell: Cell, captured: CapturedDurable): Promise<void> {
+export async function claimJournal(cell: Cell, captured: CapturedDurable): Promise<void> {
   const { journal } = durabilityOf(cell)
   const claim = await journal.recover(cell.path, undefined, () => undefined)
   const shift = claim.seq - captured.seq
@@ -80,12 +80,12 @@ export async function takeRecordsOver(cell: Cell, captured: CapturedDurable): Pr
   }
   const snapshotSeq = captured.snapshotSeq + shift
   const durable = restoreDurable(cell, { ...captured, ...claim, snapshotSeq })
-  cell.rare.durable = durable
-  if (captured.isReshaped === true) await writeDown(cell, durable)
+  cell.extras.durable = durable
+  if (captured.isReshaped === true) await saveDowngradedState(cell, durable)
 }
 
 /** Saves the state so that recovery can skip records of newer code. If this fails, recovery may need that code. */
-async function writeDown(cell: Cell, durable: Durable): Promise<void> {
+async function saveDowngradedState(cell: Cell, durable: Durable): Promise<void> {
   try {
     await durable.save()
   } catch (error) {

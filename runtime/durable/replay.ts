@@ -1,5 +1,5 @@
 // Rebuilds an actor's state and delivery state from its commits.
-import { Duties } from './duties.ts'
+import { DeliveryState } from './duties.ts'
 import { Fault } from '../fault.ts'
 import { escapeText } from '../escape.ts'
 import type { ActorDefinition } from '../definition.ts'
@@ -14,7 +14,7 @@ export interface ReplayOf {
 
 export class Replay {
   state: unknown
-  readonly duties: Duties = new Duties()
+  readonly duties: DeliveryState = new DeliveryState()
   readonly #of: ReplayOf
 
   /** @param state the initial state */
@@ -71,10 +71,10 @@ function restoredState(
 /** Applies one event. @throws {Fault} `event-unknown` `event-failed` */
 export function appliedTo(state: unknown, of: ReplayOf, seq: number, event: JournalEvent): unknown {
   const { definition, id } = of
-  const today = upToDate(of, seq, event)
-  if (today === undefined) return state
-  const name = today[0]
-  const payload = today[1]
+  const current = upToDate(of, seq, event)
+  if (current === undefined) return state
+  const name = current[0]
+  const payload = current[1]
   const apply = definition.events.get(name)
   if (apply === undefined) {
     throw new Fault(
@@ -111,8 +111,8 @@ function upToDate(
     )
   }
   try {
-    const today = spec.upcast({ name, payload: event[1], version })
-    return today === undefined ? undefined : [today.name, today.payload]
+    const current = spec.upcast({ name, payload: event[1], version })
+    return current === undefined ? undefined : [current.name, current.payload]
   } catch (error) {
     throw Fault.wrap(error, 'event-failed', `Cannot upcast event "${name}" of record ${seq} of "${id}"`)
   }

@@ -1,17 +1,17 @@
 // Reserved system message names, and parsers for their untrusted payloads.
 
 /** A reliable message. */
-export const letterName = '$reliable'
+export const reliableName = '$reliable'
 /** A cumulative acknowledgement. */
 export const ackName = '$ack'
 /** An ask with an idempotency key. */
 export const onceName = '$once'
 /** A durable timer has come due. */
-export const beatName = '$beat'
+export const reminderName = '$beat'
 /** Triggers a commit of received acknowledgements. */
 export const arrivedName = '$arrived'
 
-export interface LetterMessage {
+export interface ReliablePayload {
   /** The sender's path. */
   readonly from: string
   /** Distinguishes successive actors at that path. */
@@ -38,34 +38,34 @@ export interface OnceMessage {
   readonly payload: unknown
 }
 
-export interface BeatMessage {
+export interface ReminderPayload {
   readonly key: string
   /** Identifies the firing, so that stale ones can be ignored. */
   readonly dueMs: number
 }
 
-export function letterIn(payload: unknown): LetterMessage | undefined {
+export function parseReliable(payload: unknown): ReliablePayload | undefined {
   const { from, sender, number, settled, name } = fieldsOf(payload)
   const isOne =
     isText(from) && isText(sender) && isCount(number) && isCount(settled) && number > settled && isFree(name)
   // The unchecked field has type `unknown`.
-  return isOne ? (payload as LetterMessage) : undefined
+  return isOne ? (payload as ReliablePayload) : undefined
 }
 
-export function ackIn(payload: unknown): AckMessage | undefined {
+export function parseAck(payload: unknown): AckMessage | undefined {
   const { by, sender, upTo, hasGap } = fieldsOf(payload)
   const isOne = isText(by) && isText(sender) && isCount(upTo) && typeof hasGap === 'boolean'
   return isOne ? (payload as AckMessage) : undefined
 }
 
-export function onceIn(payload: unknown): OnceMessage | undefined {
+export function parseOnce(payload: unknown): OnceMessage | undefined {
   const { key, name } = fieldsOf(payload)
   return isKey(key) && isFree(name) ? (payload as OnceMessage) : undefined
 }
 
-export function beatIn(payload: unknown): BeatMessage | undefined {
+export function parseReminder(payload: unknown): ReminderPayload | undefined {
   const { key, dueMs } = fieldsOf(payload)
-  return isText(key) && typeof dueMs === 'number' ? (payload as BeatMessage) : undefined
+  return isText(key) && typeof dueMs === 'number' ? (payload as ReminderPayload) : undefined
 }
 
 /** Characters of an idempotency key. */

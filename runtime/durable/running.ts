@@ -3,7 +3,7 @@ import { Fault } from '../fault.ts'
 import type { Cell } from '../cell.ts'
 
 /** @throws {Fault} `handler-over` */
-export function checkRunning(cell: Cell, attempt: string): void {
+export function checkInHandler(cell: Cell, attempt: string): void {
   if (cell.isBusy || cell.host.current?.to === cell || cell.host.hooks > 0) return
   throw new Fault(
     'handler-over',

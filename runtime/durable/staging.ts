@@ -1,6 +1,6 @@
 // Tracks delivery-state changes that are staged or in flight to the journal.
-import type { Commit, Letter } from '../commit.ts'
-import type { Duties } from './duties.ts'
+import type { Commit, ReliableMessage } from '../commit.ts'
+import type { DeliveryState } from './duties.ts'
 import type { Outbox } from './outbox.ts'
 import type { Staged } from './durable-life.ts'
 
@@ -11,9 +11,9 @@ export class Staging {
   readonly ahead: Staged[] = []
   /** Changes from rejected records, to be retried with the next one. */
   #returned: Staged[] = []
-  readonly #duties: Duties
+  readonly #duties: DeliveryState
 
-  constructor(duties: Duties) {
+  constructor(duties: DeliveryState) {
     this.#duties = duties
   }
 
@@ -22,12 +22,12 @@ export class Staging {
   }
 
   /** Collects staged changes and pending acknowledgements for the next record. */
-  take(letters: Outbox | undefined): Staged | undefined {
+  take(messages: Outbox | undefined): Staged | undefined {
     // Fast path.
-    if (letters === undefined && this.isEmpty) return undefined
+    if (messages === undefined && this.isEmpty) return undefined
     const staged = merged(this.now === undefined ? this.#returned : [...this.#returned, this.now])
     this.clear()
-    letters?.addTo(staged)
+    messages?.addTo(staged)
     if (Object.keys(staged).length === 0) return undefined
     if (staged.sent !== undefined) staged.sent = this.#numbered(staged.sent)
     return staged
@@ -59,13 +59,13 @@ export class Staging {
   }
 
   /** Assigns sequence numbers when a record is built, so rejected records leave no gaps. */
-  #numbered(letters: readonly Letter[]): Letter[] {
+  #numbered(messages: readonly ReliableMessage[]): ReliableMessage[] {
     const last = new Map<string, number>()
     for (const { sent } of this.ahead) for (const { to, number } of sent ?? []) last.set(to, number)
-    return letters.map((letter) => {
-      const number = (last.get(letter.to) ?? this.#duties.lastNumbers.get(letter.to) ?? 0) + 1
-      last.set(letter.to, number)
-      return { ...letter, number }
+    return messages.map((message) => {
+      const number = (last.get(message.to) ?? this.#duties.lastNumbers.get(message.to) ?? 0) + 1
+      last.set(message.to, number)
+      return { ...message, number }
     })
   }
 }

@@ -1,27 +1,27 @@
 // Dispatches system messages: reliable messages, idempotent asks, acknowledgements and reminders.
-import { ackName, arrivedName, beatName, letterName, onceName } from './reserved.ts'
+import { ackName, arrivedName, reminderName, reliableName, onceName } from './reserved.ts'
 import { drop } from '../router.ts'
-import { takeLetter } from './inbox.ts'
-import { takeOnce } from './once.ts'
+import { receiveReliable } from './inbox.ts'
+import { receiveIdempotentAsk } from './once.ts'
 import type { Cell } from '../cell.ts'
 import type { Envelope } from '../envelope.ts'
 
 /** Returns the unwrapped user message, `taken` if it was handled here, or `dropped` for a dead letter. */
-export function takeReserved(cell: Cell, envelope: Envelope): Envelope | 'taken' | 'dropped' {
-  const durable = cell.rareIfAny?.durable
+export function dispatchSystemMessage(cell: Cell, envelope: Envelope): Envelope | 'taken' | 'dropped' {
+  const durable = cell.extrasIfAny?.durable
   switch (envelope.name) {
-    case letterName:
-      return takeLetter(cell, envelope)
+    case reliableName:
+      return receiveReliable(cell, envelope)
     case onceName:
-      return takeOnce(cell, envelope)
-    case beatName:
-      return durable === undefined ? 'taken' : durable.beats.take(envelope)
+      return receiveIdempotentAsk(cell, envelope)
+    case reminderName:
+      return durable === undefined ? 'taken' : durable.reminders.take(envelope)
     case ackName:
       // A non-durable successor at this path has nothing outstanding.
-      if (durable === undefined || durable.letters.take(envelope.payload)) return 'taken'
+      if (durable === undefined || durable.outbox.take(envelope.payload)) return 'taken'
       break
     case arrivedName:
-      durable?.letters.write()
+      durable?.outbox.write()
       return 'taken'
   }
   drop(cell, envelope, 'message-unknown')

@@ -1,7 +1,7 @@
 // Resolves a plan, command-line overrides and a seed into a schedule of the faults available on this machine.
 import { catalogue } from './faults/catalogue.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { lacksOf } from './ground/needs.ts'
+import { missingCapabilities } from './ground/needs.ts'
 import { planNamed, readPlan } from './plan/plan-reader.ts'
 import { schedule } from './plan/schedule.ts'
 import { seededRandom } from '../../runtime/random.ts'
@@ -25,7 +25,7 @@ export interface ChaosInput {
   readonly require: boolean
 }
 
-export interface ChaosOrder {
+export interface ChaosRunConfig {
   readonly plan: ChaosPlan
   readonly seed: string
   readonly steps: readonly ChaosStep[]
@@ -34,8 +34,12 @@ export interface ChaosOrder {
 }
 
 /** @param drawn the default seed @throws {Fault} `plan-invalid` `fault-unavailable`, or a disk fault */
-export async function orderFrom(input: ChaosInput, drawn: string, disk: Disk): Promise<ChaosOrder> {
-  const plan = changed(
+export async function resolveRunConfig(
+  input: ChaosInput,
+  drawn: string,
+  disk: Disk,
+): Promise<ChaosRunConfig> {
+  const plan = applyOverrides(
     planNamed(input.plan) ?? readPlan(await disk.read(input.plan, planBytesMax), input.plan),
     input,
   )
@@ -43,7 +47,7 @@ export async function orderFrom(input: ChaosInput, drawn: string, disk: Disk): P
   const named = plan.steps?.map(({ fault }) => fault) ?? plan.faults
   const wanted = catalogue.filter(({ name }) => named.length === 0 || named.includes(name))
   const unavailable = await unavailableOf(wanted, plan, input.loopback)
-  if (input.require && unavailable.length > 0) throw lacking(unavailable)
+  if (input.require && unavailable.length > 0) throw unavailableFault(unavailable)
   const lost = new Set(unavailable.map(({ fault }) => fault))
   const faults = wanted.filter(({ name }) => !lost.has(name))
   const steps =
@@ -57,7 +61,7 @@ export async function unavailableOf(
   { nodes, threads }: Pick<ChaosPlan, 'nodes' | 'threads'>,
   isLoopback: boolean,
 ): Promise<Unavailable[]> {
-  const lacks = await lacksOf(wanted.flatMap(({ needs }) => needs))
+  const lacks = await missingCapabilities(wanted.flatMap(({ needs }) => needs))
   return wanted.flatMap(({ name, needs, nodesMin = 1, threadsMin = 0 }) => {
     const missing = needs.find((need) => lacks.has(need))
     const why =
@@ -69,7 +73,7 @@ export async function unavailableOf(
   })
 }
 
-function changed(plan: ChaosPlan, { lasts, nodes, fault }: ChaosInput): ChaosPlan {
+function applyOverrides(plan: ChaosPlan, { lasts, nodes, fault }: ChaosInput): ChaosPlan {
   const unknown = fault.find((name) => !catalogue.some((one) => one.name === name))
   if (unknown !== undefined) {
     throw new Fault('plan-invalid', `Cannot start the chaos run: there is no fault "${unknown}"`, {
@@ -95,7 +99,7 @@ function replayOf({ plan, lasts, nodes, fault, loopback }: ChaosInput, seed: str
   return words.join(' ')
 }
 
-function lacking(unavailable: readonly Unavailable[]): Fault {
+function unavailableFault(unavailable: readonly Unavailable[]): Fault {
   const told = unavailable.map(({ fault, why }) => `${fault} (${why})`)
   return new Fault(
     'fault-unavailable',

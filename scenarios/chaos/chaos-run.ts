@@ -11,14 +11,14 @@ import { broken, kept } from '../testing/checkers/verdict.ts'
 import type { ChaosFault, Lane, Target, Undo } from './faults/chaos-fault.ts'
 import type { ChaosPlan, ChaosStep } from './plan/chaos-plan.ts'
 import type { Convergence } from './members/chaos-cluster.ts'
-import type { Ground } from './ground/ground.ts'
+import type { Testbed } from './ground/ground.ts'
 import type { Judgement } from '../testing/judge-run.ts'
 import type { RunLog } from '../testing/run-log.ts'
 
 /** Tolerance for late ask completion on an overloaded machine. */
 const askTickMs = 2_000
 /** Covers the retry interval of reliable messages, which is up to 30 seconds. */
-const lettersMs = 45_000
+const redeliveryTimeoutMs = 45_000
 /** Timeout for the cluster to form before the first fault. */
 const startMs = 60_000
 
@@ -26,12 +26,12 @@ export interface ChaosRunOptions {
   readonly plan: ChaosPlan
   readonly steps: readonly ChaosStep[]
   readonly seed: string
-  readonly ground: Ground
+  readonly ground: Testbed
   readonly signal: AbortSignal
-  progress?(stand: ChaosStand): void
+  progress?(status: ChaosProgress): void
 }
 
-export interface ChaosStand {
+export interface ChaosProgress {
   readonly passedMs: number
   readonly lastsMs: number
   readonly doing: string
@@ -56,8 +56,8 @@ export interface ChaosOutcome {
 
 /** @throws {Fault} `command-cancelled` */
 export async function runChaos(options: ChaosRunOptions): Promise<ChaosOutcome> {
-  const { plan, ground, signal } = options
-  await using cluster = new ChaosCluster(ground, plan)
+  const { plan, ground: testbed, signal } = options
+  await using cluster = new ChaosCluster(testbed, plan)
   // Disposing the cluster rejects all pending requests.
   signal.addEventListener('abort', () => void cluster[Symbol.asyncDispose]())
   try {
@@ -86,34 +86,34 @@ class ChaosRun {
   async run(): Promise<ChaosOutcome> {
     const { plan } = this.#options
     const cluster = this.#cluster
-    this.#tell(0)
+    this.#reportProgress(0)
     for (let host = 1; host <= plan.nodes; host++) await cluster.start(`n${host}`, host)
     await cluster.populate(plan.rootsEach)
-    await cluster.endow()
+    await cluster.startLedgers()
     const before = await cluster.converge(machineMs(), startMs)
     if (!before.isReached) throw new Error(`the cluster did not form: ${before.lacks.join('; ')}`)
-    await this.#disturb()
+    await this.#injectFaults()
     this.#doing = 'waiting for recovery'
     const convergence = await this.#heal()
-    await cluster.rest()
-    const silent = await cluster.audit(lettersMs)
+    await cluster.stopWorkload()
+    const silent = await cluster.audit(redeliveryTimeoutMs)
     cluster.note({ type: 'quiet', atMs: machineMs() })
     const { log } = cluster
     const judgements = [
       ...judgeRun(log, { askTickMs }),
-      ...blast(log),
-      stood(log),
-      healed(convergence, silent, plan),
+      ...checkThreadIsolation(log),
+      checkNoUnexpectedExit(log),
+      checkRecovery(convergence, silent, plan),
     ]
     return { log, done: this.#done, judgements, convergence }
   }
 
   /** Starts each fault at its scheduled time, or as soon as its lane is free. */
-  async #disturb(): Promise<void> {
+  async #injectFaults(): Promise<void> {
     const { steps, signal } = this.#options
     const startedMs = machineMs()
     for (const [index, step] of steps.entries()) {
-      await this.#passUntil(startedMs, step.atMs)
+      await this.#sleepUntil(startedMs, step.atMs)
       if (signal.aborted) break
       const fault = faultNamed(step.fault)
       if (fault === undefined) continue
@@ -145,7 +145,7 @@ class ChaosRun {
       began()
       const undo: Undo = await beginning
       hasBegun = true
-      await cluster.ear.pass(step.lastsMs)
+      await cluster.waiter.sleep(step.lastsMs)
       await undo()
     } catch (error) {
       began()
@@ -158,10 +158,10 @@ class ChaosRun {
   /** Reverts any remaining faults and waits for convergence. */
   async #heal(): Promise<Convergence> {
     const cluster = this.#cluster
-    const { ground, plan } = this.#options
-    if (ground instanceof Namespaces) {
-      await ground.heal()
-      for (let host = 1; host <= ground.count; host++) await ground.plug(host)
+    const { ground: testbed, plan } = this.#options
+    if (testbed instanceof Namespaces) {
+      await testbed.heal()
+      for (let host = 1; host <= testbed.count; host++) await testbed.plug(host)
     }
     await this.#startAll(cluster.names)
     return await cluster.converge(machineMs(), plan.healMs)
@@ -172,16 +172,16 @@ class ChaosRun {
     for (const name of names) if (!cluster.running.has(name)) await cluster.restart(name)
   }
 
-  async #passUntil(startedMs: number, atMs: number): Promise<void> {
+  async #sleepUntil(startedMs: number, atMs: number): Promise<void> {
     for (;;) {
       const passedMs = machineMs() - startedMs
-      this.#tell(passedMs)
+      this.#reportProgress(passedMs)
       if (passedMs >= atMs || this.#options.signal.aborted) return
-      await this.#cluster.ear.pass(Math.min(atMs - passedMs, 500))
+      await this.#cluster.waiter.sleep(Math.min(atMs - passedMs, 500))
     }
   }
 
-  #tell(passedMs: number): void {
+  #reportProgress(passedMs: number): void {
     this.#options.progress?.({ passedMs, lastsMs: this.#options.plan.lastsMs, doing: this.#doing })
   }
 }
@@ -194,7 +194,7 @@ function victimsOf({ on }: ChaosStep, cluster: ChaosCluster): string[] {
 }
 
 /** Reported only if a thread fault occurred without any overlapping fault. */
-function blast(log: RunLog): Judgement[] {
+function checkThreadIsolation(log: RunLog): Judgement[] {
   const verdict = checkBlast(log)
   if (verdict.holds === 'unknown') return []
   return [
@@ -203,20 +203,20 @@ function blast(log: RunLog): Judgement[] {
 }
 
 /** Checks that processes exit only when the run kills or stops them. */
-function stood(log: RunLog): Judgement {
+function checkNoUnexpectedExit(log: RunLog): Judgement {
   const notes = log.filter((line) => line.type === 'note')
-  const fallen = notes.find(({ kind }) => kind === 'node-fell')
-  const last = notes.findLast(({ kind, node }) => kind === 'broken' && node === fallen?.node)
+  const crashed = notes.find(({ kind }) => kind === 'node-fell')
+  const last = notes.findLast(({ kind, node }) => kind === 'broken' && node === crashed?.node)
   const lives = new Set(log.map(({ node }) => node)).size - 1
   const verdict =
-    fallen === undefined
+    crashed === undefined
       ? kept(lives, 'processes')
-      : broken(`${fallen.node} exited unexpectedly: ${last?.why ?? fallen.why}`)
+      : broken(`${crashed.node} exited unexpectedly: ${last?.why ?? crashed.why}`)
   return { guarantee: 'S3', checker: 'C-STOOD', title: 'no node exits unexpectedly', verdict }
 }
 
 /** @param silent durable roots still unresponsive after the redelivery timeout */
-function healed(
+function checkRecovery(
   { isReached, afterMs, lacks }: Convergence,
   silent: readonly string[],
   { healMs }: ChaosPlan,

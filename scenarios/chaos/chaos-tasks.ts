@@ -3,12 +3,12 @@ import { catalogue } from './faults/catalogue.ts'
 import { chaosAttach } from './attach/attach-task.ts'
 import { chaosNodesMax } from './plan/chaos-plan.ts'
 import { chaosRun } from './run-task.ts'
-import { furtherTask } from '../../node/console/further-program.ts'
+import { extensionTask } from '../../node/console/further-program.ts'
 import { RunRecord } from './ground/run-record.ts'
 import { tableLines } from '../../node/console/columns.ts'
 import { unavailableOf } from './chaos-order.ts'
 import type { Column } from '../../node/console/columns.ts'
-import type { FurtherTask } from '../../node/console/further-program.ts'
+import type { ExtensionTask } from '../../node/console/further-program.ts'
 
 interface FaultLine {
   readonly fault: string
@@ -25,7 +25,7 @@ const columns: readonly Column<FaultLine>[] = [
   { title: 'UNAVAILABLE', field: 'unavailable', tint: 'warning' },
 ]
 
-const chaosFaults = furtherTask<object, readonly FaultLine[]>(
+const chaosFaults = extensionTask<object, readonly FaultLine[]>(
   {
     name: 'chaos faults',
     summary: 'List the chaos faults and their availability on this machine.',
@@ -46,7 +46,7 @@ const chaosFaults = furtherTask<object, readonly FaultLine[]>(
   { print: (faults, style) => tableLines(faults, columns, style).join('\n') },
 )
 
-const chaosClean = furtherTask<object, { readonly runs: number }>(
+const chaosClean = extensionTask<object, { readonly runs: number }>(
   {
     name: 'chaos clean',
     summary: 'Remove resources left by crashed chaos runs; each new run also does this.',
@@ -62,4 +62,4 @@ const chaosClean = furtherTask<object, { readonly runs: number }>(
   },
 )
 
-export const chaosTasks: readonly FurtherTask[] = [chaosRun, chaosAttach, chaosFaults, chaosClean]
+export const chaosTasks: readonly ExtensionTask[] = [chaosRun, chaosAttach, chaosFaults, chaosClean]

@@ -1,27 +1,27 @@
 // `troupe chaos run`: executes a plan, writes the report, and returns whether all guarantees held.
 import { chaosMsMax, chaosNodesMax } from './plan/chaos-plan.ts'
 import { count, duration, file, flag, option, optionOr, repeated, text } from '../../node/verbs/parameter.ts'
-import { furtherTask } from '../../node/console/further-program.ts'
+import { extensionTask } from '../../node/console/further-program.ts'
 import { Loopback } from './ground/loopback.ts'
 import { machineMs } from './members/machine-clock.ts'
 import { Namespaces } from './ground/namespaces.ts'
-import { orderFrom } from './chaos-order.ts'
-import { concludeRun } from './report/run-files.ts'
+import { resolveRunConfig } from './chaos-order.ts'
+import { writeReports } from './report/run-files.ts'
 import { runChaos } from './chaos-run.ts'
 import { runText } from './run-text.ts'
 import { SystemDisk } from '../../node/system-disk.ts'
 import { SystemRandom } from '../../node/system-random.ts'
 import type { ChaosInput } from './chaos-order.ts'
-import type { RunAnswer } from './report/chaos-report.ts'
-import type { FurtherTask, FurtherVerb } from '../../node/console/further-program.ts'
-import type { VerbContext } from '../../node/verbs/verb.ts'
+import type { RunSummary } from './report/chaos-report.ts'
+import type { ExtensionTask, ExtensionCommand } from '../../node/console/further-program.ts'
+import type { CommandContext } from '../../node/verbs/verb.ts'
 import type { View } from '../../node/console/command.ts'
 
 interface RunInput extends ChaosInput {
   readonly out: string
 }
 
-const verb: FurtherVerb<RunInput, RunAnswer> = {
+const verb: ExtensionCommand<RunInput, RunSummary> = {
   name: 'chaos run',
   summary: 'Start a temporary cluster under load, inject faults, and check the guarantees.',
   details:
@@ -47,36 +47,40 @@ const verb: FurtherVerb<RunInput, RunAnswer> = {
   run: (input, context, surface) => perform(input, context, surface.signal),
 }
 
-const view: View<RunAnswer> = { print: runText, isNo: ({ holds }) => holds !== true }
+const view: View<RunSummary> = { print: runText, isNo: ({ holds }) => holds !== true }
 
 /** The renderer ignores the abort signal, so an interrupted command waits for cleanup. */
-export const chaosRun: FurtherTask = {
-  ...furtherTask(verb, view),
+export const chaosRun: ExtensionTask = {
+  ...extensionTask(verb, view),
   show: (input, surface) => {
-    const patient: FurtherVerb<RunInput, RunAnswer> = {
+    const patient: ExtensionCommand<RunInput, RunSummary> = {
       ...verb,
       run: (given, context) => perform(given, context, surface.signal),
     }
-    return furtherTask(patient, view).show(input, { ...surface, signal: new AbortController().signal })
+    return extensionTask(patient, view).show(input, { ...surface, signal: new AbortController().signal })
   },
 }
 
-async function perform(input: RunInput, { progress }: VerbContext, signal: AbortSignal): Promise<RunAnswer> {
-  const order = await orderFrom(input, String(new SystemRandom().integer(2 ** 32)), new SystemDisk())
+async function perform(
+  input: RunInput,
+  { progress }: CommandContext,
+  signal: AbortSignal,
+): Promise<RunSummary> {
+  const order = await resolveRunConfig(input, String(new SystemRandom().integer(2 ** 32)), new SystemDisk())
   const { plan, seed, steps, unavailable, replay } = order
-  const isCut = !input.loopback && (await Namespaces.lack()) === undefined
+  const isCut = !input.loopback && (await Namespaces.unavailableReason()) === undefined
   const startedMs = machineMs()
-  await using ground = await (isCut ? Namespaces : Loopback).open(plan.nodes)
+  await using testbed = await (isCut ? Namespaces : Loopback).open(plan.nodes)
   const outcome = await runChaos({
     plan,
     steps,
     seed,
-    ground,
+    ground: testbed,
     signal,
     progress: ({ passedMs, lastsMs }) => progress?.(passedMs / 1_000, lastsMs / 1_000),
   })
   const { log, done, judgements } = outcome
   const lastedMs = machineMs() - startedMs
   const report = { plan, seed, steps, replay, unavailable, done, judgements, lastedMs }
-  return await concludeRun(report, log, input.out)
+  return await writeReports(report, log, input.out)
 }

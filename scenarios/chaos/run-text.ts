@@ -2,7 +2,7 @@
 import { countsOf } from './report/chaos-report.ts'
 import { tableLines } from '../../node/console/columns.ts'
 import type { Column } from '../../node/console/columns.ts'
-import type { RunAnswer } from './report/chaos-report.ts'
+import type { RunSummary } from './report/chaos-report.ts'
 import type { Style } from '../../node/console/style.ts'
 
 interface Line {
@@ -24,7 +24,7 @@ const flaws = {
   unknown: 'a check was inconclusive',
 } as const
 
-export function runText(answer: RunAnswer, style: Style): string {
+export function runText(answer: RunSummary, style: Style): string {
   const { judgements, done, unavailable, lastedMs, silentMsMax, report, replay, holds } = answer
   const lines = judgements.map(({ title, checker, verdict }) => ({
     verdict: String(verdict.holds),

@@ -2,7 +2,7 @@
 import type { Shard } from '../../actors/cluster/state/cluster-facts.ts'
 import type { TestCluster } from '../testing/test-cluster.ts'
 
-export class Copies {
+export class ReplicaChecker {
   /** By log index. */
   readonly #known = new Map<number, { readonly node: string; readonly text: string }>()
   /** The last checked index per process. */

@@ -2,10 +2,10 @@
 import type { Clock } from '../../runtime/clock.ts'
 import type { DiskHook } from '../testing/disk-gate.ts'
 
-export type DiskMishapKind = 'disk-slow' | 'disk-full' | 'disk-failing'
+export type DiskFaultKind = 'disk-slow' | 'disk-full' | 'disk-failing'
 
 /** @param lateMs how long each operation of a slow disk takes */
-export function diskHook(kind: DiskMishapKind, clock: Clock, lateMs: number): DiskHook {
+export function diskHook(kind: DiskFaultKind, clock: Clock, lateMs: number): DiskHook {
   switch (kind) {
     case 'disk-slow':
       return () => ({

@@ -1,6 +1,6 @@
 // A failing seed with its violations, minimized faults and replay call.
 import { inspect } from 'node:util'
-import { mishapText } from './mishap.ts'
+import { describeInjectedFault } from './mishap.ts'
 import { numbersOf } from './shrink.ts'
 import { runLogText } from '../testing/run-log.ts'
 import type { Outcome } from './simulation.ts'
@@ -22,7 +22,7 @@ export class FailedSeed {
   readonly #numbers: readonly number[]
 
   /** @param of the original plan and the minimized run @param overrides the other options passed to `simulate` */
-  constructor(of: { drawn: Plan; least: Outcome }, wishes: object, file: string | undefined) {
+  constructor(of: { drawn: Plan; least: Outcome }, overrides: object, file: string | undefined) {
     const { drawn, least } = of
     this.seed = drawn.seed
     this.flaws = least.flaws
@@ -30,7 +30,7 @@ export class FailedSeed {
     this.#numbers = numbersOf(drawn, least.plan)
     const only = this.#numbers.length === drawn.mishaps.length ? {} : { only: this.#numbers }
     const options = inspect(
-      { from: drawn.seed, seeds: 1, ...only, ...wishes },
+      { from: drawn.seed, seeds: 1, ...only, ...overrides },
       { breakLength: Infinity, maxArrayLength: null },
     )
     this.replay = `simulate(story, ${options})`
@@ -48,10 +48,10 @@ export class FailedSeed {
     const more = this.flaws.length - shownMax
     return [
       `seed ${this.seed} failed:`,
-      ...this.flaws.slice(0, shownMax).map((flaw) => `  ${flaw}`),
+      ...this.flaws.slice(0, shownMax).map((violation) => `  ${violation}`),
       ...(more > 0 ? [`  and ${more} more`] : []),
       mishaps.length === 0 ? '  fails without injected faults' : '  required faults:',
-      ...mishaps.map((mishap, index) => `    ${this.#numbers[index]}. ${mishapText(mishap)}`),
+      ...mishaps.map((injected, index) => `    ${this.#numbers[index]}. ${describeInjectedFault(injected)}`),
       `  replay: ${this.replay}`,
       ...(this.file === undefined ? [] : [`  history: ${this.file}`]),
     ].join('\n')

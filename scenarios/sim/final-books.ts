@@ -4,7 +4,7 @@ import type { RunRecorder } from './run-recorder.ts'
 import type { TestCluster } from '../testing/test-cluster.ts'
 
 /** Logs the counters for C-ACCOUNT. @returns the discrepancies */
-export async function closeBooks({ running }: TestCluster, recorder: RunRecorder): Promise<string[]> {
+export async function runFinalAudit({ running }: TestCluster, recorder: RunRecorder): Promise<string[]> {
   const audits = await Promise.all(running.map(({ node }) => node.auditAll()))
   addDeadLetters(recorder)
   recorder.add('run', { type: 'books', path: '', account: sumsOf(audits) })
@@ -13,11 +13,11 @@ export async function closeBooks({ running }: TestCluster, recorder: RunRecorder
       (difference) => `the counters of ${running[index]?.label} do not balance: ${difference}`,
     ),
   )
-  return [...differences, ...oddAsks(recorder)]
+  return [...differences, ...askDiscrepancies(recorder)]
 }
 
 /** More completions than asks means that an ask completed twice. */
-function oddAsks({ runtimes }: RunRecorder): string[] {
+function askDiscrepancies({ runtimes }: RunRecorder): string[] {
   return runtimes.flatMap(([node, runtime]) => {
     const { opened, waiting } = runtime.host.asks
     return waiting < 0 ? [`${opened - waiting} of ${opened} asks of ${node} have ended`] : []

@@ -1,13 +1,13 @@
 // Checks that a simulated cluster has converged: members up, views equal, failovers complete, routes settled.
-import { seatOf } from '../../node/cluster/seat.ts'
+import { voterIdOf } from '../../node/cluster/seat.ts'
 import type { ClusterNode, TestCluster } from '../testing/test-cluster.ts'
 
-export function isWell(cluster: TestCluster, nodeCount: number): boolean {
-  return isWhole(cluster, nodeCount) && cluster.running.every((one) => waysInDoubt(one).length === 0)
+export function isHealthy(cluster: TestCluster, nodeCount: number): boolean {
+  return isConverged(cluster, nodeCount) && cluster.running.every((one) => flushingRoutes(one).length === 0)
 }
 
 /** Like `isHealthy`, but allows unsettled routes. */
-export function isWhole({ running }: TestCluster, nodeCount: number): boolean {
+export function isConverged({ running }: TestCluster, nodeCount: number): boolean {
   const [first] = running
   return (
     running.length === nodeCount && running.every((one) => isUp(one, nodeCount, first?.cluster.facts.view))
@@ -24,19 +24,19 @@ function isUp(node: ClusterNode, nodeCount: number, view: number | undefined): b
     facts.memberCount === nodeCount &&
     members.every(({ status }) => status === 'up') &&
     // A voter that is not a member reduces fault tolerance.
-    agreement.council.voters.every((seat) => members.some(({ peer }) => seatOf(peer) === seat)) &&
+    agreement.council.voters.every((seat) => members.some(({ peer }) => voterIdOf(peer) === seat)) &&
     [...facts.homes()].every(({ member, isSettled }) => member !== 0 && isSettled)
   )
 }
 
 /** Roots whose route from this node is blocked on a flush. */
-function waysInDoubt({ node }: ClusterNode): string[] {
+function flushingRoutes({ node }: ClusterNode): string[] {
   const roads = [...(node.fleet?.resident.station.roads.all() ?? [])]
   return roads.flatMap(({ top, flushId }) => (flushId === undefined ? [] : [top]))
 }
 
 /** Diagnostics for an unhealthy cluster. */
-export function pictureOf({ running }: TestCluster): string {
+export function describeCluster({ running }: TestCluster): string {
   return running
     .map((node) => {
       const { label, cluster } = node
@@ -47,7 +47,7 @@ export function pictureOf({ running }: TestCluster): string {
       const lease = mayAct ? 'has a lease' : 'has no lease'
       return (
         `${label} is member ${member}, ${lease}, takes over ${takingOver}, is ${role} in term ${term} under ` +
-        `${leader}, applied ${applied}: ${members}; ${unsettled} homes unsettled, flushing routes to [${waysInDoubt(node).join(', ')}]`
+        `${leader}, applied ${applied}: ${members}; ${unsettled} homes unsettled, flushing routes to [${flushingRoutes(node).join(', ')}]`
       )
     })
     .join('; ')

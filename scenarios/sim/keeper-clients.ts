@@ -1,12 +1,12 @@
 // Clients that read, write and move durable actors, and trigger reliable messages between them.
 import { lossKinds } from './mishap.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { keeper } from './keepers.ts'
-import { lettersOf, owedOf, poisonOf } from '../testing/letters-of.ts'
+import { durableActor } from './keepers.ts'
+import { deliveryHistoryOf, pendingDeliveries, poisonOf } from '../testing/letters-of.ts'
 import { LinearLog } from '../testing/checkers/linearizability-log.ts'
 import { refAt } from '../../runtime/ref.ts'
 import type { ClusterNode } from '../testing/test-cluster.ts'
-import type { Letters } from './keepers.ts'
+import type { MessageLog } from './keepers.ts'
 import type { Random } from '../../runtime/random.ts'
 import type { RegisterCall, RegisterReply } from '../testing/checkers/linearizability-models.ts'
 import type { Arena } from './story.ts'
@@ -17,11 +17,11 @@ const losses = ['wait', 'rehome'] as const
 const settledMs = 300_000
 const timeoutMs = 2_000
 /** Batch size, so that some messages queue behind a failing one. */
-const volleyLetters = 3
+const batchSize = 3
 
-type KeptLetters = Letters & { readonly by: string }
+type ActorMessageLog = MessageLog & { readonly by: string }
 
-export class KeeperClients {
+export class DurableClients {
   readonly #calls = new LinearLog<RegisterCall, RegisterReply>()
   #last = 0
   #areMirrored = false
@@ -29,12 +29,12 @@ export class KeeperClients {
   async begin({ cluster, plan }: Arena): Promise<void> {
     // Surviving data loss requires a replica.
     this.#areMirrored = plan.mishaps.some(({ kind }) => lossKinds.some((loss) => loss === kind))
-    for (const by of cluster.running) for (const path of keepersOf(by.name)) await this.#spawn(by, path)
+    for (const by of cluster.running) for (const path of actorPathsOf(by.name)) await this.#spawn(by, path)
   }
 
   act(arena: Arena, by: ClusterNode): void {
     const { random, cluster, plan } = arena
-    const paths = cluster.names.flatMap(keepersOf)
+    const paths = cluster.names.flatMap(actorPathsOf)
     const [path = '', other = ''] = [paths, paths].map((of) => of[random.integer(of.length)])
     const roll = random.integer(12)
     if (roll < 4) void this.#send(arena, by, [path, other])
@@ -47,16 +47,19 @@ export class KeeperClients {
     const { cluster, recorder } = arena
     const [by] = cluster.running
     if (by === undefined) return
-    const paths = cluster.names.flatMap(keepersOf)
+    const paths = cluster.names.flatMap(actorPathsOf)
     for (const [path, label] of recorder.givenUp) {
       const last = cluster.running.find(({ name }) => label.startsWith(`${name}.`)) ?? by
       if (paths.includes(path) && !last.cluster.knows(path)) await this.#spawn(last, path)
     }
     const lastMs = cluster.clock.now() + settledMs
-    let found = await lettersAt(by, paths)
-    while (owedOf(lettersOf(found, poisonOf(recorder.log))).length > 0 && cluster.clock.now() < lastMs) {
+    let found = await readMessageLogs(by, paths)
+    while (
+      pendingDeliveries(deliveryHistoryOf(found, poisonOf(recorder.log))).length > 0 &&
+      cluster.clock.now() < lastMs
+    ) {
       await arena.sleep(1_000)
-      found = await lettersAt(by, paths)
+      found = await readMessageLogs(by, paths)
     }
     for (const letters of found) recorder.add(by.label, { type: 'letters', ...letters })
     for (const call of this.#calls.operations()) recorder.add('run', { type: 'call', ...call })
@@ -64,7 +67,7 @@ export class KeeperClients {
 
   async #spawn({ name, node }: ClusterNode, path: string): Promise<void> {
     const onNodeLoss = this.#areMirrored ? 'rehome' : losses[Number(path.at(-1)) - 1]
-    await node.spawn(keeper, { name: path, place: { node: name }, onNodeLoss: onNodeLoss ?? 'wait' })
+    await node.spawn(durableActor, { name: path, place: { node: name }, onNodeLoss: onNodeLoss ?? 'wait' })
   }
 
   async #move(arena: Arena, by: ClusterNode, path: string): Promise<void> {
@@ -79,7 +82,7 @@ export class KeeperClients {
 
   async #send(arena: Arena, by: ClusterNode, [path, other]: readonly [string, string]): Promise<void> {
     const { host } = by.node.runtime
-    const count = arena.random.integer(2) === 0 ? 1 : volleyLetters
+    const count = arena.random.integer(2) === 0 ? 1 : batchSize
     const ids = Array.from({ length: count }, () => `${kindOf(arena.random)} ${++this.#last}`)
     try {
       await refAt(host, path).ask('send', [ids, refAt(host, other)], { timeoutMs })
@@ -111,15 +114,15 @@ export class KeeperClients {
   }
 }
 
-function keepersOf(node: string): string[] {
+function actorPathsOf(node: string): string[] {
   return losses.map((_, index) => `keeper/${node}${index + 1}`)
 }
 
-function lettersAt(by: ClusterNode, paths: readonly string[]): Promise<KeptLetters[]> {
+function readMessageLogs(by: ClusterNode, paths: readonly string[]): Promise<ActorMessageLog[]> {
   const asks = paths.map(async (path) => {
     const letters = await refAt(by.node.runtime.host, path).ask('letters', undefined, { timeoutMs: 10_000 })
     // A local actor replies with its live state, so copy it.
-    return { by: path, ...structuredClone(letters as Letters) }
+    return { by: path, ...structuredClone(letters as MessageLog) }
   })
   return Promise.all(asks)
 }

@@ -9,7 +9,7 @@ interface Sent {
 }
 
 /** Sent and received reliable messages, in order. */
-export interface Letters {
+export interface MessageLog {
   readonly sent: readonly Sent[]
   readonly taken: readonly string[]
 }
@@ -17,7 +17,7 @@ export interface Letters {
 /** Failure probability by message id prefix. */
 const failures: Readonly<Record<string, number>> = { sour: 0.5, poison: 1 }
 
-export const keeper = defineActor('keeper', {
+export const durableActor = defineActor('keeper', {
   state: () => ({ value: 0, sent: [] as Sent[], taken: [] as string[] }),
   events: {
     set(state, value: number) {
@@ -52,6 +52,6 @@ export const keeper = defineActor('keeper', {
       self.log.debug(seen, { type: 'stumbled', id })
       throw new TypeError('injected handler failure')
     },
-    letters: (self): Letters => ({ sent: self.state.sent, taken: self.state.taken }),
+    letters: (self): MessageLog => ({ sent: self.state.sent, taken: self.state.taken }),
   },
 })

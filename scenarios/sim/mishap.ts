@@ -1,7 +1,7 @@
 // An injected fault as plain data, so that schedules can be generated, shrunk and saved.
 
 /** Thread faults require worker threads; `upgrade` requires a story with `newer` modules. */
-export const mishapKinds = [
+export const injectedFaultKinds = [
   'kill',
   'move-kill',
   'upgrade',
@@ -27,10 +27,10 @@ export const mishapKinds = [
  */
 export const lossKinds = ['journal-lost', 'disk-lost'] as const
 
-export type MishapKind = (typeof mishapKinds)[number] | (typeof lossKinds)[number]
+export type InjectedFaultKind = (typeof injectedFaultKinds)[number] | (typeof lossKinds)[number]
 
-export interface Mishap {
-  readonly kind: MishapKind
+export interface InjectedFault {
+  readonly kind: InjectedFaultKind
   /** Relative to cluster startup. */
   readonly atMs: number
   /** Duration. */
@@ -43,6 +43,6 @@ export interface Mishap {
   readonly flavour: 'drop' | 'reset'
 }
 
-export function mishapText({ kind, atMs, forMs }: Mishap): string {
+export function describeInjectedFault({ kind, atMs, forMs }: InjectedFault): string {
   return `${kind} at ${atMs} ms for ${forMs} ms`
 }

@@ -1,16 +1,16 @@
 // Injects and heals the scheduled faults in a simulated cluster.
 import { seededRandom } from '../../runtime/random.ts'
 import { diskHook } from './disk-mishap.ts'
-import { isWhole } from './health.ts'
+import { isConverged } from './health.ts'
 import { nodeMoveSteps } from '../../node/cluster/moves/move-step.ts'
-import { seatOf } from '../../node/cluster/seat.ts'
-import type { DiskMishapKind } from './disk-mishap.ts'
-import type { Mishap } from './mishap.ts'
+import { voterIdOf } from '../../node/cluster/seat.ts'
+import type { DiskFaultKind } from './disk-mishap.ts'
+import type { InjectedFault } from './mishap.ts'
 import type { MoveStep } from '../../node/cluster/moves/move-step.ts'
 import type { RunRecorder } from './run-recorder.ts'
 import type { TestCluster } from '../testing/test-cluster.ts'
 
-export interface NemesisParts {
+export interface NemesisDeps {
   readonly cluster: TestCluster
   readonly names: readonly string[]
   readonly recorder: RunRecorder
@@ -24,38 +24,38 @@ export class Nemesis {
   readonly frozen = new Set<string>()
   /** Nodes that load the newer modules on restart. */
   readonly upgraded = new Set<string>()
-  readonly #parts: NemesisParts
+  readonly #deps: NemesisDeps
   readonly #open = new Set<Heal>()
   /** Pending kills, by node and move step. */
-  readonly #doomed = new Map<string, () => void>()
+  readonly #pendingKills = new Map<string, () => void>()
   #count = 0
 
-  constructor(parts: NemesisParts) {
-    this.#parts = parts
+  constructor(deps: NemesisDeps) {
+    this.#deps = deps
   }
 
   /** Schedules the faults relative to now. */
-  begin(mishaps: readonly Mishap[]): void {
-    const { clock } = this.#parts.cluster
+  begin(mishaps: readonly InjectedFault[]): void {
+    const { clock } = this.#deps.cluster
     const nowMs = clock.now()
-    for (const mishap of mishaps) clock.alarm(nowMs + mishap.atMs, () => this.#do(mishap))
+    for (const injected of mishaps) clock.alarm(nowMs + injected.atMs, () => this.#do(injected))
   }
 
   /** Failpoint, called at each move step on every node. */
   reached(name: string, step: MoveStep): void {
-    this.#doomed.get(`${name} ${step}`)?.()
+    this.#pendingKills.get(`${name} ${step}`)?.()
   }
 
   healAll(): void {
     for (const heal of this.#open) heal()
   }
 
-  #do(mishap: Mishap): void {
-    const { cluster, recorder, names } = this.#parts
-    const victim = names[mishap.whom % names.length] ?? ''
-    const undo = this.#strike(mishap, victim)
+  #do(injected: InjectedFault): void {
+    const { cluster, recorder, names } = this.#deps
+    const victim = names[injected.whom % names.length] ?? ''
+    const undo = this.#inject(injected, victim)
     if (undo === undefined) return
-    const seen = { type: 'fault', number: ++this.#count, fault: mishap.kind, on: [victim] } as const
+    const seen = { type: 'fault', number: ++this.#count, fault: injected.kind, on: [victim] } as const
     recorder.add('run', { ...seen, phase: 'begin' })
     const heal = (): void => {
       if (!this.#open.delete(heal)) return
@@ -63,62 +63,62 @@ export class Nemesis {
       undo()
     }
     this.#open.add(heal)
-    cluster.clock.alarm(cluster.clock.now() + mishap.forMs, heal)
+    cluster.clock.alarm(cluster.clock.now() + injected.forMs, heal)
   }
 
   /** @returns a function that reverts the fault, or undefined if it cannot be injected now */
-  #strike(mishap: Mishap, victim: string): Heal | undefined {
-    const { cluster } = this.#parts
-    const { flavour } = mishap
-    switch (mishap.kind) {
+  #inject(injected: InjectedFault, victim: string): Heal | undefined {
+    const { cluster } = this.#deps
+    const { flavour } = injected
+    switch (injected.kind) {
       case 'kill':
         return this.#kill(victim)
       case 'move-kill':
-        return this.#killInMove(mishap, victim)
+        return this.#killInMove(injected, victim)
       case 'upgrade':
         this.upgraded.add(victim)
         return this.#kill(victim)
       case 'journal-lost':
       case 'disk-lost':
-        return this.#lose(mishap, victim)
+        return this.#lose(injected, victim)
       case 'freeze':
         return this.#freeze(victim)
       case 'disk-slow':
       case 'disk-full':
       case 'disk-failing':
-        return this.#disk(mishap, victim)
+        return this.#disk(injected, victim)
       case 'wall-clock':
-        return this.#wallClock(mishap, victim)
+        return this.#wallClock(injected, victim)
       case 'thread-kill':
       case 'thread-freeze':
-        return this.#thread(mishap.kind, victim)
+        return this.#thread(injected.kind, victim)
       case 'isolate-leader': {
         const leader = this.#leader()
         return leader === undefined ? undefined : cluster.cutOff([leader], flavour)
       }
       case 'split':
-        return cluster.cutOff(this.#side(mishap), flavour)
+        return cluster.cutOff(this.#side(injected), flavour)
       case 'one-way':
         return cluster.network.partition({
           from: [cluster.peerOf(victim)],
-          to: [cluster.peerOf(this.#otherThan(victim, mishap))],
+          to: [cluster.peerOf(this.#otherThan(victim, injected))],
           isOneWay: true,
           flavour: 'drop',
         })
       case 'break':
-        cluster.network.break(cluster.peerOf(victim), cluster.peerOf(this.#otherThan(victim, mishap)))
+        cluster.network.break(cluster.peerOf(victim), cluster.peerOf(this.#otherThan(victim, injected)))
         return () => undefined
       case 'clog':
-        return cluster.network.clog(cluster.peerOf(victim), 40 + 40 * mishap.other)
+        return cluster.network.clog(cluster.peerOf(victim), 40 + 40 * injected.other)
       case 'ring':
       case 'bridge':
-        return this.#cutPairs(mishap)
+        return this.#cutPairs(injected)
     }
   }
 
   /** `ring`: each node reaches only its neighbours. `bridge`: two halves, and one node that reaches both. */
-  #cutPairs({ kind, whom, flavour }: Mishap): Heal {
-    const { cluster, names } = this.#parts
+  #cutPairs({ kind, whom, flavour }: InjectedFault): Heal {
+    const { cluster, names } = this.#deps
     const bridge = names[whom % names.length]
     const half = Math.floor(names.length / 2)
     const isCut = (one: number, other: number): boolean => {
@@ -136,7 +136,7 @@ export class Nemesis {
   }
 
   #kill(name: string): Heal | undefined {
-    const { cluster, recorder, restart } = this.#parts
+    const { cluster, recorder, restart } = this.#deps
     const running = cluster.running.find((one) => one.name === name)
     if (running === undefined || this.frozen.has(name)) return undefined
     cluster.kill(name)
@@ -147,34 +147,35 @@ export class Nemesis {
   }
 
   /** Requires a healthy, fully mirrored cluster: a root that has just moved has no complete replica. */
-  #lose({ kind, flavour, atMs }: Mishap, name: string): Heal | undefined {
-    const { cluster, names, recorder } = this.#parts
-    if (this.#open.size > 0 || !isWhole(cluster, names.length) || !isMirrored(cluster, name)) return undefined
+  #lose({ kind, flavour, atMs }: InjectedFault, name: string): Heal | undefined {
+    const { cluster, names, recorder } = this.#deps
+    if (this.#open.size > 0 || !isConverged(cluster, names.length) || !isMirrored(cluster, name))
+      return undefined
     const heal = this.#kill(name)
-    const remains = cluster.remainsOf(name)
+    const storage = cluster.remainsOf(name)
     if (kind === 'disk-lost') cluster.reformat(name)
-    else if (flavour === 'drop') remains?.loseJournal()
-    else remains?.rotJournal(seededRandom(atMs))
+    else if (flavour === 'drop') storage?.loseJournal()
+    else storage?.corruptJournal(seededRandom(atMs))
     recorder.forgetJournal(name)
     return heal
   }
 
   /** Kills the node if it reaches a chosen move step. */
-  #killInMove({ atMs }: Mishap, name: string): Heal {
-    const doom = `${name} ${nodeMoveSteps[atMs % nodeMoveSteps.length]}`
+  #killInMove({ atMs }: InjectedFault, name: string): Heal {
+    const key = `${name} ${nodeMoveSteps[atMs % nodeMoveSteps.length]}`
     let heal: Heal | undefined
-    this.#doomed.set(doom, () => {
-      this.#doomed.delete(doom)
+    this.#pendingKills.set(key, () => {
+      this.#pendingKills.delete(key)
       heal = this.#kill(name)
     })
     return () => {
-      this.#doomed.delete(doom)
+      this.#pendingKills.delete(key)
       heal?.()
     }
   }
 
   #freeze(name: string): Heal | undefined {
-    const { cluster } = this.#parts
+    const { cluster } = this.#deps
     if (this.frozen.has(name) || !cluster.running.some((one) => one.name === name)) return undefined
     this.frozen.add(name)
     cluster.freeze(name)
@@ -182,12 +183,12 @@ export class Nemesis {
   }
 
   #thaw(name: string): void {
-    if (this.frozen.delete(name)) this.#parts.cluster.thaw(name)
+    if (this.frozen.delete(name)) this.#deps.cluster.thaw(name)
   }
 
   /** Healing a failed disk restarts the node, because its open stores stay failed. */
-  #disk({ kind, other }: Mishap, name: string): Heal | undefined {
-    const { cluster } = this.#parts
+  #disk({ kind, other }: InjectedFault, name: string): Heal | undefined {
+    const { cluster } = this.#deps
     const disk = cluster.diskOf(name)
     const running = cluster.running.find((one) => one.name === name)
     if (disk === undefined || running === undefined || !isOfDisk(kind)) return undefined
@@ -201,8 +202,8 @@ export class Nemesis {
   }
 
   /** Shifts the wall clock temporarily. No guarantee may depend on it. */
-  #wallClock({ other, flavour }: Mishap, name: string): Heal | undefined {
-    const clock = this.#parts.cluster.running.find((one) => one.name === name)?.clock
+  #wallClock({ other, flavour }: InjectedFault, name: string): Heal | undefined {
+    const clock = this.#deps.cluster.running.find((one) => one.name === name)?.clock
     if (clock === undefined) return undefined
     clock.wallAheadMs = (flavour === 'drop' ? 1 : -1) * 10 ** (other + 1)
     return () => {
@@ -211,7 +212,7 @@ export class Nemesis {
   }
 
   #thread(kind: 'thread-kill' | 'thread-freeze', name: string): Heal | undefined {
-    const node = this.#parts.cluster.running.find((one) => one.name === name)
+    const node = this.#deps.cluster.running.find((one) => one.name === name)
     const thread = node?.threads.alive[0]
     if (node === undefined || thread === undefined || this.frozen.has(name)) return undefined
     if (kind === 'thread-kill') {
@@ -222,22 +223,22 @@ export class Nemesis {
     return () => node.threads.thaw(thread)
   }
 
-  #side({ whom, other }: Mishap): string[] {
-    const { names } = this.#parts
+  #side({ whom, other }: InjectedFault): string[] {
+    const { names } = this.#deps
     const count = 1 + (other % Math.max(1, names.length - 1))
     return names.filter((_, index) => (index + whom) % names.length < count)
   }
 
-  #otherThan(victim: string, { other }: Mishap): string {
-    const others = this.#parts.names.filter((name) => name !== victim)
+  #otherThan(victim: string, { other }: InjectedFault): string {
+    const others = this.#deps.names.filter((name) => name !== victim)
     return others[other % others.length] ?? ''
   }
 
   #leader(): string | undefined {
-    const { cluster, names } = this.#parts
+    const { cluster, names } = this.#deps
     const leads = cluster.running.find(({ cluster: own }) => own.agreement.council.role === 'leader')
     const seat = leads?.cluster.agreement.council.leader
-    return names.find((name) => seatOf(cluster.peerOf(name)) === seat)
+    return names.find((name) => voterIdOf(cluster.peerOf(name)) === seat)
   }
 }
 
@@ -246,10 +247,10 @@ function isMirrored({ running }: TestCluster, name: string): boolean {
   const own = running.find((one) => one.name === name)?.cluster
   if (own === undefined) return false
   const isHeld = (top: string): boolean =>
-    running.some(({ cluster }) => cluster.mirrors?.estate.has(own.member, top) === true)
+    running.some(({ cluster }) => cluster.mirrors?.promotion.has(own.member, top) === true)
   return [...own.facts.homesOf(own.member)].every(({ top, onLoss }) => onLoss !== 'follow' || isHeld(top))
 }
 
-function isOfDisk(kind: Mishap['kind']): kind is DiskMishapKind {
+function isOfDisk(kind: InjectedFault['kind']): kind is DiskFaultKind {
   return kind.startsWith('disk-')
 }

@@ -1,4 +1,4 @@
 // Version 2 of the volatile actor, loaded by upgraded nodes.
-import { soulOf } from './souls.ts'
+import { defineVolatileActor } from './souls.ts'
 
-export const soul = soulOf(2)
+export const volatileActor = defineVolatileActor(2)

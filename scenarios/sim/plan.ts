@@ -1,8 +1,8 @@
 // Generates a simulation's topology and fault schedule from a seed. The workload uses a separate random stream.
 import { driftMax } from '../../actors/cluster/failure/timing.ts'
-import { mishapKinds } from './mishap.ts'
+import { injectedFaultKinds } from './mishap.ts'
 import { seededRandom } from '../../runtime/random.ts'
-import type { Mishap, MishapKind } from './mishap.ts'
+import type { InjectedFault, InjectedFaultKind } from './mishap.ts'
 import type { PipeShape } from '../../transports/memory/memory-stream-pipe.ts'
 import type { Random } from '../../runtime/random.ts'
 
@@ -30,10 +30,10 @@ export interface Plan {
   readonly speeds: readonly number[]
   /** Duration of fault injection, in virtual milliseconds. */
   readonly troubleMs: number
-  readonly mishaps: readonly Mishap[]
+  readonly mishaps: readonly InjectedFault[]
 }
 
-export interface PlanWishes {
+export interface PlanOptions {
   /** Default: 3 to 5, at random. */
   readonly nodes?: readonly string[] | undefined
   /** Default: 0 or 1, at random. */
@@ -41,29 +41,29 @@ export interface PlanWishes {
   /** Default 30,000. */
   readonly troubleMs?: number | undefined
   /** Fault kinds to inject. Default: a random subset; none in one run of ten. */
-  readonly kinds?: readonly MishapKind[] | undefined
+  readonly kinds?: readonly InjectedFaultKind[] | undefined
   /** Whether a node loses its journal, or its disk. Default: in one run of six. */
   readonly losesJournal?: boolean | undefined
 }
 
 interface Bounds {
-  readonly kinds: readonly MishapKind[]
+  readonly kinds: readonly InjectedFaultKind[]
   readonly troubleMs: number
   readonly nodeCount: number
 }
 
 /** Deterministic for a given seed and options. */
-export function drawPlan(seed: number | string, wishes: PlanWishes = {}): Plan {
+export function generatePlan(seed: number | string, overrides: PlanOptions = {}): Plan {
   const random = seededRandom(`plan ${seed}`)
-  const { troubleMs = 30_000 } = wishes
+  const { troubleMs = 30_000 } = overrides
   const count = 3 + random.fork('nodes').integer(3)
-  const { nodes = nodesDefault.slice(0, count) } = wishes
-  const { threads = random.fork('threads').next() < 0.3 ? 1 : 0 } = wishes
-  const { kinds = drawKinds(random.fork('kinds')) } = wishes
-  const { losesJournal = kinds.length > 0 && random.fork('journal lost').integer(6) === 0 } = wishes
+  const { nodes = nodesDefault.slice(0, count) } = overrides
+  const { threads = random.fork('threads').next() < 0.3 ? 1 : 0 } = overrides
+  const { kinds = drawKinds(random.fork('kinds')) } = overrides
+  const { losesJournal = kinds.length > 0 && random.fork('journal lost').integer(6) === 0 } = overrides
   const able = kinds.filter((kind) => threads > 0 || !kind.startsWith('thread-'))
   const of = { kinds: able, troubleMs, nodeCount: nodes.length }
-  const mishaps = drawMishaps(random.fork('mishaps'), of)
+  const mishaps = drawFaults(random.fork('mishaps'), of)
   return {
     seed,
     nodes,
@@ -71,7 +71,7 @@ export function drawPlan(seed: number | string, wishes: PlanWishes = {}): Plan {
     moves: random.fork('moves').next() < 0.7,
     journal: random.fork('journal').next() < 0.2 ? 'memory' : 'disk',
     shape: drawShape(random.fork('shape')),
-    ways: drawWays(random.fork('ways'), nodes),
+    ways: drawLinks(random.fork('ways'), nodes),
     speeds: drawSpeeds(random.fork('speeds'), nodes.length),
     troubleMs,
     mishaps: losesJournal ? withLoss(mishaps, drawLoss(random.fork('loss'), of)) : mishaps,
@@ -79,11 +79,11 @@ export function drawPlan(seed: number | string, wishes: PlanWishes = {}): Plan {
 }
 
 /** Swarm testing: omitting whole fault kinds finds more bugs than uniform runs. */
-function drawKinds(random: Random): readonly MishapKind[] {
+function drawKinds(random: Random): readonly InjectedFaultKind[] {
   const roll = random.integer(10)
   if (roll === 0) return []
-  const one = mishapKinds[random.integer(mishapKinds.length)] ?? 'kill'
-  return roll === 1 ? [one] : mishapKinds.filter(() => random.next() < 0.5)
+  const one = injectedFaultKinds[random.integer(injectedFaultKinds.length)] ?? 'kill'
+  return roll === 1 ? [one] : injectedFaultKinds.filter(() => random.next() < 0.5)
 }
 
 function drawShape(random: Random): PipeShape {
@@ -94,7 +94,7 @@ function drawShape(random: Random): PipeShape {
 }
 
 /** One run in three has per-link characteristics. */
-function drawWays(random: Random, nodes: readonly string[]): ReadonlyMap<string, PipeShape> {
+function drawLinks(random: Random, nodes: readonly string[]): ReadonlyMap<string, PipeShape> {
   if (random.integer(3) !== 0) return new Map()
   const pairs = nodes.flatMap((from) => nodes.filter((to) => to !== from).map((to) => `${from} ${to}`))
   return new Map(pairs.map((pair) => [pair, drawShape(random)]))
@@ -107,7 +107,7 @@ function drawSpeeds(random: Random, count: number): number[] {
 }
 
 /** Removes faults near the data loss, so that a replica exists and can take over. */
-function withLoss(mishaps: readonly Mishap[], loss: Mishap): Mishap[] {
+function withLoss(mishaps: readonly InjectedFault[], loss: InjectedFault): InjectedFault[] {
   const others = mishaps.filter(
     ({ atMs, forMs }) =>
       atMs > loss.atMs + loss.forMs + calmAfterMs || atMs + forMs < loss.atMs - calmBeforeMs,
@@ -115,7 +115,7 @@ function withLoss(mishaps: readonly Mishap[], loss: Mishap): Mishap[] {
   return [...others, loss].toSorted((a, b) => a.atMs - b.atMs)
 }
 
-function drawLoss(random: Random, { troubleMs, nodeCount }: Bounds): Mishap {
+function drawLoss(random: Random, { troubleMs, nodeCount }: Bounds): InjectedFault {
   const loss = {
     atMs: random.integer(troubleMs),
     forMs: 100 + random.integer(random.next() < 0.5 ? 900 : 7_000),
@@ -126,8 +126,8 @@ function drawLoss(random: Random, { troubleMs, nodeCount }: Bounds): Mishap {
   return { ...loss, kind: random.integer(3) === 0 ? 'disk-lost' : 'journal-lost' }
 }
 
-function drawMishaps(random: Random, { kinds, troubleMs, nodeCount }: Bounds): Mishap[] {
-  const mishaps: Mishap[] = []
+function drawFaults(random: Random, { kinds, troubleMs, nodeCount }: Bounds): InjectedFault[] {
+  const mishaps: InjectedFault[] = []
   if (kinds.length === 0) return mishaps
   const gapMs = 200 + random.integer(2_800)
   for (let atMs = random.integer(gapMs); atMs < troubleMs; atMs += 1 + random.integer(2 * gapMs)) {

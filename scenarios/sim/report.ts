@@ -1,16 +1,16 @@
 // Prints the progress, failures, replay commands and statistics of a seed search.
-import { mishapText } from './mishap.ts'
+import { describeInjectedFault } from './mishap.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { SeedFound } from './seed-run.ts'
+import type { SeedResult } from './seed-run.ts'
 import type { SimRequest } from './arguments.ts'
 
-type Wishes = Pick<SimRequest, 'seeds' | 'isJson' | 'isReplay' | 'isBusy'>
+type ReportOptions = Pick<SimRequest, 'seeds' | 'isJson' | 'isReplay' | 'isBusy'>
 
 /** Violations printed per seed. */
 const shownMax = 5
 
 /** Runs in which a checker was inconclusive. */
-interface Doubt {
+interface Inconclusive {
   seeds: number
   readonly first: string
 }
@@ -18,49 +18,49 @@ interface Doubt {
 export class Report {
   readonly #clock: Clock
   readonly #startMs: number
-  readonly #of: Wishes
+  readonly #options: ReportOptions
   /** By checker. */
-  readonly #doubts = new Map<string, Doubt>()
+  readonly #inconclusive = new Map<string, Inconclusive>()
   #seeds = 0
   #failed = 0
   #simulatedMs = 0
   #turns = 0
 
-  constructor(clock: Clock, of: Wishes) {
+  constructor(clock: Clock, of: ReportOptions) {
     this.#clock = clock
     this.#startMs = clock.now()
-    this.#of = of
+    this.#options = of
   }
 
-  ran({ plan: { seed, mishaps }, flaws, digest, simulatedMs, turns, judgements, file }: SeedFound): void {
+  ran({ plan: { seed, mishaps }, flaws, digest, simulatedMs, turns, judgements, file }: SeedResult): void {
     this.#seeds++
     this.#simulatedMs += simulatedMs
     this.#turns += turns
     if (flaws.length > 0) this.#failed++
     const verdicts = judgements.map(({ guarantee, checker, verdict }) => ({ guarantee, checker, ...verdict }))
     for (const { checker, holds, reason } of verdicts)
-      if (holds === 'unknown') this.#doubt(checker, `seed ${seed}: ${reason}`)
-    if (this.#of.isJson) {
+      if (holds === 'unknown') this.#countInconclusive(checker, `seed ${seed}: ${reason}`)
+    if (this.#options.isJson) {
       this.#json({ type: 'seed', seed, digest, simulatedMs, turns, flaws, verdicts })
       if (file !== undefined) this.#json({ type: 'history', file })
       return
     }
-    if (this.#of.isReplay) {
-      mishaps.forEach((mishap, index) => this.#say(`  ${index + 1}. ${mishapText(mishap)}`))
-      for (const { checker, holds, reason } of verdicts) this.#say(`  ${checker} ${holds}: ${reason}`)
+    if (this.#options.isReplay) {
+      mishaps.forEach((injected, index) => this.#print(`  ${index + 1}. ${describeInjectedFault(injected)}`))
+      for (const { checker, holds, reason } of verdicts) this.#print(`  ${checker} ${holds}: ${reason}`)
     }
-    if (flaws.length > 0) this.#say(`seed ${seed} failed:`)
-    for (const flaw of flaws.slice(0, shownMax)) this.#say(`  ${flaw}`)
-    if (flaws.length > 0) this.#say(`  replay: npm run sim -- ${this.#kind}--replay ${seed}`)
-    if (file !== undefined) this.#say(`  history: ${file}`)
+    if (flaws.length > 0) this.#print(`seed ${seed} failed:`)
+    for (const violation of flaws.slice(0, shownMax)) this.#print(`  ${violation}`)
+    if (flaws.length > 0) this.#print(`  replay: npm run sim -- ${this.#kind}--replay ${seed}`)
+    if (file !== undefined) this.#print(`  history: ${file}`)
     this.#progress()
   }
 
   /** @param mishaps the numbers of the required faults */
   shrank(seed: number, mishaps: readonly number[]): void {
-    if (this.#of.isJson) return this.#json({ type: 'shrunk', seed, mishaps })
+    if (this.#options.isJson) return this.#json({ type: 'shrunk', seed, mishaps })
     const only = mishaps.length === 0 ? '0' : mishaps.join()
-    this.#say(`seed ${seed} minimized: npm run sim -- ${this.#kind}--replay ${seed} --only ${only}`)
+    this.#print(`seed ${seed} minimized: npm run sim -- ${this.#kind}--replay ${seed} --only ${only}`)
   }
 
   /** @returns the exit code */
@@ -73,12 +73,14 @@ export class Report {
       timesRealTime: Math.round(this.#simulatedMs / ms),
       turnsPerSecond: Math.round((this.#turns / ms) * 1_000),
     }
-    const unknown = Object.fromEntries([...this.#doubts].map(([checker, { seeds }]) => [checker, seeds]))
-    if (this.#of.isJson) this.#json({ type: 'end', ...figures, unknown })
+    const unknown = Object.fromEntries(
+      [...this.#inconclusive].map(([checker, { seeds }]) => [checker, seeds]),
+    )
+    if (this.#options.isJson) this.#json({ type: 'end', ...figures, unknown })
     else {
-      for (const [checker, { seeds, first }] of this.#doubts)
-        this.#say(`${checker} was inconclusive for ${seeds} seeds, first in ${first}`)
-      this.#say(
+      for (const [checker, { seeds, first }] of this.#inconclusive)
+        this.#print(`${checker} was inconclusive for ${seeds} seeds, first in ${first}`)
+      this.#print(
         `${figures.seeds} seeds, ${figures.failed} failed; ${figures.seedsPerMinute} a minute, ${figures.timesRealTime} times as fast as real time`,
       )
     }
@@ -86,12 +88,12 @@ export class Report {
   }
 
   get #kind(): string {
-    return this.#of.isBusy ? '--busy ' : ''
+    return this.#options.isBusy ? '--busy ' : ''
   }
 
-  #doubt(checker: string, why: string): void {
-    const known = this.#doubts.get(checker)
-    if (known === undefined) this.#doubts.set(checker, { seeds: 1, first: why })
+  #countInconclusive(checker: string, why: string): void {
+    const known = this.#inconclusive.get(checker)
+    if (known === undefined) this.#inconclusive.set(checker, { seeds: 1, first: why })
     else known.seeds++
   }
 
@@ -99,12 +101,12 @@ export class Report {
     process.stdout.write(`${JSON.stringify(line)}\n`)
   }
 
-  #say(line: string): void {
+  #print(line: string): void {
     if (process.stderr.isTTY) process.stderr.write('\r\u001B[K')
     process.stdout.write(`${line}\n`)
   }
 
   #progress(): void {
-    if (process.stderr.isTTY) process.stderr.write(`\r\u001B[K${this.#seeds} of ${this.#of.seeds} seeds`)
+    if (process.stderr.isTTY) process.stderr.write(`\r\u001B[K${this.#seeds} of ${this.#options.seeds} seeds`)
   }
 }

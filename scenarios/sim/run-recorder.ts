@@ -2,7 +2,7 @@
 import { Cell } from '../../runtime/cell.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { JournalRecorder } from '../testing/checkers/journal-recorder.ts'
-import { LifeRecorder } from '../testing/checkers/life-recorder.ts'
+import { LifecycleRecorder } from '../testing/checkers/life-recorder.ts'
 import type { Cluster } from '../../node/cluster/cluster.ts'
 import type { Exit } from '../../runtime/exit.ts'
 import type { Home } from '../../actors/cluster/state/home.ts'
@@ -22,7 +22,7 @@ export type RunEvent = RunLine extends infer Line
 /** Details passed to `self.log.debug(seen, …)` are copied into the run log. */
 export const seen = 'seen'
 
-const told: ReadonlySet<string> = new Set([
+const recordedKinds: ReadonlySet<string> = new Set([
   'node-joined',
   'node-lost',
   'node-frozen',
@@ -32,7 +32,7 @@ const told: ReadonlySet<string> = new Set([
   'thread-lost',
 ])
 
-interface Whereabouts {
+interface LogContext {
   /** The runtime index. */
   readonly place: number
   epochOf(path: string): number
@@ -44,8 +44,8 @@ export class RunRecorder {
   readonly #lostJournals = new Map<string, number>()
   readonly #nowMs: () => number
   /** Activation ids by cell; a move creates a new one. */
-  readonly #stays = new WeakMap<object, number>()
-  #lastStay = 0
+  readonly #activations = new WeakMap<object, number>()
+  #lastActivation = 0
   /** The last logged home of each name. */
   readonly #homes = new Map<string, Home>()
   /** Council log index and reporting node of the last logged home change. */
@@ -77,20 +77,20 @@ export class RunRecorder {
         this.givenUp.set(path, node)
         this.add(node, { type: 'exit', path, cause: 'failed', at: nodeNameOf(node) })
       } else if (event.kind === 'stopped' || event.kind === 'killed') this.#ended(node, event)
-      else if (told.has(event.kind))
+      else if (recordedKinds.has(event.kind))
         this.add(node, { type: 'note', kind: event.kind, why: event.subject.path })
     })
   }
 
   /** Records a runtime's actor lifecycle events. */
-  followLives(node: string, runtime: Runtime): LifeRecorder {
+  followLives(node: string, runtime: Runtime): LifecycleRecorder {
     const place = this.runtimes.findIndex(([, one]) => one === runtime)
-    return new LifeRecorder(runtime, (event) => this.add(node, { type: 'life', place, event }))
+    return new LifecycleRecorder(runtime, (event) => this.add(node, { type: 'life', place, event }))
   }
 
   /** @returns a wrapper that records the journal's requests and responses */
   inFrontOf(node: string, journal: Journal): Journal {
-    const before = this.#journals.get(node)?.story ?? []
+    const before = this.#journals.get(node)?.history ?? []
     const name = `${node}${'*'.repeat(this.#lostJournals.get(node) ?? 0)}`
     const recorder = new JournalRecorder(journal, before, (event) =>
       this.add(node, { type: 'journal', journal: name, event }),
@@ -166,12 +166,12 @@ export class RunRecorder {
     this.add(node, { type: 'exit', path: subject.path, cause, at: nodeNameOf(node) })
   }
 
-  #logged(node: string, { subject, detail }: LifecycleEvent, { place, epochOf }: Whereabouts): void {
+  #logged(node: string, { subject, detail }: LifecycleEvent, { place, epochOf }: LogContext): void {
     const { message, details } = detail as { readonly message: string; readonly details?: unknown }
     if (message !== seen) return
     const { path } = subject
-    const stay = this.#stays.get(subject) ?? ++this.#lastStay
-    this.#stays.set(subject, stay)
+    const stay = this.#activations.get(subject) ?? ++this.#lastActivation
+    this.#activations.set(subject, stay)
     // Workload actors log only valid run events.
     this.add(node, {
       by: path,

@@ -2,10 +2,10 @@
 import { availableParallelism } from 'node:os'
 import { readArguments, usage } from './arguments.ts'
 import { Report } from './report.ts'
-import { leastMishaps, runSeed } from './seed-run.ts'
-import { SeedCrew } from './seed-crew.ts'
+import { minimalFaults, runSeed } from './seed-run.ts'
+import { SeedPool } from './seed-crew.ts'
 import { SystemClock } from '../../node/system-clock.ts'
-import type { SeedFound } from './seed-run.ts'
+import type { SeedResult } from './seed-run.ts'
 import type { SimRequest } from './arguments.ts'
 
 const request = readArguments(process.argv.slice(2))
@@ -17,26 +17,26 @@ else {
 }
 
 /** @returns the exit code */
-async function runSeeds(of: SimRequest): Promise<number> {
-  const report = new Report(new SystemClock(), of)
-  const seeds = Array.from({ length: of.seeds }, (_, index) => of.from + index)
-  const cores = Math.min(of.cores ?? availableParallelism(), of.seeds)
+async function runSeeds(options: SimRequest): Promise<number> {
+  const report = new Report(new SystemClock(), options)
+  const seeds = Array.from({ length: options.seeds }, (_, index) => options.from + index)
+  const cores = Math.min(options.cores ?? availableParallelism(), options.seeds)
   const failed: number[] = []
-  const ran = (found: SeedFound): void => {
+  const ran = (found: SeedResult): void => {
     report.ran(found)
     if (found.flaws.length > 0) failed.push(Number(found.plan.seed))
   }
-  if (cores > 1 && !of.isFirst) {
-    await using crew = new SeedCrew(of, cores)
-    await crew.play(seeds, ran)
+  if (cores > 1 && !options.isFirst) {
+    await using pool = new SeedPool(options, cores)
+    await pool.run(seeds, ran)
   } else
     for (const seed of seeds) {
-      ran(await runSeed(seed, of))
-      if (of.isFirst && failed.length > 0) break
+      ran(await runSeed(seed, options))
+      if (options.isFirst && failed.length > 0) break
     }
-  if (of.shrinks && !of.isReplay && !of.isFirst)
+  if (options.shrinks && !options.isReplay && !options.isFirst)
     for (const seed of failed) {
-      const least = await leastMishaps(seed, of)
+      const least = await minimalFaults(seed, options)
       if (least !== undefined) report.shrank(seed, least)
     }
   return report.end()

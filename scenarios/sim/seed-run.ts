@@ -1,56 +1,59 @@
 // Runs one seed, saves its history if needed, and shrinks failures.
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { busy, Crowd, usual } from './crowd.ts'
-import { drawPlan } from './plan.ts'
-import { numbersOf, onlyThese, shrinkRun } from './shrink.ts'
+import { busyProfile, RandomWorkload, defaultProfile } from './crowd.ts'
+import { generatePlan } from './plan.ts'
+import { numbersOf, selectFaults, shrinkRun } from './shrink.ts'
 import { runLineText } from '../testing/run-log.ts'
 import { runSimulation } from './simulation.ts'
 import { writeHistory } from './history-file.ts'
 import type { Outcome } from './simulation.ts'
-import type { Plan, PlanWishes } from './plan.ts'
+import type { Plan, PlanOptions } from './plan.ts'
 import type { SimRequest } from './arguments.ts'
 
 const usualFolder = join(tmpdir(), 'troupe-sim')
 
-export interface SeedWishes extends Partial<
+export interface SeedOptions extends Partial<
   Pick<SimRequest, 'only' | 'isBusy' | 'isTwice' | 'isFirst' | 'isReplay' | 'folder'>
 > {
   /** Plan overrides. */
-  readonly wishes?: PlanWishes
+  readonly wishes?: PlanOptions
 }
 
 /** Sent between threads. */
-export interface SeedFound extends Omit<Outcome, 'log'> {
+export interface SeedResult extends Omit<Outcome, 'log'> {
   /** The history file, if written. */
   readonly file: string | undefined
 }
 
-export async function runSeed(seed: number, of: SeedWishes): Promise<SeedFound> {
-  const plan = planOf(seed, of)
-  const outcome = await run(plan, of)
-  const again = of.isTwice === true ? await run(plan, of) : outcome
+export async function runSeed(seed: number, options: SeedOptions): Promise<SeedResult> {
+  const plan = planOf(seed, options)
+  const outcome = await run(plan, options)
+  const again = options.isTwice === true ? await run(plan, options) : outcome
   const { log: _, ...found } = outcome
   const flaws = [...outcome.flaws, ...differences(outcome, again)]
-  const isKept = of.isReplay === true || (flaws.length > 0 && of.isFirst !== true)
-  const file = isKept ? writeHistory(outcome, of.folder ?? usualFolder) : undefined
+  const isKept = options.isReplay === true || (flaws.length > 0 && options.isFirst !== true)
+  const file = isKept ? writeHistory(outcome, options.folder ?? usualFolder) : undefined
   return { ...found, flaws, file }
 }
 
 /** The minimal fault numbers that still fail; undefined if the only failure was nondeterminism. */
-export async function leastMishaps(seed: number, of: SeedWishes): Promise<readonly number[] | undefined> {
-  const plan = planOf(seed, of)
-  const outcome = await run(plan, of)
+export async function minimalFaults(
+  seed: number,
+  options: SeedOptions,
+): Promise<readonly number[] | undefined> {
+  const plan = planOf(seed, options)
+  const outcome = await run(plan, options)
   if (outcome.flaws.length === 0) return undefined
-  return numbersOf(plan, (await shrinkRun(outcome, (fewer) => run(fewer, of))).plan)
+  return numbersOf(plan, (await shrinkRun(outcome, (fewer) => run(fewer, options))).plan)
 }
 
-function planOf(seed: number, { wishes, only }: SeedWishes): Plan {
-  return onlyThese(drawPlan(seed, wishes), only)
+function planOf(seed: number, { wishes: overrides, only }: SeedOptions): Plan {
+  return selectFaults(generatePlan(seed, overrides), only)
 }
 
-function run(plan: Plan, { isBusy }: SeedWishes): Promise<Outcome> {
-  return runSimulation(plan, new Crowd(isBusy === true ? busy : usual))
+function run(plan: Plan, { isBusy }: SeedOptions): Promise<Outcome> {
+  return runSimulation(plan, new RandomWorkload(isBusy === true ? busyProfile : defaultProfile))
 }
 
 /** Reports the first differing line. */

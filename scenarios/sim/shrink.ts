@@ -43,12 +43,12 @@ export async function shrinkPlan(plan: Plan, fails: (plan: Plan) => Promise<bool
 }
 
 /** @param numbers 1-based numbers of the faults to keep; undefined for all */
-export function onlyThese(plan: Plan, numbers: readonly number[] | undefined): Plan {
+export function selectFaults(plan: Plan, numbers: readonly number[] | undefined): Plan {
   if (numbers === undefined) return plan
   return { ...plan, mishaps: plan.mishaps.filter((_, index) => numbers.includes(index + 1)) }
 }
 
 /** The fault numbers that `selectFaults` needs to reproduce the smaller plan. */
 export function numbersOf(drawn: Plan, smaller: Plan): readonly number[] {
-  return smaller.mishaps.map((mishap) => drawn.mishaps.indexOf(mishap) + 1)
+  return smaller.mishaps.map((injected) => drawn.mishaps.indexOf(injected) + 1)
 }

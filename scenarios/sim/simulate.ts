@@ -1,18 +1,18 @@
 // The public API for running a workload on simulated clusters over a range of seeds.
-import { drawPlan } from './plan.ts'
+import { generatePlan } from './plan.ts'
 import { FailedSeed } from './failed-seed.ts'
-import { onlyThese, shrinkRun } from './shrink.ts'
+import { selectFaults, shrinkRun } from './shrink.ts'
 import { runSimulation } from './simulation.ts'
 import { SystemClock } from '../../node/system-clock.ts'
 import { writeHistory } from './history-file.ts'
 import type { Outcome } from './simulation.ts'
-import type { Plan, PlanWishes } from './plan.ts'
+import type { Plan, PlanOptions } from './plan.ts'
 import type { Story } from './story.ts'
 
 /** Real-time budget for shrinking. */
 const shrinkMsDefault = 10_000
 
-export interface SimulateOptions extends PlanWishes {
+export interface SimulateOptions extends PlanOptions {
   /** Number of runs. Default 10. */
   readonly seeds?: number
   /** The first seed. Default 1. */
@@ -49,24 +49,24 @@ export interface Simulated {
  * expect(report).toBe('')
  */
 export async function simulate(story: () => Story, options: SimulateOptions = {}): Promise<Simulated> {
-  const { seeds = 10, from = 1, only, shrinkMs = shrinkMsDefault, folder, ...wishes } = options
+  const { seeds = 10, from = 1, only, shrinkMs = shrinkMsDefault, folder, ...overrides } = options
   const clock = new SystemClock()
   const play = (plan: Plan): Promise<Outcome> => runSimulation(plan, story())
   const outcomes: Outcome[] = []
   const failures: FailedSeed[] = []
   // Runs must be sequential to stay deterministic.
   for (let seed = from; seed < from + seeds; seed++) {
-    const drawn = drawPlan(seed, { losesJournal: false, ...wishes })
-    const outcome = await play(onlyThese(drawn, only))
+    const drawn = generatePlan(seed, { losesJournal: false, ...overrides })
+    const outcome = await play(selectFaults(drawn, only))
     outcomes.push(outcome)
     if (outcome.flaws.length === 0) continue
     const endMs = failures.length === 0 ? clock.now() + shrinkMs : 0
     const least = await shrinkRun(outcome, play, () => clock.now() >= endMs)
     const file = folder === undefined ? undefined : writeHistory(least, folder)
-    failures.push(new FailedSeed({ drawn, least }, wishes, file))
+    failures.push(new FailedSeed({ drawn, least }, overrides, file))
   }
   const flaws = outcomes.flatMap((outcome) =>
-    outcome.flaws.map((flaw) => `seed ${outcome.plan.seed}: ${flaw}`),
+    outcome.flaws.map((violation) => `seed ${outcome.plan.seed}: ${violation}`),
   )
   return { flaws, failures, report: failures.join('\n'), outcomes }
 }

@@ -1,12 +1,12 @@
 // One simulated cluster run on virtual time: inject faults, heal them, and check recovery.
 import { crc32 } from 'node:zlib'
-import { closeBooks } from './final-books.ts'
-import { Copies } from './copies.ts'
-import { isWell, pictureOf } from './health.ts'
+import { runFinalAudit } from './final-books.ts'
+import { ReplicaChecker } from './copies.ts'
+import { isHealthy, describeCluster } from './health.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { judgeRun } from '../testing/judge-run.ts'
 import { Nemesis } from './nemesis.ts'
-import { putUpTripwires } from './tripwires.ts'
+import { installDeterminismGuard } from './tripwires.ts'
 import { RunRecorder } from './run-recorder.ts'
 import { refAt } from '../../runtime/ref.ts'
 import { runLineText } from '../testing/run-log.ts'
@@ -22,11 +22,11 @@ import type { RunLog } from '../testing/run-log.ts'
 import type { Arena, Story } from './story.ts'
 
 /** Convergence timeout, at startup and after healing. */
-const wellMsMax = 90_000
+const convergenceTimeoutMs = 90_000
 /** A partitioned node may still lose its lease and be removed this long after healing. */
 const aftermathMs = 12_000
 /** Interval between comparisons of the state replicas. */
-const lookMs = 100
+const checkIntervalMs = 100
 /** Retry delay after a failed node start. */
 const restartMs = 200
 /** Maximum latency of an ask to a moving root, in worst-case one-way network delays. */
@@ -51,10 +51,10 @@ export interface Outcome {
 /** Deterministic for a given plan and story. */
 export async function runSimulation(plan: Plan, story: Story): Promise<Outcome> {
   const simulation = new Simulation(plan, story)
-  let takeDown: (() => void) | undefined
+  let uninstall: (() => void) | undefined
   try {
     await simulation.load()
-    takeDown = putUpTripwires((what) => simulation.flaw(what))
+    uninstall = installDeterminismGuard((what) => simulation.flaw(what))
     await simulation.run()
   } catch (error) {
     simulation.flaw(error instanceof Error ? String(error.stack) : String(error))
@@ -62,7 +62,7 @@ export async function runSimulation(plan: Plan, story: Story): Promise<Outcome> 
   try {
     return await simulation.close()
   } finally {
-    takeDown?.()
+    uninstall?.()
   }
 }
 
@@ -74,8 +74,8 @@ class Simulation implements Arena {
   readonly plan: Plan
   readonly #story: Story
   readonly #nemesis: Nemesis
-  readonly #copies = new Copies()
-  readonly #flaws: string[] = []
+  readonly #replicas = new ReplicaChecker()
+  readonly #violations: string[] = []
 
   constructor(plan: Plan, story: Story) {
     this.plan = plan
@@ -122,7 +122,7 @@ class Simulation implements Arena {
   }
 
   flaw(what: string): void {
-    this.#flaws.push(what)
+    this.#violations.push(what)
   }
 
   /** Imports happen before the determinism guard is installed. */
@@ -138,21 +138,21 @@ class Simulation implements Arena {
     const { load } = this.#story
     // Sequential, because the first node creates the cluster.
     for (const name of nodes) this.#prepare(await cluster.start(name, this.#optionsOf(name, load)))
-    await this.#becomeWell('at the start')
+    await this.#awaitHealthy('at the start')
     await cluster.through(this.#story.begin?.(this) ?? Promise.resolve())
     const playing = this.#story.play(this)
     // Awaited below, after healing.
     playing.catch(() => undefined)
     this.#nemesis.begin(mishaps)
-    for (let ms = 0; ms < troubleMs; ms += lookMs) await this.#look(lookMs)
+    for (let ms = 0; ms < troubleMs; ms += checkIntervalMs) await this.#advanceAndCheck(checkIntervalMs)
     this.isCalm = true
     this.#nemesis.healAll()
-    await this.#look(aftermathMs)
+    await this.#advanceAndCheck(aftermathMs)
     await cluster.through(playing)
-    await this.#becomeWell('after healing')
+    await this.#awaitHealthy('after healing')
     await cluster.through(this.#story.check?.(this) ?? Promise.resolve())
-    await this.#look(0)
-    this.#flaws.push(...(await cluster.through(closeBooks(cluster, this.recorder))))
+    await this.#advanceAndCheck(0)
+    this.#violations.push(...(await cluster.through(runFinalAudit(cluster, this.recorder))))
     this.recorder.add('run', { type: 'quiet' })
   }
 
@@ -170,7 +170,7 @@ class Simulation implements Arena {
     const sum = recorder.log.reduce((before, line) => crc32(runLineText(line), before), 0)
     return {
       plan: this.plan,
-      flaws: this.#flaws,
+      flaws: this.#violations,
       judgements,
       log: recorder.log,
       digest: [digest, sum].map((word) => (word >>> 0).toString(16).padStart(8, '0')).join(''),
@@ -185,17 +185,19 @@ class Simulation implements Arena {
     return blackoutWaysMax * Math.max(...msMax) + (this.#story.patienceMs ?? 0)
   }
 
-  async #look(ms: number): Promise<void> {
+  async #advanceAndCheck(ms: number): Promise<void> {
     await this.cluster.advance(ms)
-    this.#flaws.push(...this.#copies.compare(this.cluster))
+    this.#violations.push(...this.#replicas.compare(this.cluster))
   }
 
-  async #becomeWell(when: string): Promise<void> {
+  async #awaitHealthy(when: string): Promise<void> {
     const { cluster } = this
     try {
-      await cluster.until(() => isWell(cluster, this.plan.nodes.length), wellMsMax)
+      await cluster.until(() => isHealthy(cluster, this.plan.nodes.length), convergenceTimeoutMs)
     } catch {
-      throw new Error(`the cluster did not converge within ${wellMsMax} ms ${when}: ${pictureOf(cluster)}`)
+      throw new Error(
+        `the cluster did not converge within ${convergenceTimeoutMs} ms ${when}: ${describeCluster(cluster)}`,
+      )
     }
   }
 

@@ -5,27 +5,30 @@ import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { ClusterNode } from '../testing/test-cluster.ts'
 import type { LocalRef } from '../../runtime/ref.ts'
 import type { Arena } from './story.ts'
-import type { LossWish } from '../../actors/cluster/state/home.ts'
+import type { LossPolicy } from '../../actors/cluster/state/home.ts'
 
-const losses: readonly LossWish[] = ['rehome', 'rehome', 'wait', 'stop']
+const losses: readonly LossPolicy[] = ['rehome', 'rehome', 'wait', 'stop']
 /** Maximum messages per burst. */
-const volleyMax = 6
+const burstMax = 6
 /** Fault codes that guarantee the message was not handled. */
 const refusals: ReadonlySet<string> = new Set(['actor-unknown', 'mailbox-full', 'wire-full'])
 
-export interface Souls {
+export interface TargetActors {
   readonly roots: readonly string[]
   readonly entities: readonly string[]
 }
 
-type Deed = readonly [weight: number, run: (arena: Arena, by: ClusterNode, root: LocalRef) => unknown]
+type WeightedOperation = readonly [
+  weight: number,
+  run: (arena: Arena, by: ClusterNode, root: LocalRef) => unknown,
+]
 
-export class SoulClients {
-  readonly #souls: Souls
+export class VolatileClients {
+  readonly #targets: TargetActors
   /** The last sequence number per sender and receiver. */
   readonly #sent = new Map<string, number>()
   #last = 0
-  readonly #deeds: readonly Deed[] = [
+  readonly #operations: readonly WeightedOperation[] = [
     [4, (arena, by, root) => this.#spawn(arena, by, root.path)],
     [3, (arena, by, root) => this.#tellSome(arena, by, root)],
     [2, (arena, by) => this.#tellEntity(arena, by)],
@@ -38,22 +41,22 @@ export class SoulClients {
       (arena, by, root) => root.tell('remind', [this.#send(arena, by, root.path), arena.random.integer(900)]),
     ],
     [3, (arena, by, root) => this.#move(arena, by, root)],
-    [3, (arena, _by, root) => this.#trouble(arena, root)],
+    [3, (arena, _by, root) => this.#crashChildren(arena, root)],
     [1, (_stage, _by, root) => root.tell('crash', undefined)],
     [1, (_stage, _by, root) => root.stop()],
     [1, (_stage, by, root) => by.cluster.groups.join('choir', root)],
   ]
 
-  constructor(souls: Souls) {
-    this.#souls = souls
+  constructor(targets: TargetActors) {
+    this.#targets = targets
   }
 
   act(arena: Arena, by: ClusterNode): void {
     const { random } = arena
-    const root = refAt(by.node.runtime.host, one(arena, this.#souls.roots) ?? '')
-    let roll = random.integer(this.#deeds.reduce((sum, [weight]) => sum + weight, 0))
-    const deed = this.#deeds.find(([weight]) => (roll -= weight) < 0)
-    void quietly(arena, async () => await deed?.[1](arena, by, root))
+    const root = refAt(by.node.runtime.host, one(arena, this.#targets.roots) ?? '')
+    let roll = random.integer(this.#operations.reduce((sum, [weight]) => sum + weight, 0))
+    const operation = this.#operations.find(([weight]) => (roll -= weight) < 0)
+    void ignoreFaults(arena, async () => await operation?.[1](arena, by, root))
   }
 
   /** An ask for an echo. @returns whether it was answered */
@@ -62,12 +65,12 @@ export class SoulClients {
   }
 
   #entity(arena: Arena, { node }: ClusterNode): LocalRef {
-    return refAt(node.runtime.host, one(arena, this.#souls.entities) ?? '')
+    return refAt(node.runtime.host, one(arena, this.#targets.entities) ?? '')
   }
 
   /** Spaces the messages out, so that reordering is possible. */
   async #tellSome(arena: Arena, by: ClusterNode, root: LocalRef): Promise<void> {
-    for (let count = 1 + arena.random.integer(volleyMax); count > 0; count--) {
+    for (let count = 1 + arena.random.integer(burstMax); count > 0; count--) {
       // The sending node may have died meanwhile.
       if (!arena.able.includes(by)) return
       root.tell('note', this.#send(arena, by, root.path))
@@ -76,8 +79,8 @@ export class SoulClients {
   }
 
   /** Repeated child crashes exhaust the restart budget and fail the parent. */
-  async #trouble(arena: Arena, root: LocalRef): Promise<void> {
-    for (let count = 1 + arena.random.integer(volleyMax); count > 0; count--) {
+  async #crashChildren(arena: Arena, root: LocalRef): Promise<void> {
+    for (let count = 1 + arena.random.integer(burstMax); count > 0; count--) {
       root.tell('trouble', undefined)
       await arena.sleep(1)
     }
@@ -92,7 +95,12 @@ export class SoulClients {
     const { random, cluster } = arena
     const place = random.next() < 0.5 ? ('anywhere' as const) : { node: one(arena, cluster.names) ?? '' }
     const isSingleton = name === 'sole'
-    await by.node.spawn(soulAt(by), { name, place, onNodeLoss: one(arena, losses) ?? 'rehome', isSingleton })
+    await by.node.spawn(volatileDefinitionAt(by), {
+      name,
+      place,
+      onNodeLoss: one(arena, losses) ?? 'rehome',
+      isSingleton,
+    })
   }
 
   async #move(arena: Arena, by: ClusterNode, root: LocalRef): Promise<void> {
@@ -157,7 +165,7 @@ export class SoulClients {
 }
 
 /** The version of the definition loaded on a node. */
-export function soulAt({ node }: ClusterNode): ActorDefinition {
+export function volatileDefinitionAt({ node }: ClusterNode): ActorDefinition {
   return node.definitions.get('soul')
 }
 
@@ -166,7 +174,7 @@ function one<T>({ random }: Arena, of: readonly T[]): T | undefined {
 }
 
 /** Faults are expected; any other exception is a violation. */
-async function quietly(arena: Arena, run: () => Promise<unknown>): Promise<void> {
+async function ignoreFaults(arena: Arena, run: () => Promise<unknown>): Promise<void> {
   try {
     await run()
   } catch (fault) {

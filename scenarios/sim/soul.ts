@@ -1,4 +1,4 @@
 // Version 1 of the volatile actor.
-import { soulOf } from './souls.ts'
+import { defineVolatileActor } from './souls.ts'
 
-export const soul = soulOf(1)
+export const volatileActor = defineVolatileActor(1)

@@ -1,31 +1,31 @@
 // Blocks and reports calls to real time, randomness and I/O during a simulation.
 import { syncBuiltinESMExports } from 'node:module'
 import { Fault } from '../../runtime/fault.ts'
-import { waysOut } from './way-out.ts'
-import type { WayOut } from './way-out.ts'
+import { nondeterministicApis } from './way-out.ts'
+import type { NondeterministicApi } from './way-out.ts'
 
 /** Node.js internals and the test runner are exempt; they do not affect the simulation. */
-const bystanders = /node:|node_modules\/(vitest|vite|@vitest|tinypool|birpc)\//
+const exemptCallers = /node:|node_modules\/(vitest|vite|@vitest|tinypool|birpc)\//
 
 type Callable = (...args: unknown[]) => unknown
 
 /** Concurrent simulations in one process share one set of patches. */
-const holders = new Set<(what: string) => void>()
+const listeners = new Set<(what: string) => void>()
 let takeDown: (() => void) | undefined
 /** Prevents recursion: building a stack trace may read files. */
-let isLooking = false
+let isReadingStack = false
 
 /**
  * Intercepts new calls only, not pending work, native code or saved function references. Load modules first.
  * @param tripped called for each blocked call
  * @returns a function that removes the guard
  */
-export function putUpTripwires(tripped: (what: string) => void): () => void {
+export function installDeterminismGuard(tripped: (what: string) => void): () => void {
   takeDown ??= guard()
-  holders.add(tripped)
+  listeners.add(tripped)
   return () => {
-    holders.delete(tripped)
-    if (holders.size > 0) return
+    listeners.delete(tripped)
+    if (listeners.size > 0) return
     takeDown?.()
     takeDown = undefined
   }
@@ -36,25 +36,25 @@ function guard(): () => void {
   using undo = new DisposableStack()
   // Named imports of Node.js built-ins need an explicit sync.
   undo.defer(syncBuiltinESMExports)
-  for (const way of waysOut()) undo.defer(block(way))
+  for (const api of nondeterministicApis()) undo.defer(block(api))
   syncBuiltinESMExports()
   const whole = undo.move()
   return () => whole.dispose()
 }
 
 /** @returns a function that restores the original */
-function block({ name, holder, member }: WayOut): () => void {
+function block({ name, holder, member }: NondeterministicApi): () => void {
   const before = Object.getOwnPropertyDescriptor(holder, member)
   const original = Reflect.get(holder, member) as Callable
   // A proxy preserves the function's properties.
   const value = new Proxy(original, {
     apply(target, self, args) {
-      stopUnlessBystander(name)
+      throwUnlessExempt(name)
       return Reflect.apply(target, self, args)
     },
     construct(target, args, type) {
       // `new Date(value)` is deterministic.
-      if (name !== 'Date' || args.length === 0) stopUnlessBystander(`new ${name}`)
+      if (name !== 'Date' || args.length === 0) throwUnlessExempt(`new ${name}`)
       return Reflect.construct(target, args, type) as object
     },
   })
@@ -71,22 +71,22 @@ function block({ name, holder, member }: WayOut): () => void {
 }
 
 /** @throws {Fault} `simulation-left` */
-function stopUnlessBystander(name: string): void {
+function throwUnlessExempt(name: string): void {
   // A saved reference to the proxy must work after the guard is removed.
-  if (isLooking || holders.size === 0) return
+  if (isReadingStack || listeners.size === 0) return
   const caller = callerNow()
-  if (bystanders.test(caller)) return
-  for (const tripped of holders) tripped(`${name} was called ${caller}`)
+  if (exemptCallers.test(caller)) return
+  for (const tripped of listeners) tripped(`${name} was called ${caller}`)
   throw leftFault(name, caller)
 }
 
 /** The first stack frame outside this file. */
 function callerNow(): string {
-  isLooking = true
+  isReadingStack = true
   try {
     return new Error('here').stack?.split('\n')[4]?.trim() ?? 'by an unknown caller'
   } finally {
-    isLooking = false
+    isReadingStack = false
   }
 }
 

@@ -1,6 +1,6 @@
 // The nondeterministic APIs blocked during a simulation: time, randomness, timers, disk and network.
 
-export interface WayOut {
+export interface NondeterministicApi {
   /** Display name, such as `Date.now` or `node:fs.readFileSync`. */
   readonly name: string
   readonly holder: object
@@ -43,24 +43,24 @@ const ofModules: Readonly<Record<string, RegExp>> = {
 }
 
 /** The listed APIs that exist in this Node.js version. */
-export function waysOut(): WayOut[] {
+export function nondeterministicApis(): NondeterministicApi[] {
   const globals = Object.entries(ofGlobals).flatMap(([place, members]) => {
     const holder = found(place)
     const prefix = holder === globalThis ? '' : `${place}.`
-    return members.split(' ').flatMap((member) => wayOut(holder, member, prefix))
+    return members.split(' ').flatMap((member) => patchableApi(holder, member, prefix))
   })
   const modules = Object.entries(ofModules).flatMap(([name, members]) => {
     const holder = process.getBuiltinModule(`node:${name}`)
     const own = Object.keys(holder ?? {}).filter((member) => members.test(member))
-    return own.flatMap((member) => wayOut(holder, member, `node:${name}.`))
+    return own.flatMap((member) => patchableApi(holder, member, `node:${name}.`))
   })
   const { Server, Socket } = process.getBuiltinModule('node:net')
   const { scheduler } = process.getBuiltinModule('node:timers/promises')
   const methods = [
     // These also cover HTTP and TLS.
-    ...wayOut(Server.prototype, 'listen', 'Server.'),
-    ...wayOut(Socket.prototype, 'connect', 'Socket.'),
-    ...wayOut(scheduler, 'wait', 'scheduler.'),
+    ...patchableApi(Server.prototype, 'listen', 'Server.'),
+    ...patchableApi(Socket.prototype, 'connect', 'Socket.'),
+    ...patchableApi(scheduler, 'wait', 'scheduler.'),
   ]
   return [...globals, ...modules, ...methods]
 }
@@ -72,7 +72,7 @@ function found(place: string): unknown {
 }
 
 /** Empty if the function is missing or cannot be replaced. */
-function wayOut(holder: unknown, member: string, prefix: string): WayOut[] {
+function patchableApi(holder: unknown, member: string, prefix: string): NondeterministicApi[] {
   const isHolder = (typeof holder === 'object' && holder !== null) || typeof holder === 'function'
   if (!isHolder || typeof Reflect.get(holder, member) !== 'function') return []
   if (Object.getOwnPropertyDescriptor(holder, member)?.configurable === false) return []

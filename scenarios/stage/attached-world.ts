@@ -8,12 +8,12 @@ import type { CancelSignal } from '../../runtime/cancel-signal.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Node } from '../../node/node.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
-import type { World, WorldOrder } from './world.ts'
+import type { Environment, EnvironmentOptions } from './world.ts'
 
 /** Timeout for stopping the scenario's actors. */
 const clearMsMax = 5_000
 
-export class AttachedWorld implements World {
+export class AttachedEnvironment implements Environment {
   readonly clock: Clock = new SystemClock()
   readonly node: Node
 
@@ -27,22 +27,23 @@ export class AttachedWorld implements World {
     this.node = node
     this.#folder = folder
     this.#signal = signal
-    this.#others = new Set(topsOf(node))
+    this.#others = new Set(rootPathsOf(node))
   }
 
   /** @throws {Fault} `cluster-missing` `nodes-missing`, and those of `startNode` */
-  static async open(order: WorldOrder): Promise<AttachedWorld> {
-    const { cluster, count, kinds, signal } = order
+  static async open(options: EnvironmentOptions): Promise<AttachedEnvironment> {
+    const { cluster, count, kinds, signal } = options
     if (cluster === undefined) throw unnamed()
-    const [wish] = Object.entries(kinds)
-    if (wish !== undefined) throw missing(`${wish[0]} has to be of the kind ${wish[1]}`)
+    const [requiredKind] = Object.entries(kinds)
+    if (requiredKind !== undefined)
+      throw missing(`${requiredKind[0]} has to be of the kind ${requiredKind[1]}`)
     const folder = await ScratchFolder.open()
     try {
-      const node = await startNode(ownOptions(order, cluster, folder.path))
-      const world = new AttachedWorld(node, folder, signal)
-      if (world.names.length >= count) return world
+      const node = await startNode(ownOptions(options, cluster, folder.path))
+      const environment = new AttachedEnvironment(node, folder, signal)
+      if (environment.names.length >= count) return environment
       await node.stop()
-      throw missing(`the cluster has ${world.names.length} nodes of ${count}`)
+      throw missing(`the cluster has ${environment.names.length} nodes of ${count}`)
     } catch (fault) {
       await folder[Symbol.asyncDispose]()
       throw fault
@@ -77,15 +78,15 @@ export class AttachedWorld implements World {
   /** Stops the named roots that the script spawned, on all nodes. */
   async #clear(): Promise<void> {
     const lastMs = this.clock.now() + clearMsMax
-    const own = (): string[] => topsOf(this.node).filter((top) => !this.#others.has(top))
+    const own = (): string[] => rootPathsOf(this.node).filter((top) => !this.#others.has(top))
     for (const top of own()) this.node.find(top)?.stop()
     while (own().length > 0 && this.clock.now() < lastMs)
       await new Promise<void>((resolve) => void this.clock.alarm(this.clock.now() + 20, resolve))
   }
 }
 
-function ownOptions(order: WorldOrder, cluster: string, scratch: string): NodeOptions {
-  const { passphraseFile, address = [], load, threads, isDurable } = order
+function ownOptions(options: EnvironmentOptions, cluster: string, scratch: string): NodeOptions {
+  const { passphraseFile, address = [], load, threads, isDurable } = options
   return {
     name: 'stage',
     load,
@@ -102,7 +103,7 @@ function ownOptions(order: WorldOrder, cluster: string, scratch: string): NodeOp
 }
 
 /** The named roots of the definitions that the script's node knows. */
-function topsOf({ cluster, definitions }: Node): string[] {
+function rootPathsOf({ cluster, definitions }: Node): string[] {
   const known = new Set(definitions.list().map(({ definition: { name, version } }) => `${name}@${version}`))
   if (cluster === undefined) return []
   const { facts } = cluster

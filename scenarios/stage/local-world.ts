@@ -9,9 +9,9 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { LocalNodes } from '../../node/cluster/local-nodes.ts'
 import type { Node } from '../../node/node.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
-import type { World, WorldOrder } from './world.ts'
+import type { Environment, EnvironmentOptions } from './world.ts'
 
-export class LocalWorld implements World {
+export class LocalEnvironment implements Environment {
   readonly node: Node
   readonly clock: Clock
   readonly #nodes: LocalNodes | undefined
@@ -32,14 +32,14 @@ export class LocalWorld implements World {
     this.#signal = parts.signal
   }
 
-  static async open(order: WorldOrder): Promise<LocalWorld> {
+  static async open(options: EnvironmentOptions): Promise<LocalEnvironment> {
     const clock = new SystemClock()
     const folder = await ScratchFolder.open()
     let nodes: LocalNodes | undefined
     try {
-      if (order.count > 0) nodes = await openNodes(order, folder.path, clock)
-      const node = await startNode({ ...ownOptions(order, folder.path), ...(await entry(nodes)) })
-      return new LocalWorld({ node, clock, nodes, folder, signal: order.signal })
+      if (options.count > 0) nodes = await openNodes(options, folder.path, clock)
+      const node = await startNode({ ...ownOptions(options, folder.path), ...(await entry(nodes)) })
+      return new LocalEnvironment({ node, clock, nodes, folder, signal: options.signal })
     } catch (fault) {
       await close(nodes, folder)
       throw fault
@@ -96,12 +96,12 @@ export class LocalWorld implements World {
   }
 }
 
-function ownOptions({ threads, load, isDurable }: WorldOrder, folder: string): NodeOptions {
+function ownOptions({ threads, load, isDurable }: EnvironmentOptions, folder: string): NodeOptions {
   return { name: 'stage', threads, load, strict: true, ...(isDurable ? { journal: `${folder}/stage` } : {}) }
 }
 
-async function openNodes(order: WorldOrder, folder: string, clock: Clock): Promise<LocalNodes> {
-  const { count, kinds, threads, load, isDurable, signal } = order
+async function openNodes(options: EnvironmentOptions, folder: string, clock: Clock): Promise<LocalNodes> {
+  const { count, kinds, threads, load, isDurable, signal } = options
   const words = [...load.flatMap((file) => ['--load', file]), '--threads', String(threads)]
   return await startLocalNodes(count, {
     clock,

@@ -1,14 +1,14 @@
 // Runs a scenario in one mode and compares its result with the expected line.
 import { checkActs } from './world.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { findPiece } from './repertoire.ts'
+import { findScenario } from './repertoire.ts'
 import { Stage } from './stage.ts'
-import type { Mode, World, WorldOrder } from './world.ts'
-import type { Piece } from './repertoire.ts'
+import type { Mode, Environment, EnvironmentOptions } from './world.ts'
+import type { LoadedScenario } from './repertoire.ts'
 import type { SaidLine } from './stage.ts'
 
 export interface PlayOrder extends Pick<
-  WorldOrder,
+  EnvironmentOptions,
   'seed' | 'cluster' | 'passphraseFile' | 'address' | 'signal'
 > {
   readonly mode: Mode
@@ -41,32 +41,43 @@ export interface Played {
  */
 export async function playScenario(name: string, options: Partial<PlayOrder> = {}): Promise<Played> {
   const { signal } = new AbortController()
-  return await play(await findPiece(name), { mode: 'sim', seed: 1, signal, ...options })
+  return await runScenario(await findScenario(name), { mode: 'sim', seed: 1, signal, ...options })
 }
 
 /** @throws {Fault} `act-impossible` `argument-invalid` before any node starts, or a fault from the script */
-export async function play(piece: Piece, order: PlayOrder): Promise<Played> {
-  const { mode, seed } = order
-  checkActs(mode, piece.acts ?? [])
-  const count = countOf(piece, order.nodes)
-  const { threads = 0, isDurable = false, kinds = {}, load } = piece
-  await using world = await openWorld(mode, { ...order, count, kinds, threads, isDurable, load })
-  const stage = new Stage(world, { mode, acts: piece.acts ?? [], said: (line) => order.said?.(line) })
-  const last = await world.through(piece.play(stage))
+export async function runScenario(loaded: LoadedScenario, options: PlayOrder): Promise<Played> {
+  const { mode, seed } = options
+  checkActs(mode, loaded.acts ?? [])
+  const count = countOf(loaded, options.nodes)
+  const { threads = 0, isDurable = false, kinds = {}, load } = loaded
+  await using environment = await openEnvironment(mode, {
+    ...options,
+    count,
+    kinds,
+    threads,
+    isDurable,
+    load,
+  })
+  const stage = new Stage(environment, {
+    mode,
+    acts: loaded.acts ?? [],
+    said: (line) => options.said?.(line),
+  })
+  const last = await environment.through(loaded.play(stage))
   return {
-    scenario: piece.name,
+    scenario: loaded.name,
     mode,
     seed: mode === 'sim' ? seed : null,
-    nodes: world.names.length + 1,
+    nodes: environment.names.length + 1,
     tookMs: stage.nowMs,
     lines: stage.lines,
     last,
-    promise: piece.promise,
-    isKept: piece.scenario.isKeptBy(last),
+    promise: loaded.promise,
+    isKept: loaded.scenario.isKeptBy(last),
   }
 }
 
-function countOf({ name, nodes = 0 }: Piece, asked: number = nodes): number {
+function countOf({ name, nodes = 0 }: LoadedScenario, asked: number = nodes): number {
   if (asked >= nodes) return asked
   throw new Fault('argument-invalid', `Cannot run "${name}" with ${asked} nodes: it needs ${nodes}`, {
     hint: `Give ${nodes} or more, or leave it out.`,
@@ -74,13 +85,13 @@ function countOf({ name, nodes = 0 }: Piece, asked: number = nodes): number {
 }
 
 /** Modes are loaded lazily. */
-async function openWorld(mode: Mode, order: WorldOrder): Promise<World> {
+async function openEnvironment(mode: Mode, options: EnvironmentOptions): Promise<Environment> {
   switch (mode) {
     case 'sim':
-      return await (await import('./sim-world.ts')).SimWorld.open(order)
+      return await (await import('./sim-world.ts')).SimEnvironment.open(options)
     case 'local':
-      return await (await import('./local-world.ts')).LocalWorld.open(order)
+      return await (await import('./local-world.ts')).LocalEnvironment.open(options)
     case 'attach':
-      return await (await import('./attached-world.ts')).AttachedWorld.open(order)
+      return await (await import('./attached-world.ts')).AttachedEnvironment.open(options)
   }
 }

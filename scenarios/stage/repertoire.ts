@@ -2,7 +2,7 @@
 import { ActorDefinition } from '../../runtime/definition.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { nearest } from '../../runtime/nearest.ts'
+import { suggestName } from '../../runtime/nearest.ts'
 import { pathToFileURL } from 'node:url'
 import { resolve } from 'node:path'
 import { resolveOwnName } from '../../node/module-hooks.ts'
@@ -27,7 +27,7 @@ export const names = [
   'hundred',
 ] as const
 
-export interface Piece extends ScenarioSpec {
+export interface LoadedScenario extends ScenarioSpec {
   readonly name: string
   readonly scenario: Scenario
   /** File URLs of the modules whose actors it needs. */
@@ -36,18 +36,18 @@ export interface Piece extends ScenarioSpec {
 
 const extension = import.meta.url.endsWith('.ts') ? '.ts' : '.js'
 
-export async function allPieces(): Promise<Piece[]> {
-  return await Promise.all(names.map(pieceNamed))
+export async function builtInScenarios(): Promise<LoadedScenario[]> {
+  return await Promise.all(names.map(loadBuiltIn))
 }
 
 /**
  * Finds a scenario by name or file path.
  * @throws {Fault} `scenario-unknown` `file-unloadable` `scenario-invalid`
  */
-export async function findPiece(name: string): Promise<Piece> {
-  if ((names as readonly string[]).includes(name)) return await pieceNamed(name)
-  if (/[/\\]|\.[jt]s$/.test(name)) return await pieceIn(name, pathToFileURL(resolve(name)))
-  const near = nearest(name, names)
+export async function findScenario(name: string): Promise<LoadedScenario> {
+  if ((names as readonly string[]).includes(name)) return await loadBuiltIn(name)
+  if (/[/\\]|\.[jt]s$/.test(name)) return await loadScenario(name, pathToFileURL(resolve(name)))
+  const near = suggestName(name, names)
   throw new Fault('scenario-unknown', `Cannot find the scenario "${escapeText(name, 60)}": there is none`, {
     hint:
       near === undefined
@@ -56,11 +56,11 @@ export async function findPiece(name: string): Promise<Piece> {
   })
 }
 
-async function pieceNamed(name: string): Promise<Piece> {
-  return await pieceIn(name, new URL(`../${name}/play${extension}`, import.meta.url))
+async function loadBuiltIn(name: string): Promise<LoadedScenario> {
+  return await loadScenario(name, new URL(`../${name}/play${extension}`, import.meta.url))
 }
 
-async function pieceIn(name: string, url: URL): Promise<Piece> {
+async function loadScenario(name: string, url: URL): Promise<LoadedScenario> {
   const exported = Object.values(await imported(name, url))
   const scenario = exported.find((one) => one instanceof Scenario)
   if (scenario === undefined) {

@@ -1,20 +1,20 @@
 // The `troupe scenario` commands: ls and run.
-import { allPieces, findPiece } from './repertoire.ts'
+import { builtInScenarios, findScenario } from './repertoire.ts'
 import { choice, count, file, flag, option, optionOr, repeated, text } from '../../node/verbs/parameter.ts'
-import { furtherTask } from '../../node/console/further-program.ts'
-import { lacking, modes } from './world.ts'
+import { extensionTask } from '../../node/console/further-program.ts'
+import { unsupportedActs, modes } from './world.ts'
 import { localNodesMax } from '../../node/cluster/local-nodes.ts'
 import { nodesMax } from './scenario.ts'
-import { play } from './play.ts'
+import { runScenario } from './play.ts'
 import { table } from '../../node/console/command.ts'
 import { tableLines } from '../../node/console/columns.ts'
 import type { Column } from '../../node/console/columns.ts'
-import type { FurtherTask } from '../../node/console/further-program.ts'
+import type { ExtensionTask } from '../../node/console/further-program.ts'
 import type { Mode } from './world.ts'
 import type { Played } from './play.ts'
 import type { SaidLine } from './stage.ts'
 import type { Style } from '../../node/console/style.ts'
-import type { Surface } from '../../node/console/showing.ts'
+import type { RenderContext } from '../../node/console/showing.ts'
 
 interface Listed {
   readonly name: string
@@ -30,7 +30,7 @@ const columns: readonly Column<Listed>[] = [
   { title: 'DESCRIPTION', field: 'summary' },
 ]
 
-const ls: FurtherTask = furtherTask<
+const ls: ExtensionTask = extensionTask<
   Readonly<Record<string, never>>,
   { readonly scenarios: readonly Listed[] }
 >(
@@ -42,14 +42,14 @@ const ls: FurtherTask = furtherTask<
     parameters: {},
     examples: ['scenario ls'],
     async run() {
-      const pieces = await allPieces()
-      const scenarios = pieces.map(({ name, summary, nodes = 0, acts = [] }) => ({
+      const builtIns = await builtInScenarios()
+      const scenarios = builtIns.map(({ name, summary, nodes = 0, acts = [] }) => ({
         name,
         nodes: nodes + 1,
         modes: modes.filter(
           (mode) =>
             (mode !== 'local' || nodes <= localNodesMax) &&
-            acts.every((act) => lacking[mode][act] === undefined),
+            acts.every((act) => unsupportedActs[mode][act] === undefined),
         ),
         summary,
       }))
@@ -73,7 +73,7 @@ interface RunInput {
   readonly quiet: boolean
 }
 
-const run: FurtherTask = furtherTask<RunInput, Played>(
+const run: ExtensionTask = extensionTask<RunInput, Played>(
   {
     name: 'scenario run',
     summary: 'Run a scenario and check its result.',
@@ -95,11 +95,11 @@ const run: FurtherTask = furtherTask<RunInput, Played>(
       quiet: flag('print only the last line'),
     },
     examples: ['scenario run hello', 'scenario run bank --mode local', 'scenario run ./mine.ts --seed 7'],
-    async run({ scenario, quiet, ...order }, { signal }, surface) {
-      const piece = await findPiece(scenario)
+    async run({ scenario, quiet, ...options }, { signal }, surface) {
+      const loaded = await findScenario(scenario)
       const isShown = !quiet && !surface.isJson
-      return await play(piece, {
-        ...order,
+      return await runScenario(loaded, {
+        ...options,
         signal,
         ...(isShown ? { said: (line) => show(line, surface) } : {}),
       })
@@ -108,7 +108,7 @@ const run: FurtherTask = furtherTask<RunInput, Played>(
   { print: verdictText, isNo: ({ isKept }) => !isKept },
 )
 
-function show({ atMs, text: said }: SaidLine, { output, style }: Surface): void {
+function show({ atMs, text: said }: SaidLine, { output, style }: RenderContext): void {
   output.write(`${style.paint('faint', momentText(atMs))}  ${style.safe(said, 1_000)}`)
 }
 
@@ -124,4 +124,4 @@ function momentText(ms: number): string {
   return `${(ms / 1_000).toFixed(3).padStart(8)}s`
 }
 
-export const scenarioTasks: readonly FurtherTask[] = [ls, run]
+export const scenarioTasks: readonly ExtensionTask[] = [ls, run]

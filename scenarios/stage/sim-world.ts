@@ -6,9 +6,9 @@ import type { CancelSignal } from '../../runtime/cancel-signal.ts'
 import type { ClusterNode, ClusterNodeOptions } from '../testing/test-cluster.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Node } from '../../node/node.ts'
-import type { Kinds, World, WorldOrder } from './world.ts'
+import type { Kinds, Environment, EnvironmentOptions } from './world.ts'
 
-export class SimWorld implements World {
+export class SimEnvironment implements Environment {
   readonly names: readonly string[]
   readonly #cluster: TestCluster
   readonly #options: ClusterNodeOptions
@@ -17,7 +17,7 @@ export class SimWorld implements World {
   #own: ClusterNode | undefined
   #heal: () => void = () => undefined
 
-  private constructor({ seed, count, kinds, threads, load, signal }: WorldOrder) {
+  private constructor({ seed, count, kinds, threads, load, signal }: EnvironmentOptions) {
     this.#cluster = new TestCluster({ seed })
     this.#options = { load, threads }
     this.#kinds = kinds
@@ -25,10 +25,10 @@ export class SimWorld implements World {
     this.names = Array.from({ length: count }, (_, index) => `n${index + 1}`)
   }
 
-  static async open(order: WorldOrder): Promise<SimWorld> {
-    const world = new SimWorld(order)
-    await world.#open()
-    return world
+  static async open(options: EnvironmentOptions): Promise<SimEnvironment> {
+    const environment = new SimEnvironment(options)
+    await environment.#open()
+    return environment
   }
 
   async #open(): Promise<void> {

@@ -1,11 +1,11 @@
 // The API of a scenario script: nodes, node operations and time, identical in every mode.
 import { Fault } from '../../runtime/fault.ts'
 import { checkActs, checkKnown } from './world.ts'
-import type { Act, Mode, World } from './world.ts'
+import type { Act, Mode, Environment } from './world.ts'
 import type { Node } from '../../node/node.ts'
 
 /** Polling interval of `until`. */
-const lookEveryMs = 25
+const pollIntervalMs = 25
 /** Default timeout of `until`, in milliseconds. */
 export const patienceMsDefault = 30_000
 /** Lines of one scenario. */
@@ -20,47 +20,47 @@ export interface SaidLine {
 export class Stage {
   readonly mode: Mode
   readonly lines: SaidLine[] = []
-  readonly #world: World
+  readonly #environment: Environment
   readonly #acts: readonly Act[]
-  readonly #said: (line: SaidLine) => void
+  readonly #onLine: (line: SaidLine) => void
   readonly #startMs: number
 
   constructor(
-    world: World,
+    environment: Environment,
     { mode, acts, said }: { mode: Mode; acts: readonly Act[]; said: (line: SaidLine) => void },
   ) {
     this.mode = mode
-    this.#world = world
+    this.#environment = environment
     this.#acts = acts
-    this.#said = said
-    this.#startMs = world.clock.now()
+    this.#onLine = said
+    this.#startMs = environment.clock.now()
   }
 
   /** The node that runs the script. */
   get node(): Node {
-    return this.#world.node
+    return this.#environment.node
   }
 
   /** The names of the other nodes. */
   get nodes(): readonly string[] {
-    return this.#world.names
+    return this.#environment.names
   }
 
   /** Milliseconds since the scenario started. */
   get nowMs(): number {
-    return this.#world.clock.now() - this.#startMs
+    return this.#environment.clock.now() - this.#startMs
   }
 
   /** Adds a line to the timeline. */
   say(text: string): void {
-    if (this.lines.length >= linesMax) throw tooMuch()
+    if (this.lines.length >= linesMax) throw tooManyLines()
     const line = { atMs: this.nowMs, text }
     this.lines.push(line)
-    this.#said(line)
+    this.#onLine(line)
   }
 
   async wait(ms: number): Promise<void> {
-    const { clock } = this.#world
+    const { clock } = this.#environment
     await new Promise<void>((resolve) => void clock.alarm(clock.now() + ms, resolve))
   }
 
@@ -71,33 +71,33 @@ export class Stage {
    */
   async until(
     what: string,
-    isSo: () => boolean | Promise<boolean>,
+    condition: () => boolean | Promise<boolean>,
     withinMs: number = patienceMsDefault,
   ): Promise<void> {
     const lastMs = this.nowMs + withinMs
     let why: unknown
     for (;;) {
       try {
-        if (await isSo()) return
+        if (await condition()) return
         why = undefined
       } catch (error) {
         if (!Fault.is(error)) throw error
         why = error
       }
       if (this.nowMs >= lastMs) throw stuck(what, withinMs, why)
-      await this.wait(lookEveryMs)
+      await this.wait(pollIntervalMs)
     }
   }
 
   /** Kills a node, like kill -9. @throws {Fault} `act-impossible` `node-unknown`, like all node operations */
   async kill(name: string): Promise<void> {
-    await this.#do('kill', [name], () => this.#world.kill(name))
+    await this.#do('kill', [name], () => this.#environment.kill(name))
     this.say(`${name} is killed`)
   }
 
   /** Stops a node gracefully, draining its actors first. */
   async stop(name: string): Promise<void> {
-    await this.#do('stop', [name], () => this.#world.stop(name))
+    await this.#do('stop', [name], () => this.#environment.stop(name))
     this.say(`${name} has stopped`)
   }
 
@@ -105,29 +105,29 @@ export class Stage {
   async start(name: string): Promise<void> {
     checkActs(this.mode, ['stop'])
     checkKnown(name, this.nodes)
-    await this.#world.start(name)
+    await this.#environment.start(name)
     this.say(`${name} is up again`)
   }
 
   /** Pauses a node, like SIGSTOP. */
   async freeze(name: string): Promise<void> {
-    await this.#do('freeze', [name], () => this.#world.freeze(name))
+    await this.#do('freeze', [name], () => this.#environment.freeze(name))
     this.say(`${name} is paused`)
   }
 
   async thaw(name: string): Promise<void> {
-    await this.#do('freeze', [name], () => this.#world.thaw(name))
+    await this.#do('freeze', [name], () => this.#environment.thaw(name))
     this.say(`${name} has resumed`)
   }
 
   /** Partitions nodes from all others, including the script's node. */
   async cut(...names: readonly string[]): Promise<void> {
-    await this.#do('cut', names, () => this.#world.cut(names))
+    await this.#do('cut', names, () => this.#environment.cut(names))
     this.say(`${names.join(' and ')} ${names.length === 1 ? 'is' : 'are'} cut off`)
   }
 
   async heal(): Promise<void> {
-    await this.#do('cut', [], () => this.#world.heal())
+    await this.#do('cut', [], () => this.#environment.heal())
     this.say('the partition is healed')
   }
 
@@ -152,7 +152,7 @@ function undeclared(act: Act): Fault {
   })
 }
 
-function tooMuch(): Fault {
+function tooManyLines(): Fault {
   return new Fault('scenario-invalid', `Cannot add a line: the limit of ${linesMax} lines is reached`, {
     hint: 'Call say less often.',
   })

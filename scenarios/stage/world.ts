@@ -16,7 +16,7 @@ export type Act = 'kill' | 'stop' | 'freeze' | 'cut'
 /** Node kinds by name. */
 export type Kinds = Readonly<Record<string, Exclude<NodeKind, 'initial'>>>
 
-export interface WorldOrder {
+export interface EnvironmentOptions {
   /** Nodes besides the script's own. */
   readonly count: number
   readonly kinds: Kinds
@@ -34,7 +34,7 @@ export interface WorldOrder {
   readonly signal: CancelSignal
 }
 
-export interface World extends AsyncDisposable {
+export interface Environment extends AsyncDisposable {
   /** The script's node, named `stage`. It is never a fault target. */
   readonly node: Node
   /** The names of the others. */
@@ -53,7 +53,7 @@ export interface World extends AsyncDisposable {
 }
 
 /** The unsupported operations of each mode, with reasons. */
-export const lacking: Readonly<Record<Mode, Partial<Readonly<Record<Act, string>>>>> = {
+export const unsupportedActs: Readonly<Record<Mode, Partial<Readonly<Record<Act, string>>>>> = {
   sim: {},
   local: { cut: 'local processes share the loopback interface' },
   attach: {
@@ -66,12 +66,16 @@ export const lacking: Readonly<Record<Mode, Partial<Readonly<Record<Act, string>
 
 /** @throws {Fault} `act-impossible` if a mode cannot do one of these */
 export function checkActs(mode: Mode, acts: readonly Act[]): void {
-  const act = acts.find((one) => lacking[mode][one] !== undefined)
+  const act = acts.find((one) => unsupportedActs[mode][one] !== undefined)
   if (act === undefined) return
-  throw new Fault('act-impossible', `Cannot ${act} a node in the mode ${mode}: ${lacking[mode][act]}`, {
-    hint: 'Run it with --mode sim.',
-    details: { mode, act },
-  })
+  throw new Fault(
+    'act-impossible',
+    `Cannot ${act} a node in the mode ${mode}: ${unsupportedActs[mode][act]}`,
+    {
+      hint: 'Run it with --mode sim.',
+      details: { mode, act },
+    },
+  )
 }
 
 /** @throws {Fault} `node-unknown` */

@@ -1,6 +1,6 @@
 // Extracts each member's faults and removal from a run log, for C-ACCURACY.
 import type { AccuracyEvent, MemberFault } from './checkers/check-accuracy.ts'
-import type { FaultSeen, RunLine, RunLog } from './run-log.ts'
+import type { FaultLine, RunLine, RunLog } from './run-log.ts'
 
 /** The longest process pause that is documented as tolerated, in milliseconds. */
 export const pauseBorneMsMax = 500
@@ -13,7 +13,7 @@ export const aftermathMsMax = 15_000
 const lateMs = 1_000
 
 /** Faults that do not affect connectivity. */
-const borne: ReadonlySet<string> = new Set([
+const toleratedFaults: ReadonlySet<string> = new Set([
   'wall-clock',
   'clock-jump',
   'poison',
@@ -28,7 +28,7 @@ const borne: ReadonlySet<string> = new Set([
 ])
 
 /** Faults that affect only their target. Any other fault may disconnect any pair. */
-const own: ReadonlySet<string> = new Set([
+const singleNodeFaults: ReadonlySet<string> = new Set([
   'kill',
   'kill-all',
   'move-kill',
@@ -68,7 +68,7 @@ function isMark(line: RunLine): boolean {
   return line.type === 'fault' || line.type === 'gone' || (line.type === 'note' && line.kind === 'node-still')
 }
 
-interface Place {
+interface Membership {
   readonly number: number
   readonly name: string
   readonly fromMs: number
@@ -77,9 +77,9 @@ interface Place {
 }
 
 /** All members that were ever up; each process has its own number. */
-function membersOf(log: RunLog): Place[] {
+function membersOf(log: RunLog): Membership[] {
   const views = log.filter((line) => line.type === 'view')
-  const places = new Map<number, Place>()
+  const places = new Map<number, Membership>()
   const lastViews = new Map<number, number>()
   for (const { members, view, atMs } of views) {
     for (const [number, name, status] of members) {
@@ -95,7 +95,7 @@ function membersOf(log: RunLog): Place[] {
   return [...places.values()]
 }
 
-function faultsOf(place: Place, marks: RunLog): MemberFault[] {
+function faultsOf(place: Membership, marks: RunLog): MemberFault[] {
   return marks.flatMap((line): MemberFault[] => {
     if (line.type === 'fault' && line.phase === 'begin') return faultIn(line, place, marks)
     const isOfIt = line.node.startsWith(`${place.name}.`)
@@ -115,11 +115,15 @@ function faultsOf(place: Place, marks: RunLog): MemberFault[] {
   })
 }
 
-function faultIn(line: FaultSeen & RunLine, { number: member, name }: Place, marks: RunLog): MemberFault[] {
+function faultIn(
+  line: FaultLine & RunLine,
+  { number: member, name }: Membership,
+  marks: RunLog,
+): MemberFault[] {
   const { fault: what, on, atMs: fromMs } = line
-  if (own.has(what) && !on.includes(name)) return []
+  if (singleNodeFaults.has(what) && !on.includes(name)) return []
   const end = marks.find((one) => one.type === 'fault' && one.phase === 'end' && one.number === line.number)
   const untilMs = end?.atMs
   const isShort = (what === 'pause' || what === 'freeze') && (untilMs ?? Infinity) - fromMs <= pauseBorneMsMax
-  return [{ type: 'fault', member, what, fromMs, untilMs, isBorne: borne.has(what) || isShort }]
+  return [{ type: 'fault', member, what, fromMs, untilMs, isBorne: toleratedFaults.has(what) || isShort }]
 }

@@ -3,14 +3,14 @@ import { diskFault, folderLocked } from '../../runtime/disk-fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { seededRandom } from '../../runtime/random.ts'
 import { CrashFile } from './crash-file.ts'
-import { DiskGate } from './disk-gate.ts'
-import { DiskFolder, DiskTree, putSafe } from './disk-tree.ts'
-import { cloneTree, Doubts, drawnFates, fateNumbers } from './fallen-tree.ts'
+import { DiskFaultInjector } from './disk-gate.ts'
+import { DiskFolder, DiskTree, putDurable } from './disk-tree.ts'
+import { cloneTree, UnsyncedChanges, randomOutcomes, outcomeCombinations } from './fallen-tree.ts'
 import { LayeredFile } from './layered-file.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { DiskFile, DiskLock, DurableDisk, OpenMode } from '../../runtime/disk.ts'
 import type { Random } from '../../runtime/random.ts'
-import type { DiskHook, DiskVerb } from './disk-gate.ts'
+import type { DiskHook, DiskOp } from './disk-gate.ts'
 import type { DiskEntry } from './disk-tree.ts'
 
 /** Crash states to sample when there are too many to enumerate. */
@@ -42,19 +42,19 @@ interface Holder {
  * crashed disk rejects all operations; post-crash states are new disks.
  */
 export class CrashDisk implements DurableDisk {
-  readonly #gate: DiskGate
+  readonly #injector: DiskFaultInjector
   readonly #tree: DiskTree
   readonly #holders = new Map<DiskFolder, Holder>()
 
   constructor(options: CrashDiskOptions = {}, tree: DiskTree = new DiskTree()) {
-    this.#gate = new DiskGate(options.clock, options.hook)
+    this.#injector = new DiskFaultInjector(options.clock, options.hook)
     this.#tree = tree
   }
 
   open(path: string, mode: OpenMode): Promise<DiskFile> {
     return this.#pass('open', path, () => {
       const file = mode === 'create' ? this.#create(path) : this.#file(path, 'open')
-      return () => new CrashFile(this.#gate, file, path, mode)
+      return () => new CrashFile(this.#injector, file, path, mode)
     })
   }
 
@@ -67,7 +67,7 @@ export class CrashDisk implements DurableDisk {
 
   names(path: string): Promise<string[]> {
     return this.#pass('names', path, () => () => {
-      const entries = [...this.#tree.folder(path, 'list').seen]
+      const entries = [...this.#tree.folder(path, 'list').visible]
       return entries.map(([name, entry]) => (entry instanceof DiskFolder ? `${name}/` : name)).toSorted()
     })
   }
@@ -119,25 +119,25 @@ export class CrashDisk implements DurableDisk {
 
   /** Called before every operation. */
   set hook(hook: DiskHook | undefined) {
-    this.#gate.hook = hook
+    this.#injector.hook = hook
   }
 
   set clock(clock: Clock | undefined) {
-    this.#gate.clock = clock
+    this.#injector.clock = clock
   }
 
   /** Counts operations of one kind or all kinds, including failed ones. */
-  count(op?: DiskVerb): number {
-    return this.#gate.count(op)
+  count(op?: DiskOp): number {
+    return this.#injector.count(op)
   }
 
   get isHalted(): boolean {
-    return this.#gate.isHalted
+    return this.#injector.isHalted
   }
 
   /** Simulates process death. The disk rejects operations, but can still be inspected, cloned and crashed. */
   halt(): void {
-    this.#gate.halt()
+    this.#injector.halt()
   }
 
   /** The disk after a process restart: keeps unsynced changes, but no locks, open files or hook. */
@@ -148,18 +148,18 @@ export class CrashDisk implements DurableDisk {
   /** Simulates power loss. @returns a random post-crash state */
   crash(random: Random): CrashDisk {
     this.halt()
-    const doubts = new Doubts(this.#tree)
-    return this.#next(doubts.fall(drawnFates(doubts.counts, random), random))
+    const pending = new UnsyncedChanges(this.#tree)
+    return this.#next(pending.crash(randomOutcomes(pending.counts, random), random))
   }
 
   /** The number of unsynced content and name changes. */
   get pendingCount(): number {
-    return new Doubts(this.#tree).counts.length
+    return new UnsyncedChanges(this.#tree).counts.length
   }
 
   /** The number of combinations of their outcomes. */
   get crashStateCount(): number {
-    return new Doubts(this.#tree).combinations
+    return new UnsyncedChanges(this.#tree).combinations
   }
 
   /**
@@ -169,9 +169,9 @@ export class CrashDisk implements DurableDisk {
   *crashStates(options: CrashStatesOptions = {}): Generator<CrashDisk> {
     const { random = seededRandom('crash states'), samples = crashSamplesDefault } = options
     // Snapshot, because this disk may change during iteration.
-    const doubts = new Doubts(cloneTree(this.#tree))
-    for (const numbers of fateNumbers(doubts.counts, random, samples)) {
-      yield this.#next(doubts.fall(numbers, random))
+    const pending = new UnsyncedChanges(cloneTree(this.#tree))
+    for (const numbers of outcomeCombinations(pending.counts, random, samples)) {
+      yield this.#next(pending.crash(numbers, random))
     }
   }
 
@@ -182,7 +182,7 @@ export class CrashDisk implements DurableDisk {
 
   /** A copy of a file's visible contents. */
   contents(path: string): Uint8Array {
-    return this.#file(path, 'read').seen.copy()
+    return this.#file(path, 'read').visible.copy()
   }
 
   /** Durably replaces a file, creating it and its folders if needed. */
@@ -191,7 +191,7 @@ export class CrashDisk implements DurableDisk {
     if (file instanceof DiskFolder) throw diskFault('put', path, 'not-a-file')
     file.put(bytes)
     this.#tree.makeFolder(path.slice(0, path.lastIndexOf('/')))
-    putSafe(this.#tree.place(path, 'put'), file)
+    putDurable(this.#tree.place(path, 'put'), file)
   }
 
   /** Flips one bit and makes the file durable. @param bit 0 is the lowest bit of the first byte */
@@ -207,8 +207,8 @@ export class CrashDisk implements DurableDisk {
   wipe(path: string): void {
     if (this.#tree.find(path, 'wipe') === undefined) return
     const { folder, name } = this.#tree.place(path, 'wipe')
-    folder.seen.delete(name)
-    folder.safe.delete(name)
+    folder.visible.delete(name)
+    folder.durable.delete(name)
   }
 
   /** Truncates a file and makes it durable. */
@@ -216,8 +216,8 @@ export class CrashDisk implements DurableDisk {
     this.#file(path, 'cut').put(this.contents(path).subarray(0, length))
   }
 
-  #pass<T>(op: DiskVerb, path: string, begin: () => () => T): Promise<T> {
-    return this.#gate.pass({ op, path, begin })
+  #pass<T>(op: DiskOp, path: string, begin: () => () => T): Promise<T> {
+    return this.#injector.pass({ op, path, begin })
   }
 
   #file(path: string, attempted: string): LayeredFile {
@@ -240,7 +240,7 @@ export class CrashDisk implements DurableDisk {
     if (other?.isAlive === true) throw folderLocked(path, other.pid)
     const holder = { pid, isAlive: true }
     this.#holders.set(folder, holder)
-    putSafe({ folder, name: 'lock' }, new LayeredFile())
+    putDurable({ folder, name: 'lock' }, new LayeredFile())
     return holder
   }
 
@@ -249,18 +249,18 @@ export class CrashDisk implements DurableDisk {
       const folder = this.#tree.find(path, 'release')
       if (!(folder instanceof DiskFolder) || this.#holders.get(folder) !== holder) return
       this.#holders.delete(folder)
-      folder.seen.delete('lock')
-      folder.safe.delete('lock')
+      folder.visible.delete('lock')
+      folder.durable.delete('lock')
     })
   }
 
   #next(tree: DiskTree): CrashDisk {
-    return new CrashDisk({ clock: this.#gate.clock }, tree)
+    return new CrashDisk({ clock: this.#injector.clock }, tree)
   }
 }
 
 function* filesIn(folder: DiskFolder, path: string): Generator<string> {
-  for (const [name, entry] of folder.seen as ReadonlyMap<string, DiskEntry>) {
+  for (const [name, entry] of folder.visible as ReadonlyMap<string, DiskEntry>) {
     if (entry instanceof DiskFolder) yield* filesIn(entry, `${path}/${name}`)
     else yield `${path}/${name}`
   }

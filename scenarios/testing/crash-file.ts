@@ -3,18 +3,18 @@ import { diskFault } from '../../runtime/disk-fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import type { DiskFile, OpenMode } from '../../runtime/disk.ts'
 import type { Fault } from '../../runtime/fault.ts'
-import type { DiskGate, DiskMishap, DiskVerb } from './disk-gate.ts'
+import type { DiskFaultInjector, InjectedDiskFault, DiskOp } from './disk-gate.ts'
 import type { LayeredFile } from './layered-file.ts'
 
 export class CrashFile implements DiskFile {
-  readonly #gate: DiskGate
+  readonly #injector: DiskFaultInjector
   readonly #file: LayeredFile
   readonly #path: string
   readonly #mode: OpenMode
   #closed: Promise<void> | undefined
 
-  constructor(gate: DiskGate, file: LayeredFile, path: string, mode: OpenMode) {
-    this.#gate = gate
+  constructor(injector: DiskFaultInjector, file: LayeredFile, path: string, mode: OpenMode) {
+    this.#injector = injector
     this.#file = file
     this.#path = path
     this.#mode = mode
@@ -39,7 +39,7 @@ export class CrashFile implements DiskFile {
 
   read(into: Uint8Array, offset: number): Promise<number> {
     checkOffset(offset)
-    return this.#pass('read', into.byteLength, { begin: () => () => this.#file.seen.read(into, offset) })
+    return this.#pass('read', into.byteLength, { begin: () => () => this.#file.visible.read(into, offset) })
   }
 
   sync(): Promise<void> {
@@ -64,16 +64,16 @@ export class CrashFile implements DiskFile {
   }
 
   size(): Promise<number> {
-    return this.#pass('size', 0, { begin: () => () => this.#file.seen.length })
+    return this.#pass('size', 0, { begin: () => () => this.#file.visible.length })
   }
 
   close(): Promise<void> {
-    this.#closed ??= this.#gate.pass({ op: 'close', path: this.#path, begin: () => () => {} })
+    this.#closed ??= this.#injector.pass({ op: 'close', path: this.#path, begin: () => () => {} })
     return this.#closed
   }
 
-  #pass<T>(op: DiskVerb, bytes: number, parts: Parts<T>): Promise<T> {
-    if (this.#closed === undefined) return this.#gate.pass({ op, path: this.#path, bytes, ...parts })
+  #pass<T>(op: DiskOp, bytes: number, deps: Parts<T>): Promise<T> {
+    if (this.#closed === undefined) return this.#injector.pass({ op, path: this.#path, bytes, ...deps })
     return Promise.reject(this.#fault(op, 'it was closed'))
   }
 
@@ -81,18 +81,18 @@ export class CrashFile implements DiskFile {
     if (bytes.byteLength > 0) this.#file.change({ kind: 'write', offset, bytes })
   }
 
-  #checkWritable(op: DiskVerb): void {
+  #checkWritable(op: DiskOp): void {
     if (this.#mode === 'read') throw this.#fault(op, 'it was opened for reading')
   }
 
-  #fault(op: DiskVerb, reason: string): Fault {
+  #fault(op: DiskOp, reason: string): Fault {
     return diskFault(op, this.#path, 'other', { reason })
   }
 }
 
 interface Parts<T> {
-  readonly begin: (mishap: DiskMishap) => () => T
-  readonly fail?: (mishap: DiskMishap) => void
+  readonly begin: (injected: InjectedDiskFault) => () => T
+  readonly fail?: (injected: InjectedDiskFault) => void
 }
 
 function checkOffset(offset: number): void {

@@ -1,9 +1,9 @@
 // Counts and schedules in-memory disk operations, and injects faults into them.
 import { diskFault } from '../../runtime/disk-fault.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { DiskTrouble } from '../../runtime/disk.ts'
+import type { DiskErrorKind } from '../../runtime/disk.ts'
 
-export type DiskVerb =
+export type DiskOp =
   | 'open'
   | 'make-folder'
   | 'names'
@@ -20,7 +20,7 @@ export type DiskVerb =
   | 'close'
 
 export interface DiskOperation {
-  readonly op: DiskVerb
+  readonly op: DiskOp
   /** For `rename`, the source path. */
   readonly path: string
   /** The operation's 0-based sequence number. */
@@ -30,8 +30,8 @@ export interface DiskOperation {
 }
 
 /** The first of `fail`, `short` and `crash` that is set applies. */
-export interface DiskMishap {
-  readonly fail?: DiskTrouble
+export interface InjectedDiskFault {
+  readonly fail?: DiskErrorKind
   /** Bytes written before a write fails. Default 0. */
   readonly written?: number
   /**
@@ -48,24 +48,24 @@ export interface DiskMishap {
 }
 
 /** Called before every operation; returns undefined to inject nothing. */
-export type DiskHook = (operation: DiskOperation) => DiskMishap | undefined
+export type DiskHook = (operation: DiskOperation) => InjectedDiskFault | undefined
 
 /** `begin` applies the immediate effect and returns a function to run on completion. */
 export interface Attempt<T> {
-  readonly op: DiskVerb
+  readonly op: DiskOp
   readonly path: string
   readonly bytes?: number
-  readonly begin: (mishap: DiskMishap) => () => T
+  readonly begin: (injected: InjectedDiskFault) => () => T
   /** The side effect of a failure. */
-  readonly fail?: (mishap: DiskMishap) => void
+  readonly fail?: (injected: InjectedDiskFault) => void
 }
 
-const noMishap: DiskMishap = {}
+const noFault: InjectedDiskFault = {}
 
 /** Operations complete deterministically, in order, after one clock turn (or a microtask without a clock). */
-export class DiskGate {
+export class DiskFaultInjector {
   clock: Clock | undefined
-  readonly #counts = new Map<DiskVerb, number>()
+  readonly #counts = new Map<DiskOp, number>()
   hook: DiskHook | undefined
   #next = 0
   #isHalted = false
@@ -80,7 +80,7 @@ export class DiskGate {
   }
 
   /** Counts operations of one kind or all kinds, including failed ones. */
-  count(op?: DiskVerb): number {
+  count(op?: DiskOp): number {
     return op === undefined ? this.#next : (this.#counts.get(op) ?? 0)
   }
 
@@ -91,31 +91,35 @@ export class DiskGate {
 
   async pass<T>(attempt: Attempt<T>): Promise<T> {
     if (this.#isHalted) throw halted(attempt)
-    const mishap = this.#mishapOf(attempt)
-    if (mishap.fail !== undefined) return this.#fail(attempt, mishap, mishap.fail)
-    const end = attempt.begin(mishap)
-    if (mishap.crash === true) this.halt()
-    await this.#turn(mishap)
+    const injected = this.#faultFor(attempt)
+    if (injected.fail !== undefined) return this.#fail(attempt, injected, injected.fail)
+    const end = attempt.begin(injected)
+    if (injected.crash === true) this.halt()
+    await this.#turn(injected)
     if (this.#isHalted) throw halted(attempt)
     return end()
   }
 
-  async #fail(attempt: Attempt<unknown>, mishap: DiskMishap, trouble: DiskTrouble): Promise<never> {
-    attempt.fail?.(mishap)
-    await this.#turn(mishap)
+  async #fail(
+    attempt: Attempt<unknown>,
+    injected: InjectedDiskFault,
+    trouble: DiskErrorKind,
+  ): Promise<never> {
+    attempt.fail?.(injected)
+    await this.#turn(injected)
     if (this.#isHalted) throw halted(attempt)
     throw diskFault(attempt.op, attempt.path, trouble, {
       outcome: attempt.op === 'sync' ? 'unknown' : 'known',
     })
   }
 
-  #mishapOf({ op, path, bytes = 0 }: Attempt<unknown>): DiskMishap {
+  #faultFor({ op, path, bytes = 0 }: Attempt<unknown>): InjectedDiskFault {
     const index = this.#next++
     this.#counts.set(op, this.count(op) + 1)
-    return this.hook?.({ op, path, index, bytes }) ?? noMishap
+    return this.hook?.({ op, path, index, bytes }) ?? noFault
   }
 
-  async #turn({ delay }: DiskMishap): Promise<void> {
+  async #turn({ delay }: InjectedDiskFault): Promise<void> {
     if (delay !== undefined) await delay
     const { clock } = this
     if (clock !== undefined) await new Promise<void>((resolve) => clock.later(resolve))

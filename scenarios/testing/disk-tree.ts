@@ -3,8 +3,8 @@ import { diskFault } from '../../runtime/disk-fault.ts'
 import { LayeredFile } from './layered-file.ts'
 
 export class DiskFolder {
-  readonly seen = new Map<string, DiskEntry>()
-  readonly safe = new Map<string, DiskEntry>()
+  readonly visible = new Map<string, DiskEntry>()
+  readonly durable = new Map<string, DiskEntry>()
 }
 
 export type DiskEntry = DiskFolder | LayeredFile
@@ -19,7 +19,7 @@ export interface NameChange {
   readonly entry: DiskEntry
   readonly from?: Place
   readonly to?: Place
-  readonly unsafe: Set<DiskFolder>
+  readonly unsynced: Set<DiskFolder>
 }
 
 /** Paths are absolute; `.` and `..` mean nothing here. */
@@ -38,7 +38,7 @@ export class DiskTree {
     for (const name of namesOf(path)) {
       if (entry === undefined) return undefined
       if (entry instanceof LayeredFile) throw blocked(attempted, path)
-      entry = entry.seen.get(name)
+      entry = entry.visible.get(name)
     }
     return entry
   }
@@ -70,45 +70,45 @@ export class DiskTree {
     let folder = this.root
     const names = namesOf(path)
     for (const [index, name] of names.entries()) {
-      const entry: DiskEntry = folder.seen.get(name) ?? new DiskFolder()
+      const entry: DiskEntry = folder.visible.get(name) ?? new DiskFolder()
       if (entry instanceof LayeredFile) {
         const isLast = index === names.length - 1
         throw isLast ? diskFault('make the folder', path, 'exists') : blocked('make the folder', path)
       }
-      if (!folder.seen.has(name)) putSafe({ folder, name }, entry)
+      if (!folder.visible.has(name)) putDurable({ folder, name }, entry)
       folder = entry
     }
   }
 
   put(to: Place, entry: DiskEntry): void {
-    to.folder.seen.set(to.name, entry)
-    this.changes.push({ entry, to, unsafe: new Set([to.folder]) })
+    to.folder.visible.set(to.name, entry)
+    this.changes.push({ entry, to, unsynced: new Set([to.folder]) })
   }
 
   move(from: Place, to: Place, entry: DiskEntry): void {
-    from.folder.seen.delete(from.name)
-    to.folder.seen.set(to.name, entry)
-    this.changes.push({ entry, from, to, unsafe: new Set([from.folder, to.folder]) })
+    from.folder.visible.delete(from.name)
+    to.folder.visible.set(to.name, entry)
+    this.changes.push({ entry, from, to, unsynced: new Set([from.folder, to.folder]) })
   }
 
   /** Removes recursively, with one change per name. */
   take(from: Place, entry: DiskEntry): void {
     if (entry instanceof DiskFolder) {
-      for (const [name, inner] of entry.seen) this.take({ folder: entry, name }, inner)
+      for (const [name, inner] of entry.visible) this.take({ folder: entry, name }, inner)
     }
-    from.folder.seen.delete(from.name)
-    this.changes.push({ entry, from, unsafe: new Set([from.folder]) })
+    from.folder.visible.delete(from.name)
+    this.changes.push({ entry, from, unsynced: new Set([from.folder]) })
   }
 
   /** The changes that a folder sync starting now would cover. */
   changesOf(folder: DiskFolder): NameChange[] {
-    return this.changes.filter(({ unsafe }) => unsafe.has(folder))
+    return this.changes.filter(({ unsynced: unsafe }) => unsafe.has(folder))
   }
 
   sync(folder: DiskFolder, changes: readonly NameChange[]): void {
     for (const change of changes) {
-      change.unsafe.delete(folder)
-      const index = change.unsafe.size > 0 ? -1 : this.changes.indexOf(change)
+      change.unsynced.delete(folder)
+      const index = change.unsynced.size > 0 ? -1 : this.changes.indexOf(change)
       if (index === -1) continue
       this.changes.splice(index, 1)
       keepChange(change)
@@ -116,9 +116,9 @@ export class DiskTree {
   }
 }
 
-export function putSafe({ folder, name }: Place, entry: DiskEntry): void {
-  folder.seen.set(name, entry)
-  folder.safe.set(name, entry)
+export function putDurable({ folder, name }: Place, entry: DiskEntry): void {
+  folder.visible.set(name, entry)
+  folder.durable.set(name, entry)
 }
 
 /** Makes a name change durable. @param of maps entries into another tree */
@@ -127,10 +127,10 @@ export function keepChange(
   of: <E extends DiskEntry>(entry: E) => E = same,
 ): void {
   const kept = of(entry)
-  const left = from === undefined ? undefined : of(from.folder).safe
+  const left = from === undefined ? undefined : of(from.folder).durable
   // The name may have been reused.
   if (from !== undefined && left?.get(from.name) === kept) left.delete(from.name)
-  if (to !== undefined) of(to.folder).safe.set(to.name, kept)
+  if (to !== undefined) of(to.folder).durable.set(to.name, kept)
 }
 
 export function namesOf(path: string): string[] {

@@ -4,15 +4,15 @@ import { DiskFolder, DiskTree, keepChange } from './disk-tree.ts'
 import { LayeredFile } from './layered-file.ts'
 import type { Random } from '../../runtime/random.ts'
 import type { DiskEntry, NameChange } from './disk-tree.ts'
-import type { Fate } from './layered-file.ts'
+import type { CrashOutcome } from './layered-file.ts'
 
 /** Maximum changes for exhaustive enumeration; 3^12 is about half a million. */
 export const enumeratedChangesMax = 12
 
-const fates: readonly Fate[] = ['kept', 'lost', 'torn']
+const outcomes: readonly CrashOutcome[] = ['kept', 'lost', 'torn']
 
 /** A tree's unsynced changes, in a stable order. */
-export class Doubts {
+export class UnsyncedChanges {
   readonly #tree: DiskTree
   readonly #files: readonly LayeredFile[]
   /** The number of outcomes per change: name changes first, then content changes. */
@@ -21,7 +21,7 @@ export class Doubts {
   constructor(tree: DiskTree) {
     this.#tree = tree
     this.#files = [...entriesOf(tree)].filter((entry) => entry instanceof LayeredFile)
-    this.counts = [...tree.changes.map(() => 2), ...this.#files.flatMap((file) => file.fateCounts())]
+    this.counts = [...tree.changes.map(() => 2), ...this.#files.flatMap((file) => file.outcomeCounts())]
   }
 
   /** All ways to tear a write count as one outcome. */
@@ -30,23 +30,26 @@ export class Doubts {
   }
 
   /** Builds one crash state. @param numbers an outcome index per change */
-  fall(numbers: readonly number[], random: Random): DiskTree {
+  crash(numbers: readonly number[], random: Random): DiskTree {
     invariant(numbers.length === this.counts.length, 'A crash needs an outcome for every change')
-    const given = numbers.map((number) => fates[number] ?? 'lost')
+    const given = numbers.map((number) => outcomes[number] ?? 'lost')
     const names = given.splice(0, this.#tree.changes.length)
     const files = new Map(
-      this.#files.map((file) => [file, file.fallen(given.splice(0, file.fateCounts().length), random)]),
+      this.#files.map((file) => [
+        file,
+        file.afterCrash(given.splice(0, file.outcomeCounts().length), random),
+      ]),
     )
     const copy = copier((file) => files.get(file) ?? new LayeredFile())
     const root = copy(this.#tree.root)
     for (const change of keptChanges(this.#tree.changes, names)) keepChange(change, copy)
-    showSafe(root)
+    resetToDurable(root)
     return new DiskTree(root)
   }
 }
 
 /** An entry's name changes are ordered: keeping one keeps all earlier ones. */
-function keptChanges(changes: readonly NameChange[], given: readonly Fate[]): NameChange[] {
+function keptChanges(changes: readonly NameChange[], given: readonly CrashOutcome[]): NameChange[] {
   const settled = new Set<DiskEntry>()
   const kept = changes.toReversed().filter(({ entry }, index) => {
     if (given.at(-1 - index) === 'kept') settled.add(entry)
@@ -59,7 +62,7 @@ function keptChanges(changes: readonly NameChange[], given: readonly Fate[]): Na
  * Yields every combination if there are few changes; otherwise all-kept, all-lost and random ones, `samples` in
  * total.
  */
-export function* fateNumbers(
+export function* outcomeCombinations(
   counts: readonly number[],
   random: Random,
   samples: number,
@@ -67,14 +70,14 @@ export function* fateNumbers(
   if (counts.length > enumeratedChangesMax) {
     yield counts.map(() => 0)
     yield counts.map(() => 1)
-    for (let i = 2; i < samples; i++) yield drawnFates(counts, random)
+    for (let i = 2; i < samples; i++) yield randomOutcomes(counts, random)
     return
   }
   const numbers = counts.map(() => 0)
   for (let hasMore = true; hasMore; hasMore = countUp(numbers, counts)) yield [...numbers]
 }
 
-export function drawnFates(counts: readonly number[], random: Random): number[] {
+export function randomOutcomes(counts: readonly number[], random: Random): number[] {
   return counts.map((count) => random.integer(count))
 }
 
@@ -83,9 +86,9 @@ export function cloneTree(tree: DiskTree): DiskTree {
   const copy = copier((file) => file.clone())
   const all = [...entriesOf(tree)].filter((entry) => entry instanceof DiskFolder)
   for (const folder of all) {
-    for (const [name, entry] of folder.seen) copy(folder).seen.set(name, copy(entry))
+    for (const [name, entry] of folder.visible) copy(folder).visible.set(name, copy(entry))
   }
-  const changes = tree.changes.map(({ entry, from, to, unsafe }) => ({
+  const changes = tree.changes.map(({ entry, from, to, unsynced: unsafe }) => ({
     entry: copy(entry),
     ...(from === undefined ? {} : { from: { folder: copy(from.folder), name: from.name } }),
     ...(to === undefined ? {} : { to: { folder: copy(to.folder), name: to.name } }),
@@ -113,7 +116,7 @@ function copier(copyFile: (file: LayeredFile) => LayeredFile): <E extends DiskEn
     const made = entry instanceof LayeredFile ? copyFile(entry) : new DiskFolder()
     copies.set(entry, made)
     if (entry instanceof DiskFolder && made instanceof DiskFolder) {
-      for (const [name, inner] of entry.safe) made.safe.set(name, copy(inner))
+      for (const [name, inner] of entry.durable) made.durable.set(name, copy(inner))
     }
     return made
   }
@@ -121,11 +124,11 @@ function copier(copyFile: (file: LayeredFile) => LayeredFile): <E extends DiskEn
   return copy as <E extends DiskEntry>(entry: E) => E
 }
 
-function showSafe(folder: DiskFolder): void {
-  folder.seen.clear()
-  for (const [name, entry] of folder.safe) {
-    folder.seen.set(name, entry)
-    if (entry instanceof DiskFolder) showSafe(entry)
+function resetToDurable(folder: DiskFolder): void {
+  folder.visible.clear()
+  for (const [name, entry] of folder.durable) {
+    folder.visible.set(name, entry)
+    if (entry instanceof DiskFolder) resetToDurable(entry)
   }
 }
 
@@ -136,7 +139,7 @@ function entriesOf(tree: DiskTree): Set<DiskEntry> {
   for (let entry = open.pop(); entry !== undefined; entry = open.pop()) {
     if (found.has(entry)) continue
     found.add(entry)
-    if (entry instanceof DiskFolder) open.push(...entry.seen.values(), ...entry.safe.values())
+    if (entry instanceof DiskFolder) open.push(...entry.visible.values(), ...entry.durable.values())
   }
   return found
 }

@@ -4,18 +4,18 @@ import { checkAccount } from './checkers/check-account.ts'
 import { checkAccuracy } from './checkers/check-accuracy.ts'
 import { checkAsk } from './checkers/check-ask.ts'
 import { checkBlackout } from './checkers/check-blackout.ts'
-import { checkEnds } from './checkers/check-ends.ts'
+import { checkDownCauses } from './checkers/check-ends.ts'
 import { checkFifo } from './checkers/check-fifo.ts'
-import { checkHeard } from './checkers/check-heard.ts'
+import { checkDownDelivery } from './checkers/check-heard.ts'
 import { checkOnce } from './checkers/check-once.ts'
 import { checkSingle } from './checkers/check-single.ts'
 import { checkView } from './checkers/check-view.ts'
 import { moveWaitsOf } from './move-waits.ts'
-import { judgeStories } from './judge-stories.ts'
+import { judgeHistories } from './judge-stories.ts'
 import type { EndEvent } from './checkers/check-ends.ts'
 import type { History, HistoryEvent } from './checkers/history.ts'
-import type { Lived } from './checkers/check-single.ts'
-import type { OtherLine, RunLine, RunLog, Seen } from './run-log.ts'
+import type { ActiveInterval } from './checkers/check-single.ts'
+import type { OtherLine, RunLine, RunLog, LineHeader } from './run-log.ts'
 import type { Verdict } from './checkers/verdict.ts'
 import type { ViewInstalled } from './checkers/check-view.ts'
 
@@ -38,51 +38,51 @@ export interface JudgeOptions {
 export function judgeRun(log: RunLog, { askTickMs, blackoutMsMax }: JudgeOptions): Judgement[] {
   const history = historyOf(log)
   return [
-    judged('M1 C-SINGLE', 'no root runs twice at the same time', checkSingle(livesOf(log))),
-    ...viewing(log),
-    ...removing(log),
+    judged('M1 C-SINGLE', 'no root runs twice at the same time', checkSingle(incarnationsOf(log))),
+    ...judgeViews(log),
+    ...judgeRemovals(log),
     judged('D1 C-ONCE', 'a message is handled at most once', checkOnce(history)),
     judged('D2 C-ASK', 'an ask ends exactly once, in time', checkAsk(history, askTickMs)),
     judged('O1 C-FIFO', 'messages of one sender keep their order', checkFifo(history)),
-    ...accounting(history),
-    ...watching(log, history),
-    ...moving(log, blackoutMsMax),
-    ...judgeStories(log).map((of) => judged(...of)),
+    ...judgeAccounting(history),
+    ...judgeWatches(log, history),
+    ...judgeMoves(log, blackoutMsMax),
+    ...judgeHistories(log).map((of) => judged(...of)),
   ]
 }
 
 /** Attached runs log no views. */
-function viewing(log: RunLog): Judgement[] {
+function judgeViews(log: RunLog): Judgement[] {
   if (!log.some(({ type }) => type === 'view')) return []
   return [judged('N1 C-VIEW', 'nodes agree on each membership view', checkView(viewsOf(log)))]
 }
 
 /** Removal latency is not checked, because quorum loss or further faults can delay it indefinitely. */
-function removing(log: RunLog): Judgement[] {
-  const story = accuracyOf(log)
-  if (story.length === 0) return []
+function judgeRemovals(log: RunLog): Judgement[] {
+  const history = accuracyOf(log)
+  if (history.length === 0) return []
   const bounds = { removedMsMax: Infinity, afterMsMax: aftermathMsMax, endMs: log.at(-1)?.atMs ?? 0 }
-  return [judged('N5 C-ACCURACY', 'tolerated faults cause no removal', checkAccuracy(story, bounds))]
+  return [judged('N5 C-ACCURACY', 'tolerated faults cause no removal', checkAccuracy(history, bounds))]
 }
 
 /** Dead letters are known only after a final audit. */
-function accounting(history: History): Judgement[] {
+function judgeAccounting(history: History): Judgement[] {
   if (!history.some(({ type }) => type === 'books')) return []
   return [judged('D1 C-ACCOUNT', 'unhandled messages are accounted for', checkAccount(history))]
 }
 
-function moving(log: RunLog, msMax: number | undefined): Judgement[] {
+function judgeMoves(log: RunLog, msMax: number | undefined): Judgement[] {
   if (msMax === undefined || !log.some(({ type }) => type === 'moving')) return []
   return [
     judged('M5 C-BLACKOUT', 'the pause during a move is bounded', checkBlackout(moveWaitsOf(log), msMax)),
   ]
 }
 
-function watching(log: RunLog, history: History): Judgement[] {
+function judgeWatches(log: RunLog, history: History): Judgement[] {
   if (!history.some(({ type }) => type === 'watched')) return []
   const gone = goneNodes(log)
-  const heard = checkHeard(history, (watcher) => gone.has(watcher))
-  const ends = log.some(({ type }) => type === 'home') ? checkEnds(endsOf(log)) : heard
+  const heard = checkDownDelivery(history, (watcher) => gone.has(watcher))
+  const ends = log.some(({ type }) => type === 'home') ? checkDownCauses(endsOf(log)) : heard
   return [
     judged('S2 C-WATCH', 'a watcher is notified once, with the cause', heard.holds === false ? heard : ends),
   ]
@@ -117,9 +117,9 @@ function judged(ids: string, title: string, verdict: Verdict): Judgement {
 }
 
 /** An incarnation spans its first to its last message. Without an epoch, its start time is used instead. */
-function livesOf(log: RunLog): Lived[] {
-  const lives = new Map<string, Lived & { untilMs: number }>()
-  const told: Lived[] = []
+function incarnationsOf(log: RunLog): ActiveInterval[] {
+  const lives = new Map<string, ActiveInterval & { untilMs: number }>()
+  const told: ActiveInterval[] = []
   for (const line of log) {
     if (line.type === 'lived') told.push(line)
     if ((line.type !== 'received' && line.type !== 'handled') || line.life === undefined) continue
@@ -189,6 +189,6 @@ const others: ReadonlySet<RunLine['type']> = new Set<OtherLine['type']>([
   'note',
 ])
 
-function isOther(line: RunLine): line is Seen & OtherLine {
+function isOther(line: RunLine): line is LineHeader & OtherLine {
   return others.has(line.type)
 }

@@ -9,58 +9,58 @@ import { checkQueue } from './checkers/check-queue.ts'
 import { checkSupervision } from './checkers/check-supervision.ts'
 import { checkTree } from './checkers/check-tree.ts'
 import { dutyTriesDefault } from '../../runtime/durable/duty.ts'
-import { lettersOf, poisonOf } from './letters-of.ts'
+import { deliveryHistoryOf, poisonOf } from './letters-of.ts'
 import { registerModel } from './checkers/linearizability-models.ts'
-import { withoutCopies } from './checkers/journal-story.ts'
-import type { JournalStory } from './checkers/journal-story.ts'
-import type { LifeStory } from './checkers/life.ts'
+import { withoutReplicated } from './checkers/journal-story.ts'
+import type { JournalHistory } from './checkers/journal-story.ts'
+import type { LifecycleHistory } from './checkers/life.ts'
 import { broken, kept, missing } from './checkers/verdict.ts'
-import type { AcknowledgedSeen, LettersSeen, RunLog } from './run-log.ts'
+import type { AcknowledgedLine, DeliveriesLine, RunLog } from './run-log.ts'
 import type { Verdict } from './checkers/verdict.ts'
 
-export type StoryVerdict = readonly [ids: string, title: string, verdict: Verdict]
+export type HistoryVerdict = readonly [ids: string, title: string, verdict: Verdict]
 
-export function judgeStories(log: RunLog): StoryVerdict[] {
-  const journals = withoutCopies(journalsOf(log))
-  const lives = livesOf(log)
+export function judgeHistories(log: RunLog): HistoryVerdict[] {
+  const journals = withoutReplicated(journalsOf(log))
+  const lives = lifecyclesOf(log)
   const poison = poisonOf(log)
   const boxes = log.filter((line) => line.type === 'letters')
   // Ignore attempts made after the actors' message logs were read.
   const lookedAt = log.findIndex(({ type }) => type === 'letters')
-  const letters = lettersOf(boxes, poisonOf(log.slice(0, Math.max(0, lookedAt))))
+  const letters = deliveryHistoryOf(boxes, poisonOf(log.slice(0, Math.max(0, lookedAt))))
   const calls = log.flatMap((line) => (line.type === 'call' ? [line] : []))
   const isWhole = log.some(({ type }) => type === 'quiet')
-  const verdicts: StoryVerdict[] = []
-  const say = (ids: string, title: string, all: readonly Verdict[]): void => {
-    if (all.length > 0) verdicts.push([ids, title, together(all)])
+  const verdicts: HistoryVerdict[] = []
+  const add = (ids: string, title: string, all: readonly Verdict[]): void => {
+    if (all.length > 0) verdicts.push([ids, title, combine(all)])
   }
-  say('P1 C-ACKED', 'acknowledged records are recovered', journals.map(checkAcked))
-  say('P2 C-PREFIX', 'recovered records have no gaps', journals.map(checkPrefix))
-  say('P5 C-FENCE', 'former owners cannot write', journals.map(checkFence))
+  add('P1 C-ACKED', 'acknowledged records are recovered', journals.map(checkAcked))
+  add('P2 C-PREFIX', 'recovered records have no gaps', journals.map(checkPrefix))
+  add('P5 C-FENCE', 'former owners cannot write', journals.map(checkFence))
   const acknowledged = log.filter((line) => line.type === 'acknowledged')
   if (acknowledged.length > 0)
-    say('P1 C-KEPT', 'acknowledged writes survive the run', [checkKept(acknowledged, boxes, isWhole)])
+    add('P1 C-KEPT', 'acknowledged writes survive the run', [checkKept(acknowledged, boxes, isWhole)])
   if (letters.accepted.length > 0) {
-    say('D3 C-ONCE-EFFECT', 'a reliable message takes effect once', [checkOnceEffect(letters)])
-    say('D3 C-QUEUE', 'reliable messages keep their order', [checkQueue(letters)])
+    add('D3 C-ONCE-EFFECT', 'a reliable message takes effect once', [checkOnceEffect(letters)])
+    add('D3 C-QUEUE', 'reliable messages keep their order', [checkQueue(letters)])
   }
   if (poison.some(({ type }) => type === 'stumbled'))
-    say('D3 C-POISON', 'poison messages are quarantined', [checkPoison(poison, dutyTriesDefault)])
+    add('D3 C-POISON', 'poison messages are quarantined', [checkPoison(poison, dutyTriesDefault)])
   if (calls.length > 0)
-    say('M1 C-LIN', 'a durable register is linearizable', [checkLinearizable(registerModel, calls)])
-  say(
+    add('M1 C-LIN', 'a durable register is linearizable', [checkLinearizable(registerModel, calls)])
+  add(
     'S1 C-SUP',
     'each failure has one decision',
-    lives.map((story) => checkSupervision(story, false)),
+    lives.map((history) => checkSupervision(history, false)),
   )
-  say('S1 C-TREE', 'no child outlives its parent', lives.map(checkTree))
+  add('S1 C-TREE', 'no child outlives its parent', lives.map(checkTree))
   return verdicts
 }
 
 /** @param isWhole whether the log is complete; actors are read back only at the end */
 function checkKept(
-  acknowledged: readonly AcknowledgedSeen[],
-  boxes: readonly LettersSeen[],
+  acknowledged: readonly AcknowledgedLine[],
+  boxes: readonly DeliveriesLine[],
   isWhole: boolean,
 ): Verdict {
   if (boxes.length === 0)
@@ -72,7 +72,7 @@ function checkKept(
 }
 
 /** The first violation, or a summary. */
-function together(verdicts: readonly Verdict[]): Verdict {
+function combine(verdicts: readonly Verdict[]): Verdict {
   const breach = verdicts.find(({ holds }) => holds === false)
   const whole = verdicts.filter(({ holds }) => holds === true)
   const [first] = whole
@@ -84,14 +84,14 @@ function together(verdicts: readonly Verdict[]): Verdict {
 
 const noVerdict: Verdict = { holds: 'unknown', reason: 'there was no history' }
 
-function journalsOf(log: RunLog): JournalStory[] {
+function journalsOf(log: RunLog): JournalHistory[] {
   const lines = log.flatMap((line) => (line.type === 'journal' ? [line] : []))
   return [...Map.groupBy(lines, ({ journal }) => journal).values()].map((own) =>
     own.map(({ event }) => event),
   )
 }
 
-function livesOf(log: RunLog): LifeStory[] {
+function lifecyclesOf(log: RunLog): LifecycleHistory[] {
   const lines = log.flatMap((line) => (line.type === 'life' ? [line] : []))
   return [...Map.groupBy(lines, ({ place }) => place).values()].map((own) => own.map(({ event }) => event))
 }

@@ -5,7 +5,7 @@ import { sectorCount, tear } from './tear.ts'
 import type { Random } from '../../runtime/random.ts'
 import type { FileChange } from './tear.ts'
 
-export type Fate = 'kept' | 'lost' | 'torn'
+export type CrashOutcome = 'kept' | 'lost' | 'torn'
 
 interface Change {
   readonly number: number
@@ -16,18 +16,18 @@ interface Change {
 
 /** Each unsynced change has an independent crash outcome, which models write reordering. */
 export class LayeredFile {
-  #safe: DiskContent
-  #seen: DiskContent
+  #durable: DiskContent
+  #visible: DiskContent
   #changes: Change[] = []
   #numbers = 0
 
   constructor(safe: DiskContent = new DiskContent()) {
-    this.#safe = safe
-    this.#seen = safe.share()
+    this.#durable = safe
+    this.#visible = safe.share()
   }
 
-  get seen(): DiskContent {
-    return this.#seen
+  get visible(): DiskContent {
+    return this.#visible
   }
 
   /** The last change that a sync starting now would cover. */
@@ -38,7 +38,7 @@ export class LayeredFile {
   change(what: FileChange): void {
     this.#numbers++
     this.#changes.push({ number: this.#numbers, what, state: 'pending' })
-    apply(this.#seen, what)
+    apply(this.#visible, what)
   }
 
   /** @param last the last change to make durable */
@@ -48,7 +48,7 @@ export class LayeredFile {
     }
     const unsafe = this.#changes.findIndex(({ state }) => state !== 'safe')
     const done = this.#changes.splice(0, unsafe === -1 ? this.#changes.length : unsafe)
-    for (const { what } of done) apply(this.#safe, what)
+    for (const { what } of done) apply(this.#durable, what)
   }
 
   /** @param pending `kept`: changes stay visible but may not be durable; `dropped`: they are discarded */
@@ -59,31 +59,31 @@ export class LayeredFile {
       return
     }
     this.#changes = this.#changes.filter((change) => !isMeant(change))
-    this.#seen = this.#safe.share()
-    for (const { what } of this.#changes) apply(this.#seen, what)
+    this.#visible = this.#durable.share()
+    for (const { what } of this.#changes) apply(this.#visible, what)
   }
 
   /** Outcomes per unsynced change: two, or three if it can be torn. */
-  fateCounts(): number[] {
-    return this.#unsafe().map(({ what }) => (this.#canTear(what) ? 3 : 2))
+  outcomeCounts(): number[] {
+    return this.#unsynced().map(({ what }) => (this.#canTear(what) ? 3 : 2))
   }
 
   /** Takes one outcome per unsynced change, in order. */
-  fallen(fates: readonly Fate[], random: Random): LayeredFile {
-    const content = this.#safe.share()
+  afterCrash(outcomes: readonly CrashOutcome[], random: Random): LayeredFile {
+    const content = this.#durable.share()
     let next = 0
     for (const { state, what } of this.#changes) {
-      const fate = state === 'safe' ? 'kept' : fates[next++]
-      invariant(fate !== undefined, 'A file change has no crash outcome')
-      if (fate === 'kept') apply(content, what)
-      if (fate === 'torn' && what.kind === 'write') tear(content, what, random)
+      const outcome = state === 'safe' ? 'kept' : outcomes[next++]
+      invariant(outcome !== undefined, 'A file change has no crash outcome')
+      if (outcome === 'kept') apply(content, what)
+      if (outcome === 'torn' && what.kind === 'write') tear(content, what, random)
     }
     return new LayeredFile(content)
   }
 
   clone(): LayeredFile {
-    const other = new LayeredFile(this.#safe.share())
-    other.#seen = this.#seen.share()
+    const other = new LayeredFile(this.#durable.share())
+    other.#visible = this.#visible.share()
     other.#changes = this.#changes.map((change) => ({ ...change }))
     other.#numbers = this.#numbers
     return other
@@ -91,19 +91,21 @@ export class LayeredFile {
 
   /** Durably replaces the contents. */
   put(bytes: Uint8Array): void {
-    this.#safe = new DiskContent(bytes)
-    this.#seen = this.#safe.share()
+    this.#durable = new DiskContent(bytes)
+    this.#visible = this.#durable.share()
     this.#changes = []
   }
 
-  #unsafe(): Change[] {
+  #unsynced(): Change[] {
     return this.#changes.filter(({ state }) => state !== 'safe')
   }
 
   /** Sector writes are atomic, but a file can grow before its data is written. */
   #canTear(what: FileChange): boolean {
     if (what.kind === 'resize') return false
-    return sectorCount(what.offset, what.bytes) > 1 || what.offset + what.bytes.byteLength > this.#safe.length
+    return (
+      sectorCount(what.offset, what.bytes) > 1 || what.offset + what.bytes.byteLength > this.#durable.length
+    )
   }
 }
 

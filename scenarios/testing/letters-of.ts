@@ -1,16 +1,21 @@
 // Extracts accepted, applied and abandoned reliable messages from a run log.
 import { dutyTriesDefault } from '../../runtime/durable/duty.ts'
-import { triedOut } from './checkers/check-poison.ts'
-import type { AcceptedLetter, LetterId, LettersStory } from './checkers/letters-story.ts'
-import type { LettersSeen, RunLog } from './run-log.ts'
-import type { PoisonStory } from './checkers/check-poison.ts'
+import { exhaustedMessages } from './checkers/check-poison.ts'
+import type { AcceptedMessage, MessageId, DeliveryHistory } from './checkers/letters-story.ts'
+import type { DeliveriesLine, RunLog } from './run-log.ts'
+import type { PoisonHistory } from './checkers/check-poison.ts'
 
 /** @param seen the final contents of each durable actor */
-export function lettersOf(seen: readonly Omit<LettersSeen, 'type'>[], poison: PoisonStory): LettersStory {
+export function deliveryHistoryOf(
+  seen: readonly Omit<DeliveriesLine, 'type'>[],
+  poison: PoisonHistory,
+): DeliveryHistory {
   const effects = seen.flatMap(({ by, taken }) => taken.map((id) => ({ id, by })))
   const done = new Set(effects.map(({ id }) => id))
-  const givenUp = new Set([...triedOut(poison, dutyTriesDefault, false)].filter((id) => !done.has(id)))
-  const certain = triedOut(poison, dutyTriesDefault, true)
+  const givenUp = new Set(
+    [...exhaustedMessages(poison, dutyTriesDefault, false)].filter((id) => !done.has(id)),
+  )
+  const certain = exhaustedMessages(poison, dutyTriesDefault, true)
   const stumbled = new Set(poison.flatMap((event) => (event.type === 'stumbled' ? [event.id] : [])))
   const accepted = seen.flatMap(({ by, sent }) => {
     const letters = sent.map(({ id, to }) => ({ id, from: by, to }))
@@ -25,24 +30,24 @@ export function lettersOf(seen: readonly Omit<LettersSeen, 'type'>[], poison: Po
 }
 
 /** Which letters have neither taken effect nor been given up. */
-export function owedOf({ accepted, effects, givenUp }: LettersStory): AcceptedLetter[] {
+export function pendingDeliveries({ accepted, effects, givenUp }: DeliveryHistory): AcceptedMessage[] {
   const over = new Set([...effects.map(({ id }) => id), ...givenUp])
   return accepted.filter(({ id }) => !over.has(id))
 }
 
 /** Excludes a message awaiting a retry (up to 30 seconds) and those queued behind it. */
 function withoutTried(
-  queue: readonly AcceptedLetter[],
-  of: { isOver(id: LetterId): boolean; isTried(id: LetterId): boolean },
-): readonly AcceptedLetter[] {
+  queue: readonly AcceptedMessage[],
+  of: { isOver(id: MessageId): boolean; isTried(id: MessageId): boolean },
+): readonly AcceptedMessage[] {
   const last = queue.findLastIndex(({ id }) => of.isOver(id))
   const isUnderWay = queue.slice(Math.max(0, last), last + 2).some(({ id }) => of.isTried(id))
   return isUnderWay ? queue.slice(0, last + 1) : queue
 }
 
 /** Extracts the events that C-POISON needs. */
-export function poisonOf(log: RunLog): PoisonStory {
-  return log.flatMap((line): PoisonStory => {
+export function poisonOf(log: RunLog): PoisonHistory {
+  return log.flatMap((line): PoisonHistory => {
     if (line.type === 'stumbled') return [{ ...line, node: line.node.split('.')[0] ?? '' }]
     if (line.type === 'quarantined') return [line]
     const isKept = line.type !== 'journal' || line.event.type !== 'answered' || line.event.how === 'safe'

@@ -24,7 +24,7 @@ export class MemoryTables {
   crash(lose: (unsafe: number) => number = () => 0): void {
     for (const store of this.#stores.values()) {
       store.isOpen = false
-      store.life++
+      store.generation++
       store.crash(lose(store.unsafe))
     }
   }
@@ -38,7 +38,7 @@ export class MemoryTables {
 class Store {
   isOpen = false
   /** Rises with each crash. */
-  life = 0
+  generation = 0
   readonly #values = new Map<string, Uint8Array>()
   #keys: readonly string[] | undefined = []
   /** Undo log of the most recent batches. */
@@ -105,12 +105,12 @@ class Store {
 
 class MemoryTable implements Table {
   readonly #store: Store
-  readonly #life: number
+  readonly #generation: number
   #isClosed = false
 
   constructor(store: Store) {
     this.#store = store
-    this.#life = store.life
+    this.#generation = store.generation
   }
 
   async get(key: Uint8Array): Promise<Uint8Array | undefined> {
@@ -153,7 +153,7 @@ class MemoryTable implements Table {
   /** Undefined after a crash: operations on a stale handle never complete. */
   #open(): Store | undefined {
     invariant(!this.#isClosed, 'A table was used after it was closed')
-    return this.#store.life === this.#life ? this.#store : undefined
+    return this.#store.generation === this.#generation ? this.#store : undefined
   }
 }
 

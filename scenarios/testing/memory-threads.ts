@@ -164,7 +164,7 @@ class MemoryInside implements ThreadInside {
   /** All threads share one clock. */
   readonly aheadMs: number = 0
   readonly #wires: [id: number, wire: Wire][] = []
-  readonly #hearers: ((id: number, wire: Wire) => void)[] = []
+  readonly #listeners: ((id: number, wire: Wire) => void)[] = []
   turns = 0
 
   constructor(request: ThreadRequest, wire: Wire) {
@@ -177,12 +177,12 @@ class MemoryInside implements ThreadInside {
   }
 
   onConnect(connected: (id: number, wire: Wire) => void): void {
-    this.#hearers.push(connected)
+    this.#listeners.push(connected)
     for (const [id, wire] of this.#wires) connected(id, wire)
   }
 
   connected(id: number, wire: Wire): void {
     this.#wires.push([id, wire])
-    for (const hear of this.#hearers) hear(id, wire)
+    for (const listener of this.#listeners) listener(id, wire)
   }
 }

@@ -6,18 +6,18 @@ import type { Wait } from './checkers/check-blackout.ts'
 const aftermathMs = 12_000
 
 export function moveWaitsOf(log: RunLog): Wait[] {
-  const calm = new Calm()
+  const faults = new FaultTracker()
   /** By node: the moving root that its next ask targets. */
   const moving = new Map<string, string>()
   const open = new Map<string | number, { readonly root: string; readonly atMs: number }>()
   const waits: Wait[] = []
   for (const line of log) {
-    if (calm.isOver(line)) open.clear()
+    if (faults.observe(line)) open.clear()
     if (line.type === 'moving') moving.set(line.node, line.root)
     if (line.type === 'asked') {
       const root = moving.get(line.node)
       moving.delete(line.node)
-      if (root !== undefined && calm.isAt(line.atMs)) open.set(line.id, { root, atMs: line.atMs })
+      if (root !== undefined && faults.isFaultFreeAt(line.atMs)) open.set(line.id, { root, atMs: line.atMs })
     }
     if (line.type === 'answered') {
       const asked = open.get(line.id)
@@ -27,16 +27,16 @@ export function moveWaitsOf(log: RunLog): Wait[] {
   return waits
 }
 
-class Calm {
+class FaultTracker {
   readonly #faults = new Set<number>()
   #sinceMs = 0
 
-  isAt(atMs: number): boolean {
+  isFaultFreeAt(atMs: number): boolean {
     return this.#faults.size === 0 && atMs >= this.#sinceMs
   }
 
   /** Whether a fault begins or ends with this line. */
-  isOver(line: RunLine): boolean {
+  observe(line: RunLine): boolean {
     if (line.type !== 'fault') return false
     if (line.phase === 'begin') this.#faults.add(line.number)
     else this.#faults.delete(line.number)

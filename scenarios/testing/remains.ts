@@ -13,7 +13,7 @@ const segmentBytes = 16_384
 const checkpointBytes = 2_048
 const journalFolder = 'journal'
 
-export class Remains {
+export class NodeStorage {
   /** The peer id, which is tied to the disk because the keys are stored there. */
   readonly peer: string
   readonly files: MemoryFiles = new MemoryFiles()
@@ -59,8 +59,8 @@ export class Remains {
   }
 
   /** An empty replacement disk. */
-  replaced(): Remains {
-    return new Remains(this.#name, this.#kind, this.#number + 1)
+  replaced(): NodeStorage {
+    return new NodeStorage(this.#name, this.#kind, this.#number + 1)
   }
 
   /** Wipes the journal of a stopped node, keeping its council data. */
@@ -71,7 +71,7 @@ export class Remains {
   }
 
   /** Flips one bit in the journal of a stopped node. @returns the file, or undefined if there is no data */
-  rotJournal(random: Random): string | undefined {
+  corruptJournal(random: Random): string | undefined {
     const files = this.#disk.files().filter((path) => /^\/journal\/.*\d{16}\.log$/.test(path))
     const path = files[random.integer(Math.max(1, files.length))]
     const length = path === undefined ? 0 : this.#disk.contents(path).byteLength
@@ -81,7 +81,7 @@ export class Remains {
   }
 
   /** Simulates power loss. */
-  fall(random: Random): void {
+  crash(random: Random): void {
     this.#disk = this.#disk.crash(random)
     this.#tables.crash((unsafe) => random.integer(unsafe + 1))
   }

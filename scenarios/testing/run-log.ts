@@ -1,14 +1,14 @@
 // The timestamped events of a simulated or real run, stored as NDJSON.
-import type { ExitSeen, HomeSeen, Knowing } from './checkers/check-ends.ts'
+import type { ExitLine, HomeLine, WatcherView } from './checkers/check-ends.ts'
 import type { HistoryEvent } from './checkers/history.ts'
 import type { JournalEvent } from './checkers/journal-story.ts'
-import type { LetterId } from './checkers/letters-story.ts'
-import type { LifeEvent } from './checkers/life.ts'
-import type { Lived } from './checkers/check-single.ts'
+import type { MessageId } from './checkers/letters-story.ts'
+import type { LifecycleEntry } from './checkers/life.ts'
+import type { ActiveInterval } from './checkers/check-single.ts'
 import type { Operation } from './checkers/linearizability-model.ts'
 import type { RegisterCall, RegisterReply } from './checkers/linearizability-models.ts'
 
-export interface Seen {
+export interface LineHeader {
   /** On a clock shared by all nodes: the simulator's, or the machine's monotonic clock. */
   readonly atMs: number
   /** The node incarnation, such as `n2.3`, or `run` for the controller. */
@@ -16,18 +16,18 @@ export interface Seen {
 }
 
 /** The incarnation and epoch of the handling actor, for C-SINGLE. */
-export interface Acting {
+export interface IncarnationInfo {
   readonly life?: number
   readonly epoch?: number
 }
 
 /** How much of an ask's lateness was due to its node being paused. */
-export interface Waiting {
+export interface PauseInfo {
   readonly stillMs?: number
 }
 
 /** A node installed a membership view. */
-export interface ViewSeen {
+export interface ViewLine {
   readonly type: 'view'
   readonly view: number
   readonly members: readonly (readonly [number: number, name: string, status: string])[]
@@ -39,7 +39,7 @@ export interface NodeGone {
 }
 
 /** A fault was injected or healed; both lines have the same number. */
-export interface FaultSeen {
+export interface FaultLine {
   readonly type: 'fault'
   readonly number: number
   readonly fault: string
@@ -49,58 +49,58 @@ export interface FaultSeen {
 }
 
 /** The reliable messages that a durable actor has sent and applied, in order, read when nothing is in flight. */
-export interface LettersSeen {
+export interface DeliveriesLine {
   readonly type: 'letters'
   readonly by: string
-  readonly sent: readonly { readonly id: LetterId; readonly to: string }[]
-  readonly taken: readonly LetterId[]
+  readonly sent: readonly { readonly id: MessageId; readonly to: string }[]
+  readonly taken: readonly MessageId[]
 }
 
 /** A durable actor acknowledged a send, which must stay in its `sent` list. */
-export interface AcknowledgedSeen {
+export interface AcknowledgedLine {
   readonly type: 'acknowledged'
-  readonly id: LetterId
+  readonly id: MessageId
   readonly by: string
 }
 
 /** A handler failed on a reliable message in runtime `place`. */
-export interface StumbledSeen {
+export interface FailedAttemptLine {
   readonly type: 'stumbled'
-  readonly id: LetterId
+  readonly id: MessageId
   readonly place: number
   /** Activation id. */
   readonly stay: number
 }
 
 /** A message was in a runtime's quarantine at the end of the run. */
-export interface QuarantinedSeen {
+export interface QuarantinedLine {
   readonly type: 'quarantined'
-  readonly id: LetterId
+  readonly id: MessageId
   readonly place: number
 }
 
 /** A move started. The node's next ask targets that root and measures the pause. */
-export interface MoveSeen {
+export interface MoveLine {
   readonly type: 'moving'
   readonly root: string
 }
 
 /** A register operation, logged at the end. `invoked` and `returned` are positions in a total order. */
-export type CallSeen = { readonly type: 'call' } & Operation<RegisterCall, RegisterReply>
+export type CallLine = { readonly type: 'call' } & Operation<RegisterCall, RegisterReply>
 
 /** A journal request or response. All processes of a node share one history. */
-export interface JournalSeen {
+export interface JournalLine {
   readonly type: 'journal'
   readonly journal: string
   readonly event: JournalEvent
 }
 
 /** An actor lifecycle event. */
-export interface LifeSeen {
+export interface LifecycleLine {
   readonly type: 'life'
   /** The runtime index; each runtime has its own history. */
   readonly place: number
-  readonly event: LifeEvent
+  readonly event: LifecycleEntry
 }
 
 /** An informational event such as `node-frozen`. `node-still` gives the length of a process pause in milliseconds. */
@@ -112,24 +112,24 @@ export interface Note {
 
 /** Lines that the message checkers ignore. */
 export type OtherLine =
-  | Lived
-  | ViewSeen
+  | ActiveInterval
+  | ViewLine
   | NodeGone
-  | FaultSeen
-  | LettersSeen
-  | AcknowledgedSeen
-  | StumbledSeen
-  | MoveSeen
-  | QuarantinedSeen
-  | CallSeen
-  | JournalSeen
-  | LifeSeen
-  | HomeSeen
-  | ExitSeen
+  | FaultLine
+  | DeliveriesLine
+  | AcknowledgedLine
+  | FailedAttemptLine
+  | MoveLine
+  | QuarantinedLine
+  | CallLine
+  | JournalLine
+  | LifecycleLine
+  | HomeLine
+  | ExitLine
   | Note
 
-export type RunEvent = (HistoryEvent & Acting & Waiting & Knowing) | OtherLine
-export type RunLine = Seen & RunEvent
+export type RunEvent = (HistoryEvent & IncarnationInfo & PauseInfo & WatcherView) | OtherLine
+export type RunLine = LineHeader & RunEvent
 
 /** Sorted by time; ties within a node keep their write order. */
 export type RunLog = readonly RunLine[]

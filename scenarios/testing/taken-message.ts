@@ -1,6 +1,6 @@
 // A message consumed from a probe, with methods to answer it.
 import { Fault } from '../../runtime/fault.ts'
-import { deathFault } from '../../runtime/router.ts'
+import { deadLetterFault } from '../../runtime/router.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { Envelope } from '../../runtime/envelope.ts'
 
@@ -47,7 +47,7 @@ export class TakenMessage implements ProbeMessage {
   /** A second answer, and one after the deadline, is counted as late and dropped. @throws {Fault} `message-unasked` `payload-unencodable` */
   reply(value: unknown): void {
     const origin = this.#origin()
-    const flaw = this.#host.isStrict ? this.#host.flawOf(value) : undefined
+    const flaw = this.#host.isStrict ? this.#host.findPayloadProblem(value) : undefined
     if (flaw !== undefined) {
       throw new Fault('payload-unencodable', `Cannot reply to "${this.name}": ${flaw.path} is ${flaw.what}`, {
         hint: 'Reply with plain data, refs, or a Fault.',
@@ -67,7 +67,7 @@ export class TakenMessage implements ProbeMessage {
   /** The test has ended without an answer. */
   abandon(): void {
     const { origin } = this.#envelope
-    if (origin?.wanted === true) origin.refuse(deathFault(this.#envelope, 'handler-abandoned'))
+    if (origin?.wanted === true) origin.refuse(deadLetterFault(this.#envelope, 'handler-abandoned'))
   }
 
   #origin(): NonNullable<Envelope['origin']> {

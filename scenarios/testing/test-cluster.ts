@@ -7,13 +7,13 @@ import { ManualClock } from './manual-clock.ts'
 import { MemoryThreads } from './memory-threads.ts'
 import { MemoryNetwork } from '../../transports/memory/memory-network.ts'
 import { Node } from '../../node/node.ts'
-import { Remains } from './remains.ts'
+import { NodeStorage } from './remains.ts'
 import { runThread } from '../../node/threads/thread.ts'
 import { seededRandom } from '../../runtime/random.ts'
-import { serveVerbs } from '../../node/verbs/node-verb-desk.ts'
+import { serveAdminCommands } from '../../node/verbs/node-verb-desk.ts'
 import { threadEpochs } from '../../node/threads/beyond.ts'
 import { ThreadClock } from './thread-clock.ts'
-import type { ClusterParts } from '../../node/cluster/cluster-parts.ts'
+import type { ClusterDeps } from '../../node/cluster/cluster-parts.ts'
 import type { CrashDisk } from './crash-disk.ts'
 import type { Journal } from '../../runtime/journal.ts'
 import type { NodeUsage } from '../../node/cluster/load-report.ts'
@@ -69,7 +69,7 @@ export interface ClusterNodeOptions {
   /** Worker threads, which share the cluster's clock; default none. */
   readonly threads?: number
   /** Called at each step of a node move that this node executes. */
-  readonly failpoint?: ClusterParts['failpoint']
+  readonly failpoint?: ClusterDeps['failpoint']
 }
 
 /** One process of one node. */
@@ -93,7 +93,7 @@ interface Booted {
   readonly clock: ThreadClock
   readonly threads: MemoryThreads
   readonly random: Random
-  readonly remains: Remains
+  readonly storage: NodeStorage
   readonly founds: boolean
 }
 
@@ -101,7 +101,7 @@ export class TestCluster implements AsyncDisposable {
   readonly clock: ManualClock = new ManualClock({ stepsMax: 3_000_000 })
   readonly network: MemoryNetwork
   readonly #random: Random
-  readonly #remains = new Map<string, Remains>()
+  readonly #storage = new Map<string, NodeStorage>()
   readonly #running = new Map<string, ClusterNode>()
   /** Cached by module list. */
   readonly #definitions = new Map<string, Definitions>()
@@ -121,7 +121,7 @@ export class TestCluster implements AsyncDisposable {
 
   /** Includes stopped nodes. */
   get names(): string[] {
-    return [...this.#remains.keys()]
+    return [...this.#storage.keys()]
   }
 
   get running(): ClusterNode[] {
@@ -149,12 +149,12 @@ export class TestCluster implements AsyncDisposable {
 
   /** A node's current disk; each crash replaces the object. */
   diskOf(name: string): CrashDisk | undefined {
-    return this.#remains.get(name)?.disk
+    return this.#storage.get(name)?.disk
   }
 
   /** A node's persistent storage. */
-  remainsOf(name: string): Remains | undefined {
-    return this.#remains.get(name)
+  remainsOf(name: string): NodeStorage | undefined {
+    return this.#storage.get(name)
   }
 
   /** Starts nodes sequentially. The first node creates the cluster. */
@@ -176,10 +176,10 @@ export class TestCluster implements AsyncDisposable {
     const speed = this.#options.speedOf?.(name)
     const clock = new ThreadClock(this.clock, (thrown) => this.thrown.push(thrown), speed)
     try {
-      return await this.#enter(await this.#boot(name, clock, options))
+      return await this.#join(await this.#boot(name, clock, options))
     } catch (fault) {
       // Release the resources of the failed process.
-      this.#fall(name, clock)
+      this.#crash(name, clock)
       throw fault
     }
   }
@@ -188,7 +188,7 @@ export class TestCluster implements AsyncDisposable {
   kill(name: string): void {
     const { clock } = this.node(name)
     this.#running.delete(name)
-    this.#fall(name, clock)
+    this.#crash(name, clock)
   }
 
   /** Pauses a process, like SIGSTOP. */
@@ -214,11 +214,11 @@ export class TestCluster implements AsyncDisposable {
 
   /** Replaces a stopped node's disk, so it restarts with a new identity under the same name. */
   reformat(name: string): void {
-    this.#remains.set(name, this.#remainsOf(name).replaced())
+    this.#storage.set(name, this.#storageOf(name).replaced())
   }
 
   peerOf(name: string): string {
-    return this.#remains.get(name)?.peer ?? name
+    return this.#storage.get(name)?.peer ?? name
   }
 
   advance(ms: number): Promise<void> {
@@ -241,12 +241,12 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /** Advances until the condition holds. */
-  async until(isSo: () => boolean, msMax: number = startMsMax): Promise<void> {
+  async until(condition: () => boolean, msMax: number = startMsMax): Promise<void> {
     await this.clock.settle()
     const lastMs = this.clock.now() + msMax
-    while (!isSo() && this.clock.nextAlarmMs <= lastMs)
+    while (!condition() && this.clock.nextAlarmMs <= lastMs)
       await this.clock.advance(Math.max(0, this.clock.nextAlarmMs - this.clock.now()))
-    invariant(isSo(), 'Timed out waiting for a condition')
+    invariant(condition(), 'Timed out waiting for a condition')
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -255,15 +255,15 @@ export class TestCluster implements AsyncDisposable {
     await this.through(Promise.all(ends))
   }
 
-  #fall(name: string, clock: ThreadClock): void {
+  #crash(name: string, clock: ThreadClock): void {
     this.network.crash(this.peerOf(name))
     clock.silence()
-    this.#remains.get(name)?.fall(this.#random.fork(`fall ${this.#starts}`))
+    this.#storage.get(name)?.crash(this.#random.fork(`fall ${this.#starts}`))
   }
 
   async #boot(name: string, clock: ThreadClock, options: ClusterNodeOptions): Promise<Booted> {
-    const founds = this.#remains.size === 0
-    const remains = this.#remainsOf(name)
+    const founds = this.#storage.size === 0
+    const storage = this.#storageOf(name)
     const random = this.#random.fork(`${name} ${++this.#starts}`)
     const label = `${name}.${this.#starts}`
     const own = (): ClusterNode | undefined => this.running.find((one) => one.label === label)
@@ -284,17 +284,17 @@ export class TestCluster implements AsyncDisposable {
         }),
     })
     const shuffle = random.fork('order')
-    const kept = await remains.begin(clock)
+    const kept = await storage.begin(clock)
     const journal = this.#options.recorded?.(name, kept) ?? kept
     const { hasJournal = true } = options
     const contracts = { clock, random, shuffle, threads, ...(hasJournal ? { journal } : {}) }
     const node = new Node(settings, contracts)
     node.definitions.adopt(await this.load(load))
     this.#options.opened?.(process, node.runtime)
-    return { name, label, options, node, clock, threads, random, remains, founds }
+    return { name, label, options, node, clock, threads, random, storage, founds }
   }
 
-  async #enter({
+  async #join({
     name,
     label,
     options,
@@ -302,13 +302,13 @@ export class TestCluster implements AsyncDisposable {
     clock,
     threads,
     random,
-    remains,
+    storage,
     founds,
   }: Booted): Promise<ClusterNode> {
     await node.openThreads()
     const { fleet } = node
     invariant(fleet !== undefined, 'A cluster node has no thread coordinator')
-    const seeds = options.seeds ?? [...this.#remains.keys()].filter((other) => other !== name)
+    const seeds = options.seeds ?? [...this.#storage.keys()].filter((other) => other !== name)
     const kind = options.kind ?? (founds ? 'initial' : 'trusted')
     const cluster = await Cluster.open({
       name,
@@ -323,23 +323,23 @@ export class TestCluster implements AsyncDisposable {
       definitions: node.definitions,
       clock,
       random: random.fork('cluster'),
-      transport: this.network.node(remains.peer, { kind, addresses: [`memory/${name}`] }),
-      storage: { disk: remains.disk, folder: 'council' },
-      book: new AddressBook(remains.files, 'peers'),
+      transport: this.network.node(storage.peer, { kind, addresses: [`memory/${name}`] }),
+      storage: { disk: storage.disk, folder: 'council' },
+      book: new AddressBook(storage.files, 'peers'),
       seeds: seeds.map((seed) => ({ addresses: [`memory/${seed}`] })),
       founds,
       keeper: node.entityKeeper,
     })
     node.enter(cluster)
-    serveVerbs(node, cluster)
+    serveAdminCommands(node, cluster)
     const started = { name, label, node, clock, cluster, threads }
     this.#running.set(name, started)
     return started
   }
 
-  #remainsOf(name: string): Remains {
-    const remains = this.#remains.get(name) ?? new Remains(name, this.#options.journal ?? 'memory')
-    this.#remains.set(name, remains)
-    return remains
+  #storageOf(name: string): NodeStorage {
+    const storage = this.#storage.get(name) ?? new NodeStorage(name, this.#options.journal ?? 'memory')
+    this.#storage.set(name, storage)
+    return storage
   }
 }

@@ -12,7 +12,7 @@ import type { Journal } from '../../runtime/journal.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import type { Definition, DefinitionProtocol } from '../../runtime/actor.ts'
 import type { NodeContracts, NodeOptions } from '../../node/node-options.ts'
-import type { Resident } from '../../node/threads/resident.ts'
+import type { RootHost } from '../../node/threads/resident.ts'
 import type { Lane } from '../../runtime/wire.ts'
 
 /** Clock steps per instant; an ask, a timer or 32 messages take one. Detects livelocks within seconds. */
@@ -30,7 +30,7 @@ export interface TestNodeOptions extends Omit<NodeOptions, 'journal'> {
   /** Called at each move step, on any thread. */
   readonly failpoint?: NodeContracts['failpoint']
   /** Called with each worker thread's root host before it receives anything. */
-  readonly opened?: (resident: Resident) => void
+  readonly opened?: (resident: RootHost) => void
   /** Default: a new memory journal. Reusing another node's journal simulates a restart after a crash. */
   readonly journal?: Journal
 }
@@ -41,7 +41,7 @@ export class TestNode extends Node {
   /** The simulated worker threads, with `freeze`, `thaw` and `kill`. Ids are never reused. */
   readonly threads: MemoryThreads
   /** The root host of each worker thread, including lost ones. */
-  readonly residents: ReadonlyMap<number, Resident>
+  readonly residents: ReadonlyMap<number, RootHost>
   readonly #probes: Probe[] = []
 
   /** @param options see `startTestNode`, which also loads the files */
@@ -50,7 +50,7 @@ export class TestNode extends Node {
     const clock = new ManualClock({ stepsMax })
     if (journal instanceof MemoryJournal) journal.reboot(clock)
     const random = seededRandom(seed)
-    const residents = new Map<number, Resident>()
+    const residents = new Map<number, RootHost>()
     const failing = failpoint === undefined ? {} : { failpoint }
     const threads: MemoryThreads = new MemoryThreads({
       clock,
@@ -135,12 +135,12 @@ export class TestNode extends Node {
    */
   override async [Symbol.asyncDispose](): Promise<void> {
     await this.settle()
-    this.#checkBooks(this.#runtimes().flatMap((runtime) => runtime.audit().differences))
+    this.#checkCounters(this.#runtimes().flatMap((runtime) => runtime.audit().differences))
     const runtimes = this.#runtimes()
     await this.#end()
     const { asks } = this.runtime.host
     const open = asks.waiting === 0 ? [] : [`asks: ${asks.waiting} of ${asks.opened} have had no ending`]
-    this.#checkBooks([...runtimes.flatMap((runtime) => runtime.audit().differences), ...open])
+    this.#checkCounters([...runtimes.flatMap((runtime) => runtime.audit().differences), ...open])
   }
 
   /** The runtimes of the main thread and the live workers. */
@@ -176,7 +176,7 @@ export class TestNode extends Node {
     await over
   }
 
-  #checkBooks(differences: readonly string[]): void {
+  #checkCounters(differences: readonly string[]): void {
     if (differences.length === 0) return
     throw new Fault('books-unbalanced', `Cannot close node "${this.name}": ${differences[0]}`, {
       hint: 'Report this as a bug of the runtime, with the seed and the program that shows it.',

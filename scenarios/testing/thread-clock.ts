@@ -1,7 +1,7 @@
 // A simulated thread's view of the shared clock. Callbacks pause while the thread is frozen and stop when it dies.
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 
-type Life = 'running' | 'frozen' | 'dead'
+type ThreadState = 'running' | 'frozen' | 'dead'
 
 /**
  * Wraps a Clock, optionally at a different rate. Callbacks due while frozen run in order on thaw; their exceptions
@@ -10,7 +10,7 @@ type Life = 'running' | 'frozen' | 'dead'
 export class ThreadClock implements Clock {
   readonly #clock: Clock
   readonly #onThrown: (thrown: unknown) => void
-  #life: Life = 'running'
+  #state: ThreadState = 'running'
   #held: (() => void)[] = []
   readonly #alarms = new Set<Alarm>()
   #frozenAtMs = 0
@@ -33,13 +33,13 @@ export class ThreadClock implements Clock {
     this.#onThrown = onThrown
   }
 
-  get life(): Life {
-    return this.#life
+  get life(): ThreadState {
+    return this.#state
   }
 
   /** Total time spent frozen. */
   get frozenMs(): number {
-    return this.#life === 'frozen' ? this.#frozenMs + this.#clock.now() - this.#frozenAtMs : this.#frozenMs
+    return this.#state === 'frozen' ? this.#frozenMs + this.#clock.now() - this.#frozenAtMs : this.#frozenMs
   }
 
   now(): number {
@@ -64,7 +64,7 @@ export class ThreadClock implements Clock {
         run()
       }),
     )
-    if (this.#life === 'dead') set.cancel()
+    if (this.#state === 'dead') set.cancel()
     else this.#alarms.add(set)
     return {
       cancel: () => {
@@ -75,23 +75,23 @@ export class ThreadClock implements Clock {
   }
 
   soon(run: () => void): void {
-    if (this.#life !== 'dead') this.#clock.soon(() => this.enter(run))
+    if (this.#state !== 'dead') this.#clock.soon(() => this.enter(run))
   }
 
   later(run: () => void): void {
-    if (this.#life !== 'dead') this.#clock.later(() => this.enter(run))
+    if (this.#state !== 'dead') this.#clock.later(() => this.enter(run))
   }
 
   freeze(): void {
-    if (this.#life !== 'running') return
-    this.#life = 'frozen'
+    if (this.#state !== 'running') return
+    this.#state = 'frozen'
     this.#frozenAtMs = this.#clock.now()
   }
 
   thaw(): void {
-    if (this.#life !== 'frozen') return
+    if (this.#state !== 'frozen') return
     this.#frozenMs = this.frozenMs
-    this.#life = 'running'
+    this.#state = 'running'
     const held = this.#held
     this.#held = []
     for (const run of held) this.later(run)
@@ -100,7 +100,7 @@ export class ThreadClock implements Clock {
   /** Permanently discards all callbacks. */
   silence(): void {
     this.#frozenMs = this.frozenMs
-    this.#life = 'dead'
+    this.#state = 'dead'
     this.#held = []
     for (const alarm of this.#alarms) alarm.cancel()
     this.#alarms.clear()
@@ -108,8 +108,8 @@ export class ThreadClock implements Clock {
 
   /** Runs a callback now, defers it while frozen, or drops it if dead. */
   enter(run: () => void): void {
-    if (this.#life === 'frozen') this.#held.push(run)
-    if (this.#life !== 'running') return
+    if (this.#state === 'frozen') this.#held.push(run)
+    if (this.#state !== 'running') return
     try {
       run()
     } catch (thrown) {

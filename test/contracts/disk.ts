@@ -38,7 +38,7 @@ export function testDisk(open: () => Promise<{ readonly disk: Disk; readonly fol
     })
     await expect(disk.read(`${folder}/sub`, 10)).rejects.toMatchObject({
       code: 'file-unreadable',
-      message: expect.stringContaining('no file'),
+      message: expect.stringContaining('not a regular file'),
     })
   })
 

@@ -1,7 +1,7 @@
 // Contract tests for every `DurableDisk` implementation, excluding machine crashes.
 import { expect, test } from 'vitest'
-import { troubleOf } from '../../runtime/disk-fault.ts'
-import type { DiskFile, DiskTrouble, DurableDisk } from '../../runtime/disk.ts'
+import { diskErrorKindOf } from '../../runtime/disk-fault.ts'
+import type { DiskFile, DiskErrorKind, DurableDisk } from '../../runtime/disk.ts'
 
 export interface DiskStage {
   readonly disk: DurableDisk
@@ -20,12 +20,12 @@ export async function readAll(file: DiskFile): Promise<string> {
 }
 
 /** The disk's error classification. */
-export async function trouble(attempt: Promise<unknown>): Promise<DiskTrouble | undefined> {
+export async function trouble(attempt: Promise<unknown>): Promise<DiskErrorKind | undefined> {
   return attempt.then(
     () => undefined,
     (error: unknown) => {
-      if (troubleOf(error) === undefined) throw error
-      return troubleOf(error)
+      if (diskErrorKindOf(error) === undefined) throw error
+      return diskErrorKindOf(error)
     },
   )
 }
@@ -166,7 +166,7 @@ function names(open: () => Promise<DiskStage>): void {
     const { disk, folder } = await open()
     await expect(disk.open(`${folder}/none`, 'read')).rejects.toMatchObject({
       code: 'disk-failed',
-      message: `Cannot open "${folder}/none": it is not there`,
+      message: `Cannot open "${folder}/none": it does not exist`,
       hint: 'Check the path.',
       details: { trouble: 'missing', path: `${folder}/none` },
     })
@@ -289,7 +289,7 @@ function locks(open: () => Promise<DiskStage>): void {
     const { pid, kill } = await holdElsewhere(folder)
     await expect(disk.lock(folder)).rejects.toMatchObject({
       code: 'folder-locked',
-      message: `Cannot lock "${folder}": process ${pid} has it`,
+      message: `Cannot lock "${folder}": process ${pid} holds the lock`,
       details: { pid },
     })
     await kill()

@@ -84,7 +84,7 @@ class Run {
     await this.#settle()
     await this.#compare()
     for (const id of ids) await this.#claim(id)
-    const { story: seen } = this.#journal
+    const { history: seen } = this.#journal
     for (const check of [checkAcked, checkPrefix, checkFence]) {
       const verdict = check(seen)
       expect(verdict.holds, verdict.reason).not.toBe(false)
@@ -155,7 +155,7 @@ class Run {
     if (reopen === undefined) return
     await this.#settle()
     await this.#journal.close()
-    this.#journal = new JournalRecorder(await reopen(), this.#journal.story)
+    this.#journal = new JournalRecorder(await reopen(), this.#journal.history)
     for (const id of ids) this.#model.at(id).owner = undefined
   }
 

@@ -1,7 +1,7 @@
 // Contract tests for every peer stream implementation.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { StreamEar } from './stream-ear.ts'
+import { StreamRecorder } from './stream-ear.ts'
 import type { PeerStream } from '../../runtime/transport.ts'
 
 /** Bytes that differ from place to place, and from seed to seed. */
@@ -20,12 +20,12 @@ function isSame(one: Uint8Array, other: Uint8Array): boolean {
 
 /** @param connect makes two ends of a new stream: the one that was dialled, and the one that was opened by it */
 export function peerStreamContract(connect: () => Promise<[PeerStream, PeerStream]>): void {
-  async function heard(): Promise<[StreamEar, StreamEar]> {
+  async function heard(): Promise<[StreamRecorder, StreamRecorder]> {
     const [near, far] = await connect()
-    return [new StreamEar(near), new StreamEar(far)]
+    return [new StreamRecorder(near), new StreamRecorder(far)]
   }
 
-  async function closedBoth([near, far]: [StreamEar, StreamEar]): Promise<void> {
+  async function closedBoth([near, far]: [StreamRecorder, StreamRecorder]): Promise<void> {
     near.stream.close()
     expect(await Promise.all([near.closing, far.closing])).toEqual([undefined, undefined])
   }
@@ -93,10 +93,10 @@ export function peerStreamContract(connect: () => Promise<[PeerStream, PeerStrea
 
   test('buffers data until a listener is attached', async () => {
     const [nearStream, farStream] = await connect()
-    const near = new StreamEar(nearStream)
+    const near = new StreamRecorder(nearStream)
     const early = patternOf(100_000)
     await near.write(early)
-    const far = new StreamEar(farStream)
+    const far = new StreamRecorder(farStream)
     await far.untilBytes(early.byteLength)
     near.stream.write(patternOf(3))
     await far.untilBytes(early.byteLength + 3)
@@ -219,18 +219,18 @@ export function peerStreamContract(connect: () => Promise<[PeerStream, PeerStrea
 
   test('a listener attached after close receives the data and then the close', async () => {
     const [nearStream, farStream] = await connect()
-    const near = new StreamEar(nearStream)
+    const near = new StreamRecorder(nearStream)
     await near.write(patternOf(1_000))
     near.stream.close()
     const nearEnd = await near.closing
-    const far = new StreamEar(farStream)
+    const far = new StreamRecorder(farStream)
     expect([nearEnd, await far.closing]).toEqual([undefined, undefined])
     expect(far.events).toEqual(['data', 'closed'])
     expect(isSame(far.bytes, patternOf(1_000))).toBe(true)
   })
 
   test('streams do not mix', async () => {
-    const pairs: [StreamEar, StreamEar][] = []
+    const pairs: [StreamRecorder, StreamRecorder][] = []
     for (let count = 0; count < 4; count++) pairs.push(await heard())
     for (const [index, [near]] of pairs.entries()) {
       for (let count = 0; count < 16; count++) near.stream.write(patternOf(50_000, index))

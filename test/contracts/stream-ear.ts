@@ -1,7 +1,7 @@
 // A peer stream listener that records events for tests to await.
 import type { PeerStream, StreamListener } from '../../runtime/transport.ts'
 
-export class StreamEar implements StreamListener {
+export class StreamRecorder implements StreamListener {
   readonly stream: PeerStream
   /** The closing fault; undefined after a clean close. */
   readonly closing: Promise<Error | undefined>

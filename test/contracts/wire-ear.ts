@@ -2,7 +2,7 @@
 import { recordWords } from '../../runtime/wire.ts'
 import type { Frame, Lane, Wire, WireListener } from '../../runtime/wire.ts'
 
-export class Ear implements WireListener {
+export class WireRecorder implements WireListener {
   readonly closing: Promise<'closed' | 'cut'>
   /** Whether frames are kept; for floods they are not. */
   keeps = true

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { recordWords } from '../../runtime/wire.ts'
-import { Ear } from './wire-ear.ts'
+import { WireRecorder } from './wire-ear.ts'
 import type { Frame, Lane, Wire } from '../../runtime/wire.ts'
 
 const lanes: readonly Lane[] = ['signals', 'messages']
@@ -16,9 +16,9 @@ export function frameOf(mark: number, count = 1, bodyBytes = 4): Frame {
 
 /** @param connect makes two ends of a new wire; a mebibyte or less fills it up */
 export function wireContract(connect: () => [Wire, Wire]): void {
-  function heard(): { near: Wire; far: Wire; nearEar: Ear; farEar: Ear } {
+  function heard(): { near: Wire; far: Wire; nearEar: WireRecorder; farEar: WireRecorder } {
     const [near, far] = connect()
-    return { near, far, nearEar: new Ear(near), farEar: new Ear(far) }
+    return { near, far, nearEar: new WireRecorder(near), farEar: new WireRecorder(far) }
   }
 
   /** Writes frames of `count` records until there is no room; how many frames that were. */
@@ -188,29 +188,29 @@ export function wireContract(connect: () => [Wire, Wire]): void {
 
   test('a late listener receives earlier frames', async () => {
     const [near, far] = connect()
-    const ear = new Ear(near)
+    const ear = new WireRecorder(near)
     for (let mark = 0; mark < 10; mark++) expect(near.write('messages', frameOf(mark))).toBe(true)
     near.close()
     expect(near.write('messages', frameOf(10))).toBe(false)
-    const late = new Ear(far)
+    const late = new WireRecorder(far)
     expect(await Promise.all([ear.closing, late.closing])).toEqual(['closed', 'closed'])
     expect(late.marks('messages')).toEqual([...Array(10).keys()])
   })
 
   test('a late listener is notified of the close', async () => {
     const [near, far] = connect()
-    const ear = new Ear(near)
+    const ear = new WireRecorder(near)
     far.cut()
     expect(await ear.closing).toBe('cut')
-    expect(await new Ear(far).closing).toBe('cut')
+    expect(await new WireRecorder(far).closing).toBe('cut')
   })
 
   test('a late listener is notified of free capacity', async () => {
     const [near, far] = connect()
     const frames = fill(near, 'messages', frameOf(1, 64, 1_000))
-    const farEar = new Ear(far)
+    const farEar = new WireRecorder(far)
     await farEar.until(() => farEar.frames('messages').length === frames)
-    const nearEar = new Ear(near)
+    const nearEar = new WireRecorder(near)
     await nearEar.waitForRoom('messages')
     expect(nearEar.rooms).toEqual(['messages'])
   })

@@ -19,14 +19,14 @@ export interface FuzzRun {
  * Repeats a run that stalled: with the same seed, a real stall recurs at the same input. Shared machines
  * occasionally add 100 ms, even to thread CPU time.
  */
-export async function steady<Run extends FuzzRun>(play: () => Run | Promise<Run>): Promise<Run> {
+export async function retryOnStall<Run extends FuzzRun>(play: () => Run | Promise<Run>): Promise<Run> {
   const run = await play()
   if (run.stalls.length === 0) return run
   const again = await play()
   return { ...run, stalls: run.stalls.filter((number) => again.stalls.includes(number)) }
 }
 
-export function flawsOf({ stalls, grownBytes, thrown }: FuzzRun): string[] {
+export function violationsOf({ stalls, grownBytes, thrown }: FuzzRun): string[] {
   return [
     ...stalls.map((number) => `number ${number} took longer than ${stallMs} ms, each time`),
     ...(grownBytes > grownBytesMax ? [`the heap has grown by ${mebibytes(grownBytes)} MiB`] : []),

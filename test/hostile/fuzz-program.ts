@@ -1,6 +1,6 @@
 // Long-running fuzzer: feeds mutated frames and control messages to nodes and packets to sessions, a million by
 // default.
-import { flawsOf, heapBytes, mebibytes, steady } from './fuzz-bounds.ts'
+import { violationsOf, heapBytes, mebibytes, retryOnStall } from './fuzz-bounds.ts'
 import { fuzzNode } from './fuzz.ts'
 import { fuzzSession } from '../transports/session/session-fuzz.ts'
 import type { FuzzRun } from './fuzz-bounds.ts'
@@ -37,14 +37,14 @@ async function play(
   let firstBytes: number | undefined
   for (let done = 0; done < count; done += chunk) {
     const own = seed * 1_000 + done / chunk
-    const played = await steady(() => run(own, Math.min(chunk, count - done)))
+    const played = await retryOnStall(() => run(own, Math.min(chunk, count - done)))
     const bytes = heapBytes()
     firstBytes ??= bytes
     // Memory retained across runs is a leak too.
     const found = [
       ...new Set([
-        ...flawsOf(played),
-        ...flawsOf({ stalls: [], thrown: [], grownBytes: bytes - firstBytes }),
+        ...violationsOf(played),
+        ...violationsOf({ stalls: [], thrown: [], grownBytes: bytes - firstBytes }),
       ]),
     ]
     for (const flaw of found) console.log(`${name}, seed ${own}: ${flaw}`)

@@ -5,14 +5,14 @@ import { heapBytes, StallWatch } from './fuzz-bounds.ts'
 import { encodeMessage } from '../../actors/cluster/council/message-codec.ts'
 import { FailureCodec } from '../../node/cluster/failure-codec.ts'
 import { Groups } from '../../actors/cluster/groups/groups.ts'
-import { seatOf } from '../../node/cluster/seat.ts'
+import { voterIdOf } from '../../node/cluster/seat.ts'
 import { seededRandom } from '../../runtime/random.ts'
 import { TestCluster } from '../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode } from '../../scenarios/testing/test-cluster.ts'
 import type { Frame } from '../../runtime/wire.ts'
 import type { FuzzRun } from './fuzz-bounds.ts'
 import type { Random } from '../../runtime/random.ts'
-import type { Said } from './hostile-link.ts'
+import type { SentRecord } from './hostile-link.ts'
 
 export interface NodeFuzzReport extends FuzzRun {
   readonly frames: number
@@ -102,8 +102,8 @@ class Words {
     const bytes = flipped(this.#word(random), random)
     const kind = random.integer(3)
     // From a non-voter, since voters are trusted more.
-    if (kind === 0) cluster.agreement.council.receive(seatOf('nobody'), bytes)
-    else if (kind === 1) cluster.vigil?.take(2, bytes)
+    if (kind === 0) cluster.agreement.council.receive(voterIdOf('nobody'), bytes)
+    else if (kind === 1) cluster.vigil?.receive(2, bytes)
     else this.#groups.receive(2, bytes)
   }
 
@@ -156,7 +156,7 @@ const verbs = [
   'constructor',
 ]
 
-function saidBy(random: Random): Said[] {
+function saidBy(random: Random): SentRecord[] {
   return Array.from({ length: 1 + random.integer(4) }, () => {
     // Exclude kinds that stop the actor, which must reply at the end.
     const kind = pick(random, [3, 4, 4, 4, 5, 5, 6, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 200])

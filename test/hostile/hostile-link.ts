@@ -12,7 +12,7 @@ import type { ClusterNode } from '../../scenarios/testing/test-cluster.ts'
 import type { Link } from '../../transports/link/link.ts'
 
 /** Omitted fields default to 0 or undefined. */
-export interface Said {
+export interface SentRecord {
   readonly kind: number
   readonly to?: string
   readonly name?: string
@@ -26,7 +26,7 @@ export interface Said {
 }
 
 /** A record sent by the node. */
-export interface Heard {
+export interface ReceivedRecord {
   readonly lane: Lane
   readonly kind: number
   readonly to: string
@@ -37,7 +37,7 @@ export interface Heard {
 
 /** A wire controlled by the test. */
 class HeldWire implements Wire {
-  readonly heard: Heard[] = []
+  readonly heard: ReceivedRecord[] = []
   isCut = false
   #listener: WireListener | undefined = undefined
   readonly #readers: Readonly<Record<Lane, LaneReader<{ readonly path: string }>>>
@@ -95,7 +95,7 @@ export class HostileLink {
     return this.wire.isCut
   }
 
-  say(lane: Lane | 'bulk', ...said: readonly Said[]): void {
+  say(lane: Lane | 'bulk', ...said: readonly SentRecord[]): void {
     this.bring(lane, frameOf(said))
   }
 
@@ -104,13 +104,13 @@ export class HostileLink {
     else this.wire.bring(lane, frame)
   }
 
-  heard(kind: number): Heard[] {
+  heard(kind: number): ReceivedRecord[] {
     return this.wire.heard.filter((one) => one.kind === kind)
   }
 }
 
 /** Builds a self-contained frame that resets the dictionary and shapes. */
-export function frameOf(said: readonly Said[]): Frame {
+export function frameOf(said: readonly SentRecord[]): Frame {
   const words: number[] = [record.forget, 0, 0, 0, 0, 0]
   const payloads: unknown[] = [null]
   const texts = [...new Set(said.flatMap(({ to, name, from }) => [to, name, from]))].filter(

@@ -38,7 +38,7 @@ test.each([true, false])(
     const beganMs = clock.now()
     const answers: number[] = []
     takeovers.add('clicks', beganMs + 1_275)
-    if (isWanted) takeovers.want('clicks', () => answers.push(clock.now()))
+    if (isWanted) takeovers.startOnDemand('clicks', () => answers.push(clock.now()))
     await clock.advance(1_274)
     expect(started).toEqual([])
     await clock.advance(5)

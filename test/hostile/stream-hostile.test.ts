@@ -1,12 +1,12 @@
 // Tests that a node rejects slow, flooding or impersonating peers on raw streams and keeps running.
 import { expect, test } from 'vitest'
 import { acknowledge, preamble } from '../../transports/session/unit.ts'
-import { guestsMax, talksOfPeerMax } from '../../node/cluster/peers.ts'
-import { helloBytes } from '../../transports/session/hello.ts'
+import { pendingJoinStreamsMax, connectionsPerPeerMax } from '../../node/cluster/peers.ts'
+import { encodeHello } from '../../transports/session/hello.ts'
 import { helloMsMax } from '../../transports/session/session-stream.ts'
 import { sessionName } from '../../node/cluster/peer-talk.ts'
 import { sessionRoomDefault } from '../../transports/session/session-options.ts'
-import { letterBytesMax } from '../../node/cluster/letter.ts'
+import { joinFrameBytesMax } from '../../node/cluster/letter.ts'
 import { TestCluster } from '../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode } from '../../scenarios/testing/test-cluster.ts'
 import type { MemoryNode } from '../../transports/memory/memory-network-node.ts'
@@ -52,7 +52,7 @@ function hello(session: string, end = '0123456789abcdef'): Uint8Array {
     greeting: new Uint8Array(0),
   }
   const none = { received: 0, records: 0, bytes: 0 }
-  return Buffer.concat([preamble(), helloBytes(said), acknowledge({ signals: none, messages: none })])
+  return Buffer.concat([preamble(), encodeHello(said), acknowledge({ signals: none, messages: none })])
 }
 
 function processOfA({ a, cluster }: Stage): string {
@@ -105,7 +105,7 @@ test('limits the incarnations that one node can connect', async () => {
     stream.write(hello(sessionName(processOfA(on), `x.${String(count).padStart(32, '0')}`)))
     await on.cluster.advance(10)
   }
-  expect([...on.a.cluster.company.peers.talks].length).toBeLessThanOrEqual(talksOfPeerMax)
+  expect([...on.a.cluster.company.peers.connections].length).toBeLessThanOrEqual(connectionsPerPeerMax)
   expect(refused(on).get('talks-full')).toBe(52)
 })
 
@@ -124,7 +124,7 @@ test('bounds the pending streams when thousands are opened', async () => {
   }
   await on.cluster.advance(200)
   const held = opened.filter(({ ends }) => ends.length === 0)
-  expect(held.length).toBeLessThanOrEqual(1_000 + guestsMax)
+  expect(held.length).toBeLessThanOrEqual(1_000 + pendingJoinStreamsMax)
   await on.cluster.advance(20_000)
   expect(opened.filter(({ ends }) => ends.length === 0)).toHaveLength(0)
   expect(on.a.cluster.mayAct).toBe(true)
@@ -150,7 +150,7 @@ test.each(['meet1 7\n', 'meet1 {}\n', `meet1 {"uid":"__proto__","name":"x","clus
     stream.write(new TextEncoder().encode(text))
     await on.cluster.advance(100)
     expect(ends).toHaveLength(1)
-    expect([...on.a.cluster.company.peers.talks]).toEqual([])
+    expect([...on.a.cluster.company.peers.connections]).toEqual([])
   },
 )
 
@@ -168,8 +168,8 @@ test('a hello with the uid of another node does not grant its identity', async (
 test('reads a fragmented join request once and ignores further data', async () => {
   await using on = await stage()
   const { stream } = await open(on, 'foyer')
-  const letter = new Uint8Array(4 + letterBytesMax)
-  new DataView(letter.buffer).setUint32(0, letterBytesMax)
+  const letter = new Uint8Array(4 + joinFrameBytesMax)
+  new DataView(letter.buffer).setUint32(0, joinFrameBytesMax)
   for (let at = 0; at < letter.length; at++) stream.write(letter.slice(at, at + 1))
   for (let count = 0; count < 100; count++) stream.write(letter.slice(0, 50))
   await on.cluster.advance(100)

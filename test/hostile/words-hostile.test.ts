@@ -5,14 +5,14 @@ import { counter } from '../../scenarios/hello/counter.ts'
 import { encodeCommand } from '../../actors/cluster/state/command-codec.ts'
 import { encodeMessage } from '../../actors/cluster/council/message-codec.ts'
 import { FailureCodec } from '../../node/cluster/failure-codec.ts'
-import { seatOf } from '../../node/cluster/seat.ts'
+import { voterIdOf } from '../../node/cluster/seat.ts'
 import { TestCluster } from '../../scenarios/testing/test-cluster.ts'
-import { words } from '../../node/cluster/peer-wire.ts'
+import { controlTags } from '../../node/cluster/peer-wire.ts'
 import type { ClusterNode } from '../../scenarios/testing/test-cluster.ts'
 import type { Command } from '../../actors/cluster/state/command.ts'
 import type { Message } from '../../actors/cluster/council/message.ts'
 import type { FailureMessage } from '../../actors/cluster/failure/failure-message.ts'
-import type { PeerTalk } from '../../node/cluster/peer-talk.ts'
+import type { PeerConnection } from '../../node/cluster/peer-talk.ts'
 
 const counterFile = new URL('../../scenarios/hello/counter.ts', import.meta.url).pathname
 const names = ['a', 'b', 'c', 'd', 'm']
@@ -29,11 +29,11 @@ async function five(
 }
 
 /** Sends to a on m's own connection. */
-function talkOf(from: ClusterNode, to: ClusterNode): PeerTalk {
+function talkOf(from: ClusterNode, to: ClusterNode): PeerConnection {
   return from.cluster.talk(to.cluster.member)!
 }
 
-function bring(talk: PeerTalk, lane: 'signals' | 'messages', body: Uint8Array): void {
+function bring(talk: PeerConnection, lane: 'signals' | 'messages', body: Uint8Array): void {
   talk.line.session.write(lane, { words: new Int32Array(0), count: 0, body, attachments: [] })
 }
 
@@ -162,7 +162,8 @@ test.each<[string, (term: number) => Message]>([
   const council = nodes[0]!.cluster.agreement.council
   const { term, leader } = council
   for (const node of nodes.slice(0, 4))
-    for (let count = 0; count < 3; count++) talkOf(m, node).wire.say('council', encodeMessage(message(term)))
+    for (let count = 0; count < 3; count++)
+      talkOf(m, node).wire.sendControl('council', encodeMessage(message(term)))
   await cluster.advance(3_000)
   const now = nodes.slice(0, 4).map(({ cluster: own }) => own.agreement.council)
   expect(now.map((one) => [one.term, one.leader, one.role === 'stopped'])).toEqual(
@@ -213,17 +214,25 @@ test('rejects proposals on behalf of another node, and proposed removals', async
   const [a, b, , , m] = nodes as [ClusterNode, ClusterNode, ClusterNode, ClusterNode, ClusterNode]
   await cluster.through(b.node.spawn(counter, { name: 'clicks', place: { node: 'b' } }))
   const { council } = a.cluster.agreement
-  const led = nodes.find(({ cluster: own }) => seatOf(own.facts.member(own.member)!.peer) === council.leader)!
+  const led = nodes.find(
+    ({ cluster: own }) => voterIdOf(own.facts.member(own.member)!.peer) === council.leader,
+  )!
   const all = commands(m.cluster.member, b.cluster.member)
   const before = council.counts.messagesBad
   for (const [, command] of all) {
     const data = encodeCommand(command)
-    const proposal = { kind: 'command', member: seatOf('m'), counter: 2 ** 40, settled: 0, data } as const
-    talkOf(m, led).wire.say('council', encodeMessage({ type: 'propose', proposals: [proposal] }))
+    const proposal = { kind: 'command', member: voterIdOf('m'), counter: 2 ** 40, settled: 0, data } as const
+    talkOf(m, led).wire.sendControl('council', encodeMessage({ type: 'propose', proposals: [proposal] }))
   }
   for (const kind of ['voters', 'start'] as const) {
-    const proposal = { kind, member: seatOf('m'), counter: 2 ** 41, settled: 0, data: new Uint8Array([1, 5]) }
-    talkOf(m, led).wire.say('council', encodeMessage({ type: 'propose', proposals: [proposal] }))
+    const proposal = {
+      kind,
+      member: voterIdOf('m'),
+      counter: 2 ** 41,
+      settled: 0,
+      data: new Uint8Array([1, 5]),
+    }
+    talkOf(m, led).wire.sendControl('council', encodeMessage({ type: 'propose', proposals: [proposal] }))
   }
   await cluster.advance(2_000)
   expect(led.cluster.agreement.council.counts.messagesBad - before).toBe(all.length + 2)
@@ -271,13 +280,15 @@ test('false reports by one of five members remove no other member', async () => 
         opinions: told,
       }
       const bytes = codec.encode(beat)
-      m.cluster.talk(node.cluster.member)?.wire.say('failure', bytes)
+      m.cluster.talk(node.cluster.member)?.wire.sendControl('failure', bytes)
       for (const sequence of [0, 2 ** 53 - 1])
-        m.cluster.talk(node.cluster.member)?.wire.say('failure', codec.encode({ type: 'grant', sequence }))
+        m.cluster
+          .talk(node.cluster.member)
+          ?.wire.sendControl('failure', codec.encode({ type: 'grant', sequence }))
       for (const subject of subjects)
         m.cluster
           .talk(node.cluster.member)
-          ?.wire.say('failure', codec.encode({ type: 'alive', nonce: round, subject }))
+          ?.wire.sendControl('failure', codec.encode({ type: 'alive', nonce: round, subject }))
     }
     await cluster.advance(200)
   }
@@ -288,5 +299,5 @@ test('false reports by one of five members remove no other member', async () => 
 })
 
 test('control message ids match the wire documentation', () => {
-  expect(words).toEqual({ barrier: 0, council: 1, failure: 2, groups: 3, copies: 4, pointer: 5 })
+  expect(controlTags).toEqual({ barrier: 0, council: 1, failure: 2, groups: 3, copies: 4, pointer: 5 })
 })

@@ -107,8 +107,8 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: 'the last records stay behind',
     file: 'node/cluster/moves/outbound.ts',
-    find: '    await this.#bringRecords(trip)\n    // What',
-    plant: '    // What',
+    find: '    await this.#bringRecords(trip)\n    // The attachments',
+    plant: '    // The attachments',
     tests: tests.durable,
   },
 ]

@@ -12,6 +12,8 @@ export const threadTests: readonly string[] = [
   'test/node/threads/promises.test.ts',
   'test/properties/threads',
   'test/transports/link',
+  'test/transports/routing',
+  'test/transports/rpc',
 ]
 
 const mailbox: readonly Mutant[] = [

@@ -79,7 +79,7 @@ test('prints help and version without starting a node', async () => {
     runProgram(['-v', '--json']),
   ])
   expect(help).toMatchObject({ code: 0, err: '' })
-  expect(help.out).toMatch(/^Starts a node[\s\S]*\n {2}spawn [\s\S]*Exit codes/)
+  expect(help.out).toMatch(/^Start a node[\s\S]*\n {2}spawn [\s\S]*Exit codes/)
   expect(short.out).toBe(help.out)
   expect(version.out).toMatch(/^troupe \d+\.\d+\.\d+ \(Node\.js \d+/)
   expect(JSON.parse(json.out)).toMatchObject({
@@ -97,7 +97,7 @@ test('exits with 2 and a suggestion for an unknown option', async () => {
   expect(unknown).toMatchObject({
     code: 2,
     out: '',
-    err: expect.stringMatching(/^option-unknown: .*\n→ Write --load\./),
+    err: expect.stringMatching(/^option-unknown: .*\n→ Did you mean --load\?/),
   })
   expect(missing).toMatchObject({ code: 2, err: expect.stringContaining('argument-missing') })
   expect(json.code).toBe(2)

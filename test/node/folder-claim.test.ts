@@ -1,6 +1,6 @@
 // Tests mutual exclusion of the lock protocol under arbitrary interleavings and crashes.
 import { expect, test } from 'vitest'
-import { FolderClaim } from '../../node/folder-claim.ts'
+import { LockProtocol } from '../../node/folder-claim.ts'
 import { seededRandom } from '../../runtime/random.ts'
 import type { ClaimResult, LockFiles } from '../../node/folder-claim.ts'
 import type { Random } from '../../runtime/random.ts'
@@ -66,8 +66,8 @@ async function live(run: Run, pid: number, times: number): Promise<void> {
   const { folder, holders } = run
   for (let i = 0; i < times; i++) {
     const me = { pid, startTime: '1', bootId: '', token: `t${run.tokens++}` }
-    const claim = new FolderClaim(folder.filesOf(pid), me, (other) => folder.isRunning(pid, other.pid))
-    const result = await claim.take()
+    const claim = new LockProtocol(folder.filesOf(pid), me, (other) => folder.isRunning(pid, other.pid))
+    const result = await claim.acquire()
     if (folder.dead.has(pid)) return
     run.results.push(result)
     if (result.kind !== 'mine') continue
@@ -150,9 +150,9 @@ test('gives up on an overlong chain of dead successors', async () => {
 /** Runs one process until it has the lock or crashes after `steps`. */
 async function claimFor(folder: SteppedFolder, pid: number, steps: number): Promise<unknown> {
   const me = { pid, startTime: '1', bootId: '', token: `p${pid}` }
-  const claim = new FolderClaim(folder.filesOf(pid), me, (other) => folder.isRunning(pid, other.pid))
+  const claim = new LockProtocol(folder.filesOf(pid), me, (other) => folder.isRunning(pid, other.pid))
   let result: unknown
-  claim.take().then((taken) => (result = taken))
+  claim.acquire().then((taken) => (result = taken))
   for (let done = 0; done < steps; done++) {
     await new Promise((resolve) => setImmediate(resolve))
     const next = folder.waiting.shift()

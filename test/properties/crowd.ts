@@ -30,7 +30,7 @@ export interface Send {
   readonly timeoutMs: number
 }
 
-export interface CrowdOptions {
+export interface WorkloadOptions {
   readonly messagesMax: number
   readonly overflow: Overflow
   readonly strategy: Strategy
@@ -49,17 +49,17 @@ interface State {
   readonly watching: Map<string, number>
 }
 
-export class Crowd {
+export class Workload {
   readonly history: HistoryEvent[] = []
   readonly #node: TestNode
-  readonly #options: CrowdOptions
-  readonly #member: ReturnType<Crowd['define']>
+  readonly #options: WorkloadOptions
+  readonly #member: ReturnType<Workload['define']>
   readonly #refs = new Map<string, Ref>()
   readonly #handled = new Set<number>()
   readonly #faults = new WeakSet<Fault>()
   #lastId = 0
 
-  constructor(node: TestNode, options: CrowdOptions) {
+  constructor(node: TestNode, options: WorkloadOptions) {
     this.#node = node
     this.#options = options
     this.#member = this.define(options)
@@ -144,7 +144,9 @@ export class Crowd {
     // An unsent message leaves no dead letter.
     if (!isAsk || (isOwn && code === 'ask-cycle')) this.history.push({ type: 'dead', id, reason: code })
     const isRefusal =
-      isOwn && code !== 'handler-abandoned' && message.startsWith(`Cannot have "${target}" handle`)
+      isOwn &&
+      code !== 'handler-abandoned' &&
+      /^Cannot deliver "[^"]*" to "([^"]*)"/.exec(message)?.[1] === target
     if (isAsk)
       this.#answered(id, isOwn && code === 'ask-expired' ? 'expired' : isRefusal ? 'refused' : 'fault')
     throw fault
@@ -154,7 +156,7 @@ export class Crowd {
     this.history.push({ type: 'down', watch, cause })
   }
 
-  define({ messagesMax, overflow, strategy }: CrowdOptions) {
+  define({ messagesMax, overflow, strategy }: WorkloadOptions) {
     const work = (self: Self<State>, message: Message): unknown => this.#take(self, message)
     return defineActor('member', {
       mailbox: { messagesMax, overflow },

@@ -49,7 +49,7 @@ test('accepts a path exactly if each segment is valid, and otherwise gives a sho
       expect(fault.code).toBe('name-invalid')
       expect(fault.message.length).toBeLessThan(250)
       expect(fault.message).not.toMatch(/[\p{Cc}\p{Cf}\p{Cs}]/u)
-      expect(fault.message).not.toContain('it is no path')
+      expect(fault.message).not.toContain('it is not a valid path')
     }),
     { numRuns: 2_000 },
   )

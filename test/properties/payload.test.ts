@@ -1,7 +1,7 @@
 // Properties of the payload, for all values.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { freezeDeep, payloadFlaw } from '../../runtime/payload.ts'
+import { freezeDeep, findPayloadProblem } from '../../runtime/payload.ts'
 
 const noRefs = (): boolean => false
 const safeKey = fc
@@ -39,10 +39,10 @@ const anything = fc.anything({
 test('plain data is valid and survives structured clone, before and after freezing', () => {
   fc.assert(
     fc.property(sound, (value) => {
-      expect(payloadFlaw(value, noRefs)).toBeUndefined()
+      expect(findPayloadProblem(value, noRefs)).toBeUndefined()
       const copy: unknown = structuredClone(value)
       freezeDeep(value, noRefs)
-      expect(payloadFlaw(value, noRefs)).toBeUndefined()
+      expect(findPayloadProblem(value, noRefs)).toBeUndefined()
       expect(structuredClone(value)).toEqual(copy)
     }),
   )
@@ -51,10 +51,10 @@ test('plain data is valid and survives structured clone, before and after freezi
 test('validation never throws, reports paths from $, and is unaffected by freezing', () => {
   fc.assert(
     fc.property(anything, (value) => {
-      const flaw = payloadFlaw(value, noRefs)
+      const flaw = findPayloadProblem(value, noRefs)
       if (flaw !== undefined) expect(flaw.path.startsWith('$') && flaw.what !== '').toBe(true)
       freezeDeep(value, noRefs)
-      expect(payloadFlaw(value, noRefs)).toEqual(flaw)
+      expect(findPayloadProblem(value, noRefs)).toEqual(flaw)
     }),
     { numRuns: 1_000 },
   )
@@ -70,7 +70,7 @@ test('reports the exact path of a function nested in valid data', () => {
         for (const step of way.toReversed())
           value = step % 2 === 0 ? [...siblings, value] : { before: siblings, [`k${step}`]: value }
         const path = way.map((step) => (step % 2 === 0 ? `[${siblings.length}]` : `.k${step}`)).join('')
-        expect(payloadFlaw(value, noRefs)).toEqual({ path: `$${path}`, what: 'a function' })
+        expect(findPayloadProblem(value, noRefs)).toEqual({ path: `$${path}`, what: 'a function' })
       },
     ),
   )

@@ -1,8 +1,8 @@
 // Generates and runs random programs against the workload actors.
 import fc from 'fast-check'
 import { startTestNode } from 'troupe/testing'
-import { Crowd, paths, roots } from './crowd.ts'
-import type { CrowdOptions, Job, Send } from './crowd.ts'
+import { Workload, paths, roots } from './crowd.ts'
+import type { WorkloadOptions, Job, Send } from './crowd.ts'
 import type { History } from '../../scenarios/testing/checkers/history.ts'
 
 export type Step =
@@ -13,7 +13,7 @@ export type Step =
 
 export interface Program {
   readonly seed: number
-  readonly options: CrowdOptions
+  readonly options: WorkloadOptions
   readonly steps: readonly Step[]
 }
 
@@ -88,38 +88,38 @@ export const programs: fc.Arbitrary<Program> = fc.record({
  */
 export async function run({ seed, options, steps }: Program): Promise<History> {
   const node = await startTestNode({ seed })
-  const crowd = new Crowd(node, options)
-  for (const path of roots) await crowd.spawn(path)
-  for (const next of steps) await perform(crowd, next, node)
+  const workload = new Workload(node, options)
+  for (const path of roots) await workload.spawn(path)
+  for (const next of steps) await perform(workload, next, node)
   await node.advance(lastMs)
   await node[Symbol.asyncDispose]()
   await node.settle()
-  crowd.close()
-  return crowd.history
+  workload.close()
+  return workload.history
 }
 
 async function perform(
-  crowd: Crowd,
+  workload: Workload,
   next: Step,
   node: Awaited<ReturnType<typeof startTestNode>>,
 ): Promise<void> {
   switch (next.act) {
     case 'send':
-      crowd.send('outside', next).catch(() => undefined)
+      workload.send('outside', next).catch(() => undefined)
       return
     case 'settle':
       await node.settle()
-      crowd.history.push({ type: 'books', path: '', account: node.audit() })
+      workload.history.push({ type: 'books', path: '', account: node.audit() })
       return
     case 'advance':
       return node.advance(next.ms)
     case 'spawn':
-      return crowd.spawn(next.target)
+      return workload.spawn(next.target)
     case 'watch':
-      crowd.watch(next.target)
+      workload.watch(next.target)
       return
     case 'kill':
     case 'stop':
-      crowd.ref(next.target)?.[next.act]()
+      workload.ref(next.target)?.[next.act]()
   }
 }

@@ -6,19 +6,19 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { Random } from '../../runtime/random.ts'
 
 /** How a hook behaves: at once, after a while, never, or by throwing. */
-export type Temper = 'none' | 'sync' | 'soon' | 'slow' | 'never' | 'throws'
+export type HookBehaviour = 'none' | 'sync' | 'soon' | 'slow' | 'never' | 'throws'
 
 export interface Plan {
   readonly supervision: Partial<SupervisionSpec>
   readonly child: ChildOptions
-  readonly starts: Temper
-  readonly stops: Temper
+  readonly starts: HookBehaviour
+  readonly stops: HookBehaviour
   /** How likely each start fails, in percent; the first one never does. */
   readonly failures: number
   readonly children: readonly Plan[]
 }
 
-const temper = (...weighted: readonly [Temper, number][]): fc.Arbitrary<Temper> =>
+const temper = (...weighted: readonly [HookBehaviour, number][]): fc.Arbitrary<HookBehaviour> =>
   fc.oneof(...weighted.map(([value, weight]) => ({ arbitrary: fc.constant(value), weight })))
 
 const starts = temper(['none', 6], ['sync', 2], ['soon', 4], ['slow', 2])
@@ -127,7 +127,11 @@ function namedLike(parent: Plan, plan: Plan, index: number): ChildOptions & { na
   return { ...plan.child, significant: plan.child.significant === true && isAllowed, name: `c${index}` }
 }
 
-function behave(temper: Temper, sleep: (ms: number) => Promise<void>, then: Temper): Promise<void> | void {
+function behave(
+  temper: HookBehaviour,
+  sleep: (ms: number) => Promise<void>,
+  then: HookBehaviour,
+): Promise<void> | void {
   switch (temper) {
     case 'none':
     case 'sync':

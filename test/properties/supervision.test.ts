@@ -6,10 +6,10 @@ import { ManualClock } from 'troupe/testing'
 import { seededRandom } from '../../runtime/random.ts'
 import { checkSupervision } from '../../scenarios/testing/checkers/check-supervision.ts'
 import { checkTree } from '../../scenarios/testing/checkers/check-tree.ts'
-import { LifeRecorder } from '../../scenarios/testing/checkers/life-recorder.ts'
+import { LifecycleRecorder } from '../../scenarios/testing/checkers/life-recorder.ts'
 import { actorOf, trees } from './random-tree.ts'
 import type { Cell } from '../../runtime/cell.ts'
-import type { LifeStory } from '../../scenarios/testing/checkers/life.ts'
+import type { LifecycleHistory } from '../../scenarios/testing/checkers/life.ts'
 import type { Random } from '../../runtime/random.ts'
 import type { Plan } from './random-tree.ts'
 
@@ -63,7 +63,7 @@ const deeds: fc.Arbitrary<readonly Act[]> = fc.array(
 class World {
   readonly clock = new ManualClock()
   readonly node: Node
-  readonly recorder: LifeRecorder
+  readonly recorder: LifecycleRecorder
   readonly #random: Random
   readonly #asks: Promise<unknown>[] = []
 
@@ -71,7 +71,7 @@ class World {
     this.#random = seededRandom(seed)
     const random = this.#random.fork('chance')
     this.node = new Node({ strict: true }, { clock: this.clock, random, shuffle: this.#random.fork('order') })
-    this.recorder = new LifeRecorder(this.node.runtime)
+    this.recorder = new LifecycleRecorder(this.node.runtime)
   }
 
   async build(plans: readonly Plan[]): Promise<void> {
@@ -134,7 +134,7 @@ class World {
   async end(): Promise<void> {
     const { host, guardian } = this.node.runtime
     let timersLeft = -1
-    guardian.rare.whenEnded = [() => void (timersLeft = host.timers.count)]
+    guardian.extras.whenEnded = [() => void (timersLeft = host.timers.count)]
     for (const cell of this.node.runtime.cells()) this.node.operator.resume(cell)
     const stopped = this.node.stop()
     await this.clock.advance(60_000)
@@ -142,7 +142,7 @@ class World {
     await this.clock.settle()
     await Promise.all(this.#asks)
     this.#checkBooks()
-    const message = told(this.recorder.story)
+    const message = told(this.recorder.history)
     expect([timersLeft, host.totals.actors, host.registry.count, host.asks.waiting], message).toEqual([
       0, 0, 0, 0,
     ])
@@ -151,7 +151,7 @@ class World {
 }
 
 /** The tail of a history, for failure messages. */
-function told(story: LifeStory): string {
+function told(story: LifecycleHistory): string {
   const paths = new Map<number, string>()
   for (const event of story) if (event.type === 'spawned') paths.set(event.id, event.path)
   return story
@@ -170,7 +170,7 @@ test('whatever happens to a tree, each failure is decided once, budgets hold and
       // Sequential, so that each action sees the effects of the previous one.
       for (const deed of script) await world.perform(deed)
       await world.end()
-      const { story } = world.recorder
+      const { history: story } = world.recorder
       for (const verdict of [checkTree(story), checkSupervision(story, true)]) {
         expect(verdict.holds, `${verdict.reason}\n${told(story)}`).not.toBe(false)
       }

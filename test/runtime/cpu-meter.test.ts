@@ -187,7 +187,7 @@ test('node inspection sorts actors by CPU share', async () => {
   const quiet = defineActor('quiet', { on: { work: () => undefined } })
   for (const name of ['a', 'b', 'c']) await node.spawn(quiet, name)
   const sampler = new Sampler()
-  const look = (nowMs: number) => sampler.look(node.runtime.cells(), nowMs, { order: 'cpu', limit: 2 })
+  const look = (nowMs: number) => sampler.sample(node.runtime.cells(), nowMs, { order: 'cpu', limit: 2 })
   look(0)
   const [b, c] = [node.runtime.cellAt('b'), node.runtime.cellAt('c')]
   if (b === undefined || c === undefined) throw new Error('b and c live')

@@ -1,7 +1,7 @@
 // Path validation.
 import { describe, expect, test } from 'vitest'
 import { Fault } from '../../runtime/fault.ts'
-import { checkName, checkPath, isPath, pathBytesMax, upwards } from '../../runtime/path.ts'
+import { checkName, checkPath, isPath, pathBytesMax, findInAncestors } from '../../runtime/path.ts'
 
 function refused(check: (name: unknown) => void, name: unknown): Fault {
   try {
@@ -105,13 +105,13 @@ describe('invalid names', () => {
 
 test('searches a path and then its ancestors until a match', () => {
   const seen: string[] = []
-  const found = upwards('a/b/c', (path) => {
+  const found = findInAncestors('a/b/c', (path) => {
     seen.push(path)
     return path === 'a' ? 0 : undefined
   })
   expect([found, seen]).toEqual([0, ['a/b/c', 'a/b', 'a']])
-  expect(upwards('ab/c', (path) => (path === 'a' ? 1 : undefined))).toBeUndefined()
-  expect(upwards('', () => 1)).toBeUndefined()
+  expect(findInAncestors('ab/c', (path) => (path === 'a' ? 1 : undefined))).toBeUndefined()
+  expect(findInAncestors('', () => 1)).toBeUndefined()
 })
 
 test('a generated name can be looked up but not chosen', () => {

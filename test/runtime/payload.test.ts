@@ -2,7 +2,7 @@
 import { inspect } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { Fault } from '../../runtime/fault.ts'
-import { freezeDeep, payloadDepthMax, payloadFlaw, payloadNodesMax } from '../../runtime/payload.ts'
+import { freezeDeep, payloadDepthMax, findPayloadProblem, payloadNodesMax } from '../../runtime/payload.ts'
 
 class Ref {
   readonly path = 'bank/ada'
@@ -13,7 +13,7 @@ class Account {
 const isRef = (value: unknown): boolean => value instanceof Ref
 
 function flawOf(value: unknown): string | undefined {
-  const flaw = payloadFlaw(value, isRef)
+  const flaw = findPayloadProblem(value, isRef)
   return flaw && `${flaw.path} is ${flaw.what}`
 }
 
@@ -185,8 +185,8 @@ describe('hostile payloads', () => {
   for (const trap of traps) {
     test(`reports a proxy whose ${trap} throws, without throwing`, () => {
       const value = { list: [trapped(trap)] }
-      expect(payloadFlaw(value, () => false)).toEqual({ path: '$.list[0]', what: 'a proxy' })
-      expect(payloadFlaw(value, isRef)?.path).toBe('$.list[0]')
+      expect(findPayloadProblem(value, () => false)).toEqual({ path: '$.list[0]', what: 'a proxy' })
+      expect(findPayloadProblem(value, isRef)?.path).toBe('$.list[0]')
       expect(() => freezeDeep(value, isRef)).not.toThrow()
     })
   }
@@ -194,13 +194,13 @@ describe('hostile payloads', () => {
   test('rejects revoked proxies and function proxies', () => {
     const { proxy, revoke } = Proxy.revocable([], {})
     revoke()
-    expect(payloadFlaw(proxy, () => false)?.what).toBe('a proxy')
-    expect(payloadFlaw(new Proxy(() => 1, {}), () => false)?.what).toBe('a function')
-    expect(payloadFlaw(new (class extends Account {})(), () => false)?.what).toMatch(/^an/)
+    expect(findPayloadProblem(proxy, () => false)?.what).toBe('a proxy')
+    expect(findPayloadProblem(new Proxy(() => 1, {}), () => false)?.what).toBe('a function')
+    expect(findPayloadProblem(new (class extends Account {})(), () => false)?.what).toMatch(/^an/)
   })
 
   test('does not run the traps of a proxy prototype', () => {
-    expect(payloadFlaw(Object.create(trapped('getOwnPropertyDescriptor')), () => false)?.what).toMatch(
+    expect(findPayloadProblem(Object.create(trapped('getOwnPropertyDescriptor')), () => false)?.what).toMatch(
       'prototype of its own',
     )
   })
@@ -211,7 +211,10 @@ describe('hostile payloads', () => {
       if (one !== value) throw new Error('bug')
       return false
     }
-    expect(payloadFlaw(value, throwing)).toEqual({ path: '$.a', what: 'unreadable: inspecting it threw' })
+    expect(findPayloadProblem(value, throwing)).toEqual({
+      path: '$.a',
+      what: 'unreadable: inspecting it threw',
+    })
     expect(() => freezeDeep(value, throwing)).not.toThrow()
   })
 
@@ -230,14 +233,14 @@ describe('hostile payloads', () => {
     const bomb = Array.from({ length: 40 }).reduce((inner: unknown) => [inner, inner], 0)
     const recordBomb = Array.from({ length: 40 }).reduce((inner: unknown) => ({ a: inner, b: inner }), 0)
     const tooBig = `too big: a payload has at most ${payloadNodesMax} values`
-    expect(payloadFlaw([half, half], isRef)).toEqual({ path: '$[1]', what: tooBig })
-    expect(payloadFlaw(bomb, isRef)?.what).toBe(tooBig)
-    expect(payloadFlaw(recordBomb, isRef)?.what).toBe(tooBig)
-    expect(payloadFlaw(Array(4_000_000_000), isRef)).toEqual({ path: '$', what: tooBig })
-    expect(payloadFlaw({ ...half, ...Array.from({ length: payloadNodesMax }, () => 0) }, isRef)?.what).toBe(
-      tooBig,
-    )
-    expect(payloadFlaw([half], isRef)).toBeUndefined()
+    expect(findPayloadProblem([half, half], isRef)).toEqual({ path: '$[1]', what: tooBig })
+    expect(findPayloadProblem(bomb, isRef)?.what).toBe(tooBig)
+    expect(findPayloadProblem(recordBomb, isRef)?.what).toBe(tooBig)
+    expect(findPayloadProblem(Array(4_000_000_000), isRef)).toEqual({ path: '$', what: tooBig })
+    expect(
+      findPayloadProblem({ ...half, ...Array.from({ length: payloadNodesMax }, () => 0) }, isRef)?.what,
+    ).toBe(tooBig)
+    expect(findPayloadProblem([half], isRef)).toBeUndefined()
   })
 })
 

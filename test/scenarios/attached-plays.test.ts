@@ -1,6 +1,6 @@
 // Runs the built-in scenarios on an existing cluster and checks that they clean up.
 import { expect, test } from 'vitest'
-import { allPieces } from '../../scenarios/stage/repertoire.ts'
+import { builtInScenarios } from '../../scenarios/stage/repertoire.ts'
 import { playScenario } from 'troupe/testing'
 import { startLocalNodes } from '../../node/cluster/local-nodes.ts'
 import { SystemClock } from '../../node/system-clock.ts'
@@ -8,7 +8,7 @@ import { SystemClock } from '../../node/system-clock.ts'
 const count = 3
 /** Needs an idle machine; run it manually. */
 const quick = 'moves'
-const kind = (await allPieces()).filter(({ name, acts = [] }) => acts.length === 0 && name !== quick)
+const kind = (await builtInScenarios()).filter(({ name, acts = [] }) => acts.length === 0 && name !== quick)
 const fit = kind.filter(({ nodes = 0 }) => nodes <= count)
 
 test('scenarios without node operations pass repeatedly in attach mode', async () => {

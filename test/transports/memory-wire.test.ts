@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { ManualClock } from '../../scenarios/testing/manual-clock.ts'
 import { memoryWires } from '../../transports/memory/memory-wire.ts'
 import { frameOf, wireContract } from '../contracts/wire.ts'
-import { Ear } from '../contracts/wire-ear.ts'
+import { WireRecorder } from '../contracts/wire-ear.ts'
 
 describe('with default limits', () => {
   wireContract(() => memoryWires(new ManualClock()))
@@ -16,7 +16,7 @@ describe('with small limits', () => {
 test('never delivers synchronously', async () => {
   const clock = new ManualClock()
   const [near, far] = memoryWires(clock)
-  const ear = new Ear(far)
+  const ear = new WireRecorder(far)
   near.write('signals', frameOf(1))
   expect(ear.events).toEqual([])
   await clock.settle()
@@ -27,7 +27,7 @@ test('a frame comes when its delay is over, and frames of one lane never overtak
   const clock = new ManualClock()
   const delays = [10, 3, 5]
   const [near, far] = memoryWires(clock, { delayMs: () => delays.shift() ?? 0 })
-  const ear = new Ear(far)
+  const ear = new WireRecorder(far)
   near.write('messages', frameOf(1))
   near.write('messages', frameOf(2))
   near.write('signals', frameOf(3))
@@ -43,7 +43,7 @@ test('a frame comes when its delay is over, and frames of one lane never overtak
 test('cutting a wire cancels its timers', async () => {
   const clock = new ManualClock()
   const [near, far] = memoryWires(clock, { delayMs: () => 1_000 })
-  const ear = new Ear(far)
+  const ear = new WireRecorder(far)
   near.write('messages', frameOf(1))
   await clock.settle()
   expect(clock.pendingAlarms).toBe(1)

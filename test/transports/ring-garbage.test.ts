@@ -10,7 +10,7 @@ import {
   wrapMark,
 } from '../../transports/thread/ring-layout.ts'
 import { newThreadWire, openThreadWire } from '../../transports/thread/thread-wire-ends.ts'
-import { Ear } from '../contracts/wire-ear.ts'
+import { WireRecorder } from '../contracts/wire-ear.ts'
 import type { ThreadWireEnd } from '../../transports/thread/thread-wire-ends.ts'
 
 const clock = new SystemClock()
@@ -70,8 +70,8 @@ const garbage: readonly [string, (end: ThreadWireEnd) => void][] = [
 test.each(garbage)('%s cuts the wire and is not delivered', async (_, writeIt) => {
   const [own, theirs] = newThreadWire()
   writeIt(theirs)
-  const ear = new Ear(openThreadWire(own, clock))
-  const other = new Ear(openThreadWire(theirs, clock))
+  const ear = new WireRecorder(openThreadWire(own, clock))
+  const other = new WireRecorder(openThreadWire(theirs, clock))
   expect(await Promise.all([ear.closing, other.closing])).toEqual(['cut', 'cut'])
   expect(ear.events).toEqual(['closed'])
 })
@@ -80,7 +80,7 @@ test('delivers a port message only if it is a valid frame', async () => {
   const [own, theirs] = newThreadWire()
   post(theirs, parcel)
   plant(theirs, 26, oneRecord | onPortBit, frameHeadBytes)
-  const ear = new Ear(openThreadWire(own, clock))
+  const ear = new WireRecorder(openThreadWire(own, clock))
   await ear.until(() => ear.frames('signals').length === 1)
   expect(ear.frames('signals')[0]).toEqual({ words: parcel[0], count: 1, body: parcel[1], attachments: [] })
 })
@@ -91,7 +91,7 @@ test('a wrap past the write position cuts the wire', async () => {
   post(theirs, parcel)
   plant(theirs, 0, oneRecord, 64)
   words[8] = wrapMark
-  const ear = new Ear(openThreadWire(own, clock))
+  const ear = new WireRecorder(openThreadWire(own, clock))
   ear.onFrame = () => plant(theirs, 26, oneRecord | onPortBit, 64)
   expect(await ear.closing).toBe('cut')
   expect(ear.events).toEqual(['frame', 'closed'])

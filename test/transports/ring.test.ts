@@ -22,7 +22,7 @@ function fill(writer: RingWriter, lane: Lane): number {
 
 function roomsTold(writer: RingWriter): Lane[] {
   const lanes: Lane[] = []
-  writer.spaceCame((lane) => lanes.push(lane))
+  writer.onSpace((lane) => lanes.push(lane))
   return lanes
 }
 

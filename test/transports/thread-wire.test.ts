@@ -6,7 +6,7 @@ import { SystemClock } from '../../node/system-clock.ts'
 import { newThreadWire, openThreadWire } from '../../transports/thread/thread-wire-ends.ts'
 import { drainRecordsMax, lookRecordsMax } from '../../transports/thread/thread-wire.ts'
 import { frameOf, wireContract } from '../contracts/wire.ts'
-import { Ear } from '../contracts/wire-ear.ts'
+import { WireRecorder } from '../contracts/wire-ear.ts'
 import type { Wire } from '../../runtime/wire.ts'
 import type { WireWork } from './wire-worker.ts'
 
@@ -48,7 +48,7 @@ test('limits the records delivered per turn', async () => {
   while (near.write('messages', frameOf(1, 10, 0))) written += 10
   expect(written).toBeGreaterThan(2 * drainRecordsMax)
   let records = 0
-  const ear = new Ear(far)
+  const ear = new WireRecorder(far)
   ear.onFrame = (_, { count }) => (records += count)
   while (records < written) {
     const before = records
@@ -61,7 +61,7 @@ test('limits the delivery time per turn', async () => {
   const [near, end] = newThreadWire()
   const wire = openThreadWire(near, clock)
   for (let i = 0; i < 200; i++) wire.write('messages', frameOf(1, 8, 0))
-  const ear = new Ear(openThreadWire(end, new QuickClock(), { spinMs: 0 }))
+  const ear = new WireRecorder(openThreadWire(end, new QuickClock(), { spinMs: 0 }))
   let records = 0
   ear.onFrame = (_, { count }) => (records += count)
   while (records < 1_600) {
@@ -72,7 +72,10 @@ test('limits the delivery time per turn', async () => {
 })
 
 /** A wire to a worker. */
-function employ(work: WireWork['work'], spinMs = 0): { wire: Wire; ear: Ear; exit: Promise<number> } {
+function employ(
+  work: WireWork['work'],
+  spinMs = 0,
+): { wire: Wire; ear: WireRecorder; exit: Promise<number> } {
   const [near, end] = newThreadWire()
   const workerData: WireWork = { end, spinMs, work }
   const worker = new Worker(new URL('wire-worker.ts', import.meta.url), {
@@ -83,7 +86,7 @@ function employ(work: WireWork['work'], spinMs = 0): { wire: Wire; ear: Ear; exi
   workers.push(worker)
   const exit = new Promise<number>((resolve) => worker.once('exit', resolve))
   const wire = openThreadWire(near, clock, { spinMs })
-  return { wire, ear: new Ear(wire), exit }
+  return { wire, ear: new WireRecorder(wire), exit }
 }
 
 describe('to another thread', () => {

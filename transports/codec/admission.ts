@@ -3,9 +3,9 @@ import { types } from 'node:util'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isPath } from '../../runtime/path.ts'
-import { payloadFlaw } from '../../runtime/payload.ts'
+import { findPayloadProblem } from '../../runtime/payload.ts'
 import { isRef } from '../../runtime/ref.ts'
-import { Cargo, payloadBytesMax } from './cargo.ts'
+import { PayloadAttachments, payloadBytesMax } from './cargo.ts'
 import { plainBytes, recordKeysMax } from './plain.ts'
 import { Tagged, tags } from './tagged.ts'
 
@@ -15,9 +15,9 @@ const headBytes = 9
 const keyMax = 40
 
 /** Normalizes one payload. */
-export class Admission {
+export class PayloadNormalizer {
   readonly #attempt: string
-  readonly #cargo: Cargo
+  readonly #attachments: PayloadAttachments
   /** Path from the payload root to the value being copied. */
   readonly #steps: (string | number)[] = []
 
@@ -27,32 +27,32 @@ export class Admission {
    */
   constructor(attempt: string, transfer: readonly ArrayBuffer[], attachFrom?: number) {
     this.#attempt = attempt
-    this.#cargo = new Cargo(attempt, transfer, attachFrom)
+    this.#attachments = new PayloadAttachments(attempt, transfer, attachFrom)
   }
 
   /** About how many bytes the payload takes in the body. */
   get bodyBytes(): number {
-    return this.#cargo.bodyBytes
+    return this.#attachments.bodyBytes
   }
 
   get attachedBytes(): number {
-    return this.#cargo.attachedBytes
+    return this.#attachments.attachedBytes
   }
 
   /**
    * Validates and copies the payload. Transferred buffers are detached only if both succeed.
    * @throws {Fault} `payload-unencodable` `payload-too-large` `transfer-invalid`
    */
-  admit(payload: unknown): unknown {
-    const flaw = payloadFlaw(payload, isHonestRef)
-    if (flaw !== undefined) throw this.#unencodable(flaw.path, flaw.what)
+  normalize(payload: unknown): unknown {
+    const problem = findPayloadProblem(payload, isNonProxyRef)
+    if (problem !== undefined) throw this.#unencodable(problem.path, problem.what)
     const copy = this.#copy(payload)
-    this.#cargo.depart()
+    this.#attachments.transferBuffers()
     return copy
   }
 
   #copy(value: unknown): unknown {
-    this.#cargo.count(headBytes)
+    this.#attachments.count(headBytes)
     switch (typeof value) {
       case 'string':
         return this.#text(value)
@@ -68,21 +68,21 @@ export class Admission {
   }
 
   #object(value: object): unknown {
-    if (isHonestRef(value)) return this.#ref(value)
+    if (isNonProxyRef(value)) return this.#ref(value)
     if (Fault.is(value)) return new Tagged(tags.fault, this.#copy(this.#recordOf(value)))
-    if (Array.isArray(value)) return this.#row(value)
+    if (Array.isArray(value)) return this.#copyList(value)
     if (ArrayBuffer.isView(value) || types.isArrayBuffer(value)) return this.#bytes(value)
-    if (types.isMap(value)) return new Tagged(tags.map, this.#row(contentsOf(value)))
-    if (types.isSet(value)) return new Tagged(tags.set, this.#row([...value]))
+    if (types.isMap(value)) return new Tagged(tags.map, this.#copyList(contentsOf(value)))
+    if (types.isSet(value)) return new Tagged(tags.set, this.#copyList([...value]))
     if (types.isDate(value)) return new Tagged(tags.date, Date.prototype.getTime.call(value))
     return this.#record(value)
   }
 
-  #row(contents: readonly unknown[]): unknown[] {
-    return contents.map((member, index) => this.#under(index, member))
+  #copyList(contents: readonly unknown[]): unknown[] {
+    return contents.map((member, index) => this.#copyMember(index, member))
   }
 
-  #under(step: string | number, value: unknown): unknown {
+  #copyMember(step: string | number, value: unknown): unknown {
     this.#steps.push(step)
     const copy = this.#copy(value)
     this.#steps.pop()
@@ -91,34 +91,34 @@ export class Admission {
 
   #record(record: object): unknown {
     const entries: [string, unknown][] = Object.entries(record)
-    const isOdd = entries.some(([key]) => plainBytes(key) < 0 || key === '__keys__')
-    if (isOdd || entries.length > recordKeysMax) {
-      const row = entries.flatMap(([key, member]) => [this.#copy(key), this.#under(key, member)])
+    const hasSpecialKey = entries.some(([key]) => plainBytes(key) < 0 || key === '__keys__')
+    if (hasSpecialKey || entries.length > recordKeysMax) {
+      const row = entries.flatMap(([key, member]) => [this.#copy(key), this.#copyMember(key, member)])
       return new Tagged(tags.record, row)
     }
     const copy: Record<string, unknown> = {}
     for (const [key, member] of entries) {
-      this.#cargo.count(Buffer.byteLength(key))
-      copy[key] = this.#under(key, member)
+      this.#attachments.count(Buffer.byteLength(key))
+      copy[key] = this.#copyMember(key, member)
     }
     return copy
   }
 
   #text(text: string): unknown {
-    this.#cargo.count(Buffer.byteLength(text))
+    this.#attachments.count(Buffer.byteLength(text))
     return text.startsWith('\uFEFF') ? new Tagged(tags.text, `.${text}`) : text
   }
 
   #bigint(value: bigint): Tagged {
     // Four bits per hex digit: reject an oversized value before converting it.
-    if (BigInt.asIntN(payloadBytesMax * 4, value) !== value) this.#cargo.count(payloadBytesMax)
+    if (BigInt.asIntN(payloadBytesMax * 4, value) !== value) this.#attachments.count(payloadBytesMax)
     const text = value.toString(16)
-    this.#cargo.count(text.length)
+    this.#attachments.count(text.length)
     return new Tagged(tags.bigint, text)
   }
 
   #bytes(value: ArrayBufferView | ArrayBuffer): Tagged {
-    const tagged = this.#cargo.pack(value)
+    const tagged = this.#attachments.pack(value)
     if (typeof tagged === 'string') throw this.#unencodable(this.#path(), tagged)
     return tagged
   }
@@ -126,14 +126,14 @@ export class Admission {
   #ref(value: { readonly path: string }): Tagged {
     const path = readPath(value)
     if (path === undefined) throw this.#unencodable(this.#path(), 'a ref without a path')
-    this.#cargo.count(path.length)
+    this.#attachments.count(path.length)
     return new Tagged(tags.ref, path)
   }
 
   #recordOf(fault: Fault): unknown {
     try {
       const record: unknown = Fault.prototype.toJSON.call(fault)
-      if (payloadFlaw(record, isHonestRef) === undefined) return record
+      if (findPayloadProblem(record, isNonProxyRef) === undefined) return record
     } catch {
       // Fall through to the fault below.
     }
@@ -154,7 +154,7 @@ export class Admission {
 }
 
 /** Checks for a ref without triggering proxy traps. */
-function isHonestRef(value: unknown): value is { readonly path: string } {
+function isNonProxyRef(value: unknown): value is { readonly path: string } {
   return !types.isProxy(value) && isRef(value)
 }
 

@@ -1,7 +1,7 @@
 // Decodes the output of `BodyWriter` in one pass, treating every byte as untrusted.
 import { malformed } from './decoder.ts'
-import { revive } from './revival.ts'
-import { isRefusedKey } from './tagged.ts'
+import { decodeTagged } from './revival.ts'
+import { isForbiddenKey } from './tagged.ts'
 import {
   bodyDepthMax,
   bodyHeadBytes,
@@ -15,7 +15,7 @@ import {
   tokens,
   wideFlag,
 } from './tokens.ts'
-import type { Surroundings } from './revival.ts'
+import type { DecodeContext } from './revival.ts'
 
 /** Characters decoded at once. Payload strings are slices of a block, so a retained string pins at most this many. */
 const blockMax = 4_096
@@ -28,22 +28,22 @@ const makerRecordsMin = 32
 interface Shape {
   readonly keys: readonly string[]
   records: number
-  make: Maker | undefined
+  make: RecordFactory | undefined
 }
 
-type Maker = (value: () => unknown) => object
+type RecordFactory = (value: () => unknown) => object
 
-const nothing = Buffer.alloc(0)
-const nothingSeen = new DataView(nothing.buffer, 0, 0)
+const emptyBuffer = Buffer.alloc(0)
+const emptyView = new DataView(emptyBuffer.buffer, 0, 0)
 
 export class BodyReader {
   readonly #refAt: (path: string) => unknown
   #shapes: Shape[] = []
-  #makers = 0
+  #factoryCount = 0
   /** After a malformed body, decoding fails until the writer resets the shapes. */
-  #isLost = false
-  #bytes: Buffer = nothing
-  #view: DataView = nothingSeen
+  #needsReset = false
+  #bytes: Buffer = emptyBuffer
+  #view: DataView = emptyView
   #at = 0
   #end = 0
   #isWide = false
@@ -53,13 +53,13 @@ export class BodyReader {
   #textAt = 0
   #depth = 0
   #values = 0
-  #around: Surroundings
+  #context: DecodeContext
   /** Passed to compiled factories. */
   readonly #next: () => unknown = () => this.#value()
 
   constructor(options: { refAt: (path: string) => unknown }) {
     this.#refAt = options.refAt
-    this.#around = { attachments: [], refAt: this.#refAt }
+    this.#context = { attachments: [], refAt: this.#refAt }
   }
 
   /**
@@ -69,18 +69,18 @@ export class BodyReader {
   decode(body: Uint8Array, attachments: readonly ArrayBuffer[], count: number): unknown[] {
     try {
       this.#begin(body)
-      this.#around = { attachments, refAt: this.#refAt }
+      this.#context = { attachments, refAt: this.#refAt }
       const payloads = this.#row(count)
       const isAll = this.#at === this.#end && this.#textAt === body.byteLength
       if (!isAll || this.#blockAt !== this.#block.length) throw new Error('it has trailing data')
       return payloads
     } catch (error) {
-      this.#isLost = true
+      this.#needsReset = true
       throw malformed(body.byteLength, error)
     } finally {
       // Do not retain the caller's buffer.
-      this.#bytes = nothing
-      this.#view = nothingSeen
+      this.#bytes = emptyBuffer
+      this.#view = emptyView
     }
   }
 
@@ -93,9 +93,9 @@ export class BodyReader {
     if (flags > (resetFlag | wideFlag)) throw new Error('it has unknown flags')
     if ((flags & resetFlag) !== 0) {
       this.#shapes = []
-      this.#isLost = false
+      this.#needsReset = false
     }
-    if (this.#isLost) throw new Error('an earlier body was malformed')
+    if (this.#needsReset) throw new Error('an earlier body was malformed')
     this.#isWide = (flags & wideFlag) !== 0
     this.#at = bodyHeadBytes
     this.#end = this.#view.getUint32(1, true)
@@ -124,11 +124,11 @@ export class BodyReader {
       case tokens.true:
         return true
       case tokens.int16:
-        return this.#view.getInt16(this.#pass(2), true)
+        return this.#view.getInt16(this.#advance(2), true)
       case tokens.int32:
-        return this.#view.getInt32(this.#pass(4), true)
+        return this.#view.getInt32(this.#advance(4), true)
       case tokens.float:
-        return this.#view.getFloat64(this.#pass(8), true)
+        return this.#view.getFloat64(this.#advance(8), true)
       default:
         return this.#rare(token)
     }
@@ -137,7 +137,7 @@ export class BodyReader {
   #rare(token: number): unknown {
     switch (token) {
       case tokens.bigint:
-        return this.#view.getBigInt64(this.#pass(8), true)
+        return this.#view.getBigInt64(this.#advance(8), true)
       case tokens.text:
         return this.#text(this.#byte())
       case tokens.longText:
@@ -147,9 +147,9 @@ export class BodyReader {
       case tokens.longList:
         return this.#list(this.#word())
       case tokens.shape:
-        return this.#record(this.#view.getUint16(this.#pass(2), true))
+        return this.#record(this.#view.getUint16(this.#advance(2), true))
       case tokens.newShape:
-        return this.#record(this.#learn(this.#byte()))
+        return this.#record(this.#defineShape(this.#byte()))
       case tokens.loose:
         return this.#loose(this.#word())
       case tokens.tagged:
@@ -160,7 +160,7 @@ export class BodyReader {
   }
 
   /** Advances by `bytes` and returns the previous offset. */
-  #pass(bytes: number): number {
+  #advance(bytes: number): number {
     const at = this.#at
     if (bytes > this.#end - at) throw tooShort()
     this.#at = at + bytes
@@ -168,23 +168,23 @@ export class BodyReader {
   }
 
   #byte(): number {
-    return this.#view.getUint8(this.#pass(1))
+    return this.#view.getUint8(this.#advance(1))
   }
 
   #word(): number {
-    return this.#view.getUint32(this.#pass(4), true)
+    return this.#view.getUint32(this.#advance(4), true)
   }
 
   #text(length: number): string {
     const from = this.#blockAt
     const to = from + length
-    if (to > this.#block.length) return this.#textBeyond(length)
+    if (to > this.#block.length) return this.#textFromNextBlock(length)
     this.#blockAt = to
-    return this.#whole(this.#block.slice(from, to))
+    return this.#wellFormed(this.#block.slice(from, to))
   }
 
   /** Starts a new block for a string that overruns the current one. Long strings are decoded separately. */
-  #textBeyond(length: number): string {
+  #textFromNextBlock(length: number): string {
     const width = this.#isWide ? 2 : 1
     const bytes = this.#bytes.byteLength
     const from = this.#textAt - (this.#block.length - this.#blockAt) * width
@@ -195,11 +195,11 @@ export class BodyReader {
     const text = this.#bytes.toString(this.#isWide ? 'utf16le' : 'latin1', from, this.#textAt)
     this.#block = isAlone ? '' : text
     this.#blockAt = isAlone ? 0 : length
-    return this.#whole(text.slice(0, length))
+    return this.#wellFormed(text.slice(0, length))
   }
 
   /** Replaces lone surrogates, which could not be encoded again. */
-  #whole(text: string): string {
+  #wellFormed(text: string): string {
     return this.#isWide ? text.toWellFormed() : text
   }
 
@@ -229,23 +229,23 @@ export class BodyReader {
     const shape = this.#shapes[number]
     if (shape === undefined) throw new Error(`unknown shape ${number}`)
     this.#enter(shape.keys.length)
-    const record = shape.make === undefined ? this.#slowly(shape) : shape.make(this.#next)
+    const record = shape.make === undefined ? this.#buildRecord(shape) : shape.make(this.#next)
     this.#depth--
     return record
   }
 
-  #slowly(shape: Shape): object {
+  #buildRecord(shape: Shape): object {
     const record: Record<string, unknown> = {}
     for (const key of shape.keys) record[key] = this.#value()
     shape.records++
-    if (shape.records === makerRecordsMin * (this.#makers + 1)) {
-      shape.make = makerOf(shape.keys)
-      this.#makers++
+    if (shape.records === makerRecordsMin * (this.#factoryCount + 1)) {
+      shape.make = compileFactory(shape.keys)
+      this.#factoryCount++
     }
     return record
   }
 
-  #learn(keys: number): number {
+  #defineShape(keys: number): number {
     if (keys > shapeKeysMax || this.#shapes.length === shapesMax)
       throw new Error('too many shapes or shape keys')
     this.#shapes.push({ keys: Array.from({ length: keys }, () => this.#key()), records: 0, make: undefined })
@@ -254,7 +254,7 @@ export class BodyReader {
 
   #key(): string {
     const key = this.#value()
-    if (typeof key !== 'string' || isRefusedKey(key)) throw new Error('it has a forbidden key')
+    if (typeof key !== 'string' || isForbiddenKey(key)) throw new Error('it has a forbidden key')
     return key
   }
 
@@ -274,26 +274,26 @@ export class BodyReader {
     const isBytes = this.#bytes[this.#at] === tokens.bytes
     const value = isBytes ? this.#raw() : this.#value()
     this.#depth--
-    return revive([tag, value], this.#around)
+    return decodeTagged([tag, value], this.#context)
   }
 
   #raw(): Uint8Array {
-    this.#pass(1)
+    this.#advance(1)
     const size = this.#word()
     const { buffer, byteOffset } = this.#bytes
-    return new Uint8Array(buffer, byteOffset + this.#pass(size), size)
+    return new Uint8Array(buffer, byteOffset + this.#advance(size), size)
   }
 }
 
 /** Only identifier-like keys may appear in generated code, to prevent injection. */
 const plainKey = /^[A-Za-z_]\w{0,63}$/
 
-function makerOf(keys: readonly string[]): Maker | undefined {
+function compileFactory(keys: readonly string[]): RecordFactory | undefined {
   if (!keys.every((key) => plainKey.test(key))) return undefined
   const members = keys.map((key) => `"${key}":value()`)
   try {
     // oxlint-disable-next-line typescript/no-implied-eval
-    return new Function('value', `return{${members.join()}}`) as Maker
+    return new Function('value', `return{${members.join()}}`) as RecordFactory
   } catch {
     // Code generation from strings is disabled.
     return undefined

@@ -1,7 +1,7 @@
 // Encodes the payloads of a lane's frames. Each object shape (list of keys) is sent once; later objects send only
 // values.
 import { Fault } from '../../runtime/fault.ts'
-import { ShapeBook } from './shape-book.ts'
+import { ShapeCache } from './shape-book.ts'
 import { firstBytesTag, Tagged } from './tagged.ts'
 import {
   bodyDepthMax,
@@ -26,19 +26,19 @@ const scratchBytes = 8_192
 /** Maximum size of a value, excluding its text, binary data and members. */
 const valueBytes = 9
 
-const nothing = Buffer.alloc(0)
-const nothingSeen = new DataView(nothing.buffer, 0, 0)
+const emptyBuffer = Buffer.alloc(0)
+const emptyView = new DataView(emptyBuffer.buffer, 0, 0)
 const wide = /[\u0100-\uFFFF]/
 
 export class BodyWriter {
-  readonly #book = new ShapeBook()
-  #bytes: Buffer = nothing
-  #view: DataView = nothingSeen
+  readonly #shapes = new ShapeCache()
+  #bytes: Buffer = emptyBuffer
+  #view: DataView = emptyView
   #at = 0
   /** All strings, concatenated: one long string encodes and decodes much faster than many short ones. */
   #text = ''
   /** Records of this frame so far. */
-  #place = 0
+  #position = 0
   #depth = 0
   #isReset = false
   #attachments: ArrayBuffer[] = []
@@ -50,30 +50,30 @@ export class BodyWriter {
    * the payload at `details.index` and retry.
    */
   encode(list: readonly unknown[], count: number): Encoded {
-    if (this.#book.isWorn) this.#beginAnew()
+    if (this.#shapes.needsReset) this.#resetShapes()
     this.#at = bodyHeadBytes
-    this.#place = 0
+    this.#position = 0
     this.#attachments = []
     let index = 0
     try {
       for (; index < count; index++) this.#value(list[index])
     } catch (cause) {
       // The reader will never see the shapes defined in this frame.
-      this.#beginAnew()
+      this.#resetShapes()
       this.#depth = 0
       this.#text = ''
-      throw changed(index, count, cause)
+      throw mutatedFault(index, count, cause)
     }
-    return { bytes: this.#closed(), attachments: this.#attachments }
+    return { bytes: this.#finishBody(), attachments: this.#attachments }
   }
 
-  #beginAnew(): void {
-    this.#book.forget()
+  #resetShapes(): void {
+    this.#shapes.reset()
     this.#isReset = true
   }
 
   /** Writes the header and appends the text section. */
-  #closed(): Uint8Array {
+  #finishBody(): Uint8Array {
     const text = this.#text
     const textAt = this.#at
     const isWide = wide.test(text)
@@ -83,10 +83,10 @@ export class BodyWriter {
     whole[0] = (this.#isReset ? resetFlag : 0) | (isWide ? wideFlag : 0)
     this.#view.setUint32(1, textAt, true)
     whole.write(text, textAt, isWide ? 'utf16le' : 'latin1')
-    if (this.#bytes.byteLength > scratchKeptMax) this.#bytes = nothing
+    if (this.#bytes.byteLength > scratchKeptMax) this.#bytes = emptyBuffer
     this.#text = ''
     this.#isReset = false
-    this.#book.turnPage()
+    this.#shapes.endFrame()
     // Not a Buffer, whose `slice` does not copy.
     return new Uint8Array(whole.buffer, 0, bytes)
   }
@@ -169,12 +169,12 @@ export class BodyWriter {
   }
 
   #record(record: Record<string, unknown>): void {
-    const place = this.#place++
-    const book = this.#book
-    const before = book.before(place)
-    if (before !== undefined && this.#isLike(record, before)) return
-    const known = book.count
-    const shape = book.find(record, place)
+    const position = this.#position++
+    const shapes = this.#shapes
+    const before = shapes.previousAt(position)
+    if (before !== undefined && this.#tryWriteWithShape(record, before)) return
+    const known = shapes.count
+    const shape = shapes.find(record, position)
     if (shape === undefined) return this.#loose(record)
     if (shape.number < known) this.#shape(shape.number)
     else {
@@ -186,11 +186,11 @@ export class BodyWriter {
   }
 
   /** Speculatively writes a record with the given shape. Rolls back and returns false if the keys differ. */
-  #isLike(record: Record<string, unknown>, { keys, number }: Shape): boolean {
+  #tryWriteWithShape(record: Record<string, unknown>, { keys, number }: Shape): boolean {
     const at = this.#at
     const text = this.#text
-    const place = this.#place
-    const known = this.#book.count
+    const position = this.#position
+    const known = this.#shapes.count
     const attached = this.#attachments.length
     this.#shape(number)
     let index = 0
@@ -204,10 +204,10 @@ export class BodyWriter {
     if (!isOther && index === keys.length) return true
     this.#at = at
     this.#text = text
-    this.#place = place
+    this.#position = position
     this.#attachments.length = attached
     // Shapes defined by nested values are rolled back too.
-    if (this.#book.count > known) this.#book.untell(known)
+    if (this.#shapes.count > known) this.#shapes.rollBack(known)
     return false
   }
 
@@ -257,7 +257,7 @@ export class BodyWriter {
   }
 }
 
-function changed(index: number, count: number, cause: unknown): Fault {
+function mutatedFault(index: number, count: number, cause: unknown): Fault {
   return new Fault(
     'payload-unencodable',
     `Cannot encode a frame of ${count} payloads: number ${index} was changed after it was sent`,

@@ -12,7 +12,7 @@ export const attachedBytesMax = 268_435_456
 export const attachmentBytesMin = 16_384
 
 /** Tracks the size of one payload and rejects oversized data before copying it. */
-export class Cargo {
+export class PayloadAttachments {
   readonly #attempt: string
   readonly #attachFrom: number
   /** Each transferred buffer, with the views into it. */
@@ -51,39 +51,39 @@ export class Cargo {
 
   /** Returns the tagged bytes, or a description of the problem that completes "the value is …". */
   pack(value: ArrayBufferView | ArrayBuffer): Tagged | string {
-    if (disguises.some((key) => Object.hasOwn(value, key)))
+    if (builtInKeys.some((key) => Object.hasOwn(value, key)))
       return 'binary data with overridden built-in properties'
     const isView = ArrayBuffer.isView(value)
     // Payload validation has already rejected views of shared memory.
     const buffer = (isView ? value.buffer : value) as ArrayBuffer
     if (buffer.detached) return 'binary data with a detached buffer'
     const tag = firstBytesTag + bytesKinds.indexOf(kindOf(value))
-    return new Tagged(tag, this.#stow(buffer, isView ? value.byteOffset : 0, value.byteLength))
+    return new Tagged(tag, this.#addBytes(buffer, isView ? value.byteOffset : 0, value.byteLength))
   }
 
   /**
    * Detaches the transferred buffers from the sender, all or none.
    * @throws {Fault} `transfer-invalid`
    */
-  depart(): void {
+  transferBuffers(): void {
     if (this.#moved.size === 0) return
     const buffers = [...this.#moved.keys()]
-    for (const lodgers of this.#moved.values()) {
-      if (lodgers.length === 0) throw this.#untransferable('an ArrayBuffer that is not in the payload')
+    for (const views of this.#moved.values()) {
+      if (views.length === 0) throw this.#untransferable('an ArrayBuffer that is not in the payload')
     }
     const arrived = this.#transferred(buffers)
     for (const [index, buffer] of buffers.entries()) {
-      const home = arrived[index]
-      for (const bytes of this.#moved.get(buffer) ?? []) bytes.buffer = home ?? bytes.buffer
+      const transferred = arrived[index]
+      for (const bytes of this.#moved.get(buffer) ?? []) bytes.buffer = transferred ?? bytes.buffer
     }
   }
 
-  #stow(buffer: ArrayBuffer, offset: number, size: number): Bytes {
-    const lodgers = this.#moved.get(buffer)
-    if (lodgers !== undefined) {
-      if (lodgers.length === 0) this.#countAttached(buffer.byteLength)
+  #addBytes(buffer: ArrayBuffer, offset: number, size: number): Bytes {
+    const views = this.#moved.get(buffer)
+    if (views !== undefined) {
+      if (views.length === 0) this.#countAttached(buffer.byteLength)
       const bytes: Bytes = { buffer, offset, size, isAttached: true }
-      lodgers.push(bytes)
+      views.push(bytes)
       return bytes
     }
     const isAttached = size >= this.#attachFrom
@@ -129,7 +129,7 @@ export class Cargo {
 }
 
 /** Own properties with these names would shadow the built-in getters. */
-const disguises = ['buffer', 'byteOffset', 'byteLength', 'detached', Symbol.toStringTag] as const
+const builtInKeys = ['buffer', 'byteOffset', 'byteLength', 'detached', Symbol.toStringTag] as const
 
 function kindOf(value: ArrayBufferView | ArrayBuffer): BytesKind {
   if (Buffer.isBuffer(value)) return 'Buffer'

@@ -3,7 +3,7 @@ import { Unpackr } from 'msgpackr'
 import { describeThrown } from '../../runtime/thrown.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { unpack } from './extension.ts'
-import { scan } from './scan.ts'
+import { validateMsgpack } from './scan.ts'
 
 /** Decoded values share no memory with the body. */
 export class Decoder {
@@ -23,7 +23,7 @@ export class Decoder {
     try {
       const bytes = readable(body)
       if (bytes[0] !== 0) throw new Error('unknown flags')
-      scan(bytes)
+      validateMsgpack(bytes)
       // Without `copyBuffers`, binary values would be views into the caller's body.
       this.#unpackr ??= new Unpackr({ mapsAsObjects: true, copyBuffers: true, useRecords: false })
       const list = unpack(this.#unpackr, bytes, { attachments, refAt: this.#refAt })

@@ -1,10 +1,10 @@
 // Validates payloads on send, and encodes them as a self-contained MessagePack body for storage.
 import { Packr } from 'msgpackr'
 import { Fault } from '../../runtime/fault.ts'
-import { Admission } from './admission.ts'
+import { PayloadNormalizer } from './admission.ts'
 import { pack } from './extension.ts'
 import { plainBytes } from './plain.ts'
-import type { Party } from '../../runtime/envelope.ts'
+import type { Addressable } from '../../runtime/envelope.ts'
 
 /** Largest scratch buffer kept for the next frame, in bytes. */
 export const scratchKeptMax = 1_048_576
@@ -21,11 +21,11 @@ export interface Encoded {
 
 /** Identifies a message, so that its error text is built only on failure. */
 export interface Attempt {
-  readonly to: Party
+  readonly to: Addressable
   readonly name: string
 }
 
-const nothingMoved: readonly ArrayBuffer[] = []
+const noTransfer: readonly ArrayBuffer[] = []
 const plainMaps = { useRecords: false, variableMapSize: true, useToJSON: false }
 
 export class Encoder {
@@ -58,21 +58,17 @@ export class Encoder {
    * @param transfer buffers to detach from the sender instead of copying
    * @throws {Fault} `payload-unencodable` `payload-too-large` `transfer-invalid`
    */
-  admit(
-    payload: unknown,
-    attempt: string | Attempt,
-    transfer: readonly ArrayBuffer[] = nothingMoved,
-  ): unknown {
+  admit(payload: unknown, attempt: string | Attempt, transfer: readonly ArrayBuffer[] = noTransfer): unknown {
     const bytes = transfer.length === 0 ? fastBytes(payload) : -1
     if (bytes >= 0) {
       this.#admittedBytes = bytes
       this.#attachedBytes = 0
       return payload
     }
-    const admission = new Admission(attemptText(attempt), transfer, this.#attachFrom)
-    const copy = admission.admit(payload)
-    this.#admittedBytes = admission.bodyBytes
-    this.#attachedBytes = admission.attachedBytes
+    const normalizer = new PayloadNormalizer(attemptText(attempt), transfer, this.#attachFrom)
+    const copy = normalizer.normalize(payload)
+    this.#admittedBytes = normalizer.bodyBytes
+    this.#attachedBytes = normalizer.attachedBytes
     return copy
   }
 
@@ -95,14 +91,14 @@ export class Encoder {
   /** Copies the body behind a zero flags byte. msgpackr reuses its buffer for the next `pack` in this thread. */
   #copied(packed: Uint8Array): Uint8Array {
     const size = packed.byteLength + 1
-    let room = this.#scratch
-    if (size > room.byteLength) {
-      room = new Uint8Array(Math.max(size, Math.min(Math.max(size * 2, scratchBytes), scratchKeptMax)))
-      if (room.byteLength <= scratchKeptMax) this.#scratch = room
+    let buffer = this.#scratch
+    if (size > buffer.byteLength) {
+      buffer = new Uint8Array(Math.max(size, Math.min(Math.max(size * 2, scratchBytes), scratchKeptMax)))
+      if (buffer.byteLength <= scratchKeptMax) this.#scratch = buffer
     }
-    room[0] = 0
-    room.set(packed, 1)
-    return room.subarray(0, size)
+    buffer[0] = 0
+    buffer.set(packed, 1)
+    return buffer.subarray(0, size)
   }
 }
 

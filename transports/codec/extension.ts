@@ -1,9 +1,9 @@
 // Registers Troupe's msgpackr extension type and supplies its per-call context.
 import { addExtension, RESET_BUFFER_MODE } from 'msgpackr'
-import { revive } from './revival.ts'
+import { decodeTagged } from './revival.ts'
 import { firstBytesTag, Tagged } from './tagged.ts'
 import type { Packr, Unpackr } from 'msgpackr'
-import type { Surroundings } from './revival.ts'
+import type { DecodeContext } from './revival.ts'
 import type { Bytes } from './tagged.ts'
 
 /**
@@ -13,13 +13,13 @@ import type { Bytes } from './tagged.ts'
 export const extensionType = 0x54
 
 /** msgpackr has one extension table per thread, so the extension is registered once and reads its context from here. */
-let isTaught = false
+let isRegistered = false
 let attachments: ArrayBuffer[] | undefined
-let surroundings: Surroundings | undefined
+let decodeContext: DecodeContext | undefined
 
 /** Appends the list's attachments to `attached`. The result is valid until msgpackr packs again. */
 export function pack(packr: Packr, list: readonly unknown[], attached: ArrayBuffer[]): Uint8Array {
-  teach()
+  registerExtension()
   const before = attachments
   attachments = attached
   try {
@@ -30,21 +30,21 @@ export function pack(packr: Packr, list: readonly unknown[], attached: ArrayBuff
 }
 
 /** Skips the first byte, which holds the codec's flags. */
-export function unpack(unpackr: Unpackr, body: Uint8Array, around: Surroundings): unknown {
-  teach()
+export function unpack(unpackr: Unpackr, body: Uint8Array, context: DecodeContext): unknown {
+  registerExtension()
   // Reentrant: resolving a ref may decode another body.
-  const before = surroundings
-  surroundings = around
+  const before = decodeContext
+  decodeContext = context
   try {
     return unpackr.unpack(body, { start: 1 })
   } finally {
-    surroundings = before
+    decodeContext = before
   }
 }
 
-function teach(): void {
-  if (isTaught) return
-  isTaught = true
+function registerExtension(): void {
+  if (isRegistered) return
+  isRegistered = true
   addExtension({ Class: Tagged, type: extensionType, write, read })
 }
 
@@ -59,6 +59,6 @@ function write(tagged: Tagged): unknown[] {
 }
 
 function read(tagged: unknown): unknown {
-  if (surroundings === undefined) throw new Error('a tagged value outside of a frame')
-  return revive(tagged, surroundings)
+  if (decodeContext === undefined) throw new Error('a tagged value outside of a frame')
+  return decodeTagged(tagged, decodeContext)
 }

@@ -1,7 +1,7 @@
 // The codec's fast path: checks in one pass, without copying, that a payload is plain data that round-trips unchanged.
 import { types } from 'node:util'
 import { payloadDepthMax } from '../../runtime/payload.ts'
-import { isRefusedKey } from './tagged.ts'
+import { isForbiddenKey } from './tagged.ts'
 
 /** Size limit of the fast path. Each value counts as at least 9 bytes, so this also enforces the limit on values. */
 export const plainBytesMax = 8_000_000
@@ -31,7 +31,7 @@ export function plainBytes(value: unknown): number {
 }
 
 /** The previous payload's keys in visit order. The next payload usually has the same ones. */
-const keysBefore: string[] = []
+const previousKeys: string[] = []
 /** Keys visited so far in this payload. */
 let place = 0
 
@@ -72,7 +72,7 @@ function recordBytes(record: object, depth: number): number {
   let keys = 0
   for (const key in record) {
     // The cast below is safe: the key comes from this record.
-    if (keysBefore[place] !== key && !isSoundKey(key)) return -1
+    if (previousKeys[place] !== key && !isValidKey(key)) return -1
     place++
     const member = bytesOf((record as Record<string, unknown>)[key], depth)
     keys++
@@ -97,18 +97,18 @@ function listBytes(list: readonly unknown[], depth: number): number {
 }
 
 /** Keys repeat, and a lookup is cheaper than validation. */
-const soundKeys = new Set<string>()
+const validKeys = new Set<string>()
 
-function isSoundKey(key: string): boolean {
-  if (!soundKeys.has(key) && !learnKey(key)) return false
-  if (place < placesMax) keysBefore[place] = key
+function isValidKey(key: string): boolean {
+  if (!validKeys.has(key) && !validateAndCacheKey(key)) return false
+  if (place < placesMax) previousKeys[place] = key
   return true
 }
 
-function learnKey(key: string): boolean {
+function validateAndCacheKey(key: string): boolean {
   // msgpackr reserves `__keys__` and would corrupt a record with that key.
-  if (key === '__keys__' || isRefusedKey(key) || textBytes(key) < 0) return false
-  if (soundKeys.size >= soundKeysMax) soundKeys.clear()
-  if (key.length <= soundKeyMax) soundKeys.add(key)
+  if (key === '__keys__' || isForbiddenKey(key) || textBytes(key) < 0) return false
+  if (validKeys.size >= soundKeysMax) validKeys.clear()
+  if (key.length <= soundKeyMax) validKeys.add(key)
   return true
 }

@@ -1,12 +1,12 @@
 // Restores the original value from a tag and its encoded value.
 import { Fault } from '../../runtime/fault.ts'
 import { isPath } from '../../runtime/path.ts'
-import { bytesKinds, firstBytesTag, isRefusedKey, tags } from './tagged.ts'
+import { bytesKinds, firstBytesTag, isForbiddenKey, tags } from './tagged.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 import type { BytesKind } from './tagged.ts'
 
 /** The context needed to decode a body. */
-export interface Surroundings {
+export interface DecodeContext {
   readonly attachments: readonly ArrayBuffer[]
   readonly refAt: (path: string) => unknown
 }
@@ -18,18 +18,18 @@ export function isTag(tag: number): boolean {
 }
 
 /** Decodes one tagged value whose members are already decoded. @throws {Error} if the value does not match the tag */
-export function revive(tagged: unknown, around: Surroundings): unknown {
+export function decodeTagged(tagged: unknown, context: DecodeContext): unknown {
   if (!Array.isArray(tagged) || tagged.length !== 2) throw new Error('a tag must have exactly one value')
   const [tag, value] = tagged as [unknown, unknown]
   if (typeof tag !== 'number') throw new Error('a tag must be a number')
-  if (tag >= firstBytesTag) return reviveBytes(bytesKinds[tag - firstBytesTag], value, around)
+  if (tag >= firstBytesTag) return decodeBytes(bytesKinds[tag - firstBytesTag], value, context)
   switch (tag) {
     case tags.map:
-      return reviveMap(rowOf(value))
+      return decodeMap(listOf(value))
     case tags.set:
-      return new Set(rowOf(value))
+      return new Set(listOf(value))
     case tags.record:
-      return reviveRecord(rowOf(value))
+      return decodeRecord(listOf(value))
     case tags.minusZero:
       return -0
     case tags.date:
@@ -38,43 +38,43 @@ export function revive(tagged: unknown, around: Surroundings): unknown {
     case tags.fault:
       return Fault.from(faultRecord(value))
     default:
-      return reviveText(tag, value, around)
+      return decodeText(tag, value, context)
   }
 }
 
-function reviveText(tag: number, value: unknown, around: Surroundings): unknown {
+function decodeText(tag: number, value: unknown, context: DecodeContext): unknown {
   if (typeof value !== 'string') throw new Error('this tag requires a string')
   if (tag === tags.text) return value.slice(1)
-  if (tag === tags.ref && isPath(value)) return around.refAt(value)
+  if (tag === tags.ref && isPath(value)) return context.refAt(value)
   if (tag === tags.bigint && /^-?[\da-f]+$/.test(value)) {
     return value.startsWith('-') ? -BigInt(`0x${value.slice(1)}`) : BigInt(`0x${value}`)
   }
   throw new Error('unknown tag or invalid string value')
 }
 
-function reviveMap(row: readonly unknown[]): Map<unknown, unknown> {
+function decodeMap(row: readonly unknown[]): Map<unknown, unknown> {
   if (row.length % 2 !== 0) throw new Error('a map has a key without a value')
   const map = new Map<unknown, unknown>()
   for (let index = 0; index < row.length; index += 2) map.set(row[index], row[index + 1])
   return map
 }
 
-function reviveRecord(row: readonly unknown[]): Record<string, unknown> {
+function decodeRecord(row: readonly unknown[]): Record<string, unknown> {
   if (row.length % 2 !== 0) throw new Error('a record has a key without a value')
   const record: Record<string, unknown> = {}
   for (let index = 0; index < row.length; index += 2) {
     const key = row[index]
-    if (typeof key !== 'string' || isRefusedKey(key)) throw new Error('invalid record key')
+    if (typeof key !== 'string' || isForbiddenKey(key)) throw new Error('invalid record key')
     record[key] = row[index + 1]
   }
   return record
 }
 
-function reviveBytes(kind: BytesKind | undefined, value: unknown, around: Surroundings): unknown {
+function decodeBytes(kind: BytesKind | undefined, value: unknown, context: DecodeContext): unknown {
   if (kind === undefined) throw new Error('unknown tag')
   if (value instanceof Uint8Array) return viewOf(kind, value.slice().buffer, 0, value.byteLength)
-  const [index, offset, size] = rowOf(value)
-  const buffer = around.attachments[Number(index)]
+  const [index, offset, size] = listOf(value)
+  const buffer = context.attachments[Number(index)]
   if (buffer === undefined || typeof offset !== 'number' || typeof size !== 'number') {
     throw new Error('no such attachment')
   }
@@ -98,7 +98,7 @@ function viewOf(kind: BytesKind, buffer: ArrayBuffer, offset: number, size: numb
   }
 }
 
-function rowOf(value: unknown): readonly unknown[] {
+function listOf(value: unknown): readonly unknown[] {
   if (!Array.isArray(value)) throw new Error('this tag requires a list')
   return value
 }

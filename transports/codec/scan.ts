@@ -1,18 +1,18 @@
 // Validates a stored body before msgpackr parses it, accepting only the MessagePack subset that `Encoder` writes.
 import { extensionType } from './extension.ts'
 import { isTag } from './revival.ts'
-import { firstBytesTag, isRefusedKey } from './tagged.ts'
+import { firstBytesTag, isForbiddenKey } from './tagged.ts'
 import { bodyDepthMax, bodyValuesMax } from './tokens.ts'
 
 /** Validates everything after the flags byte. @throws {Error} describing the first problem */
-export function scan(body: Uint8Array): void {
-  new Scan(body).body()
+export function validateMsgpack(body: Uint8Array): void {
+  new MsgpackValidator(body).body()
 }
 
 /** First bytes of the forbidden keys and of a byte order mark: a cheap filter that most keys pass. */
 const refusedStarts: ReadonlySet<number> = new Set([...Buffer.from('_cp'), 0xef])
 
-class Scan {
+class MsgpackValidator {
   readonly #bytes: Uint8Array
   readonly #view: DataView
   /** Skips the codec's flags byte. */
@@ -27,12 +27,12 @@ class Scan {
 
   body(): void {
     this.#value()
-    if (this.#position !== this.#bytes.length) throw this.#wrong('bytes follow the end')
+    if (this.#position !== this.#bytes.length) throw this.#error('bytes follow the end')
   }
 
   #value(): void {
     this.#values++
-    if (this.#values > bodyValuesMax) throw this.#wrong(`more than ${bodyValuesMax} values`)
+    if (this.#values > bodyValuesMax) throw this.#error(`more than ${bodyValuesMax} values`)
     const token = this.#number(1)
     if (token < 0x80 || token >= 0xe0) return
     if (token < 0x90) this.#map(token & 0x0f)
@@ -73,7 +73,7 @@ class Scan {
       case 0xdf:
         return this.#map(this.#number(2 << (token - 0xde)))
       default:
-        throw this.#wrong(`unexpected token 0x${token.toString(16)}`)
+        throw this.#error(`unexpected token 0x${token.toString(16)}`)
     }
   }
 
@@ -95,15 +95,15 @@ class Scan {
   /** Each value takes a byte at least. */
   #enter(values: number): void {
     if (values > this.#bytes.length - this.#position)
-      throw this.#wrong('a list or map is longer than the body')
+      throw this.#error('a list or map is longer than the body')
     this.#depth++
-    if (this.#depth > bodyDepthMax) throw this.#wrong(`nested deeper than ${bodyDepthMax} levels`)
+    if (this.#depth > bodyDepthMax) throw this.#error(`nested deeper than ${bodyDepthMax} levels`)
   }
 
   #key(): void {
     const token = this.#number(1)
     const isShort = token >= 0xa0 && token < 0xc0
-    if (!isShort && (token < 0xd9 || token > 0xdb)) throw this.#wrong('a key is not a string')
+    if (!isShort && (token < 0xd9 || token > 0xdb)) throw this.#error('a key is not a string')
     const size = isShort ? token & 0x1f : this.#number(1 << (token - 0xd9))
     const start = this.#position
     this.#skip(size)
@@ -111,19 +111,19 @@ class Scan {
     // The longest forbidden key has 11 bytes, and a byte order mark adds 3.
     if (size > 14 || size < 9 || !refusedStarts.has(this.#bytes[start] ?? 0)) return
     const key = String.fromCharCode(...this.#bytes.subarray(start, this.#position))
-    if (isRefusedKey(key.replace(/^\u00EF\u00BB\u00BF/, ''))) throw this.#wrong('a key is refused')
+    if (isForbiddenKey(key.replace(/^\u00EF\u00BB\u00BF/, ''))) throw this.#error('a key is refused')
   }
 
   /** Undefined, or a tag in our own extension. */
   #extension(): void {
     const type = this.#number(1)
-    if (this.#number(1) !== 0) throw this.#wrong('an extension with data')
+    if (this.#number(1) !== 0) throw this.#error('an extension with data')
     if (type === 0) return
-    if (type !== extensionType) throw this.#wrong(`extension ${type}`)
+    if (type !== extensionType) throw this.#error(`extension ${type}`)
     this.#enter(3)
     const isPair = this.#number(1) === 0x92
     const tag = this.#number(1)
-    if (!isPair || !isTag(tag)) throw this.#wrong('an unknown tag')
+    if (!isPair || !isTag(tag)) throw this.#error('an unknown tag')
     if (tag >= firstBytesTag && this.#isBytes()) this.#bytesValue()
     else this.#value()
     this.#depth--
@@ -148,11 +148,11 @@ class Scan {
   }
 
   #skip(bytes: number): void {
-    if (bytes > this.#bytes.length - this.#position) throw this.#wrong('it ends too early')
+    if (bytes > this.#bytes.length - this.#position) throw this.#error('it ends too early')
     this.#position += bytes
   }
 
-  #wrong(what: string): Error {
+  #error(what: string): Error {
     return new Error(`at byte ${this.#position}: ${what}`)
   }
 }

@@ -2,7 +2,7 @@
 import { shapeKeysMax, shapesMax } from './tokens.ts'
 
 /** Minimum age, in frames, before a full cache is reset. Until then, new shapes are sent with inline keys. */
-export const bookFramesMin = 256
+export const shapeCacheFramesMin = 256
 /** Record positions in a frame for which the last shape is cached. */
 const placesMax = 256
 /** Maximum number of trie nodes. */
@@ -14,17 +14,17 @@ export interface Shape {
 }
 
 /** A node of the key trie, which allows lookups without allocating a key list. */
-interface Step {
-  next: Map<string, Step> | undefined
+interface TrieNode {
+  next: Map<string, TrieNode> | undefined
   shape: Shape | undefined
 }
 
-export class ShapeBook {
-  #before: (Shape | undefined)[] = []
-  #first: Step = newStep()
-  #steps = 0
+export class ShapeCache {
+  #previous: (Shape | undefined)[] = []
+  #root: TrieNode = newTrieNode()
+  #nodeCount = 0
   /** The final trie node of each shape, by id. */
-  #ends: Step[] = []
+  #ends: TrieNode[] = []
   #frames = 0
   #isFull = false
 
@@ -33,71 +33,71 @@ export class ShapeBook {
   }
 
   /** Whether the cache is full and old enough to be reset before the next frame. */
-  get isWorn(): boolean {
-    return this.#isFull && this.#frames >= bookFramesMin
+  get needsReset(): boolean {
+    return this.#isFull && this.#frames >= shapeCacheFramesMin
   }
 
   /** The shape at this position in the previous frame, which usually repeats. */
-  before(place: number): Shape | undefined {
-    return this.#before[place]
+  previousAt(position: number): Shape | undefined {
+    return this.#previous[position]
   }
 
   /**
    * Finds or adds the record's shape; a new one has the previous `count` as its id. Undefined if it cannot be
    * cached.
    */
-  find(record: object, place: number): Shape | undefined {
-    let step = this.#first
+  find(record: object, position: number): Shape | undefined {
+    let node = this.#root
     let keys = 0
     for (const key in record) {
-      const next = step.next?.get(key) ?? this.#stepBehind(step, key)
+      const next = node.next?.get(key) ?? this.#addChild(node, key)
       keys++
       if (next === undefined || keys > shapeKeysMax) return undefined
-      step = next
+      node = next
     }
-    const shape = step.shape ?? this.#shapeAt(step, record)
-    if (place < placesMax) this.#before[place] = shape
+    const shape = node.shape ?? this.#shapeAt(node, record)
+    if (position < placesMax) this.#previous[position] = shape
     return shape
   }
 
   /** Removes the shapes from this id on, because their definitions were not sent. */
-  untell(number: number): void {
-    for (const step of this.#ends.splice(number)) step.shape = undefined
-    this.#before = []
+  rollBack(number: number): void {
+    for (const node of this.#ends.splice(number)) node.shape = undefined
+    this.#previous = []
   }
 
-  turnPage(): void {
+  endFrame(): void {
     this.#frames++
   }
 
-  forget(): void {
-    this.#before = []
-    this.#first = newStep()
-    this.#steps = 0
+  reset(): void {
+    this.#previous = []
+    this.#root = newTrieNode()
+    this.#nodeCount = 0
     this.#ends = []
     this.#frames = 0
     this.#isFull = false
   }
 
-  #stepBehind(step: Step, key: string): Step | undefined {
-    this.#isFull ||= this.#steps === stepsMax
+  #addChild(node: TrieNode, key: string): TrieNode | undefined {
+    this.#isFull ||= this.#nodeCount === stepsMax
     if (this.#isFull) return undefined
-    this.#steps++
-    const next = newStep()
-    step.next ??= new Map()
-    step.next.set(key, next)
+    this.#nodeCount++
+    const next = newTrieNode()
+    node.next ??= new Map()
+    node.next.set(key, next)
     return next
   }
 
-  #shapeAt(step: Step, record: object): Shape | undefined {
+  #shapeAt(node: TrieNode, record: object): Shape | undefined {
     this.#isFull ||= this.#ends.length === shapesMax
     if (this.#isFull) return undefined
-    step.shape = { number: this.#ends.length, keys: Object.keys(record) }
-    this.#ends.push(step)
-    return step.shape
+    node.shape = { number: this.#ends.length, keys: Object.keys(record) }
+    this.#ends.push(node)
+    return node.shape
   }
 }
 
-function newStep(): Step {
+function newTrieNode(): TrieNode {
   return { next: undefined, shape: undefined }
 }

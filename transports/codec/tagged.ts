@@ -67,6 +67,6 @@ export class Tagged {
 }
 
 /** Keys that would allow prototype pollution. */
-export function isRefusedKey(key: string): boolean {
+export function isForbiddenKey(key: string): boolean {
   return key === '__proto__' || key === 'constructor' || key === 'prototype'
 }

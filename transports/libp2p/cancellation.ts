@@ -37,7 +37,7 @@ export class Cancellation {
   }
 }
 
-export async function within<T>(
+export async function withTimeout<T>(
   options: CancellationOptions,
   run: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {

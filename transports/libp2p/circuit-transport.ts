@@ -2,7 +2,7 @@
 import { circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { serviceCapabilities, start, stop, transportSymbol } from '@libp2p/interface'
 import { isRelayed } from './node-address.ts'
-import { withParts } from './components.ts'
+import { withOverrides } from './components.ts'
 import { relayConnections } from './relay-connections.ts'
 import type {
   Connection,
@@ -40,7 +40,7 @@ class CircuitTransport implements Transport {
       maxReservationQueueLength: reservationsWaitingMax,
       reservationCompletionTimeout: reservationMsMax,
     })
-    this.#inner = make(withParts(components, { connectionManager: relayConnections(components) }))
+    this.#inner = make(withOverrides(components, { connectionManager: relayConnections(components) }))
   }
 
   get [Symbol.toStringTag](): string {

@@ -6,16 +6,16 @@ export type Components = Parameters<ServiceFactoryMap[string]>[0]
 export type ConnectionManager = Components['connectionManager']
 
 /** Overrides components by inheritance: the original is a Proxy without enumerable keys and cannot be spread. */
-export function withParts(components: Components, parts: Partial<Components>): Components {
-  const names = Object.keys(parts)
-  const own = names.map((name) => [name, { value: parts[name] as unknown, enumerable: true }] as const)
+export function withOverrides(components: Components, overrides: Partial<Components>): Components {
+  const names = Object.keys(overrides)
+  const own = names.map((name) => [name, { value: overrides[name] as unknown, enumerable: true }] as const)
   return Object.create(components, Object.fromEntries(own)) as Components
 }
 
 const ownProtocols = '/troupe/'
 
 /** Whether the connection carries, or is claimed for, a Troupe stream. Such connections are not used for relaying. */
-export function isOwn(connection: Connection): boolean {
+export function isTroupeConnection(connection: Connection): boolean {
   return claimed.has(connection) || connection.streams.some((stream) => isOwnStream(stream))
 }
 

@@ -1,5 +1,5 @@
 // Connection reversal: asks a peer, over a relay, to dial back directly. A node behind a NAT can still dial out.
-import { within } from './cancellation.ts'
+import { withTimeout } from './cancellation.ts'
 import { addressCharactersMax, dialAddress, isDirect } from './node-address.ts'
 import { thrownError } from './thrown-error.ts'
 import type { Connection, Stream } from '@libp2p/interface'
@@ -12,10 +12,10 @@ export const connectBackProtocol = '/troupe/connect-back/1'
 /** Addresses per request. */
 export const backAddressesMax: number = 8
 /** Request size, including separators. */
-export const questionBytesMax: number = 8_192
+export const connectBackBytesMax: number = 8_192
 /** Concurrent requests per connection, and in total. */
-export const questionsMax: number = 1
-export const questionsTogetherMax: number = 64
+export const connectBacksMax: number = 1
+export const connectBacksTotalMax: number = 64
 /** Timeout of a connect-back. */
 export const backMsMax: number = 15_000
 
@@ -23,29 +23,29 @@ const no = 0
 const yes = 1
 const purposes: Readonly<Record<string, Purpose>> = { main: 'main', bulk: 'bulk' }
 
-export interface BackInit {
+export interface ConnectBackInit {
   readonly clock: Clock
   /** Dials directly and passes the stream to the transport's listener. */
   dial(target: DialTarget, purpose: Purpose, signal: CancelSignal): Promise<void>
 }
 
 /** Serves connect-back requests. */
-export class ConnectBack {
-  readonly #init: BackInit
+export class ConnectBackServer {
+  readonly #init: ConnectBackInit
   #count = 0
 
-  constructor(init: BackInit) {
+  constructor(init: ConnectBackInit) {
     this.#init = init
   }
 
   /** Reads one request, dials, and responds with the outcome. */
-  async answer(stream: Stream, connection: Connection): Promise<void> {
-    if (this.#count >= questionsTogetherMax) return stream.abort(new Error('too many connect-back requests'))
+  async handle(stream: Stream, connection: Connection): Promise<void> {
+    if (this.#count >= connectBacksTotalMax) return stream.abort(new Error('too many connect-back requests'))
     this.#count++
     try {
-      await within({ clock: this.#init.clock, limitMs: backMsMax }, async (signal) => {
-        const question = await readQuestion(stream, signal)
-        stream.send(Uint8Array.of(await this.#try(question, connection.remotePeer.toString(), signal)))
+      await withTimeout({ clock: this.#init.clock, limitMs: backMsMax }, async (signal) => {
+        const request = await readRequest(stream, signal)
+        stream.send(Uint8Array.of(await this.#try(request, connection.remotePeer.toString(), signal)))
         await stream.close({ signal })
       })
     } catch (error) {
@@ -56,7 +56,7 @@ export class ConnectBack {
   }
 
   /** Only the requester can be reached: any other peer fails the certificate check. */
-  async #try({ purpose, addresses }: Question, peer: PeerId, signal: AbortSignal): Promise<number> {
+  async #try({ purpose, addresses }: ConnectBackRequest, peer: PeerId, signal: AbortSignal): Promise<number> {
     try {
       await this.#init.dial({ peer, addresses }, purpose, signal)
       return yes
@@ -66,22 +66,26 @@ export class ConnectBack {
   }
 }
 
-export interface Question {
+export interface ConnectBackRequest {
   readonly purpose: Purpose
   readonly addresses: readonly string[]
 }
 
 /** Sends a request. Returns true if the peer opened a direct stream, which arrives through `opened`. */
-export async function askBack(stream: Stream, question: Question, signal: AbortSignal): Promise<boolean> {
-  const lines = [question.purpose, ...question.addresses.slice(0, backAddressesMax)]
+export async function requestConnectBack(
+  stream: Stream,
+  request: ConnectBackRequest,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const lines = [request.purpose, ...request.addresses.slice(0, backAddressesMax)]
   stream.send(new TextEncoder().encode(lines.join('\n')))
   const answer = readAll(stream, 1, signal)
   await stream.close({ signal })
   return (await answer)[0] === yes
 }
 
-async function readQuestion(stream: Stream, signal: AbortSignal): Promise<Question> {
-  const text = new TextDecoder().decode(await readAll(stream, questionBytesMax, signal))
+async function readRequest(stream: Stream, signal: AbortSignal): Promise<ConnectBackRequest> {
+  const text = new TextDecoder().decode(await readAll(stream, connectBackBytesMax, signal))
   const [first = '', ...addresses] = text.split('\n')
   const purpose = purposes[first]
   if (purpose === undefined || addresses.length === 0 || addresses.length > backAddressesMax) {

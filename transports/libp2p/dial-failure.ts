@@ -2,7 +2,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
 
-export interface FailedTry {
+export interface FailedAttempt {
   readonly address: string
   readonly error: unknown
 }
@@ -12,7 +12,7 @@ const refusalCodes =
   /^(?:peer-refused|peer-unexpected|peer-revoked|cluster-foreign|certificate-[a-z]+|authority-foreign|group-classical|handshake-failed|ERR_SSL_\w+|ERR_TLS_\w+|CERT_\w+|UNABLE_TO_\w+|SELF_SIGNED_\w+|DEPTH_ZERO_\w+)$/
 
 /** @param attempted the operation, such as `dial 12D3…` */
-export function dialFailed(attempted: string, tries: readonly FailedTry[]): Fault {
+export function dialFailed(attempted: string, tries: readonly FailedAttempt[]): Fault {
   const lines = tries.map(({ address, error }) => `${address}: ${reasonOf(error)}`)
   const how = lines.length === 0 ? 'no address is known' : lines.join(' · ')
   const cause = tries.at(-1)?.error
@@ -26,7 +26,7 @@ export function dialFailed(attempted: string, tries: readonly FailedTry[]): Faul
   return new Fault('peer-unreachable', `Cannot ${attempted}: ${how}`, {
     hint: 'Check that the node is running, that the address is correct and that no firewall drops the connection.',
     ...options,
-    details: { tries: lines, isRefused: isTurnedDown(tries) },
+    details: { tries: lines, isRefused: isConnectionRefused(tries) },
   })
 }
 
@@ -39,7 +39,7 @@ export function isRefusal(error: unknown): boolean {
 }
 
 /** Whether every direct address refused the connection, which means that the process is down and the network is up. */
-function isTurnedDown(tries: readonly FailedTry[]): boolean {
+function isConnectionRefused(tries: readonly FailedAttempt[]): boolean {
   const direct = tries.filter(({ address }) => !address.includes('/p2p-circuit'))
   return direct.length > 0 && direct.every(({ error }) => codeOf(error) === 'ECONNREFUSED')
 }

@@ -5,12 +5,12 @@ import { claim } from './components.ts'
 import { dialFailed } from './dial-failure.ts'
 import { protocols, purposeStreamsMax } from './purpose-protocols.ts'
 import { thrownError } from './thrown-error.ts'
-import { within } from './cancellation.ts'
+import { withTimeout } from './cancellation.ts'
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Connection, Stream } from '@libp2p/interface'
 import type { DialTarget, PeerStream, Purpose } from '../../runtime/transport.ts'
-import type { FailedTry } from './dial-failure.ts'
+import type { FailedAttempt } from './dial-failure.ts'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Stack } from './stack.ts'
 
@@ -20,7 +20,7 @@ export const dialsUnderWayMax: number = 1_024
 /** Takes ownership of a stream and its dedicated connection. */
 type Adopt = (stream: Stream, connection: Connection, purpose: Purpose) => PeerStream
 
-export class Dialling {
+export class Dialer {
   readonly #stack: Stack
   readonly #clock: Clock
   readonly #adopt: Adopt
@@ -34,9 +34,9 @@ export class Dialling {
 
   /** @throws {Fault} `peer-unreachable` */
   async dial(target: DialTarget, purpose: Purpose, signal: CancelSignal): Promise<PeerStream> {
-    const who = target.peer ?? 'a node'
+    const peerName = target.peer ?? 'a node'
     if (this.#count >= dialsUnderWayMax) {
-      throw dialFailed(`dial ${who}`, [
+      throw dialFailed(`dial ${peerName}`, [
         { address: 'here', error: new Error(`${dialsUnderWayMax} dials are already in progress`) },
       ])
     }
@@ -53,11 +53,11 @@ export class Dialling {
     purpose: Purpose,
     outer: CancelSignal,
   ): Promise<PeerStream> {
-    const tries: FailedTry[] = []
+    const tries: FailedAttempt[] = []
     for (const text of addresses.slice(0, addressesMax)) {
       const address = dialAddress(text, peer)
       try {
-        return await within(
+        return await withTimeout(
           // An unresponsive address must not use up the time of the remaining ones.
           { clock: this.#clock, limitMs: addresses.length > 1 ? addressMsMax : dialMsMax, outer },
           async (signal) => await this.#dialAt(address, purpose, signal),

@@ -1,10 +1,10 @@
 // The join endpoint accepts a few connections from nodes that have no certificate yet. Also holds the client side.
 import { verifyByFingerprint } from './identity/verify-peer.ts'
-import { within } from './cancellation.ts'
+import { withTimeout } from './cancellation.ts'
 import { dialFailed } from './dial-failure.ts'
-import { GuestStream } from './guest-stream.ts'
+import { JoinStream } from './guest-stream.ts'
 import { dialAddress, hostPort, isDirect, peerOf, unusable } from './node-address.ts'
-import { dialFoyer } from './tls-handshake.ts'
+import { dialJoinEndpoint } from './tls-handshake.ts'
 import type { TLSSocket } from 'node:tls'
 import type { CancelSignal } from '../../runtime/cancel-signal.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -12,15 +12,15 @@ import type { PeerStream } from '../../runtime/transport.ts'
 import type { Refusals } from './refusals.ts'
 
 /** Maximum concurrent join connections. A well-behaved client needs one round trip. */
-export const guestsMax: number = 32
+export const joinStreamsMax: number = 32
 /** Timeout for connecting to a join endpoint. */
-export const knockMsMax: number = 10_000
+export const joinDialMsMax: number = 10_000
 
-export class Foyer {
+export class JoinEndpoint {
   readonly #clock: Clock
   readonly #refusals: Refusals
   #opened: ((stream: PeerStream) => void) | undefined
-  readonly #guests = new Set<GuestStream>()
+  readonly #streams = new Set<JoinStream>()
 
   constructor(clock: Clock, refusals: Refusals) {
     this.#clock = clock
@@ -34,29 +34,29 @@ export class Foyer {
 
   /** Returns false if the endpoint is full or not listening. */
   receive(socket: TLSSocket, address: string): boolean {
-    if (this.#opened === undefined || this.#guests.size >= guestsMax) return false
-    const guest: GuestStream = new GuestStream({
+    if (this.#opened === undefined || this.#streams.size >= joinStreamsMax) return false
+    const joinStream: JoinStream = new JoinStream({
       socket,
       clock: this.#clock,
       peer: '',
       isDialled: false,
       address,
       ended: (fault) => {
-        this.#guests.delete(guest)
+        this.#streams.delete(joinStream)
         if (fault !== undefined) this.#refusals.add('foyer-overrun', address, fault)
       },
     })
-    this.#guests.add(guest)
-    this.#opened(guest)
+    this.#streams.add(joinStream)
+    this.#opened(joinStream)
     return true
   }
 
   close(): void {
-    for (const guest of this.#guests) guest.abort(new Error('the node is shutting down'))
+    for (const joinStream of this.#streams) joinStream.abort(new Error('the node is shutting down'))
   }
 }
 
-export interface KnockOptions {
+export interface JoinStreamOptions {
   /** A direct multiaddr. If it ends in a peer id, the server must have that id. */
   readonly address: string
   /** The cluster's id, from the token. */
@@ -72,22 +72,22 @@ export interface KnockOptions {
  * with the given fingerprint signed the member's certificate.
  * @throws {Fault} `address-unusable` · `peer-unreachable` · `peer-refused`
  */
-export async function knock(options: KnockOptions): Promise<GuestStream> {
+export async function openJoinStream(options: JoinStreamOptions): Promise<JoinStream> {
   const { address, cluster, fingerprint, clock, signal } = options
   const at = dialAddress(address, undefined)
   if (!isDirect(at))
     throw unusable('join through', address, 'a join endpoint cannot be reached through a relay')
   let socket: TLSSocket | undefined
   try {
-    socket = await within(
-      { clock, limitMs: knockMsMax, outer: signal },
-      async (limit) => await dialFoyer(hostPort(at), limit),
+    socket = await withTimeout(
+      { clock, limitMs: joinDialMsMax, outer: signal },
+      async (limit) => await dialJoinEndpoint(hostPort(at), limit),
     )
     const proven = verifyByFingerprint(socket, { cluster, fingerprint, nowMs: clock.wall() })
     const expected = peerOf(at)
     if (expected !== undefined && proven.peer !== expected)
       throw new Error(`it is ${proven.peer}, not ${expected}`)
-    return new GuestStream({ socket, clock, peer: proven.peer, isDialled: true, address })
+    return new JoinStream({ socket, clock, peer: proven.peer, isDialled: true, address })
   } catch (error) {
     socket?.destroy()
     throw dialFailed(`join through ${address}`, [{ address, error }])

@@ -6,11 +6,11 @@ import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { PeerId, PeerStream, StreamListener } from '../../runtime/transport.ts'
 
 /** Size limit in each direction. */
-export const guestBytesMax: number = 262_144
+export const joinStreamBytesMax: number = 262_144
 /** Maximum lifetime of the stream. */
-export const guestMsMax: number = 15_000
+export const joinStreamMsMax: number = 15_000
 
-export interface GuestInit {
+export interface JoinStreamInit {
   readonly socket: TLSSocket
   readonly clock: Clock
   /** Empty on the server, because the client is unauthenticated. */
@@ -20,7 +20,7 @@ export interface GuestInit {
   readonly ended?: ((fault: Error | undefined) => void) | undefined
 }
 
-export class GuestStream implements PeerStream {
+export class JoinStream implements PeerStream {
   readonly peer: PeerId
   readonly purpose = 'foyer'
   readonly isDialled: boolean
@@ -39,7 +39,7 @@ export class GuestStream implements PeerStream {
   #isPeerDone = false
   #isOver = false
 
-  constructor({ socket, clock, peer, isDialled, address, ended }: GuestInit) {
+  constructor({ socket, clock, peer, isDialled, address, ended }: JoinStreamInit) {
     this.peer = peer
     this.isDialled = isDialled
     this.address = address
@@ -48,8 +48,8 @@ export class GuestStream implements PeerStream {
     )
     this.#socket = socket
     this.#ended = ended
-    this.#alarm = clock.alarm(clock.now() + guestMsMax, () =>
-      this.#overrun(`it took more than ${guestMsMax} ms`),
+    this.#alarm = clock.alarm(clock.now() + joinStreamMsMax, () =>
+      this.#overrun(`it took more than ${joinStreamMsMax} ms`),
     )
     socket.setTimeout(0)
     socket.on('error', (error) => (this.#fault ??= broken(error.message)))
@@ -64,8 +64,8 @@ export class GuestStream implements PeerStream {
   write(bytes: Uint8Array): void {
     if (this.#isClosing || this.#isOver || bytes.byteLength === 0) return
     this.#sentBytes += bytes.byteLength
-    if (this.#sentBytes > guestBytesMax)
-      return this.#overrun(`more than ${guestBytesMax} bytes were written to it`)
+    if (this.#sentBytes > joinStreamBytesMax)
+      return this.#overrun(`more than ${joinStreamBytesMax} bytes were written to it`)
     this.#socket.write(bytes, () => {
       if (this.#socket.writableLength === 0 && !this.#isOver) this.#listener?.drained()
     })
@@ -76,7 +76,8 @@ export class GuestStream implements PeerStream {
     if (this.#isOver) return listener.closed(this.#fault)
     this.#socket.on('data', (bytes: Uint8Array) => {
       this.#receivedBytes += bytes.byteLength
-      if (this.#receivedBytes > guestBytesMax) this.#overrun(`received more than ${guestBytesMax} bytes`)
+      if (this.#receivedBytes > joinStreamBytesMax)
+        this.#overrun(`received more than ${joinStreamBytesMax} bytes`)
       else listener.data(bytes)
     })
   }

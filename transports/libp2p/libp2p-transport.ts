@@ -1,10 +1,16 @@
 // The transport between nodes: js-libp2p streams, authenticated and encrypted with the cluster's certificates.
 import { invariant } from '../../runtime/invariant.ts'
-import { within } from './cancellation.ts'
-import { carrierOf } from './carrier.ts'
-import { askBack, backMsMax, ConnectBack, connectBackProtocol, questionsMax } from './connect-back.ts'
-import { Dialling } from './dialling.ts'
-import { Foyer } from './foyer.ts'
+import { withTimeout } from './cancellation.ts'
+import { secureConnectionOf } from './carrier.ts'
+import {
+  requestConnectBack,
+  backMsMax,
+  ConnectBackServer,
+  connectBackProtocol,
+  connectBacksMax,
+} from './connect-back.ts'
+import { Dialer } from './dialling.ts'
+import { JoinEndpoint } from './foyer.ts'
 import { MuxedStream } from './muxed-stream.ts'
 import {
   announceAddress,
@@ -17,11 +23,11 @@ import {
 } from './node-address.ts'
 import { protocols, purposeStreamsMax } from './purpose-protocols.ts'
 import { Refusals } from './refusals.ts'
-import { RelaySeats } from './relay-seats.ts'
+import { RelayReservations } from './relay-seats.ts'
 import { relayBytesPerSecondDefault } from './relay-quota.ts'
 import { SecureContexts } from './secure-contexts.ts'
 import { makeStack } from './stack.ts'
-import { Tenures } from './tenures.ts'
+import { ConnectionExpiry } from './tenures.ts'
 import { thrownError } from './thrown-error.ts'
 import type { Connection, Stream } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -37,8 +43,8 @@ import type {
   TransportListener,
 } from '../../runtime/transport.ts'
 import type { CredentialSource } from './credentials.ts'
-import type { NeighbourListener } from './neighbour-listener.ts'
-import type { Neighbours } from './neighbours.ts'
+import type { DiscoveryListener } from './neighbour-listener.ts'
+import type { MdnsDiscovery } from './neighbours.ts'
 import type { Refusal, RefusalReason } from './refusals.ts'
 import type { Stack } from './stack.ts'
 
@@ -66,7 +72,7 @@ export interface Libp2pTransportOptions {
   /** Whether to accept joining nodes, as `foyer` streams with peer `''`. Default false. */
   readonly takesGuests?: boolean | undefined
   /** Enables mDNS discovery and receives its results. */
-  readonly found?: NeighbourListener | undefined
+  readonly found?: DiscoveryListener | undefined
   readonly refused?: ((refusal: Refusal) => void) | undefined
   /** Called when new credentials are unusable. The previous ones stay in use. */
   readonly untrusted?: ((error: Error) => void) | undefined
@@ -100,21 +106,21 @@ export async function openLibp2pTransport(options: Libp2pTransportOptions): Prom
     clock,
     refused: (error) => options.untrusted?.(error),
   })
-  const foyer = options.takesGuests === true ? new Foyer(clock, refusals) : undefined
+  const joinEndpoint = options.takesGuests === true ? new JoinEndpoint(clock, refusals) : undefined
   const stack = await makeStack({
     identityKey: credentials.identityKey,
     announce: plan.announce.map(String),
     contexts,
     clock,
     refusals,
-    tenures: new Tenures(contexts, clock, refusals),
-    foyer,
+    expiry: new ConnectionExpiry(contexts, clock, refusals),
+    joinEndpoint,
     relayBytesPerSecond:
       options.isRelay === true ? (options.relayBytesPerSecond ?? relayBytesPerSecondDefault) : undefined,
   })
   await stack.node.start()
-  const transport = new NodeTransport({ options, plan, refusals, contexts, foyer, stack })
-  foyer?.listen((stream) => transport.open(stream))
+  const transport = new NodeTransport({ options, plan, refusals, contexts, joinEndpoint, stack })
+  joinEndpoint?.listen((stream) => transport.open(stream))
   return transport
 }
 
@@ -129,28 +135,28 @@ interface Parts {
   readonly plan: AddressPlan
   readonly refusals: Refusals
   readonly contexts: SecureContexts
-  readonly foyer: Foyer | undefined
+  readonly joinEndpoint: JoinEndpoint | undefined
   readonly stack: Stack
 }
 
 class NodeTransport implements Libp2pTransport {
   readonly peer: PeerId
-  readonly #parts: Parts
+  readonly #deps: Parts
   readonly #connections = new WeakMap<PeerStream, Connection>()
   readonly #streams = new Set<PeerStream>()
-  readonly #leaving = new Map<PeerStream, () => void>()
-  readonly #seats: RelaySeats
-  readonly #dialling: Dialling
-  #neighbours: Neighbours | undefined
+  readonly #closing = new Map<PeerStream, () => void>()
+  readonly #reservations: RelayReservations
+  readonly #dialer: Dialer
+  #discovery: MdnsDiscovery | undefined
   #listener: TransportListener | undefined
   #isClosed = false
 
-  constructor(parts: Parts) {
-    const { stack, plan, options } = parts
-    this.#parts = parts
+  constructor(deps: Parts) {
+    const { stack, plan, options } = deps
+    this.#deps = deps
     this.peer = stack.node.peerId.toString()
-    this.#dialling = new Dialling(stack, options.clock, this.#adopt.bind(this))
-    this.#seats = new RelaySeats({
+    this.#dialer = new Dialer(stack, options.clock, this.#adopt.bind(this))
+    this.#reservations = new RelayReservations({
       circuits: stack.circuits,
       upgrader: stack.components.upgrader,
       relays: plan.relays,
@@ -162,56 +168,58 @@ class NodeTransport implements Libp2pTransport {
   }
 
   get addresses(): readonly string[] {
-    const { plan } = this.#parts
+    const { plan } = this.#deps
     const direct = plan.announce.length > 0 ? plan.announce : this.#ownAddresses()
-    return [...direct.map((address) => withPeer(address, this.peer)), ...this.#seats.addresses].map(String)
+    return [...direct.map((address) => withPeer(address, this.peer)), ...this.#reservations.addresses].map(
+      String,
+    )
   }
 
   get refusals(): ReadonlyMap<RefusalReason, number> {
-    return this.#parts.refusals.counts
+    return this.#deps.refusals.counts
   }
 
   async listen(listener: TransportListener): Promise<void> {
     invariant(this.#listener === undefined, 'Transport.listen was called twice')
     this.#listener = listener
-    const { stack, plan, options } = this.#parts
-    await this.#answer()
+    const { stack, plan, options } = this.#deps
+    await this.#registerHandlers()
     for (const address of plan.listen) await this.#listenAt(address)
     // libp2p advertises a public address only once it is confirmed, but a relay must send its addresses with each
     // reservation.
     for (const address of options.isRelay === true ? this.#ownAddresses() : []) {
       stack.components.addressManager.confirmObservedAddr(address, { type: 'transport' })
     }
-    await this.#seats.start()
-    await this.#lookAround()
+    await this.#reservations.start()
+    await this.#startDiscovery()
   }
 
   /** Imports mDNS only if discovery is enabled. */
-  async #lookAround(): Promise<void> {
-    const { options, stack, contexts } = this.#parts
+  async #startDiscovery(): Promise<void> {
+    const { options, stack, contexts } = this.#deps
     if (options.found === undefined) return
-    const { Neighbours: NeighboursClass } = await import('./neighbours.ts')
+    const { MdnsDiscovery: Discovery } = await import('./neighbours.ts')
     if (this.#isClosed) return
-    this.#neighbours = new NeighboursClass(stack.components, contexts.cluster, options.found)
-    await this.#neighbours.start()
+    this.#discovery = new Discovery(stack.components, contexts.cluster, options.found)
+    await this.#discovery.start()
   }
 
   async dial(target: DialTarget, purpose: Purpose, signal: CancelSignal): Promise<PeerStream> {
-    return await this.#dialling.dial(target, purpose, signal)
+    return await this.#dialer.dial(target, purpose, signal)
   }
 
   async connectBack(stream: PeerStream, signal: CancelSignal): Promise<boolean> {
     const connection = this.#connections.get(stream)
     const addresses = this.addresses.filter((address) => !address.includes('/p2p-circuit'))
     if (connection === undefined || addresses.length === 0) return false
-    const { clock } = this.#parts.options
+    const { clock } = this.#deps.options
     try {
-      return await within({ clock, limitMs: backMsMax, outer: signal }, async (limit) => {
+      return await withTimeout({ clock, limitMs: backMsMax, outer: signal }, async (limit) => {
         const asked = await connection.newStream(connectBackProtocol, {
           signal: limit,
           runOnLimitedConnection: true,
         })
-        return await askBack(asked, { purpose: stream.purpose, addresses }, limit)
+        return await requestConnectBack(asked, { purpose: stream.purpose, addresses }, limit)
       })
     } catch {
       return false
@@ -220,11 +228,11 @@ class NodeTransport implements Libp2pTransport {
 
   certificateEndsMs(stream: PeerStream): number | undefined {
     const connection = this.#connections.get(stream)
-    return connection === undefined ? undefined : carrierOf(connection).proven.endsMs
+    return connection === undefined ? undefined : secureConnectionOf(connection).proven.endsMs
   }
 
   drop(peer: PeerId, why: Error): void {
-    for (const connection of this.#parts.stack.node.getConnections()) {
+    for (const connection of this.#deps.stack.node.getConnections()) {
       if (connection.remotePeer.toString() === peer) connection.abort(why)
     }
   }
@@ -232,12 +240,12 @@ class NodeTransport implements Libp2pTransport {
   async close(): Promise<void> {
     if (this.#isClosed) return
     this.#isClosed = true
-    const { foyer, contexts, stack } = this.#parts
-    this.#seats.close()
-    foyer?.close()
-    await this.#neighbours?.stop()
+    const { joinEndpoint, contexts, stack } = this.#deps
+    this.#reservations.close()
+    joinEndpoint?.close()
+    await this.#discovery?.stop()
     const ended = [...this.#streams].map(
-      async (stream) => await new Promise<void>((resolve) => this.#leave(stream, resolve)),
+      async (stream) => await new Promise<void>((resolve) => this.#closeStream(stream, resolve)),
     )
     await Promise.all(ended)
     await stack.node.stop()
@@ -250,26 +258,26 @@ class NodeTransport implements Libp2pTransport {
     else this.#listener.opened(stream)
   }
 
-  #leave(stream: PeerStream, done: () => void): void {
-    this.#leaving.set(stream, done)
+  #closeStream(stream: PeerStream, done: () => void): void {
+    this.#closing.set(stream, done)
     stream.close()
   }
 
   #ownAddresses(): Multiaddr[] {
-    return this.#parts.stack.components.transportManager.getAddrs().filter((address) => isDirect(address))
+    return this.#deps.stack.components.transportManager.getAddrs().filter((address) => isDirect(address))
   }
 
   async #listenAt(address: Multiaddr): Promise<void> {
     try {
-      await this.#parts.stack.components.transportManager.listen([address])
+      await this.#deps.stack.components.transportManager.listen([address])
     } catch (error) {
       throw unusable('listen at', address.toString(), 'the address is not local or is already in use', error)
     }
   }
 
   /** Registers the handlers for inbound streams. */
-  async #answer(): Promise<void> {
-    const { stack, options } = this.#parts
+  async #registerHandlers(): Promise<void> {
+    const { stack, options } = this.#deps
     const limits = {
       maxInboundStreams: purposeStreamsMax,
       maxOutboundStreams: purposeStreamsMax,
@@ -282,24 +290,28 @@ class NodeTransport implements Libp2pTransport {
         limits,
       )
     }
-    const back = new ConnectBack({
+    const back = new ConnectBackServer({
       clock: options.clock,
       dial: async (target, purpose, signal) => this.open(await this.dial(target, purpose, signal)),
     })
     await stack.node.handle(
       connectBackProtocol,
       (stream, connection) => {
-        void back.answer(stream, connection)
+        void back.handle(stream, connection)
       },
-      { maxInboundStreams: questionsMax, maxOutboundStreams: questionsMax, runOnLimitedConnection: true },
+      {
+        maxInboundStreams: connectBacksMax,
+        maxOutboundStreams: connectBacksMax,
+        runOnLimitedConnection: true,
+      },
     )
   }
 
   #adopt(stream: Stream, connection: Connection, purpose: Purpose): PeerStream {
     const adopted: PeerStream = new MuxedStream({
       stream,
-      carrier: carrierOf(connection),
-      clock: this.#parts.options.clock,
+      connection: secureConnectionOf(connection),
+      clock: this.#deps.options.clock,
       peer: connection.remotePeer.toString(),
       purpose,
       isDialled: stream.direction === 'outbound',
@@ -315,8 +327,8 @@ class NodeTransport implements Libp2pTransport {
   /** Closes the connection after its last stream. The peer does the same. */
   #ended(stream: PeerStream, connection: Connection): void {
     this.#streams.delete(stream)
-    this.#leaving.get(stream)?.()
-    this.#leaving.delete(stream)
+    this.#closing.get(stream)?.()
+    this.#closing.delete(stream)
     if (connection.streams.some(({ status }) => status === 'open')) return
     void connection.close().catch((error: unknown) => {
       connection.abort(thrownError(error))

@@ -18,7 +18,7 @@ export function messageDuplex(stream: MessageStream, clock: Clock): Duplex {
   const isFree = (): boolean =>
     stream.writeBufferLength === 0 && lowest.writeBufferLength <= duplexQueueBytesMax
   let waiting: ((error?: Error) => void) | undefined
-  const goOn = (): void => {
+  const resume = (): void => {
     if (waiting === undefined || !isFree()) return
     const done = waiting
     waiting = undefined
@@ -32,7 +32,7 @@ export function messageDuplex(stream: MessageStream, clock: Clock): Duplex {
       return
     }
     waiting = done
-    goOn()
+    resume()
   }
   const duplex = new Duplex({
     write: (chunk: Uint8Array, _encoding, done) => send(chunk, done),
@@ -41,7 +41,7 @@ export function messageDuplex(stream: MessageStream, clock: Clock): Duplex {
     final: (done) => void closed(stream, done),
   })
   // Deferred, because data sent inside the event stays queued.
-  const onIdle = (): void => clock.soon(goOn)
+  const onIdle = (): void => clock.soon(resume)
   stream.addEventListener('idle', onIdle)
   lowest.addEventListener('idle', onIdle)
   stream.addEventListener('message', ({ data }) => {

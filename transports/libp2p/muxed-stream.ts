@@ -5,7 +5,7 @@ import { thrownError } from './thrown-error.ts'
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { NodeKind, PeerId, PeerStream, Purpose, StreamListener } from '../../runtime/transport.ts'
-import type { Carrier } from './carrier.ts'
+import type { SecureConnection } from './carrier.ts'
 
 /** High-water mark of libp2p's queue. Further data is buffered here. */
 export const handedBytesMax: number = 262_144
@@ -17,7 +17,7 @@ export const closeMsMax: number = 5_000
 
 export interface MuxedInit {
   readonly stream: Stream
-  readonly carrier: Carrier
+  readonly connection: SecureConnection
   readonly clock: Clock
   readonly peer: PeerId
   readonly purpose: Purpose
@@ -36,19 +36,19 @@ export class MuxedStream implements PeerStream {
   readonly way: 'direct' | 'relayed'
   readonly address: string
   readonly #stream: Stream
-  readonly #carrier: Carrier
+  readonly #connection: SecureConnection
   readonly #clock: Clock
   readonly #ended: () => void
-  readonly #onEmptied = (): void => {
+  readonly #onDrain = (): void => {
     this.#handedBytes = this.#stream.writeBufferLength
-    this.#tellDrained()
+    this.#notifyDrained()
   }
   #waiting: Uint8Array[] = []
   #waitingBytes = 0
   /** Upper bound on the bytes passed to libp2p and not yet sent. */
   #handedBytes = 0
   #isPumpDue = false
-  #owesDrained = false
+  #needsDrain = false
   #listener: StreamListener | undefined
   #closing: Alarm | undefined
   #isPeerDone = false
@@ -57,16 +57,16 @@ export class MuxedStream implements PeerStream {
 
   constructor(init: MuxedInit) {
     this.peer = init.peer
-    this.kind = init.carrier.proven.kind
+    this.kind = init.connection.proven.kind
     this.purpose = init.purpose
     this.isDialled = init.isDialled
     this.way = init.way
     this.address = init.address
     this.#stream = init.stream
-    this.#carrier = init.carrier
+    this.#connection = init.connection
     this.#clock = init.clock
     this.#ended = () => init.ended()
-    this.#carrier.emptied.add(this.#onEmptied)
+    this.#connection.drainListeners.add(this.#onDrain)
     // Deferred: libp2p queues data sent inside the event and does not recheck its queue.
     this.#stream.addEventListener('idle', () => this.#pumpSoon())
     this.#stream.addEventListener('remoteCloseWrite', () => {
@@ -80,7 +80,7 @@ export class MuxedStream implements PeerStream {
   get queuedBytes(): number {
     if (this.#isOver) return 0
     // The connection's buffer also holds libp2p's own traffic.
-    const below = this.#stream.writeBufferLength + this.#carrier.unsentBytes
+    const below = this.#stream.writeBufferLength + this.#connection.unsentBytes
     return this.#waitingBytes + Math.min(this.#handedBytes, below)
   }
 
@@ -88,7 +88,7 @@ export class MuxedStream implements PeerStream {
     if (this.#isOver || this.#closing !== undefined || bytes.byteLength === 0) return
     this.#waiting.push(bytes)
     this.#waitingBytes += bytes.byteLength
-    this.#owesDrained = true
+    this.#needsDrain = true
     // Send large chunks immediately and batch small ones per turn.
     if (this.#waitingBytes >= pieceBytesMin) this.#pump()
     else this.#pumpSoon()
@@ -97,11 +97,11 @@ export class MuxedStream implements PeerStream {
   listen(listener: StreamListener): void {
     this.#listener = listener
     if (this.#stream.readBufferLength > 0 || !this.#isOver) {
-      this.#stream.addEventListener('message', (event) => this.#hand(event))
+      this.#stream.addEventListener('message', (event) => this.#onMessage(event))
     }
     // Buffered data is delivered in a microtask, and `closed` must follow it.
     if (this.#isOver) this.#clock.later(() => listener.closed(this.#fault))
-    else if (this.#owesDrained) this.#clock.soon(() => this.#tellDrained())
+    else if (this.#needsDrain) this.#clock.soon(() => this.#notifyDrained())
   }
 
   close(): void {
@@ -118,7 +118,7 @@ export class MuxedStream implements PeerStream {
     this.#stream.abort(why)
   }
 
-  #hand({ data }: StreamMessageEvent): void {
+  #onMessage({ data }: StreamMessageEvent): void {
     const listener = this.#listener
     if (listener === undefined) return
     if (data instanceof Uint8Array) listener.data(data)
@@ -148,7 +148,7 @@ export class MuxedStream implements PeerStream {
     }
     if (this.#closing !== undefined && this.#waiting.length === 0 && stream.writeStatus === 'writable')
       this.#end()
-    this.#tellDrained()
+    this.#notifyDrained()
   }
 
   /** Returns the next chunk, coalescing small ones. */
@@ -175,9 +175,9 @@ export class MuxedStream implements PeerStream {
     })
   }
 
-  #tellDrained(): void {
-    if (!this.#owesDrained || this.#isOver || this.#listener === undefined || this.queuedBytes > 0) return
-    this.#owesDrained = false
+  #notifyDrained(): void {
+    if (!this.#needsDrain || this.#isOver || this.#listener === undefined || this.queuedBytes > 0) return
+    this.#needsDrain = false
     this.#listener.drained()
   }
 
@@ -194,7 +194,7 @@ export class MuxedStream implements PeerStream {
     this.#closing?.cancel()
     this.#waiting = []
     this.#waitingBytes = 0
-    this.#carrier.emptied.delete(this.#onEmptied)
+    this.#connection.drainListeners.delete(this.#onDrain)
     this.#listener?.closed(this.#fault)
     this.#ended()
   }

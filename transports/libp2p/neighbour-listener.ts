@@ -2,4 +2,4 @@
 import type { PeerId } from '../../runtime/transport.ts'
 
 /** Called for every mDNS response, without deduplication or authentication. */
-export type NeighbourListener = (peer: PeerId, addresses: readonly string[]) => void
+export type DiscoveryListener = (peer: PeerId, addresses: readonly string[]) => void

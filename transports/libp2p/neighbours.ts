@@ -3,10 +3,10 @@ import { mdns } from '@libp2p/mdns'
 import { addressesMax, isDirect } from './node-address.ts'
 import type { PeerInfo } from '@libp2p/interface'
 import type { Components } from './components.ts'
-import type { NeighbourListener } from './neighbour-listener.ts'
+import type { DiscoveryListener } from './neighbour-listener.ts'
 
 /** Query interval. */
-export const neighbourMsDefault: number = 10_000
+export const mdnsIntervalMsDefault: number = 10_000
 
 /** The mdns methods used here, which its own type omits. */
 interface Discovery extends EventTarget {
@@ -14,12 +14,12 @@ interface Discovery extends EventTarget {
   stop(): Promise<void>
 }
 
-export class Neighbours {
+export class MdnsDiscovery {
   readonly #discovery: Discovery
 
   /** @param cluster the cluster id; nodes of other clusters are ignored */
-  constructor(components: Components, cluster: string, found: NeighbourListener) {
-    const make = mdns({ interval: neighbourMsDefault, serviceTag: `_${cluster}._troupe._udp.local` })
+  constructor(components: Components, cluster: string, found: DiscoveryListener) {
+    const make = mdns({ interval: mdnsIntervalMsDefault, serviceTag: `_${cluster}._troupe._udp.local` })
     this.#discovery = make(components) as unknown as Discovery
     this.#discovery.addEventListener('peer', (event) => {
       const { id, multiaddrs } = (event as CustomEvent<PeerInfo>).detail

@@ -34,10 +34,10 @@ export interface Refusal {
 /** Stores only counts. */
 export class Refusals {
   readonly #counts = new Map<RefusalReason, number>()
-  readonly #heard: ((refusal: Refusal) => void) | undefined
+  readonly #listener: ((refusal: Refusal) => void) | undefined
 
-  constructor(heard?: (refusal: Refusal) => void) {
-    this.#heard = heard
+  constructor(listener?: (refusal: Refusal) => void) {
+    this.#listener = listener
   }
 
   get counts(): ReadonlyMap<RefusalReason, number> {
@@ -46,6 +46,6 @@ export class Refusals {
 
   add(reason: RefusalReason, address: string, cause?: Error): void {
     this.#counts.set(reason, (this.#counts.get(reason) ?? 0) + 1)
-    this.#heard?.({ reason, address, cause })
+    this.#listener?.({ reason, address, cause })
   }
 }

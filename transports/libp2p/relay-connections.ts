@@ -1,5 +1,5 @@
 // Keeps relay circuits off the connections that carry Troupe streams.
-import { isOwn } from './components.ts'
+import { isTroupeConnection } from './components.ts'
 import type { Connection } from '@libp2p/interface'
 import type { Components, ConnectionManager } from './components.ts'
 
@@ -16,15 +16,15 @@ export function relayConnections({ connectionManager }: Components): ConnectionM
         first === undefined || 'getComponents' in first
           ? first?.getComponents().at(-1)?.value
           : first.toString()
-      const standing = free(connectionManager.getConnections()).find(
+      const existing = free(connectionManager.getConnections()).find(
         ({ remotePeer }) => remotePeer.toString() === id,
       )
-      return standing ?? (await connectionManager.openConnection(target, { ...options, force: true }))
+      return existing ?? (await connectionManager.openConnection(target, { ...options, force: true }))
     },
   }
   return Object.assign(Object.create(connectionManager) as ConnectionManager, view)
 }
 
 function free(connections: Connection[]): Connection[] {
-  return connections.filter((one) => one.status === 'open' && one.direct && !isOwn(one))
+  return connections.filter((one) => one.status === 'open' && one.direct && !isTroupeConnection(one))
 }

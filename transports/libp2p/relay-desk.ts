@@ -1,8 +1,8 @@
 // libp2p's relay server for cluster members, with a rate limit per peer and a buffer limit per circuit.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { circuitRelayServer } from '@libp2p/circuit-relay-v2'
-import { carrierOf } from './carrier.ts'
-import { withParts } from './components.ts'
+import { secureConnectionOf } from './carrier.ts'
+import { withOverrides } from './components.ts'
 import { relayConnections } from './relay-connections.ts'
 import { RelayQuota } from './relay-quota.ts'
 import type { Connection, Stream } from '@libp2p/interface'
@@ -21,7 +21,7 @@ export const relayedCircuitsMax: number = 1_024
 /** Buffer limit of a circuit: twice the most that a session's credit allows. */
 export const circuitBytesMax: number = 16_777_216
 
-export interface DeskInit {
+export interface RelayServerInit {
   readonly clock: Clock
   readonly refusals: Refusals
   readonly bytesPerSecond: number
@@ -32,11 +32,11 @@ interface Side {
   readonly connection: Connection
 }
 
-export function relayDesk(
+export function relayServer(
   components: Components,
-  init: DeskInit,
+  init: RelayServerInit,
 ): ReturnType<ReturnType<typeof circuitRelayServer>> {
-  const desk = new Desk(init)
+  const limiter = new CircuitLimiter(init)
   const make = circuitRelayServer({
     hopTimeout: hopMsMax,
     maxInboundHopStreams: relayedCircuitsMax,
@@ -49,9 +49,9 @@ export function relayDesk(
     },
   })
   return make(
-    withParts(components, {
-      registrar: desk.registrar(components.registrar),
-      connectionManager: desk.connections(relayConnections(components)),
+    withOverrides(components, {
+      registrar: limiter.registrar(components.registrar),
+      connectionManager: limiter.connections(relayConnections(components)),
     }),
   )
 }
@@ -62,12 +62,12 @@ type Registrar = Components['registrar']
  * libp2p pipes a circuit's two streams through an unbounded queue and offers no hook. This intercepts both as they
  * open: the inbound stream in the protocol handler, and the outbound one in that handler's async context.
  */
-class Desk {
-  readonly #init: DeskInit
+class CircuitLimiter {
+  readonly #init: RelayServerInit
   readonly #quota: RelayQuota
   readonly #first = new AsyncLocalStorage<Side>()
 
-  constructor(init: DeskInit) {
+  constructor(init: RelayServerInit) {
     this.#init = init
     this.#quota = new RelayQuota(init.clock, init.bytesPerSecond)
   }
@@ -88,11 +88,11 @@ class Desk {
 
   connections(real: ConnectionManager): ConnectionManager {
     const getConnections: ConnectionManager['getConnections'] = (peer) =>
-      real.getConnections(peer).map((connection) => this.#caught(connection))
+      real.getConnections(peer).map((connection) => this.#intercept(connection))
     return Object.assign(Object.create(real) as ConnectionManager, { getConnections })
   }
 
-  #caught(connection: Connection): Connection {
+  #intercept(connection: Connection): Connection {
     const newStream: Connection['newStream'] = async (protocols, options) => {
       const stream = await connection.newStream(protocols, options)
       const first = this.#first.getStore()
@@ -113,7 +113,7 @@ class Desk {
   }
 
   #watch({ stream, connection }: Side, to: Stream, cut: (error: Error) => void): void {
-    const carrier = carrierOf(connection)
+    const secureConnection = secureConnectionOf(connection)
     let waitingBytes = 0
     const send = to.send.bind(to)
     to.send = (data) => {
@@ -122,7 +122,7 @@ class Desk {
     }
     stream.addEventListener('message', ({ data }) => {
       waitingBytes += data.byteLength
-      this.#quota.take(carrier, data.byteLength)
+      this.#quota.take(secureConnection, data.byteLength)
       if (waitingBytes + to.writeBufferLength <= circuitBytesMax) return
       cut(new Error(`more than ${circuitBytesMax} bytes are buffered in a circuit`))
     })

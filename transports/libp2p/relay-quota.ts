@@ -1,7 +1,7 @@
 // A token bucket per peer for relayed traffic. A peer over its quota is paused; no data is dropped.
 import type { Clock } from '../../runtime/clock.ts'
 import type { PeerId } from '../../runtime/transport.ts'
-import type { Carrier } from './carrier.ts'
+import type { SecureConnection } from './carrier.ts'
 
 /** Bytes a second for each peer that sends through a relay. */
 export const relayBytesPerSecondDefault: number = 67_108_864
@@ -10,7 +10,7 @@ export const relayBurstSecondsMax: number = 1
 /** Maximum tracked peers. The least recently used is evicted. */
 export const relayPeersMax: number = 10_000
 
-interface Purse {
+interface TokenBucket {
   bytes: number
   atMs: number
 }
@@ -18,8 +18,8 @@ interface Purse {
 export class RelayQuota {
   readonly #clock: Clock
   readonly #bytesPerSecond: number
-  readonly #purses = new Map<PeerId, Purse>()
-  readonly #resting = new WeakSet<Carrier>()
+  readonly #buckets = new Map<PeerId, TokenBucket>()
+  readonly #paused = new WeakSet<SecureConnection>()
 
   constructor(clock: Clock, bytesPerSecond: number) {
     this.#clock = clock
@@ -27,36 +27,36 @@ export class RelayQuota {
   }
 
   /** Charges bytes already received, and pauses the connection until any deficit is refilled. */
-  take(carrier: Carrier, bytes: number): void {
-    const { peer } = carrier.proven
-    const purse = this.#purse(peer)
-    purse.bytes -= bytes
-    if (purse.bytes >= 0 || this.#resting.has(carrier)) return
-    this.#resting.add(carrier)
-    carrier.rest(true)
-    const waitMs = (-purse.bytes / this.#bytesPerSecond) * 1_000
+  take(secureConnection: SecureConnection, bytes: number): void {
+    const { peer } = secureConnection.proven
+    const bucket = this.#bucket(peer)
+    bucket.bytes -= bytes
+    if (bucket.bytes >= 0 || this.#paused.has(secureConnection)) return
+    this.#paused.add(secureConnection)
+    secureConnection.setPaused(true)
+    const waitMs = (-bucket.bytes / this.#bytesPerSecond) * 1_000
     this.#clock.alarm(this.#clock.now() + waitMs, () => {
-      this.#resting.delete(carrier)
-      carrier.rest(false)
+      this.#paused.delete(secureConnection)
+      secureConnection.setPaused(false)
     })
   }
 
-  #purse(peer: PeerId): Purse {
+  #bucket(peer: PeerId): TokenBucket {
     const nowMs = this.#clock.now()
     const most = this.#bytesPerSecond * relayBurstSecondsMax
-    const purse = this.#purses.get(peer) ?? { bytes: most, atMs: nowMs }
-    purse.bytes = Math.min(most, purse.bytes + ((nowMs - purse.atMs) / 1_000) * this.#bytesPerSecond)
-    purse.atMs = nowMs
+    const bucket = this.#buckets.get(peer) ?? { bytes: most, atMs: nowMs }
+    bucket.bytes = Math.min(most, bucket.bytes + ((nowMs - bucket.atMs) / 1_000) * this.#bytesPerSecond)
+    bucket.atMs = nowMs
     // Reinsert to keep the map in LRU order.
-    this.#purses.delete(peer)
-    this.#purses.set(peer, purse)
-    if (this.#purses.size > relayPeersMax) this.#forgetFirst()
-    return purse
+    this.#buckets.delete(peer)
+    this.#buckets.set(peer, bucket)
+    if (this.#buckets.size > relayPeersMax) this.#evictOldest()
+    return bucket
   }
 
-  #forgetFirst(): void {
-    for (const peer of this.#purses.keys()) {
-      this.#purses.delete(peer)
+  #evictOldest(): void {
+    for (const peer of this.#buckets.keys()) {
+      this.#buckets.delete(peer)
       return
     }
   }

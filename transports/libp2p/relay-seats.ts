@@ -7,11 +7,11 @@ import type { Random } from '../../runtime/random.ts'
 import type { PeerId } from '../../runtime/transport.ts'
 
 /** Concurrent reservations. With two, the node stays reachable when one relay fails. */
-export const relaySeatsMax: number = 2
+export const relayReservationsMax: number = 2
 /** Backoff range after a relay fails. */
 export const relayRetryMsBounds: readonly [number, number] = [500, 30_000]
 
-export interface SeatsInit {
+export interface ReservationsInit {
   readonly circuits: Transport
   readonly upgrader: Upgrader
   readonly relays: readonly Multiaddr[]
@@ -21,29 +21,29 @@ export interface SeatsInit {
   changed(): void
 }
 
-type SeatState = 'free' | 'asking' | 'held' | 'resting'
+type ReservationState = 'free' | 'asking' | 'held' | 'resting'
 
-interface Seat {
+interface Reservation {
   readonly relay: Multiaddr
   readonly listener: Listener
-  state: SeatState
+  state: ReservationState
   failures: number
   alarm: Alarm | undefined
 }
 
-export class RelaySeats {
-  readonly #init: SeatsInit
-  readonly #seats: readonly Seat[]
+export class RelayReservations {
+  readonly #init: ReservationsInit
+  readonly #reservations: readonly Reservation[]
   #isOver = false
 
-  constructor(init: SeatsInit) {
+  constructor(init: ReservationsInit) {
     this.#init = init
-    this.#seats = init.relays.map((relay) => this.#seat(relay))
+    this.#reservations = init.relays.map((relay) => this.#createReservation(relay))
   }
 
   /** This node's relayed addresses: for each relay, the configured address, then those the relay advertises. */
   get addresses(): readonly Multiaddr[] {
-    const held = this.#seats.filter(({ state }) => state === 'held')
+    const held = this.#reservations.filter(({ state }) => state === 'held')
     const found = held.flatMap(({ relay, listener }) =>
       [relay.encapsulate('/p2p-circuit')].concat(listener.getAddrs()),
     )
@@ -58,52 +58,55 @@ export class RelaySeats {
 
   close(): void {
     this.#isOver = true
-    for (const seat of this.#seats) seat.alarm?.cancel()
+    for (const reservation of this.#reservations) reservation.alarm?.cancel()
   }
 
   #fill(): Promise<void>[] {
     if (this.#isOver) return []
-    const taken = this.#seats.filter(({ state }) => state === 'held' || state === 'asking').length
-    const free = this.#seats.filter(({ state }) => state === 'free')
-    return free.slice(0, Math.max(0, relaySeatsMax - taken)).map(async (seat) => await this.#ask(seat))
+    const taken = this.#reservations.filter(({ state }) => state === 'held' || state === 'asking').length
+    const free = this.#reservations.filter(({ state }) => state === 'free')
+    return free
+      .slice(0, Math.max(0, relayReservationsMax - taken))
+      .map(async (reservation) => await this.#reserve(reservation))
   }
 
-  async #ask(seat: Seat): Promise<void> {
-    seat.state = 'asking'
+  async #reserve(reservation: Reservation): Promise<void> {
+    reservation.state = 'asking'
     try {
-      await seat.listener.listen(seat.relay.encapsulate('/p2p-circuit'))
-      seat.state = 'held'
-      seat.failures = 0
+      await reservation.listener.listen(reservation.relay.encapsulate('/p2p-circuit'))
+      reservation.state = 'held'
+      reservation.failures = 0
       this.#init.changed()
     } catch {
-      this.#rest(seat)
+      this.#backOff(reservation)
     }
     await Promise.all(this.#fill())
   }
 
-  #rest(seat: Seat): void {
+  #backOff(reservation: Reservation): void {
     const { clock, random } = this.#init
     const [least, most] = relayRetryMsBounds
-    seat.failures++
-    seat.state = 'resting'
-    const waitMs = Math.min(most, least * 2 ** Math.min(seat.failures - 1, 16)) * (0.5 + random.next() / 2)
-    seat.alarm = clock.alarm(clock.now() + waitMs, () => {
-      seat.state = 'free'
+    reservation.failures++
+    reservation.state = 'resting'
+    const waitMs =
+      Math.min(most, least * 2 ** Math.min(reservation.failures - 1, 16)) * (0.5 + random.next() / 2)
+    reservation.alarm = clock.alarm(clock.now() + waitMs, () => {
+      reservation.state = 'free'
       void Promise.all(this.#fill())
     })
   }
 
-  #seat(relay: Multiaddr): Seat {
+  #createReservation(relay: Multiaddr): Reservation {
     const { circuits, upgrader } = this.#init
     const listener = circuits.createListener({ upgrader })
-    const seat: Seat = { relay, listener, state: 'free', failures: 0, alarm: undefined }
+    const reservation: Reservation = { relay, listener, state: 'free', failures: 0, alarm: undefined }
     // The event fires both when a reservation is made and when it is lost.
     listener.addEventListener('listening', () => {
-      if (seat.state !== 'held' || this.#isOver || listener.getAddrs().length > 0) return
-      this.#rest(seat)
+      if (reservation.state !== 'held' || this.#isOver || listener.getAddrs().length > 0) return
+      this.#backOff(reservation)
       this.#init.changed()
       void Promise.all(this.#fill())
     })
-    return seat
+    return reservation
   }
 }

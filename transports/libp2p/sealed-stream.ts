@@ -1,35 +1,35 @@
 // Exposes a TLS socket that runs over a libp2p stream as a libp2p stream again.
 import { AbstractMessageStream } from '@libp2p/utils'
-import { asCarrier } from './carrier.ts'
+import { registerSecureConnection } from './carrier.ts'
 import { thrownError } from './thrown-error.ts'
 import { WindowUpdates } from './window-updates.ts'
 import type { TLSSocket } from 'node:tls'
 import type { MessageStream } from '@libp2p/interface'
 import type { SendResult } from '@libp2p/utils'
 import type { Clock } from '../../runtime/clock.ts'
-import type { Carrier } from './carrier.ts'
-import type { ProvenPeer } from './identity/verify-peer.ts'
+import type { SecureConnection } from './carrier.ts'
+import type { VerifiedPeer } from './identity/verify-peer.ts'
 
-export interface SealedInit {
+export interface TlsStreamInit {
   /** The stream underneath TLS. */
   readonly stream: MessageStream
   readonly socket: TLSSocket
-  readonly proven: ProvenPeer
+  readonly proven: VerifiedPeer
   readonly clock: Clock
 }
 
 /** libp2p requires the base class. The constraints documented in tls-connection.ts apply here too. */
-export class SealedStream extends AbstractMessageStream implements Carrier {
-  readonly proven: ProvenPeer
-  readonly emptied: Set<() => void> = new Set()
+export class TlsStream extends AbstractMessageStream implements SecureConnection {
+  readonly proven: VerifiedPeer
+  readonly drainListeners: Set<() => void> = new Set()
   readonly #stream: MessageStream
   readonly #socket: TLSSocket
   readonly #clock: Clock
   readonly #updates = new WindowUpdates()
   readonly #uncork = (): void => this.#socket.uncork()
-  readonly #written = (): void => this.#tell()
+  readonly #written = (): void => this.#notifyDrained()
 
-  constructor({ stream, socket, proven, clock }: SealedInit) {
+  constructor({ stream, socket, proven, clock }: TlsStreamInit) {
     super({
       log: stream.log,
       inactivityTimeout: stream.inactivityTimeout,
@@ -50,15 +50,15 @@ export class SealedStream extends AbstractMessageStream implements Carrier {
       else if (local === true) this.abort(error)
       else this.onRemoteReset()
     })
-    asCarrier(this)
+    registerSecureConnection(this)
   }
 
   get unsentBytes(): number {
     return this.#socket.destroyed ? 0 : this.writeBufferLength + this.#socket.writableLength
   }
 
-  rest(isResting: boolean): void {
-    if (isResting) this.#socket.pause()
+  setPaused(isPaused: boolean): void {
+    if (isPaused) this.#socket.pause()
     else this.#socket.resume()
   }
 
@@ -106,8 +106,8 @@ export class SealedStream extends AbstractMessageStream implements Carrier {
     }
   }
 
-  #tell(): void {
-    if (this.#socket.writableLength > 0 || this.emptied.size === 0) return
-    for (const listener of this.emptied) listener()
+  #notifyDrained(): void {
+    if (this.#socket.writableLength > 0 || this.drainListeners.size === 0) return
+    for (const listener of this.drainListeners) listener()
   }
 }

@@ -4,7 +4,7 @@ import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
 import { invariant } from '../../runtime/invariant.ts'
 import { circuitTransport } from './circuit-transport.ts'
-import { relayDesk } from './relay-desk.ts'
+import { relayServer } from './relay-desk.ts'
 import { tlsEncrypter } from './tls-encrypter.ts'
 import { tlsTransport } from './tls-transport.ts'
 import type { Libp2p, Logger, StreamMuxerFactory, Transport } from '@libp2p/interface'
@@ -79,7 +79,8 @@ export async function makeStack(init: StackInit): Promise<Stack> {
       ...(relayBytesPerSecond === undefined
         ? {}
         : {
-            relay: (inner: Components) => relayDesk(inner, { ...init, bytesPerSecond: relayBytesPerSecond }),
+            relay: (inner: Components) =>
+              relayServer(inner, { ...init, bytesPerSecond: relayBytesPerSecond }),
           }),
     },
   })

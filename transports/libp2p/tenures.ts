@@ -1,10 +1,10 @@
 // Closes a connection when the peer's certificate expires or is revoked.
 import type { Alarm, Clock } from '../../runtime/clock.ts'
-import type { Carrier } from './carrier.ts'
+import type { SecureConnection } from './carrier.ts'
 import type { Refusals } from './refusals.ts'
 import type { SecureContexts } from './secure-contexts.ts'
 
-export interface Tenant extends Carrier {
+export interface TrackedConnection extends SecureConnection {
   abort(why: Error): void
   addEventListener(type: 'close', listener: () => void): void
 }
@@ -13,39 +13,39 @@ export interface Tenant extends Carrier {
  * A backstop: owners normally replace a connection before expiry. A CA rotation alone closes nothing; connections
  * verified under the old CA stay open until their certificates expire.
  */
-export class Tenures {
+export class ConnectionExpiry {
   readonly #contexts: SecureContexts
   readonly #clock: Clock
   readonly #refusals: Refusals
-  readonly #tenants = new Map<Tenant, Alarm>()
+  readonly #connections = new Map<TrackedConnection, Alarm>()
 
   constructor(contexts: SecureContexts, clock: Clock, refusals: Refusals) {
     this.#contexts = contexts
     this.#clock = clock
     this.#refusals = refusals
-    contexts.watch(() => this.#look())
+    contexts.watch(() => this.#dropRevoked())
   }
 
-  begin(tenant: Tenant): void {
-    const leftMs = tenant.proven.endsMs - this.#clock.wall()
-    const end = (): void => this.#drop(tenant, "the peer's certificate has expired")
-    this.#tenants.set(tenant, this.#clock.alarm(this.#clock.now() + leftMs, end))
-    tenant.addEventListener('close', () => {
-      this.#tenants.get(tenant)?.cancel()
-      this.#tenants.delete(tenant)
+  track(connection: TrackedConnection): void {
+    const leftMs = connection.proven.endsMs - this.#clock.wall()
+    const end = (): void => this.#drop(connection, "the peer's certificate has expired")
+    this.#connections.set(connection, this.#clock.alarm(this.#clock.now() + leftMs, end))
+    connection.addEventListener('close', () => {
+      this.#connections.get(connection)?.cancel()
+      this.#connections.delete(connection)
     })
   }
 
-  #look(): void {
-    for (const tenant of this.#tenants.keys()) {
-      const { peer, serial } = tenant.proven
-      if (!this.#contexts.admits(peer, serial)) this.#drop(tenant, 'the peer is no longer admitted')
+  #dropRevoked(): void {
+    for (const connection of this.#connections.keys()) {
+      const { peer, serial } = connection.proven
+      if (!this.#contexts.admits(peer, serial)) this.#drop(connection, 'the peer is no longer admitted')
     }
   }
 
-  #drop(tenant: Tenant, reason: string): void {
+  #drop(connection: TrackedConnection, reason: string): void {
     const why = new Error(reason)
-    this.#refusals.add('certificate-dropped', tenant.proven.peer, why)
-    tenant.abort(why)
+    this.#refusals.add('certificate-dropped', connection.proven.peer, why)
+    connection.abort(why)
   }
 }

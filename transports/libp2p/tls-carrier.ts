@@ -1,30 +1,30 @@
 // Adapts a TLS socket to a libp2p connection that accepts whole writes and reports when they are flushed.
 import { AbstractMultiaddrConnection } from '@libp2p/utils'
-import { asCarrier } from './carrier.ts'
+import { registerSecureConnection } from './carrier.ts'
 import { WindowUpdates } from './window-updates.ts'
 import type { TLSSocket } from 'node:tls'
 import type { AbstractMultiaddrConnectionInit, SendResult } from '@libp2p/utils'
 import type { Clock } from '../../runtime/clock.ts'
-import type { Carrier } from './carrier.ts'
-import type { ProvenPeer } from './identity/verify-peer.ts'
+import type { SecureConnection } from './carrier.ts'
+import type { VerifiedPeer } from './identity/verify-peer.ts'
 
-export interface TlsCarrierInit extends AbstractMultiaddrConnectionInit {
+export interface TlsConnectionInit extends AbstractMultiaddrConnectionInit {
   readonly socket: TLSSocket
-  readonly proven: ProvenPeer
+  readonly proven: VerifiedPeer
   readonly clock: Clock
 }
 
 /** libp2p requires the base class. */
-export class TlsCarrier extends AbstractMultiaddrConnection implements Carrier {
-  readonly proven: ProvenPeer
-  readonly emptied: Set<() => void> = new Set()
+export class TlsConnection extends AbstractMultiaddrConnection implements SecureConnection {
+  readonly proven: VerifiedPeer
+  readonly drainListeners: Set<() => void> = new Set()
   readonly #socket: TLSSocket
   readonly #clock: Clock
   readonly #updates = new WindowUpdates()
   readonly #uncork = (): void => this.#socket.uncork()
-  readonly #written = (): void => this.#tell()
+  readonly #written = (): void => this.#notifyDrained()
 
-  constructor(init: TlsCarrierInit) {
+  constructor(init: TlsConnectionInit) {
     super(init)
     const { socket } = init
     this.proven = init.proven
@@ -37,15 +37,15 @@ export class TlsCarrier extends AbstractMultiaddrConnection implements Carrier {
     socket.on('drain', () => this.safeDispatchEvent('drain'))
     socket.once('end', () => this.onTransportClosed())
     socket.once('close', () => this.onTransportClosed())
-    asCarrier(this)
+    registerSecureConnection(this)
   }
 
   get unsentBytes(): number {
     return this.#socket.destroyed ? 0 : this.writeBufferLength + this.#socket.writableLength
   }
 
-  rest(isResting: boolean): void {
-    if (isResting) this.#socket.pause()
+  setPaused(isPaused: boolean): void {
+    if (isPaused) this.#socket.pause()
     else this.#socket.resume()
   }
 
@@ -87,8 +87,8 @@ export class TlsCarrier extends AbstractMultiaddrConnection implements Carrier {
     this.#socket.resume()
   }
 
-  #tell(): void {
-    if (this.#socket.writableLength > 0 || this.emptied.size === 0) return
-    for (const listener of this.emptied) listener()
+  #notifyDrained(): void {
+    if (this.#socket.writableLength > 0 || this.drainListeners.size === 0) return
+    for (const listener of this.drainListeners) listener()
   }
 }

@@ -3,34 +3,34 @@ import { createServer } from 'node:tls'
 import { joinProtocol, joinServerName, peerProtocol } from './identity/tls-options.ts'
 import { verifyPeer } from './identity/verify-peer.ts'
 import { keepAliveMsDefault } from './tls-handshake.ts'
-import { giveVerdict } from './verdict.ts'
+import { sendHandshakeStatus } from './verdict.ts'
 import type { Socket } from 'node:net'
 import type { Server, TLSSocket } from 'node:tls'
 import type { HostPort } from './node-address.ts'
 import type { Refusals } from './refusals.ts'
 import type { SecureContexts } from './secure-contexts.ts'
-import type { ProvenPeer } from './identity/verify-peer.ts'
+import type { VerifiedPeer } from './identity/verify-peer.ts'
 
 /** Maximum concurrent handshakes. */
 export const handshakesMax: number = 1_024
 /** Nodes behind one NAT share this limit. */
 export const handshakesPerAddressMax: number = 256
 /** Connections per listener, authenticated or not. */
-export const doorConnectionsMax: number = 10_000
+export const listenerConnectionsMax: number = 10_000
 /** Connections that wait for the process to accept them. */
 export const backlogMax: number = 511
 
-export interface DoorInit {
+export interface TlsListenerInit {
   readonly contexts: SecureContexts
   readonly refusals: Refusals
   /** Accepts a joining node, or returns false if full. Undefined if joining is disabled. */
   readonly receive: ((socket: TLSSocket, address: string) => boolean) | undefined
   /** Accepts a member and calls `welcome`, or returns false if full. */
-  admit(socket: TLSSocket, proven: ProvenPeer, welcome: () => void): boolean
+  admit(socket: TLSSocket, proven: VerifiedPeer, welcome: () => void): boolean
 }
 
-export class TlsDoor {
-  readonly #init: DoorInit
+export class TlsListener {
+  readonly #init: TlsListenerInit
   readonly #server: Server
   readonly #sockets = new Set<Socket>()
   /** The remote address of each pending handshake, keyed by address and port. */
@@ -39,7 +39,7 @@ export class TlsDoor {
   readonly #handshakes = new Map<string, number>()
   readonly #stopWatching: () => void
 
-  constructor(init: DoorInit) {
+  constructor(init: TlsListenerInit) {
     this.#init = init
     const { contexts } = init
     const takesJoiners = init.receive !== undefined
@@ -51,7 +51,7 @@ export class TlsDoor {
       keepAlive: true,
       keepAliveInitialDelay: keepAliveMsDefault,
     })
-    this.#server.maxConnections = doorConnectionsMax
+    this.#server.maxConnections = listenerConnectionsMax
     const renew = (): void => {
       this.#server.setSecureContext(contexts.server({ takesJoiners }))
       if (takesJoiners) this.#server.addContext(joinServerName, contexts.forJoiners())
@@ -59,12 +59,13 @@ export class TlsDoor {
     if (takesJoiners) renew()
     this.#stopWatching = contexts.watch(renew)
     // Run the TLS server's own listener after the limit check, so that rejected connections cost no TLS work.
-    const shakers = this.#server.listeners('connection')
+    const tlsHandlers = this.#server.listeners('connection')
     this.#server.removeAllListeners('connection')
     this.#server.on('connection', (socket: Socket) => {
-      if (this.#begin(socket)) for (const shake of shakers) shake.call(this.#server, socket)
+      if (this.#beginHandshake(socket))
+        for (const handshake of tlsHandlers) handshake.call(this.#server, socket)
     })
-    this.#server.on('secureConnection', (socket) => this.#judge(socket))
+    this.#server.on('secureConnection', (socket) => this.#onSecureConnection(socket))
     this.#server.on('tlsClientError', (error, socket) => {
       init.refusals.add('handshake-failed', socket.remoteAddress ?? 'unknown', error)
       socket.destroy()
@@ -96,7 +97,7 @@ export class TlsDoor {
   }
 
   /** Checks the handshake limits before any byte is read. */
-  #begin(socket: Socket): boolean {
+  #beginHandshake(socket: Socket): boolean {
     const address = socket.remoteAddress ?? 'unknown'
     const count = this.#handshakes.get(address) ?? 0
     if (this.#pending.size >= handshakesMax || count >= handshakesPerAddressMax) {
@@ -109,14 +110,14 @@ export class TlsDoor {
     this.#pending.set(key, address)
     this.#sockets.add(socket)
     socket.once('close', () => {
-      this.#settle(key)
+      this.#endHandshake(key)
       this.#sockets.delete(socket)
     })
     return true
   }
 
   /** Releases the slot of a completed or failed handshake. */
-  #settle(key: string): void {
+  #endHandshake(key: string): void {
     const address = this.#pending.get(key)
     if (address === undefined) return
     this.#pending.delete(key)
@@ -125,9 +126,9 @@ export class TlsDoor {
     else this.#handshakes.set(address, count)
   }
 
-  #judge(socket: TLSSocket): void {
+  #onSecureConnection(socket: TLSSocket): void {
     const address = socket.remoteAddress ?? 'unknown'
-    this.#settle(`${address} ${socket.remotePort}`)
+    this.#endHandshake(`${address} ${socket.remotePort}`)
     this.#sockets.add(socket)
     socket.once('close', () => this.#sockets.delete(socket))
     socket.on('error', ignored)
@@ -149,12 +150,12 @@ export class TlsDoor {
     const { contexts, refusals } = this.#init
     try {
       const proven = verifyPeer(socket, contexts.check(undefined))
-      if (this.#init.admit(socket, proven, () => giveVerdict(socket, 'welcome'))) return
+      if (this.#init.admit(socket, proven, () => sendHandshakeStatus(socket, 'welcome'))) return
       refusals.add('peer-connections-full', address)
-      giveVerdict(socket, 'full')
+      sendHandshakeStatus(socket, 'full')
     } catch (error) {
       refusals.add('peer-refused', address, error instanceof Error ? error : undefined)
-      giveVerdict(socket, 'refused')
+      sendHandshakeStatus(socket, 'refused')
     }
   }
 }

@@ -4,8 +4,8 @@ import { serviceCapabilities } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { verifyPeer } from './identity/verify-peer.ts'
 import { messageDuplex } from './message-duplex.ts'
-import { SealedStream } from './sealed-stream.ts'
-import { awaitVerdict, giveVerdict } from './verdict.ts'
+import { TlsStream } from './sealed-stream.ts'
+import { awaitHandshakeStatus, sendHandshakeStatus } from './verdict.ts'
 import { thrownError } from './thrown-error.ts'
 import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
@@ -18,12 +18,12 @@ import type {
 } from '@libp2p/interface'
 import type { Clock } from '../../runtime/clock.ts'
 import type { SecureContexts } from './secure-contexts.ts'
-import type { Tenures } from './tenures.ts'
+import type { ConnectionExpiry } from './tenures.ts'
 
 export interface EncrypterInit {
   readonly contexts: SecureContexts
   readonly clock: Clock
-  readonly tenures: Tenures
+  readonly expiry: ConnectionExpiry
   /** Both sides use the same muxer, so it is not negotiated. */
   readonly muxer: StreamMuxerFactory
 }
@@ -52,10 +52,10 @@ class TlsEncrypter implements ConnectionEncrypter {
       const socket = await this.#serve(below)
       try {
         const proven = verifyPeer(socket, this.#init.contexts.check(options?.remotePeer?.toString()))
-        giveVerdict(socket, 'welcome')
+        sendHandshakeStatus(socket, 'welcome')
         return { socket, proven }
       } catch (error) {
-        giveVerdict(socket, 'refused')
+        sendHandshakeStatus(socket, 'refused')
         // Aborting now would discard the queued status byte.
         if (!socket.destroyed) await new Promise((resolve) => socket.once('close', resolve))
         throw error
@@ -69,7 +69,7 @@ class TlsEncrypter implements ConnectionEncrypter {
       const socket = connect({ ...contexts.client(), socket: below })
       await secured(socket, 'secureConnect')
       const proven = verifyPeer(socket, contexts.check(options?.remotePeer?.toString()))
-      await awaitVerdict(socket, signal)
+      await awaitHandshakeStatus(socket, signal)
       return { socket, proven }
     })
   }
@@ -77,10 +77,10 @@ class TlsEncrypter implements ConnectionEncrypter {
   async #secure(
     stream: MessageStream,
     options: SecureConnectionOptions | undefined,
-    shake: (
+    handshake: (
       below: Duplex,
       signal: AbortSignal,
-    ) => Promise<Pick<SealedStream, 'proven'> & { readonly socket: TLSSocket }>,
+    ) => Promise<Pick<TlsStream, 'proven'> & { readonly socket: TLSSocket }>,
   ): Promise<SecuredConnection> {
     const below = messageDuplex(stream, this.#init.clock)
     below.on('error', ignored)
@@ -88,10 +88,10 @@ class TlsEncrypter implements ConnectionEncrypter {
     const onAbort = (): void => void below.destroy(signal.reason as Error)
     signal.addEventListener('abort', onAbort, { once: true })
     try {
-      const { socket, proven } = await shake(below, signal)
-      const { clock, muxer, tenures } = this.#init
-      const connection = new SealedStream({ stream, socket, proven, clock })
-      tenures.begin(connection)
+      const { socket, proven } = await handshake(below, signal)
+      const { clock, muxer, expiry } = this.#init
+      const connection = new TlsStream({ stream, socket, proven, clock })
+      expiry.track(connection)
       return { connection, remotePeer: peerIdFromString(proven.peer), streamMuxer: muxer }
     } catch (error) {
       stream.abort(thrownError(error))

@@ -4,10 +4,10 @@ import { handshakeFault } from './identity/handshake-fault.ts'
 import { isRefusal } from './dial-failure.ts'
 import { joinClientOptions } from './identity/tls-options.ts'
 import { verifyPeer } from './identity/verify-peer.ts'
-import { awaitVerdict } from './verdict.ts'
+import { awaitHandshakeStatus } from './verdict.ts'
 import type { ConnectionOptions, TLSSocket } from 'node:tls'
 import type { PeerId } from '../../runtime/transport.ts'
-import type { ProvenPeer } from './identity/verify-peer.ts'
+import type { VerifiedPeer } from './identity/verify-peer.ts'
 import type { HostPort } from './node-address.ts'
 import type { SecureContexts } from './secure-contexts.ts'
 
@@ -21,9 +21,9 @@ export interface HandshakeOptions {
   readonly signal: AbortSignal
 }
 
-export interface Proven {
+export interface VerifiedSocket {
   readonly socket: TLSSocket
-  readonly proven: ProvenPeer
+  readonly proven: VerifiedPeer
 }
 
 /**
@@ -33,11 +33,11 @@ export interface Proven {
 export async function dialTls(
   at: HostPort,
   { contexts, expected, signal }: HandshakeOptions,
-): Promise<Proven> {
+): Promise<VerifiedSocket> {
   const socket = await secured({ ...at, ...contexts.client() }, signal)
   try {
     const proven = verifyPeer(socket, contexts.check(expected))
-    await awaitVerdict(socket, signal)
+    await awaitHandshakeStatus(socket, signal)
     return { socket, proven }
   } catch (error) {
     socket.destroy()
@@ -46,7 +46,7 @@ export async function dialTls(
 }
 
 /** Connects without a certificate. The caller must verify the server before sending anything. */
-export async function dialFoyer(at: HostPort, signal: AbortSignal): Promise<TLSSocket> {
+export async function dialJoinEndpoint(at: HostPort, signal: AbortSignal): Promise<TLSSocket> {
   return await secured({ ...at, ...joinClientOptions() }, signal)
 }
 

@@ -5,8 +5,8 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { ipPortToMultiaddr } from '@libp2p/utils'
 import { multiaddr } from '@multiformats/multiaddr'
 import { hostPort, isDirect, peerOf } from './node-address.ts'
-import { TlsCarrier } from './tls-carrier.ts'
-import { TlsDoor } from './tls-door.ts'
+import { TlsConnection } from './tls-carrier.ts'
+import { TlsListener } from './tls-door.ts'
 import { dialTls } from './tls-handshake.ts'
 import { thrownError } from './thrown-error.ts'
 import type { TLSSocket } from 'node:tls'
@@ -26,11 +26,11 @@ import type {
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Clock } from '../../runtime/clock.ts'
 import type { PeerId } from '../../runtime/transport.ts'
-import type { ProvenPeer } from './identity/verify-peer.ts'
-import type { Foyer } from './foyer.ts'
+import type { VerifiedPeer } from './identity/verify-peer.ts'
+import type { JoinEndpoint } from './foyer.ts'
 import type { Refusals } from './refusals.ts'
 import type { SecureContexts } from './secure-contexts.ts'
-import type { Tenures } from './tenures.ts'
+import type { ConnectionExpiry } from './tenures.ts'
 
 /** Inbound connections per peer. Covers `main`, `bulk` and relaying, plus a replacement for each. */
 export const peerConnectionsMax: number = 16
@@ -40,9 +40,9 @@ export interface TlsTransportInit {
   readonly clock: Clock
   readonly muxer: StreamMuxerFactory
   readonly refusals: Refusals
-  readonly tenures: Tenures
+  readonly expiry: ConnectionExpiry
   /** Undefined if joining is disabled. */
-  readonly foyer: Foyer | undefined
+  readonly joinEndpoint: JoinEndpoint | undefined
   readonly log: Logger
 }
 
@@ -80,20 +80,20 @@ class TlsTransport implements Transport {
       expected: peerOf(address),
       signal,
     })
-    const carrier = this.#carrier({ socket, proven, address, direction: 'outbound' })
+    const secureConnection = this.#createConnection({ socket, proven, address, direction: 'outbound' })
     try {
-      return await upgrader.upgradeOutbound(carrier, { ...this.#upgrade(proven), signal })
+      return await upgrader.upgradeOutbound(secureConnection, { ...this.#upgrade(proven), signal })
     } catch (error) {
-      carrier.abort(thrownError(error))
+      secureConnection.abort(thrownError(error))
       throw error
     }
   }
 
   createListener({ upgrader }: CreateListenerOptions): Listener {
-    return new TlsListener(this.init, (guest) => this.#admit(guest, upgrader))
+    return new Libp2pListener(this.init, (inbound) => this.#admit(inbound, upgrader))
   }
 
-  #admit({ socket, proven, welcome, signal }: Admission, upgrader: Upgrader): boolean {
+  #admit({ socket, proven, welcome, signal }: InboundSocket, upgrader: Upgrader): boolean {
     const { peer } = proven
     const count = this.#inbound.get(peer) ?? 0
     if (count >= peerConnectionsMax) return false
@@ -105,22 +105,26 @@ class TlsTransport implements Transport {
     })
     welcome()
     const address = ipPortToMultiaddr(socket.remoteAddress ?? '0.0.0.0', socket.remotePort ?? 0)
-    const carrier = this.#carrier({ socket, proven, address, direction: 'inbound' })
-    void this.#upgradeInbound(carrier, upgrader, signal)
+    const secureConnection = this.#createConnection({ socket, proven, address, direction: 'inbound' })
+    void this.#upgradeInbound(secureConnection, upgrader, signal)
     return true
   }
 
-  async #upgradeInbound(carrier: TlsCarrier, upgrader: Upgrader, signal: AbortSignal): Promise<void> {
+  async #upgradeInbound(
+    secureConnection: TlsConnection,
+    upgrader: Upgrader,
+    signal: AbortSignal,
+  ): Promise<void> {
     try {
-      await upgrader.upgradeInbound(carrier, { ...this.#upgrade(carrier.proven), signal })
+      await upgrader.upgradeInbound(secureConnection, { ...this.#upgrade(secureConnection.proven), signal })
     } catch (error) {
       const why = thrownError(error)
-      this.init.refusals.add('upgrade-failed', carrier.remoteAddr.toString(), why)
-      carrier.abort(why)
+      this.init.refusals.add('upgrade-failed', secureConnection.remoteAddr.toString(), why)
+      secureConnection.abort(why)
     }
   }
 
-  #upgrade({ peer }: ProvenPeer): Omit<UpgraderWithoutEncryptionOptions, 'signal'> {
+  #upgrade({ peer }: VerifiedPeer): Omit<UpgraderWithoutEncryptionOptions, 'signal'> {
     return {
       skipEncryption: true,
       skipProtection: true,
@@ -129,9 +133,9 @@ class TlsTransport implements Transport {
     }
   }
 
-  #carrier({ socket, proven, address, direction }: CarrierInit): TlsCarrier {
-    const { clock, log, tenures } = this.init
-    const carrier = new TlsCarrier({
+  #createConnection({ socket, proven, address, direction }: ConnectionInit): TlsConnection {
+    const { clock, log, expiry } = this.init
+    const secureConnection = new TlsConnection({
       socket,
       proven,
       clock,
@@ -139,60 +143,63 @@ class TlsTransport implements Transport {
       direction,
       log: log.newScope(direction),
     })
-    tenures.begin(carrier)
-    return carrier
+    expiry.track(secureConnection)
+    return secureConnection
   }
 }
 
-interface Admission {
+interface InboundSocket {
   readonly socket: TLSSocket
-  readonly proven: ProvenPeer
+  readonly proven: VerifiedPeer
   /** Aborts the upgrade when the listener closes. */
   readonly signal: AbortSignal
   welcome(): void
 }
 
-interface CarrierInit {
+interface ConnectionInit {
   readonly socket: TLSSocket
-  readonly proven: ProvenPeer
+  readonly proven: VerifiedPeer
   readonly address: Multiaddr
   readonly direction: MultiaddrConnection['direction']
 }
 
 /** libp2p requires the base class. */
-class TlsListener extends TypedEventEmitter<ListenerEvents> implements Listener {
-  readonly #door: TlsDoor
+class Libp2pListener extends TypedEventEmitter<ListenerEvents> implements Listener {
+  readonly #listener: TlsListener
   readonly #stop = new AbortController()
   #address: Multiaddr | undefined
 
-  constructor({ contexts, refusals, foyer }: TlsTransportInit, admit: (admission: Admission) => boolean) {
+  constructor(
+    { contexts, refusals, joinEndpoint }: TlsTransportInit,
+    admit: (admission: InboundSocket) => boolean,
+  ) {
     super()
     const { signal } = this.#stop
-    this.#door = new TlsDoor({
+    this.#listener = new TlsListener({
       contexts,
       refusals,
-      receive: foyer === undefined ? undefined : (socket, from) => foyer.receive(socket, from),
+      receive: joinEndpoint === undefined ? undefined : (socket, from) => joinEndpoint.receive(socket, from),
       admit: (socket, proven, welcome) => admit({ socket, proven, welcome, signal }),
     })
   }
 
   async listen(address: Multiaddr): Promise<void> {
     this.#address = address
-    await this.#door.listen(hostPort(address))
+    await this.#listener.listen(hostPort(address))
     this.safeDispatchEvent('listening')
   }
 
   getAddrs(): Multiaddr[] {
-    return this.#address === undefined || this.#door.port === 0
+    return this.#address === undefined || this.#listener.port === 0
       ? []
-      : ownAddresses(hostPort(this.#address).host, this.#door.port)
+      : ownAddresses(hostPort(this.#address).host, this.#listener.port)
   }
 
   updateAnnounceAddrs(): void {}
 
   async close(): Promise<void> {
     this.#stop.abort(new Error('the listener is closing'))
-    await this.#door.close()
+    await this.#listener.close()
     this.safeDispatchEvent('close')
   }
 }

@@ -4,13 +4,13 @@ import { Fault } from '../../runtime/fault.ts'
 import type { TLSSocket } from 'node:tls'
 
 /** Also sent to unauthenticated clients, so it must reveal nothing sensitive. */
-export type Verdict = 'welcome' | 'refused' | 'full'
+export type HandshakeStatus = 'welcome' | 'refused' | 'full'
 
-const bytes: Readonly<Record<Verdict, number>> = { welcome: 1, refused: 2, full: 3 }
+const bytes: Readonly<Record<HandshakeStatus, number>> = { welcome: 1, refused: 2, full: 3 }
 
-export function giveVerdict(socket: TLSSocket, verdict: Verdict): void {
-  const byte = Uint8Array.of(bytes[verdict])
-  if (verdict === 'welcome') {
+export function sendHandshakeStatus(socket: TLSSocket, status: HandshakeStatus): void {
+  const byte = Uint8Array.of(bytes[status])
+  if (status === 'welcome') {
     socket.write(byte)
     return
   }
@@ -22,7 +22,7 @@ export function giveVerdict(socket: TLSSocket, verdict: Verdict): void {
  * Waits for the server's status byte.
  * @throws {Fault} `peer-refused`
  */
-export async function awaitVerdict(socket: TLSSocket, signal: AbortSignal): Promise<void> {
+export async function awaitHandshakeStatus(socket: TLSSocket, signal: AbortSignal): Promise<void> {
   const byte = await firstByte(socket, signal)
   if (byte === bytes.welcome) return
   const how =

@@ -1,15 +1,15 @@
 // Answers: what those are told whose marker has come to its root, or to the border in front of it, or to nobody.
-import type { Far } from '../../runtime/far.ts'
-import type { Links } from './links.ts'
+import type { RemoteAddress } from '../../runtime/far.ts'
+import type { LinkRegistry } from './links.ts'
 import type { LocalRoots } from './local-roots.ts'
-import type { RoadMap } from './road-map.ts'
+import type { RouteCache } from './road-map.ts'
 import type { Home } from './record.ts'
 
 /** What is known in the runtime that answers. */
-export interface AnswerParts {
+export interface AnswerDeps {
   readonly local: Pick<LocalRoots, 'epochOf'>
-  readonly map: RoadMap
-  readonly links: Links
+  readonly map: RouteCache
+  readonly links: LinkRegistry
   /** One of its own has come. */
   flushed(id: number, home: Home | undefined): void
 }
@@ -22,24 +22,24 @@ interface Marker {
 
 export class Answers {
   readonly #thread: number
-  readonly #parts: AnswerParts
+  readonly #deps: AnswerDeps
 
   /** @param thread this runtime's own number */
-  constructor(thread: number, parts: AnswerParts) {
+  constructor(thread: number, deps: AnswerDeps) {
     this.#thread = thread
-    this.#parts = parts
+    this.#deps = deps
   }
 
   /** Whether this runtime stands on the border between those that ask and the root: then it may answer in the root's place. */
-  isFor(from: number, to: Far): boolean {
-    return this.#parts.map.to(to)?.isAcross(from, this.#thread) === true
+  isFor(from: number, to: RemoteAddress): boolean {
+    return this.#deps.map.to(to)?.crossesBoundary(from, this.#thread) === true
   }
 
   /** What was sent before the marker has arrived, and whoever sent it may send here. */
-  here(top: string, marker: Marker): void {
-    const { local, map } = this.#parts
-    const epoch = local.epochOf(top) ?? map.get(top)?.home.epoch ?? 0
-    this.#give(marker, { top, thread: this.#thread, epoch })
+  here(rootPath: string, marker: Marker): void {
+    const { local, map } = this.#deps
+    const epoch = local.epochOf(rootPath) ?? map.get(rootPath)?.home.epoch ?? 0
+    this.#give(marker, { top: rootPath, thread: this.#thread, epoch })
   }
 
   /** Nobody has the name: whoever waits for that looks for the way anew. */
@@ -48,7 +48,7 @@ export class Answers {
   }
 
   #give({ id, replyTo }: Marker, home?: Home): void {
-    if (replyTo === this.#thread) this.#parts.flushed(id, home)
-    else this.#parts.links.when(replyTo, (link) => link?.flushed(id, home ?? null))
+    if (replyTo === this.#thread) this.#deps.flushed(id, home)
+    else this.#deps.links.when(replyTo, (link) => link?.flushed(id, home ?? null))
   }
 }

@@ -1,28 +1,28 @@
 // Routes replies to the local or remote caller that awaits them.
 import { Ask } from '../../runtime/ask.ts'
-import { FarOrigin } from './far-origin.ts'
+import { RemoteOrigin } from './far-origin.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { Envelope } from '../../runtime/envelope.ts'
 import type { Host } from '../../runtime/cell.ts'
-import type { FarAnswers, FarAsk } from './far-origin.ts'
-import type { Links } from './links.ts'
-import type { ReplyTable, Waiting } from './reply-table.ts'
-import type { FarOffer } from './traveller.ts'
+import type { ReplySender, RemoteAsk } from './far-origin.ts'
+import type { LinkRegistry } from './links.ts'
+import type { ReplyTable, PendingRequest } from './reply-table.ts'
+import type { RemoteOffer } from './traveller.ts'
 
-export interface AskerParts {
+export interface ReplyRouterDeps {
   readonly host: Host
   /** This runtime's id. */
   readonly thread: number
   readonly replies: ReplyTable
 }
 
-export class Askers implements FarAnswers {
+export class ReplyRouter implements ReplySender {
   readonly #host: Host
   readonly #thread: number
   readonly #replies: ReplyTable
-  readonly #links: Links
+  readonly #links: LinkRegistry
 
-  constructor({ host, thread, replies }: AskerParts, links: Links) {
+  constructor({ host, thread, replies }: ReplyRouterDeps, links: LinkRegistry) {
     this.#host = host
     this.#thread = thread
     this.#replies = replies
@@ -35,8 +35,8 @@ export class Askers implements FarAnswers {
   }
 
   /** The reply target of a received ask: a remote origin, or the local ask if the message came back. */
-  originOf(ask: FarAsk): FarOrigin | Ask {
-    return (ask.thread === this.#thread ? this.ownAsk(ask.id) : undefined) ?? new FarOrigin(ask, this)
+  originOf(ask: RemoteAsk): RemoteOrigin | Ask {
+    return (ask.thread === this.#thread ? this.ownAsk(ask.id) : undefined) ?? new RemoteOrigin(ask, this)
   }
 
   /** A local ask, or undefined if it is no longer pending. */
@@ -46,7 +46,7 @@ export class Askers implements FarAnswers {
   }
 
   /** Builds an offer that reports its outcome to its local or remote sender. */
-  offerOf(offer: Omit<FarOffer, 'settle' | 'refuse'>): FarOffer {
+  offerOf(offer: Omit<RemoteOffer, 'settle' | 'refuse'>): RemoteOffer {
     const ask = { thread: offer.replyTo, id: offer.id, dueMs: offer.dueMs, chain: [] }
     return {
       ...offer,
@@ -56,7 +56,7 @@ export class Askers implements FarAnswers {
   }
 
   /** Removes a pending request, and counts the reply as late if there is none. @param from the replying runtime */
-  take(id: number, from: number = this.#thread): Waiting | undefined {
+  take(id: number, from: number = this.#thread): PendingRequest | undefined {
     const waiting = this.#replies.take(id, from)
     if (waiting === undefined) this.#host.asks.late++
     return waiting
@@ -68,7 +68,7 @@ export class Askers implements FarAnswers {
     return undefined
   }
 
-  reply({ thread, id }: FarAsk, reply: unknown): void {
+  reply({ thread, id }: RemoteAsk, reply: unknown): void {
     if (thread === this.#thread) {
       this.take(id)?.settle(reply)
       return
@@ -82,7 +82,7 @@ export class Askers implements FarAnswers {
     })
   }
 
-  refuse({ thread, id }: FarAsk, fault: Fault): void {
+  refuse({ thread, id }: RemoteAsk, fault: Fault): void {
     if (thread === this.#thread) this.take(id)?.refuse(fault)
     else this.#links.when(thread, (link) => link?.refuse(id, fault))
   }

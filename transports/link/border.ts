@@ -1,7 +1,7 @@
 // Translates runtime ids between nodes. Ids from 0 up are this node's threads; negative ids are other nodes, by member
 // number. Only the main thread (0) talks to other nodes, and workers see them as the main thread.
-import { farChainMax } from './far-origin.ts'
-import type { Beside, Home } from './record.ts'
+import { remoteChainMax } from './far-origin.ts'
+import type { HeaderExtension, Home } from './record.ts'
 
 /** Longest `via` trail accepted. Larger than the hop limit. */
 const viaKept = 32
@@ -11,11 +11,11 @@ export function isNode(runtime: number): boolean {
 }
 
 /** Whether exactly one of the two runtimes is another node. */
-export function crosses(from: number, to: number): boolean {
+export function crossesNodeBoundary(from: number, to: number): boolean {
   return isNode(from) !== isNode(to)
 }
 
-export class Border {
+export class IdTranslator {
   /** This node's member number, from 1 up; 0 while it is not a member. */
   member = 0
 
@@ -44,7 +44,7 @@ export class Border {
     return inside === undefined ? undefined : { top, thread: inside, epoch: epoch as number }
   }
 
-  besideOut({ replyTo, chain, via, parcel }: Beside, to: number): Beside {
+  extensionOut({ replyTo, chain, via, parcel }: HeaderExtension, to: number): HeaderExtension {
     return {
       ...(replyTo === undefined ? {} : { replyTo: this.out(replyTo, to) }),
       ...(chain === undefined
@@ -56,13 +56,13 @@ export class Border {
   }
 
   /** @param from the sending node, which replaces any invalid id */
-  besideIn({ replyTo, chain, via }: Beside, from: number): Beside {
+  extensionIn({ replyTo, chain, via }: HeaderExtension, from: number): HeaderExtension {
     const read = (one: number): number => this.in(one) ?? from
     return {
       ...(replyTo === undefined ? {} : { replyTo: read(replyTo) }),
       ...(chain === undefined
         ? {}
-        : { chain: chain.slice(0, farChainMax * 2).map((one, at) => (at % 2 === 0 ? read(one) : one)) }),
+        : { chain: chain.slice(0, remoteChainMax * 2).map((one, at) => (at % 2 === 0 ? read(one) : one)) }),
       ...(via === undefined ? {} : { via: via.slice(-viaKept).map(read) }),
     }
   }

@@ -1,9 +1,9 @@
 // A clearing: before an actor sends from elsewhere, what it has sent from here must have arrived, or it would overtake itself.
-import { Far } from '../../runtime/far.ts'
+import { RemoteAddress } from '../../runtime/far.ts'
 import type { Link } from './link.ts'
 import type { ReplyTable } from './reply-table.ts'
-import type { Roads } from './roads.ts'
-import type { Traveller } from './traveller.ts'
+import type { RemoteRouter } from './roads.ts'
+import type { RoutedMessage } from './traveller.ts'
 
 /** How many runtimes in a row may ask on, because they have sent on what was sent to them. */
 export const clearingDepthMax = 4
@@ -18,7 +18,7 @@ function least(answers: readonly Arrived[]): Arrived {
 }
 
 export class Clearing {
-  readonly #roads: Roads
+  readonly #roads: RemoteRouter
   readonly #replies: ReplyTable
   /** The runtimes whose messages were sent on from here since they were last asked after. */
   readonly #strayed = new Set<number>()
@@ -27,7 +27,7 @@ export class Clearing {
   /** How many messages had been sent on a link when it was last known that all of them have arrived. */
   readonly #confirmed = new WeakMap<Link, number>()
 
-  constructor(roads: Roads, replies: ReplyTable) {
+  constructor(roads: RemoteRouter, replies: ReplyTable) {
     this.#roads = roads
     this.#replies = replies
   }
@@ -38,10 +38,10 @@ export class Clearing {
   }
 
   /** Whether something that comes from a root or from below it waits here for its way. */
-  holdsFrom(top: string): boolean {
+  holdsFrom(rootPath: string): boolean {
     return this.#roads.holds((traveller) => {
       const from = senderOf(traveller)
-      return from === top || from?.startsWith(`${top}/`) === true
+      return from === rootPath || from?.startsWith(`${rootPath}/`) === true
     })
   }
 
@@ -54,40 +54,44 @@ export class Clearing {
    * Resolves once all that was sent from here so far has been read where it was sent to, and where it was sent on to. False if something from
    * a root waits on its way, for how long nobody knows.
    */
-  async clear(top: string): Promise<boolean> {
-    return (await this.#clear(top, 0)) !== 'not'
+  async clear(rootPath: string): Promise<boolean> {
+    return (await this.#clear(rootPath, 0)) !== 'not'
   }
 
   /** Answers a runtime how much of what it has sent here has found its way. */
-  async answer(link: Link, id: number, { top, depth }: { top: string; depth: number }): Promise<void> {
+  async answer(
+    link: Link,
+    id: number,
+    { top: rootPath, depth }: { top: string; depth: number },
+  ): Promise<void> {
     const { thread } = link
-    const arrived = this.#arrived(thread, top)
+    const arrived = this.#arrived(thread, rootPath)
     if (arrived === 'not' || depth >= clearingDepthMax) {
       link.reply(id, this.#strayed.has(thread) ? 'not' : arrived)
       return
     }
     const before = depth === 0 ? this.#underWay.get(thread) : undefined
     const others = before === undefined ? 'all' : await before
-    link.reply(id, least([arrived, others, await this.#clearFor(thread, top, depth)]))
+    link.reply(id, least([arrived, others, await this.#clearFor(thread, rootPath, depth)]))
   }
 
-  #arrived(thread: number, top: string): Arrived {
-    if (this.holdsFrom(top)) return 'not'
+  #arrived(thread: number, rootPath: string): Arrived {
+    if (this.holdsFrom(rootPath)) return 'not'
     const waits = this.#roads.holds(
       (traveller) => traveller.type !== 'flush' && traveller.via?.includes(thread) === true,
     )
     return waits ? 'its' : 'all'
   }
 
-  async #clear(top: string, depth: number): Promise<Arrived> {
+  async #clear(rootPath: string, depth: number): Promise<Arrived> {
     const links = [...this.#roads.links.values()].filter((link) => !this.#isConfirmed(link))
-    return least(await Promise.all(links.map((link) => this.#ask(link, top, depth))))
+    return least(await Promise.all(links.map((link) => this.#ask(link, rootPath, depth))))
   }
 
   /** Asks on for a runtime whose messages were sent on; others may ask for it meanwhile. */
-  async #clearFor(thread: number, top: string, depth: number): Promise<Arrived> {
+  async #clearFor(thread: number, rootPath: string, depth: number): Promise<Arrived> {
     if (!this.#strayed.delete(thread)) return 'all'
-    const answer = this.#clear(top, depth + 1)
+    const answer = this.#clear(rootPath, depth + 1)
     this.#underWay.set(thread, answer)
     const arrived = await answer
     if (this.#underWay.get(thread) === answer) this.#underWay.delete(thread)
@@ -100,7 +104,7 @@ export class Clearing {
   }
 
   /** Also of a link whose reader has caught up: it may have sent on what it has read. */
-  async #ask(link: Link, top: string, depth: number): Promise<Arrived> {
+  async #ask(link: Link, rootPath: string, depth: number): Promise<Arrived> {
     const { messagesSent } = link
     const arrived = await new Promise<Arrived>((resolve) => {
       // Who dies does not read any more, but nobody else will be sent what it was sent either.
@@ -111,14 +115,14 @@ export class Clearing {
         },
         link.thread,
       )
-      link.echo(new Far(top), id, depth)
+      link.echo(new RemoteAddress(rootPath), id, depth)
     })
     if (arrived === 'all') this.#confirmed.set(link, messagesSent)
     return arrived
   }
 }
 
-function senderOf(traveller: Traveller): string | undefined {
+function senderOf(traveller: RoutedMessage): string | undefined {
   if (traveller.type === 'message') return traveller.envelope.from?.path
   return traveller.type === 'offer' ? traveller.offer.envelope.from?.path : undefined
 }

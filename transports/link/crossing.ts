@@ -1,23 +1,23 @@
 // A crossing: runtimes that have sent to each other what was for another one, two or more in a ring. Each waits for its marker, which waits at the next.
-import { askTheWay } from './asking.ts'
+import { lookUpHome } from './asking.ts'
 import type { DeadReason } from '../../runtime/dead-letters.ts'
-import type { Guide } from './guide.ts'
+import type { Resolver } from './guide.ts'
 import type { Link } from './link.ts'
 import type { Home } from './record.ts'
 import type { Host } from '../../runtime/cell.ts'
-import type { Links } from './links.ts'
-import type { Road } from './road.ts'
-import type { RoadMap } from './road-map.ts'
-import { senderOf } from './traveller.ts'
-import type { Traveller } from './traveller.ts'
+import type { LinkRegistry } from './links.ts'
+import type { Route } from './road.ts'
+import type { RouteCache } from './road-map.ts'
+import { previousHop } from './traveller.ts'
+import type { RoutedMessage } from './traveller.ts'
 
 /**
  * Whether something that waits may go on before the road's marker is back: it came by way of the one where that waits, or from one for which nothing
  * was sent on to there.
  */
-function isFree(traveller: Traveller, road: Road): boolean {
+function isFree(traveller: RoutedMessage, road: Route): boolean {
   const next = road.link?.thread
-  const from = senderOf(traveller)
+  const from = previousHop(traveller)
   if (from === undefined || next === undefined) return false
   const cameBy = traveller.type === 'flush' ? [traveller.replyTo, from] : (traveller.via ?? [])
   return cameBy.includes(next) || road.isNewTo(from)
@@ -27,8 +27,8 @@ function isFree(traveller: Traveller, road: Road): boolean {
  * Whether something belongs to the other one of two that wait for each other: it was there before it came here. What has come back from there is
  * older than what waits there still, and stays.
  */
-function isOfOther(traveller: Traveller, other: number, here: number): boolean {
-  if (traveller.type === 'flush') return [traveller.replyTo, senderOf(traveller)].includes(other)
+function isOfOther(traveller: RoutedMessage, other: number, here: number): boolean {
+  if (traveller.type === 'flush') return [traveller.replyTo, previousHop(traveller)].includes(other)
   return traveller.via?.find((one) => [other, here, 0].includes(one)) === other
 }
 
@@ -39,17 +39,17 @@ function isOfOther(traveller: Traveller, other: number, here: number): boolean {
  * @returns false if the other one does not wait for this one
  */
 export function giveBack(
-  road: Road,
+  road: Route,
   {
     map,
     here,
     send,
-  }: { readonly map: RoadMap; readonly here: number; send(one: Traveller, link: Link): void },
+  }: { readonly map: RouteCache; readonly here: number; send(one: RoutedMessage, link: Link): void },
 ): boolean {
   const { link } = road
   // A marker that came by way of a third one says nothing of the way from the other one to here: that may be open.
-  const waitsHere = (one: Traveller): boolean =>
-    one.type === 'flush' && one.replyTo === link?.thread && senderOf(one) === one.replyTo
+  const waitsHere = (one: RoutedMessage): boolean =>
+    one.type === 'flush' && one.replyTo === link?.thread && previousHop(one) === one.replyTo
   if (link === undefined || !road.held.some(waitsHere)) return false
   for (const one of map.release(road))
     if (isOfOther(one, link.thread, here)) send(one, link)
@@ -63,12 +63,12 @@ export function giveBack(
  * @param send where nobody lives there is no link: it is for nobody
  */
 export function giveWay(
-  { guide, host, thread }: { readonly guide: Guide; readonly host: Host; readonly thread: number },
-  road: Road,
-  { map, links }: { readonly map: RoadMap; readonly links: Links },
-  send: (one: Traveller, link?: Link) => void,
+  { guide, host, thread }: { readonly guide: Resolver; readonly host: Host; readonly thread: number },
+  road: Route,
+  { map, links }: { readonly map: RouteCache; readonly links: LinkRegistry },
+  send: (one: RoutedMessage, link?: Link) => void,
 ): void {
-  const free = (): Traveller[] => road.held.filter((one) => isFree(one, road))
+  const free = (): RoutedMessage[] => road.held.filter((one) => isFree(one, road))
   const meets = free().some(({ type }) => type === 'flush')
   const first = free().find(({ type }) => type !== 'flush')
   const decide = (found: Home | DeadReason | undefined): void => {
@@ -90,5 +90,5 @@ export function giveWay(
   if (!meets) return
   // Whoever sleeps here wakes up.
   if (first === undefined) guide.resolve(road.top, decide)
-  else askTheWay(guide, first, host.clock.now(), decide)
+  else lookUpHome(guide, first, host.clock.now(), decide)
 }

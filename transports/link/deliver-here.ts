@@ -1,30 +1,30 @@
 // Delivers a routed message to a local actor as if it had been sent locally.
-import { checkChain } from '../../runtime/ask-chain.ts'
+import { checkAskCycle } from '../../runtime/ask-chain.ts'
 import { absent, closed } from '../../runtime/cell-flags.ts'
 import { kill, requestStop } from '../../runtime/ending.ts'
 import { Envelope } from '../../runtime/envelope.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { makeOffer } from '../../runtime/offer.ts'
-import { deathFault, deliver, deliverToNobody } from '../../runtime/router.ts'
+import { deadLetterFault, deliver, rejectUndeliverable } from '../../runtime/router.ts'
 import { messageOf } from './traveller.ts'
 import type { Cell, Host } from '../../runtime/cell.ts'
-import type { Far } from '../../runtime/far.ts'
-import type { FarOffer, Traveller } from './traveller.ts'
+import type { RemoteAddress } from '../../runtime/far.ts'
+import type { RemoteOffer, RoutedMessage } from './traveller.ts'
 
 /** The local cell at a path, if it accepts local sends. */
-export function cellFor(host: Host, { path }: Far): Cell | undefined {
+export function cellFor(host: Host, { path }: RemoteAddress): Cell | undefined {
   const cell = host.cellAt(path)
   return cell === undefined || (cell.flags & absent) !== 0 ? undefined : cell
 }
 
 /** Delivers to the cell, or to dead letters if there is none. Returns false for a flush, which the caller handles. */
-export function deliverHere(host: Host, cell: Cell | undefined, traveller: Traveller): boolean {
-  switch (traveller.type) {
+export function deliverLocally(host: Host, cell: Cell | undefined, routed: RoutedMessage): boolean {
+  switch (routed.type) {
     case 'message':
-      deliverMessage(host, cell, traveller.envelope)
+      deliverMessage(host, cell, routed.envelope)
       return true
     case 'offer':
-      void offerHere(host, cell, traveller.offer)
+      void offerLocally(host, cell, routed.offer)
       return true
     case 'stop':
       if (cell !== undefined) requestStop(cell)
@@ -40,12 +40,12 @@ export function deliverHere(host: Host, cell: Cell | undefined, traveller: Trave
 function deliverMessage(host: Host, cell: Cell | undefined, envelope: Envelope): void {
   const { name, payload, from, origin, via } = envelope
   if (cell === undefined) {
-    deliverToNobody(host, envelope)
+    rejectUndeliverable(host, envelope)
     return
   }
   if (origin?.cause !== undefined) {
     try {
-      checkChain(cell, name, origin.cause)
+      checkAskCycle(cell, name, origin.cause)
     } catch (fault) {
       origin.refuse(fault as Fault)
       return
@@ -54,13 +54,13 @@ function deliverMessage(host: Host, cell: Cell | undefined, envelope: Envelope):
   deliver(cell, new Envelope(cell, name, payload, from, origin, via))
 }
 
-async function offerHere(host: Host, cell: Cell | undefined, offer: FarOffer): Promise<void> {
+async function offerLocally(host: Host, cell: Cell | undefined, offer: RemoteOffer): Promise<void> {
   const { name, payload, from, via } = offer.envelope
   const reason =
     cell === undefined ? 'actor-unknown' : (cell.flags & closed) !== 0 ? 'actor-stopped' : undefined
   if (cell === undefined || reason !== undefined) {
     offer.refuse(
-      deathFault(messageOf({ type: 'offer', to: offer.to, offer, hops: 0 }), reason ?? 'actor-unknown'),
+      deadLetterFault(messageOf({ type: 'offer', to: offer.to, offer, hops: 0 }), reason ?? 'actor-unknown'),
     )
     return
   }

@@ -1,12 +1,12 @@
 // Writes routed messages to links as records, or fails them if they cannot be sent.
 import { Ask } from '../../runtime/ask.ts'
-import { chainOf, FarOrigin } from './far-origin.ts'
+import { chainOf, RemoteOrigin } from './far-origin.ts'
 import { Encoder } from '../codec/encoder.ts'
 import { offerLate } from './far-offer.ts'
 import { offersMax } from '../../runtime/offer.ts'
-import { deathFault, deliverToNobody } from '../../runtime/router.ts'
+import { deadLetterFault, rejectUndeliverable } from '../../runtime/router.ts'
 import { messageOf } from './traveller.ts'
-import { followed, proxyAsk, proxyOffer } from './proxied.ts'
+import { expandChain, proxyAsk, proxyOffer } from './proxied.ts'
 import * as record from './record.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { DeadReason } from '../../runtime/dead-letters.ts'
@@ -14,7 +14,7 @@ import type { Envelope } from '../../runtime/envelope.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type { Link } from './link.ts'
 import type { ReplyTable } from './reply-table.ts'
-import type { FarOffer, Trail, Traveller } from './traveller.ts'
+import type { RemoteOffer, Trail, RoutedMessage } from './traveller.ts'
 
 /** Maximum forwarding hops. Each move of the target while a message is in flight costs one. */
 export const hopsMax = 16
@@ -27,13 +27,13 @@ interface Body {
   readonly attached: number
 }
 
-export class Dispatch {
+export class Dispatcher {
   readonly #host: Host
   readonly #thread: number
   readonly #replies: ReplyTable
-  readonly #admitter = new Encoder()
+  readonly #encoder = new Encoder()
   /** Offers waiting for capacity on a link. */
-  readonly #crowded = new Map<Link, Traveller[]>()
+  readonly #blockedOffers = new Map<Link, RoutedMessage[]>()
 
   /** @param thread this runtime's id */
   constructor(host: Host, thread: number, replies: ReplyTable) {
@@ -47,69 +47,69 @@ export class Dispatch {
    * @throws {Fault} `payload-unencodable` `payload-too-large` `transfer-invalid`
    */
   tell(link: Link, envelope: Envelope, transfer?: readonly ArrayBuffer[]): void {
-    const payload = this.#admitter.admit(envelope.payload, envelope, transfer)
-    const { admittedBytes, attachedBytes } = this.#admitter
+    const payload = this.#encoder.admit(envelope.payload, envelope, transfer)
+    const { admittedBytes, attachedBytes } = this.#encoder
     link.tell(envelope, payload, admittedBytes, attachedBytes)
   }
 
   /** Throws if the payload cannot be serialized. */
   check(envelope: Envelope): void {
-    this.#admitter.admit(envelope.payload, envelope)
+    this.#encoder.admit(envelope.payload, envelope)
   }
 
-  send(link: Link, traveller: Traveller): void {
-    switch (traveller.type) {
+  send(link: Link, routed: RoutedMessage): void {
+    switch (routed.type) {
       case 'flush':
-        link.flush(traveller.to, traveller.id, traveller.replyTo)
+        link.flush(routed.to, routed.id, routed.replyTo)
         return
       case 'stop':
-        if (traveller.hops <= hopsMax) link.stop(traveller.to, traveller)
+        if (routed.hops <= hopsMax) link.stop(routed.to, routed)
         return
       case 'kill':
-        if (traveller.hops <= hopsMax) link.kill(traveller.to, traveller.hops)
+        if (routed.hops <= hopsMax) link.kill(routed.to, routed.hops)
         return
       case 'message':
-        if (traveller.hops > hopsMax) this.refuse(traveller, 'actor-unknown')
-        else if (link.isFull) this.refuse(traveller, 'wire-full')
-        else this.#sendMessage(link, traveller.envelope, traveller)
+        if (routed.hops > hopsMax) this.refuse(routed, 'actor-unknown')
+        else if (link.isFull) this.refuse(routed, 'wire-full')
+        else this.#sendMessage(link, routed.envelope, routed)
         return
       case 'offer':
-        if (traveller.hops > hopsMax) this.refuse(traveller, 'actor-unknown')
-        else if (link.isFull) this.#wait(link, traveller)
-        else this.#sendOffer(link, traveller)
+        if (routed.hops > hopsMax) this.refuse(routed, 'actor-unknown')
+        else if (link.isFull) this.#wait(link, routed)
+        else this.#sendOffer(link, routed)
     }
   }
 
   /** Fails an undeliverable message or offer. */
-  refuse(traveller: Traveller, reason: DeadReason): void {
-    if (traveller.type === 'message') this.bury(traveller.envelope, reason)
-    else if (traveller.type === 'offer') traveller.offer.refuse(deathFault(messageOf(traveller), reason))
+  refuse(routed: RoutedMessage, reason: DeadReason): void {
+    if (routed.type === 'message') this.deadLetter(routed.envelope, reason)
+    else if (routed.type === 'offer') routed.offer.refuse(deadLetterFault(messageOf(routed), reason))
   }
 
-  bury(envelope: Envelope, reason: DeadReason, fault?: Fault): void {
-    deliverToNobody(this.#host, envelope, reason, fault)
+  deadLetter(envelope: Envelope, reason: DeadReason, fault?: Fault): void {
+    rejectUndeliverable(this.#host, envelope, reason, fault)
   }
 
   /** Removes the offers blocked on a link that has drained or closed. */
-  takeCrowded(link: Link): Traveller[] {
-    const waiting = this.#crowded.get(link) ?? []
-    this.#crowded.delete(link)
+  takeBlockedOffers(link: Link): RoutedMessage[] {
+    const waiting = this.#blockedOffers.get(link) ?? []
+    this.#blockedOffers.delete(link)
     return waiting
   }
 
   /** Offers wait on a full link, whereas tells are rejected. */
-  #wait(link: Link, traveller: Traveller): void {
-    const waiting = this.#crowded.get(link) ?? []
-    this.#crowded.set(link, waiting)
-    if (waiting.length < offersMax) waiting.push(traveller)
-    else this.refuse(traveller, 'wire-full')
+  #wait(link: Link, routed: RoutedMessage): void {
+    const waiting = this.#blockedOffers.get(link) ?? []
+    this.#blockedOffers.set(link, waiting)
+    if (waiting.length < offersMax) waiting.push(routed)
+    else this.refuse(routed, 'wire-full')
   }
 
   #sendMessage(link: Link, envelope: Envelope, trail: Trail): void {
     const { origin } = envelope
     const body = this.#bodyOf(envelope)
     if (body === undefined) return
-    if (origin instanceof FarOrigin) this.#sendForeignAsk(link, envelope, { body, trail, origin })
+    if (origin instanceof RemoteOrigin) this.#forwardAsk(link, envelope, { body, trail, origin })
     else if (origin instanceof Ask) this.#sendAsk(link, envelope, { body, trail, origin })
     else {
       const { hops, via } = trail
@@ -117,21 +117,21 @@ export class Dispatch {
     }
   }
 
-  #sendForeignAsk(
+  #forwardAsk(
     link: Link,
     envelope: Envelope,
-    { body, trail, origin }: { readonly body: Body; readonly trail: Trail; readonly origin: FarOrigin },
+    { body, trail, origin }: { readonly body: Body; readonly trail: Trail; readonly origin: RemoteOrigin },
   ): void {
     const { dueMs, thread } = origin.ask
     const { hops, via } = trail
     const proxy = proxyAsk(this.#replies, origin, link)
     if (proxy === null) {
-      this.bury(envelope, 'wire-full')
+      this.deadLetter(envelope, 'wire-full')
       return
     }
     const replyTo = proxy === undefined ? thread : this.#thread
     const chain =
-      proxy === undefined ? origin.ask.chain : followed(origin.ask.chain, this.#thread, this.#replies)
+      proxy === undefined ? origin.ask.chain : expandChain(origin.ask.chain, this.#thread, this.#replies)
     const beside = { replyTo, via, ...(chain.length === 0 ? {} : { chain }) }
     const id = proxy ?? origin.ask.id
     link.message(record.ask, envelope, body, { id, timeoutMs: this.#leftMs(dueMs), hops, beside })
@@ -143,12 +143,12 @@ export class Dispatch {
     { body, trail, origin }: { readonly body: Body; readonly trail: Trail; readonly origin: Ask },
   ): void {
     if (!origin.wanted) {
-      this.bury(envelope, 'message-unwanted')
+      this.deadLetter(envelope, 'message-unwanted')
       return
     }
     const replies = this.#replies
     if (origin.table !== replies && replies.isFull) {
-      this.bury(envelope, 'wire-full')
+      this.deadLetter(envelope, 'wire-full')
       return
     }
     if (origin.table !== replies) {
@@ -167,7 +167,7 @@ export class Dispatch {
     })
   }
 
-  #sendOffer(link: Link, { offer, hops, via }: Traveller & { type: 'offer' }): void {
+  #sendOffer(link: Link, { offer, hops, via }: RoutedMessage & { type: 'offer' }): void {
     const { envelope, id, dueMs, replyTo } = offer
     if (dueMs <= this.#host.clock.now()) {
       offer.refuse(offerLate(offer))
@@ -176,9 +176,9 @@ export class Dispatch {
     const body = this.#bodyOf(envelope, (fault) => offer.refuse(fault))
     if (body === undefined) return
     if (replyTo === this.#thread) this.#replies.sentTo(id, link.thread)
-    const proxy = proxyOffer(this.#replies, this.#askingFor(offer), link)
+    const proxy = proxyOffer(this.#replies, this.#proxyContext(offer), link)
     if (proxy === null) {
-      offer.refuse(deathFault(envelope, 'wire-full'))
+      offer.refuse(deadLetterFault(envelope, 'wire-full'))
       return
     }
     link.message(record.offer, envelope, body, {
@@ -189,18 +189,18 @@ export class Dispatch {
     })
   }
 
-  #askingFor(offer: FarOffer): Parameters<typeof proxyOffer>[1] {
+  #proxyContext(offer: RemoteOffer): Parameters<typeof proxyOffer>[1] {
     return { own: this.#thread, offer, nowMs: () => this.#host.clock.now() }
   }
 
   /** Revalidates the payload, which may have been mutated while queued. */
   #bodyOf(
     envelope: Envelope,
-    refuse: (fault: Fault) => void = (fault) => this.bury(envelope, 'payload-unencodable', fault),
+    refuse: (fault: Fault) => void = (fault) => this.deadLetter(envelope, 'payload-unencodable', fault),
   ): Body | undefined {
     try {
-      const payload = this.#admitter.admit(envelope.payload, envelope)
-      const { admittedBytes: bytes, attachedBytes: attached } = this.#admitter
+      const payload = this.#encoder.admit(envelope.payload, envelope)
+      const { admittedBytes: bytes, attachedBytes: attached } = this.#encoder
       return { payload, bytes, attached }
     } catch (fault) {
       refuse(fault as Fault)

@@ -1,17 +1,17 @@
 // A doubt: runtimes send what is for a root to each other, two of them or more in a ring, and one of them is wrong.
 import type { Flushes } from './flushes.ts'
-import type { Guide } from './guide.ts'
+import type { Resolver } from './guide.ts'
 import type { Home } from './record.ts'
-import type { Road } from './road.ts'
-import type { Traveller } from './traveller.ts'
+import type { Route } from './road.ts'
+import type { RoutedMessage } from './traveller.ts'
 
 /**
  * Asks anew where the root of a road lives. Most often it moves to and fro, and what comes back was sent on before; but one that had its name
  * may have ended, and another live where nobody has told this runtime.
  */
 export function doubtTheWay(
-  { guide, thread }: { readonly guide: Pick<Guide, 'resolve'>; readonly thread: number },
-  road: Road,
+  { guide, thread }: { readonly guide: Pick<Resolver, 'resolve'>; readonly thread: number },
+  road: Route,
   flushes: Flushes,
   moved: (home: Home) => void,
 ): void {
@@ -32,8 +32,8 @@ export function doubtTheWay(
  * Its road stays in use unless there is a newer home: markers that all wait for the next one in a ring would never come back.
  */
 export function doubtTheRound(
-  { guide, thread }: { readonly guide: Pick<Guide, 'resolve'>; readonly thread: number },
-  traveller: Traveller,
+  { guide, thread }: { readonly guide: Pick<Resolver, 'resolve'>; readonly thread: number },
+  traveller: RoutedMessage,
   moved: (home: Home) => void,
 ): void {
   // The trail ends with this runtime.

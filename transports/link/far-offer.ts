@@ -1,25 +1,25 @@
 // Offers a message to a remote actor and waits until its mailbox accepts it.
 import { Deadline } from '../../runtime/deadline.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { deathFault } from '../../runtime/router.ts'
+import { deadLetterFault } from '../../runtime/router.ts'
 import type { Envelope } from '../../runtime/envelope.ts'
-import type { Far } from '../../runtime/far.ts'
+import type { RemoteAddress } from '../../runtime/far.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { ReplyTable } from './reply-table.ts'
-import type { FarOffer } from './traveller.ts'
+import type { RemoteOffer } from './traveller.ts'
 
 /** Extra wait after the deadline, so that the remote mailbox decides whether the offer expired. */
 export const offerGraceMsMax = 1_000
 
 /** Resolves when the message is accepted; otherwise rejects with a fault. */
-export async function makeFarOffer(
-  waits: { readonly host: Host; readonly replies: ReplyTable; readonly thread: number },
-  message: { readonly to: Far; readonly envelope: Envelope; readonly timeoutMs: number },
-  send: (offer: FarOffer) => void,
+export async function makeRemoteOffer(
+  deps: { readonly host: Host; readonly replies: ReplyTable; readonly thread: number },
+  message: { readonly to: RemoteAddress; readonly envelope: Envelope; readonly timeoutMs: number },
+  send: (offer: RemoteOffer) => void,
 ): Promise<void> {
-  const { host, replies, thread } = waits
+  const { host, replies, thread } = deps
   const { to, envelope, timeoutMs } = message
-  if (replies.isFull) throw deathFault(envelope, 'wire-full')
+  if (replies.isFull) throw deadLetterFault(envelope, 'wire-full')
   const dueMs = host.clock.now() + timeoutMs
   await new Promise<void>((resolve, reject) => {
     const ended = (): void => {
@@ -42,7 +42,7 @@ export async function makeFarOffer(
 }
 
 /** The fault for an offer that expired before it could be sent. */
-export function offerLate({ to, envelope }: FarOffer): Fault {
+export function offerLate({ to, envelope }: RemoteOffer): Fault {
   return new Fault(
     'offer-expired',
     `Cannot offer "${envelope.name}" to "${to.path}": timed out waiting for a route to its thread`,
@@ -50,7 +50,7 @@ export function offerLate({ to, envelope }: FarOffer): Fault {
   )
 }
 
-function expired(to: Far, name: string, timeoutMs: number): Fault {
+function expired(to: RemoteAddress, name: string, timeoutMs: number): Fault {
   return new Fault(
     'offer-expired',
     `Cannot offer "${name}" to "${to.path}": no answer from its thread within ${timeoutMs} ms, the outcome is unknown`,

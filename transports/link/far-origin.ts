@@ -4,7 +4,7 @@ import type { Envelope, Origin } from '../../runtime/envelope.ts'
 import type { Fault } from '../../runtime/fault.ts'
 
 /** Identifies a remote ask and its deadline. */
-export interface FarAsk {
+export interface RemoteAsk {
   readonly thread: number
   readonly id: number
   /** On this runtime's clock. */
@@ -14,52 +14,52 @@ export interface FarAsk {
 }
 
 /** The runtime services that a remote origin uses. */
-export interface FarAnswers {
+export interface ReplySender {
   nowMs(): number
-  reply(ask: FarAsk, reply: unknown): void
-  refuse(ask: FarAsk, fault: Fault): void
+  reply(ask: RemoteAsk, reply: unknown): void
+  refuse(ask: RemoteAsk, fault: Fault): void
   /** If this runtime sent an ask in the chain, returns the message that was being handled at the time. */
   causeOf(chain: readonly number[]): Envelope | undefined
 }
 
-export class FarOrigin implements Origin {
+export class RemoteOrigin implements Origin {
   readonly isAsk = true
-  readonly ask: FarAsk
-  readonly #answers: FarAnswers
+  readonly ask: RemoteAsk
+  readonly #replies: ReplySender
 
-  constructor(ask: FarAsk, answers: FarAnswers) {
+  constructor(ask: RemoteAsk, replies: ReplySender) {
     this.ask = ask
-    this.#answers = answers
+    this.#replies = replies
   }
 
   /** Evaluated when the receiver makes a nested ask. A chain through this runtime continues along local envelopes. */
   get cause(): Envelope | undefined {
-    return this.#answers.causeOf(this.ask.chain)
+    return this.#replies.causeOf(this.ask.chain)
   }
 
   get wanted(): boolean {
-    return this.#answers.nowMs() < this.ask.dueMs
+    return this.#replies.nowMs() < this.ask.dueMs
   }
 
   settle(reply: unknown): void {
-    this.#answers.reply(this.ask, reply)
+    this.#replies.reply(this.ask, reply)
   }
 
   refuse(fault: Fault): void {
-    this.#answers.refuse(this.ask, fault)
+    this.#replies.refuse(this.ask, fault)
   }
 }
 
 /** Longest call chain in a record. Longer chains are truncated, so a cycle in them ends by timeout. */
-export const farChainMax = 64
+export const remoteChainMax = 64
 
 /** The remote asks that led to a message, most recent first. */
 export function chainOf(cause: Envelope | undefined): readonly number[] {
   let step = cause
   while (step?.origin instanceof Ask) step = step.origin.cause
-  if (!(step?.origin instanceof FarOrigin)) return none
+  if (!(step?.origin instanceof RemoteOrigin)) return none
   const { thread, id, chain } = step.origin.ask
-  return [thread, id, ...chain].slice(0, farChainMax * 2)
+  return [thread, id, ...chain].slice(0, remoteChainMax * 2)
 }
 
 const none: readonly number[] = Object.freeze([])

@@ -2,7 +2,7 @@
 import { Deadline } from '../../runtime/deadline.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { Link } from './link.ts'
-import type { Road } from './road.ts'
+import type { Route } from './road.ts'
 
 /** A marker that is not back after this long is sent again, in milliseconds: it may have been in a thread that was lost. */
 const againAfterMs = 1_000
@@ -10,16 +10,16 @@ const againAfterMs = 1_000
 export class Flushes {
   readonly #host: Host
   readonly #thread: number
-  readonly #roads = new Map<number, Road>()
+  readonly #roads = new Map<number, Route>()
   readonly #again: Deadline = new Deadline(() => this.#sendAgain())
-  readonly #overdue: (road: Road) => void
+  readonly #overdue: (road: Route) => void
   #last = 0
 
   /**
    * @param thread this runtime's own number
    * @param overdue a marker is not back in time
    */
-  constructor(host: Host, thread: number, overdue: (road: Road) => void) {
+  constructor(host: Host, thread: number, overdue: (road: Route) => void) {
     this.#overdue = overdue
     this.#host = host
     this.#thread = thread
@@ -30,7 +30,7 @@ export class Flushes {
   }
 
   /** Holds a road until all that was sent on it has arrived. */
-  begin(road: Road, link: Link): void {
+  begin(road: Route, link: Link): void {
     this.forget(road)
     road.hold()
     const id = ++this.#last
@@ -42,18 +42,18 @@ export class Flushes {
   }
 
   /** The same, and then nobody may use the road any more. */
-  leave(road: Road, link: Link): void {
+  leave(road: Route, link: Link): void {
     road.isLeaving = true
     this.begin(road, link)
   }
 
   /** The road that waits for it. */
-  peek(id: number): Road | undefined {
+  peek(id: number): Route | undefined {
     return this.#roads.get(id)
   }
 
   /** One has arrived: the road that waited for it, if it still does. */
-  take(id: number): Road | undefined {
+  take(id: number): Route | undefined {
     const road = this.#roads.get(id)
     if (road === undefined) return undefined
     this.forget(road)
@@ -61,7 +61,7 @@ export class Flushes {
   }
 
   /** Nobody waits for it any more. */
-  forget(road: Road): void {
+  forget(road: Route): void {
     if (road.flushId === undefined) return
     this.#roads.delete(road.flushId)
     road.flushId = undefined

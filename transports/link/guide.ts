@@ -4,7 +4,7 @@ import type { DeadReason } from '../../runtime/dead-letters.ts'
 import type { Exit } from '../../runtime/exit.ts'
 import type { Home } from './record.ts'
 
-export interface Guide {
+export interface Resolver {
   /** Resolves a path to its root's home, synchronously or later. Yields undefined if no root contains the path. */
   resolve(path: string, answer: (home: Home | undefined) => void): void
   /**

@@ -2,7 +2,7 @@
 import { Deadline } from '../../runtime/deadline.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { Home } from './record.ts'
-import type { Roads } from './roads.ts'
+import type { RemoteRouter } from './roads.ts'
 
 /** Hints that wait for this node's own copy to catch up; more are dropped, and their messages take the longer way. */
 export const hintsWaitingMax = 1_000
@@ -12,10 +12,10 @@ const lastLook = 8
 
 export class Hints {
   readonly #host: Host
-  readonly #roads: Roads
+  readonly #roads: RemoteRouter
   #waiting = 0
 
-  constructor(host: Host, roads: Roads) {
+  constructor(host: Host, roads: RemoteRouter) {
     this.#host = host
     this.#roads = roads
   }

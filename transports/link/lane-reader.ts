@@ -5,10 +5,10 @@ import { dictionaryCharactersMax, dictionaryTextsMax } from './dictionary.ts'
 import * as record from './record.ts'
 import type { BodyReader } from '../codec/body-reader.ts'
 import type { Frame } from '../../runtime/wire.ts'
-import type { Beside } from './record.ts'
+import type { HeaderExtension } from './record.ts'
 
 /** A received record, valid only during the callback. */
-export interface Arrival<P> {
+export interface InboundRecord<P> {
   kind: number
   hops: number
   to: P | undefined
@@ -17,16 +17,16 @@ export interface Arrival<P> {
   id: number
   timeoutMs: number
   payload: unknown
-  beside: Beside | undefined
+  beside: HeaderExtension | undefined
 }
 
-export interface ReaderParts<P> {
+export interface ReaderDeps<P> {
   readonly body: BodyReader
   /** Creates the object for a path. Called once per dictionary entry used as a path. */
   partyAt(path: string): P
-  arrived(arrival: Arrival<P>): void
+  arrived(received: InboundRecord<P>): void
   /** Called with the header extension of a record that the sender removed from its frame. */
-  missing?(beside: Beside): void
+  missing?(beside: HeaderExtension): void
 }
 
 interface Entry<P> {
@@ -35,12 +35,12 @@ interface Entry<P> {
 }
 
 export class LaneReader<P> {
-  readonly #parts: ReaderParts<P>
+  readonly #deps: ReaderDeps<P>
   #entries: (Entry<P> | undefined)[] = []
   #characters = 0
-  #beside: Beside | undefined = undefined
+  #extension: HeaderExtension | undefined = undefined
   /** Reused for every record, since each is consumed synchronously. */
-  readonly #arrival: Arrival<P> = {
+  readonly #received: InboundRecord<P> = {
     kind: 0,
     hops: 0,
     to: undefined,
@@ -52,47 +52,47 @@ export class LaneReader<P> {
     beside: undefined,
   }
 
-  constructor(parts: ReaderParts<P>) {
-    this.#parts = parts
+  constructor(deps: ReaderDeps<P>) {
+    this.#deps = deps
   }
 
   /** @throws {Fault} `frame-malformed` the lane can't be read any further */
   take(frame: Frame): void {
     const { words, count } = frame
-    const payloads = this.#parts.body.decode(frame.body, frame.attachments, count)
+    const payloads = this.#deps.body.decode(frame.body, frame.attachments, count)
     for (let index = 0; index < count; index++) {
       const at = index * recordWords
       const word = words[at] ?? 0
       const kind = record.kindOf(word)
       const payload = payloads[index]
-      if (kind <= record.beside) this.#takeOwn(kind, words[at + 1] ?? 0, payload)
+      if (kind <= record.beside) this.#takeLaneRecord(kind, words[at + 1] ?? 0, payload)
       else this.#takeMessage(word, words, at, payload)
     }
   }
 
   #takeMessage(word: number, words: Int32Array, at: number, payload: unknown): void {
-    const arrival = this.#arrival
-    arrival.kind = record.kindOf(word)
-    arrival.hops = record.hopsOf(word)
-    arrival.to = this.#party(words[at + 1] ?? 0)
+    const received = this.#received
+    received.kind = record.kindOf(word)
+    received.hops = record.hopsOf(word)
+    received.to = this.#party(words[at + 1] ?? 0)
     const name = words[at + 2] ?? 0
-    arrival.name = name === 0 ? '' : this.#entry(name).text
-    arrival.from = this.#party(words[at + 3] ?? 0)
-    arrival.id = words[at + 4] ?? 0
-    arrival.timeoutMs = words[at + 5] ?? 0
-    arrival.payload = payload
-    arrival.beside = this.#beside
-    this.#beside = undefined
-    this.#parts.arrived(arrival)
+    received.name = name === 0 ? '' : this.#entry(name).text
+    received.from = this.#party(words[at + 3] ?? 0)
+    received.id = words[at + 4] ?? 0
+    received.timeoutMs = words[at + 5] ?? 0
+    received.payload = payload
+    received.beside = this.#extension
+    this.#extension = undefined
+    this.#deps.arrived(received)
   }
 
-  #takeOwn(kind: number, number: number, payload: unknown): void {
+  #takeLaneRecord(kind: number, number: number, payload: unknown): void {
     // A `nothing` record replaces a removed message; drop its header extension too.
     if (kind === record.nothing) {
-      if (this.#beside !== undefined) this.#parts.missing?.(this.#beside)
-      this.#beside = undefined
+      if (this.#extension !== undefined) this.#deps.missing?.(this.#extension)
+      this.#extension = undefined
     } else if (kind === record.forget) this.#forget()
-    else if (kind === record.beside) this.#beside = besideOf(payload)
+    else if (kind === record.beside) this.#extension = parseExtension(payload)
     else {
       const isNext = number === Math.max(1, this.#entries.length) && number <= dictionaryTextsMax
       if (kind !== record.define || typeof payload !== 'string' || !isNext)
@@ -112,7 +112,7 @@ export class LaneReader<P> {
   #party(number: number): P | undefined {
     if (number === 0) return undefined
     const entry = this.#entry(number)
-    entry.party ??= this.#parts.partyAt(entry.text)
+    entry.party ??= this.#deps.partyAt(entry.text)
     return entry.party
   }
 
@@ -123,7 +123,7 @@ export class LaneReader<P> {
   }
 }
 
-function besideOf(payload: unknown): Beside {
+function parseExtension(payload: unknown): HeaderExtension {
   const { replyTo, chain, via, parcel } = Object(payload) as {
     readonly replyTo?: unknown
     readonly chain?: unknown

@@ -1,5 +1,5 @@
 // The outbound side of a lane: batches a turn's records into frames and queues them while the wire is full.
-import { Far } from '../../runtime/far.ts'
+import { RemoteAddress } from '../../runtime/far.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { recordWords } from '../../runtime/wire.ts'
 import { Dictionary } from './dictionary.ts'
@@ -7,10 +7,10 @@ import * as record from './record.ts'
 import type { BodyWriter } from '../codec/body-writer.ts'
 import type { Encoded } from '../codec/encoder.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { Party } from '../../runtime/envelope.ts'
+import type { Addressable } from '../../runtime/envelope.ts'
 import type { Frame, Lane, Wire } from '../../runtime/wire.ts'
 import type { Numbered } from './dictionary.ts'
-import type { Beside, Route } from './record.ts'
+import type { HeaderExtension, RecordHeader } from './record.ts'
 
 /** Records per frame when it contains requests or replies. */
 export const urgentRecordsMax = 16
@@ -30,7 +30,7 @@ interface Batch {
 }
 
 /** A record that has not been sent. */
-export interface Unsent extends Omit<Route, 'to' | 'name' | 'from'> {
+export interface UnsentRecord extends Omit<RecordHeader, 'to' | 'name' | 'from'> {
   readonly kind: number
   readonly to: string
   readonly name: string
@@ -40,22 +40,22 @@ export interface Unsent extends Omit<Route, 'to' | 'name' | 'from'> {
 }
 
 /** A record's header fields. Omit those that its kind does not use. */
-export interface Routing {
-  readonly to?: Party | undefined
+export interface RecordFields {
+  readonly to?: Addressable | undefined
   readonly name?: string | undefined
-  readonly from?: Party | undefined
+  readonly from?: Addressable | undefined
   readonly id?: number | undefined
   readonly timeoutMs?: number | undefined
   readonly hops?: number | undefined
 }
 
-export interface LaneParts {
+export interface LaneDeps {
   readonly lane: Lane
   readonly wire: Wire
   readonly clock: Clock
   readonly body: BodyWriter
   /** Called for a record whose payload can no longer be encoded. */
-  spoilt?(unsent: Unsent, fault: Fault): void
+  encodeFailed?(unsent: UnsentRecord, fault: Fault): void
 }
 
 export class LaneWriter {
@@ -67,7 +67,7 @@ export class LaneWriter {
       this.#put(record.forget, 0, null)
     },
   })
-  readonly #parts: LaneParts
+  readonly #deps: LaneDeps
   /** Headers of the current batch. Allocated lazily, since many lanes are never used. */
   #words = new Int32Array(0)
   #payloads: unknown[] = []
@@ -75,7 +75,7 @@ export class LaneWriter {
   #bytes = 0
   #isFlushDue = false
   /** An encoded frame that the wire rejected. It must be sent next. */
-  #stuck: { readonly frame: Frame; readonly batch: Batch } | undefined = undefined
+  #blocked: { readonly frame: Frame; readonly batch: Batch } | undefined = undefined
   #batches: Batch[] = []
   #waiting = 0
   readonly #flushSoon: () => void = () => {
@@ -83,8 +83,8 @@ export class LaneWriter {
     this.flush()
   }
 
-  constructor(parts: LaneParts) {
-    this.#parts = parts
+  constructor(deps: LaneDeps) {
+    this.#deps = deps
   }
 
   /** Records waiting for capacity. */
@@ -111,7 +111,7 @@ export class LaneWriter {
   }
 
   /** Adds any other record. */
-  add(kind: number, route: Routing, payload?: unknown): void {
+  add(kind: number, route: RecordFields, payload?: unknown): void {
     const { dictionary } = this
     dictionary.makeRoom()
     const to = this.#numberOf(route.to)
@@ -129,28 +129,28 @@ export class LaneWriter {
   }
 
   /** Counts the size of the last added payload and flushes when the frame is large enough. */
-  grew(bytes: number): void {
+  addBytes(bytes: number): void {
     this.#bytes += bytes
     if (this.#bytes >= frameBytesMax) this.flush()
   }
 
   /** Flushes at a smaller batch size because a caller is waiting, so that both sides work in parallel. */
-  urge(): void {
+  flushEarly(): void {
     if (this.#count >= urgentRecordsMax) this.flush()
   }
 
   /** Adds a header extension for the next record. Dictionary records may come between the two. */
-  beside(more: Beside): void {
+  addExtension(more: HeaderExtension): void {
     this.#put(record.beside, 0, more)
   }
 
   /** Sends the current batch. Runs automatically at the end of the turn. */
   flush(): void {
     if (this.#count === 0) return
-    const batch = this.#gathered()
+    const batch = this.#currentBatch()
     this.#count = 0
     this.#bytes = 0
-    if (this.#stuck === undefined && this.#batches.length === 0) {
+    if (this.#blocked === undefined && this.#batches.length === 0) {
       this.#payloads = []
       this.#write(batch)
       return
@@ -163,14 +163,14 @@ export class LaneWriter {
 
   /** Resumes writing after the wire has drained. */
   room(): void {
-    const stuck = this.#stuck
-    if (stuck !== undefined) {
-      if (!this.#parts.wire.write(this.#parts.lane, stuck.frame)) return
-      this.#stuck = undefined
-      this.#waiting -= stuck.frame.count
+    const blocked = this.#blocked
+    if (blocked !== undefined) {
+      if (!this.#deps.wire.write(this.#deps.lane, blocked.frame)) return
+      this.#blocked = undefined
+      this.#waiting -= blocked.frame.count
     }
     let done = 0
-    while (done < this.#batches.length && this.#stuck === undefined) {
+    while (done < this.#batches.length && this.#blocked === undefined) {
       const batch = this.#batches[done]
       if (batch !== undefined) {
         this.#waiting -= batch.count
@@ -182,10 +182,10 @@ export class LaneWriter {
   }
 
   /** Removes all unsent records in order, including header extensions, after the peer is lost. */
-  takeUnsent(): Unsent[] {
-    const stuck = this.#stuck === undefined ? [] : [this.#stuck.batch]
-    const batches = [...stuck, ...this.#batches, this.#gathered()]
-    this.#stuck = undefined
+  takeUnsent(): UnsentRecord[] {
+    const blocked = this.#blocked === undefined ? [] : [this.#blocked.batch]
+    const batches = [...blocked, ...this.#batches, this.#currentBatch()]
+    this.#blocked = undefined
     this.#batches = []
     this.#waiting = 0
     this.#count = 0
@@ -198,14 +198,14 @@ export class LaneWriter {
     })
   }
 
-  #gathered(): Batch {
+  #currentBatch(): Batch {
     const { numbers } = this.dictionary
     return { words: this.#words, payloads: this.#payloads, count: this.#count, numbers }
   }
 
-  #numberOf(party: Party | undefined): number {
+  #numberOf(party: Addressable | undefined): number {
     if (party === undefined) return 0
-    return party instanceof Far ? this.dictionary.ofParty(party) : this.dictionary.of(party.path)
+    return party instanceof RemoteAddress ? this.dictionary.ofParty(party) : this.dictionary.of(party.path)
   }
 
   #put(kind: number, to: number, payload: unknown): void {
@@ -228,19 +228,19 @@ export class LaneWriter {
     if (this.#count >= frameRecordsMax) this.flush()
     else if (!this.#isFlushDue) {
       this.#isFlushDue = true
-      this.#parts.clock.soon(this.#flushSoon)
+      this.#deps.clock.soon(this.#flushSoon)
     }
   }
 
   #write(batch: Batch): void {
-    const { wire, lane } = this.#parts
+    const { wire, lane } = this.#deps
     const encoded = this.#encode(batch)
     if (encoded === undefined) return
     const { bytes, attachments } = encoded
     const frame = { words: batch.words, count: batch.count, body: bytes, attachments }
     if (wire.write(lane, frame)) return
     const words = batch.words.slice(0, batch.count * recordWords)
-    this.#stuck = {
+    this.#blocked = {
       frame: { words, count: batch.count, body: bytes.slice(), attachments },
       batch: { ...batch, words },
     }
@@ -251,11 +251,11 @@ export class LaneWriter {
   #encode(batch: Batch): Encoded | undefined {
     for (;;) {
       try {
-        return this.#parts.body.encode(batch.payloads, batch.count)
+        return this.#deps.body.encode(batch.payloads, batch.count)
       } catch (error) {
         const index = Fault.is(error) ? error.details?.['index'] : undefined
         if (!Fault.is(error) || typeof index !== 'number' || index < 0) throw error
-        this.#parts.spoilt?.(unsentAt(batch, index, textsOf(batch)), error)
+        this.#deps.encodeFailed?.(unsentAt(batch, index, textsOf(batch)), error)
         batch.payloads[index] = null
         batch.words[index * recordWords] = record.nothing
       }
@@ -267,7 +267,7 @@ function textsOf({ numbers }: Batch): Map<number, string> {
   return new Map([...numbers].map(([text, number]) => [number, text]))
 }
 
-function unsentAt(batch: Batch, index: number, texts: ReadonlyMap<number, string>): Unsent {
+function unsentAt(batch: Batch, index: number, texts: ReadonlyMap<number, string>): UnsentRecord {
   const at = index * recordWords
   const word = batch.words[at] ?? 0
   const text = (offset: number): string => texts.get(batch.words[at + offset] ?? 0) ?? ''

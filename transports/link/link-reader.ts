@@ -1,42 +1,42 @@
 // Decodes the frames of a link's wires into ordered records, and cuts a wire that delivers a malformed frame.
 import { BodyReader } from '../codec/body-reader.ts'
-import { Far } from '../../runtime/far.ts'
+import { RemoteAddress } from '../../runtime/far.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { LaneReader } from './lane-reader.ts'
-import { Parcels } from './parcels.ts'
+import { LargeMessageSequencer } from './parcels.ts'
 import * as record from './record.ts'
 import type { Frame, Lane, Wire } from '../../runtime/wire.ts'
-import type { Beside } from './record.ts'
-import type { Arrival } from './lane-reader.ts'
+import type { HeaderExtension } from './record.ts'
+import type { InboundRecord } from './lane-reader.ts'
 
-export interface LinkReaderParts {
+export interface LinkReaderDeps {
   refAt(path: string): unknown
-  arrived(arrival: Arrival<Far>): void
+  arrived(arrival: InboundRecord<RemoteAddress>): void
 }
 
 export class LinkReader {
-  readonly #lanes: Readonly<Record<Lane | 'bulk', LaneReader<Far>>>
-  readonly #parcels: Parcels<Far>
+  readonly #lanes: Readonly<Record<Lane | 'bulk', LaneReader<RemoteAddress>>>
+  readonly #largeMessages: LargeMessageSequencer<RemoteAddress>
 
-  constructor(parts: LinkReaderParts) {
-    this.#parcels = new Parcels((arrival) => parts.arrived(arrival))
-    const missing = ({ parcel }: Beside): void => {
-      if (parcel !== undefined) this.#parcels.missing(parcel)
+  constructor(deps: LinkReaderDeps) {
+    this.#largeMessages = new LargeMessageSequencer((arrival) => deps.arrived(arrival))
+    const missing = ({ parcel }: HeaderExtension): void => {
+      if (parcel !== undefined) this.#largeMessages.missing(parcel)
     }
-    const reader = (arrived: (arrival: Arrival<Far>) => void): LaneReader<Far> =>
-      new LaneReader<Far>({
-        body: new BodyReader({ refAt: (path) => parts.refAt(path) }),
-        partyAt: (path) => new Far(path),
+    const reader = (arrived: (arrival: InboundRecord<RemoteAddress>) => void): LaneReader<RemoteAddress> =>
+      new LaneReader<RemoteAddress>({
+        body: new BodyReader({ refAt: (path) => deps.refAt(path) }),
+        partyAt: (path) => new RemoteAddress(path),
         arrived,
         missing,
       })
     this.#lanes = {
-      messages: reader((arrival) => this.#parcels.take(arrival)),
-      signals: reader((arrival) => parts.arrived(arrival)),
+      messages: reader((arrival) => this.#largeMessages.take(arrival)),
+      signals: reader((arrival) => deps.arrived(arrival)),
       bulk: reader((arrival) => {
         // A call has no target actor, so it needs no ordering against messages.
-        if (arrival.kind === record.call) parts.arrived(arrival)
-        else this.#parcels.came(arrival)
+        if (arrival.kind === record.call) deps.arrived(arrival)
+        else this.#largeMessages.takeLarge(arrival)
       }),
     }
   }
@@ -44,7 +44,7 @@ export class LinkReader {
   /** @param wire cut if the frame is malformed, because later frames depend on its dictionary and shapes */
   take(lane: Lane | 'bulk', frame: Frame, wire: Wire): void {
     const { body, attachments } = frame
-    this.#parcels.frameBytes = attachments.reduce((sum, one) => sum + one.byteLength, body.byteLength)
+    this.#largeMessages.frameBytes = attachments.reduce((sum, one) => sum + one.byteLength, body.byteLength)
     try {
       this.#lanes[lane].take(frame)
     } catch (error) {
@@ -52,6 +52,6 @@ export class LinkReader {
       wire.cut()
       return
     }
-    if (this.#parcels.isCrowded) wire.cut()
+    if (this.#largeMessages.isOverLimit) wire.cut()
   }
 }

@@ -1,19 +1,19 @@
 // A connection between two runtimes, which carries records over a wire on a message lane and a signal lane.
 import { BodyWriter } from '../codec/body-writer.ts'
 import { Encoder } from '../codec/encoder.ts'
-import { Far } from '../../runtime/far.ts'
+import { RemoteAddress } from '../../runtime/far.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import { LinkReader } from './link-reader.ts'
 import { LaneWriter } from './lane-writer.ts'
 import * as record from './record.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { Envelope, Party } from '../../runtime/envelope.ts'
-import { parcelBytesMin } from './parcels.ts'
+import type { Envelope, Addressable } from '../../runtime/envelope.ts'
+import { largeMessageBytesMin } from './parcels.ts'
 import type { Frame, Lane, Wire } from '../../runtime/wire.ts'
-import type { Border } from './border.ts'
-import type { Arrival } from './lane-reader.ts'
-import type { Unsent } from './lane-writer.ts'
-import type { Beside, Home } from './record.ts'
+import type { IdTranslator } from './border.ts'
+import type { InboundRecord } from './lane-reader.ts'
+import type { UnsentRecord } from './lane-writer.ts'
+import type { HeaderExtension, Home } from './record.ts'
 import type { Trail } from './traveller.ts'
 
 /** Messages queued per link, about one mailbox's capacity. Further messages become dead letters. */
@@ -24,21 +24,21 @@ export const linkSignalsWaitingMax = 1_000_000
 export interface LinkListener {
   /** Called before any record arrives. Buffered records arrive immediately and may need replies on this link. */
   opening?(link: Link): void
-  arrived(link: Link, arrival: Arrival<Far>): void
+  arrived(link: Link, arrival: InboundRecord<RemoteAddress>): void
   closed(link: Link): void
   /** The link has room for messages again. */
   room(link: Link): void
   /** A message was changed after it was sent, and cannot be sent any more. */
-  spoilt(link: Link, unsent: Unsent, fault: Fault): void
+  encodeFailed(link: Link, unsent: UnsentRecord, fault: Fault): void
 }
 
-export interface LinkParts {
+export interface LinkDeps {
   /** The remote runtime's id; negative for another node. */
   readonly thread: number
   readonly wire: Wire
   readonly clock: Clock
   /** Set on the main thread. */
-  readonly border?: Border | undefined
+  readonly border?: IdTranslator | undefined
   /** A separate wire for large messages, to avoid head-of-line blocking. Closed together with `wire`. */
   readonly bulk?: Wire | undefined
   /** Creates the ref for a path in a payload. */
@@ -46,57 +46,57 @@ export interface LinkParts {
 }
 
 /** Additional header fields of a request. */
-export interface AskRoute {
+export interface RequestFields {
   readonly id: number
   readonly timeoutMs: number
-  readonly beside?: Beside | undefined
+  readonly beside?: HeaderExtension | undefined
 }
 
 export class Link {
   readonly thread: number
   /** The `via` trail shared by all messages that come directly from the peer. */
-  readonly way: readonly number[]
+  readonly directVia: readonly number[]
   readonly wire: Wire
   /** The wire for large messages; undefined if they use the main wire. */
   readonly bulk: Wire | undefined
   readonly #messages: LaneWriter
   readonly #signals: LaneWriter
   #large: LaneWriter | undefined = undefined
-  #lastParcel = 0
-  readonly #admitter = new Encoder()
+  #lastLargeId = 0
+  readonly #encoder = new Encoder()
   readonly #clock: Clock
-  readonly #border: Border | undefined
+  readonly #ids: IdTranslator | undefined
   #isClosed = false
   #frameMs: number | undefined = undefined
   /** Message counts. The difference to the peer's counts is the number in flight. */
   messagesSent = 0
   messagesRead = 0
 
-  constructor(parts: LinkParts, listener: LinkListener) {
-    const { wire, clock } = parts
-    this.thread = parts.thread
-    this.way = [parts.thread]
+  constructor(deps: LinkDeps, listener: LinkListener) {
+    const { wire, clock } = deps
+    this.thread = deps.thread
+    this.directVia = [deps.thread]
     this.wire = wire
-    this.bulk = parts.bulk
+    this.bulk = deps.bulk
     this.#clock = clock
-    this.#border = parts.border
+    this.#ids = deps.border
     this.#messages = new LaneWriter({
       lane: 'messages',
       wire,
       clock,
       body: new BodyWriter(),
-      spoilt: (unsent, fault) => listener.spoilt(this, unsent, fault),
+      encodeFailed: (unsent, fault) => listener.encodeFailed(this, unsent, fault),
     })
     this.#signals = new LaneWriter({ lane: 'signals', wire, clock, body: new BodyWriter() })
     const reader = new LinkReader({
-      refAt: (path) => parts.refAt(path),
+      refAt: (path) => deps.refAt(path),
       arrived: (arrival) => listener.arrived(this, arrival),
     })
     const take = (lane: Lane | 'bulk', frame: Frame): void => {
       this.#frameMs = undefined
       reader.take(lane, frame, wire)
     }
-    if (parts.bulk !== undefined) this.#openBulk(parts.bulk, take, listener)
+    if (deps.bulk !== undefined) this.#openBulk(deps.bulk, take, listener)
     listener.opening?.(this)
     wire.listen({
       frame: take,
@@ -109,7 +109,7 @@ export class Link {
       },
       closed: () => {
         this.#isClosed = true
-        parts.bulk?.cut()
+        deps.bulk?.cut()
         listener.closed(this)
       },
     })
@@ -121,7 +121,7 @@ export class Link {
       wire: bulk,
       clock: this.#clock,
       body: new BodyWriter(),
-      spoilt: (unsent, fault) => listener.spoilt(this, unsent, fault),
+      encodeFailed: (unsent, fault) => listener.encodeFailed(this, unsent, fault),
     })
     bulk.listen({
       frame: (_lane, frame) => take('bulk', frame),
@@ -153,57 +153,57 @@ export class Link {
   /** Sends a tell, the most frequent record. Its payload has been admitted by an encoder. */
   tell(envelope: Envelope, payload: unknown, bytes: number, attached: number): void {
     const { to, name, from } = envelope
-    if (bytes + attached >= parcelBytesMin && this.#large !== undefined) {
+    if (bytes + attached >= largeMessageBytesMin && this.#large !== undefined) {
       this.message(record.tell, envelope, { payload, bytes, attached }, {})
       return
     }
     this.messagesSent++
-    if (to instanceof Far && (from === undefined || from instanceof Far))
+    if (to instanceof RemoteAddress && (from === undefined || from instanceof RemoteAddress))
       this.#messages.tell(to, name, payload, from)
     else this.#messages.add(record.tell, { to, name, from }, payload)
-    this.#messages.grew(bytes)
+    this.#messages.addBytes(bytes)
   }
 
   message(
     kind: number,
     envelope: Envelope,
     body: { readonly payload: unknown; readonly bytes: number; readonly attached: number },
-    ask: Partial<AskRoute> & { readonly hops?: number },
+    ask: Partial<RequestFields> & { readonly hops?: number },
   ): void {
     const { to, name, from } = envelope
     const lane = this.#laneFor(to, body.bytes + body.attached)
     const beside = lane.parcel === undefined ? ask.beside : { ...ask.beside, parcel: lane.parcel }
-    if (beside !== undefined) lane.writer.beside(this.#besideOut(beside))
+    if (beside !== undefined) lane.writer.addExtension(this.#extensionOut(beside))
     this.messagesSent++
     const { id, timeoutMs, hops } = ask
     lane.writer.add(kind, { to, name, from, id, timeoutMs, hops }, body.payload)
-    lane.writer.grew(body.bytes)
-    if (kind === record.ask) this.#messages.urge()
+    lane.writer.addBytes(body.bytes)
+    if (kind === record.ask) this.#messages.flushEarly()
   }
 
   /** Sends a barrier behind all queued messages. The peer answers with a reply. */
-  echo(of: Party, id: number, depth: number): void {
+  echo(of: Addressable, id: number, depth: number): void {
     this.#messages.add(record.echo, { to: of, id, hops: depth })
     this.#messages.flush()
   }
 
   /** Uses the message lane, so it is ordered with messages. */
-  stop(to: Party, { hops, via }: Trail): void {
-    if (via !== undefined) this.#beside({ via })
+  stop(to: Addressable, { hops, via }: Trail): void {
+    if (via !== undefined) this.#addExtension({ via })
     this.#messages.add(record.stop, { to, hops })
   }
 
-  flush(to: Party, id: number, replyTo: number): void {
-    this.#beside({ replyTo })
+  flush(to: Addressable, id: number, replyTo: number): void {
+    this.#addExtension({ replyTo })
     this.#messages.add(record.flush, { to, id })
   }
 
   /** Flushes signals without waiting for the end of the turn. */
-  hurry(): void {
+  flushSignals(): void {
     this.#signals.flush()
   }
 
-  kill(to: Party, hops: number): void {
+  kill(to: Addressable, hops: number): void {
     this.#signal(record.kill, { to, hops })
   }
 
@@ -223,62 +223,66 @@ export class Link {
     this.#signal(record.moved, {}, this.#homeOut(home))
   }
 
-  call(id: number, verb: string, input: unknown): void {
-    this.#signal(record.call, { id }, [verb, input])
+  call(id: number, method: string, input: unknown): void {
+    this.#signal(record.call, { id }, [method, input])
   }
 
   /** Like `call`, for large inputs. Uses the bulk wire and is ordered only with other bulk calls. */
-  callInBulk(id: number, verb: string, input: unknown, transfer: readonly ArrayBuffer[]): void {
+  callInBulk(id: number, method: string, input: unknown, transfer: readonly ArrayBuffer[]): void {
     if (this.#large === undefined) {
-      this.call(id, verb, input)
+      this.call(id, method, input)
       return
     }
-    const admitted = this.#admitter.admit([verb, input], `ask node ${-this.thread}`, transfer)
+    const admitted = this.#encoder.admit([method, input], `ask node ${-this.thread}`, transfer)
     this.#large.add(record.call, { id }, admitted)
     this.#large.flush()
   }
 
-  control(verb: string, input: unknown): void {
-    this.#signal(record.control, {}, [verb, input])
+  control(method: string, input: unknown): void {
+    this.#signal(record.control, {}, [method, input])
   }
 
   /** Removes the unsent messages after the peer is lost. */
-  takeUnsent(): Unsent[] {
+  takeUnsent(): UnsentRecord[] {
     const unsent = [...this.#messages.takeUnsent(), ...(this.#large?.takeUnsent() ?? [])]
     this.messagesSent -= unsent.filter(({ kind }) => isMessage(kind)).length
     return unsent
   }
 
   /** Sends large payloads on the bulk wire, with a placeholder on the message lane to keep their order. */
-  #laneFor(to: Party, bytes: number): { readonly writer: LaneWriter; readonly parcel?: number } {
-    if (bytes < parcelBytesMin || this.#large === undefined) return { writer: this.#messages }
-    this.#lastParcel = (this.#lastParcel % 0x7fff_ffff) + 1
-    this.#messages.add(record.parcel, { to, id: this.#lastParcel })
-    return { writer: this.#large, parcel: this.#lastParcel }
+  #laneFor(to: Addressable, bytes: number): { readonly writer: LaneWriter; readonly parcel?: number } {
+    if (bytes < largeMessageBytesMin || this.#large === undefined) return { writer: this.#messages }
+    this.#lastLargeId = (this.#lastLargeId % 0x7fff_ffff) + 1
+    this.#messages.add(record.parcel, { to, id: this.#lastLargeId })
+    return { writer: this.#large, parcel: this.#lastLargeId }
   }
 
-  #beside(beside: Beside): void {
-    this.#messages.beside(this.#besideOut(beside))
+  #addExtension(beside: HeaderExtension): void {
+    this.#messages.addExtension(this.#extensionOut(beside))
   }
 
-  #besideOut(beside: Beside): Beside {
-    return this.#border?.besideOut(beside, this.thread) ?? beside
+  #extensionOut(beside: HeaderExtension): HeaderExtension {
+    return this.#ids?.extensionOut(beside, this.thread) ?? beside
   }
 
   #homeOut(home: Home): Home {
-    return this.#border?.homeOut(home, this.thread) ?? home
+    return this.#ids?.homeOut(home, this.thread) ?? home
   }
 
-  #signal(kind: number, route: { to?: Party; id?: number; hops?: number }, payload: unknown = null): void {
+  #signal(
+    kind: number,
+    route: { to?: Addressable; id?: number; hops?: number },
+    payload: unknown = null,
+  ): void {
     if (this.#isClosed) return
     if (this.#signals.waiting >= linkSignalsWaitingMax) {
       this.wire.cut()
       return
     }
-    const admitted = this.#admitter.admit(payload, `answer thread ${this.thread}`)
+    const admitted = this.#encoder.admit(payload, `answer thread ${this.thread}`)
     this.#signals.add(kind, route, admitted)
-    this.#signals.grew(this.#admitter.admittedBytes)
-    this.#signals.urge()
+    this.#signals.addBytes(this.#encoder.admittedBytes)
+    this.#signals.flushEarly()
   }
 }
 

@@ -5,9 +5,9 @@ import type { Link } from './link.ts'
  * Callbacks queued per link. A link connects within a turn or two of a thread's start, so overflow is a bug; the
  * oldest are kept.
  */
-export const linkWordsMax = 10_000
+export const linkCallbacksMax = 10_000
 
-export class Links {
+export class LinkRegistry {
   readonly #links = new Map<number, Link>()
   /** Runtimes known to be lost. */
   readonly #lost = new Set<number>()
@@ -33,18 +33,18 @@ export class Links {
     // A removed node that rejoins reconnects to its peers under their old ids.
     this.#lost.delete(link.thread)
     this.#links.set(link.thread, link)
-    this.#tell(link.thread, link)
+    this.#notify(link.thread, link)
   }
 
   delete(thread: number): void {
     this.#links.delete(thread)
-    this.#tell(thread, undefined)
+    this.#notify(thread, undefined)
   }
 
   /** Marks a runtime as lost. */
   lose(thread: number): void {
     this.#lost.add(thread)
-    if (!this.#links.has(thread)) this.#tell(thread, undefined)
+    if (!this.#links.has(thread)) this.#notify(thread, undefined)
   }
 
   isLost(thread: number): boolean {
@@ -60,11 +60,11 @@ export class Links {
     }
     const waiting = this.#awaited.get(thread) ?? []
     this.#awaited.set(thread, waiting)
-    if (waiting.length < linkWordsMax) waiting.push(run)
+    if (waiting.length < linkCallbacksMax) waiting.push(run)
     else run(undefined)
   }
 
-  #tell(thread: number, link: Link | undefined): void {
+  #notify(thread: number, link: Link | undefined): void {
     const waiting = this.#awaited.get(thread) ?? []
     this.#awaited.delete(thread)
     for (const run of waiting) run(link)

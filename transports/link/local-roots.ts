@@ -1,84 +1,84 @@
 // Tracks the roots hosted by this runtime and updates their routes as they move in and out.
-import { Road } from './road.ts'
+import { Route } from './road.ts'
 import type { Flushes } from './flushes.ts'
 import type { Home } from './record.ts'
-import type { RoadMap } from './road-map.ts'
+import type { RouteCache } from './road-map.ts'
 
 /** The router operations used here. */
-export interface LocalRoads {
-  readonly map: RoadMap
+export interface RouterView {
+  readonly map: RouteCache
   readonly flushes: Flushes
   /** Opens a route to its home. */
-  open(road: Road): void
+  open(route: Route): void
   /** Removes a route. */
-  end(road: Road | undefined): void
+  end(route: Route | undefined): void
 }
 
 export class LocalRoots {
   readonly #epochs = new Map<string, number>()
-  readonly #roads: LocalRoads
+  readonly #router: RouterView
 
-  constructor(roads: LocalRoads) {
-    this.#roads = roads
+  constructor(router: RouterView) {
+    this.#router = router
   }
 
   /** Undefined unless the root is local. */
-  epochOf(top: string): number | undefined {
-    return this.#epochs.get(top)
+  epochOf(rootPath: string): number | undefined {
+    return this.#epochs.get(rootPath)
   }
 
   /** A root is moving out: queue its messages until the new home is known. */
-  leaving(home: Home): void {
+  moveStarted(home: Home): void {
     this.#epochs.delete(home.top)
-    this.#roads.map.add(new Road(home))
+    this.#router.map.add(new Route(home))
   }
 
   /** The move has completed. */
-  left(home: Home): void {
-    const { map, flushes } = this.#roads
-    const road = map.get(home.top)
-    if (road === undefined || road.isOpen) return
-    road.home = home
-    this.#roads.open(road)
+  movedOut(home: Home): void {
+    const { map, flushes } = this.#router
+    const route = map.get(home.top)
+    if (route === undefined || route.isOpen) return
+    route.home = home
+    this.#router.open(route)
     // The root stopped at its new home before the move was confirmed here.
-    if (road.isLeaving && road.isOpen && road.link !== undefined) flushes.leave(road, road.link)
+    if (route.isLeaving && route.isOpen && route.link !== undefined) flushes.leave(route, route.link)
   }
 
   /** The move was aborted: deliver the queued messages locally. */
-  stayed(top: string, epoch: number): void {
-    this.#epochs.set(top, epoch)
-    this.#roads.end(this.#roads.map.get(top))
+  moveAborted(rootPath: string, epoch: number): void {
+    this.#epochs.set(rootPath, epoch)
+    this.#router.end(this.#router.map.get(rootPath))
   }
 
   /**
    * A root has moved in. Messages sent on its old route may still be in flight and will be forwarded back, so all
    * other messages must wait for them. Returns whether such a route is being flushed.
    */
-  came(home: Home): boolean {
+  movedIn(home: Home): boolean {
     this.#epochs.set(home.top, home.epoch)
-    const { map, flushes } = this.#roads
-    const road = map.get(home.top)
-    if (road === undefined) return false
-    road.home = home
-    if (road.isOpen && road.link !== undefined && !road.link.isClosed) {
-      flushes.begin(road, road.link)
+    const { map, flushes } = this.#router
+    const route = map.get(home.top)
+    if (route === undefined) return false
+    route.home = home
+    if (route.isOpen && route.link !== undefined && !route.link.isClosed) {
+      flushes.begin(route, route.link)
       return true
     }
     // The route is already held: either a flush is in flight or nothing was ever sent.
-    if (road.flushId !== undefined && road.link?.isClosed === false) return true
-    this.#roads.end(road)
+    if (route.flushId !== undefined && route.link?.isClosed === false) return true
+    this.#router.end(route)
     return false
   }
 
   /** Calls `run` once all messages sent on the root's old route have returned; immediately if there are none. */
-  whenSettled(top: string, run: () => void): void {
-    const road = this.#roads.map.get(top)
-    if (road === undefined) run()
-    else road.whenOver.push(run)
+  whenSettled(rootPath: string, run: () => void): void {
+    const route = this.#router.map.get(rootPath)
+    if (route === undefined) run()
+    else route.whenOver.push(run)
   }
 
   /** A root has stopped. */
-  gone(top: string): void {
-    this.#epochs.delete(top)
+  stopped(rootPath: string): void {
+    this.#epochs.delete(rootPath)
   }
 }

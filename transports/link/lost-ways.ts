@@ -1,10 +1,10 @@
 // Lost ways: what came by way of a node that is lost is lost with it. Its sender has found another way by then, and may have sent newer on that.
 // So is what others still bring from a node that was removed: it may be a member again, and have sent newer itself.
 import { isNode } from './border.ts'
-import type { Border } from './border.ts'
+import type { IdTranslator } from './border.ts'
 import type { Link } from './link.ts'
-import type { Roads } from './roads.ts'
-import type { Traveller } from './traveller.ts'
+import type { RemoteRouter } from './roads.ts'
+import type { RoutedMessage } from './traveller.ts'
 
 /** Whether a node has sent it on for another; what is from the node itself can be overtaken by nothing. */
 export function wasSentOnBy(node: number, via: readonly number[] | undefined): boolean {
@@ -13,16 +13,16 @@ export function wasSentOnBy(node: number, via: readonly number[] | undefined): b
 }
 
 /** Whether it came from another node. */
-function isForeign(traveller: Traveller): boolean {
+function isForeign(traveller: RoutedMessage): boolean {
   if (traveller.type === 'flush') return isNode(traveller.replyTo)
   return traveller.via?.some(isNode) === true
 }
 
 export class LostWays {
-  readonly #roads: Roads
-  readonly #border: Border | undefined
+  readonly #roads: RemoteRouter
+  readonly #border: IdTranslator | undefined
 
-  constructor(roads: Roads, border: Border | undefined) {
+  constructor(roads: RemoteRouter, border: IdTranslator | undefined) {
     this.#roads = roads
     this.#border = border
   }
@@ -50,14 +50,14 @@ export class LostWays {
   }
 
   /** Of what never left on a link that is closed: what was to be sent on for another node ends with the node that it was to go to. */
-  kept(link: Link, unsent: readonly Traveller[]): Traveller[] {
+  kept(link: Link, unsent: readonly RoutedMessage[]): RoutedMessage[] {
     if (!isNode(link.thread) && this.#border?.member !== 0) return [...unsent]
     for (const traveller of unsent)
       if (isForeign(traveller)) this.#roads.dispatch.refuse(traveller, 'node-lost')
     return unsent.filter((traveller) => !isForeign(traveller))
   }
 
-  #end(of: (traveller: Traveller) => boolean): void {
+  #end(of: (traveller: RoutedMessage) => boolean): void {
     for (const traveller of this.#roads.takeOut(of)) this.#roads.dispatch.refuse(traveller, 'node-lost')
   }
 }

@@ -1,18 +1,18 @@
 // Restores the order between large messages, which use the bulk wire, and a link's other messages.
 import * as record from './record.ts'
-import type { Arrival } from './lane-reader.ts'
+import type { InboundRecord } from './lane-reader.ts'
 
 /** Payloads of at least this size use the bulk wire: about 0.1 ms on a fast network. */
-export const parcelBytesMin = 131_072
+export const largeMessageBytesMin = 131_072
 /** Records buffered per link. Exceeding this cuts the link. */
-export const parcelsHeldMax = 100_000
+export const reorderRecordsMax = 100_000
 /** Total size of the frames that have buffered records. */
-export const parcelsHeldBytesMax = 268_435_456
+export const reorderBytesMax = 268_435_456
 
 /** A placeholder (the id of a large message) or a record queued behind one. */
-type Place<P> = number | Kept<P>
+type QueueEntry<P> = number | BufferedRecord<P>
 
-interface Kept<P> extends Arrival<P> {
+interface BufferedRecord<P> extends InboundRecord<P> {
   readonly bytes: number
 }
 
@@ -21,100 +21,100 @@ interface Kept<P> extends Arrival<P> {
  * position. Later records for the same target wait for the large message, and a large message waits for its
  * placeholder. Other targets are not blocked.
  */
-export class Parcels<P extends { readonly path: string }> {
-  readonly #deliver: (arrival: Arrival<P>) => void
+export class LargeMessageSequencer<P extends { readonly path: string }> {
+  readonly #deliver: (received: InboundRecord<P>) => void
   /** Queues by target path. */
-  readonly #queues = new Map<string, Place<P>[]>()
+  readonly #queues = new Map<string, QueueEntry<P>[]>()
   /** Large messages that cannot be delivered yet. */
-  readonly #early = new Map<number, Kept<P> | 'missing'>()
+  readonly #early = new Map<number, BufferedRecord<P> | 'missing'>()
   /** The target path of each pending placeholder. */
-  readonly #marked = new Map<number, string>()
+  readonly #placeholders = new Map<number, string>()
   /** Barriers, which wait for all pending large messages. */
-  readonly #last: Arrival<P>[] = []
+  readonly #barriers: InboundRecord<P>[] = []
   #held = 0
   /** Reset whenever nothing is buffered. */
   #heldBytes = 0
   /** Size of the current frame, charged to the first of its records that is buffered. */
   frameBytes = 0
 
-  constructor(deliver: (arrival: Arrival<P>) => void) {
+  constructor(deliver: (received: InboundRecord<P>) => void) {
     this.#deliver = deliver
   }
 
   /** Whether the buffer exceeds limits that a correct sender never reaches. */
-  get isCrowded(): boolean {
-    const waiting = this.#held + this.#early.size + this.#marked.size + this.#last.length
+  get isOverLimit(): boolean {
+    const waiting = this.#held + this.#early.size + this.#placeholders.size + this.#barriers.length
     if (waiting === 0) this.#heldBytes = 0
-    return waiting >= parcelsHeldMax || this.#heldBytes > parcelsHeldBytesMax
+    return waiting >= reorderRecordsMax || this.#heldBytes > reorderBytesMax
   }
 
   /** Handles a record from the main wire. */
-  take(arrival: Arrival<P>): void {
-    const { kind, to, id } = arrival
-    if (kind === record.parcel) this.#mark(to?.path ?? '', id)
-    else if (this.#marked.size === 0) this.#deliver(arrival)
-    else if (kind === record.echo) this.#last.push({ ...arrival })
+  take(received: InboundRecord<P>): void {
+    const { kind, to, id } = received
+    if (kind === record.parcel) this.#addPlaceholder(to?.path ?? '', id)
+    else if (this.#placeholders.size === 0) this.#deliver(received)
+    else if (kind === record.echo) this.#barriers.push({ ...received })
     else {
       const queue = to === undefined ? undefined : this.#queues.get(to.path)
-      if (queue === undefined) this.#deliver(arrival)
+      if (queue === undefined) this.#deliver(received)
       else {
         this.#held++
-        queue.push(this.#kept(arrival))
+        queue.push(this.#buffer(received))
       }
     }
   }
 
   /** Handles a record from the bulk wire. */
-  came(arrival: Arrival<P>): void {
-    const parcel = arrival.beside?.parcel
-    if (parcel === undefined) return
-    this.#arrive(parcel, this.#kept(arrival))
+  takeLarge(received: InboundRecord<P>): void {
+    const largeId = received.beside?.parcel
+    if (largeId === undefined) return
+    this.#arrive(largeId, this.#buffer(received))
   }
 
   /** Skips a large message that the sender failed to encode. */
-  missing(parcel: number): void {
-    this.#arrive(parcel, 'missing')
+  missing(largeId: number): void {
+    this.#arrive(largeId, 'missing')
   }
 
-  #kept(arrival: Arrival<P>): Kept<P> {
+  #buffer(received: InboundRecord<P>): BufferedRecord<P> {
     const bytes = this.frameBytes
     this.frameBytes = 0
     this.#heldBytes += bytes
-    return { ...arrival, bytes }
+    return { ...received, bytes }
   }
 
-  #arrive(parcel: number, arrival: Kept<P> | 'missing'): void {
-    this.#early.set(parcel, arrival)
-    const path = this.#marked.get(parcel)
-    if (path !== undefined) this.#goOn(path)
+  #arrive(largeId: number, received: BufferedRecord<P> | 'missing'): void {
+    this.#early.set(largeId, received)
+    const path = this.#placeholders.get(largeId)
+    if (path !== undefined) this.#drain(path)
   }
 
-  #mark(path: string, parcel: number): void {
-    this.#marked.set(parcel, path)
+  #addPlaceholder(path: string, largeId: number): void {
+    this.#placeholders.set(largeId, path)
     const queue = this.#queues.get(path)
-    if (queue === undefined) this.#queues.set(path, [parcel])
-    else queue.push(parcel)
-    this.#goOn(path)
+    if (queue === undefined) this.#queues.set(path, [largeId])
+    else queue.push(largeId)
+    this.#drain(path)
   }
 
   /** Delivers records up to the first large message that has not arrived. */
-  #goOn(path: string): void {
+  #drain(path: string): void {
     const queue = this.#queues.get(path) ?? []
     let done = 0
-    for (const place of queue) {
-      const arrival = typeof place === 'number' ? this.#early.get(place) : place
-      if (arrival === undefined) break
+    for (const entry of queue) {
+      const received = typeof entry === 'number' ? this.#early.get(entry) : entry
+      if (received === undefined) break
       done++
-      if (typeof place === 'number') {
-        this.#early.delete(place)
-        this.#marked.delete(place)
+      if (typeof entry === 'number') {
+        this.#early.delete(entry)
+        this.#placeholders.delete(entry)
       } else this.#held--
-      if (arrival === 'missing') continue
-      this.#heldBytes -= arrival.bytes
-      this.#deliver(arrival)
+      if (received === 'missing') continue
+      this.#heldBytes -= received.bytes
+      this.#deliver(received)
     }
     queue.splice(0, done)
     if (queue.length === 0) this.#queues.delete(path)
-    if (this.#marked.size === 0) for (const arrival of this.#last.splice(0)) this.#deliver(arrival)
+    if (this.#placeholders.size === 0) for (const arrival of this.#barriers.splice(0)) this.#deliver(arrival)
   }
 }

@@ -1,9 +1,9 @@
 // Queues messages by path while their home lookup is pending.
 import { isMarkerAmong } from './traveller.ts'
-import type { Traveller } from './traveller.ts'
+import type { RoutedMessage } from './traveller.ts'
 
-export class Questions {
-  readonly #waiting = new Map<string, Traveller[]>()
+export class PendingLookups {
+  readonly #waiting = new Map<string, RoutedMessage[]>()
   #held = 0
 
   /** Number of queued messages. */
@@ -12,50 +12,50 @@ export class Questions {
   }
 
   /** Whether any queued message matches. */
-  holds(of: (traveller: Traveller) => boolean): boolean {
-    return this.#waiting.values().some((travellers) => travellers.some(of))
+  holds(matches: (routed: RoutedMessage) => boolean): boolean {
+    return this.#waiting.values().some((queued) => queued.some(matches))
   }
 
   /** Removes the matching messages. Their lookups stay pending. */
-  takeOut(of: (traveller: Traveller) => boolean): Traveller[] {
-    const taken: Traveller[] = []
-    for (const travellers of this.#waiting.values()) {
-      const some = travellers.filter(of)
+  takeOut(matches: (routed: RoutedMessage) => boolean): RoutedMessage[] {
+    const taken: RoutedMessage[] = []
+    for (const queued of this.#waiting.values()) {
+      const some = queued.filter(matches)
       if (some.length === 0) continue
       taken.push(...some)
-      travellers.splice(0, travellers.length, ...travellers.filter((one) => !of(one)))
+      queued.splice(0, queued.length, ...queued.filter((one) => !matches(one)))
     }
     this.#held -= taken.length
     return taken
   }
 
   /** Registers a lookup with its first message. The returned array identifies the lookup in `close`. */
-  open(path: string, traveller: Traveller): readonly Traveller[] {
-    const travellers = [traveller]
-    this.#waiting.set(path, travellers)
+  open(path: string, routed: RoutedMessage): readonly RoutedMessage[] {
+    const queued = [routed]
+    this.#waiting.set(path, queued)
     this.#held++
-    return travellers
+    return queued
   }
 
   /** Adds a message to a pending lookup. Returns false if there is none. */
-  join(path: string, traveller: Traveller): boolean {
-    const travellers = this.#waiting.get(path)
-    if (travellers === undefined) return false
-    if (isMarkerAmong(travellers, traveller)) return true
-    travellers.push(traveller)
+  join(path: string, routed: RoutedMessage): boolean {
+    const queued = this.#waiting.get(path)
+    if (queued === undefined) return false
+    if (isMarkerAmong(queued, routed)) return true
+    queued.push(routed)
     this.#held++
     return true
   }
 
   /** Completes a lookup. Returns false if it was already completed. */
-  close(path: string, travellers: readonly Traveller[]): boolean {
-    if (this.#waiting.get(path) !== travellers) return false
-    this.#held -= travellers.length
+  close(path: string, queued: readonly RoutedMessage[]): boolean {
+    if (this.#waiting.get(path) !== queued) return false
+    this.#held -= queued.length
     return this.#waiting.delete(path)
   }
 
   /** Pending lookups for a root and its descendants. */
-  about(top: string): [path: string, travellers: readonly Traveller[]][] {
-    return [...this.#waiting].filter(([path]) => path === top || path.startsWith(`${top}/`))
+  under(rootPath: string): [path: string, travellers: readonly RoutedMessage[]][] {
+    return [...this.#waiting].filter(([path]) => path === rootPath || path.startsWith(`${rootPath}/`))
   }
 }

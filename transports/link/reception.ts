@@ -3,68 +3,71 @@ import { Fault } from '../../runtime/fault.ts'
 import { isNode } from './border.ts'
 import { Hints } from './hints.ts'
 import * as record from './record.ts'
-import type { Arrival } from './lane-reader.ts'
+import type { InboundRecord } from './lane-reader.ts'
 import type { Clearing } from './clearing.ts'
-import type { Far } from '../../runtime/far.ts'
+import type { RemoteAddress } from '../../runtime/far.ts'
 import type { Home } from './record.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { Link } from './link.ts'
-import type { Roads } from './roads.ts'
+import type { RemoteRouter } from './roads.ts'
 
 /** Serves RPC calls and control messages. */
-export interface Desk {
+export interface LinkRpcHandler {
   /** @returns the reply, or a promise of it; what it throws is sent back as a fault */
-  call(link: Link, verb: string, input: unknown): unknown
-  control(link: Link, verb: string, input: unknown): void
+  call(link: Link, method: string, input: unknown): unknown
+  control(link: Link, method: string, input: unknown): void
 }
 
-export class Reception {
-  readonly #roads: Roads
+export class ControlHandler {
+  readonly #router: RemoteRouter
   readonly #clearing: Clearing
-  readonly #desk: Desk
+  readonly #handler: LinkRpcHandler
   readonly #hints: Hints
 
-  constructor(host: Host, { roads, clearing, desk }: { roads: Roads; clearing: Clearing; desk: Desk }) {
-    this.#roads = roads
+  constructor(
+    host: Host,
+    { roads, clearing, desk }: { roads: RemoteRouter; clearing: Clearing; desk: LinkRpcHandler },
+  ) {
+    this.#router = roads
     this.#clearing = clearing
-    this.#desk = desk
+    this.#handler = desk
     this.#hints = new Hints(host, roads)
   }
 
-  take(link: Link, { kind, id, to, payload, hops }: Arrival<Far>): void {
+  take(link: Link, { kind, id, to, payload, hops }: InboundRecord<RemoteAddress>): void {
     switch (kind) {
       case record.flushed:
         if (isNode(link.thread)) this.#hints.flushed(link.thread, id, payload !== null)
-        else this.#roads.flushed(id, payload === null ? undefined : (payload as Home))
+        else this.#router.flushed(id, payload === null ? undefined : (payload as Home))
         return
       case record.moved:
         if (isNode(link.thread)) this.#hints.take(payload as Home)
-        else this.#roads.moved(payload as Home)
+        else this.#router.moved(payload as Home)
         return
       case record.echo:
         void this.#clearing.answer(link, id, { top: to?.path ?? '', depth: hops })
         return
       case record.call:
-        void this.#answer(link, id, wordOf(payload))
+        void this.#answer(link, id, parseCall(payload))
         return
       case record.control: {
-        const [verb, input] = wordOf(payload)
-        this.#desk.control(link, verb, input)
+        const [method, input] = parseCall(payload)
+        this.#handler.control(link, method, input)
       }
     }
   }
 
-  async #answer(link: Link, id: number, [verb, input]: [string, unknown]): Promise<void> {
+  async #answer(link: Link, id: number, [method, input]: [string, unknown]): Promise<void> {
     try {
-      link.reply(id, await this.#desk.call(link, verb, input))
+      link.reply(id, await this.#handler.call(link, method, input))
     } catch (error) {
-      link.refuse(id, Fault.wrap(error, 'call-failed', `Cannot run "${verb}" in another thread`))
+      link.refuse(id, Fault.wrap(error, 'call-failed', `Cannot run "${method}" in another thread`))
     }
   }
 }
 
 /** Parses `[method, input]`. A malformed payload yields the empty method name, which no handler accepts. */
-function wordOf(payload: unknown): [verb: string, input: unknown] {
-  const [verb, input] = Array.isArray(payload) ? (payload as unknown[]) : []
-  return typeof verb === 'string' ? [verb, input] : ['', undefined]
+function parseCall(payload: unknown): [verb: string, input: unknown] {
+  const [method, input] = Array.isArray(payload) ? (payload as unknown[]) : []
+  return typeof method === 'string' ? [method, input] : ['', undefined]
 }

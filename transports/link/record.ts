@@ -48,7 +48,7 @@ export function kindOf(word: number): number {
 }
 
 /** `to`, `name` and `from` are ids in the lane's dictionary; 0 means none. */
-export interface Route {
+export interface RecordHeader {
   readonly to: number
   readonly name: number
   readonly from: number
@@ -59,7 +59,7 @@ export interface Route {
 }
 
 /** Optional header fields, sent as a separate record before the one they belong to. */
-export interface Beside {
+export interface HeaderExtension {
   /** The runtime that waits for the reply, if it is not the one that sent the record. */
   readonly replyTo?: number
   /** The remote asks that led to this one, most recent first, as flattened (runtime, id) pairs. */

@@ -9,21 +9,21 @@ const numberMax = 0x7fff_ffff
 const sweepFrom = 1_024
 
 /** A pending request. The first outcome wins. */
-export interface Waiting {
+export interface PendingRequest {
   settle(reply: unknown): void
   refuse(fault: unknown): void
   /** For a proxied request: whether the original caller has stopped waiting. */
   isOver?(): boolean
 }
 
-interface Open {
-  readonly waiting: Waiting
+interface Entry {
+  readonly waiting: PendingRequest
   /** The runtime that the request was last sent to. */
   thread: number
 }
 
 export class ReplyTable {
-  readonly #open = new Map<number, Open>()
+  readonly #open = new Map<number, Entry>()
   #last: number
   #sweepAt = sweepFrom
 
@@ -41,12 +41,12 @@ export class ReplyTable {
   }
 
   /** Whether any proxied request still awaits its reply. */
-  get owesOthers(): boolean {
+  get hasPendingProxies(): boolean {
     return this.#open.values().some(({ waiting }) => waiting.isOver?.() === false)
   }
 
   /** Registers a request and returns its id, which can be reused after removal. */
-  open(waiting: Waiting, thread: number): number {
+  open(waiting: PendingRequest, thread: number): number {
     do this.#last = this.#last === numberMax ? 1 : this.#last + 1
     while (this.#open.has(this.#last))
     if (this.#open.size >= this.#sweepAt) this.#sweep()
@@ -61,7 +61,7 @@ export class ReplyTable {
   }
 
   /** @param from the replying runtime. Ids are guessable, so another node matches only requests sent to it. */
-  peek(id: number, from: number = 0): Waiting | undefined {
+  peek(id: number, from: number = 0): PendingRequest | undefined {
     const open = this.#open.get(id)
     return open !== undefined && isNode(from) && open.thread !== from ? undefined : open?.waiting
   }
@@ -70,7 +70,7 @@ export class ReplyTable {
    * Removes and returns a pending request.
    * @param from as for `peek`
    */
-  take(id: number, from: number = 0): Waiting | undefined {
+  take(id: number, from: number = 0): PendingRequest | undefined {
     const waiting = this.peek(id, from)
     if (waiting !== undefined) this.#open.delete(id)
     return waiting
@@ -81,7 +81,7 @@ export class ReplyTable {
   }
 
   /** Removes all requests sent to a runtime, except the ids in `kept`. */
-  takeAll(thread: number, kept: ReadonlySet<number>): Waiting[] {
+  takeAll(thread: number, kept: ReadonlySet<number>): PendingRequest[] {
     const found = [...this.#open].filter(([id, open]) => open.thread === thread && !kept.has(id))
     for (const [id] of found) this.#open.delete(id)
     return found.map(([, open]) => open.waiting)

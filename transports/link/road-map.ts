@@ -1,21 +1,21 @@
 // Caches a runtime's routes by root path and manages their queues.
-import { Road } from './road.ts'
-import { upwards } from '../../runtime/path.ts'
-import type { Far } from '../../runtime/far.ts'
+import { Route } from './road.ts'
+import { findInAncestors } from '../../runtime/path.ts'
+import type { RemoteAddress } from '../../runtime/far.ts'
 import type { Link } from './link.ts'
-import type { Traveller } from './traveller.ts'
+import type { RoutedMessage } from './traveller.ts'
 
 /** Routes cached per runtime. The oldest is evicted and resolved again on demand. */
-export const roadsMax = 100_000
+export const routesMax = 100_000
 
-export class RoadMap {
-  readonly #roads = new Map<string, Road>()
+export class RouteCache {
+  readonly #routes = new Map<string, Route>()
   /** Routes with queued messages. */
-  readonly #waiting = new Set<Road>()
+  readonly #waiting = new Set<Route>()
   #held = 0
 
   get isFull(): boolean {
-    return this.#roads.size >= roadsMax
+    return this.#routes.size >= routesMax
   }
 
   /** Total number of queued messages. */
@@ -23,82 +23,85 @@ export class RoadMap {
     return this.#held
   }
 
-  get(top: string): Road | undefined {
-    return this.#roads.get(top)
+  get(rootPath: string): Route | undefined {
+    return this.#routes.get(rootPath)
   }
 
   /** The route for a target, cached on the target itself. */
-  to(far: Far): Road | undefined {
-    if (far.road instanceof Road && !far.road.isOver) return far.road
-    far.road = this.#roads.size === 0 ? undefined : upwards(far.path, (top) => this.#roads.get(top))
-    return far.road instanceof Road ? far.road : undefined
+  to(target: RemoteAddress): Route | undefined {
+    if (target.route instanceof Route && !target.route.isOver) return target.route
+    target.route =
+      this.#routes.size === 0
+        ? undefined
+        : findInAncestors(target.path, (rootPath) => this.#routes.get(rootPath))
+    return target.route instanceof Route ? target.route : undefined
   }
 
-  add(road: Road): void {
-    this.#roads.set(road.top, road)
+  add(route: Route): void {
+    this.#routes.set(route.top, route)
   }
 
   /** Removes a route and returns its queued messages. */
-  delete(road: Road): Traveller[] {
-    this.#roads.delete(road.top)
-    return this.release(road)
+  delete(route: Route): RoutedMessage[] {
+    this.#routes.delete(route.top)
+    return this.release(route)
   }
 
-  values(): MapIterator<Road> {
-    return this.#roads.values()
+  values(): MapIterator<Route> {
+    return this.#routes.values()
   }
 
   /** Queues a message on a route, at the end by default. */
-  hold(road: Road, traveller: Traveller, place: number = road.held.length): void {
-    road.held.splice(place, 0, traveller)
+  hold(route: Route, routed: RoutedMessage, place: number = route.held.length): void {
+    route.held.splice(place, 0, routed)
     this.#held++
-    this.#waiting.add(road)
+    this.#waiting.add(route)
   }
 
   /** Requeues unsent messages at the front of their held routes. Returns those without a held route. */
-  holdFirst(unsent: readonly Traveller[]): Traveller[] {
-    const others: Traveller[] = []
-    const behind = new Map<Road, Traveller[]>()
-    for (const traveller of unsent) {
-      const road = this.to(traveller.to)
-      if (road === undefined || road.isOpen) others.push(traveller)
+  holdFirst(unsent: readonly RoutedMessage[]): RoutedMessage[] {
+    const others: RoutedMessage[] = []
+    const behind = new Map<Route, RoutedMessage[]>()
+    for (const routed of unsent) {
+      const route = this.to(routed.to)
+      if (route === undefined || route.isOpen) others.push(routed)
       else {
-        if (!behind.has(road)) behind.set(road, this.release(road))
-        this.hold(road, traveller)
+        if (!behind.has(route)) behind.set(route, this.release(route))
+        this.hold(route, routed)
       }
     }
-    for (const [road, travellers] of behind) for (const traveller of travellers) this.hold(road, traveller)
+    for (const [road, queued] of behind) for (const traveller of queued) this.hold(road, traveller)
     return others
   }
 
   /** Removes and returns a route's queued messages. */
-  release(road: Road): Traveller[] {
-    const { held } = road
-    road.held = []
+  release(route: Route): RoutedMessage[] {
+    const { held } = route
+    route.held = []
     this.#held -= held.length
-    this.#waiting.delete(road)
+    this.#waiting.delete(route)
     return held
   }
 
   /** Removes and returns the matching messages. */
-  takeOut(of: (traveller: Traveller) => boolean): Traveller[] {
-    return [...this.#waiting].flatMap((road) => {
-      const held = this.release(road)
-      for (const one of held) if (!of(one)) this.hold(road, one)
-      return held.filter(of)
+  takeOut(matches: (routed: RoutedMessage) => boolean): RoutedMessage[] {
+    return [...this.#waiting].flatMap((route) => {
+      const held = this.release(route)
+      for (const one of held) if (!matches(one)) this.hold(route, one)
+      return held.filter(matches)
     })
   }
 
   /** Whether any queued message matches. */
-  holds(of: (traveller: Traveller) => boolean): boolean {
-    return this.#waiting.values().some(({ held }) => held.some(of))
+  holds(matches: (routed: RoutedMessage) => boolean): boolean {
+    return this.#waiting.values().some(({ held }) => held.some(matches))
   }
 
   /** The oldest open route and its link. */
-  oldestOpen(): { readonly road: Road; readonly link: Link } | undefined {
-    for (const road of this.#roads.values()) {
-      const { link } = road
-      if (road.isOpen && link !== undefined) return { road, link }
+  oldestOpen(): { readonly route: Route; readonly link: Link } | undefined {
+    for (const route of this.#routes.values()) {
+      const { link } = route
+      if (route.isOpen && link !== undefined) return { route, link }
     }
     return undefined
   }

@@ -3,8 +3,8 @@ import { settling } from '../../runtime/cell-flags.ts'
 import type { Cell, Host } from '../../runtime/cell.ts'
 
 /** A root and all below it have all their older mail. */
-export function endSettling(host: Host, top: string): void {
-  const cell = host.cellAt(top)
+export function endSettling(host: Host, rootPath: string): void {
+  const cell = host.cellAt(rootPath)
   if (cell !== undefined && (cell.flags & settling) !== 0) clear(cell)
 }
 

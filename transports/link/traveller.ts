@@ -1,6 +1,6 @@
 // A message, offer, stop, kill or flush marker addressed to a remote actor.
-import type { Envelope, Party } from '../../runtime/envelope.ts'
-import type { Far } from '../../runtime/far.ts'
+import type { Envelope, Addressable } from '../../runtime/envelope.ts'
+import type { RemoteAddress } from '../../runtime/far.ts'
 import type { Fault } from '../../runtime/fault.ts'
 
 /** A message's forwarding history. */
@@ -11,13 +11,13 @@ export interface Trail {
   readonly via?: readonly number[] | undefined
 }
 
-export type Traveller =
-  | ({ readonly type: 'message'; readonly to: Far; readonly envelope: Envelope } & Trail)
-  | ({ readonly type: 'offer'; readonly to: Far; readonly offer: FarOffer } & Trail)
-  | ({ readonly type: 'stop' | 'kill'; readonly to: Far } & Trail)
+export type RoutedMessage =
+  | ({ readonly type: 'message'; readonly to: RemoteAddress; readonly envelope: Envelope } & Trail)
+  | ({ readonly type: 'offer'; readonly to: RemoteAddress; readonly offer: RemoteOffer } & Trail)
+  | ({ readonly type: 'stop' | 'kill'; readonly to: RemoteAddress } & Trail)
   | {
       readonly type: 'flush'
-      readonly to: Far
+      readonly to: RemoteAddress
       readonly id: number
       readonly replyTo: number
       /** The previous hop, if different from `replyTo`. */
@@ -25,34 +25,34 @@ export type Traveller =
     }
 
 /** The previous hop; undefined for local messages. */
-export function senderOf(traveller: Traveller): number | undefined {
-  return traveller.type === 'flush' ? (traveller.from ?? traveller.replyTo) : traveller.via?.at(-2)
+export function previousHop(routed: RoutedMessage): number | undefined {
+  return routed.type === 'flush' ? (routed.from ?? routed.replyTo) : routed.via?.at(-2)
 }
 
 /** The `via` trail of a message or offer; undefined for local messages and other types. */
-export function cameBy(traveller: Traveller): readonly number[] | undefined {
-  if (traveller.type === 'message') return traveller.via ?? traveller.envelope.via
-  return traveller.type === 'offer' ? (traveller.via ?? traveller.offer.envelope.via) : undefined
+export function viaOf(routed: RoutedMessage): readonly number[] | undefined {
+  if (routed.type === 'message') return routed.via ?? routed.envelope.via
+  return routed.type === 'offer' ? (routed.via ?? routed.offer.envelope.via) : undefined
 }
 
 /**
  * Whether this flush marker is already queued. Markers are retransmitted until acknowledged, and one copy is
  * enough.
  */
-export function isMarkerAmong(waiting: readonly Traveller[], traveller: Traveller): boolean {
-  if (traveller.type !== 'flush') return false
-  const { id, replyTo } = traveller
+export function isMarkerAmong(waiting: readonly RoutedMessage[], routed: RoutedMessage): boolean {
+  if (routed.type !== 'flush') return false
+  const { id, replyTo } = routed
   return waiting.some((one) => one.type === 'flush' && one.id === id && one.replyTo === replyTo)
 }
 
 /** Sorts markers last. This is safe because a marker's owner sends nothing more until it is acknowledged. */
-export function markersLast(a: Traveller, b: Traveller): number {
+export function markersLast(a: RoutedMessage, b: RoutedMessage): number {
   return Number(a.type === 'flush') - Number(b.type === 'flush')
 }
 
 /** A message awaiting space in a remote mailbox, with its completion callbacks. */
-export interface FarOffer {
-  readonly to: Far
+export interface RemoteOffer {
+  readonly to: RemoteAddress
   readonly envelope: Envelope
   readonly dueMs: number
   /** The caller's runtime and its request id. */
@@ -63,10 +63,10 @@ export interface FarOffer {
 }
 
 /** The target and message name, for a delivery fault. */
-export function messageOf(traveller: Traveller): { readonly to: Party; readonly name: string } {
-  if (traveller.type === 'message') return traveller.envelope
+export function messageOf(routed: RoutedMessage): { readonly to: Addressable; readonly name: string } {
+  if (routed.type === 'message') return routed.envelope
   return {
-    to: traveller.to,
-    name: traveller.type === 'offer' ? traveller.offer.envelope.name : traveller.type,
+    to: routed.to,
+    name: routed.type === 'offer' ? routed.offer.envelope.name : routed.type,
   }
 }

@@ -1,7 +1,7 @@
 // One direction of an in-memory wire, with flow control for its lanes.
 import { MemoryLane, bytesOf } from './memory-lane.ts'
 import type { Frame, Lane } from '../../runtime/wire.ts'
-import type { FlightSize } from './memory-lane.ts'
+import type { FrameSize } from './memory-lane.ts'
 
 /** Message records in flight per direction. */
 export const memoryRecordsDefault = 16_384
@@ -52,17 +52,17 @@ export class MemoryDirection {
       lane.put(frame, atMs)
       return true
     }
-    lane.wanted = size
+    lane.blocked = size
     return false
   }
 
   /** Returns true once when a previously rejected frame would fit. */
   hasRoomAgain(lane: MemoryLane): boolean {
-    const { wanted } = lane
+    const { blocked: wanted } = lane
     if (wanted === undefined) return false
-    lane.wanted = undefined
+    lane.blocked = undefined
     if (this.#allows(lane, wanted)) return true
-    lane.wanted = wanted
+    lane.blocked = wanted
     return false
   }
 
@@ -76,12 +76,12 @@ export class MemoryDirection {
   }
 
   /** An oversized frame is allowed on an empty lane, or it could never be sent. */
-  #allows(lane: MemoryLane, size: FlightSize): boolean {
+  #allows(lane: MemoryLane, size: FrameSize): boolean {
     const { recordsMax = memoryRecordsDefault, bytesMax = memoryBytesDefault } = this.options
     const bytes = this.signals.bytes + this.messages.bytes + size.bytes
     if (lane === this.signals) return lane.bytes === 0 || bytes <= bytesMax
     // A blocked signal has priority.
-    if (this.signals.wanted !== undefined) return false
+    if (this.signals.blocked !== undefined) return false
     if (lane.records > 0 && lane.records + size.records > recordsMax) return false
     return lane.bytes === 0 || bytes <= bytesMax - bytesMax / 8
   }

@@ -2,12 +2,12 @@
 import { recordWords } from '../../runtime/wire.ts'
 import type { Frame, Lane, WireCounts } from '../../runtime/wire.ts'
 
-export interface FlightSize {
+export interface FrameSize {
   readonly records: number
   readonly bytes: number
 }
 
-export interface Flight {
+export interface InFlightFrame {
   readonly frame: Frame
   readonly bytes: number
   /** Earliest delivery time. */
@@ -17,11 +17,11 @@ export interface Flight {
 export class MemoryLane {
   readonly name: Lane
   /** Size of the last rejected frame. The writer is notified when it fits. */
-  wanted: FlightSize | undefined = undefined
+  blocked: FrameSize | undefined = undefined
   /** Records and bytes in flight. */
   records = 0
   bytes = 0
-  #flights: Flight[] = []
+  #flights: InFlightFrame[] = []
   #written = 0
 
   constructor(name: Lane) {
@@ -32,7 +32,7 @@ export class MemoryLane {
     return { written: this.#written, taken: this.#written - this.records }
   }
 
-  get next(): Flight | undefined {
+  get next(): InFlightFrame | undefined {
     return this.#flights[0]
   }
 
@@ -52,12 +52,12 @@ export class MemoryLane {
     this.bytes += bytes
   }
 
-  shift(): Flight | undefined {
+  shift(): InFlightFrame | undefined {
     return this.#flights.shift()
   }
 
   /** Releases the credit of a delivered frame. */
-  handedOver({ frame, bytes }: Flight): void {
+  delivered({ frame, bytes }: InFlightFrame): void {
     this.records -= frame.count
     this.bytes -= bytes
   }
@@ -69,6 +69,6 @@ export class MemoryLane {
 }
 
 export function bytesOf({ count, body, attachments }: Frame): number {
-  const beside = attachments.reduce((sum, { byteLength }) => sum + byteLength, 0)
-  return count * recordWords * 4 + body.byteLength + beside
+  const attachedBytes = attachments.reduce((sum, { byteLength }) => sum + byteLength, 0)
+  return count * recordWords * 4 + body.byteLength + attachedBytes
 }

@@ -12,11 +12,11 @@ import type {
   Transport,
   TransportListener,
 } from '../../runtime/transport.ts'
-import type { MemoryStreamPair, MemoryStreamParts } from './memory-stream.ts'
+import type { MemoryStreamPair, MemoryStreamDeps } from './memory-stream.ts'
 import type { PipeShape } from './memory-stream-pipe.ts'
 
 /** The network operations that a node uses. */
-export interface MemoryWays {
+export interface NetworkView {
   /** Dial timeout. */
   readonly dialMs: number
   at(address: string): MemoryNode | undefined
@@ -24,7 +24,7 @@ export interface MemoryWays {
   way(from: PeerId, to: PeerId): 'free' | 'drop' | 'reset'
   shapeOf(from: PeerId, to: PeerId): PipeShape
   streams(peer: PeerId): readonly MemoryStreamPair[]
-  open(parts: Pick<MemoryStreamParts, 'purpose' | 'way' | 'ends'>): MemoryStreamPair
+  open(deps: Pick<MemoryStreamDeps, 'purpose' | 'way' | 'ends'>): MemoryStreamPair
 }
 
 export interface MemoryNodeOptions {
@@ -39,20 +39,20 @@ export interface MemoryNodeOptions {
 }
 
 /** The result of dialling one address. */
-type Found = PeerStream | 'unreachable' | 'closed' | 'refused'
+type DialResult = PeerStream | 'unreachable' | 'closed' | 'refused'
 
 export class MemoryNode implements Transport {
   readonly peer: PeerId
   readonly kind: NodeKind
   readonly clock: Clock
-  readonly #ways: MemoryWays
+  readonly #network: NetworkView
   readonly #options: MemoryNodeOptions
   #addresses: readonly string[]
   #listener: TransportListener | undefined = undefined
   #isOver = false
 
-  constructor(ways: MemoryWays, peer: PeerId, options: MemoryNodeOptions & { readonly clock: Clock }) {
-    this.#ways = ways
+  constructor(ways: NetworkView, peer: PeerId, options: MemoryNodeOptions & { readonly clock: Clock }) {
+    this.#network = ways
     this.#options = options
     this.peer = peer
     this.kind = options.kind ?? 'trusted'
@@ -79,7 +79,7 @@ export class MemoryNode implements Transport {
     let closed = 0
     for (const address of target.addresses) {
       if (this.#isOver || signal.aborted) break
-      const found = await this.#reach(address, target.peer, purpose, signal)
+      const found = await this.#dialAddress(address, target.peer, purpose, signal)
       if (found === 'refused') refused = true
       else if (found === 'closed') closed++
       else if (found !== 'unreachable') return found
@@ -91,7 +91,7 @@ export class MemoryNode implements Transport {
 
   async close(): Promise<void> {
     this.#isOver = true
-    for (const pair of this.#ways.streams(this.peer)) {
+    for (const pair of this.#network.streams(this.peer)) {
       for (const end of pair.ends)
         if (end.self === this.peer) end.abort(new Error('the transport was closed'))
     }
@@ -118,42 +118,42 @@ export class MemoryNode implements Transport {
   }
 
   /** Simulates a crash: the node receives no further events. */
-  fallSilent(): void {
+  crash(): void {
     this.#isOver = true
   }
 
   #roundTripMs(other: MemoryNode | undefined): number {
     if (other === undefined) return 0
-    const ways = [this.#ways.shapeOf(this.peer, other.peer), this.#ways.shapeOf(other.peer, this.peer)]
+    const ways = [this.#network.shapeOf(this.peer, other.peer), this.#network.shapeOf(other.peer, this.peer)]
     return ways.reduce((sum, { latencyMs = 0 }) => sum + latencyMs, 0)
   }
 
   /** Dials one address. Takes a round trip, or the dial timeout if packets are dropped. */
-  async #reach(
+  async #dialAddress(
     address: string,
     peer: PeerId | undefined,
     purpose: Purpose,
     signal: CancelSignal,
-  ): Promise<Found> {
-    const other = this.#ways.at(address)
-    const way = other === undefined ? 'reset' : this.#ways.way(this.peer, other.peer)
+  ): Promise<DialResult> {
+    const other = this.#network.at(address)
+    const way = other === undefined ? 'reset' : this.#network.way(this.peer, other.peer)
     const isSilent = way === 'drop'
-    await this.#pass(isSilent ? this.#ways.dialMs : this.#roundTripMs(other), signal)
+    await this.#sleep(isSilent ? this.#network.dialMs : this.#roundTripMs(other), signal)
     if (signal.aborted || this.#isOver) return 'unreachable'
     // Connection refused.
     if (other === undefined || (!other.isListening && !isSilent)) return 'closed'
-    if (isSilent || this.#ways.way(this.peer, other.peer) !== 'free') return 'unreachable'
+    if (isSilent || this.#network.way(this.peer, other.peer) !== 'free') return 'unreachable'
     if (peer !== undefined && other.peer !== peer) return 'refused'
     if (!other.admits(this.peer) || !this.admits(other.peer)) return 'refused'
     const here = { peer: this.peer, kind: this.kind, clock: this.clock, address: this.addresses[0] ?? '' }
     const there = { peer: other.peer, kind: other.kind, clock: other.clock, address }
     const way2 = address.endsWith('/p2p-circuit') ? 'relayed' : 'direct'
-    const pair = this.#ways.open({ purpose, way: way2, ends: [here, there] })
+    const pair = this.#network.open({ purpose, way: way2, ends: [here, there] })
     other.accept(pair.acceptor)
     return pair.dialler
   }
 
-  async #pass(ms: number, signal: CancelSignal): Promise<void> {
+  async #sleep(ms: number, signal: CancelSignal): Promise<void> {
     const { clock } = this
     await new Promise<void>((resolve) => {
       if (ms === 0) return clock.later(resolve)

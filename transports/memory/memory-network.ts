@@ -3,9 +3,9 @@ import { MemoryNode } from './memory-network-node.ts'
 import { MemoryStreamPair } from './memory-stream.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Random } from '../../runtime/random.ts'
-import type { MemoryNodeOptions, MemoryWays } from './memory-network-node.ts'
+import type { MemoryNodeOptions, NetworkView } from './memory-network-node.ts'
 import type { PeerId } from '../../runtime/transport.ts'
-import type { MemoryStreamParts } from './memory-stream.ts'
+import type { MemoryStreamDeps } from './memory-stream.ts'
 import type { PipeShape } from './memory-stream-pipe.ts'
 
 /** Dial timeout. */
@@ -33,13 +33,13 @@ export interface Partition {
   readonly flavour: 'drop' | 'reset'
 }
 
-export class MemoryNetwork implements MemoryWays {
+export class MemoryNetwork implements NetworkView {
   readonly options: MemoryNetworkOptions
   readonly #nodes = new Map<PeerId, MemoryNode>()
   readonly #pairs = new Set<MemoryStreamPair>()
   readonly #partitions = new Set<Partition>()
   readonly #stopped = new Set<PeerId>()
-  readonly #clogs = new Set<{ readonly peer: PeerId; readonly ms: number }>()
+  readonly #delays = new Set<{ readonly peer: PeerId; readonly ms: number }>()
   #dials = 0
 
   constructor(options: MemoryNetworkOptions) {
@@ -61,7 +61,7 @@ export class MemoryNetwork implements MemoryWays {
   streams(one?: PeerId, other?: PeerId): MemoryStreamPair[] {
     const pairs = [...this.#pairs]
     if (one === undefined) return pairs
-    return pairs.filter((pair) => (other === undefined ? pair.has(one) : pair.isOf(one, other)))
+    return pairs.filter((pair) => (other === undefined ? pair.has(one) : pair.isBetween(one, other)))
   }
 
   /** Breaks the streams between two nodes, or all of one. */
@@ -77,15 +77,15 @@ export class MemoryNetwork implements MemoryWays {
     }
     return () => {
       this.#partitions.delete(partition)
-      this.#go()
+      this.#resumeStreams()
     }
   }
 
   /** Adds `ms` to a node's traffic on paths that have latency. Returns a function that removes the delay. */
   clog(peer: PeerId, ms: number): () => void {
     const clog = { peer, ms }
-    this.#clogs.add(clog)
-    return () => void this.#clogs.delete(clog)
+    this.#delays.add(clog)
+    return () => void this.#delays.delete(clog)
   }
 
   /** Pauses the node's traffic, as SIGSTOP would. */
@@ -96,17 +96,17 @@ export class MemoryNetwork implements MemoryWays {
   /** Undoes `stop`. */
   resume(peer: PeerId): void {
     this.#stopped.delete(peer)
-    this.#go()
+    this.#resumeStreams()
   }
 
   /** Kills a node: it receives no further events and its peers see their streams break. */
   crash(peer: PeerId): void {
-    this.#nodes.get(peer)?.fallSilent()
+    this.#nodes.get(peer)?.crash()
     this.#nodes.delete(peer)
     for (const pair of this.streams(peer)) {
       const [dead, other] = pair.dialler.self === peer ? pair.ends : [pair.acceptor, pair.dialler]
       dead.abort(new Error('the node has crashed'))
-      dead.fallSilent()
+      dead.crash()
       if (other.isOver) this.#pairs.delete(pair)
     }
   }
@@ -131,10 +131,10 @@ export class MemoryNetwork implements MemoryWays {
     return this.options.shapeOf?.(from, to) ?? this.options.shape ?? {}
   }
 
-  open(parts: Pick<MemoryStreamParts, 'purpose' | 'way' | 'ends'>): MemoryStreamPair {
+  open(deps: Pick<MemoryStreamDeps, 'purpose' | 'way' | 'ends'>): MemoryStreamPair {
     this.#dials++
     const pair = new MemoryStreamPair({
-      ...parts,
+      ...deps,
       random: this.options.random.fork(`stream ${this.#dials}`),
       shapeOf: (from, to) => this.shapeOf(from, to),
       isBlocked: (from, to) => this.isBlocked(from, to),
@@ -148,7 +148,7 @@ export class MemoryNetwork implements MemoryWays {
 
   #delayMs(from: PeerId, to: PeerId): number {
     let delayMs = 0
-    for (const { peer, ms } of this.#clogs) if (peer === from || peer === to) delayMs += ms
+    for (const { peer, ms } of this.#delays) if (peer === from || peer === to) delayMs += ms
     return delayMs
   }
 
@@ -161,8 +161,8 @@ export class MemoryNetwork implements MemoryWays {
     return stops(partition, self, peer) || stops(partition, peer, self)
   }
 
-  #go(): void {
-    for (const pair of this.#pairs) pair.go()
+  #resumeStreams(): void {
+    for (const pair of this.#pairs) pair.resume()
   }
 }
 

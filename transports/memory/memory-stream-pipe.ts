@@ -20,7 +20,7 @@ export interface PipeShape {
   readonly pieceBytesMax?: number | undefined
 }
 
-export interface PipeParts {
+export interface PipeDeps {
   readonly clock: Clock
   readonly random: Random
   readonly shape: PipeShape
@@ -41,7 +41,7 @@ export interface PipeParts {
   broke(): void
 }
 
-interface Parcel {
+interface Chunk {
   readonly bytes: Uint8Array
   readonly atMs: number
 }
@@ -51,13 +51,13 @@ export class MemoryPipe {
   breakAfterBytes: number = Infinity
   /** Bytes that have arrived. */
   arrivedBytes = 0
-  readonly #parts: PipeParts
+  readonly #deps: PipeDeps
   /** Without latency, bytes go to a listening receiver without being copied. */
   readonly #isDirect: boolean
   readonly #waiting: PipeQueue<Uint8Array> = new PipeQueue()
   #waitingBytes = 0
-  readonly #flying: PipeQueue<Parcel> = new PipeQueue()
-  #flyingBytes = 0
+  readonly #inFlight: PipeQueue<Chunk> = new PipeQueue()
+  #inFlightBytes = 0
   #leaveMs = 0
   #arriveMs = 0
   #isEnding = false
@@ -67,9 +67,9 @@ export class MemoryPipe {
   #hasLeft = false
   #alarm: Alarm | undefined = undefined
 
-  constructor(parts: PipeParts) {
-    this.#parts = parts
-    const { latencyMs = 0, jitterMs = 0, bytesPerMs } = parts.shape
+  constructor(deps: PipeDeps) {
+    this.#deps = deps
+    const { latencyMs = 0, jitterMs = 0, bytesPerMs } = deps.shape
     this.#isDirect = latencyMs === 0 && jitterMs === 0 && bytesPerMs === undefined
   }
 
@@ -82,13 +82,13 @@ export class MemoryPipe {
     this.#waiting.push(bytes)
     this.#waitingBytes += bytes.byteLength
     this.#hasWritten = true
-    this.go()
+    this.schedule()
   }
 
   /** Nothing more will be written. */
   end(): void {
     this.#isEnding = true
-    this.go()
+    this.schedule()
   }
 
   /** Discards all data and closes the pipe. */
@@ -96,72 +96,72 @@ export class MemoryPipe {
     this.#isOver = true
     this.#waiting.clear()
     this.#waitingBytes = 0
-    this.#flying.clear()
+    this.#inFlight.clear()
     this.#alarm?.cancel()
   }
 
   /** Schedules a turn after a write, a new listener or a healed partition. */
-  go(): void {
+  schedule(): void {
     if (this.#isDue || this.#isOver) return
     this.#isDue = true
-    this.#parts.clock.later(() => this.#turn())
+    this.#deps.clock.later(() => this.#turn())
   }
 
   /** Runs a turn from the timer, unless one is already scheduled. */
-  #ring(): void {
+  #onAlarm(): void {
     if (!this.#isDue && !this.#isOver) this.#turn()
   }
 
   #turn(): void {
     this.#isDue = false
     if (this.#isOver) return
-    this.#leave()
+    this.#transmit()
     this.#arrive()
     if (this.#isOver) return
     if (this.#hasWritten && this.#waiting.length === 0) {
       this.#hasWritten = false
-      this.#parts.drained()
+      this.#deps.drained()
     }
     if (this.#isEnding && !this.#hasLeft && this.#waiting.length === 0) {
       this.#hasLeft = true
-      this.#parts.left()
+      this.#deps.left()
     }
     if (this.#isOver) return
     if (this.#isEnding && this.#isEmpty && this.#mayArrive) this.#end()
-    else this.#goOn()
+    else this.#scheduleNext()
   }
 
   get #isEmpty(): boolean {
-    return this.#waiting.length === 0 && this.#flying.length === 0
+    return this.#waiting.length === 0 && this.#inFlight.length === 0
   }
 
   /** Whether buffered data can go straight to the receiver. */
   get #isDirectNow(): boolean {
-    return this.#isDirect && this.#flying.length === 0 && this.#parts.isOpen()
+    return this.#isDirect && this.#inFlight.length === 0 && this.#deps.isOpen()
   }
 
   get #mayArrive(): boolean {
-    return this.#parts.isOpen() && !this.#parts.isBlocked()
+    return this.#deps.isOpen() && !this.#deps.isBlocked()
   }
 
   #end(): void {
     this.#isOver = true
-    this.#parts.ended()
+    this.#deps.ended()
   }
 
   /** Copies data into flight so that the writer can reuse its buffer. */
-  #leave(): void {
-    const { clock, random, shape } = this.#parts
+  #transmit(): void {
+    const { clock, random, shape } = this.#deps
     const { latencyMs = 0, jitterMs = 0, bytesPerMs = Infinity } = shape
     if (this.#isDirectNow) return
     for (let bytes = this.#waiting.first; bytes !== undefined; bytes = this.#waiting.first) {
-      if (this.#flyingBytes >= pipeBytesMax || this.#leaveMs > clock.now()) return
+      if (this.#inFlightBytes >= pipeBytesMax || this.#leaveMs > clock.now()) return
       this.#leaveMs = Math.max(this.#leaveMs, clock.now()) + bytes.byteLength / bytesPerMs
       // Bytes never overtake each other.
-      const lateMs = latencyMs + random.next() * jitterMs + this.#parts.delayMs()
+      const lateMs = latencyMs + random.next() * jitterMs + this.#deps.delayMs()
       this.#arriveMs = Math.max(this.#arriveMs, this.#leaveMs + lateMs)
-      this.#flying.push({ bytes: bytes.slice(), atMs: this.#arriveMs })
-      this.#flyingBytes += bytes.byteLength
+      this.#inFlight.push({ bytes: bytes.slice(), atMs: this.#arriveMs })
+      this.#inFlightBytes += bytes.byteLength
       this.#waitingBytes -= bytes.byteLength
       this.#waiting.shift()
     }
@@ -170,15 +170,15 @@ export class MemoryPipe {
   #arrive(): void {
     let bytes = 0
     while (!this.#isOver && bytes < pipeTurnBytesMax && this.#mayArrive) {
-      const isFlying = this.#flying.length > 0
-      const next = isFlying ? this.#nextFlying() : this.#isDirect ? this.#waiting.first : undefined
+      const isFlying = this.#inFlight.length > 0
+      const next = isFlying ? this.#nextDue() : this.#isDirect ? this.#waiting.first : undefined
       if (next === undefined) return
       bytes += next.byteLength
-      this.#handOver(next)
+      this.#deliver(next)
       if (this.#isOver) return
       if (isFlying) {
-        this.#flying.shift()
-        this.#flyingBytes -= next.byteLength
+        this.#inFlight.shift()
+        this.#inFlightBytes -= next.byteLength
       } else {
         this.#waiting.shift()
         this.#waitingBytes -= next.byteLength
@@ -186,13 +186,13 @@ export class MemoryPipe {
     }
   }
 
-  #nextFlying(): Uint8Array | undefined {
-    const next = this.#flying.first
-    return next !== undefined && next.atMs <= this.#parts.clock.now() ? next.bytes : undefined
+  #nextDue(): Uint8Array | undefined {
+    const next = this.#inFlight.first
+    return next !== undefined && next.atMs <= this.#deps.clock.now() ? next.bytes : undefined
   }
 
-  #handOver(bytes: Uint8Array): void {
-    const { shape, random, deliver } = this.#parts
+  #deliver(bytes: Uint8Array): void {
+    const { shape, random, deliver } = this.#deps
     const { pieceBytesMax = 0 } = shape
     let at = 0
     while (at < bytes.byteLength && !this.#isOver) {
@@ -201,22 +201,22 @@ export class MemoryPipe {
       this.arrivedBytes += end - at
       if (end > at) deliver(bytes.subarray(at, end))
       at = end
-      if (this.arrivedBytes >= this.breakAfterBytes && !this.#isOver) this.#parts.broke()
+      if (this.arrivedBytes >= this.breakAfterBytes && !this.#isOver) this.#deps.broke()
     }
   }
 
   /** Schedules the next send or delivery. A blocked pipe waits for `schedule`. */
-  #goOn(): void {
+  #scheduleNext(): void {
     this.#alarm?.cancel()
     this.#alarm = undefined
     if (this.#isDirectNow) {
-      if (this.#waiting.length > 0 && this.#mayArrive) this.go()
+      if (this.#waiting.length > 0 && this.#mayArrive) this.schedule()
       return
     }
-    const leaveMs = this.#waiting.length > 0 && this.#flyingBytes < pipeBytesMax ? this.#leaveMs : Infinity
-    const arriveMs = this.#mayArrive ? (this.#flying.first?.atMs ?? Infinity) : Infinity
+    const leaveMs = this.#waiting.length > 0 && this.#inFlightBytes < pipeBytesMax ? this.#leaveMs : Infinity
+    const arriveMs = this.#mayArrive ? (this.#inFlight.first?.atMs ?? Infinity) : Infinity
     const atMs = Math.min(leaveMs, arriveMs)
-    if (atMs <= this.#parts.clock.now()) this.go()
-    else if (atMs < Infinity) this.#alarm = this.#parts.clock.alarm(atMs, () => this.#ring())
+    if (atMs <= this.#deps.clock.now()) this.schedule()
+    else if (atMs < Infinity) this.#alarm = this.#deps.clock.alarm(atMs, () => this.#onAlarm())
   }
 }

@@ -7,7 +7,7 @@ import type { Random } from '../../runtime/random.ts'
 import type { NodeKind, PeerId, PeerStream, Purpose, StreamListener } from '../../runtime/transport.ts'
 import type { PipeShape } from './memory-stream-pipe.ts'
 
-export interface MemoryStreamParts {
+export interface MemoryStreamDeps {
   readonly random: Random
   /** Network conditions, which may differ by direction. */
   shapeOf(from: PeerId, to: PeerId): PipeShape
@@ -34,13 +34,13 @@ export interface StreamSide {
 export class MemoryStreamPair {
   readonly dialler: MemoryStream
   readonly acceptor: MemoryStream
-  readonly #parts: MemoryStreamParts
+  readonly #deps: MemoryStreamDeps
 
-  constructor(parts: MemoryStreamParts) {
-    this.#parts = parts
-    const [dials, accepts] = parts.ends
-    this.dialler = new MemoryStream(this, parts, dials, accepts)
-    this.acceptor = new MemoryStream(this, parts, accepts, dials)
+  constructor(deps: MemoryStreamDeps) {
+    this.#deps = deps
+    const [dials, accepts] = deps.ends
+    this.dialler = new MemoryStream(this, deps, dials, accepts)
+    this.acceptor = new MemoryStream(this, deps, accepts, dials)
   }
 
   get ends(): readonly [MemoryStream, MemoryStream] {
@@ -52,13 +52,13 @@ export class MemoryStreamPair {
   }
 
   /** Whether it is between these two, in either order. */
-  isOf(one: PeerId, other: PeerId): boolean {
-    const [dials, accepts] = this.#parts.ends
+  isBetween(one: PeerId, other: PeerId): boolean {
+    const [dials, accepts] = this.#deps.ends
     return (dials.peer === one && accepts.peer === other) || (dials.peer === other && accepts.peer === one)
   }
 
   has(peer: PeerId): boolean {
-    return this.#parts.ends.some((end) => end.peer === peer)
+    return this.#deps.ends.some((end) => end.peer === peer)
   }
 
   /** Breaks the stream once this many bytes from `peer` have arrived. */
@@ -73,12 +73,12 @@ export class MemoryStreamPair {
   }
 
   /** Resumes delivery. */
-  go(): void {
-    for (const end of this.ends) end.pipe.go()
+  resume(): void {
+    for (const end of this.ends) end.pipe.schedule()
   }
 
   ended(): void {
-    if (this.ends.every(({ isOver }) => isOver)) this.#parts.over(this)
+    if (this.ends.every(({ isOver }) => isOver)) this.#deps.over(this)
   }
 }
 
@@ -91,7 +91,7 @@ export class MemoryStream implements PeerStream {
   readonly address: string
   readonly pipe: MemoryPipe
   readonly #pair: MemoryStreamPair
-  readonly #parts: MemoryStreamParts
+  readonly #deps: MemoryStreamDeps
   readonly #clock: Clock
   #listener: StreamListener | undefined = undefined
   /** The close reason, kept for a listener that attaches later. */
@@ -99,22 +99,22 @@ export class MemoryStream implements PeerStream {
   /** Closed locally, with data still being sent. */
   #isClosing = false
 
-  constructor(pair: MemoryStreamPair, parts: MemoryStreamParts, self: StreamSide, other: StreamSide) {
+  constructor(pair: MemoryStreamPair, deps: MemoryStreamDeps, self: StreamSide, other: StreamSide) {
     this.#pair = pair
-    this.#parts = parts
+    this.#deps = deps
     this.#clock = self.clock
     this.self = self.peer
     this.peer = other.peer
     this.kind = other.kind
-    this.purpose = parts.purpose
-    this.way = parts.way
+    this.purpose = deps.purpose
+    this.way = deps.way
     this.address = other.address
     this.pipe = new MemoryPipe({
       clock: self.clock,
-      random: parts.random.fork(self.peer),
-      shape: parts.shapeOf(self.peer, other.peer),
-      isBlocked: () => parts.isBlocked(self.peer, other.peer),
-      delayMs: () => parts.delayMs(self.peer, other.peer),
+      random: deps.random.fork(self.peer),
+      shape: deps.shapeOf(self.peer, other.peer),
+      isBlocked: () => deps.isBlocked(self.peer, other.peer),
+      delayMs: () => deps.delayMs(self.peer, other.peer),
       isOpen: () => pair.otherOf(this).isListening,
       deliver: (bytes) => pair.otherOf(this).take(bytes),
       drained: () => this.#drained(),
@@ -148,8 +148,8 @@ export class MemoryStream implements PeerStream {
   listen(listener: StreamListener): void {
     invariant(this.#listener === undefined, 'A stream was given a second listener')
     this.#listener = listener
-    if (this.#end !== undefined) this.#tell(this.#end.fault)
-    this.#pair.otherOf(this).pipe.go()
+    if (this.#end !== undefined) this.#notifyClosed(this.#end.fault)
+    this.#pair.otherOf(this).pipe.schedule()
   }
 
   close(): void {
@@ -163,13 +163,13 @@ export class MemoryStream implements PeerStream {
     this.finish(why)
     const other = this.#pair.otherOf(this)
     other.pipe.lose()
-    const { latencyMs = 0 } = this.#parts.shapeOf(this.self, this.peer)
-    const hear = (): void => {
-      if (this.#parts.isBlocked(this.self, this.peer)) return
+    const { latencyMs = 0 } = this.#deps.shapeOf(this.self, this.peer)
+    const notifyPeer = (): void => {
+      if (this.#deps.isBlocked(this.self, this.peer)) return
       other.finish(brokenFault(other))
     }
-    if (latencyMs === 0) this.#clock.later(hear)
-    else this.#clock.alarm(this.#clock.now() + latencyMs, hear)
+    if (latencyMs === 0) this.#clock.later(notifyPeer)
+    else this.#clock.alarm(this.#clock.now() + latencyMs, notifyPeer)
   }
 
   take(bytes: Uint8Array): void {
@@ -177,7 +177,7 @@ export class MemoryStream implements PeerStream {
   }
 
   /** Closes without notifying the listener, as in a crash. */
-  fallSilent(): void {
+  crash(): void {
     this.pipe.lose()
     this.#end ??= { fault: undefined }
     this.#listener = { data: () => undefined, drained: () => undefined, closed: () => undefined }
@@ -192,7 +192,7 @@ export class MemoryStream implements PeerStream {
   #over(fault: Error | undefined): void {
     if (this.isOver) return
     this.#end = { fault }
-    if (this.#listener !== undefined) this.#tell(fault)
+    if (this.#listener !== undefined) this.#notifyClosed(fault)
     this.#pair.ended()
   }
 
@@ -200,7 +200,7 @@ export class MemoryStream implements PeerStream {
     if (!this.isOver) this.#listener?.drained()
   }
 
-  #tell(fault: Error | undefined): void {
+  #notifyClosed(fault: Error | undefined): void {
     this.#clock.later(() => this.#listener?.closed(fault))
   }
 }

@@ -60,7 +60,7 @@ class MemoryWire implements Wire {
   listen(listener: WireListener): void {
     invariant(this.#listener === undefined, 'A wire was given a second listener')
     this.#listener = listener
-    if (this.#ended !== undefined) this.#tellEnd(this.#ended)
+    if (this.#ended !== undefined) this.#notifyClosed(this.#ended)
     else this.turnLater()
   }
 
@@ -91,33 +91,33 @@ class MemoryWire implements Wire {
   #turn(): void {
     this.#isDue = false
     if (this.#ended !== undefined) return
-    this.#handOver()
-    this.#tellRoom()
+    this.#deliver()
+    this.#notifyWritable()
     if (this.#ended === undefined) this.#waitForNext()
     if (this.#ended === undefined) this.#endIfDone()
   }
 
-  #handOver(): void {
+  #deliver(): void {
     const nowMs = this.#incoming.options.delayMs === undefined ? 0 : this.#clock.now()
     let records = 0
     while (records < turnRecordsMax && this.#ended === undefined) {
       const lane = this.#incoming.dueLane(nowMs)
       if (lane === undefined) break
-      records += Math.max(this.#handOverFrom(lane), 1)
+      records += Math.max(this.#deliverFrom(lane), 1)
     }
     if (records > 0) this.#other.turnLater()
   }
 
-  #handOverFrom(lane: MemoryLane): number {
+  #deliverFrom(lane: MemoryLane): number {
     const flight = lane.shift()
     if (flight === undefined) return 0
     this.#listener?.frame(lane.name, flight.frame)
-    lane.handedOver(flight)
+    lane.delivered(flight)
     return flight.frame.count
   }
 
   /** Notifies the writer of credit released by the peer. */
-  #tellRoom(): void {
+  #notifyWritable(): void {
     for (const lane of this.#outgoing.lanes) {
       if (this.#ended !== undefined || this.#outgoing.isEnding) return
       if (this.#outgoing.hasRoomAgain(lane)) this.#listener?.room(lane.name)
@@ -146,10 +146,10 @@ class MemoryWire implements Wire {
     if (this.#ended !== undefined) return
     this.#ended = why
     this.#alarm?.cancel()
-    if (this.#listener !== undefined) this.#tellEnd(why)
+    if (this.#listener !== undefined) this.#notifyClosed(why)
   }
 
-  #tellEnd(why: 'closed' | 'cut'): void {
+  #notifyClosed(why: 'closed' | 'cut'): void {
     this.#clock.later(() => this.#listener?.closed(why))
   }
 }

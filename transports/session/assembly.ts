@@ -1,10 +1,10 @@
 // Reassembles a frame that arrives in several chunks.
 import { recordWords } from '../../runtime/wire.ts'
-import { Growing } from './growing.ts'
-import { mainBytesOf, readHead } from './frame-head.ts'
+import { GrowableBuffer } from './growing.ts'
+import { mainBytesOf, readHeader } from './frame-head.ts'
 import { frameHeadBytes } from './unit.ts'
 import type { Frame } from '../../runtime/wire.ts'
-import type { FrameHead } from './frame-head.ts'
+import type { FrameHeader } from './frame-head.ts'
 import type { Slab } from './slab.ts'
 import type { SlabPool } from './slab-pool.ts'
 import type { Malformed } from './unit.ts'
@@ -15,36 +15,36 @@ import type { Malformed } from './unit.ts'
  */
 type Part = 'head' | 'unknown' | 'main' | 'length' | 'attachment'
 
-export class Assembly {
+export class FrameReassembler {
   /** Set once the header has arrived. */
-  head: FrameHead | undefined = undefined
+  head: FrameHeader | undefined = undefined
   readonly #pool: SlabPool
   /** Validates the header. */
-  readonly #check: (head: FrameHead) => Malformed | undefined
+  readonly #check: (head: FrameHeader) => Malformed | undefined
   #slab: Slab | undefined = undefined
   #part: Part = 'head'
-  #growing: Growing = new Growing(frameHeadBytes)
+  #buffer: GrowableBuffer = new GrowableBuffer(frameHeadBytes)
   #main: Uint8Array<ArrayBuffer> = new Uint8Array(0)
   readonly #attachments: ArrayBuffer[] = []
   /** Bytes remaining, according to the header. */
   #left = 0
-  #isWhole = false
+  #isComplete = false
 
-  constructor(pool: SlabPool, check: (head: FrameHead) => Malformed | undefined) {
+  constructor(pool: SlabPool, check: (head: FrameHeader) => Malformed | undefined) {
     this.#pool = pool
     this.#check = check
   }
 
-  get isWhole(): boolean {
-    return this.#isWhole
+  get isComplete(): boolean {
+    return this.#isComplete
   }
 
   put(bytes: Uint8Array): Malformed | undefined {
     let at = 0
     while (at < bytes.byteLength) {
-      if (this.#isWhole) return 'trailing'
-      const taken = Math.min(this.#growing.left, bytes.byteLength - at)
-      this.#growing.put(bytes.subarray(at, at + taken))
+      if (this.#isComplete) return 'trailing'
+      const taken = Math.min(this.#buffer.left, bytes.byteLength - at)
+      this.#buffer.put(bytes.subarray(at, at + taken))
       at += taken
       this.#left -= taken
       const reason = this.#advance()
@@ -62,14 +62,14 @@ export class Assembly {
   }
 
   release(): void {
-    if (this.#slab !== undefined) this.#pool.give(this.#slab)
+    if (this.#slab !== undefined) this.#pool.release(this.#slab)
     this.#slab = undefined
   }
 
   /** Moves to the next non-empty part. */
   #advance(): Malformed | undefined {
-    while (this.#growing.left === 0 && !this.#isWhole) {
-      const reason = this.#finish(this.#growing.done())
+    while (this.#buffer.left === 0 && !this.#isComplete) {
+      const reason = this.#finish(this.#buffer.done())
       if (reason !== undefined) return reason
     }
     return undefined
@@ -95,13 +95,13 @@ export class Assembly {
   }
 
   #begin(bytes: Uint8Array): Malformed | undefined {
-    const head = readHead(bytes, 0)
+    const head = readHeader(bytes, 0)
     if (head === undefined) return 'frame'
     const reason = this.#check(head)
     if (reason !== undefined) return reason
     this.head = head
     this.#left = head.bytes - frameHeadBytes
-    this.#go('unknown', head.headBytes - frameHeadBytes)
+    this.#beginPart('unknown', head.headBytes - frameHeadBytes)
     return undefined
   }
 
@@ -111,29 +111,29 @@ export class Assembly {
     const slab = this.#pool.take()
     const isEnough = bytes <= slab.bytes.byteLength
     if (isEnough) this.#slab = slab
-    else this.#pool.give(slab)
-    this.#growing = new Growing(bytes, isEnough ? slab.bytes : undefined)
+    else this.#pool.release(slab)
+    this.#buffer = new GrowableBuffer(bytes, isEnough ? slab.bytes : undefined)
     return undefined
   }
 
   #nextAttachment(): Malformed | undefined {
     if (this.#attachments.length < (this.head?.attachments ?? 0)) {
-      this.#go('length', 4)
+      this.#beginPart('length', 4)
       return undefined
     }
-    this.#isWhole = true
+    this.#isComplete = true
     return this.#left === 0 ? undefined : 'frame'
   }
 
   #beginAttachment(bytes: number): Malformed | undefined {
     const others = (this.head?.attachments ?? 0) - this.#attachments.length - 1
     if (bytes + others * 4 > this.#left) return 'frame'
-    this.#go('attachment', bytes)
+    this.#beginPart('attachment', bytes)
     return undefined
   }
 
-  #go(part: Part, bytes: number): void {
+  #beginPart(part: Part, bytes: number): void {
     this.#part = part
-    this.#growing = new Growing(bytes)
+    this.#buffer = new GrowableBuffer(bytes)
   }
 }

@@ -6,7 +6,7 @@ import type { Frame } from '../../runtime/wire.ts'
 /** Attachments of one frame. */
 export const frameAttachmentsMax = 65_536
 
-export interface FrameHead {
+export interface FrameHeader {
   /** Header size, which may grow in later versions. */
   readonly headBytes: number
   readonly count: number
@@ -16,7 +16,7 @@ export interface FrameHead {
   readonly bytes: number
 }
 
-export function headOf({ count, body, attachments }: Frame): FrameHead {
+export function headerOf({ count, body, attachments }: Frame): FrameHeader {
   let bytes = frameHeadBytes + count * recordWords * 4 + body.byteLength
   for (const { byteLength } of attachments) bytes += 4 + byteLength
   return {
@@ -29,7 +29,7 @@ export function headOf({ count, body, attachments }: Frame): FrameHead {
 }
 
 /** @param at index of the first word */
-export function writeHead(head: FrameHead, words: Int32Array, at: number): void {
+export function writeHeader(head: FrameHeader, words: Int32Array, at: number): void {
   words[at] = head.headBytes
   words[at + 1] = head.count
   words[at + 2] = head.bodyBytes
@@ -41,7 +41,7 @@ export function writeHead(head: FrameHead, words: Int32Array, at: number): void 
  * Returns undefined if the sizes are inconsistent.
  * @param bytes at least `frameHeadBytes` from `at`
  */
-export function readHead(bytes: Uint8Array, at: number): FrameHead | undefined {
+export function readHeader(bytes: Uint8Array, at: number): FrameHeader | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset + at, frameHeadBytes)
   const head = {
     headBytes: view.getUint32(0, true),
@@ -59,6 +59,6 @@ export function readHead(bytes: Uint8Array, at: number): FrameHead | undefined {
 }
 
 /** Bytes of words and body. */
-export function mainBytesOf({ count, bodyBytes }: FrameHead): number {
+export function mainBytesOf({ count, bodyBytes }: FrameHeader): number {
   return count * recordWords * 4 + bodyBytes
 }

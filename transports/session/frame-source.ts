@@ -1,9 +1,9 @@
 // Serializes a frame incrementally: header, words, body, then length-prefixed attachments.
 import { recordWords } from '../../runtime/wire.ts'
-import { writeHead } from './frame-head.ts'
+import { writeHeader } from './frame-head.ts'
 import { frameHeadBytes } from './unit.ts'
 import type { Frame } from '../../runtime/wire.ts'
-import type { FrameHead } from './frame-head.ts'
+import type { FrameHeader } from './frame-head.ts'
 
 export class FrameSource {
   /** Bytes that have not been read. */
@@ -18,11 +18,11 @@ export class FrameSource {
    * @param isLasting copy the words and body because they are read after the write returns. Attachments are always
    * transferred.
    */
-  constructor(frame: Frame, head: FrameHead, isLasting: boolean) {
+  constructor(frame: Frame, head: FrameHeader, isLasting: boolean) {
     const { words, count, body, attachments } = frame
     this.left = head.bytes
     const first = new Int32Array(frameHeadBytes / 4)
-    writeHead(head, first, 0)
+    writeHeader(head, first, 0)
     const route = bytesOf(words.subarray(0, count * recordWords))
     const beside = attachments.flatMap((attachment) => {
       const length = new Int32Array([attachment.byteLength])

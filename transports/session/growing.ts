@@ -3,7 +3,7 @@
 /** The most that is allocated up front for an untrusted length. */
 export const trustedBytesMax = 262_144
 
-export class Growing {
+export class GrowableBuffer {
   readonly #length: number
   #bytes: Uint8Array<ArrayBuffer>
   #used = 0

@@ -1,5 +1,5 @@
 // The first packet on a stream, which lets a session resume where its previous stream broke.
-import { kinds, word, wordBytesMax } from './unit.ts'
+import { kinds, controlPacket, controlPacketBytesMax } from './unit.ts'
 
 /** Size limit of the application's greeting. */
 export const greetingBytesMax = 2_048
@@ -7,7 +7,7 @@ export const greetingBytesMax = 2_048
 export const sessionIdBytesMax = 256
 
 /** A lane's flow-control window: the records and bytes allowed in flight. */
-export interface Room {
+export interface LaneWindow {
   readonly records: number
   readonly bytes: number
 }
@@ -22,7 +22,7 @@ export interface Hello {
   /** Increases with each stream of the session; the newest wins. */
   readonly generation: number
   /** This side's receive windows. */
-  readonly room: { readonly signals: Room; readonly messages: Room }
+  readonly room: { readonly signals: LaneWindow; readonly messages: LaneWindow }
   /** Opaque application data. */
   readonly greeting: Uint8Array
 }
@@ -30,7 +30,7 @@ export interface Hello {
 const tags = { session: 1, end: 2, otherEnd: 3, generation: 4, room: 5, greeting: 6 } as const
 
 /** Encodes a hello packet. */
-export function helloBytes(hello: Hello): Uint8Array {
+export function encodeHello(hello: Hello): Uint8Array {
   const room = [hello.room.signals, hello.room.messages].flatMap(({ records, bytes }) => [records, bytes])
   const fields = [
     field(tags.session, new TextEncoder().encode(hello.session)),
@@ -40,11 +40,11 @@ export function helloBytes(hello: Hello): Uint8Array {
     field(tags.room, words(room)),
     field(tags.greeting, hello.greeting),
   ]
-  return word(kinds.hello, joined(fields))
+  return controlPacket(kinds.hello, joined(fields))
 }
 
 /** Returns undefined if malformed. Ignores fields with unknown tags. */
-export function helloOf(payload: Uint8Array): Hello | undefined {
+export function decodeHello(payload: Uint8Array): Hello | undefined {
   const fields = fieldsOf(payload)
   const session = fields?.get(tags.session)
   const end = fields?.get(tags.end)
@@ -73,7 +73,7 @@ export function helloOf(payload: Uint8Array): Hello | undefined {
 /** Returns undefined for a truncated or duplicate field. */
 function fieldsOf(payload: Uint8Array): Map<number, Uint8Array> | undefined {
   const fields = new Map<number, Uint8Array>()
-  if (payload.byteLength > wordBytesMax) return undefined
+  if (payload.byteLength > controlPacketBytesMax) return undefined
   const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength)
   let at = 0
   while (at + 4 <= payload.byteLength) {

@@ -11,11 +11,11 @@ import type { SessionWatcher } from './session-options.ts'
 import type { SessionStream } from './session-stream.ts'
 
 /** Timeout per attempt, regardless of the transport's own. */
-export const lineDialMsMax = 10_000
+export const reconnectDialMsMax = 10_000
 /** The node with the higher peer id delays its dial by this much, which usually avoids a simultaneous open. */
 export const headStartMsDefault = 250
 
-export interface LineOptions {
+export interface ReconnectorOptions {
   readonly clock: Clock
   readonly random: Random
   readonly transport: Transport
@@ -34,23 +34,23 @@ export interface RenewOptions {
   readonly isDirectOnly?: boolean
 }
 
-interface Try {
+interface DialAttempt {
   readonly controller: AbortController
   readonly alarm: Alarm
   readonly isRenewal: boolean
 }
 
 /** Stops when its session ends. */
-export class Line {
+export class Reconnector {
   readonly session: Session
-  readonly #options: LineOptions
+  readonly #options: ReconnectorOptions
   #watcher: SessionWatcher = {}
-  #try: Try | undefined = undefined
+  #attempt: DialAttempt | undefined = undefined
   #alarm: Alarm | undefined = undefined
   #failures = 0
   #isOver = false
 
-  constructor(options: LineOptions) {
+  constructor(options: ReconnectorOptions) {
     this.#options = options
     this.session = options.session
     this.session.watch({
@@ -62,7 +62,7 @@ export class Line {
       missed: (why) => this.#failed(why),
       refused: (code, isFinal) => {
         this.#watcher.refused?.(code, isFinal)
-        if (!isFinal) this.#again()
+        if (!isFinal) this.#retry()
       },
       malformed: (reason, count) => this.#watcher.malformed?.(reason, count),
       distrusted: (count) => this.#watcher.distrusted?.(count),
@@ -92,7 +92,7 @@ export class Line {
   }
 
   /** Skips the current backoff delay, for example after the peer's addresses change. */
-  hurry(): void {
+  retryNow(): void {
     if (this.#alarm !== undefined) this.#dialAfter(0)
   }
 
@@ -103,7 +103,7 @@ export class Line {
 
   /** Opens a new stream and switches to it once it is ready. On failure, keeps the current one and calls `missed`. */
   renew(options: RenewOptions = {}): void {
-    if (this.#try === undefined) void this.#dial(this.isAttached, options.isDirectOnly ?? false)
+    if (this.#attempt === undefined) void this.#dial(this.isAttached, options.isDirectOnly ?? false)
   }
 
   /** Stops dialling but leaves the current stream open. */
@@ -111,7 +111,7 @@ export class Line {
     this.#isOver = true
     this.#alarm?.cancel()
     this.#alarm = undefined
-    this.#endTry()
+    this.#endAttempt()
   }
 
   get #headStartMs(): number {
@@ -124,16 +124,16 @@ export class Line {
     this.#failures = 0
     this.#alarm?.cancel()
     this.#alarm = undefined
-    if (this.#try?.isRenewal === false) this.#endTry()
+    if (this.#attempt?.isRenewal === false) this.#endAttempt()
     this.#watcher.attached?.(stream)
   }
 
   #failed(why: Fault): void {
     this.#watcher.missed?.(why)
-    this.#again()
+    this.#retry()
   }
 
-  #again(): void {
+  #retry(): void {
     if (this.isAttached || this.#isOver) return
     const { random, redialMs: bounds = redialMsBounds } = this.#options
     this.#dialAfter(redialMs(this.#failures, random, bounds))
@@ -146,7 +146,7 @@ export class Line {
     this.#alarm?.cancel()
     const dial = (): void => {
       this.#alarm = undefined
-      if (this.#try === undefined && !this.isAttached && !this.#isOver) void this.#dial(false, false)
+      if (this.#attempt === undefined && !this.isAttached && !this.#isOver) void this.#dial(false, false)
     }
     if (ms > 0) this.#alarm = clock.alarm(clock.now() + ms, dial)
     else {
@@ -160,32 +160,32 @@ export class Line {
     if (target === undefined || this.#isOver) return
     const { clock, transport, purpose } = this.#options
     const controller = new AbortController()
-    const alarm = clock.alarm(clock.now() + lineDialMsMax, () => controller.abort())
-    const own: Try = { controller, alarm, isRenewal }
-    this.#try = own
+    const alarm = clock.alarm(clock.now() + reconnectDialMsMax, () => controller.abort())
+    const attempt: DialAttempt = { controller, alarm, isRenewal }
+    this.#attempt = attempt
     try {
       const stream = await transport.dial(target, purpose, controller.signal)
-      this.#opened(own, stream, isDirectOnly)
+      this.#opened(attempt, stream, isDirectOnly)
     } catch (error) {
       const isLate = controller.signal.aborted
-      if (this.#try === own) this.#endTry()
+      if (this.#attempt === attempt) this.#endAttempt()
       if (!this.#isOver && !isLate) this.#failed(faultOf(error, target))
-      else if (!this.#isOver && !this.isAttached) this.#failed(lateFault(target))
+      else if (!this.#isOver && !this.isAttached) this.#failed(timeoutFault(target))
     }
   }
 
-  #opened(own: Try, stream: PeerStream, isDirectOnly: boolean): void {
-    const isWanted = this.#try === own && !own.controller.signal.aborted
+  #opened(attempt: DialAttempt, stream: PeerStream, isDirectOnly: boolean): void {
+    const isWanted = this.#attempt === attempt && !attempt.controller.signal.aborted
     // The dial has completed, so it must not be aborted.
-    own.alarm.cancel()
-    if (this.#try === own) this.#try = undefined
+    attempt.alarm.cancel()
+    if (this.#attempt === attempt) this.#attempt = undefined
     if (isWanted && !(isDirectOnly && stream.way === 'relayed')) this.session.join(stream)
     else stream.abort(new Error('the stream is not needed any more'))
   }
 
-  #endTry(): void {
-    const ended = this.#try
-    this.#try = undefined
+  #endAttempt(): void {
+    const ended = this.#attempt
+    this.#attempt = undefined
     ended?.alarm.cancel()
     ended?.controller.abort()
   }
@@ -217,10 +217,10 @@ function faultOf(error: unknown, { peer, addresses }: DialTarget): Fault {
   )
 }
 
-function lateFault({ peer, addresses }: DialTarget): Fault {
+function timeoutFault({ peer, addresses }: DialTarget): Fault {
   return new Fault(
     'peer-unreachable',
-    `Cannot dial ${peer ?? 'a node'} at ${addresses.join(', ')}: timed out after ${lineDialMsMax} ms`,
+    `Cannot dial ${peer ?? 'a node'} at ${addresses.join(', ')}: timed out after ${reconnectDialMsMax} ms`,
     { hint: 'Check that the node is running and reachable.', details: { peer, addresses } },
   )
 }

@@ -2,7 +2,7 @@
 // credit.
 import { invariant } from '../../runtime/invariant.ts'
 import { recordWords } from '../../runtime/wire.ts'
-import { headOf, writeHead } from './frame-head.ts'
+import { headerOf, writeHeader } from './frame-head.ts'
 import { FrameSource } from './frame-source.ts'
 import { slabBytesMax, smallSlabBytesMax } from './slab-pool.ts'
 import {
@@ -16,8 +16,8 @@ import {
   sessionFrameBytesMax,
 } from './unit.ts'
 import type { Frame, Lane, WireCounts } from '../../runtime/wire.ts'
-import type { FrameHead } from './frame-head.ts'
-import type { Room } from './hello.ts'
+import type { FrameHeader } from './frame-head.ts'
+import type { LaneWindow } from './hello.ts'
 import type { Slab } from './slab.ts'
 import type { SlabPool } from './slab-pool.ts'
 import type { LaneState, Malformed } from './unit.ts'
@@ -32,8 +32,8 @@ const fewRecords = 16
 export class OutgoingLane {
   readonly lane: Lane
   /** The last frame rejected for lack of credit. The writer is notified when it fits. */
-  wanted: FrameHead | undefined = undefined
-  readonly #room: Room
+  blocked: FrameHeader | undefined = undefined
+  readonly #window: LaneWindow
   readonly #pool: SlabPool
   readonly #laneFlag: number
   /** Slabs in flight for a frame larger than the window. The rest is segmented later. */
@@ -43,7 +43,7 @@ export class OutgoingLane {
   /** Index of the first slab that may have bytes to send. */
   #next = 0
   /** A frame larger than the window, segmented as acknowledgements arrive. Always last in the queue. */
-  #long: FrameSource | undefined = undefined
+  #oversized: FrameSource | undefined = undefined
   /** Segments created and segments acknowledged. */
   #segments = 0
   #received = 0
@@ -52,16 +52,16 @@ export class OutgoingLane {
   #recordsTaken = 0
   #bytesTaken = 0
 
-  constructor(lane: Lane, room: Room, pool: SlabPool) {
+  constructor(lane: Lane, room: LaneWindow, pool: SlabPool) {
     this.lane = lane
-    this.#room = room
+    this.#window = room
     this.#pool = pool
     this.#longSlabs = Math.max(longSlabsMin, Math.floor(room.bytes / slabBytesMax))
     this.#laneFlag = lane === 'messages' ? messagesFlag : 0
   }
 
   get counts(): WireCounts {
-    const bytesLeft = this.#slabs.reduce((sum, { used }) => sum + used, this.#long?.left ?? 0)
+    const bytesLeft = this.#slabs.reduce((sum, { used }) => sum + used, this.#oversized?.left ?? 0)
     return { written: this.#records, taken: this.#recordsTaken, bytesLeft }
   }
 
@@ -72,45 +72,46 @@ export class OutgoingLane {
 
   /** Whether all segments are acknowledged. */
   get isReceived(): boolean {
-    return this.#segments === this.#received && this.#long === undefined
+    return this.#segments === this.#received && this.#oversized === undefined
   }
 
   /** Every segment was handed to the stream. */
   get isSent(): boolean {
-    return this.#long === undefined && this.#slabs.every(({ used, sent }) => used === sent)
+    return this.#oversized === undefined && this.#slabs.every(({ used, sent }) => used === sent)
   }
 
   /** Whether a write is blocked while too little is in flight to trigger an immediate acknowledgement. */
   get isStarved(): boolean {
-    if (this.wanted === undefined) return false
-    const { records, bytes } = this.#room
+    if (this.blocked === undefined) return false
+    const { records, bytes } = this.#window
     return this.#records - this.#recordsTaken < records / 4 && this.#bytes - this.#bytesTaken < bytes / 4
   }
 
   /** An oversized frame is allowed if nothing else is in flight, or it could never be sent. */
-  allows({ count, bytes }: FrameHead): boolean {
+  allows({ count, bytes }: FrameHeader): boolean {
     const waiting = this.#bytes - this.#bytesTaken
     if (waiting === 0) return true
     return (
-      this.#records - this.#recordsTaken + count <= this.#room.records && waiting + bytes <= this.#room.bytes
+      this.#records - this.#recordsTaken + count <= this.#window.records &&
+      waiting + bytes <= this.#window.bytes
     )
   }
 
   /** Queues a frame. Returns false if there is not enough credit. */
   take(frame: Frame): boolean {
-    const head = headOf(frame)
+    const head = headerOf(frame)
     invariant(head.bytes <= sessionFrameBytesMax, 'A frame exceeds the session frame size limit')
     if (!this.allows(head)) return this.refuse(frame)
-    const isLong = head.bytes > this.#room.bytes
+    const isLong = head.bytes > this.#window.bytes
     this.#records += head.count
     this.#bytes += head.bytes
     if (head.bytes <= wholeBytesMax && head.attachments === 0) this.#appendWhole(frame, head)
-    else this.#cut(new FrameSource(frame, head, isLong), isLong)
+    else this.#split(new FrameSource(frame, head, isLong), isLong)
     return true
   }
 
   refuse(frame: Frame): false {
-    this.wanted = headOf(frame)
+    this.blocked = headerOf(frame)
     return false
   }
 
@@ -124,8 +125,8 @@ export class OutgoingLane {
         return bytes
       }
       if (this.#next + 1 < this.#slabs.length) this.#next++
-      else if (this.#long === undefined || this.#slabs.length >= this.#longSlabs) return undefined
-      else this.#cut(this.#long, true)
+      else if (this.#oversized === undefined || this.#slabs.length >= this.#longSlabs) return undefined
+      else this.#split(this.#oversized, true)
     }
   }
 
@@ -161,15 +162,15 @@ export class OutgoingLane {
     }
     this.#slabs.length = 0
     this.#next = 0
-    this.#long = undefined
+    this.#oversized = undefined
   }
 
-  #appendWhole(frame: Frame, head: FrameHead): void {
+  #appendWhole(frame: Frame, head: FrameHeader): void {
     const slab = this.#slabWith(segmentHeadBytes + padded(head.bytes))
     const { words, bytes } = slab
     this.#segmentHead(slab, head.bytes, firstFlag | lastFlag)
     let at = slab.used >> 2
-    writeHead(head, words, at)
+    writeHeader(head, words, at)
     at += frameHeadBytes >> 2
     const routeWords = head.count * recordWords
     if (head.count <= fewRecords) {
@@ -181,13 +182,13 @@ export class OutgoingLane {
   }
 
   /** Splits a frame into segments. An oversized frame stops at its slab limit. */
-  #cut(source: FrameSource, isLong: boolean): void {
-    this.#long = undefined
+  #split(source: FrameSource, isLong: boolean): void {
+    this.#oversized = undefined
     while (source.left > 0) {
       const open = this.#slabs.at(-1)
       const isFull = open === undefined || open.room < segmentHeadBytes + wholeBytesMax
       if (isLong && isFull && this.#slabs.length >= this.#longSlabs) {
-        this.#long = source
+        this.#oversized = source
         return
       }
       const slab = isFull ? this.#openSlab() : open
@@ -224,7 +225,7 @@ export class OutgoingLane {
     // Move unsent data to the larger slab so that a turn's frames go out in one write.
     if (hasOutgrown && first.sent === 0) {
       slab.copy(first)
-      this.#pool.give(first)
+      this.#pool.release(first)
       this.#slabs.length = 0
     }
     this.#slabs.push(slab)
@@ -239,7 +240,7 @@ export class OutgoingLane {
       done++
     }
     if (done === 0) return
-    for (const slab of this.#slabs.splice(0, done)) this.#pool.give(slab)
+    for (const slab of this.#slabs.splice(0, done)) this.#pool.release(slab)
     this.#next = Math.max(0, this.#next - done)
   }
 }

@@ -7,7 +7,7 @@ import type { StreamOwner } from './session-stream.ts'
 import type { Malformed } from './unit.ts'
 
 /** Maximum streams awaiting a hello. */
-export const callersMax = 1_000
+export const pendingHellosMax = 1_000
 
 /** The reason for rejecting a stream. */
 export interface Refusal {
@@ -18,56 +18,56 @@ export interface Refusal {
 }
 
 /** A `Reconnector` or a bare `Session`. */
-export interface Host {
+export interface StreamTarget {
   accept(stream: SessionStream, hello: Hello): void
 }
 
-export interface ReceptionOptions {
+export interface SessionAcceptorOptions {
   readonly clock: Clock
   /** Finds the session for a stream. The peer id is authenticated; the hello's contents are not. */
-  welcome(hello: Hello, stream: PeerStream): Host | Refusal
+  welcome(hello: Hello, stream: PeerStream): StreamTarget | Refusal
   /** A stream was aborted before its session was known. */
   malformed?(reason: Malformed, stream: PeerStream): void
 }
 
-export class Reception {
-  readonly #options: ReceptionOptions
-  readonly #callers = new Set<SessionStream>()
+export class SessionAcceptor {
+  readonly #options: SessionAcceptorOptions
+  readonly #pending = new Set<SessionStream>()
 
-  constructor(options: ReceptionOptions) {
+  constructor(options: SessionAcceptorOptions) {
     this.#options = options
   }
 
   /** Number of streams awaiting a hello. */
   get waiting(): number {
-    return this.#callers.size
+    return this.#pending.size
   }
 
   accept(stream: PeerStream): void {
-    const caller = new SessionStream(stream, this.#options.clock, this.#owner())
-    if (this.#callers.size >= callersMax) return caller.refuse('reception-full', false)
-    this.#callers.add(caller)
+    const pending = new SessionStream(stream, this.#options.clock, this.#owner())
+    if (this.#pending.size >= pendingHellosMax) return pending.refuse('reception-full', false)
+    this.#pending.add(pending)
   }
 
   close(): void {
-    for (const caller of this.#callers) caller.refuse('node-closing', false)
-    this.#callers.clear()
+    for (const pending of this.#pending) pending.refuse('node-closing', false)
+    this.#pending.clear()
   }
 
   #owner(): StreamOwner {
     return {
-      hello: (stream, hello) => this.#welcome(stream, hello),
+      hello: (stream, hello) => this.#onHello(stream, hello),
       lost: (stream, _why, reason) => {
-        this.#callers.delete(stream)
+        this.#pending.delete(stream)
         if (reason !== undefined) this.#options.malformed?.(reason, stream.stream)
       },
-      refused: (stream) => void this.#callers.delete(stream),
-      ...unasked,
+      refused: (stream) => void this.#pending.delete(stream),
+      ...ignoredEvents,
     }
   }
 
-  #welcome(stream: SessionStream, hello: Hello): void {
-    this.#callers.delete(stream)
+  #onHello(stream: SessionStream, hello: Hello): void {
+    this.#pending.delete(stream)
     const host = this.#options.welcome(hello, stream.stream)
     if ('accept' in host) host.accept(stream, hello)
     else stream.refuse(host.code, host.isFinal)
@@ -75,7 +75,7 @@ export class Reception {
 }
 
 /** Unused: these events matter only after the hello, when the stream has a new owner. */
-const unasked = {
+const ignoredEvents = {
   acknowledged: () => undefined,
   segment: () => undefined,
   piece: () => undefined,

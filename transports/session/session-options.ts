@@ -4,12 +4,12 @@ import type { Fault } from '../../runtime/fault.ts'
 import type { Random } from '../../runtime/random.ts'
 import type { PeerId, PeerStream } from '../../runtime/transport.ts'
 import type { Lane } from '../../runtime/wire.ts'
-import type { Room } from './hello.ts'
+import type { LaneWindow } from './hello.ts'
 import type { SlabPool } from './slab-pool.ts'
 import type { Malformed } from './unit.ts'
 
 /** Flow-control windows per lane and direction. Their sum is well below a libp2p stream's 4 MiB window. */
-export const sessionRoomDefault: Readonly<Record<Lane, Room>> = {
+export const sessionRoomDefault: Readonly<Record<Lane, LaneWindow>> = {
   signals: { records: 65_536, bytes: 262_144 },
   messages: { records: 16_384, bytes: 2_097_152 },
 }
@@ -44,7 +44,7 @@ export interface SessionOptions {
   readonly self: PeerId
   readonly peer: PeerId
   /** Default `sessionRoomDefault`. The other side must have the same or more. */
-  readonly room?: Readonly<Record<Lane, Room>>
+  readonly room?: Readonly<Record<Lane, LaneWindow>>
   /** Application data sent in each hello, at most `greetingBytesMax` bytes. */
   greeting?(): Uint8Array
   /** Validates the peer's greeting. Return a code (`noun-state`) to reject the stream. */

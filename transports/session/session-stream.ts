@@ -1,13 +1,13 @@
 // Runs the session protocol on one stream: dispatches packets and enforces the hello and read timeouts.
 import { Fault } from '../../runtime/fault.ts'
-import { helloOf } from './hello.ts'
+import { decodeHello } from './hello.ts'
 import { acknowledgementOf, codeOf, kinds, preamble, refuse } from './unit.ts'
-import { UnitReader } from './unit-reader.ts'
+import { PacketReader } from './unit-reader.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { PeerStream } from '../../runtime/transport.ts'
 import type { Hello } from './hello.ts'
 import type { Acknowledgement, Malformed } from './unit.ts'
-import type { UnitListener } from './unit-reader.ts'
+import type { PacketListener } from './unit-reader.ts'
 
 /** Timeout for the hello. */
 export const helloMsMax = 5_000
@@ -34,25 +34,25 @@ export interface StreamOwner {
   isWaiting(): boolean
 }
 
-export class SessionStream implements UnitListener {
+export class SessionStream implements PacketListener {
   readonly stream: PeerStream
   hello: Hello | undefined = undefined
   readonly #clock: Clock
-  readonly #reader: UnitReader
+  readonly #reader: PacketReader
   #owner: StreamOwner
   #isOver = false
   #hasBegun = false
   #alarm: Alarm | undefined = undefined
   /** Chunks received. The read timeout fires if this has not changed since it was armed. */
-  #heard = 0
+  #chunksRead = 0
 
   /** @param owner the initial owner; see `setOwner` */
   constructor(stream: PeerStream, clock: Clock, owner: StreamOwner) {
     this.stream = stream
     this.#clock = clock
     this.#owner = owner
-    this.#reader = new UnitReader(this)
-    this.#alarm = clock.alarm(clock.now() + helloMsMax, () => this.#helloLate())
+    this.#reader = new PacketReader(this)
+    this.#alarm = clock.alarm(clock.now() + helloMsMax, () => this.#onHelloTimeout())
     stream.listen({
       data: (bytes) => this.#take(bytes),
       drained: () => {
@@ -70,7 +70,7 @@ export class SessionStream implements UnitListener {
     return this.#isOver
   }
 
-  own(owner: StreamOwner): void {
+  setOwner(owner: StreamOwner): void {
     this.#owner = owner
   }
 
@@ -82,14 +82,14 @@ export class SessionStream implements UnitListener {
   }
 
   /** Aborts the stream if an acknowledgement or the rest of a packet does not arrive in time. */
-  watch(): void {
+  armReadTimeout(): void {
     if (this.#alarm !== undefined || this.#isOver) return
-    const heard = this.#heard
+    const chunksRead = this.#chunksRead
     this.#alarm = this.#clock.alarm(this.#clock.now() + silenceMsMax, () => {
       this.#alarm = undefined
-      if (!this.#owner.isWaiting() && !this.#reader.isAmid) return
-      if (this.#heard === heard) this.malformed('silence')
-      else this.watch()
+      if (!this.#owner.isWaiting() && !this.#reader.hasPartialPacket) return
+      if (this.#chunksRead === chunksRead) this.malformed('silence')
+      else this.armReadTimeout()
     })
   }
 
@@ -129,9 +129,9 @@ export class SessionStream implements UnitListener {
     return end
   }
 
-  word(kind: number, flags: number, payload: Uint8Array): Malformed | undefined {
-    if (kind === kinds.hello) return this.#helloCame(payload)
-    if (kind === kinds.refuse) return this.#refuseCame(flags, payload)
+  control(kind: number, flags: number, payload: Uint8Array): Malformed | undefined {
+    if (kind === kinds.hello) return this.#onHello(payload)
+    if (kind === kinds.refuse) return this.#onRefuse(flags, payload)
     if (this.hello === undefined) return 'order'
     switch (kind) {
       case kinds.acknowledge: {
@@ -168,15 +168,15 @@ export class SessionStream implements UnitListener {
 
   #take(bytes: Uint8Array): void {
     if (this.#isOver) return
-    this.#heard++
+    this.#chunksRead++
     this.#reader.take(bytes)
     if (this.#isOver) return
-    if (this.#reader.isAmid) this.watch()
+    if (this.#reader.hasPartialPacket) this.armReadTimeout()
     this.#owner.read()
   }
 
-  #helloCame(payload: Uint8Array): Malformed | undefined {
-    const hello = helloOf(payload)
+  #onHello(payload: Uint8Array): Malformed | undefined {
+    const hello = decodeHello(payload)
     if (hello === undefined || this.hello !== undefined) return 'hello'
     this.hello = hello
     this.#alarm?.cancel()
@@ -185,7 +185,7 @@ export class SessionStream implements UnitListener {
     return undefined
   }
 
-  #refuseCame(flags: number, payload: Uint8Array): Malformed | undefined {
+  #onRefuse(flags: number, payload: Uint8Array): Malformed | undefined {
     const code = codeOf(payload)
     if (code === undefined) return 'frame'
     this.close()
@@ -193,7 +193,7 @@ export class SessionStream implements UnitListener {
     return undefined
   }
 
-  #helloLate(): void {
+  #onHelloTimeout(): void {
     this.#alarm = undefined
     this.malformed('hello-late')
   }
@@ -213,12 +213,12 @@ export function replacedError(): Error {
 
 function malformedFault(reason: Malformed, { peer, address }: PeerStream): Fault {
   if (reason === 'silence' || reason === 'hello-late') {
-    return new Fault('stream-silent', `Cannot read from ${peer} at ${address}: ${whatWas[reason]}`, {
+    return new Fault('stream-silent', `Cannot read from ${peer} at ${address}: ${reasonTexts[reason]}`, {
       hint: 'Check that the other node is running and reachable; the session reconnects automatically.',
       details: { peer, address, reason },
     })
   }
-  return new Fault('stream-malformed', `Cannot read from ${peer} at ${address}: ${whatWas[reason]}`, {
+  return new Fault('stream-malformed', `Cannot read from ${peer} at ${address}: ${reasonTexts[reason]}`, {
     hint: 'Check that both nodes run compatible versions; the session reconnects automatically.',
     details: { peer, address, reason },
   })
@@ -233,7 +233,7 @@ function brokenBy(cause: Error, { peer, address }: PeerStream): Fault {
   })
 }
 
-const whatWas: Readonly<Record<Malformed, string>> = {
+const reasonTexts: Readonly<Record<Malformed, string>> = {
   magic: 'the session preamble is invalid',
   version: 'there is no common protocol version',
   kind: 'a packet has an unknown kind',

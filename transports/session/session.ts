@@ -1,14 +1,14 @@
 // A reliable wire between two node incarnations. It survives broken streams by retransmitting on the next one.
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
-import { helloBytes } from './hello.ts'
+import { encodeHello } from './hello.ts'
 import { badStreamsMax, sessionRoomDefault } from './session-options.ts'
 import { SessionStream, replacedError } from './session-stream.ts'
 import { replaces } from './stream-choice.ts'
-import { Traffic } from './traffic.ts'
+import { LaneMultiplexer } from './traffic.ts'
 import type { PeerStream } from '../../runtime/transport.ts'
 import type { Frame, Lane, Wire, WireCounts, WireListener } from '../../runtime/wire.ts'
-import type { Hello, Room } from './hello.ts'
+import type { Hello, LaneWindow } from './hello.ts'
 import type { SessionOptions, SessionWatcher } from './session-options.ts'
 import type { StreamOwner } from './session-stream.ts'
 import type { StreamRank } from './stream-choice.ts'
@@ -20,8 +20,8 @@ import type { Malformed } from './unit.ts'
  */
 export class Session implements Wire {
   readonly #options: SessionOptions
-  readonly #room: Readonly<Record<Lane, Room>>
-  readonly #traffic: Traffic
+  readonly #room: Readonly<Record<Lane, LaneWindow>>
+  readonly #lanes: LaneMultiplexer
   /** Distinguishes this endpoint from one with the same session id in an earlier process. */
   readonly #end: string
   #otherEnd: string | undefined = undefined
@@ -40,14 +40,14 @@ export class Session implements Wire {
   #isOtherEnding = false
   #ended: 'closed' | 'cut' | undefined = undefined
   readonly #malformed = new Map<Malformed, number>()
-  #bad = 0
+  #violations = 0
   readonly #owner: StreamOwner = this.#newOwner()
 
   constructor(options: SessionOptions) {
     const { clock, pool, random, room } = options
     this.#options = options
     this.#room = room ?? sessionRoomDefault
-    this.#traffic = new Traffic({ clock, pool, room: this.#room })
+    this.#lanes = new LaneMultiplexer({ clock, pool, room: this.#room })
     this.#end = [0, 0]
       .map(() =>
         random
@@ -64,7 +64,7 @@ export class Session implements Wire {
 
   /** The active stream; undefined while disconnected. */
   get stream(): PeerStream | undefined {
-    return this.#traffic.isReady ? this.#current?.stream : undefined
+    return this.#lanes.isReady ? this.#current?.stream : undefined
   }
 
   get ended(): 'closed' | 'cut' | undefined {
@@ -82,16 +82,16 @@ export class Session implements Wire {
   }
 
   write(lane: Lane, frame: Frame): boolean {
-    return this.#isEnding || this.#ended !== undefined ? false : this.#traffic.write(lane, frame)
+    return this.#isEnding || this.#ended !== undefined ? false : this.#lanes.write(lane, frame)
   }
 
   listen(listener: WireListener): void {
     invariant(this.#listener === undefined, 'A wire was given a second listener')
     this.#listener = listener
-    if (this.#ended !== undefined) return this.#tellEnd(this.#ended)
+    if (this.#ended !== undefined) return this.#notifyClosed(this.#ended)
     this.#options.clock.later(() => {
       if (this.#ended !== undefined) return
-      this.#traffic.listen(listener)
+      this.#lanes.listen(listener)
       this.#endIfDone()
     })
   }
@@ -99,19 +99,19 @@ export class Session implements Wire {
   close(): void {
     if (this.#isEnding || this.#ended !== undefined) return
     this.#isEnding = true
-    this.#traffic.end()
+    this.#lanes.end()
   }
 
   cut(): void {
     if (this.#ended !== undefined) return
-    this.#traffic.tell()
+    this.#lanes.sendAck()
     const streams = [this.#current, ...this.#joining.keys()]
     this.#finish('cut')
     for (const stream of streams) stream?.refuse('session-cut', true)
   }
 
   counts(lane: Lane): WireCounts {
-    return this.#traffic.counts(lane)
+    return this.#lanes.counts(lane)
   }
 
   /** Sends a hello on an outbound stream. The session switches to it when the peer responds. */
@@ -120,7 +120,7 @@ export class Session implements Wire {
     const joining = new SessionStream(stream, this.#options.clock, this.#owner)
     this.#generation++
     this.#joining.set(joining, this.#generation)
-    this.#sayHello(joining, this.#generation)
+    this.#sendHello(joining, this.#generation)
   }
 
   /** Resumes the session on an inbound stream whose hello has arrived. */
@@ -130,9 +130,9 @@ export class Session implements Wire {
     if (refusal !== undefined) return stream.refuse(refusal, refusal === 'session-unknown')
     const rank = { generation: hello.generation, isByLower: this.#options.peer < this.#options.self }
     if (!replaces(rank, this.#rank)) return stream.refuse('stream-superseded', false)
-    stream.own(this.#owner)
+    stream.setOwner(this.#owner)
     this.#adopt(stream, hello, rank)
-    this.#sayHello(stream, hello.generation)
+    this.#sendHello(stream, hello.generation)
   }
 
   /** Aborts the current stream. The peer sees a broken connection. */
@@ -144,31 +144,31 @@ export class Session implements Wire {
   }
 
   #newOwner(): StreamOwner {
-    const traffic = (): Traffic => this.#traffic
+    const lanes = (): LaneMultiplexer => this.#lanes
     return {
-      hello: (stream, hello) => this.#answered(stream, hello),
+      hello: (stream, hello) => this.#onHello(stream, hello),
       acknowledged: (state) => {
-        const wasReady = traffic().isReady
-        const reason = traffic().acknowledged(state)
-        if (!wasReady && traffic().isReady && this.#current !== undefined)
+        const wasReady = lanes().isReady
+        const reason = lanes().acknowledged(state)
+        if (!wasReady && lanes().isReady && this.#current !== undefined)
           this.#watcher.attached?.(this.#current.stream)
         this.#endIfDone()
         return reason
       },
       segment: (flags, number, length) =>
-        this.#isOtherEnding ? 'order' : traffic().segment(flags, number, length),
-      piece: (bytes) => traffic().piece(bytes),
-      end: () => this.#otherEnds(),
-      prompt: () => traffic().asked(),
+        this.#isOtherEnding ? 'order' : lanes().segment(flags, number, length),
+      piece: (bytes) => lanes().piece(bytes),
+      end: () => this.#onPeerEnd(),
+      prompt: () => lanes().ackRequested(),
       refused: (stream, code, isFinal) => this.#refused(stream, code, isFinal),
-      read: () => traffic().read(),
-      drained: () => traffic().flush(),
+      read: () => lanes().read(),
+      drained: () => lanes().flush(),
       lost: (stream, why, reason) => this.#lost(stream, why, reason),
-      isWaiting: () => traffic().isWaiting,
+      isWaiting: () => lanes().isWaiting,
     }
   }
 
-  #sayHello(stream: SessionStream, generation: number): void {
+  #sendHello(stream: SessionStream, generation: number): void {
     const { id, greeting } = this.#options
     const hello = {
       session: id,
@@ -178,12 +178,12 @@ export class Session implements Wire {
       room: this.#room,
       greeting: greeting?.() ?? new Uint8Array(0),
     }
-    stream.write(helloBytes(hello))
-    stream.write(this.#traffic.acknowledgement())
+    stream.write(encodeHello(hello))
+    stream.write(this.#lanes.acknowledgement())
   }
 
   /** Handles the peer's hello on an outbound stream. */
-  #answered(stream: SessionStream, hello: Hello): void {
+  #onHello(stream: SessionStream, hello: Hello): void {
     const generation = this.#joining.get(stream)
     this.#joining.delete(stream)
     if (generation === undefined || this.#ended !== undefined) return stream.close()
@@ -215,7 +215,7 @@ export class Session implements Wire {
     this.#rank = rank
     this.#generation = Math.max(this.#generation, rank.generation)
     this.#isOtherEnding = false
-    this.#traffic.adopt(stream)
+    this.#lanes.attach(stream)
     this.#endRetired()
     this.#endRetired = () => undefined
     if (stream.stream.isDialled) old?.abort(replacedError())
@@ -225,7 +225,7 @@ export class Session implements Wire {
   #lost(stream: SessionStream, why: Fault | undefined, reason: Malformed | undefined): void {
     const isCurrent = stream === this.#current
     this.#joining.delete(stream)
-    if (isCurrent) this.#leave()
+    if (isCurrent) this.#detach()
     if (this.#ended !== undefined) return
     if (reason !== undefined) this.#countMalformed(reason)
     const fault = why ?? endedFault(stream.stream)
@@ -233,15 +233,15 @@ export class Session implements Wire {
     else this.#watcher.missed?.(fault)
   }
 
-  #leave(): void {
+  #detach(): void {
     this.#current = undefined
     this.#rank = undefined
-    this.#traffic.leave()
+    this.#lanes.detach()
   }
 
   #refused(stream: SessionStream, code: string, isFinal: boolean): void {
     this.#joining.delete(stream)
-    if (stream === this.#current) this.#leave()
+    if (stream === this.#current) this.#detach()
     if (this.#ended !== undefined) return
     if (!isFinal) return this.#watcher.refused?.(code, false)
     // Abort all streams so that late data, for example after a partition heals, is not delivered.
@@ -253,18 +253,18 @@ export class Session implements Wire {
     this.#watcher.refused?.(code, true)
   }
 
-  #otherEnds(): void {
+  #onPeerEnd(): void {
     this.#isOtherEnding = true
-    this.#traffic.asked()
+    this.#lanes.ackRequested()
     this.close()
     this.#endIfDone()
   }
 
   /** Closes once both sides have finished writing and all frames are delivered. */
   #endIfDone(): void {
-    const traffic = this.#traffic
-    if (this.#ended !== undefined || !this.#isOtherEnding || !traffic.isTaken || !traffic.isHandedOver) return
-    traffic.tell()
+    const lanes = this.#lanes
+    if (this.#ended !== undefined || !this.#isOtherEnding || !lanes.isTaken || !lanes.isDelivered) return
+    lanes.sendAck()
     const stream = this.#current
     this.#finish('closed')
     stream?.close()
@@ -276,12 +276,12 @@ export class Session implements Wire {
     this.#endRetired()
     for (const stream of why === 'closed' ? this.#joining.keys() : []) stream.close()
     this.#joining.clear()
-    this.#traffic.finish(why === 'closed')
-    if (this.#listener !== undefined) this.#tellEnd(why)
+    this.#lanes.finish(why === 'closed')
+    if (this.#listener !== undefined) this.#notifyClosed(why)
     this.#watcher.ended?.(why)
   }
 
-  #tellEnd(why: 'closed' | 'cut'): void {
+  #notifyClosed(why: 'closed' | 'cut'): void {
     this.#options.clock.later(() => this.#listener?.closed(why))
   }
 
@@ -290,12 +290,12 @@ export class Session implements Wire {
     this.#malformed.set(reason, count)
     this.#watcher.malformed?.(reason, count)
     if (reason === 'silence' || reason === 'hello-late') return
-    this.#bad++
-    if (this.#bad % badStreamsMax === 0) this.#watcher.distrusted?.(this.#bad)
+    this.#violations++
+    if (this.#violations % badStreamsMax === 0) this.#watcher.distrusted?.(this.#violations)
   }
 }
 
-function isNarrower(theirs: Room, ours: Room): boolean {
+function isNarrower(theirs: LaneWindow, ours: LaneWindow): boolean {
   return theirs.records < ours.records || theirs.bytes < ours.bytes
 }
 

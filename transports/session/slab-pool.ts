@@ -30,7 +30,7 @@ export class SlabPool {
   }
 
   /** Neither the caller nor a stream may still hold a view of the slab. */
-  give(slab: Slab): void {
+  release(slab: Slab): void {
     const kept = slab.bytes.byteLength === slabBytesMax ? this.#kept : this.#smallKept
     if (kept.length >= slabsKeptMax || slab.isShared) return
     slab.used = 0

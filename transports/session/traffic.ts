@@ -1,10 +1,10 @@
 // Multiplexes a session's lanes onto its current stream and schedules acknowledgements.
 import { IncomingLane } from './incoming-lane.ts'
 import { OutgoingLane } from './outgoing-lane.ts'
-import { acknowledge, kinds, word } from './unit.ts'
+import { acknowledge, kinds, controlPacket } from './unit.ts'
 import type { Alarm, Clock } from '../../runtime/clock.ts'
 import type { Frame, Lane, WireCounts, WireListener } from '../../runtime/wire.ts'
-import type { Room } from './hello.ts'
+import type { LaneWindow } from './hello.ts'
 import type { SessionStream } from './session-stream.ts'
 import type { SlabPool } from './slab-pool.ts'
 import type { Acknowledgement, Malformed } from './unit.ts'
@@ -19,19 +19,19 @@ export const ackMsMax = 20
 /** Maximum acknowledgement delay for signals, which are frequent and not counted. */
 export const signalAckMsMax = 1_000
 
-export interface TrafficParts {
+export interface LaneMultiplexerDeps {
   readonly clock: Clock
   readonly pool: SlabPool
-  readonly room: Readonly<Record<Lane, Room>>
+  readonly room: Readonly<Record<Lane, LaneWindow>>
 }
 
-export class Traffic {
+export class LaneMultiplexer {
   readonly #clock: Clock
   readonly #outSignals: OutgoingLane
   readonly #outMessages: OutgoingLane
   readonly #inSignals: IncomingLane
   readonly #inMessages: IncomingLane
-  #coming: IncomingLane
+  #receiving: IncomingLane
   #listener: WireListener | undefined = undefined
   #stream: SessionStream | undefined = undefined
   /** The peer's first acknowledgement has arrived on this stream. */
@@ -41,9 +41,9 @@ export class Traffic {
   #isOver = false
   #isFlushDue = false
   /** The peer requested an acknowledgement. */
-  #isAsked = false
+  #isAckRequested = false
   /** This side requested an acknowledgement. */
-  #hasAsked = false
+  #hasRequestedAck = false
   #ackAlarm: Alarm | undefined = undefined
   /** The delay that `#ackAlarm` was set with. */
   #ackWaitMs = Infinity
@@ -52,7 +52,7 @@ export class Traffic {
     this.flush()
   }
 
-  constructor({ clock, pool, room }: TrafficParts) {
+  constructor({ clock, pool, room }: LaneMultiplexerDeps) {
     this.#clock = clock
     this.#outSignals = new OutgoingLane('signals', room.signals, pool)
     this.#outMessages = new OutgoingLane('messages', room.messages, pool)
@@ -66,7 +66,7 @@ export class Traffic {
       })
     this.#inSignals = incoming('signals')
     this.#inMessages = incoming('messages')
-    this.#coming = this.#inMessages
+    this.#receiving = this.#inMessages
   }
 
   get isReady(): boolean {
@@ -84,7 +84,7 @@ export class Traffic {
   }
 
   /** Whether all received frames were delivered. */
-  get isHandedOver(): boolean {
+  get isDelivered(): boolean {
     return this.#inSignals.isTaken && this.#inMessages.isTaken
   }
 
@@ -92,7 +92,7 @@ export class Traffic {
     const lane = name === 'signals' ? this.#outSignals : this.#outMessages
     // A blocked signal has priority.
     const isTaken =
-      name === 'messages' && this.#outSignals.wanted !== undefined ? lane.refuse(frame) : lane.take(frame)
+      name === 'messages' && this.#outSignals.blocked !== undefined ? lane.refuse(frame) : lane.take(frame)
     this.#flushLater()
     return isTaken
   }
@@ -104,26 +104,26 @@ export class Traffic {
   /** Sets the listener and delivers buffered frames. */
   listen(listener: WireListener): void {
     this.#listener = listener
-    for (const lane of [this.#inSignals, this.#inMessages]) lane.handOver(() => this.#isOver)
+    for (const lane of [this.#inSignals, this.#inMessages]) lane.deliverBuffered(() => this.#isOver)
     if (this.#isOver) return
     this.read()
-    this.tellRoom()
+    this.notifyWritable()
   }
 
   /** Switches to a stream. Sending resumes after the peer's first acknowledgement on it. */
-  adopt(stream: SessionStream): void {
-    this.leave()
+  attach(stream: SessionStream): void {
+    this.detach()
     this.#stream = stream
     this.#inSignals.restart()
     this.#inMessages.restart()
   }
 
-  leave(): void {
+  detach(): void {
     this.#stream = undefined
     this.#isReady = false
     this.#isEndSent = false
-    this.#isAsked = false
-    this.#hasAsked = false
+    this.#isAckRequested = false
+    this.#hasRequestedAck = false
   }
 
   /** Nothing more will be written. */
@@ -136,60 +136,60 @@ export class Traffic {
     const reason =
       this.#outSignals.acknowledged(state.signals) ?? this.#outMessages.acknowledged(state.messages)
     if (reason !== undefined) return reason
-    this.#hasAsked = false
+    this.#hasRequestedAck = false
     if (!this.#isReady) {
       this.#isReady = true
       this.#outSignals.restart()
       this.#outMessages.restart()
     }
-    this.tellRoom()
+    this.notifyWritable()
     if (this.#isHeldUp) this.#flushLater()
     return undefined
   }
 
   segment(flags: number, number: number, length: number): Malformed | undefined {
-    this.#coming = (flags & 1) === 0 ? this.#inSignals : this.#inMessages
-    return this.#coming.begin(flags, number, length)
+    this.#receiving = (flags & 1) === 0 ? this.#inSignals : this.#inMessages
+    return this.#receiving.begin(flags, number, length)
   }
 
   piece(bytes: Uint8Array): Malformed | undefined {
-    return this.#coming.piece(bytes)
+    return this.#receiving.piece(bytes)
   }
 
   /** The peer is blocked: send the next acknowledgement without delay. */
-  asked(): void {
-    this.#isAsked = true
+  ackRequested(): void {
+    this.#isAckRequested = true
   }
 
   /** Sends or schedules an acknowledgement after a chunk was read. */
   read(): void {
-    const { isBigNews: isBigSignals, isNews: isNewSignals } = this.#inSignals
-    const { isBigNews, isNews } = this.#inMessages
-    if (!isNews && !isNewSignals) return
-    if (isBigSignals || isBigNews || this.#isAsked) this.tell()
-    else this.#tellWithin(isNews ? ackMsMax : signalAckMsMax)
+    const { needsAckNow: signalsNeedAckNow, needsAck: signalsNeedAck } = this.#inSignals
+    const { needsAckNow, needsAck } = this.#inMessages
+    if (!needsAck && !signalsNeedAck) return
+    if (signalsNeedAckNow || needsAckNow || this.#isAckRequested) this.sendAck()
+    else this.#scheduleAck(needsAck ? ackMsMax : signalAckMsMax)
   }
 
-  #tellWithin(ms: number): void {
+  #scheduleAck(ms: number): void {
     if (ms >= this.#ackWaitMs) return
     this.#ackWaitMs = ms
     this.#ackAlarm?.cancel()
     this.#ackAlarm = this.#clock.alarm(this.#clock.now() + ms, () => {
       this.#ackWaitMs = Infinity
-      if (this.#inSignals.isNews || this.#inMessages.isNews) this.tell()
+      if (this.#inSignals.needsAck || this.#inMessages.needsAck) this.sendAck()
     })
   }
 
   /** Encodes the receive state and marks it as acknowledged. */
   acknowledgement(): Uint8Array {
     const bytes = acknowledge({ signals: this.#inSignals.state, messages: this.#inMessages.state })
-    this.#inSignals.told()
-    this.#inMessages.told()
-    this.#isAsked = false
+    this.#inSignals.markAcknowledged()
+    this.#inMessages.markAcknowledged()
+    this.#isAckRequested = false
     return bytes
   }
 
-  tell(): void {
+  sendAck(): void {
     if (this.#stream !== undefined) this.#stream.write(this.acknowledgement())
   }
 
@@ -201,32 +201,33 @@ export class Traffic {
       if (bytes === undefined) break
       stream.write(bytes)
     }
-    if (this.isWaiting) stream.watch()
-    if (!this.#hasAsked && (this.#outSignals.isStarved || this.#outMessages.isStarved)) {
-      this.#hasAsked = true
-      stream.write(word(kinds.prompt))
+    if (this.isWaiting) stream.armReadTimeout()
+    if (!this.#hasRequestedAck && (this.#outSignals.isStarved || this.#outMessages.isStarved)) {
+      this.#hasRequestedAck = true
+      stream.write(controlPacket(kinds.prompt))
     }
     if (this.#isEnding && !this.#isEndSent && this.#outSignals.isSent && this.#outMessages.isSent) {
       this.#isEndSent = true
-      stream.write(word(kinds.end))
+      stream.write(controlPacket(kinds.end))
     }
   }
 
   /** Notifies the listener of blocked lanes that have credit again. */
-  tellRoom(): void {
+  notifyWritable(): void {
     if (this.#listener === undefined) return
     for (const lane of [this.#outSignals, this.#outMessages]) {
-      const { wanted } = lane
-      const isPassed = lane === this.#outMessages && this.#outSignals.wanted !== undefined
-      if (wanted === undefined || isPassed || this.#isEnding || this.#isOver || !lane.allows(wanted)) continue
-      lane.wanted = undefined
+      const { blocked } = lane
+      const isPassed = lane === this.#outMessages && this.#outSignals.blocked !== undefined
+      if (blocked === undefined || isPassed || this.#isEnding || this.#isOver || !lane.allows(blocked))
+        continue
+      lane.blocked = undefined
       this.#listener.room(lane.lane)
     }
   }
 
   /** Shuts down all lanes. @param isInOrder the peer delivered every frame */
   finish(isInOrder: boolean): void {
-    this.leave()
+    this.detach()
     this.#isOver = true
     this.#ackAlarm?.cancel()
     for (const lane of [this.#outSignals, this.#outMessages]) lane.finish(isInOrder)
@@ -237,7 +238,7 @@ export class Traffic {
   /** Whether an acknowledgement may unblock unsent data. */
   get #isHeldUp(): boolean {
     const lanes = [this.#outSignals, this.#outMessages]
-    return this.#isEnding || lanes.some(({ isSent, wanted }) => !isSent || wanted !== undefined)
+    return this.#isEnding || lanes.some(({ isSent, blocked }) => !isSent || blocked !== undefined)
   }
 
   #flushLater(): void {

@@ -6,18 +6,18 @@ import {
   preambleBytes,
   segmentHeadBytes,
   skippableKind,
-  unitBytesMax,
-  unitHeadBytes,
-  unitHeadBytesMax,
+  packetBytesMax,
+  packetHeaderBytes,
+  packetHeaderBytesMax,
   versions,
-  wordBytesMax,
+  controlPacketBytesMax,
 } from './unit.ts'
 import type { Malformed } from './unit.ts'
 
 /** Arguments are valid only during the call. Return a reason to reject the packet. */
-export interface UnitListener {
+export interface PacketListener {
   /** A control packet: any packet other than a segment. */
-  word(kind: number, flags: number, payload: Uint8Array): Malformed | undefined
+  control(kind: number, flags: number, payload: Uint8Array): Malformed | undefined
   /** Starts a segment whose `length` bytes follow in one or more `piece` calls. */
   segment(flags: number, number: number, length: number): Malformed | undefined
   piece(bytes: Uint8Array): Malformed | undefined
@@ -26,10 +26,10 @@ export interface UnitListener {
 
 const nothing = new Uint8Array(0)
 
-export class UnitReader {
-  readonly #listener: UnitListener
+export class PacketReader {
+  readonly #listener: PacketListener
   /** Buffers a partial header, or initially the preamble. */
-  readonly #head = new Uint8Array(unitHeadBytesMax)
+  readonly #head = new Uint8Array(packetHeaderBytesMax)
   #headHeld = 0
   #isBegun = false
   /** Payload bytes remaining in the current packet. */
@@ -40,15 +40,15 @@ export class UnitReader {
   #kind = 0
   #flags = 0
   /** Buffers a partial control packet. */
-  #word = nothing
-  #wordHeld = 0
+  #control = nothing
+  #controlHeld = 0
   #isStopped = false
 
-  constructor(listener: UnitListener) {
+  constructor(listener: PacketListener) {
     this.#listener = listener
   }
 
-  get isAmid(): boolean {
+  get hasPartialPacket(): boolean {
     return this.#headHeld > 0 || this.#left + this.#padding > 0
   }
 
@@ -67,16 +67,16 @@ export class UnitReader {
   }
 
   #takeHead(chunk: Uint8Array, at: number): number {
-    const here = chunk.byteLength - at
-    if (this.#headHeld === 0 && this.#isBegun && here >= unitHeadBytes) {
+    const available = chunk.byteLength - at
+    if (this.#headHeld === 0 && this.#isBegun && available >= packetHeaderBytes) {
       const bytes = headBytesAt(chunk, at)
-      if (bytes <= here) {
+      if (bytes <= available) {
         this.#parse(chunk, at, bytes)
         return bytes
       }
     }
     const wanted = this.#headWanted()
-    const taken = Math.min(wanted - this.#headHeld, here)
+    const taken = Math.min(wanted - this.#headHeld, available)
     this.#head.set(chunk.subarray(at, at + taken), this.#headHeld)
     this.#headHeld += taken
     if (this.#headHeld < wanted || this.#headHeld < this.#headWanted()) return taken
@@ -89,8 +89,8 @@ export class UnitReader {
   /** Clamps the header length; `#parse` rejects an invalid one. */
   #headWanted(): number {
     if (!this.#isBegun) return preambleBytes
-    if (this.#headHeld < unitHeadBytes) return unitHeadBytes
-    return Math.min(Math.max(headBytesAt(this.#head, 0), unitHeadBytes), unitHeadBytesMax)
+    if (this.#headHeld < packetHeaderBytes) return packetHeaderBytes
+    return Math.min(Math.max(headBytesAt(this.#head, 0), packetHeaderBytes), packetHeaderBytesMax)
   }
 
   #begin(): void {
@@ -107,17 +107,17 @@ export class UnitReader {
     const flags = bytes[at + 1] ?? 0
     const length = wordAt(bytes, at + 4)
     this.#isSegment = kind === kinds.segment
-    const isShort = headBytes < (this.#isSegment ? segmentHeadBytes : unitHeadBytes)
-    if (isShort || headBytes > unitHeadBytesMax || (headBytes & 3) !== 0) return this.#fail('head')
-    if (length > unitBytesMax - headBytes) return this.#fail('length')
+    const isShort = headBytes < (this.#isSegment ? segmentHeadBytes : packetHeaderBytes)
+    if (isShort || headBytes > packetHeaderBytesMax || (headBytes & 3) !== 0) return this.#fail('head')
+    if (length > packetBytesMax - headBytes) return this.#fail('length')
     this.#kind = kind
     this.#flags = flags
     this.#left = length
     this.#padding = padded(length) - length
     this.#isSkipped = kind >= skippableKind
-    if (this.#isSegment) this.#tell(this.#listener.segment(flags, wordAt(bytes, at + 8), length))
-    else if (!this.#isSkipped && length > wordBytesMax) this.#fail('length')
-    else if (!this.#isSkipped && length === 0) this.#tell(this.#listener.word(kind, flags, nothing))
+    if (this.#isSegment) this.#check(this.#listener.segment(flags, wordAt(bytes, at + 8), length))
+    else if (!this.#isSkipped && length > controlPacketBytesMax) this.#fail('length')
+    else if (!this.#isSkipped && length === 0) this.#check(this.#listener.control(kind, flags, nothing))
   }
 
   #takePayload(chunk: Uint8Array, at: number): number {
@@ -125,31 +125,31 @@ export class UnitReader {
     this.#left -= taken
     if (this.#isSkipped) return taken
     const bytes = chunk.subarray(at, at + taken)
-    if (this.#isSegment) this.#tell(this.#listener.piece(bytes))
-    else this.#takeWord(bytes)
+    if (this.#isSegment) this.#check(this.#listener.piece(bytes))
+    else this.#takeControl(bytes)
     return taken
   }
 
-  #takeWord(bytes: Uint8Array): void {
-    const isWhole = this.#wordHeld === 0 && this.#left === 0
-    if (isWhole) return this.#tell(this.#listener.word(this.#kind, this.#flags, bytes))
-    if (this.#wordHeld === 0) this.#word = new Uint8Array(this.#left + bytes.byteLength)
-    this.#word.set(bytes, this.#wordHeld)
-    this.#wordHeld += bytes.byteLength
+  #takeControl(bytes: Uint8Array): void {
+    const isWhole = this.#controlHeld === 0 && this.#left === 0
+    if (isWhole) return this.#check(this.#listener.control(this.#kind, this.#flags, bytes))
+    if (this.#controlHeld === 0) this.#control = new Uint8Array(this.#left + bytes.byteLength)
+    this.#control.set(bytes, this.#controlHeld)
+    this.#controlHeld += bytes.byteLength
     if (this.#left > 0) return
-    const word = this.#word
-    this.#word = nothing
-    this.#wordHeld = 0
-    this.#tell(this.#listener.word(this.#kind, this.#flags, word))
+    const control = this.#control
+    this.#control = nothing
+    this.#controlHeld = 0
+    this.#check(this.#listener.control(this.#kind, this.#flags, control))
   }
 
-  #takePadding(here: number): number {
-    const taken = Math.min(this.#padding, here)
+  #takePadding(available: number): number {
+    const taken = Math.min(this.#padding, available)
     this.#padding -= taken
     return taken
   }
 
-  #tell(reason: Malformed | undefined): void {
+  #check(reason: Malformed | undefined): void {
     if (reason !== undefined && !this.#isStopped) this.#fail(reason)
   }
 

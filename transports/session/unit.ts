@@ -9,7 +9,7 @@ export const magic = 0x45_50_52_54
 /** Magic and versions. */
 export const preambleBytes = 8
 /** Kind, flags, header length, payload length. */
-export const unitHeadBytes = 8
+export const packetHeaderBytes = 8
 /** The packet header plus a sequence number. */
 export const segmentHeadBytes = 12
 /** Header length, record count, body length, attachment count, total length. */
@@ -18,11 +18,11 @@ export const frameHeadBytes = 20
 export const ackBytes = 24
 
 /** Maximum packet size, including the header. */
-export const unitBytesMax = 65_536
+export const packetBytesMax = 65_536
 /** Allows for header fields of later versions. */
-export const unitHeadBytesMax = 64
+export const packetHeaderBytesMax = 64
 /** Maximum payload of a control packet. */
-export const wordBytesMax = 4_096
+export const controlPacketBytesMax = 4_096
 /** Maximum length of a rejection code. */
 export const codeCharactersMax = 64
 /** Fits the largest payload with its attachments, plus the rest of its batch. */
@@ -76,24 +76,24 @@ export function preamble(): Uint8Array {
 }
 
 /** Encodes a packet with only the common header. */
-export function word(kind: number, payload: Uint8Array = new Uint8Array(0), flags = 0): Uint8Array {
+export function controlPacket(kind: number, payload: Uint8Array = new Uint8Array(0), flags = 0): Uint8Array {
   const length = payload.byteLength
-  const bytes = new Uint8Array(unitHeadBytes + padded(length))
+  const bytes = new Uint8Array(packetHeaderBytes + padded(length))
   const view = new DataView(bytes.buffer)
   view.setUint8(0, kind)
   view.setUint8(1, flags)
-  view.setUint16(2, unitHeadBytes, true)
+  view.setUint16(2, packetHeaderBytes, true)
   view.setUint32(4, length, true)
-  bytes.set(payload, unitHeadBytes)
+  bytes.set(payload, packetHeaderBytes)
   return bytes
 }
 
 export function acknowledge(state: Acknowledgement): Uint8Array {
-  const unit = word(kinds.acknowledge, noLanes)
-  const view = new DataView(unit.buffer)
-  writeLane(view, unitHeadBytes, state.signals)
-  writeLane(view, unitHeadBytes + ackBytes / 2, state.messages)
-  return unit
+  const packet = controlPacket(kinds.acknowledge, noLanes)
+  const view = new DataView(packet.buffer)
+  writeLane(view, packetHeaderBytes, state.signals)
+  writeLane(view, packetHeaderBytes + ackBytes / 2, state.messages)
+  return packet
 }
 
 function writeLane(view: DataView, at: number, { received, records, bytes }: LaneState): void {
@@ -116,7 +116,11 @@ export function acknowledgementOf(payload: Uint8Array): Acknowledgement | undefi
 
 /** @param isFinal no other stream would be accepted either */
 export function refuse(code: string, isFinal: boolean): Uint8Array {
-  return word(kinds.refuse, new TextEncoder().encode(code.slice(0, codeCharactersMax)), isFinal ? 1 : 0)
+  return controlPacket(
+    kinds.refuse,
+    new TextEncoder().encode(code.slice(0, codeCharactersMax)),
+    isFinal ? 1 : 0,
+  )
 }
 
 /** Returns undefined if the payload is not a valid code. */

@@ -8,7 +8,7 @@ export const wireRecordsMax = 16_384
 export const portBytesMax = 67_108_864
 
 /** The capacity that a frame requires. */
-export interface FrameNeed {
+export interface FrameCost {
   readonly records: number
   readonly ringBytes: number
   readonly portBytes: number
@@ -22,7 +22,7 @@ export class LaneCredit {
   /** Records. */
   written = 0
   /** The last rejected frame. The writer is notified when it fits. */
-  wanted: FrameNeed | undefined = undefined
+  wanted: FrameCost | undefined = undefined
   readonly #control: Int32Array
   readonly #recordsMax: number
   #taken = 0

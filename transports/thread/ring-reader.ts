@@ -20,7 +20,7 @@ import type { Frame, Lane } from '../../runtime/wire.ts'
 import type { RingViews } from './ring-layout.ts'
 
 /** `place` is a placeholder for a frame sent through the port; `garbage` means that the ring is corrupt. */
-export type Found = 'nothing' | 'frame' | 'place' | 'garbage'
+export type ReadResult = 'nothing' | 'frame' | 'place' | 'garbage'
 
 /** Up to this many records, copying is faster than creating a view (about 100 ns). */
 const fewRecords = 4
@@ -67,7 +67,7 @@ export class RingReader {
   }
 
   /** Peeks at the next frame. `done` consumes it. */
-  next(): Found {
+  next(): ReadResult {
     if (this.#tail === this.#head) {
       this.#head = Atomics.load(this.#ring.control, headAt)
       if (this.#tail === this.#head) return 'nothing'
@@ -77,10 +77,10 @@ export class RingReader {
     const available = (this.#head - this.#tail) | 0
     if (available < frameHeadBytes || available > size || (available & 7) !== 0) return 'garbage'
     const first = words[offset >> 2] ?? 0
-    if (first !== wrapMark) return this.#look(offset, available)
+    if (first !== wrapMark) return this.#readFrame(offset, available)
     if (size - offset >= available) return 'garbage'
     this.#tail = (this.#tail + size - offset) | 0
-    return this.#look(0, available - (size - offset))
+    return this.#readFrame(0, available - (size - offset))
   }
 
   /** Consumes the current frame. Returns true if the writer must be notified of free space. */
@@ -111,7 +111,7 @@ export class RingReader {
     return Atomics.exchange(control, sleepingAt, 0) === 0
   }
 
-  #look(offset: number, available: number): Found {
+  #readFrame(offset: number, available: number): ReadResult {
     const { words, bytes, size } = this.#ring
     const at = offset >> 2
     const length = words[at] ?? 0

@@ -55,7 +55,7 @@ export class RingWriter {
     const credit = this.#creditOf(lane)
     const ringBytes = frameBytes(count, body.byteLength)
     if (!this.#isAllowed(credit, count, ringBytes, 0)) return false
-    const at = this.#place(ringBytes)
+    const at = this.#reserve(ringBytes)
     const { words, bytes } = this.#ring
     words[at] = body.byteLength
     words[at + 1] = (count << 2) | (lane === 'messages' ? messagesBit : 0)
@@ -73,7 +73,7 @@ export class RingWriter {
     const credit = this.#creditOf(lane)
     if (!this.#isAllowed(credit, count, frameHeadBytes, portBytes)) return false
     post()
-    const at = this.#place(frameHeadBytes)
+    const at = this.#reserve(frameHeadBytes)
     const { words } = this.#ring
     words[at] = portBytes
     words[at + 1] = (count << 2) | onPortBit | (lane === 'messages' ? messagesBit : 0)
@@ -93,7 +93,7 @@ export class RingWriter {
   }
 
   /** Handles a free-space notification: calls `room` for each blocked lane whose frame now fits. */
-  spaceCame(room: (lane: Lane) => void): void {
+  onSpace(room: (lane: Lane) => void): void {
     this.#isArmed = false
     for (const credit of [this.#signals, this.#messages]) {
       const { wanted } = credit
@@ -164,7 +164,7 @@ export class RingWriter {
   }
 
   /** Reserves space for a frame that fits and returns its first word index. */
-  #place(ringBytes: number): number {
+  #reserve(ringBytes: number): number {
     const { size, words } = this.#ring
     const skip = this.#skipFor(ringBytes)
     if (skip > 0) words[(this.#head & (size - 1)) >> 2] = wrapMark

@@ -47,7 +47,7 @@ export class ThreadWire implements Wire {
   /** A poll is scheduled for the next turn. */
   #isDue = false
   #busyUntilMs = 0
-  readonly #look: () => void = () => this.#turn()
+  readonly #poll: () => void = () => this.#turn()
 
   constructor(rings: RingPair, port: PortHandle, clock: Clock, options: ThreadWireOptions) {
     this.#clock = clock
@@ -55,9 +55,9 @@ export class ThreadWire implements Wire {
     this.#reader = new RingReader(rings.incoming)
     this.#writer = new RingWriter(rings.outgoing)
     this.#port = new WirePort(port, {
-      woken: () => this.#wakened(),
-      space: () => this.#spaceCame(),
-      closed: () => this.#end(this.#isAllHandedOver() ? 'closed' : 'cut'),
+      woken: () => this.#onWake(),
+      space: () => this.#onSpace(),
+      closed: () => this.#end(this.#isAllDelivered() ? 'closed' : 'cut'),
     })
   }
 
@@ -74,15 +74,15 @@ export class ThreadWire implements Wire {
   listen(listener: WireListener): void {
     invariant(this.#listener === undefined, 'A wire was given a second listener')
     this.#listener = listener
-    if (this.#ended === undefined) this.#lookLater()
-    else this.#tellEnd(this.#ended)
-    if (this.#hasSpace) this.#clock.later(() => this.#spaceCame())
+    if (this.#ended === undefined) this.#schedulePoll()
+    else this.#notifyClosed(this.#ended)
+    if (this.#hasSpace) this.#clock.later(() => this.#onSpace())
   }
 
   close(): void {
     if (this.#isEnding || this.#ended !== undefined) return
     this.#stopWriting()
-    if (this.#listener !== undefined) this.#lookLater()
+    if (this.#listener !== undefined) this.#schedulePoll()
   }
 
   cut(): void {
@@ -93,14 +93,14 @@ export class ThreadWire implements Wire {
     return this.#writer.counts(lane)
   }
 
-  #wakened(): void {
+  #onWake(): void {
     if (!this.#isDue && this.#listener !== undefined) this.#turn()
   }
 
-  #lookLater(): void {
+  #schedulePoll(): void {
     if (this.#isDue) return
     this.#isDue = true
-    this.#clock.later(this.#look)
+    this.#clock.later(this.#poll)
   }
 
   #turn(): void {
@@ -110,10 +110,10 @@ export class ThreadWire implements Wire {
     const { isEnding } = this.#reader
     if (this.#drain()) {
       if (this.#spinMs > 0) this.#busyUntilMs = this.#clock.now() + this.#spinMs
-      this.#lookLater()
-    } else if (isEnding) this.#handedOver()
-    else if (this.#spinMs > 0 && this.#clock.now() < this.#busyUntilMs) this.#lookLater()
-    else if (!this.#reader.sleep(false)) this.#lookLater()
+      this.#schedulePoll()
+    } else if (isEnding) this.#onPeerEnd()
+    else if (this.#spinMs > 0 && this.#clock.now() < this.#busyUntilMs) this.#schedulePoll()
+    else if (!this.#reader.sleep(false)) this.#schedulePoll()
   }
 
   /** Delivers frames within the turn's budget. Returns false if there were none. */
@@ -122,7 +122,7 @@ export class ThreadWire implements Wire {
     let records = 0
     let nextLook = lookRecordsMax
     while (this.#ended === undefined && records < drainRecordsMax) {
-      if (!this.#handOverNext()) break
+      if (!this.#deliverNext()) break
       // Port frames and empty frames count against the budget too.
       records += this.#reader.portBytes > 0 ? lookRecordsMax : Math.max(this.#reader.count, 1)
       if (records < nextLook) continue
@@ -132,14 +132,14 @@ export class ThreadWire implements Wire {
     return records > 0
   }
 
-  #handOverNext(): boolean {
+  #deliverNext(): boolean {
     const found = this.#reader.next()
     if (found === 'nothing') return false
     const frame = this.#frameOf(found)
     if (frame === undefined) this.#end('cut')
     if (frame === undefined || this.#ended !== undefined) return false
     this.#listener?.frame(this.#reader.lane, frame)
-    if (this.#reader.done() && this.#ended === undefined) this.#port.tellSpace()
+    if (this.#reader.done() && this.#ended === undefined) this.#port.notifySpace()
     return true
   }
 
@@ -150,22 +150,22 @@ export class ThreadWire implements Wire {
     return frame !== undefined && portBytesOf(frame) === this.#reader.portBytes ? frame : undefined
   }
 
-  #spaceCame(): void {
+  #onSpace(): void {
     if (this.#ended !== undefined) return
     const listener = this.#listener
     this.#hasSpace = listener === undefined
     if (listener === undefined) return
-    this.#writer.spaceCame((lane) => {
+    this.#writer.onSpace((lane) => {
       if (this.#ended === undefined && !this.#isEnding) listener.room(lane)
     })
   }
 
   /** The peer has closed and its frames are delivered: close this side too. */
-  #handedOver(): void {
+  #onPeerEnd(): void {
     if (!this.#isEnding) this.#stopWriting()
-    if (this.#isAllHandedOver()) this.#end('closed')
+    if (this.#isAllDelivered()) this.#end('closed')
     // Otherwise the other side reads the rest, and closes the port after it.
-    else if (!this.#reader.sleep(true)) this.#lookLater()
+    else if (!this.#reader.sleep(true)) this.#schedulePoll()
   }
 
   #stopWriting(): void {
@@ -174,7 +174,7 @@ export class ThreadWire implements Wire {
     if (this.#writer.mustWake()) this.#port.wake()
   }
 
-  #isAllHandedOver(): boolean {
+  #isAllDelivered(): boolean {
     return this.#isEnding && this.#reader.isEnding && this.#reader.isEmpty && this.#writer.isTaken
   }
 
@@ -182,16 +182,16 @@ export class ThreadWire implements Wire {
     if (this.#ended !== undefined) return
     this.#ended = why
     this.#port.close()
-    if (this.#listener !== undefined) this.#tellEnd(why)
+    if (this.#listener !== undefined) this.#notifyClosed(why)
   }
 
-  #tellEnd(why: 'closed' | 'cut'): void {
+  #notifyClosed(why: 'closed' | 'cut'): void {
     this.#clock.later(() => this.#listener?.closed(why))
   }
 }
 
 /** The credit that a port frame consumes, clamped to a positive Int32. */
 function portBytesOf({ count, body, attachments }: Frame): number {
-  const beside = attachments.reduce((sum, { byteLength }) => sum + byteLength, 0)
-  return Math.min(Math.max(count * recordWords * 4 + body.byteLength + beside, 1), 2_147_483_647)
+  const attachedBytes = attachments.reduce((sum, { byteLength }) => sum + byteLength, 0)
+  return Math.min(Math.max(count * recordWords * 4 + body.byteLength + attachedBytes, 1), 2_147_483_647)
 }

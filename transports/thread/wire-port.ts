@@ -16,11 +16,11 @@ export interface PortListener {
   closed(): void
 }
 
-const wakeWord = 0
-const spaceWord = 1
+const wakeSignal = 0
+const spaceSignal = 1
 
 /** Words of all records, body, attachments. */
-type Parcel = readonly [Int32Array, Uint8Array, ArrayBuffer[]]
+type PortFrame = readonly [Int32Array, Uint8Array, ArrayBuffer[]]
 
 export function newPorts(): [PortHandle, PortHandle] {
   const { port1, port2 } = new MessageChannel()
@@ -37,32 +37,32 @@ export class WirePort {
   constructor(port: PortHandle, listener: PortListener) {
     this.#port = port
     this.#listener = listener
-    port.on('message', (message: unknown) => this.#hear(message))
+    port.on('message', (message: unknown) => this.#onMessage(message))
     port.on('close', () => listener.closed())
     port.unref()
   }
 
   wake(): void {
-    this.#say(wakeWord)
+    this.#signal(wakeSignal)
   }
 
-  tellSpace(): void {
-    this.#say(spaceWord)
+  notifySpace(): void {
+    this.#signal(spaceSignal)
   }
 
   /** Copies the words and body, and transfers the attachments. */
   post(frame: Frame): void {
     const words = frame.words.slice(0, frame.count * recordWords)
     const body = new Uint8Array(frame.body)
-    const parcel: Parcel = [words, body, [...frame.attachments]]
-    this.#port.postMessage(parcel, [words.buffer, body.buffer, ...frame.attachments])
+    const portFrame: PortFrame = [words, body, [...frame.attachments]]
+    this.#port.postMessage(portFrame, [words.buffer, body.buffer, ...frame.attachments])
   }
 
   /** Takes the next frame, which was posted before its placeholder. Returns undefined if it is missing or malformed. */
   takeFrame(count: number): Frame | undefined {
-    const parcel = this.#take()
-    if (!isParcel(parcel)) return undefined
-    const [words, body, attachments] = parcel
+    const portFrame = this.#take()
+    if (!isPortFrame(portFrame)) return undefined
+    const [words, body, attachments] = portFrame
     return words.length === count * recordWords ? { words, count, body, attachments } : undefined
   }
 
@@ -70,15 +70,15 @@ export class WirePort {
     this.#port.close()
   }
 
-  #say(word: number): void {
+  #signal(signal: number): void {
     // A port between threads has no origin.
     // oxlint-disable-next-line unicorn/require-post-message-target-origin
-    this.#port.postMessage(word)
+    this.#port.postMessage(signal)
   }
 
-  #hear(message: unknown): void {
-    if (message === wakeWord) this.#listener.woken()
-    else if (message === spaceWord) this.#listener.space()
+  #onMessage(message: unknown): void {
+    if (message === wakeSignal) this.#listener.woken()
+    else if (message === spaceSignal) this.#listener.space()
     else this.#early.push(message)
   }
 
@@ -88,13 +88,13 @@ export class WirePort {
       const received = receiveMessageOnPort(this.#port)
       if (received === undefined) return undefined
       // Ignore wake-ups: the reader is already running.
-      if (received.message === spaceWord) this.#listener.space()
-      else if (received.message !== wakeWord) return received.message
+      if (received.message === spaceSignal) this.#listener.space()
+      else if (received.message !== wakeSignal) return received.message
     }
   }
 }
 
-function isParcel(message: unknown): message is Parcel {
+function isPortFrame(message: unknown): message is PortFrame {
   if (!Array.isArray(message)) return false
   const [words, body, attachments] = message as unknown[]
   return words instanceof Int32Array && body instanceof Uint8Array && Array.isArray(attachments)

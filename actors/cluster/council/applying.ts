@@ -2,7 +2,7 @@
 import type { CouncilOptions } from './council.ts'
 import type { Proposer } from './proposer.ts'
 import type { Raft } from './raft.ts'
-import type { Reader } from './reader.ts'
+import type { PendingReads } from './reader.ts'
 import type { Replica } from './replica.ts'
 import type { Snapshot } from './snapshot.ts'
 
@@ -11,26 +11,26 @@ export const compactBytesDefault = 4_194_304
 /** Entries that are applied in one turn of the event loop. */
 export const appliedAtOnceMax = 4_096
 
-export interface ApplyingParts {
+export interface EntryApplierDeps {
   readonly options: Pick<CouncilOptions, 'self' | 'compactBytes'>
   readonly raft: Raft
   readonly replica: Replica
   /** Notified as entries are applied. */
   readonly proposer: Proposer
-  readonly reader: Reader
+  readonly reader: PendingReads
 }
 
-export class Applying {
-  readonly #parts: ApplyingParts
+export class EntryApplier {
+  readonly #deps: EntryApplierDeps
   readonly counts = { applied: 0, duplicates: 0, compactions: 0 }
 
-  constructor(parts: ApplyingParts) {
-    this.#parts = parts
+  constructor(deps: EntryApplierDeps) {
+    this.#deps = deps
   }
 
   /** @returns whether another turn is needed: for more entries, or to write the snapshot */
   turn(): boolean {
-    const { options, raft, replica, proposer, reader } = this.#parts
+    const { options, raft, replica, proposer, reader } = this.#deps
     const { log, commit } = raft.state
     const last = Math.min(commit, replica.applied + appliedAtOnceMax)
     while (replica.applied < last) {
@@ -47,18 +47,18 @@ export class Applying {
 
   /** Replaces the applied state with a snapshot from the leader. */
   install(snapshot: Snapshot): void {
-    const { options, replica, proposer } = this.#parts
+    const { options, replica, proposer } = this.#deps
     replica.restore(snapshot)
     proposer.skipped(snapshot.index, (counter) => replica.hasTaken(options.self, counter))
   }
 
   #compact(): boolean {
-    const { options, raft, replica } = this.#parts
+    const { options, raft, replica } = this.#deps
     const { log } = raft.state
     const index = replica.applied
     const old = log.snapshot
     const enough = Math.max(options.compactBytes ?? compactBytesDefault, old?.state.length ?? 0)
-    if (index <= (old?.index ?? 0) || log.bytesBehind(old?.index ?? 0) < enough) return false
+    if (index <= (old?.index ?? 0) || log.bytesAfter(old?.index ?? 0) < enough) return false
     const term = log.term(index)
     if (term === undefined) return false
     raft.compact({ index, term, voters: log.votersAt(index), state: replica.snapshot() })

@@ -36,7 +36,7 @@ export class ByteReader {
   }
 
   /** Marks the input as invalid. */
-  refuse(): void {
+  invalidate(): void {
     this.#isGood = false
   }
 

@@ -8,7 +8,7 @@ import {
   frame,
   frameHeadBytes,
   framePayload,
-  hasFrameBehind,
+  hasFrameAfter,
   replayWrites,
 } from './log-frame.ts'
 import type { CouncilStorage } from './council.ts'
@@ -16,7 +16,7 @@ import type { DiskFile } from '../../../runtime/disk.ts'
 import type { Stored } from './log-frame.ts'
 import type { Write } from './outbox.ts'
 
-const makingName = 'council.new'
+const temporaryName = 'council.new'
 const namePattern = /^council-(\d{1,15})\.log$/
 
 function fileName(generation: number): string {
@@ -32,7 +32,7 @@ function fileName(generation: number): string {
 export class CouncilStore {
   readonly #storage: CouncilStorage
   readonly #self: number
-  readonly #lives: number
+  readonly #incarnation: number
   #generation: number
   #file: DiskFile | undefined
   #offset = 0
@@ -42,7 +42,7 @@ export class CouncilStore {
   private constructor(storage: CouncilStorage, self: number, lives: number, generation: number) {
     this.#storage = storage
     this.#self = self
-    this.#lives = lives
+    this.#incarnation = lives
     this.#generation = generation
   }
 
@@ -58,14 +58,14 @@ export class CouncilStore {
     const { disk, folder } = storage
     await disk.makeFolder(folder)
     const names = await disk.names(folder)
-    if (names.includes(makingName)) await disk.remove(`${folder}/${makingName}`)
+    if (names.includes(temporaryName)) await disk.remove(`${folder}/${temporaryName}`)
     const generations = names.flatMap((name) => generationOf(name)).toSorted((a, b) => b - a)
     const last = generations[0] ?? 0
     const nothing: Stored = { self, lives: 0, snapshot: undefined, base: { index: 0, term: 0 }, ...founded }
     const found = last === 0 ? nothing : await readGeneration(storage, last, self)
     const stored = { ...found, lives: found.lives + 1 }
     const store = new CouncilStore(storage, self, stored.lives, last)
-    await store.#begin(stored)
+    await store.#startGeneration(stored)
     for (const generation of generations) await disk.remove(`${folder}/${fileName(generation)}`)
     return { store, stored }
   }
@@ -89,7 +89,7 @@ export class CouncilStore {
     const whole = writes[last]
     if (whole?.kind === 'generation') {
       const before = this.#generation
-      await this.#begin({ self: this.#self, lives: this.#lives, ...whole })
+      await this.#startGeneration({ self: this.#self, lives: this.#incarnation, ...whole })
       await this.#storage.disk.remove(`${this.#storage.folder}/${fileName(before)}`)
     }
     const rest = writes.slice(last + 1)
@@ -110,15 +110,15 @@ export class CouncilStore {
   }
 
   /** Writes to a temporary file and renames it, so a generation file is always complete. */
-  async #begin(stored: Stored): Promise<void> {
+  async #startGeneration(stored: Stored): Promise<void> {
     const { disk, folder } = this.#storage
     const generation = this.#generation + 1
-    const file = await disk.open(`${folder}/${makingName}`, 'create')
+    const file = await disk.open(`${folder}/${temporaryName}`, 'create')
     const bytes = frame(encodeStored(stored), { generation, offset: 0 })
     try {
       await writeAll(file, bytes, 0)
       await file.sync()
-      await disk.rename(`${folder}/${makingName}`, `${folder}/${fileName(generation)}`)
+      await disk.rename(`${folder}/${temporaryName}`, `${folder}/${fileName(generation)}`)
       await disk.syncFolder(folder)
     } catch (error) {
       await file.close()
@@ -168,7 +168,7 @@ function readStored(bytes: Uint8Array, name: string, generation: number, self: n
   for (let offset = frameHeadBytes + first.length; offset < bytes.length;) {
     const payload = framePayload(bytes, { generation, offset })
     // A torn last frame was never acknowledged. A bad frame followed by a valid one is corruption.
-    if (payload === undefined && !hasFrameBehind(bytes, { generation, offset })) break
+    if (payload === undefined && !hasFrameAfter(bytes, { generation, offset })) break
     if (payload === undefined || !replayWrites(replay, payload))
       throw damaged(name, `is corrupt at byte ${offset}`)
     offset += frameHeadBytes + payload.length

@@ -3,12 +3,12 @@ import type { Council, CouncilWatcher } from './council.ts'
 
 export class CouncilWatchers {
   readonly #watchers = new Set<CouncilWatcher>()
-  #told = ''
-  #toldApplied: number
+  #notified = ''
+  #notifiedApplied: number
 
   /** @param applied the initial index, which is not reported */
   constructor(applied: number) {
-    this.#toldApplied = applied
+    this.#notifiedApplied = applied
   }
 
   /** @returns a function that unsubscribes */
@@ -17,15 +17,15 @@ export class CouncilWatchers {
     return () => void this.#watchers.delete(watcher)
   }
 
-  tell(council: Council): void {
+  notify(council: Council): void {
     const { applied } = council
-    if (applied > this.#toldApplied) {
-      this.#toldApplied = applied
+    if (applied > this.#notifiedApplied) {
+      this.#notifiedApplied = applied
       for (const watcher of this.#watchers) watcher.applied?.(applied)
     }
     const told = `${council.role} ${council.leader} ${council.term} ${council.voters.join()}`
-    if (told === this.#told) return
-    this.#told = told
+    if (told === this.#notified) return
+    this.#notified = told
     for (const watcher of this.#watchers) watcher.changed?.()
   }
 

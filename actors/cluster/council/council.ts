@@ -19,7 +19,7 @@ export interface CouncilMachine {
   restore(bytes: Uint8Array, index: number): void
 }
 
-export interface Decided {
+export interface CommitResult {
   /** The log index. */
   readonly index: number
   /** The result of the local `apply`; empty if `isAnswerLost`. */
@@ -76,7 +76,7 @@ export interface Council {
    * @throws {Fault} `council-full` · `command-too-large` · `council-unreachable` no quorum in time, outcome unknown
    * · `council-stopped`
    */
-  propose(command: Uint8Array, options?: ProposeOptions): Promise<Decided>
+  propose(command: Uint8Array, options?: ProposeOptions): Promise<CommitResult>
 
   /**
    * Read barrier: waits until this node has applied everything committed before the call.

@@ -1,5 +1,5 @@
 // Raft leader election, with pre-vote.
-import type { AskVote, Vote } from './message.ts'
+import type { VoteRequest, Vote } from './message.ts'
 import type { RaftState } from './raft-state.ts'
 
 /** A tick later than this indicates a local stall, so queued messages are processed first. */
@@ -16,13 +16,13 @@ interface Ballot extends Round {
   readonly isTransfer: boolean
 }
 
-export class Electing {
+export class Election {
   readonly #state: RaftState
   /** Rule 7: the pre-vote round. */
   #pre: Round | undefined = undefined
   /** Votes of the current term. They count until the term ends, even during a later pre-vote. */
   #ballot: Ballot | undefined = undefined
-  #isForgiven = false
+  #isPostponed = false
   /** Elections started. */
   count = 0
 
@@ -30,56 +30,57 @@ export class Electing {
     this.#state = state
   }
 
-  get isStanding(): boolean {
+  get isCampaigning(): boolean {
     return this.#pre !== undefined || this.#ballot !== undefined
   }
 
   end(): void {
     this.#pre = undefined
     this.#ballot = undefined
-    this.#isForgiven = false
+    this.#isPostponed = false
   }
 
   /** Rule 6. Rule 10: after a local stall, postpone the election once. */
   tick(now: number): void {
     const state = this.#state
-    if (!state.mayStand || now < state.electionAt) return
-    if (now - state.electionAt > lagMsMax && !this.#isForgiven && state.log.voters.length > 1) {
-      this.#isForgiven = true
+    if (!state.mayCampaign || now < state.electionAt) return
+    if (now - state.electionAt > lagMsMax && !this.#isPostponed && state.log.voters.length > 1) {
+      this.#isPostponed = true
       state.electionAt = now + state.timing.heartbeatMs
       return
     }
-    this.#ask(now)
+    this.#startPreVote(now)
   }
 
   /** Rule 25: a leadership transfer skips the pre-vote. */
-  standAtOnce(now: number): void {
-    if (this.#state.mayStand) this.#stand(now, true)
+  campaignNow(now: number): void {
+    if (this.#state.mayCampaign) this.#campaign(now, true)
   }
 
   /** Rule 7: win a pre-vote before incrementing the term. */
-  #ask(now: number): void {
+  #startPreVote(now: number): void {
     const { term, out } = this.#state
     this.#pre = { granted: new Set(), sequence: out.sequence }
-    this.#question({ term: term + 1, isPre: true, isTransfer: false }, now)
+    this.#requestVotes({ term: term + 1, isPre: true, isTransfer: false }, now)
   }
 
-  #stand(now: number, isTransfer: boolean): void {
+  #campaign(now: number, isTransfer: boolean): void {
     const state = this.#state
-    state.promise(state.term + 1, state.self)
+    state.setTermAndVote(state.term + 1, state.self)
     this.count++
     this.#pre = undefined
     this.#ballot = { granted: new Set(), sequence: state.out.sequence, isTransfer }
-    this.#question({ term: state.term, isPre: false, isTransfer }, now)
+    this.#requestVotes({ term: state.term, isPre: false, isTransfer }, now)
   }
 
-  #question(about: Pick<AskVote, 'term' | 'isPre' | 'isTransfer'>, now: number): void {
+  #requestVotes(about: Pick<VoteRequest, 'term' | 'isPre' | 'isTransfer'>, now: number): void {
     const state = this.#state
     const { lastIndex, lastTerm, voters } = state.log
     state.leader = undefined
     state.resetElection(now)
     for (const voter of voters) {
-      if (voter !== state.self) state.out.sendSafe(voter, { type: 'ask-vote', ...about, lastIndex, lastTerm })
+      if (voter !== state.self)
+        state.out.sendWhenDurable(voter, { type: 'ask-vote', ...about, lastIndex, lastTerm })
     }
     this.persisted(now)
   }
@@ -87,18 +88,18 @@ export class Electing {
   /** Rule 2: a candidate's own vote counts once it is durable. */
   persisted(now: number): void {
     const { self, out } = this.#state
-    if (this.#ballot !== undefined && out.isSafeAt(this.#ballot.sequence)) this.#ballot.granted.add(self)
-    if (this.#pre !== undefined && out.isSafeAt(this.#pre.sequence)) this.#preGranted(self, now)
+    if (this.#ballot !== undefined && out.isDurableAt(this.#ballot.sequence)) this.#ballot.granted.add(self)
+    if (this.#pre !== undefined && out.isDurableAt(this.#pre.sequence)) this.#preGranted(self, now)
   }
 
-  voted(from: number, { isPre, isGranted, term }: Vote, now: number): void {
+  onVote(from: number, { isPre, isGranted, term }: Vote, now: number): void {
     if (!isGranted) return
     if (!isPre && term === this.#state.term) this.#ballot?.granted.add(from)
     if (isPre && term === this.#state.term + 1) this.#preGranted(from, now)
   }
 
   /** Whether the previous leader requested this election. */
-  get isByOrder(): boolean {
+  get isLeadershipTransfer(): boolean {
     return this.#ballot?.isTransfer === true
   }
 
@@ -109,7 +110,7 @@ export class Electing {
   #preGranted(from: number, now: number): void {
     if (this.#pre === undefined) return
     this.#pre.granted.add(from)
-    if (this.#hasQuorum(this.#pre)) this.#stand(now, false)
+    if (this.#hasQuorum(this.#pre)) this.#campaign(now, false)
   }
 
   #hasQuorum({ granted }: Round): boolean {
@@ -121,32 +122,32 @@ export class Electing {
    * Handles a vote request. The caller has adopted a higher term where rule 8 allows.
    * @param isQuiet rule 8: a leader's lease may still depend on this voter
    */
-  asked(from: number, ask: AskVote, now: number, isQuiet: boolean): void {
+  onVoteRequest(from: number, ask: VoteRequest, now: number, isQuiet: boolean): void {
     const state = this.#state
     const isGranted = !isQuiet && state.canVote && this.#isUpToDate(ask) && this.#isFree(from, ask)
-    if (isGranted && ask.isPre && from < state.self && this.#pre !== undefined) this.#giveWay(now)
+    if (isGranted && ask.isPre && from < state.self && this.#pre !== undefined) this.#abandonPreVote(now)
     if (isGranted && !ask.isPre) {
-      state.promise(ask.term, from)
+      state.setTermAndVote(ask.term, from)
       state.resetElection(now)
     }
     const term = isGranted ? ask.term : state.term
     const leader = isQuiet ? (state.leader ?? 0) : 0
-    state.out.sendSafe(from, { type: 'vote', term, isPre: ask.isPre, isGranted, leader })
+    state.out.sendWhenDurable(from, { type: 'vote', term, isPre: ask.isPre, isGranted, leader })
   }
 
   /** Avoids split votes: of two pre-candidates, only the lower member number continues. */
-  #giveWay(now: number): void {
+  #abandonPreVote(now: number): void {
     this.#pre = undefined
     this.#state.resetElection(now)
   }
 
   /** Rule 5: a leader must have every committed entry. */
-  #isUpToDate({ lastTerm, lastIndex }: AskVote): boolean {
+  #isUpToDate({ lastTerm, lastIndex }: VoteRequest): boolean {
     const { log } = this.#state
     return lastTerm > log.lastTerm || (lastTerm === log.lastTerm && lastIndex >= log.lastIndex)
   }
 
-  #isFree(from: number, ask: AskVote): boolean {
+  #isFree(from: number, ask: VoteRequest): boolean {
     const { term, vote } = this.#state
     if (ask.isPre) return ask.term > term
     return ask.term === term && (vote === 0 || vote === from)

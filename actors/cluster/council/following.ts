@@ -5,7 +5,7 @@ import { decodeSnapshot } from './snapshot.ts'
 import type { Append, Chunk } from './message.ts'
 import type { RaftState } from './raft-state.ts'
 
-interface Arriving {
+interface IncomingSnapshot {
   readonly from: number
   readonly index: number
   readonly term: number
@@ -16,9 +16,9 @@ interface Arriving {
   received: number
 }
 
-export class Following {
+export class Follower {
   readonly #state: RaftState
-  #arriving: Arriving | undefined
+  #incoming: IncomingSnapshot | undefined
   snapshotsTaken = 0
 
   constructor(state: RaftState) {
@@ -30,15 +30,15 @@ export class Following {
     const { log } = this.#state
     const { prevIndex, prevTerm, entries } = message
     const isHere = log.term(prevIndex) === prevTerm
-    const isDecided = prevIndex <= this.#state.commit
-    if (!isHere && !isDecided) return this.#mismatch(from, message, now)
+    const isCommitted = prevIndex <= this.#state.commit
+    if (!isHere && !isCommitted) return this.#mismatch(from, message, now)
     invariant(isHere || prevIndex < log.base.index, "The leader's log conflicts with a committed entry")
     const isChanged = this.#take(message)
     const last = prevIndex + entries.length
     this.#state.commitTo(Math.min(message.commit, last))
     const index = isChanged ? last : Math.min(last, log.stable)
     const answer = { ...this.#answer(message, now), isMatch: true, index, hintTerm: 0 }
-    if (isChanged) this.#state.out.sendSafe(from, answer)
+    if (isChanged) this.#state.out.sendWhenDurable(from, answer)
     else this.#state.out.send(from, answer)
   }
 
@@ -81,24 +81,24 @@ export class Following {
   chunk(from: number, chunk: Chunk, now: number): void {
     const state = this.#state
     const isKnown = chunk.index <= state.commit
-    const arriving = this.#arrivingOf(from, chunk)
-    if (!isKnown && chunk.offset === arriving.received) {
+    const incoming = this.#incomingFor(from, chunk)
+    if (!isKnown && chunk.offset === incoming.received) {
       // Copy: the message buffer is borrowed.
-      arriving.pieces.push(chunk.data.slice())
-      arriving.received += chunk.data.length
+      incoming.pieces.push(chunk.data.slice())
+      incoming.received += chunk.data.length
     }
-    const isWhole = !isKnown && arriving.received === chunk.size
-    if (isWhole) this.#complete(arriving)
+    const isWhole = !isKnown && incoming.received === chunk.size
+    if (isWhole) this.#complete(incoming)
     const isTaken = isKnown || (isWhole && state.commit >= chunk.index)
-    const received = isTaken ? chunk.size : (this.#arriving?.received ?? 0)
+    const received = isTaken ? chunk.size : (this.#incoming?.received ?? 0)
     const { round, sentAt, index } = chunk
     const answer = { term: state.term, round, sentAt, askedAt: now, index, received }
-    if (isTaken) this.#arriving = undefined
-    state.out.sendSafe(from, { type: 'chunked', ...answer })
+    if (isTaken) this.#incoming = undefined
+    state.out.sendWhenDurable(from, { type: 'chunked', ...answer })
   }
 
-  #arrivingOf(from: number, chunk: Chunk): Arriving {
-    const old = this.#arriving
+  #incomingFor(from: number, chunk: Chunk): IncomingSnapshot {
+    const old = this.#incoming
     const { index, lastTerm: term, size, crc } = chunk
     if (
       old?.from === from &&
@@ -108,21 +108,21 @@ export class Following {
       old.crc === crc
     )
       return old
-    this.#arriving = { from, index, term, size, crc, pieces: [], received: 0 }
-    return this.#arriving
+    this.#incoming = { from, index, term, size, crc, pieces: [], received: 0 }
+    return this.#incoming
   }
 
-  #complete(arriving: Arriving): void {
-    this.#arriving = undefined
-    const bytes = new Uint8Array(arriving.size)
+  #complete(incoming: IncomingSnapshot): void {
+    this.#incoming = undefined
+    const bytes = new Uint8Array(incoming.size)
     let at = 0
-    for (const piece of arriving.pieces) {
+    for (const piece of incoming.pieces) {
       bytes.set(piece, at)
       at += piece.length
     }
-    const snapshot = crc32(bytes) === arriving.crc ? decodeSnapshot(bytes) : undefined
+    const snapshot = crc32(bytes) === incoming.crc ? decodeSnapshot(bytes) : undefined
     if (snapshot === undefined) return
-    const isSame = snapshot.index === arriving.index && snapshot.term === arriving.term
+    const isSame = snapshot.index === incoming.index && snapshot.term === incoming.term
     invariant(isSame, "A snapshot's index or term differs from its chunk header")
     this.#state.install(snapshot)
     this.snapshotsTaken++

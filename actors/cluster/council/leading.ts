@@ -2,10 +2,10 @@
 import { encodeVoters, entryBytes, newEntry } from './entry.ts'
 import { leaseEnd, quorumTime } from './lease.ts'
 import { Progress } from './progress.ts'
-import { Reading } from './reading.ts'
-import { Replicating } from './replicating.ts'
+import { ReadIndex } from './reading.ts'
+import { LogReplicator } from './replicating.ts'
 import { changedVoters, decodeChange } from './voter-change.ts'
-import type { Appended, Chunked, Follow, Refusal } from './message.ts'
+import type { AppendResponse, ChunkResponse, Follow, Refusal } from './message.ts'
 import type { Entry, Proposal } from './entry.ts'
 import type { RaftState } from './raft-state.ts'
 
@@ -16,13 +16,13 @@ export const followersMax = 1_024
 /** Voter heartbeats per learner heartbeat. */
 const learnerBeats = 2
 /** Heartbeats after which an unresponsive learner is dropped. */
-const learnerPatience = 50
+const learnerTimeoutBeats = 50
 
-export class Leading {
+export class Leader {
   readonly #state: RaftState
   readonly #members = new Map<number, Progress>()
-  readonly #replicating: Replicating
-  readonly #reading = new Reading()
+  readonly #replicator: LogReplicator
+  readonly #readIndex = new ReadIndex()
   /** Index of this term's no-op entry. */
   readonly #startIndex: number
   #heartbeatAt: number
@@ -30,13 +30,13 @@ export class Leading {
   /** Rule 26: a transfer target may campaign at any later time, which voids the lease. */
   #isLeaseGone = false
   /** Learners rejected at `followersMax`. */
-  turnedAway = 0
+  rejectedLearners = 0
   /** Rule 17 or 30: the leader must step down. */
-  isOver = false
+  mustStepDown = false
 
   constructor(state: RaftState, now: number) {
     this.#state = state
-    this.#replicating = new Replicating(state)
+    this.#replicator = new LogReplicator(state)
     this.#startIndex = state.log.lastIndex + 1
     this.#heartbeatAt = now
     for (const voter of state.log.voters) this.#add(voter, this.#startIndex, now)
@@ -46,8 +46,8 @@ export class Leading {
 
   get counts(): { readonly snapshotsSent: number; readonly dropped: number } {
     return {
-      snapshotsSent: this.#replicating.snapshotsSent,
-      dropped: this.#reading.dropped + this.turnedAway,
+      snapshotsSent: this.#replicator.snapshotsSent,
+      dropped: this.#readIndex.dropped + this.rejectedLearners,
     }
   }
 
@@ -82,7 +82,7 @@ export class Leading {
     this.#heartbeatAt = now + heartbeatMs
     for (const progress of this.#members.values()) {
       const isVoter = this.#isVoter(progress.member)
-      if (!isVoter && now - progress.heardAt > heartbeatMs * learnerPatience)
+      if (!isVoter && now - progress.heardAt > heartbeatMs * learnerTimeoutBeats)
         this.#members.delete(progress.member)
       else if (isVoter || now >= progress.heartbeatAt) this.#heartbeat(progress, now)
     }
@@ -90,15 +90,15 @@ export class Leading {
 
   #heartbeat(progress: Progress, now: number): void {
     progress.heartbeatAt = now + this.#state.timing.heartbeatMs * (learnerBeats - 0.5)
-    this.#replicating.hasLease = this.hasLease(now)
-    this.#replicating.heartbeat(progress, now)
+    this.#replicator.hasLease = this.hasLease(now)
+    this.#replicator.heartbeat(progress, now)
   }
 
   /** Rule 17: without a quorum the leader cannot commit and may have been replaced. */
   #checkQuorum(now: number): void {
     const { log, self, timing } = this.#state
     const heardAt = quorumTime(log.voters, self, now, (voter) => this.#members.get(voter)?.heardAt ?? now)
-    if (now - heardAt > timing.electionMaxMs) this.isOver = true
+    if (now - heardAt > timing.electionMaxMs) this.mustStepDown = true
   }
 
   propose(proposals: readonly Proposal[]): void {
@@ -106,7 +106,7 @@ export class Leading {
     // Rule 25: new entries would delay the transfer.
     if (this.#transfer !== undefined) return
     const entries: Entry[] = []
-    let bytes = log.bytesBehind(commit)
+    let bytes = log.bytesAfter(commit)
     for (const proposal of proposals) {
       if (proposal.kind !== 'command') {
         this.#state.append(entries.splice(0))
@@ -146,28 +146,28 @@ export class Leading {
   }
 
   read(from: number, id: number, now: number): void {
-    this.#reading.ask(from, id)
+    this.#readIndex.ask(from, id)
     this.#answerReads(now)
   }
 
-  appended(from: number, answer: Appended, now: number): void {
-    const progress = this.#heard(from, answer, now)
+  appended(from: number, answer: AppendResponse, now: number): void {
+    const progress = this.#recordResponse(from, answer, now)
     if (progress === undefined) return
     progress.canVote = answer.canVote
-    this.#replicating.appended(progress, answer)
-    this.#hurryTransfer()
-    this.decide(now)
+    this.#replicator.appended(progress, answer)
+    this.#tryTransfer()
+    this.advanceCommit(now)
   }
 
-  chunked(from: number, answer: Chunked, now: number): void {
-    const progress = this.#heard(from, answer, now)
-    if (progress !== undefined) this.#replicating.chunked(progress, answer, now)
+  chunked(from: number, answer: ChunkResponse, now: number): void {
+    const progress = this.#recordResponse(from, answer, now)
+    if (progress !== undefined) this.#replicator.chunked(progress, answer, now)
   }
 
-  #heard(from: number, answer: Appended | Chunked, now: number): Progress | undefined {
+  #recordResponse(from: number, answer: AppendResponse | ChunkResponse, now: number): Progress | undefined {
     const progress = this.#members.get(from)
     // Ignore rounds that this leader has not sent.
-    if (progress === undefined || answer.round > this.#replicating.round) return undefined
+    if (progress === undefined || answer.round > this.#replicator.round) return undefined
     progress.answered(now, answer)
     return progress
   }
@@ -186,7 +186,7 @@ export class Leading {
   #add(member: number, next: number, now: number): Progress | undefined {
     if (member === this.#state.self) return undefined
     if (this.#members.size >= followersMax && !this.#isVoter(member)) {
-      this.turnedAway++
+      this.rejectedLearners++
       return undefined
     }
     const progress = new Progress(member, next, now)
@@ -199,7 +199,7 @@ export class Leading {
   }
 
   /** Rules 11 to 13. */
-  decide(now: number): void {
+  advanceCommit(now: number): void {
     const { log, self } = this.#state
     const matches = log.voters
       .map((voter) => (voter === self ? log.stable : (this.#members.get(voter)?.match ?? 0)))
@@ -210,11 +210,11 @@ export class Leading {
   }
 
   #answerReads(now: number): void {
-    if (this.#reading.count === 0) return
+    if (this.#readIndex.count === 0) return
     const { log, self, commit, out } = this.#state
-    const nextRound = this.#replicating.round + 1
+    const nextRound = this.#replicator.round + 1
     const roundOf = (voter: number): number => this.#members.get(voter)?.answeredRound ?? 0
-    const answers = this.#reading.answers({
+    const answers = this.#readIndex.answers({
       commit,
       isStarted: this.isStarted,
       hasLease: this.hasLease(now),
@@ -227,23 +227,23 @@ export class Leading {
   /** Sends pending entries to all followers; called once per batch of input. */
   flush(now: number): void {
     const { log, commit } = this.#state
-    this.#replicating.hasLease = this.hasLease(now)
+    this.#replicator.hasLease = this.hasLease(now)
     for (const progress of this.#members.values()) {
       const isVoter = this.#isVoter(progress.member)
-      if (isVoter && this.#reading.needsRound) this.#replicating.heartbeat(progress, now)
+      if (isVoter && this.#readIndex.needsRound) this.#replicator.heartbeat(progress, now)
       // Rule 24: learners get only committed entries, so one message suffices.
-      this.#replicating.send(progress, isVoter ? log.lastIndex : commit, now)
+      this.#replicator.send(progress, isVoter ? log.lastIndex : commit, now)
     }
-    this.#reading.needsRound = false
+    this.#readIndex.needsRound = false
     const isOut = !log.voters.includes(this.#state.self) && log.votersIndex <= commit
     if (isOut) this.#leave()
   }
 
   /** Rule 30: a leader that removed itself transfers to the most up-to-date voter. */
   #leave(): void {
-    this.isOver = true
-    const { heir } = this
-    if (heir !== undefined) this.#state.out.send(heir, { type: 'lead', term: this.#state.term })
+    this.mustStepDown = true
+    const { transferTarget: successor } = this
+    if (successor !== undefined) this.#state.out.send(successor, { type: 'lead', term: this.#state.term })
   }
 
   /** Rule 25. */
@@ -251,10 +251,10 @@ export class Leading {
     if (to === this.#state.self || !this.#isVoter(to) || this.#transfer !== undefined) return
     this.#transfer = { to, until: now + this.#state.timing.electionMinMs, isAsked: false }
     this.#isLeaseGone = true
-    this.#hurryTransfer()
+    this.#tryTransfer()
   }
 
-  #hurryTransfer(): void {
+  #tryTransfer(): void {
     const transfer = this.#transfer
     if (transfer === undefined || transfer.isAsked) return
     if ((this.#members.get(transfer.to)?.match ?? 0) < this.#state.log.lastIndex) return
@@ -263,7 +263,7 @@ export class Leading {
   }
 
   /** The other voter with the highest match index. */
-  get heir(): number | undefined {
+  get transferTarget(): number | undefined {
     const voters = [...this.#members.values()].filter(({ member }) => this.#isVoter(member))
     return voters.toSorted((a, b) => b.match - a.match)[0]?.member
   }

@@ -25,23 +25,23 @@ export interface Stored {
 }
 
 /** A frame's position, which seeds its checksum. */
-export interface FramePlace {
+export interface FramePosition {
   readonly generation: number
   readonly offset: number
 }
 
-export function frame(payload: Uint8Array, place: FramePlace): Uint8Array {
+export function frame(payload: Uint8Array, place: FramePosition): Uint8Array {
   const head = new ByteWriter().uint32(magic).uint32(payload.length)
   head.uint32(crc32(payload, salt(place, payload.length))).uint32(0)
   return head.raw(payload).done()
 }
 
-function salt({ generation, offset }: FramePlace, length: number): number {
+function salt({ generation, offset }: FramePosition, length: number): number {
   return crc32(new ByteWriter().number(generation).number(offset).number(length).done())
 }
 
 /** @returns undefined if there is no valid frame at that position */
-export function framePayload(bytes: Uint8Array, place: FramePlace): Uint8Array | undefined {
+export function framePayload(bytes: Uint8Array, place: FramePosition): Uint8Array | undefined {
   const reader = new ByteReader(bytes.subarray(place.offset))
   const isMagic = reader.uint32() === magic
   const length = reader.uint32()
@@ -53,7 +53,7 @@ export function framePayload(bytes: Uint8Array, place: FramePlace): Uint8Array |
 }
 
 /** Whether a valid frame starts after the position. */
-export function hasFrameBehind(bytes: Uint8Array, { generation, offset }: FramePlace): boolean {
+export function hasFrameAfter(bytes: Uint8Array, { generation, offset }: FramePosition): boolean {
   const first = magic & 0xff
   for (let at = bytes.indexOf(first, offset + 1); at >= 0; at = bytes.indexOf(first, at + 1)) {
     if (framePayload(bytes, { generation, offset: at }) !== undefined) return true
@@ -126,7 +126,7 @@ export function replayWrites(replay: Replay, payload: Uint8Array): boolean {
 
 function replayVote(replay: Replay, reader: ByteReader): void {
   const term = reader.number()
-  if (term < replay.term) reader.refuse()
+  if (term < replay.term) reader.invalidate()
   replay.term = term
   replay.vote = reader.number()
 }
@@ -134,7 +134,7 @@ function replayVote(replay: Replay, reader: ByteReader): void {
 function replayEntries({ base, entries }: Replay, reader: ByteReader): void {
   const first = reader.number()
   const kept = first - base.index - 1
-  if (kept < 0 || kept > entries.length) return reader.refuse()
+  if (kept < 0 || kept > entries.length) return reader.invalidate()
   entries.length = kept
   for (const entry of readEntries(reader, first, reader.left)) entries.push(entry)
 }

@@ -7,8 +7,8 @@ import { snapshotBytesMax } from './snapshot.ts'
 import type { Proposal } from './entry.ts'
 import type {
   Append,
-  Appended,
-  AskVote,
+  AppendResponse,
+  VoteRequest,
   Chunk,
   Follow,
   FromLeader,
@@ -167,7 +167,7 @@ function readBody(from: ByteReader, type: Message['type']): Message {
   }
 }
 
-function readAskVote(from: ByteReader): AskVote {
+function readAskVote(from: ByteReader): VoteRequest {
   const term = from.number()
   const [isPre, isTransfer] = readFlags(from)
   return { type: 'ask-vote', term, isPre, isTransfer, lastIndex: from.number(), lastTerm: from.number() }
@@ -179,7 +179,7 @@ function readVote(from: ByteReader): Vote {
   return { type: 'vote', term, isPre, isGranted, leader: from.number() }
 }
 
-function readAppended(from: ByteReader): Appended {
+function readAppended(from: ByteReader): AppendResponse {
   const head = readToLeader(from)
   const [isMatch, canVote] = readFlags(from)
   const [index, hintTerm, prevIndex] = [from.number(), from.number(), from.number()]
@@ -190,7 +190,7 @@ function readChunk(from: ByteReader): Chunk {
   const head = readFromLeader(from)
   const [index, lastTerm, size] = [from.number(), from.number(), from.number(snapshotBytesMax)]
   const [crc, offset, data] = [from.uint32(), from.number(size), from.bytes(chunkBytesMax)]
-  if (offset + data.length > size) from.refuse()
+  if (offset + data.length > size) from.invalidate()
   return { type: 'chunk', ...head, index, lastTerm, size, crc, offset, data }
 }
 
@@ -205,7 +205,7 @@ function readAppend(from: ByteReader): Append {
   let lastTerm = prevTerm
   const entries = readMany(from, (i) => {
     const entry = readEntry(from, prevIndex + 1 + i)
-    if (entry.term < lastTerm || entry.term > head.term) from.refuse()
+    if (entry.term < lastTerm || entry.term > head.term) from.invalidate()
     lastTerm = entry.term
     return entry
   })

@@ -7,7 +7,7 @@ import type { RaftState } from './raft-state.ts'
 export const termsAheadMax = 1_000_000
 
 /** Message types that only voters and leaders send. */
-const votersWords: ReadonlySet<Message['type']> = new Set([
+const voterOnlyTypes: ReadonlySet<Message['type']> = new Set([
   'ask-vote',
   'vote',
   'append',
@@ -17,7 +17,7 @@ const votersWords: ReadonlySet<Message['type']> = new Set([
   'lead',
 ])
 
-export interface GateParts {
+export interface GateDeps {
   readonly state: RaftState
   readonly couldVote: CouncilOptions['couldVote']
 }
@@ -26,13 +26,13 @@ export interface GateParts {
  * Accepts a higher term from any voter. The local voter list may be stale, so a non-voter may claim leadership, but
  * only while there is no contact with a leader.
  */
-export function maySay(
-  { state, couldVote }: GateParts,
+export function isMessageAllowed(
+  { state, couldVote }: GateDeps,
   from: number,
   message: Message,
   now: number,
 ): boolean {
-  if (votersWords.has(message.type) && couldVote?.(from) === false) return false
+  if (voterOnlyTypes.has(message.type) && couldVote?.(from) === false) return false
   if (!('term' in message) || message.term <= state.term) return true
   if (message.term > state.term + termsAheadMax) return false
   const { voters } = state.log
@@ -40,7 +40,7 @@ export function maySay(
   switch (message.type) {
     case 'append':
     case 'chunk':
-      return !state.isLed(now)
+      return !state.hasRecentLeader(now)
     case 'vote':
     case 'appended':
     case 'chunked':

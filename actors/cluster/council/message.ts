@@ -34,7 +34,7 @@ export interface ToLeader {
   readonly askedAt: number
 }
 
-export interface AskVote {
+export interface VoteRequest {
   readonly type: 'ask-vote'
   readonly term: number
   /** A pre-vote, which changes no term. */
@@ -62,7 +62,7 @@ export interface Append extends FromLeader {
   readonly entries: readonly Entry[]
 }
 
-export interface Appended extends ToLeader {
+export interface AppendResponse extends ToLeader {
   readonly type: 'appended'
   readonly isMatch: boolean
   /** On a match, the last durable matching index. Otherwise the last index that may match, with `hintTerm`. */
@@ -85,7 +85,7 @@ export interface Chunk extends FromLeader {
   readonly data: Uint8Array
 }
 
-export interface Chunked extends ToLeader {
+export interface ChunkResponse extends ToLeader {
   readonly type: 'chunked'
   readonly index: number
   readonly received: number
@@ -100,7 +100,7 @@ export interface Follow {
   readonly canVote: boolean
 }
 
-export interface LeaderIs {
+export interface LeaderRedirect {
   readonly type: 'leader-is'
   readonly term: number
   readonly leader: number
@@ -131,34 +131,34 @@ export interface Refused {
   readonly why: Refusal
 }
 
-export interface AskIndex {
+export interface ReadIndexRequest {
   readonly type: 'ask-index'
   readonly id: number
 }
 
-export interface IndexIs {
+export interface ReadIndexResponse {
   readonly type: 'index-is'
   readonly id: number
   readonly index: number
 }
 
 /** Leadership transfer (TimeoutNow). */
-export interface Lead {
+export interface TimeoutNow {
   readonly type: 'lead'
   readonly term: number
 }
 
 export type Message =
-  | AskVote
+  | VoteRequest
   | Vote
   | Append
-  | Appended
+  | AppendResponse
   | Chunk
-  | Chunked
+  | ChunkResponse
   | Follow
-  | LeaderIs
+  | LeaderRedirect
   | Propose
   | Refused
-  | AskIndex
-  | IndexIs
-  | Lead
+  | ReadIndexRequest
+  | ReadIndexResponse
+  | TimeoutNow

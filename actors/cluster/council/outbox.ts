@@ -48,19 +48,19 @@ export class Outbox {
   #marks: Mark[] = []
   #install: Snapshot | undefined
   #written = 0
-  #safe = 0
+  #durable = 0
 
   get sequence(): number {
     return this.#written
   }
 
   /** Whether all writes are durable. */
-  get isSafe(): boolean {
-    return this.#safe === this.#written
+  get isDurable(): boolean {
+    return this.#durable === this.#written
   }
 
-  isSafeAt(sequence: number): boolean {
-    return this.#safe >= sequence
+  isDurableAt(sequence: number): boolean {
+    return this.#durable >= sequence
   }
 
   get isEmpty(): boolean {
@@ -72,10 +72,10 @@ export class Outbox {
   }
 
   /** Rule 3: sends once all earlier writes are durable. */
-  sendSafe(to: number, message: Message): void {
-    if (this.isSafe) return this.send(to, message)
+  sendWhenDurable(to: number, message: Message): void {
+    if (this.isDurable) return this.send(to, message)
     // A later acknowledgement supersedes an earlier one.
-    this.#held = this.#held.filter((held) => held.to !== to || !isOutdone(held.message, message))
+    this.#held = this.#held.filter((held) => held.to !== to || !isSuperseded(held.message, message))
     this.#held.push({ to, message, sequence: this.#written })
   }
 
@@ -100,7 +100,7 @@ export class Outbox {
   }
 
   persisted(sequence: number, log: RaftLog): void {
-    this.#safe = Math.max(this.#safe, sequence)
+    this.#durable = Math.max(this.#durable, sequence)
     for (const { index, term } of this.#marks.filter((mark) => mark.sequence <= sequence)) {
       if (log.term(index) === term) log.stable = Math.max(log.stable, index)
     }
@@ -124,7 +124,7 @@ export class Outbox {
   }
 }
 
-function isOutdone(earlier: Message, later: Message): boolean {
+function isSuperseded(earlier: Message, later: Message): boolean {
   if (earlier.type !== 'appended' || later.type !== 'appended') return false
   return earlier.isMatch && later.isMatch && earlier.term === later.term && earlier.index <= later.index
 }

@@ -5,7 +5,7 @@ import type { Snapshot } from './snapshot.ts'
 export const inflightBytesMax = 4_194_304
 
 /** A chunked snapshot transfer in progress. */
-export interface Shipment {
+export interface SnapshotTransfer {
   readonly snapshot: Snapshot
   readonly bytes: Uint8Array
   readonly crc: number
@@ -24,7 +24,7 @@ export class Progress {
   isProbing = true
   /** Whether a probe is in flight. */
   isPaused = false
-  shipment: Shipment | undefined
+  snapshotTransfer: SnapshotTransfer | undefined
   /** The last commit index sent. */
   commitSent = 0
   heardAt: number

@@ -3,7 +3,7 @@ import { forbidden, full, stopped, unreachable, votersUnchanged } from './counci
 import { entryBytes } from './entry.ts'
 import { batchBytesMax, entriesAtOnceMax } from './message.ts'
 import { sessionWindowMax } from './sessions.ts'
-import type { Decided } from './council.ts'
+import type { CommitResult } from './council.ts'
 import type { EntryKind, Proposal } from './entry.ts'
 import type { Outcome } from './replica.ts'
 import type { Refusal } from './message.ts'
@@ -12,7 +12,7 @@ import type { Refusal } from './message.ts'
 export const proposalsWaitingMax = 4_096
 export const proposalsWaitingBytesMax = 8_388_608
 /** Retry interval for unanswered requests to the leader. */
-export const askAgainMs = 500
+export const leaderRetryMs = 500
 
 interface Pending {
   readonly proposal: Proposal
@@ -21,7 +21,7 @@ interface Pending {
   /** The leadership it was last sent to. */
   sentTo: number
   sentAt: number
-  readonly resolve: (decided: Decided) => void
+  readonly resolve: (decided: CommitResult) => void
   readonly reject: (fault: Error) => void
 }
 
@@ -42,7 +42,7 @@ export class Proposer {
     return this.#pending.size
   }
 
-  add(kind: EntryKind, data: Uint8Array, now: number, timeoutMs: number): Promise<Decided> {
+  add(kind: EntryKind, data: Uint8Array, now: number, timeoutMs: number): Promise<CommitResult> {
     const settled = this.#oldest()
     const counter = this.#next
     const proposal: Proposal = { kind, member: this.#self, counter, settled, data }
@@ -79,7 +79,7 @@ export class Proposer {
     let bytes = 0
     for (const pending of this.#pending.values()) {
       // Use the same sum as `deadline`: floating-point subtraction could round below the interval.
-      if (pending.sentTo === leadership && now < pending.sentAt + askAgainMs) continue
+      if (pending.sentTo === leadership && now < pending.sentAt + leaderRetryMs) continue
       bytes += entryBytes(pending.proposal)
       if (due.length >= entriesAtOnceMax || (bytes > batchBytesMax && due.length > 0)) break
       pending.sentTo = leadership
@@ -94,7 +94,7 @@ export class Proposer {
     let at = Infinity
     for (const { expiresAt, sentAt, sentTo } of this.#pending.values()) {
       at = Math.min(at, expiresAt)
-      if (sentTo === leadership) at = Math.min(at, sentAt + askAgainMs)
+      if (sentTo === leadership) at = Math.min(at, sentAt + leaderRetryMs)
     }
     return at
   }

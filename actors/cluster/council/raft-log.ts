@@ -87,7 +87,7 @@ export class RaftLog {
   }
 
   /** Total size of the entries after `index`. */
-  bytesBehind(index: number): number {
+  bytesAfter(index: number): number {
     const all = this.#sums.at(-1) ?? 0
     return all - (this.#sums[index - this.#base.index - 1] ?? 0)
   }

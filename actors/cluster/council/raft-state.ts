@@ -75,14 +75,14 @@ export class RaftState {
    * Rule 31: a voter removed by an uncommitted entry may be the only node with that entry, and so the only
    * electable one.
    */
-  get mayStand(): boolean {
+  get mayCampaign(): boolean {
     const { log } = this
     if (!this.canVote || this.isVoter || log.votersIndex <= this.#commit) return this.isVoter
     return log.votersAt(log.votersIndex - 1).includes(this.self)
   }
 
   /** Whether this node is the leader, or a leader's lease may depend on it. */
-  isLed(now: number): boolean {
+  hasRecentLeader(now: number): boolean {
     return this.leader === this.self || now - this.heardAt < this.timing.electionMinMs
   }
 
@@ -91,7 +91,7 @@ export class RaftState {
   }
 
   /** Rule 1: terms never decrease, and a node votes once per term. */
-  promise(term: number, vote: number): void {
+  setTermAndVote(term: number, vote: number): void {
     invariant(term >= this.#term, 'A node was about to go back to an earlier term')
     const isKept = term > this.#term || this.#vote === 0 || this.#vote === vote
     invariant(isKept, 'A node was about to vote for two candidates in one term')

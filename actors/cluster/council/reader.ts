@@ -1,6 +1,6 @@
 // Tracks local linearizable reads until their read index is applied.
 import { full, stopped, unreachable } from './council-faults.ts'
-import { askAgainMs } from './proposer.ts'
+import { leaderRetryMs } from './proposer.ts'
 
 /** Limit on this node's pending reads. */
 export const readersWaitingMax = 10_000
@@ -18,7 +18,7 @@ interface PendingRead {
   readonly reject: (fault: Error) => void
 }
 
-export class Reader {
+export class PendingReads {
   #pending: PendingRead[] = []
   #id: number
   #sentTo = -1
@@ -45,7 +45,7 @@ export class Reader {
   due(leadership: number, now: number): number | undefined {
     const open = this.#pending.filter(({ index }) => index === undefined)
     const isNew = open.some(({ id }) => id === 0)
-    const isOld = this.#sentTo !== leadership || now >= this.#sentAt + askAgainMs
+    const isOld = this.#sentTo !== leadership || now >= this.#sentAt + leaderRetryMs
     if (open.length === 0 || !(isNew || isOld)) return undefined
     this.#id++
     // A retry gets a new request id.
@@ -55,7 +55,7 @@ export class Reader {
     return this.#id
   }
 
-  indexIs(id: number, index: number, applied: number): void {
+  onReadIndex(id: number, index: number, applied: number): void {
     for (const read of this.#pending) if (read.id === id) read.index ??= index
     this.applied(applied)
   }
@@ -73,7 +73,7 @@ export class Reader {
     let at = Infinity
     for (const { expiresAt, index } of this.#pending) {
       at = Math.min(at, expiresAt)
-      if (index === undefined && this.#sentTo === leadership) at = Math.min(at, this.#sentAt + askAgainMs)
+      if (index === undefined && this.#sentTo === leadership) at = Math.min(at, this.#sentAt + leaderRetryMs)
     }
     return at
   }

@@ -29,7 +29,7 @@ export interface ReadAnswer {
   readonly index: number
 }
 
-export class Reading {
+export class ReadIndex {
   #waiting: WaitingRead[] = []
   /** Whether pending reads need a heartbeat round. */
   needsRound = false

@@ -3,14 +3,14 @@ import { crc32 } from 'node:zlib'
 import { batchBytesMax, chunkBytesMax, entriesAtOnceMax } from './message.ts'
 import { inflightBytesMax } from './progress.ts'
 import { encodeSnapshot } from './snapshot.ts'
-import type { Appended, Chunked } from './message.ts'
-import type { Progress, Shipment } from './progress.ts'
+import type { AppendResponse, ChunkResponse } from './message.ts'
+import type { Progress, SnapshotTransfer } from './progress.ts'
 import type { RaftState } from './raft-state.ts'
 
 /** Heartbeats before an unacknowledged snapshot chunk is resent. */
-const shipmentPatience = 4
+const chunkRetryBeats = 4
 
-export class Replicating {
+export class LogReplicator {
   readonly #state: RaftState
   /** Messages sent in this term. */
   round = 0
@@ -23,8 +23,8 @@ export class Replicating {
 
   /** Rules 18, 20 and 24. Sends missing entries up to index `limit`, within the in-flight window. */
   send(progress: Progress, limit: number, now: number): void {
-    if (progress.shipment !== undefined) return
-    if (progress.next <= this.#state.log.base.index) return this.#ship(progress, now)
+    if (progress.snapshotTransfer !== undefined) return
+    if (progress.next <= this.#state.log.base.index) return this.#sendSnapshot(progress, now)
     while (!progress.isPaused && progress.next <= limit && this.#hasRoom(progress)) {
       this.#append(progress, limit, now)
     }
@@ -33,16 +33,16 @@ export class Replicating {
 
   /** Sends a heartbeat regardless of the in-flight window. */
   heartbeat(progress: Progress, now: number): void {
-    const { shipment } = progress
+    const { snapshotTransfer: transfer } = progress
     progress.isPaused = false
-    if (shipment !== undefined && now - shipment.sentAt >= this.#state.timing.heartbeatMs * shipmentPatience)
-      this.#sendPiece(progress, shipment, now)
+    if (transfer !== undefined && now - transfer.sentAt >= this.#state.timing.heartbeatMs * chunkRetryBeats)
+      this.#sendChunk(progress, transfer, now)
     else this.#append(progress, 0, now)
   }
 
   #hasRoom(progress: Progress): boolean {
     const { log } = this.#state
-    const bytes = log.bytesBehind(progress.match) - log.bytesBehind(progress.next - 1)
+    const bytes = log.bytesAfter(progress.match) - log.bytesAfter(progress.next - 1)
     return progress.isProbing || bytes < inflightBytesMax
   }
 
@@ -62,7 +62,7 @@ export class Replicating {
   }
 
   /** Handles an append response. */
-  appended(progress: Progress, answer: Appended): void {
+  appended(progress: Progress, answer: AppendResponse): void {
     const { log } = this.#state
     if (answer.isMatch) {
       if (answer.index > log.lastIndex) return
@@ -77,19 +77,19 @@ export class Replicating {
     progress.mismatched(log.lastNotAbove(Math.min(answer.index, answer.prevIndex - 1), answer.hintTerm) + 1)
   }
 
-  #ship(progress: Progress, now: number): void {
+  #sendSnapshot(progress: Progress, now: number): void {
     const { snapshot } = this.#state.log
     if (snapshot === undefined) return
     const bytes = encodeSnapshot(snapshot)
-    progress.shipment = { snapshot, bytes, crc: crc32(bytes), offset: 0, sentAt: now }
+    progress.snapshotTransfer = { snapshot, bytes, crc: crc32(bytes), offset: 0, sentAt: now }
     this.snapshotsSent++
-    this.#sendPiece(progress, progress.shipment, now)
+    this.#sendChunk(progress, progress.snapshotTransfer, now)
   }
 
-  #sendPiece(progress: Progress, shipment: Shipment, now: number): void {
-    const { snapshot, bytes, crc, offset } = shipment
+  #sendChunk(progress: Progress, transfer: SnapshotTransfer, now: number): void {
+    const { snapshot, bytes, crc, offset } = transfer
     const { term, out } = this.#state
-    shipment.sentAt = now
+    transfer.sentAt = now
     const data = bytes.subarray(offset, offset + chunkBytesMax)
     const head = { type: 'chunk', term, round: ++this.round, sentAt: now, echo: progress.askedAt } as const
     const { index, term: lastTerm } = snapshot
@@ -99,17 +99,17 @@ export class Replicating {
   }
 
   /** Rule 32. */
-  chunked(progress: Progress, answer: Chunked, now: number): void {
-    const { shipment } = progress
-    if (shipment?.snapshot.index !== answer.index) return
-    if (answer.received >= shipment.bytes.length) {
-      progress.shipment = undefined
+  chunked(progress: Progress, answer: ChunkResponse, now: number): void {
+    const { snapshotTransfer: transfer } = progress
+    if (transfer?.snapshot.index !== answer.index) return
+    if (answer.received >= transfer.bytes.length) {
+      progress.snapshotTransfer = undefined
       progress.mismatched(answer.index + 1)
       progress.matched(answer.index)
       return
     }
-    const isNews = answer.received !== shipment.offset
-    shipment.offset = answer.received
-    if (isNews) this.#sendPiece(progress, shipment, now)
+    const hasProgress = answer.received !== transfer.offset
+    transfer.offset = answer.received
+    if (hasProgress) this.#sendChunk(progress, transfer, now)
   }
 }

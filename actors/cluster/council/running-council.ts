@@ -1,13 +1,13 @@
 // Drives the Raft core with a clock, a store and a transport, and applies committed entries.
-import { Applying } from './applying.ts'
+import { EntryApplier } from './applying.ts'
 import { commandTooLarge, ended, stopped } from './council-faults.ts'
 import { CouncilWatchers } from './council-watchers.ts'
 import { decodeMessage, encodeMessage } from './message-codec.ts'
 import { commandBytesMax } from './entry.ts'
-import { maySay } from './message-gate.ts'
+import { isMessageAllowed } from './message-gate.ts'
 import { Proposer } from './proposer.ts'
-import { Reader } from './reader.ts'
-import { Turns } from './turns.ts'
+import { PendingReads } from './reader.ts'
+import { TurnScheduler } from './turns.ts'
 import { encodeChange } from './voter-change.ts'
 import type {
   Council,
@@ -15,12 +15,12 @@ import type {
   CouncilOptions,
   CouncilRole,
   CouncilWatcher,
-  Decided,
+  CommitResult,
   ProposeOptions,
   VoterChange,
 } from './council.ts'
 import type { CouncilStore } from './council-store.ts'
-import type { GateParts } from './message-gate.ts'
+import type { GateDeps } from './message-gate.ts'
 import type { Message } from './message.ts'
 import type { Output, Write } from './outbox.ts'
 import type { Raft } from './raft.ts'
@@ -30,9 +30,9 @@ import type { Replica } from './replica.ts'
 export const proposeTimeoutMsDefault = 5_000
 
 /** Each incarnation has its own range of counters, above all earlier ones. */
-const countersPerLife = 2 ** 32
+const countersPerIncarnation = 2 ** 32
 
-export interface CouncilParts {
+export interface CouncilDeps {
   readonly options: CouncilOptions
   readonly raft: Raft
   readonly replica: Replica
@@ -46,11 +46,11 @@ export class RunningCouncil implements Council {
   readonly #raft: Raft
   readonly #replica: Replica
   readonly #store: CouncilStore | undefined
-  readonly #turns: Turns
-  readonly #gate: GateParts
+  readonly #turns: TurnScheduler
+  readonly #gate: GateDeps
   readonly #proposer: Proposer
-  readonly #reader: Reader
-  readonly #applying: Applying
+  readonly #reader: PendingReads
+  readonly #applier: EntryApplier
   readonly #watchers: CouncilWatchers
   readonly #counts = { messagesIn: 0, messagesOut: 0, messagesBad: 0 }
   #writes: Write[] = []
@@ -59,16 +59,22 @@ export class RunningCouncil implements Council {
   #isStopped = false
   #cause: Error | undefined
 
-  constructor({ options, raft, replica, store, life }: CouncilParts) {
+  constructor({ options, raft, replica, store, life: incarnation }: CouncilDeps) {
     this.#options = options
     this.#raft = raft
     this.#replica = replica
     this.#store = store
-    this.#turns = new Turns(options.clock, () => this.#do(() => this.#turn()))
+    this.#turns = new TurnScheduler(options.clock, () => this.#guarded(() => this.#turn()))
     this.#gate = { state: raft.state, couldVote: options.couldVote }
-    this.#proposer = new Proposer(options.self, life * countersPerLife + 1)
-    this.#reader = new Reader(life * countersPerLife)
-    this.#applying = new Applying({ options, raft, replica, proposer: this.#proposer, reader: this.#reader })
+    this.#proposer = new Proposer(options.self, incarnation * countersPerIncarnation + 1)
+    this.#reader = new PendingReads(incarnation * countersPerIncarnation)
+    this.#applier = new EntryApplier({
+      options,
+      raft,
+      replica,
+      proposer: this.#proposer,
+      reader: this.#reader,
+    })
     this.#watchers = new CouncilWatchers(replica.applied)
   }
 
@@ -100,10 +106,10 @@ export class RunningCouncil implements Council {
     return this.#raft.soleSince
   }
   get counts(): CouncilCounts {
-    return { ...this.#counts, ...this.#applying.counts, ...this.#raft.counts, syncs: this.#store?.syncs ?? 0 }
+    return { ...this.#counts, ...this.#applier.counts, ...this.#raft.counts, syncs: this.#store?.syncs ?? 0 }
   }
 
-  propose(command: Uint8Array, options?: ProposeOptions): Promise<Decided> {
+  propose(command: Uint8Array, options?: ProposeOptions): Promise<CommitResult> {
     const { length } = command
     if (length < 1 || length > commandBytesMax)
       return Promise.reject(commandTooLarge(length, commandBytesMax))
@@ -114,7 +120,7 @@ export class RunningCouncil implements Council {
     await this.#propose('voters', encodeChange(change), options)
   }
 
-  #propose(kind: 'command' | 'voters', data: Uint8Array, options?: ProposeOptions): Promise<Decided> {
+  #propose(kind: 'command' | 'voters', data: Uint8Array, options?: ProposeOptions): Promise<CommitResult> {
     if (this.#isStopped) return Promise.reject(stopped('Cannot commit a command', this.#cause))
     this.wake()
     return this.#proposer.add(kind, data, this.#now(), options?.timeoutMs ?? proposeTimeoutMsDefault)
@@ -127,7 +133,7 @@ export class RunningCouncil implements Council {
   }
 
   transfer(to: number): void {
-    this.#do(() => this.#raft.transfer(to, this.#now()))
+    this.#guarded(() => this.#raft.transfer(to, this.#now()))
     this.wake()
   }
 
@@ -135,12 +141,12 @@ export class RunningCouncil implements Council {
     if (this.#isStopped) return
     // Copy: decoded messages are views, and `bytes` is valid only during this call.
     const message = from === this.self ? undefined : decodeMessage(bytes.slice())
-    if (message === undefined || !maySay(this.#gate, from, message, this.#now())) {
+    if (message === undefined || !isMessageAllowed(this.#gate, from, message, this.#now())) {
       this.#counts.messagesBad++
       return
     }
     this.#counts.messagesIn++
-    this.#do(() => this.#take(from, this.#admitted(from, message)))
+    this.#guarded(() => this.#take(from, this.#admitted(from, message)))
     this.wake()
   }
 
@@ -172,7 +178,7 @@ export class RunningCouncil implements Council {
     // Ignore responses from former leaders; the request is retried.
     if (from !== this.#raft.leader) return
     if (message.type === 'refused') this.#proposer.refused(message.counter, message.why, this.applied)
-    else this.#reader.indexIs(message.id, message.index, this.applied)
+    else this.#reader.onReadIndex(message.id, message.index, this.applied)
   }
 
   watch(watcher: CouncilWatcher): () => void {
@@ -181,9 +187,9 @@ export class RunningCouncil implements Council {
 
   async stop(): Promise<void> {
     if (!this.#isStopped) {
-      const { heir } = this.#raft
-      if (heir !== undefined) this.transfer(heir)
-      this.#do(() => this.#turn())
+      const { transferTarget: successor } = this.#raft
+      if (successor !== undefined) this.transfer(successor)
+      this.#guarded(() => this.#turn())
       this.#end(undefined)
     }
     await this.#writing
@@ -195,7 +201,7 @@ export class RunningCouncil implements Council {
   }
 
   /** Rule 38: an invariant violation stops this council instance, not the process. */
-  #do(run: () => void): void {
+  #guarded(run: () => void): void {
     if (this.#isStopped) return
     try {
       run()
@@ -208,7 +214,7 @@ export class RunningCouncil implements Council {
     if (this.#isStopped) return
     const now = this.#now()
     if (now >= this.#raft.deadline()) this.#raft.tick(now)
-    this.#ask(now)
+    this.#sendPending(now)
     let output = this.#raft.take(now)
     this.#perform(output)
     // Without a store, writes complete at once and release their messages.
@@ -218,15 +224,15 @@ export class RunningCouncil implements Council {
       output = this.#raft.take(now)
       this.#perform(output)
     }
-    if (this.#applying.turn()) this.wake()
+    if (this.#applier.turn()) this.wake()
     this.#proposer.expire(now, this.#raft.leader)
     this.#reader.expire(now, this.#raft.leader)
     this.#setAlarm()
-    this.#watchers.tell(this)
+    this.#watchers.notify(this)
   }
 
   /** Sends pending proposals and reads to the leader. */
-  #ask(now: number): void {
+  #sendPending(now: number): void {
     const { leader } = this.#raft
     if (leader === undefined) return
     const proposals = this.#proposer.due(this.#leadership(), now)
@@ -249,7 +255,7 @@ export class RunningCouncil implements Council {
       if (to === this.self) this.#take(to, message)
       else this.#send(to, message)
     }
-    if (output.install !== undefined) this.#applying.install(output.install)
+    if (output.install !== undefined) this.#applier.install(output.install)
     if (output.writes.length === 0 || this.#store === undefined) return
     this.#writes.push(...output.writes)
     this.#sequence = output.sequence
@@ -272,7 +278,7 @@ export class RunningCouncil implements Council {
         this.#writing = undefined
         return this.#end(error)
       }
-      this.#do(() => {
+      this.#guarded(() => {
         this.#raft.persisted(sequence, this.#now())
         this.#turn()
       })
@@ -282,7 +288,7 @@ export class RunningCouncil implements Council {
 
   #setAlarm(): void {
     const leadership = this.#leadership()
-    this.#turns.by(
+    this.#turns.scheduleAt(
       Math.min(this.#raft.deadline(), this.#proposer.deadline(leadership), this.#reader.deadline(leadership)),
     )
   }

@@ -2,10 +2,10 @@
 import type { RaftState } from './raft-state.ts'
 
 /** Missed heartbeats after which a learner searches for the leader. */
-const seekPatience = 5
-const seekEvery = 3
+const leaderTimeoutBeats = 5
+const retryBeats = 3
 
-export class Seeking {
+export class LeaderDiscovery {
   readonly #state: RaftState
   /** When `tick` is to be called next. */
   dueAt: number
@@ -21,8 +21,10 @@ export class Seeking {
     if (now < this.dueAt) return
     const state = this.#state
     const { heartbeatMs } = state.timing
-    const isHeard = now - state.heardAt <= heartbeatMs * seekPatience
-    this.dueAt = isHeard ? state.heardAt + heartbeatMs * (seekPatience + 0.5) : now + heartbeatMs * seekEvery
+    const isHeard = now - state.heardAt <= heartbeatMs * leaderTimeoutBeats
+    this.dueAt = isHeard
+      ? state.heardAt + heartbeatMs * (leaderTimeoutBeats + 0.5)
+      : now + heartbeatMs * retryBeats
     if (isHeard) return
     state.leader = undefined
     const others = [...state.log.voters, ...state.contacts()].filter((member) => member !== state.self)
@@ -31,7 +33,7 @@ export class Seeking {
   }
 
   /** Follows a leader hint. A voter needs this only if it was removed without learning of it. */
-  heardOf(leader: number, now: number): void {
+  onLeaderHint(leader: number, now: number): void {
     if (this.#state.leader === undefined && leader !== this.#state.self) this.#ask(leader, now)
   }
 
@@ -41,7 +43,7 @@ export class Seeking {
   }
 
   /** Redirects a peer to the leader. */
-  pointOut(to: number): void {
+  redirect(to: number): void {
     const { leader, term, out } = this.#state
     if (leader !== undefined && leader !== to) out.send(to, { type: 'leader-is', term, leader })
   }

@@ -6,7 +6,7 @@ import { RaftLog } from './raft-log.ts'
 import { Replica } from './replica.ts'
 import { RunningCouncil } from './running-council.ts'
 import type { Council, CouncilOptions, CouncilTiming } from './council.ts'
-import type { CouncilParts } from './running-council.ts'
+import type { CouncilDeps } from './running-council.ts'
 import type { Stored } from './log-frame.ts'
 
 /** Milliseconds. */
@@ -14,7 +14,7 @@ export const heartbeatMsDefault = 100
 export const electionMinMsDefault = 400
 export const electionMaxMsDefault = 700
 
-const usualTiming: CouncilTiming = {
+const defaultTiming: CouncilTiming = {
   heartbeatMs: heartbeatMsDefault,
   electionMinMs: electionMinMsDefault,
   electionMaxMs: electionMaxMsDefault,
@@ -31,9 +31,9 @@ export async function startCouncil(options: CouncilOptions): Promise<Council> {
 }
 
 /** Builds a council's components without starting it. */
-export async function openCouncil(options: CouncilOptions): Promise<CouncilParts> {
+export async function openCouncil(options: CouncilOptions): Promise<CouncilDeps> {
   const { self, storage, clock } = options
-  const empty = options.found === true ? foundation(self) : { term: 0, vote: 0, entries: [] }
+  const empty = options.found === true ? bootstrapState(self) : { term: 0, vote: 0, entries: [] }
   const fresh: Stored = { self, lives: 1, snapshot: undefined, base: { index: 0, term: 0 }, ...empty }
   const opened = storage && (await CouncilStore.open(storage, self, empty))
   const stored = opened?.stored ?? fresh
@@ -46,7 +46,7 @@ export async function openCouncil(options: CouncilOptions): Promise<CouncilParts
     vote: stored.vote,
     log,
     canVote: options.mayVote ?? storage !== undefined,
-    timing: { ...usualTiming, ...options.timing },
+    timing: { ...defaultTiming, ...options.timing },
     random: options.random,
     contacts: options.contacts ?? (() => []),
     now: clock.now(),
@@ -55,7 +55,7 @@ export async function openCouncil(options: CouncilOptions): Promise<CouncilParts
 }
 
 /** The bootstrap entry, with the founder as sole voter. */
-function foundation(self: number): Pick<Stored, 'term' | 'vote' | 'entries'> {
+function bootstrapState(self: number): Pick<Stored, 'term' | 'vote' | 'entries'> {
   const voters = { kind: 'voters', member: 0, counter: 0, settled: 0, data: encodeVoters([self]) } as const
   return { term: 1, vote: self, entries: [newEntry(1, 1, voters)] }
 }

@@ -1,7 +1,7 @@
 // Schedules the council's next turn, on input or at a deadline.
 import type { Alarm, Clock } from '../../../runtime/clock.ts'
 
-export class Turns {
+export class TurnScheduler {
   readonly #clock: Clock
   readonly #turn: () => void
   #isNext = false
@@ -24,14 +24,14 @@ export class Turns {
   }
 
   /** Schedules a turn at `atMs` unless an earlier one is scheduled. */
-  by(atMs: number): void {
+  scheduleAt(atMs: number): void {
     if (atMs >= this.#alarmAt && this.#alarm !== undefined) return
     this.#alarm?.cancel()
     this.#alarmAt = atMs
-    this.#alarm = atMs === Infinity ? undefined : this.#clock.alarm(atMs, () => this.#ring())
+    this.#alarm = atMs === Infinity ? undefined : this.#clock.alarm(atMs, () => this.#onTimer())
   }
 
-  #ring(): void {
+  #onTimer(): void {
     this.#alarm = undefined
     this.#alarmAt = Infinity
     this.#turn()

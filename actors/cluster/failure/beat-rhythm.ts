@@ -3,7 +3,7 @@ import { phiMax } from './opinion.ts'
 import { beatEveryMs, deviationMsMin, windowBeatsMax } from './timing.ts'
 
 /** Keeps the last `windowBeatsMax` intervals. Initially assumes the nominal interval. */
-export class BeatRhythm {
+export class PhiAccrual {
   readonly #gaps: number[] = []
   #next = 0
   #sum = 0
@@ -47,6 +47,6 @@ export function phi(silentMs: number, meanMs: number, deviationMs: number): numb
   const y = (silentMs - meanMs) / deviationMs
   // The logistic approximation of the normal distribution that Akka uses; its error is below 0.00014.
   const e = Math.exp(-y * (1.5976 + 0.070566 * y * y))
-  const chance = y > 0 ? e / (1 + e) : 1 - 1 / (1 + e)
-  return Math.max(0, Math.min(phiMax, -Math.log10(chance)))
+  const probability = y > 0 ? e / (1 + e) : 1 - 1 / (1 + e)
+  return Math.max(0, Math.min(phiMax, -Math.log10(probability)))
 }

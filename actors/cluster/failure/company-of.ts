@@ -2,11 +2,11 @@
 import type { MemberNumber } from './opinion.ts'
 
 /** Up to this cluster size, heartbeats form a full mesh. */
-export const everybodyMax = 16
+export const fullMeshMembersMax = 16
 /** In larger clusters a non-voter monitors the voters and this many ring neighbours on each side. */
 export const neighboursMax = 4
 
-interface Seated {
+interface RingMember {
   readonly member: MemberNumber
   readonly isVoter: boolean
 }
@@ -16,16 +16,19 @@ interface Seated {
  * member's observers suffices to detect its failure.
  * @param members one view; the member itself is among them
  */
-export function companyOf(members: readonly Seated[], own: MemberNumber): ReadonlySet<MemberNumber> {
+export function heartbeatPeersOf(
+  members: readonly RingMember[],
+  own: MemberNumber,
+): ReadonlySet<MemberNumber> {
   const isVoter = members.some((one) => one.member === own && one.isVoter)
-  const isForAll = isVoter || members.length <= everybodyMax
+  const isForAll = isVoter || members.length <= fullMeshMembersMax
   const near = isForAll ? members : [...members.filter((one) => one.isVoter), ...neighboursOf(members, own)]
-  const company = new Set(near.map(({ member }) => member))
-  company.delete(own)
-  return company
+  const heartbeatPeers = new Set(near.map(({ member }) => member))
+  heartbeatPeers.delete(own)
+  return heartbeatPeers
 }
 
-function neighboursOf(members: readonly Seated[], own: MemberNumber): Seated[] {
+function neighboursOf(members: readonly RingMember[], own: MemberNumber): RingMember[] {
   const ring = members.toSorted((a, b) => a.member - b.member)
   const at = ring.findIndex(({ member }) => member === own)
   return ring.filter((_, index) => {

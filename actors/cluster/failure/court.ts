@@ -1,9 +1,9 @@
 // The leader's side of failure detection: collects suspicions, grants leases and decides removals.
-import { Grants } from './grants.ts'
+import { LeaseGrants } from './grants.ts'
 import { decide, firstRemoval } from './judge.ts'
 import { reportFreshMs } from './timing.ts'
 import type { Clock } from '../../../runtime/clock.ts'
-import type { Facts, FailureDecision, Report } from './decision.ts'
+import type { RemovalFacts, FailureDecision, Report } from './decision.ts'
 import type { MemberNumber } from './opinion.ts'
 import type { LeaseTiming } from './timing.ts'
 
@@ -26,7 +26,7 @@ export interface Leadership {
   readonly grantsBeforeMs: number
 }
 
-export interface CourtOptions extends Leadership {
+export interface RemovalCoordinatorOptions extends Leadership {
   readonly self: MemberNumber
   readonly clock: Clock
   readonly timing: LeaseTiming
@@ -34,9 +34,9 @@ export interface CourtOptions extends Leadership {
 }
 
 /** One for each term in which this node leads. */
-export class Court {
-  readonly #options: CourtOptions
-  readonly #grants: Grants
+export class RemovalCoordinator {
+  readonly #options: RemovalCoordinatorOptions
+  readonly #grants: LeaseGrants
   readonly #reports = new Map<MemberNumber, Report>()
   /** The latest decision for each suspected member. */
   readonly #decisions = new Map<MemberNumber, FailureDecision>()
@@ -45,10 +45,10 @@ export class Court {
   /** The member whose removal is proposed and not yet resolved. */
   #pending: MemberNumber | undefined = undefined
 
-  constructor(options: CourtOptions, view: WatchedView) {
+  constructor(options: RemovalCoordinatorOptions, view: WatchedView) {
     this.#options = options
     this.#view = view
-    this.#grants = new Grants(options)
+    this.#grants = new LeaseGrants(options)
   }
 
   get decisions(): readonly FailureDecision[] {
@@ -57,8 +57,8 @@ export class Court {
 
   /** When the earliest deferred removal is due, or Infinity. */
   get dueMs(): number {
-    const waits = this.decisions.map(({ judgement }) =>
-      judgement.act === 'wait' ? judgement.untilMs : Infinity,
+    const waits = this.decisions.map(({ judgement: verdict }) =>
+      verdict.act === 'wait' ? verdict.untilMs : Infinity,
     )
     return Math.min(Infinity, ...waits)
   }
@@ -103,11 +103,11 @@ export class Court {
    * Evaluates all suspects.
    * @returns the removal that is to be proposed now, if any
    */
-  judge(own: Report): FailureDecision | undefined {
+  evaluate(own: Report): FailureDecision | undefined {
     this.#reports.set(this.#options.self, own)
     const subjects = this.#subjects()
     if (subjects.length === 0 && this.#decisions.size === 0) {
-      this.#grants.withhold(this.#condemned())
+      this.#grants.withhold(this.#markedForRemoval())
       return undefined
     }
     const facts = this.#facts(own)
@@ -118,28 +118,28 @@ export class Court {
     }
     const first = this.#pending === undefined ? firstRemoval(this.decisions) : undefined
     this.#pending ??= first?.subject
-    this.#grants.withhold(this.#condemned())
+    this.#grants.withhold(this.#markedForRemoval())
     return first
   }
 
   /** Members that are suspected or report a suspicion. */
   #subjects(): MemberNumber[] {
     const subjects = new Set<MemberNumber>()
-    for (const [observer, { opinions }] of this.#reports) {
-      for (const { member } of opinions) subjects.add(member).add(observer)
+    for (const [observer, { opinions: suspicions }] of this.#reports) {
+      for (const { member } of suspicions) subjects.add(member).add(observer)
     }
     subjects.delete(this.#options.self)
     return this.#view.members.map(({ member }) => member).filter((member) => subjects.has(member))
   }
 
-  #condemned(): Set<MemberNumber> {
-    const condemned = this.decisions.filter(({ judgement }) => judgement.act !== 'keep')
-    const members = new Set(condemned.map(({ subject }) => subject))
+  #markedForRemoval(): Set<MemberNumber> {
+    const marked = this.decisions.filter(({ judgement: verdict }) => verdict.act !== 'keep')
+    const members = new Set(marked.map(({ subject }) => subject))
     if (this.#pending !== undefined) members.add(this.#pending)
     return members
   }
 
-  #facts(own: Report): Facts {
+  #facts(own: Report): RemovalFacts {
     const { self, term, grantsBeforeMs, timing, clock } = this.#options
     return {
       atMs: clock.now(),

@@ -1,5 +1,5 @@
 // Removal decisions and their inputs, as plain data that can be stored and explained.
-import type { MemberNumber, Opinion } from './opinion.ts'
+import type { MemberNumber, Suspicion } from './opinion.ts'
 import type { LeaseTiming } from './timing.ts'
 
 export interface MemberFacts {
@@ -21,11 +21,11 @@ export interface Report {
   readonly isActing: boolean
   /** Time since its last leader contact; undefined if none. */
   readonly leaderHeardMs: number | undefined
-  readonly opinions: readonly Opinion[]
+  readonly opinions: readonly Suspicion[]
 }
 
 /** Input of the removal policy. Times are on the leader's clock. */
-export interface Facts {
+export interface RemovalFacts {
   readonly atMs: number
   readonly view: number
   readonly term: number
@@ -54,13 +54,13 @@ export type RemovalReason = 'gone' | 'silent' | 'deaf' | 'cut-off' | 'link-broke
 export type KeepReason = 'trusted' | 'outvoted' | 'too-soon' | 'leader' | 'leader-unsure' | 'leader-stalled'
 
 /** `wait`: stop renewing the member's lease, and remove it once the lease has expired. */
-export type Judgement =
+export type RemovalVerdict =
   | { readonly act: 'keep'; readonly why: KeepReason }
   | { readonly act: 'wait'; readonly why: RemovalReason; readonly untilMs: number }
   | { readonly act: 'remove'; readonly why: RemovalReason }
 
 /** One observer's suspicion. */
-export interface Voice extends Opinion {
+export interface ObserverSuspicion extends Suspicion {
   readonly observer: MemberNumber
   /** It counts only if the observer held a lease. */
   readonly isActing: boolean
@@ -72,7 +72,7 @@ export interface Voice extends Opinion {
 export interface FailureDecision {
   readonly subject: MemberNumber
   readonly name: string
-  readonly judgement: Judgement
+  readonly judgement: RemovalVerdict
   readonly atMs: number
   readonly wallMs: number
   readonly view: number
@@ -81,7 +81,7 @@ export interface FailureDecision {
   /** Observers with a fresh report and no recent stall. */
   readonly listened: readonly MemberNumber[]
   /** Suspicions against the subject. */
-  readonly against: readonly Voice[]
+  readonly against: readonly ObserverSuspicion[]
   /** Voters in contact with the leader. */
   readonly votersHeard: readonly MemberNumber[]
   readonly quorum: number

@@ -1,36 +1,36 @@
 // The local failure detector: tracks peer health and produces suspicions.
-import { companyOf } from './company-of.ts'
-import { OwnLag } from './own-lag.ts'
+import { heartbeatPeersOf } from './company-of.ts'
+import { EventLoopLag } from './own-lag.ts'
 import { PeerHealth } from './peer-health.ts'
 import { Probes } from './probes.ts'
 import { probeEveryMs } from './timing.ts'
 import type { WatchedView } from './court.ts'
 import type { Random } from '../../../runtime/random.ts'
 import type { FailureMessage } from './failure-message.ts'
-import type { MemberNumber, Opinion } from './opinion.ts'
+import type { MemberNumber, Suspicion } from './opinion.ts'
 
-export interface DetectorOptions {
+export interface FailureDetectorOptions {
   readonly self: MemberNumber
   readonly random: Random
   readonly send: (to: MemberNumber, message: FailureMessage) => void
 }
 
-export class Detector {
-  readonly lag: OwnLag = new OwnLag()
+export class FailureDetector {
+  readonly lag: EventLoopLag = new EventLoopLag()
   readonly #self: MemberNumber
   readonly #probes: Probes
   readonly #send: (to: MemberNumber, message: FailureMessage) => void
   readonly #peers = new Map<MemberNumber, PeerHealth>()
 
-  constructor({ self, random, send }: DetectorOptions) {
+  constructor({ self, random, send }: FailureDetectorOptions) {
     this.#self = self
     this.#send = send
     this.#probes = new Probes(random, send)
   }
 
   /** Peers that exchange heartbeats with this node. */
-  get company(): PeerHealth[] {
-    return [...this.#peers.values()].filter(({ isNear }) => isNear)
+  get heartbeatPeers(): PeerHealth[] {
+    return [...this.#peers.values()].filter(({ isMonitored: isNear }) => isNear)
   }
 
   peer(member: MemberNumber): PeerHealth | undefined {
@@ -48,8 +48,9 @@ export class Detector {
       if (member === this.#self || this.#peers.has(member)) continue
       this.#peers.set(member, new PeerHealth(member, this.lag.awakeMs(nowMs)))
     }
-    const company = companyOf(members, this.#self)
-    for (const peer of this.#peers.values()) peer.attend(company.has(peer.member), this.lag.awakeMs(nowMs))
+    const heartbeatPeers = heartbeatPeersOf(members, this.#self)
+    for (const peer of this.#peers.values())
+      peer.setMonitored(heartbeatPeers.has(peer.member), this.lag.awakeMs(nowMs))
   }
 
   heard(member: MemberNumber, nowMs: number): void {
@@ -68,50 +69,50 @@ export class Detector {
       case 'grant':
         return
       case 'probe':
-        if (this.#peers.has(message.subject)) this.#probes.asked(from, message)
+        if (this.#peers.has(message.subject)) this.#probes.onProbe(from, message)
         return
       case 'ping':
         return this.#send(from, { type: 'pong', nonce: message.nonce })
       case 'pong':
-        return this.#probes.ponged(from, message.nonce)
+        return this.#probes.onPong(from, message.nonce)
       case 'alive':
         this.#peers.get(message.subject)?.aliveAt(from, awakeMs)
     }
   }
 
   /** Resets silence timers after this node was isolated. */
-  pardon(nowMs: number): void {
-    for (const peer of this.#peers.values()) peer.pardon(this.lag.awakeMs(nowMs))
+  resetSilence(nowMs: number): void {
+    for (const peer of this.#peers.values()) peer.resetSilence(this.lag.awakeMs(nowMs))
   }
 
   /**
    * Checks all heartbeat peers.
    * @returns whether a suspicion has begun or ended
    */
-  look(nowMs: number): boolean {
+  check(nowMs: number): boolean {
     const awakeMs = this.lag.awakeMs(nowMs)
     let hasChanged = false
-    for (const peer of this.company) {
-      if (peer.look(awakeMs) !== 'unchanged') hasChanged = true
+    for (const peer of this.heartbeatPeers) {
+      if (peer.check(awakeMs) !== 'unchanged') hasChanged = true
       if (peer.isSuspected) this.#probe(peer, awakeMs)
     }
     return hasChanged
   }
 
-  opinions(nowMs: number): Opinion[] {
+  suspicions(nowMs: number): Suspicion[] {
     const awakeMs = this.lag.awakeMs(nowMs)
-    const opinions: Opinion[] = []
-    for (const peer of this.company) {
-      const opinion = peer.opinion(awakeMs)
-      if (opinion !== undefined) opinions.push(opinion)
+    const suspicions: Suspicion[] = []
+    for (const peer of this.heartbeatPeers) {
+      const suspicion = peer.suspicion(awakeMs)
+      if (suspicion !== undefined) suspicions.push(suspicion)
     }
-    return opinions
+    return suspicions
   }
 
   #probe(peer: PeerHealth, awakeMs: number): void {
     if (awakeMs - peer.probedMs < probeEveryMs) return
     peer.probedMs = awakeMs
-    const trusted = this.company.filter((one) => !one.isSuspected)
+    const trusted = this.heartbeatPeers.filter((one) => !one.isSuspected)
     this.#probes.ask(
       peer.member,
       trusted.map(({ member }) => member),

@@ -1,5 +1,11 @@
 // Formats removal decisions for storage and for the `why` command.
-import type { FailureDecision, Judgement, KeepReason, RemovalReason, Voice } from './decision.ts'
+import type {
+  FailureDecision,
+  RemovalVerdict,
+  KeepReason,
+  RemovalReason,
+  ObserverSuspicion,
+} from './decision.ts'
 
 /** One input of a decision, as the council stores it. */
 export interface ExplainedFact {
@@ -19,7 +25,7 @@ export interface Explained {
 }
 
 /** Suspicions listed individually; the rest are counted. */
-export const voicesToldMax = 64
+export const suspicionsListedMax = 64
 
 /** Converts a decision to its stored form. */
 export function explained(decision: FailureDecision): Explained {
@@ -27,7 +33,7 @@ export function explained(decision: FailureDecision): Explained {
     why: `${decision.name} ${verdictOf(decision.judgement)}`,
     atMs: decision.wallMs,
     by: decision.leader,
-    facts: [...courtFacts(decision), ...voiceFacts(decision), ...leaseFacts(decision)],
+    facts: [...quorumFacts(decision), ...suspicionFacts(decision), ...leaseFacts(decision)],
   }
 }
 
@@ -55,40 +61,40 @@ const keeps: Readonly<Record<KeepReason, string>> = {
   'leader-stalled': 'the leader itself stalled a moment ago',
 }
 
-function verdictOf(judgement: Judgement): string {
-  switch (judgement.act) {
+function verdictOf(verdict: RemovalVerdict): string {
+  switch (verdict.act) {
     case 'keep':
-      return `is kept: ${keeps[judgement.why]}`
+      return `is kept: ${keeps[verdict.why]}`
     case 'wait':
-      return `will be removed when its lease expires: ${removals[judgement.why]}`
+      return `will be removed when its lease expires: ${removals[verdict.why]}`
     case 'remove':
-      return `is removed: ${removals[judgement.why]}`
+      return `is removed: ${removals[verdict.why]}`
   }
 }
 
-function courtFacts(decision: FailureDecision): ExplainedFact[] {
-  const { leader, term, view, listened, against, votersHeard, quorum, confirmedAgoMs } = decision
+function quorumFacts(decision: FailureDecision): ExplainedFact[] {
+  const { leader, term, view, listened: observers, against, votersHeard, quorum, confirmedAgoMs } = decision
   const confirmed =
     confirmedAgoMs === undefined ? 'by no quorum yet' : `by a quorum ${ms(confirmedAgoMs)} ago`
   return [
     { name: 'decided by', value: `${leader} in term ${term}, view ${view}` },
     { name: 'confirmed', value: confirmed },
     { name: 'voters heard', value: `${votersHeard.length} of the ${quorum} needed: ${list(votersHeard)}` },
-    { name: 'listened to', value: `${listened.length}: ${list(listened)}` },
-    { name: 'against it', value: `${against.length} of ${listened.length}` },
+    { name: 'listened to', value: `${observers.length}: ${list(observers)}` },
+    { name: 'against it', value: `${against.length} of ${observers.length}` },
   ]
 }
 
-function voiceFacts({ against }: FailureDecision): ExplainedFact[] {
+function suspicionFacts({ against }: FailureDecision): ExplainedFact[] {
   const told = against
-    .slice(0, voicesToldMax)
-    .map((voice) => ({ name: `${voice.observer} says`, value: said(voice) }))
+    .slice(0, suspicionsListedMax)
+    .map((suspicion) => ({ name: `${suspicion.observer} says`, value: formatSuspicion(suspicion) }))
   const left = against.length - told.length
   return left === 0 ? told : [...told, { name: 'others', value: `${left} more suspect it` }]
 }
 
-function said(voice: Voice): string {
-  const { says, evidence, silentMs, phi, forMs, heardBy, flaps, hadConnection, isActing, ageMs } = voice
+function formatSuspicion(suspicion: ObserverSuspicion): string {
+  const { says, evidence, silentMs, phi, forMs, heardBy, flaps, hadConnection, isActing, ageMs } = suspicion
   const words = [
     `${says}: ${evidence}, silent for ${ms(silentMs)}, phi ${phi}, for ${ms(forMs)}, said ${ms(ageMs)} ago`,
   ]

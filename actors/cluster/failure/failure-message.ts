@@ -1,8 +1,8 @@
 // Messages between failure monitors, sent on the link's signal lane.
-import type { MemberNumber, Opinion } from './opinion.ts'
+import type { MemberNumber, Suspicion } from './opinion.ts'
 
 /** Sent to each member every `beatEveryMs`. */
-export interface Beat {
+export interface Heartbeat {
   readonly type: 'beat'
   /** The sender's member number, which also identifies its incarnation. */
   readonly member: MemberNumber
@@ -18,7 +18,7 @@ export interface Beat {
   readonly heard: number
   readonly heardMs: number
   /** The sender's suspicions. */
-  readonly opinions: readonly Opinion[]
+  readonly opinions: readonly Suspicion[]
 }
 
 /** The leader acknowledges a heartbeat: it was received while a quorum followed the leader. */
@@ -51,4 +51,4 @@ export interface Alive {
   readonly nonce: number
 }
 
-export type FailureMessage = Beat | Grant | Probe | Ping | Pong | Alive
+export type FailureMessage = Heartbeat | Grant | Probe | Ping | Pong | Alive

@@ -26,7 +26,7 @@ export interface GrantsOptions {
  * existed then, and any successor counts from a later time. This assumes nothing about elections, only that clock
  * drift is below `drift`.
  */
-export class Grants {
+export class LeaseGrants {
   readonly #options: GrantsOptions
   readonly #held = new Map<MemberNumber, Held[]>()
   readonly #granted = new Map<MemberNumber, number>()

@@ -1,6 +1,6 @@
 // Decides which member to remove when the link between two otherwise reachable members is broken.
 import { linkBrokenMsMax } from './timing.ts'
-import type { Facts, MemberFacts } from './decision.ts'
+import type { RemovalFacts, MemberFacts } from './decision.ts'
 import type { MemberNumber } from './opinion.ts'
 
 /** Two members, the lower number first. */
@@ -8,23 +8,23 @@ export interface BrokenLink {
   readonly one: MemberNumber
   readonly other: MemberNumber
   /** The ends that report the failure, for any duration. */
-  readonly sayers: readonly MemberNumber[]
+  readonly reporters: readonly MemberNumber[]
 }
 
 /** Links that either end reports as broken for at least `linkBrokenMsMax`. */
-export function brokenLinks(listened: readonly MemberFacts[]): BrokenLink[] {
+export function brokenLinks(observers: readonly MemberFacts[]): BrokenLink[] {
   const links = new Map<string, BrokenLink>()
-  for (const { member, report } of listened) {
-    for (const opinion of report?.opinions ?? []) {
-      if (opinion.says !== 'link-broken' || opinion.forMs < linkBrokenMsMax) continue
-      const one = Math.min(member, opinion.member)
-      const other = Math.max(member, opinion.member)
-      const isBoth = listened.some(
+  for (const { member, report } of observers) {
+    for (const suspicion of report?.opinions ?? []) {
+      if (suspicion.says !== 'link-broken' || suspicion.forMs < linkBrokenMsMax) continue
+      const one = Math.min(member, suspicion.member)
+      const other = Math.max(member, suspicion.member)
+      const isBoth = observers.some(
         (own) =>
-          own.member === opinion.member &&
+          own.member === suspicion.member &&
           own.report?.opinions.some((back) => back.member === member) === true,
       )
-      links.set(`${one} ${other}`, { one, other, sayers: isBoth ? [one, other] : [member] })
+      links.set(`${one} ${other}`, { one, other, reporters: isBoth ? [one, other] : [member] })
     }
   }
   return [...links.values()]
@@ -35,10 +35,14 @@ export function brokenLinks(listened: readonly MemberFacts[]): BrokenLink[] {
  * loses, since its report may be false. Otherwise the member with more broken links loses, then a non-voter, then
  * the newer member.
  */
-export function isLinkLoser(facts: Facts, subject: MemberNumber, listened: readonly MemberFacts[]): boolean {
+export function isLinkLoser(
+  facts: RemovalFacts,
+  subject: MemberNumber,
+  observers: readonly MemberFacts[],
+): boolean {
   const own = facts.members.find(({ member }) => member === subject)
   // Include the subject's report: it may be the only end that notices.
-  const links = brokenLinks(own === undefined ? listened : [...listened, own])
+  const links = brokenLinks(own === undefined ? observers : [...observers, own])
   return links.some((link) => {
     const { one, other } = link
     if (one !== subject && other !== subject) return false
@@ -50,7 +54,7 @@ export function isLinkLoser(facts: Facts, subject: MemberNumber, listened: reado
  * Whether the link to the leader has been broken too long in either direction. Such a member cannot renew its
  * lease, even if others reach it.
  */
-export function isCutFromLeader({ leader, members }: Facts, { member, report }: MemberFacts): boolean {
+export function isCutFromLeader({ leader, members }: RemovalFacts, { member, report }: MemberFacts): boolean {
   if ((report?.leaderHeardMs ?? 0) >= linkBrokenMsMax) return true
   const led = members.find((one) => one.member === leader)
   return (
@@ -58,12 +62,12 @@ export function isCutFromLeader({ leader, members }: Facts, { member, report }: 
   )
 }
 
-function loser(facts: Facts, links: readonly BrokenLink[], link: BrokenLink): MemberNumber {
-  const { one: a, other: b, sayers } = link
+function loser(facts: RemovalFacts, links: readonly BrokenLink[], link: BrokenLink): MemberNumber {
+  const { one: a, other: b, reporters: sayers } = link
   if (a === facts.leader) return b
   if (b === facts.leader) return a
-  const [sayer] = sayers
-  if (sayers.length === 1 && sayer !== undefined) return sayer
+  const [reporter] = sayers
+  if (sayers.length === 1 && reporter !== undefined) return reporter
   const brokenOf = (member: MemberNumber): number =>
     links.filter(({ one, other }) => one === member || other === member).length
   if (brokenOf(a) !== brokenOf(b)) return brokenOf(a) > brokenOf(b) ? a : b

@@ -9,7 +9,7 @@ export type MemberNumber = number
  */
 export type Evidence = 'silence' | 'unreachable' | 'refused'
 
-export interface Opinion {
+export interface Suspicion {
   /** The suspected member. */
   readonly member: MemberNumber
   /** `link-broken`: unreachable from here, but reachable by others. */
@@ -33,4 +33,4 @@ export interface Opinion {
 export const phiMax = 1_000
 
 /** Suspicions per heartbeat; a member with more is itself isolated. */
-export const opinionsMax = 1_000
+export const suspicionsMax = 1_000

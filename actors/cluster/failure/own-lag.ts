@@ -4,7 +4,7 @@ import { stallKeptMs } from './timing.ts'
 /** Normal timer jitter, which is ignored. */
 const jitterMs = 20
 
-export class OwnLag {
+export class EventLoopLag {
   #stalledMs = 0
   /** Recent stalls, longest first; a longer stall supersedes earlier ones. */
   #recent: { readonly atMs: number; readonly lagMs: number }[] = []

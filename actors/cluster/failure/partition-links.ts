@@ -1,8 +1,8 @@
 // Models cut links and the steady-state observations that they give the leader.
-import { companyOf } from './company-of.ts'
+import { heartbeatPeersOf } from './company-of.ts'
 import { leaseTimingDefault } from './timing.ts'
-import type { Facts, MemberFacts } from './decision.ts'
-import type { MemberNumber, Opinion } from './opinion.ts'
+import type { RemovalFacts, MemberFacts } from './decision.ts'
+import type { MemberNumber, Suspicion } from './opinion.ts'
 
 /** Exceeds every failure threshold. */
 const longMs = 60_000
@@ -25,13 +25,13 @@ export class Links {
     return from === to || !this.#cut.has(`${from} ${to}`)
   }
 
-  isWhole(a: MemberNumber, b: MemberNumber): boolean {
+  isBidirectional(a: MemberNumber, b: MemberNumber): boolean {
     return this.carries(a, b) && this.carries(b, a)
   }
 }
 
 /** The leader's steady-state observations. The caller ensures that it has a quorum. */
-export function factsAfterCut(members: readonly Named[], leader: MemberNumber, links: Links): Facts {
+export function factsAfterCut(members: readonly Named[], leader: MemberNumber, links: Links): RemovalFacts {
   return {
     atMs: 0,
     view: 0,
@@ -44,27 +44,36 @@ export function factsAfterCut(members: readonly Named[], leader: MemberNumber, l
     timing: leaseTimingDefault,
     members: members.map((own): MemberFacts => {
       const isHeard = links.carries(own.member, leader)
-      const opinions = [...companyOf(members, own.member)].flatMap(
-        (other) => opinionAfterCut(members, own.member, other, links) ?? [],
+      const suspicions = [...heartbeatPeersOf(members, own.member)].flatMap(
+        (other) => suspicionAfterCut(members, own.member, other, links) ?? [],
       )
       const leaderHeardMs = links.carries(leader, own.member) ? 0 : longMs
       const report = isHeard
-        ? { receivedMs: 0, lagMs: 0, isActing: links.isWhole(leader, own.member), leaderHeardMs, opinions }
+        ? {
+            receivedMs: 0,
+            lagMs: 0,
+            isActing: links.isBidirectional(leader, own.member),
+            leaderHeardMs,
+            opinions: suspicions,
+          }
         : undefined
       return { member: own.member, name: own.name, isVoter: own.isVoter, grantedMs: undefined, report }
     }),
   }
 }
 
-function opinionAfterCut(
+function suspicionAfterCut(
   members: readonly Named[],
   observer: MemberNumber,
   subject: MemberNumber,
   links: Links,
-): Opinion | undefined {
+): Suspicion | undefined {
   if (links.carries(subject, observer)) return undefined
   const helpers = members.filter(
-    ({ member }) => member !== observer && links.isWhole(observer, member) && links.isWhole(member, subject),
+    ({ member }) =>
+      member !== observer &&
+      links.isBidirectional(observer, member) &&
+      links.isBidirectional(member, subject),
   )
   return {
     member: subject,

@@ -22,13 +22,13 @@ export interface PartitionFacts {
 }
 
 /** `frozen`: the member has no lease but is not removed. */
-export type PartitionFate = 'acts' | 'removed' | 'frozen'
+export type MemberOutcome = 'acts' | 'removed' | 'frozen'
 
 export interface PartitionOutcome {
   /** The resulting leader, if any. */
   readonly leader: MemberNumber | undefined
   readonly quorum: number
-  readonly fates: ReadonlyMap<MemberNumber, PartitionFate>
+  readonly fates: ReadonlyMap<MemberNumber, MemberOutcome>
   /** How many roots go to each member, spread evenly. */
   readonly rehomed: ReadonlyMap<MemberNumber, number>
   readonly waiting: number
@@ -55,10 +55,10 @@ export function simulatePartition(facts: PartitionFacts): PartitionOutcome {
   const links = new Links(facts.cut)
   const leader = leaderOf(facts, links)
   const left = leader === undefined ? facts.members : survivors(facts.members, leader, links)
-  const fates = new Map<MemberNumber, PartitionFate>()
+  const fates = new Map<MemberNumber, MemberOutcome>()
   for (const one of facts.members) {
     const { member } = one
-    const acts = leader !== undefined && (member === leader || links.isWhole(leader, member))
+    const acts = leader !== undefined && (member === leader || links.isBidirectional(leader, member))
     if (!left.includes(one)) fates.set(member, 'removed')
     else fates.set(member, acts ? 'acts' : 'frozen')
   }
@@ -89,7 +89,7 @@ function survivors(
 function leaderOf({ members, leader }: PartitionFacts, links: Links): MemberNumber | undefined {
   const voters = members.filter(({ isVoter }) => isVoter).map(({ member }) => member)
   const reach = (voter: MemberNumber): number =>
-    voters.filter((other) => other === voter || links.isWhole(voter, other)).length
+    voters.filter((other) => other === voter || links.isBidirectional(voter, other)).length
   const able = voters.filter((voter) => reach(voter) >= quorumOf(voters.length))
   if (leader !== undefined && able.includes(leader)) return leader
   return able.toSorted((a, b) => reach(b) - reach(a) || a - b)[0]
@@ -97,7 +97,7 @@ function leaderOf({ members, leader }: PartitionFacts, links: Links): MemberNumb
 
 type Moved = Pick<PartitionOutcome, 'rehomed' | 'waiting' | 'stopped' | 'homeless'>
 
-function moves(members: readonly PartitionMember[], fates: ReadonlyMap<MemberNumber, PartitionFate>): Moved {
+function moves(members: readonly PartitionMember[], fates: ReadonlyMap<MemberNumber, MemberOutcome>): Moved {
   const lost = members.filter(({ member }) => fates.get(member) === 'removed')
   const hosts = members.filter(({ member, canHost }) => canHost && fates.get(member) === 'acts')
   const sum = (what: 'rehome' | 'wait' | 'stop'): number =>
@@ -119,7 +119,7 @@ function moves(members: readonly PartitionMember[], fates: ReadonlyMap<MemberNum
 
 function linesOf(facts: PartitionFacts, outcome: Omit<PartitionOutcome, 'lines'>): string[] {
   const { leader, quorum, fates, rehomed, waiting, stopped, homeless } = outcome
-  const names = (fate: PartitionFate): string[] =>
+  const names = (fate: MemberOutcome): string[] =>
     facts.members.filter(({ member }) => fates.get(member) === fate).map(({ name }) => name)
   const nameOf = (number: MemberNumber): string =>
     facts.members.find(({ member }) => member === number)?.name ?? String(number)

@@ -1,21 +1,21 @@
 // Tracks the liveness of one peer.
-import { BeatRhythm } from './beat-rhythm.ts'
+import { PhiAccrual } from './beat-rhythm.ts'
 import {
-  attendGraceMs,
+  newPeerGraceMs,
   flapKeptMs,
   flapsMax,
   joinGraceMs,
-  lagBorneMsMax,
+  toleratedLagMsMax,
   pauseMsDefault,
   phiDefault,
   probeFreshMs,
 } from './timing.ts'
-import type { Evidence, MemberNumber, Opinion } from './opinion.ts'
+import type { Evidence, MemberNumber, Suspicion } from './opinion.ts'
 
 /** All times exclude local stalls; see `EventLoopLag`. */
 export class PeerHealth {
   readonly member: MemberNumber
-  readonly #rhythm = new BeatRhythm()
+  readonly #estimator = new PhiAccrual()
   /** Successful indirect probes: the time by helper. */
   readonly #aliveBy = new Map<MemberNumber, number>()
   #heardMs: number
@@ -30,7 +30,7 @@ export class PeerHealth {
   /** The last heartbeat that came; 0 before the first. */
   sequence = 0
   /** Whether it is a heartbeat peer; only then is silence meaningful. */
-  isNear = false
+  isMonitored = false
   /** When it was last probed. */
   probedMs: number = -Infinity
 
@@ -49,9 +49,9 @@ export class PeerHealth {
   }
 
   /** Starts or stops expecting heartbeats. Starting allows a grace period. */
-  attend(isNear: boolean, atMs: number): void {
-    if (isNear && !this.isNear) this.#heardMs = Math.max(this.#heardMs, atMs + attendGraceMs)
-    this.isNear = isNear
+  setMonitored(isNear: boolean, atMs: number): void {
+    if (isNear && !this.isMonitored) this.#heardMs = Math.max(this.#heardMs, atMs + newPeerGraceMs)
+    this.isMonitored = isNear
   }
 
   /** Records any traffic from the peer. */
@@ -63,7 +63,7 @@ export class PeerHealth {
 
   beat(sequence: number, lagMs: number, atMs: number): void {
     this.heard(atMs)
-    if (this.#beatMs !== undefined) this.#rhythm.record(atMs - this.#beatMs)
+    if (this.#beatMs !== undefined) this.#estimator.record(atMs - this.#beatMs)
     this.#beatMs = atMs
     this.#lagMs = lagMs
     this.sequence = Math.max(this.sequence, sequence)
@@ -76,7 +76,7 @@ export class PeerHealth {
   }
 
   /** Resets the silence timer, but keeps `refused` evidence. */
-  pardon(atMs: number): void {
+  resetSilence(atMs: number): void {
     this.#heardMs = Math.max(this.#heardMs, atMs)
     if (this.#evidence === 'unreachable') this.#evidence = 'silence'
   }
@@ -89,7 +89,7 @@ export class PeerHealth {
    * Re-evaluates the peer.
    * @returns whether a suspicion has begun, or ended
    */
-  look(atMs: number): 'begun' | 'lifted' | 'unchanged' {
+  check(atMs: number): 'begun' | 'lifted' | 'unchanged' {
     const isSuspected = this.#evidence !== 'silence' || this.#phi(atMs) >= phiDefault
     if (isSuspected === this.isSuspected) return 'unchanged'
     if (isSuspected) {
@@ -105,7 +105,7 @@ export class PeerHealth {
   }
 
   /** Undefined unless suspected. */
-  opinion(atMs: number): Opinion | undefined {
+  suspicion(atMs: number): Suspicion | undefined {
     if (this.#suspectedMs === undefined) return undefined
     const heardBy = this.#heardBy(atMs)
     if (heardBy.length === 0) this.#brokenMs = undefined
@@ -138,6 +138,9 @@ export class PeerHealth {
   }
 
   #phi(atMs: number): number {
-    return this.#rhythm.phi(this.#silentMs(atMs), pauseMsDefault + Math.min(this.#lagMs, lagBorneMsMax))
+    return this.#estimator.phi(
+      this.#silentMs(atMs),
+      pauseMsDefault + Math.min(this.#lagMs, toleratedLagMsMax),
+    )
   }
 }

@@ -7,7 +7,7 @@ import type { MemberNumber } from './opinion.ts'
 /** Pending probes on behalf of peers; the oldest is dropped, and its sender retries. */
 export const pingsMax = 256
 
-interface Asked {
+interface PendingProbe {
   readonly asker: MemberNumber
   readonly subject: MemberNumber
   readonly nonce: number
@@ -17,7 +17,7 @@ export class Probes {
   readonly #random: Random
   readonly #send: (to: MemberNumber, message: FailureMessage) => void
   /** Pings that were sent for others, by the nonce of the ping. */
-  readonly #asked = new Map<number, Asked>()
+  readonly #asked = new Map<number, PendingProbe>()
   #nonce = 0
   /** Probes dropped at the limit. */
   dropped = 0
@@ -36,7 +36,7 @@ export class Probes {
     }
   }
 
-  asked(asker: MemberNumber, { subject, nonce }: Probe): void {
+  onProbe(asker: MemberNumber, { subject, nonce }: Probe): void {
     if (this.#asked.size >= pingsMax) {
       const [oldest] = this.#asked.keys()
       if (oldest !== undefined) this.#asked.delete(oldest)
@@ -47,7 +47,7 @@ export class Probes {
     this.#send(subject, { type: 'ping', nonce: own })
   }
 
-  ponged(from: MemberNumber, nonce: number): void {
+  onPong(from: MemberNumber, nonce: number): void {
     const asked = this.#asked.get(nonce)
     if (asked === undefined || asked.subject !== from) return
     this.#asked.delete(nonce)

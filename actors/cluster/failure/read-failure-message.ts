@@ -1,7 +1,7 @@
 // Validates failure detection messages from peers.
-import { opinionsMax, phiMax } from './opinion.ts'
-import type { Beat, FailureMessage } from './failure-message.ts'
-import type { Opinion } from './opinion.ts'
+import { suspicionsMax, phiMax } from './opinion.ts'
+import type { Heartbeat, FailureMessage } from './failure-message.ts'
+import type { Suspicion } from './opinion.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -25,28 +25,28 @@ export function readFailureMessage(value: unknown): FailureMessage | undefined {
   }
 }
 
-function readBeat(fields: Fields): Beat | undefined {
-  const { member, sequence, view, lagMs, isActing, heard, heardMs, opinions } = fields
+function readBeat(fields: Fields): Heartbeat | undefined {
+  const { member, sequence, view, lagMs, isActing, heard, heardMs, opinions: suspicions } = fields
   if (!isCount(member) || !isCount(sequence) || !isCount(view) || !isCount(heard)) return undefined
   if (!isTime(lagMs) || !isTime(heardMs) || typeof isActing !== 'boolean') return undefined
-  if (!Array.isArray(opinions) || opinions.length > opinionsMax) return undefined
-  const read: Opinion[] = []
-  for (const one of opinions as readonly unknown[]) {
-    const opinion = readOpinion(one)
-    if (opinion === undefined) return undefined
-    read.push(opinion)
+  if (!Array.isArray(suspicions) || suspicions.length > suspicionsMax) return undefined
+  const read: Suspicion[] = []
+  for (const one of suspicions as readonly unknown[]) {
+    const suspicion = readSuspicion(one)
+    if (suspicion === undefined) return undefined
+    read.push(suspicion)
   }
   return { type: 'beat', member, sequence, view, lagMs, isActing, heard, heardMs, opinions: read }
 }
 
-function readOpinion(value: unknown): Opinion | undefined {
+function readSuspicion(value: unknown): Suspicion | undefined {
   if (!isFields(value)) return undefined
   const { member, says, evidence, silentMs, phi, forMs, hadConnection, flaps, heardBy } = value
   if (says !== 'suspects' && says !== 'link-broken') return undefined
   if (evidence !== 'silence' && evidence !== 'unreachable' && evidence !== 'refused') return undefined
   if (!isCount(member) || !isTime(silentMs) || !isTime(forMs) || !isCount(flaps)) return undefined
   if (!isTime(phi) || phi > phiMax || typeof hadConnection !== 'boolean') return undefined
-  if (!Array.isArray(heardBy) || heardBy.length > opinionsMax || !heardBy.every(isCount)) return undefined
+  if (!Array.isArray(heardBy) || heardBy.length > suspicionsMax || !heardBy.every(isCount)) return undefined
   return { member, says, evidence, silentMs, phi, forMs, hadConnection, flaps, heardBy: heardBy.slice() }
 }
 

@@ -1,20 +1,20 @@
 // A node's failure monitor: exchanges heartbeats, holds the lease and, on the leader, decides removals.
-import { everybodyMax } from './company-of.ts'
-import { Court } from './court.ts'
-import { Detector } from './detector.ts'
+import { fullMeshMembersMax } from './company-of.ts'
+import { RemovalCoordinator } from './court.ts'
+import { FailureDetector } from './detector.ts'
 import { quorumOf } from './judge.ts'
 import { Lease } from './lease.ts'
-import { opinionsMax } from './opinion.ts'
+import { suspicionsMax } from './opinion.ts'
 import { beatEveryMs, leaseTimingDefault, tickEveryMs } from './timing.ts'
 import type { Alarm, Clock } from '../../../runtime/clock.ts'
 import type { Random } from '../../../runtime/random.ts'
 import type { Leadership, WatchedView } from './court.ts'
 import type { FailureDecision, Report } from './decision.ts'
-import type { Beat, FailureMessage } from './failure-message.ts'
-import type { MemberNumber, Opinion } from './opinion.ts'
+import type { Heartbeat, FailureMessage } from './failure-message.ts'
+import type { MemberNumber, Suspicion } from './opinion.ts'
 import type { LeaseTiming } from './timing.ts'
 
-export interface SentinelOptions {
+export interface FailureMonitorOptions {
   readonly self: MemberNumber
   readonly clock: Clock
   readonly random: Random
@@ -31,31 +31,31 @@ export interface SentinelOptions {
    */
   readonly onDecision: (decision: FailureDecision) => void
   /** The set of suspected members changed. */
-  readonly onOpinions?: ((opinions: readonly Opinion[]) => void) | undefined
+  readonly onOpinions?: ((suspicions: readonly Suspicion[]) => void) | undefined
 }
 
-export class Sentinel {
+export class FailureMonitor {
   readonly lease: Lease
-  readonly #options: SentinelOptions
+  readonly #options: FailureMonitorOptions
   readonly #timing: LeaseTiming
-  readonly #detector: Detector
+  readonly #detector: FailureDetector
   #view: WatchedView = { view: 0, members: [] }
   #leader: MemberNumber | undefined = undefined
-  #court: Court | undefined = undefined
+  #coordinator: RemovalCoordinator | undefined = undefined
   #sequence = 0
   #beatMs = -Infinity
   /** Something has changed since the last heartbeat. */
-  #isNews = false
+  #hasChanges = false
   /** The node lacked contact with a quorum while frozen. */
   #wasCutOff = false
   #tick: Alarm | undefined = undefined
   #due: Alarm | undefined = undefined
 
-  constructor(options: SentinelOptions) {
+  constructor(options: FailureMonitorOptions) {
     this.#options = options
     const { self, clock, random, send } = options
     this.#timing = options.timing ?? leaseTimingDefault
-    this.#detector = new Detector({ self, random, send })
+    this.#detector = new FailureDetector({ self, random, send })
     this.lease = new Lease({
       clock,
       leaseMs: this.#timing.leaseMs,
@@ -65,13 +65,13 @@ export class Sentinel {
   }
 
   /** This node's current suspicions. */
-  get opinions(): readonly Opinion[] {
-    return this.#detector.opinions(this.#options.clock.now())
+  get opinions(): readonly Suspicion[] {
+    return this.#detector.suspicions(this.#options.clock.now())
   }
 
   /** On the leader, the decisions about suspected members; empty elsewhere. */
   get decisions(): readonly FailureDecision[] {
-    return this.#court?.decisions ?? []
+    return this.#coordinator?.decisions ?? []
   }
 
   /** Starts heartbeats and monitoring. */
@@ -90,8 +90,8 @@ export class Sentinel {
   view(view: WatchedView): void {
     this.#view = view
     this.#detector.members(view.members, this.#options.clock.now())
-    this.#court?.view(view)
-    if (this.#court !== undefined) this.#judge()
+    this.#coordinator?.view(view)
+    if (this.#coordinator !== undefined) this.#decideRemovals()
   }
 
   /** Call once per term, after this leader has applied an entry of its term and so knows all committed state. */
@@ -99,35 +99,38 @@ export class Sentinel {
     const { self, clock, send } = this.#options
     this.#leader = self
     const grant = (member: MemberNumber, sequence: number): void => send(member, { type: 'grant', sequence })
-    this.#court = new Court({ ...leadership, self, clock, timing: this.#timing, grant }, this.#view)
+    this.#coordinator = new RemovalCoordinator(
+      { ...leadership, self, clock, timing: this.#timing, grant },
+      this.#view,
+    )
     this.#confirmAlone()
   }
 
   /** Another node is the leader, or there is none. */
   follows(leader: MemberNumber | undefined): void {
     this.#leader = leader
-    this.#court = undefined
+    this.#coordinator = undefined
     this.#due?.cancel()
     this.#due = undefined
   }
 
   /** On the leader: a quorum confirmed the round that started at `beganMs`. Not needed for a sole voter. */
   confirmed(beganMs: number): void {
-    this.#court?.confirmed(beganMs)
-    if (this.#court !== undefined) this.lease.confirmed(beganMs)
+    this.#coordinator?.confirmed(beganMs)
+    if (this.#coordinator !== undefined) this.lease.confirmed(beganMs)
   }
 
   /** On the leader: the proposed removal definitely failed. */
   refused(member: MemberNumber): void {
-    this.#court?.refused(member)
+    this.#coordinator?.refused(member)
   }
 
   /** A connection to the member was established. */
   connected(member: MemberNumber): void {
     this.#detector.heard(member, this.#options.clock.now())
     // Report recoveries on the next tick: a heartbeat round per connection would be quadratic in a burst.
-    if (this.#notices()) this.#isNews = true
-    this.#weigh()
+    if (this.#updateSuspicions()) this.#hasChanges = true
+    this.#evaluate()
   }
 
   /**
@@ -136,7 +139,7 @@ export class Sentinel {
    */
   redialFailed(member: MemberNumber, how: 'refused' | 'unreachable'): void {
     this.#detector.peer(member)?.redialFailed(how)
-    this.#look()
+    this.#check()
   }
 
   /** Records other traffic from the member. */
@@ -149,20 +152,20 @@ export class Sentinel {
     if (this.#detector.peer(from) === undefined) return
     this.#detector.receive(from, message, nowMs)
     if (message.type === 'grant') this.lease.granted(message.sequence)
-    if (message.type !== 'beat' || this.#court === undefined) return
-    this.#court.report(from, message.sequence, {
+    if (message.type !== 'beat' || this.#coordinator === undefined) return
+    this.#coordinator.report(from, message.sequence, {
       receivedMs: nowMs,
       lagMs: message.lagMs,
       isActing: message.isActing,
       leaderHeardMs: message.heard === 0 ? undefined : message.heardMs,
       opinions: message.opinions,
     })
-    if (message.opinions.length > 0) this.#judge()
+    if (message.opinions.length > 0) this.#decideRemovals()
   }
 
   /** Resets silence only after isolation. A node that merely awaited an election keeps suspecting the old leader. */
   #thawed(): void {
-    if (this.#wasCutOff) this.#detector.pardon(this.#options.clock.now())
+    if (this.#wasCutOff) this.#detector.resetSilence(this.#options.clock.now())
     this.#wasCutOff = false
     this.#options.onThawed()
   }
@@ -179,10 +182,10 @@ export class Sentinel {
     return clock.alarm(dueMs, () => {
       this.#detector.lag.fired(clock.now(), dueMs)
       this.#tick = this.#next()
-      if (this.#court !== undefined) this.#confirmAlone()
+      if (this.#coordinator !== undefined) this.#confirmAlone()
       // Timers can fire slightly early.
-      if (this.#isNews || clock.now() - this.#beatMs >= beatEveryMs - tickEveryMs / 2) this.#beat()
-      this.#look()
+      if (this.#hasChanges || clock.now() - this.#beatMs >= beatEveryMs - tickEveryMs / 2) this.#beat()
+      this.#check()
     })
   }
 
@@ -197,59 +200,62 @@ export class Sentinel {
    * Reports changed suspicions immediately. Large clusters send at most one round per tick, because a round per
    * failed connection would be quadratic.
    */
-  #look(): void {
-    if (this.#notices()) {
-      const isCrowd = this.#view.members.length > everybodyMax
-      if (isCrowd && this.#options.clock.now() - this.#beatMs < tickEveryMs) this.#isNews = true
+  #check(): void {
+    if (this.#updateSuspicions()) {
+      const isLargeCluster = this.#view.members.length > fullMeshMembersMax
+      if (isLargeCluster && this.#options.clock.now() - this.#beatMs < tickEveryMs) this.#hasChanges = true
       else this.#beat()
     }
-    this.#weigh()
+    this.#evaluate()
   }
 
   /** Checks all peers and returns whether the suspicions changed. */
-  #notices(): boolean {
-    const hasChanged = this.#detector.look(this.#options.clock.now())
+  #updateSuspicions(): boolean {
+    const hasChanged = this.#detector.check(this.#options.clock.now())
     if (hasChanged) this.#options.onOpinions?.(this.opinions)
     return hasChanged
   }
 
-  #weigh(): void {
+  #evaluate(): void {
     if (!this.lease.isValid && !this.#hearsQuorum()) this.#wasCutOff = true
-    if (this.#court !== undefined) this.#judge()
+    if (this.#coordinator !== undefined) this.#decideRemovals()
   }
 
   #beat(): void {
     const { clock, self, send } = this.#options
     this.#beatMs = clock.now()
-    this.#isNews = false
+    this.#hasChanges = false
     const sequence = ++this.#sequence
     this.lease.sent(sequence)
     const awakeMs = this.#detector.lag.awakeMs(this.#beatMs)
-    const round: Omit<Beat, 'heard' | 'heardMs'> = {
+    const round: Omit<Heartbeat, 'heard' | 'heardMs'> = {
       type: 'beat',
       member: self,
       sequence,
       view: this.#view.view,
       lagMs: Math.round(this.#detector.lag.longestMs(this.#beatMs)),
       isActing: this.lease.isValid,
-      opinions: this.opinions.slice(0, opinionsMax),
+      opinions: this.opinions.slice(0, suspicionsMax),
     }
     const leader = this.#detector.peer(this.#leader ?? self)
     // The leader may not be known as a voter here yet.
-    for (const peer of new Set([...this.#detector.company, ...(leader === undefined ? [] : [leader])])) {
+    for (const peer of new Set([
+      ...this.#detector.heartbeatPeers,
+      ...(leader === undefined ? [] : [leader]),
+    ])) {
       const heardMs = Math.max(0, Math.round(awakeMs - peer.heardMs))
       send(peer.member, { ...round, heard: peer.sequence, heardMs })
     }
   }
 
-  #judge(): void {
-    const court = this.#court
-    if (court === undefined) return
-    const decision = court.judge(this.#report())
+  #decideRemovals(): void {
+    const coordinator = this.#coordinator
+    if (coordinator === undefined) return
+    const decision = coordinator.evaluate(this.#report())
     this.#due?.cancel()
     this.#due = undefined
-    if (court.dueMs < Infinity) {
-      this.#due = this.#options.clock.alarm(Math.floor(court.dueMs) + 1, () => this.#judge())
+    if (coordinator.dueMs < Infinity) {
+      this.#due = this.#options.clock.alarm(Math.floor(coordinator.dueMs) + 1, () => this.#decideRemovals())
     }
     if (decision !== undefined) this.#options.onDecision(decision)
   }
@@ -261,7 +267,7 @@ export class Sentinel {
       lagMs: Math.round(this.#detector.lag.longestMs(nowMs)),
       isActing: this.lease.isValid,
       leaderHeardMs: this.#leader === this.#options.self ? 0 : undefined,
-      opinions: this.#detector.opinions(nowMs),
+      opinions: this.#detector.suspicions(nowMs),
     }
   }
 }

@@ -13,11 +13,11 @@ export const pauseMsDefault = 300
 /** Phi threshold for suspicion. */
 export const phiDefault = 8
 /** Cap on the extra pause allowed for a peer's self-reported lag. */
-export const lagBorneMsMax = 1_000
+export const toleratedLagMsMax = 1_000
 /** Grace period for a new member. */
 export const joinGraceMs = 5_000
 /** Grace period for a member that becomes a heartbeat peer after a view change. */
-export const attendGraceMs = 1_000
+export const newPeerGraceMs = 1_000
 /** Helpers per indirect probe. */
 export const probeHelpersMax = 3
 /** Probe interval during a suspicion. */

@@ -1,11 +1,11 @@
 // Replica of one peer's group entries. Converges despite duplicated, delayed and lost deltas.
 import { keyOf, entriesMax } from './own-entries.ts'
-import type { GroupChange, News, Want } from './group-message.ts'
+import type { GroupChange, GroupDelta, DeltaRequest } from './group-message.ts'
 
 /** The effective changes of a delta, and the next request to send. */
-export interface Learned {
+export interface MergeResult {
   readonly changes: readonly Omit<GroupChange, 'version'>[]
-  readonly want: Want | undefined
+  readonly want: DeltaRequest | undefined
 }
 
 interface Known {
@@ -18,26 +18,26 @@ interface Known {
   readonly entries: Map<string, GroupChange>
 }
 
-export class FarEntries {
+export class RemoteEntries {
   #known: Known = { version: 0, since: 0, entries: new Map() }
   /** A full resync in progress; the old entries apply until it completes. */
-  #anew: Known | undefined = undefined
+  #resync: Known | undefined = undefined
 
   entries(): Iterable<GroupChange> {
     return this.#known.entries.values()
   }
 
   /** The request needed to reach the peer's `version`, if any. */
-  want(version: number): Want | undefined {
+  want(version: number): DeltaRequest | undefined {
     if (version <= this.#known.version) return undefined
-    return wantOf(this.#anew ?? this.#known, this.#anew !== undefined)
+    return wantOf(this.#resync ?? this.#known, this.#resync !== undefined)
   }
 
-  learn(news: News): Learned {
-    return news.isReset ? this.#learnAnew(news) : this.#learnMore(news)
+  merge(delta: GroupDelta): MergeResult {
+    return delta.isReset ? this.#mergeResync(delta) : this.#mergeDelta(delta)
   }
 
-  #learnMore({ from, to, version, changes }: News): Learned {
+  #mergeDelta({ from, to, version, changes }: GroupDelta): MergeResult {
     const known = this.#known
     if (to <= known.version || version < known.since) return { changes: [], want: undefined }
     // A delta from version 0 may omit removals, so it applies only to an empty replica.
@@ -45,30 +45,30 @@ export class FarEntries {
     if (!isNext) return { changes: [], want: this.want(version) }
     if (known.version === 0) known.since = version
     const fresh = changes.filter((change) => change.version > known.version)
-    return { changes: enter(known, fresh, to), want: this.want(version) }
+    return { changes: applyChanges(known, fresh, to), want: this.want(version) }
   }
 
-  #learnAnew({ from, to, version, changes }: News): Learned {
+  #mergeResync({ from, to, version, changes }: GroupDelta): MergeResult {
     if (version < this.#known.version) return { changes: [], want: undefined }
-    if (from === 0) this.#anew = { version: 0, since: version, entries: new Map() }
-    const anew = this.#anew
-    if (anew === undefined || from !== anew.version || version < anew.since)
+    if (from === 0) this.#resync = { version: 0, since: version, entries: new Map() }
+    const resync = this.#resync
+    if (resync === undefined || from !== resync.version || version < resync.since)
       return { changes: [], want: undefined }
-    enter(anew, changes, to)
-    if (to < version) return { changes: [], want: wantOf(anew, true) }
+    applyChanges(resync, changes, to)
+    if (to < version) return { changes: [], want: wantOf(resync, true) }
     const before = this.#known
-    this.#known = anew
-    this.#anew = undefined
-    return { changes: differences(before.entries, anew.entries), want: undefined }
+    this.#known = resync
+    this.#resync = undefined
+    return { changes: differences(before.entries, resync.entries), want: undefined }
   }
 }
 
-function wantOf({ version, since }: Known, isReset: boolean): Want {
+function wantOf({ version, since }: Known, isReset: boolean): DeltaRequest {
   return { type: 'want', from: version, since: Math.max(since, version), isReset }
 }
 
 /** Drops entries beyond `entriesMax`, which a correct peer never exceeds. @returns the effective changes */
-function enter(known: Known, changes: readonly GroupChange[], version: number): GroupChange[] {
+function applyChanges(known: Known, changes: readonly GroupChange[], version: number): GroupChange[] {
   known.version = version
   return changes.filter((change) => {
     const key = keyOf(change.group, change.path)

@@ -53,7 +53,7 @@ export class GroupIndex {
     if (nodes !== undefined) nodes.add(node)
     else {
       paths.set(path, new Set([node]))
-      this.#tell(group, path, true)
+      this.#notify(group, path, true)
     }
   }
 
@@ -63,10 +63,10 @@ export class GroupIndex {
     if (paths === undefined || nodes?.delete(node) !== true || nodes.size > 0) return
     paths.delete(path)
     if (paths.size === 0) this.#groups.delete(group)
-    this.#tell(group, path, false)
+    this.#notify(group, path, false)
   }
 
-  #tell(group: string, path: string, isIn: boolean): void {
+  #notify(group: string, path: string, isIn: boolean): void {
     for (const hear of this.#watchers.get(group) ?? []) hear({ path, isIn })
   }
 }

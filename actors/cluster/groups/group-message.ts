@@ -1,12 +1,12 @@
 // The group gossip protocol. Each node reports only its own entries.
-import { fromBytes, flag, list, record, toBytes, variants, whole, always } from '../state/shape.ts'
+import { fromBytes, flag, list, record, toBytes, variants, uint, constant } from '../state/shape.ts'
 import * as field from '../state/field.ts'
-import type { Shape } from '../state/shape.ts'
+import type { BinarySchema } from '../state/shape.ts'
 
 /** Changes in one message. */
-export const newsChangesMax = 1_024
+export const deltaChangesMax = 1_024
 /** Message size limit, which bounds the delay for signals queued behind it. */
-export const newsBytesMax = 65_536
+export const deltaBytesMax = 65_536
 
 const format = 1
 
@@ -19,13 +19,13 @@ export interface GroupChange {
 }
 
 /** Advertises the sender's version. */
-export interface Have {
+export interface VersionDigest {
   readonly type: 'have'
   readonly version: number
 }
 
 /** Requests the changes after version `from`. */
-export interface Want {
+export interface DeltaRequest {
   readonly type: 'want'
   readonly from: number
   /** The sender needs tombstones after this version; at least `from`. */
@@ -35,7 +35,7 @@ export interface Want {
 }
 
 /** The sender's changes in the version range (`from`, `to`]. */
-export interface News {
+export interface GroupDelta {
   readonly type: 'news'
   readonly from: number
   readonly to: number
@@ -46,7 +46,7 @@ export interface News {
   readonly changes: readonly GroupChange[]
 }
 
-export type GroupMessage = Have | Want | News
+export type GroupMessage = VersionDigest | DeltaRequest | GroupDelta
 
 export function encodeGroupMessage(message: GroupMessage): Uint8Array {
   return toBytes(messageShape, format, message)
@@ -56,14 +56,14 @@ export function encodeGroupMessage(message: GroupMessage): Uint8Array {
 export function decodeGroupMessage(bytes: Uint8Array): GroupMessage | undefined {
   try {
     const message = fromBytes(messageShape, format, bytes)
-    return message.type === 'news' && !isSound(message) ? undefined : message
+    return message.type === 'news' && !isValidDelta(message) ? undefined : message
   } catch {
     return undefined
   }
 }
 
 /** Whether the changes are ordered and within the declared range. */
-function isSound({ from, to, version, changes }: News): boolean {
+function isValidDelta({ from, to, version, changes }: GroupDelta): boolean {
   let last = from
   for (const change of changes) {
     if (change.version <= last) return false
@@ -73,24 +73,24 @@ function isSound({ from, to, version, changes }: News): boolean {
 }
 
 const change = record<GroupChange>({
-  version: whole(),
+  version: uint(),
   isIn: flag,
   group: field.path,
   path: field.path,
 })
 
-const messageShape: Shape<GroupMessage> = variants<GroupMessage>({
-  have: [1, record<Have>({ type: always('have'), version: whole() })],
-  want: [2, record<Want>({ type: always('want'), from: whole(), since: whole(), isReset: flag })],
+const messageShape: BinarySchema<GroupMessage> = variants<GroupMessage>({
+  have: [1, record<VersionDigest>({ type: constant('have'), version: uint() })],
+  want: [2, record<DeltaRequest>({ type: constant('want'), from: uint(), since: uint(), isReset: flag })],
   news: [
     3,
-    record<News>({
-      type: always('news'),
-      from: whole(),
-      to: whole(),
-      version: whole(),
+    record<GroupDelta>({
+      type: constant('news'),
+      from: uint(),
+      to: uint(),
+      version: uint(),
       isReset: flag,
-      changes: list(change, newsChangesMax),
+      changes: list(change, deltaChangesMax),
     }),
   ],
 })

@@ -1,10 +1,10 @@
 // Cluster-wide named sets of actors, replicated to every node by gossip.
 import { Fault } from '../../../runtime/fault.ts'
 import { checkPath, isPath } from '../../../runtime/path.ts'
-import { FarEntries } from './far-entries.ts'
+import { RemoteEntries } from './far-entries.ts'
 import { GroupIndex } from './group-index.ts'
 import { decodeGroupMessage, encodeGroupMessage } from './group-message.ts'
-import { entriesMax, OwnEntries } from './own-entries.ts'
+import { entriesMax, LocalEntries } from './own-entries.ts'
 import type { Alarm, Clock } from '../../../runtime/clock.ts'
 import type { Random } from '../../../runtime/random.ts'
 import type { GroupListener } from './group-index.ts'
@@ -15,9 +15,9 @@ export const gossipMs = 1_000
 /** Fan-out per round. */
 const gossipPeers = 8
 /** How long a failed-over actor stays in its groups after its node is lost, so that the new node can announce it. */
-export const heirMsMax: number = 2 * gossipMs
+export const failoverGraceMsMax: number = 2 * gossipMs
 
-export interface GroupsParts {
+export interface GroupsDeps {
   /** This node's member number. */
   readonly self: number
   readonly clock: Clock
@@ -30,19 +30,19 @@ export type GroupEntry = Pick<GroupChange, 'group' | 'path'>
 
 /** Eventually consistent among connected nodes, with no ordering across nodes. */
 export class Groups {
-  readonly #parts: GroupsParts
-  readonly #own = new OwnEntries()
+  readonly #deps: GroupsDeps
+  readonly #own = new LocalEntries()
   readonly #index = new GroupIndex()
-  readonly #peers = new Map<number, FarEntries>()
-  #told = 0
-  #isTelling = false
+  readonly #peers = new Map<number, RemoteEntries>()
+  #broadcastVersion = 0
+  #isBroadcastScheduled = false
   #isClosed = false
   #round: Alarm
   /** Messages that were malformed or from non-members. */
   #refused = 0
 
-  constructor(parts: GroupsParts) {
-    this.#parts = parts
+  constructor(deps: GroupsDeps) {
+    this.#deps = deps
     this.#round = this.#nextRound()
   }
 
@@ -101,8 +101,8 @@ export class Groups {
 
   /** Starts gossiping with a new member. */
   addPeer(number: number): void {
-    if (number === this.#parts.self || this.#peers.has(number)) return
-    this.#peers.set(number, new FarEntries())
+    if (number === this.#deps.self || this.#peers.has(number)) return
+    this.#peers.set(number, new RemoteEntries())
     this.#send(number, { type: 'have', version: this.#own.version })
   }
 
@@ -120,9 +120,9 @@ export class Groups {
     // Retain them under a negative number, which no member has.
     this.#putAll(-number, kept, true)
     this.#putAll(number, entries, false)
-    const { clock } = this.#parts
+    const { clock } = this.#deps
     if (kept.length > 0)
-      clock.alarm(clock.now() + heirMsMax, () => {
+      clock.alarm(clock.now() + failoverGraceMsMax, () => {
         if (!this.#isClosed) this.#putAll(-number, kept, false)
       })
     return kept
@@ -133,10 +133,10 @@ export class Groups {
     const peer = this.#peers.get(from)
     const message = decodeGroupMessage(bytes)
     if (peer === undefined || message === undefined) this.#refused++
-    else if (message.type === 'want') this.#send(from, this.#own.news(message))
+    else if (message.type === 'want') this.#send(from, this.#own.delta(message))
     else if (message.type === 'have') this.#ask(from, peer.want(message.version))
     else {
-      const { changes, want } = peer.learn(message)
+      const { changes, want } = peer.merge(message)
       for (const change of changes) this.#index.put(from, change)
       this.#ask(from, want)
     }
@@ -153,25 +153,29 @@ export class Groups {
 
   #put(group: string, path: string, isIn: boolean): void {
     if (!this.#own.put(group, path, isIn)) return
-    this.#index.put(this.#parts.self, { group, path, isIn })
-    if (this.#isTelling) return
-    this.#isTelling = true
-    this.#parts.clock.soon(() => this.#tell())
+    this.#index.put(this.#deps.self, { group, path, isIn })
+    if (this.#isBroadcastScheduled) return
+    this.#isBroadcastScheduled = true
+    this.#deps.clock.soon(() => this.#broadcast())
   }
 
   /** Broadcasts new changes; anti-entropy repairs losses. */
-  #tell(): void {
-    this.#isTelling = false
-    while (this.#told < this.#own.version && !this.#isClosed) {
-      const news = this.#own.news({ from: this.#told, since: this.#told, isReset: false })
-      const bytes = encodeGroupMessage(news)
-      for (const peer of this.#peers.keys()) this.#parts.send(peer, bytes.slice())
-      this.#told = news.to
+  #broadcast(): void {
+    this.#isBroadcastScheduled = false
+    while (this.#broadcastVersion < this.#own.version && !this.#isClosed) {
+      const delta = this.#own.delta({
+        from: this.#broadcastVersion,
+        since: this.#broadcastVersion,
+        isReset: false,
+      })
+      const bytes = encodeGroupMessage(delta)
+      for (const peer of this.#peers.keys()) this.#deps.send(peer, bytes.slice())
+      this.#broadcastVersion = delta.to
     }
   }
 
   #nextRound(): Alarm {
-    const { clock, random } = this.#parts
+    const { clock, random } = this.#deps
     // Jitter keeps the nodes from gossiping in step.
     return clock.alarm(clock.now() + gossipMs * (0.75 + random.next() / 2), () => {
       const peers = [...this.#peers.keys()]
@@ -188,7 +192,7 @@ export class Groups {
   }
 
   #send(to: number, message: GroupMessage): void {
-    if (!this.#isClosed) this.#parts.send(to, encodeGroupMessage(message))
+    if (!this.#isClosed) this.#deps.send(to, encodeGroupMessage(message))
   }
 }
 

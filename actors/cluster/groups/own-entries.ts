@@ -1,16 +1,16 @@
 // This node's group entries, versioned so that peers can request missed changes.
-import { newsBytesMax, newsChangesMax } from './group-message.ts'
-import type { GroupChange, News, Want } from './group-message.ts'
+import { deltaBytesMax, deltaChangesMax } from './group-message.ts'
+import type { GroupChange, GroupDelta, DeltaRequest } from './group-message.ts'
 
 /** Entries of one node; all others keep them too. */
 export const entriesMax = 100_000
 /** Tombstones retained. A peer that missed more needs a full resync. */
-export const leftKeptMax = 10_000
+export const tombstonesMax = 10_000
 /** Upper bounds on the encoding overhead per message and per change. */
 const newsHeadBytes = 32
 const changeHeadBytes = 16
 
-export class OwnEntries {
+export class LocalEntries {
   /** The latest change by group and path, including tombstones. */
   readonly #last = new Map<string, GroupChange>()
   /** The groups of a path. */
@@ -20,14 +20,14 @@ export class OwnEntries {
   #version = 0
   #count = 0
   /** The highest version of a pruned tombstone. */
-  #forgotten = 0
+  #prunedVersion = 0
   readonly #leftKept: number
   readonly #changes: number
 
   /** @param limits lower limits, for testing rare paths */
   constructor(limits?: { readonly leftKept: number; readonly changes: number }) {
-    this.#leftKept = limits?.leftKept ?? leftKeptMax
-    this.#changes = limits?.changes ?? newsChangesMax
+    this.#leftKept = limits?.leftKept ?? tombstonesMax
+    this.#changes = limits?.changes ?? deltaChangesMax
   }
 
   get version(): number {
@@ -58,17 +58,17 @@ export class OwnEntries {
     if (isIn) this.#groups.set(path, groups.add(group))
     else if (groups.delete(group) && groups.size === 0) this.#groups.delete(path)
     // Compact at twice the needed size to amortize the cost.
-    if (this.#log.length > 2 * (this.#count + this.#leftKept)) this.#tidy()
+    if (this.#log.length > 2 * (this.#count + this.#leftKept)) this.#compact()
     return true
   }
 
   /** The changes after `from` that fit in one message. */
-  news({ from, since, isReset }: Omit<Want, 'type'>): News {
-    const isLost = from > 0 && since < this.#forgotten
+  delta({ from, since, isReset }: Omit<DeltaRequest, 'type'>): GroupDelta {
+    const isLost = from > 0 && since < this.#prunedVersion
     const begin = isLost || from > this.#version ? 0 : from
     const changes: GroupChange[] = []
     let to = this.#version
-    let left = newsBytesMax - newsHeadBytes
+    let left = deltaBytesMax - newsHeadBytes
     for (let index = this.#after(begin); index < this.#log.length; index++) {
       const change = this.#log[index]
       if (change === undefined || !this.#isLast(change)) continue
@@ -83,7 +83,7 @@ export class OwnEntries {
     return { type: 'news', from: begin, to, version: this.#version, isReset: isAnew, changes }
   }
 
-  #tidy(): void {
+  #compact(): void {
     const last = this.#log.filter((change) => this.#isLast(change))
     const surplus = last.length - this.#count - this.#leftKept
     let dropped = 0
@@ -91,7 +91,7 @@ export class OwnEntries {
       if (change.isIn || dropped >= surplus) return true
       dropped++
       this.#last.delete(keyOf(change.group, change.path))
-      this.#forgotten = change.version
+      this.#prunedVersion = change.version
       return false
     })
   }

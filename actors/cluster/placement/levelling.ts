@@ -19,7 +19,7 @@ const busyWeight = 2
 /** Tolerated imbalance, as a fraction of the average node. */
 const tolerance = 0.2
 
-interface Side {
+interface NodeLoad {
   readonly number: number
   readonly name: string
   readonly hosts: readonly string[]
@@ -30,15 +30,15 @@ interface Side {
 }
 
 /** Plans moves from the most to the least loaded node. Each root moves at most once; colocated roots stay. */
-export function levelling(cluster: ClusterFacts, movesMax: number): NodeMove[] {
-  const sides = [...cluster.members()].filter(isOpen).map((member): Side => {
+export function planSpread(cluster: ClusterFacts, movesMax: number): NodeMove[] {
+  const sides = [...cluster.members()].filter(isOpen).map((member): NodeLoad => {
     const { number, name, hosts, load } = member
     const homes = [...cluster.homesOf(number)].values()
     return { number, name, hosts, load, roots: cluster.homeCountOf(number), homes }
   })
   const all = sides.reduce((sum, { roots }) => sum + roots, 0)
   const share = sides.length / Math.max(1, all)
-  const scoreOf = ({ roots, load }: Side): number => roots * share + load * busyWeight
+  const scoreOf = ({ roots, load }: NodeLoad): number => roots * share + load * busyWeight
   const moves: NodeMove[] = []
   while (moves.length < movesMax) {
     const [to, ...others] = sides.toSorted((a, b) => scoreOf(a) - scoreOf(b) || a.number - b.number)
@@ -50,7 +50,7 @@ export function levelling(cluster: ClusterFacts, movesMax: number): NodeMove[] {
     if (gap <= tolerance || gap < 2 * (share + part * busyWeight) - Number.EPSILON) break
     const home = nextFor(cluster, from, to)
     if (home === undefined) break
-    const why = `"${from.name}" has ${stockOf(from)}, "${to.name}" ${stockOf(to)}`
+    const why = `"${from.name}" has ${describeLoad(from)}, "${to.name}" ${describeLoad(to)}`
     moves.push({ path: home.top, from: from.name, to: to.name, why })
     from.roots--
     from.load -= part
@@ -60,7 +60,7 @@ export function levelling(cluster: ClusterFacts, movesMax: number): NodeMove[] {
   return moves
 }
 
-function nextFor(cluster: ClusterFacts, from: Side, to: Side): Home | undefined {
+function nextFor(cluster: ClusterFacts, from: NodeLoad, to: NodeLoad): Home | undefined {
   for (;;) {
     const { value } = from.homes.next()
     if (value === undefined) return undefined
@@ -69,6 +69,6 @@ function nextFor(cluster: ClusterFacts, from: Side, to: Side): Home | undefined 
   }
 }
 
-function stockOf({ roots, load }: Side): string {
+function describeLoad({ roots, load }: NodeLoad): string {
   return `${roots} root${roots === 1 ? '' : 's'} and is ${Math.round(load * 100)} % busy`
 }

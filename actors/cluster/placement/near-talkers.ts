@@ -10,7 +10,7 @@ import type { NodeMove } from './levelling.ts'
 export type Rates = readonly (readonly [top: string, rate: number])[]
 
 /** One node's traffic sample. */
-export interface Talk {
+export interface TrafficSample {
   /** Messages sent to remote roots. */
   readonly sent: Rates
   /** Messages handled by local roots, from any sender. */
@@ -35,16 +35,16 @@ interface Candidate {
 /**
  * Plans moves, best first. Each root moves at most once. Moves between two nodes go one way only, or two
  * communicating roots would swap places.
- * @param talks by the numbers of the members
+ * @param samples by the numbers of the members
  */
-export function nearTalkers(
+export function planAffinity(
   cluster: ClusterFacts,
-  talks: ReadonlyMap<number, Talk>,
+  samples: ReadonlyMap<number, TrafficSample>,
   movesMax: number,
 ): NodeMove[] {
-  const handled = new Map([...talks].map(([member, talk]) => [member, new Map(talk.handled)]))
-  const candidates = [...sendersOf(cluster, talks)]
-    .flatMap(([top, senders]) => candidateOf(cluster, handled, { top, senders }) ?? [])
+  const handled = new Map([...samples].map(([member, sample]) => [member, new Map(sample.handled)]))
+  const candidates = [...sendersOf(cluster, samples)]
+    .flatMap(([rootPath, senders]) => candidateOf(cluster, handled, { top: rootPath, senders }) ?? [])
     .filter((one) => one.gain >= gainRateMin)
     .toSorted((a, b) => b.gain - a.gain || (a.home.top < b.home.top ? -1 : 1))
   const moves: NodeMove[] = []
@@ -60,14 +60,14 @@ export function nearTalkers(
 /** Remote message rates by root and sending member. */
 function sendersOf(
   cluster: ClusterFacts,
-  talks: ReadonlyMap<number, Talk>,
+  samples: ReadonlyMap<number, TrafficSample>,
 ): Map<string, Map<number, number>> {
   const senders = new Map<string, Map<number, number>>()
-  for (const [member, { sent }] of talks)
-    for (const [top, rate] of sent) {
-      const owner = cluster.home(top)?.member ?? 0
+  for (const [member, { sent }] of samples)
+    for (const [rootPath, rate] of sent) {
+      const owner = cluster.home(rootPath)?.member ?? 0
       if (owner === 0 || owner === member) continue
-      senders.set(top, (senders.get(top) ?? new Map<number, number>()).set(member, rate))
+      senders.set(rootPath, (senders.get(rootPath) ?? new Map<number, number>()).set(member, rate))
     }
   return senders
 }
@@ -75,21 +75,23 @@ function sendersOf(
 function candidateOf(
   cluster: ClusterFacts,
   handled: ReadonlyMap<number, ReadonlyMap<string, number>>,
-  { top, senders }: { readonly top: string; readonly senders: ReadonlyMap<number, number> },
+  { top: rootPath, senders }: { readonly top: string; readonly senders: ReadonlyMap<number, number> },
 ): Candidate | undefined {
-  const home = cluster.home(top)
-  const [loudest] = [...senders].toSorted(([a, some], [b, others]) => others - some || a - b)
+  const home = cluster.home(rootPath)
+  const [topSender] = [...senders].toSorted(([a, some], [b, others]) => others - some || a - b)
   const from = cluster.member(home?.member ?? 0)
-  const to = cluster.member(loudest?.[0] ?? 0)
-  if (home === undefined || loudest === undefined || from === undefined || to === undefined) return undefined
+  const to = cluster.member(topSender?.[0] ?? 0)
+  if (home === undefined || topSender === undefined || from === undefined || to === undefined)
+    return undefined
   if (!isOpen(to) || to.load - from.load > busierMax) return undefined
-  const isFree = (home.onLoss === 'rehome' || home.onLoss === 'follow') && cluster.kinOf(top).length === 0
+  const isFree =
+    (home.onLoss === 'rehome' || home.onLoss === 'follow') && cluster.kinOf(rootPath).length === 0
   if (!isFree || hosting(to.hosts, home.definition) !== 'same') return undefined
-  const allRate = handled.get(from.number)?.get(top)
+  const allRate = handled.get(from.number)?.get(rootPath)
   // The gain is unknown without a sample from the root's node.
   if (allRate === undefined) return undefined
-  const farRate = [...senders.values()].reduce((sum, rate) => sum + rate, 0)
-  const nearRate = Math.max(0, allRate - farRate)
-  const [, rate] = loudest
+  const remoteRate = [...senders.values()].reduce((sum, rate) => sum + rate, 0)
+  const nearRate = Math.max(0, allRate - remoteRate)
+  const [, rate] = topSender
   return { home, from, to, rate, nearRate, gain: rate - nearRate }
 }

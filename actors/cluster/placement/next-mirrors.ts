@@ -11,7 +11,7 @@ export type MirrorMember = Pick<
   'number' | 'name' | 'kind' | 'status' | 'labels' | 'hosts' | 'mirrors'
 >
 
-export interface MirrorWish {
+export interface MirrorRequest {
   /** The primary. */
   readonly of: MirrorMember
   /** Desired number of mirrors. */
@@ -28,25 +28,27 @@ export interface MirrorWish {
  */
 export function nextMirrors(
   members: readonly MirrorMember[],
-  { of, count, late }: MirrorWish,
+  { of, count, late }: MirrorRequest,
 ): readonly number[] {
   const others = members.filter((one) => one.number !== of.number && isOpen(one))
   if (count === 0 || (of.mirrors.length === 0 && others.length + 1 < mirroredFrom)) return []
   // A node without a journal would never acknowledge.
   const fit = others.filter(keepsJournal)
-  const ranked = fit.toSorted((a, b) => costOf(a) - costOf(b) || chanceOf(b) - chanceOf(a))
+  const ranked = fit.toSorted((a, b) => costOf(a) - costOf(b) || rendezvousHash(b) - rendezvousHash(a))
   const kept = of.mirrors.filter((number) => fit.some((one) => one.number === number) && !late.has(number))
   const added = ranked.map(({ number }) => number).filter((number) => !kept.includes(number))
   return [...kept, ...added].slice(0, count)
 
   function costOf({ number, hosts }: MirrorMember): number {
     if (late.has(number)) return Infinity
-    const isPoor = of.hosts.some((definition) => !hosts.includes(definition))
-    const burden = members.filter((one) => one.number !== of.number && one.mirrors.includes(number)).length
-    return burden + (isPoor ? members.length : 0)
+    const lacksDefinitions = of.hosts.some((definition) => !hosts.includes(definition))
+    const mirroredCount = members.filter(
+      (one) => one.number !== of.number && one.mirrors.includes(number),
+    ).length
+    return mirroredCount + (lacksDefinitions ? members.length : 0)
   }
 
-  function chanceOf({ name }: MirrorMember): number {
+  function rendezvousHash({ name }: MirrorMember): number {
     return textHash(`${of.name} ${name}`)
   }
 }

@@ -24,7 +24,7 @@ export function nextVoterChange(
   const gone = voting.find((number) => !byNumber.has(number))
   // Former members count towards the quorum but never respond, so remove them first.
   if (gone !== undefined && voting.length > 1) return { remove: gone }
-  const fit = members.filter((member) => isFit(member, voting)).map(({ number }) => number)
+  const fit = members.filter((member) => isEligible(member, voting)).map(({ number }) => number)
   if (fit.length === 0) return undefined
   const wanted = Math.min(votersMax, fit.length % 2 === 0 ? fit.length - 1 : fit.length)
   const kept = voting.filter((number) => fit.includes(number))
@@ -42,7 +42,7 @@ export function nextVoterChange(
 }
 
 /** The founder is the only member that votes while joining. */
-function isFit(member: VoterMember, voting: readonly number[]): boolean {
+function isEligible(member: VoterMember, voting: readonly number[]): boolean {
   if (!isTrusted(member) || member.status === 'draining') return false
   return member.status === 'up' || voting.includes(member.number)
 }

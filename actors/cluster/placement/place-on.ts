@@ -14,7 +14,7 @@ const namedMax = 8
  * `anywhere` the least loaded node · `node` a node by name · `near` the node of another actor · `kind` or `label`
  * the least loaded matching node.
  */
-export type ClusterWish =
+export type ClusterPlacement =
   | 'anywhere'
   | { readonly node: string }
   | { readonly near: string }
@@ -30,7 +30,7 @@ export interface PlaceMember extends Pick<
   readonly roots: number
 }
 
-export interface Kin {
+export interface ColocatedRoot {
   readonly top: string
   readonly member: number
 }
@@ -42,7 +42,7 @@ export interface PlaceOnFacts {
   readonly definition: string
   readonly members: readonly PlaceMember[]
   /** Roots whose paths are ancestors or descendants of the new one; member 0 means unassigned. */
-  readonly kin: readonly Kin[]
+  readonly kin: readonly ColocatedRoot[]
   /** The member hosting the `near` actor: 0 if unassigned, undefined if the actor does not exist. */
   readonly near?: number | undefined
 }
@@ -58,27 +58,34 @@ export interface PlacedOn {
  * @returns a fault instead of a place: `place-split` `node-unknown` `node-draining` `definition-unhosted`
  * `actor-unknown`
  */
-export function placeOn(wish: ClusterWish, facts: PlaceOnFacts): PlacedOn | Fault {
-  const kin = facts.kin[0]
+export function placeOn(request: ClusterPlacement, facts: PlaceOnFacts): PlacedOn | Fault {
+  const colocated = facts.kin[0]
   // Colocation determines the node, so no candidate search is needed.
-  if (wish === 'anywhere' && kin !== undefined) return besideKin(kin, facts)
-  const wished = wishedMembers(wish, facts)
-  if (Fault.is(wished)) return wished
-  return kin === undefined ? roomiest(wished, facts) : besideKin(kin, facts, wished)
+  if (request === 'anywhere' && colocated !== undefined) return placeColocated(colocated, facts)
+  const candidates = candidatesFor(request, facts)
+  if (Fault.is(candidates)) return candidates
+  return colocated === undefined
+    ? leastLoaded(candidates, facts)
+    : placeColocated(colocated, facts, candidates)
 }
 
-/** @param wished omitted if any node is acceptable */
-function besideKin(kin: Kin, facts: PlaceOnFacts, wished?: Wished): PlacedOn | Fault {
-  const apart = facts.kin.find(({ member }) => member !== kin.member)
+/** @param candidates omitted if any node is acceptable */
+function placeColocated(
+  colocated: ColocatedRoot,
+  facts: PlaceOnFacts,
+  candidates?: Candidates,
+): PlacedOn | Fault {
+  const apart = facts.kin.find(({ member }) => member !== colocated.member)
   if (apart !== undefined)
-    return parted(facts, `"${kin.top}" and "${apart.top}", which are on different nodes`)
-  const beside = facts.members.find(({ number }) => number === kin.member)
-  if (beside === undefined) return parted(facts, `"${kin.top}", which is unassigned`)
+    return splitFault(facts, `"${colocated.top}" and "${apart.top}", which are on different nodes`)
+  const beside = facts.members.find(({ number }) => number === colocated.member)
+  if (beside === undefined) return splitFault(facts, `"${colocated.top}", which is unassigned`)
   const closed = openFault(beside, facts)
-  if (closed !== undefined) return parted(facts, `"${kin.top}" on "${beside.name}": ${closed.message}`)
-  if (wished?.members.includes(beside) === false)
-    return parted(facts, `"${kin.top}" on "${beside.name}", but ${wished.why}`)
-  return { member: beside.number, why: `it shares a path with "${kin.top}" on "${beside.name}"` }
+  if (closed !== undefined)
+    return splitFault(facts, `"${colocated.top}" on "${beside.name}": ${closed.message}`)
+  if (candidates?.members.includes(beside) === false)
+    return splitFault(facts, `"${colocated.top}" on "${beside.name}", but ${candidates.why}`)
+  return { member: beside.number, why: `it shares a path with "${colocated.top}" on "${beside.name}"` }
 }
 
 /** Collects placement inputs from the cluster state; see `PlaceOnFacts.near`. */
@@ -100,30 +107,30 @@ export function placeOnFacts(
 }
 
 /** Members that match the request and can accept the root. */
-interface Wished {
+interface Candidates {
   readonly members: readonly PlaceMember[]
   readonly why: string
 }
 
-function wishedMembers(wish: ClusterWish, facts: PlaceOnFacts): Wished | Fault {
-  if (wish === 'anywhere')
+function candidatesFor(request: ClusterPlacement, facts: PlaceOnFacts): Candidates | Fault {
+  if (request === 'anywhere')
     return open(facts.members.filter(isTrusted), 'any node of the cluster was asked for', facts)
-  if ('kind' in wish) {
-    const members = facts.members.filter(({ kind }) => kind === wish.kind)
-    return open(members, `a node of kind "${wish.kind}" was asked for`, facts)
+  if ('kind' in request) {
+    const members = facts.members.filter(({ kind }) => kind === request.kind)
+    return open(members, `a node of kind "${request.kind}" was asked for`, facts)
   }
-  if ('label' in wish) {
-    const members = facts.members.filter(({ labels }) => labels.includes(wish.label))
-    return open(members, `a node with the label "${wish.label}" was asked for`, facts)
+  if ('label' in request) {
+    const members = facts.members.filter(({ labels }) => labels.includes(request.label))
+    return open(members, `a node with the label "${request.label}" was asked for`, facts)
   }
-  if ('node' in wish) {
-    const members = facts.members.filter(({ name }) => name === wish.node)
-    return open(members, `"${wish.node}" was asked for`, facts)
+  if ('node' in request) {
+    const members = facts.members.filter(({ name }) => name === request.node)
+    return open(members, `"${request.node}" was asked for`, facts)
   }
-  return near(wish.near, facts)
+  return near(request.near, facts)
 }
 
-function near(path: string, facts: PlaceOnFacts): Wished | Fault {
+function near(path: string, facts: PlaceOnFacts): Candidates | Fault {
   const member = facts.members.find(({ number }) => number === facts.near)
   if (member !== undefined)
     return open([member], `"${path}" lives on "${member.name}", and near it was asked for`, facts)
@@ -134,7 +141,7 @@ function near(path: string, facts: PlaceOnFacts): Wished | Fault {
 }
 
 /** The eligible members, or a fault if there are none. */
-function open(members: readonly PlaceMember[], why: string, facts: PlaceOnFacts): Wished | Fault {
+function open(members: readonly PlaceMember[], why: string, facts: PlaceOnFacts): Candidates | Fault {
   const able = members.filter((member) => openFault(member, facts) === undefined)
   if (able.length > 0) return { members: able, why }
   // A member that is up gives the more useful fault.
@@ -161,10 +168,10 @@ function openFault(member: PlaceMember, { path, definition }: PlaceOnFacts): Fau
   )
 }
 
-function roomiest({ members, why }: Wished, { definition }: PlaceOnFacts): PlacedOn {
+function leastLoaded({ members, why }: Candidates, { definition }: PlaceOnFacts): PlacedOn {
   const spread = new Spread(members)
   // There is at least one, and each of them hosts it.
-  const number = spread.give([definition]) as number
+  const number = spread.assign([definition]) as number
   const found = members.find((member) => member.number === number) as PlaceMember
   if (members.length === 1) return { member: number, why }
   const { name, roots, load } = found
@@ -172,10 +179,12 @@ function roomiest({ members, why }: Wished, { definition }: PlaceOnFacts): Place
   return { member: number, why: `"${name}" is the least loaded of ${members.length}: ${room}; ${why}` }
 }
 
-function parted({ path, kin }: PlaceOnFacts, how: string): Fault {
+function splitFault({ path, kin: colocated }: PlaceOnFacts, how: string): Fault {
   return new Fault('place-split', `Cannot place "${path}": it shares a path, and so a node, with ${how}`, {
     hint: 'Place it on the same node as those roots, or use a path that is not nested with theirs.',
-    details: { kin: kin.slice(0, namedMax).map(({ top, member }) => ({ path: top, member })) },
+    details: {
+      kin: colocated.slice(0, namedMax).map(({ top: rootPath, member }) => ({ path: rootPath, member })),
+    },
   })
 }
 

@@ -6,7 +6,7 @@
  * @param members distinct eligible members
  * @returns owner by shard; 0 only if no member is eligible
  */
-export function shareShards(owners: readonly number[], members: readonly number[]): number[] {
+export function allocateShards(owners: readonly number[], members: readonly number[]): number[] {
   if (members.length === 0) return owners.map(() => 0)
   const quotas = quotasOf(owners, members)
   const kept = owners.map((owner) => {

@@ -29,7 +29,7 @@ export class Spread {
 
   constructor(members: readonly SpreadMember[]) {
     this.#members = members
-      .map(({ number, hosts, load, roots }) => ({ number, hosts, busy: busyWeight * partOf(load), roots }))
+      .map(({ number, hosts, load, roots }) => ({ number, hosts, busy: busyWeight * clampLoad(load), roots }))
       .toSorted((a, b) => a.number - b.number)
     for (const { roots } of members) this.#roots += roots
   }
@@ -38,7 +38,7 @@ export class Spread {
    * Assigns colocated roots to a member that hosts all their definitions, preferring exact versions to newer ones.
    * @returns undefined if no member hosts them all
    */
-  give(definitions: readonly string[]): number | undefined {
+  assign(definitions: readonly string[]): number | undefined {
     const share = this.#members.length / (this.#roots + this.#members.length)
     let best: Candidate | undefined
     let lowest = Infinity
@@ -73,6 +73,6 @@ export class Spread {
 }
 
 /** Treats unknown load as full. */
-function partOf(load: number): number {
+function clampLoad(load: number): number {
   return Number.isNaN(load) ? 1 : Math.min(1, Math.max(0, load))
 }

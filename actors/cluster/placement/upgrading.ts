@@ -4,10 +4,10 @@ import { isOpen } from '../state/member.ts'
 import { Spread } from './spread.ts'
 import type { ClusterFacts } from '../state/cluster-facts.ts'
 import type { Member } from '../state/member.ts'
-import type { Nameless } from './emptying.ts'
+import type { AnonymousRoot } from './emptying.ts'
 import type { NodeMove } from './levelling.ts'
 
-export interface UpgradeWish {
+export interface UpgradeRequest {
   /** The name of one definition; undefined stands for all. */
   readonly definition: string | undefined
   /** Targets nodes with this label regardless of version; if undefined, `towards` applies. */
@@ -16,11 +16,11 @@ export interface UpgradeWish {
   /** Fraction of each definition's roots that should run the target version, from 0 to 1. */
   readonly share: number
   /** Anonymous roots by member number; default none. */
-  readonly nameless?: ReadonlyMap<number, readonly Nameless[]>
+  readonly nameless?: ReadonlyMap<number, readonly AnonymousRoot[]>
 }
 
 interface Running {
-  readonly home: Nameless
+  readonly home: AnonymousRoot
   readonly member: Member
 }
 
@@ -32,25 +32,25 @@ interface Kind {
 }
 
 /** Plans moves until `share` is reached. Roots are always picked in the same order. */
-export function upgrading(cluster: ClusterFacts, wish: UpgradeWish): NodeMove[] {
+export function planUpgrade(cluster: ClusterFacts, request: UpgradeRequest): NodeMove[] {
   const members = [...cluster.members()].filter(isOpen)
   const byName = new Map<string, Running[]>()
   for (const member of members) {
-    for (const home of [...cluster.homesOf(member.number), ...(wish.nameless?.get(member.number) ?? [])]) {
+    for (const home of [...cluster.homesOf(member.number), ...(request.nameless?.get(member.number) ?? [])]) {
       const name = definitionName(home.definition)
-      if (wish.definition !== undefined && name !== wish.definition) continue
+      if (request.definition !== undefined && name !== request.definition) continue
       const running = byName.get(name)
       if (running === undefined) byName.set(name, [{ home, member }])
       else running.push({ home, member })
     }
   }
-  return [...byName].flatMap(([name, running]) => planFor(cluster, { name, running, members }, wish))
+  return [...byName].flatMap(([name, running]) => planFor(cluster, { name, running, members }, request))
 }
 
 function planFor(
   cluster: ClusterFacts,
   { name, running, members }: Kind,
-  { label, towards, share }: UpgradeWish,
+  { label, towards, share }: UpgradeRequest,
 ): NodeMove[] {
   const versions = members.map((member) => versionIn(member.hosts, name)).filter((version) => version > 0)
   const wantedVersion = towards === 'newest' ? Math.max(...versions) : Math.min(...versions)
@@ -67,7 +67,7 @@ function planFor(
     .slice(0, Math.max(0, wanted))
     .flatMap(({ home, member }) => {
       // In a rollback no target hosts the root's current version.
-      const number = spread.give([`${name}@${Math.min(lowest, versionIn(member.hosts, name))}`])
+      const number = spread.assign([`${name}@${Math.min(lowest, versionIn(member.hosts, name))}`])
       const to = able.find((one) => one.number === number)
       if (to === undefined) return []
       const what = (one: Member): string => `${name}@${versionIn(one.hosts, name)} runs on "${one.name}"`

@@ -2,32 +2,32 @@
 import { refusalCodes } from './answer.ts'
 import { batchMax } from './command.ts'
 import * as field from './field.ts'
-import { always, list, maybe, record, text, variants, whole, word } from './shape.ts'
+import { constant, list, optional, record, text, variants, uint, enumOf } from './shape.ts'
 import type * as answers from './answer.ts'
-import type { Shape } from './shape.ts'
+import type { BinarySchema } from './shape.ts'
 
 /** Size limit of a rejection's reason. */
 const whyBytesMax = 256
 
 const refusal = record<answers.Refusal>({
-  type: always('refused'),
-  code: word(...refusalCodes),
+  type: constant('refused'),
+  code: enumOf(...refusalCodes),
   why: text(whyBytesMax),
-  home: maybe(field.homeSite),
+  home: optional(field.homeSite),
 })
 
-const claimResult: Shape<answers.ClaimResult> = variants<answers.ClaimResult>({
-  claimed: [1, record<answers.Claimed>({ type: always('claimed'), epoch: whole() })],
-  taken: [2, record<answers.Taken>({ type: always('taken'), home: field.homeSite })],
+const claimResult: BinarySchema<answers.ClaimResult> = variants<answers.ClaimResult>({
+  claimed: [1, record<answers.Claimed>({ type: constant('claimed'), epoch: uint() })],
+  taken: [2, record<answers.Taken>({ type: constant('taken'), home: field.homeSite })],
   refused: [3, refusal],
 })
 
-export const answerShape: Shape<answers.Answer> = variants<answers.Answer>({
+export const resultSchema: BinarySchema<answers.CommandResult> = variants<answers.CommandResult>({
   refused: [1, refusal],
-  done: [2, record<answers.Done>({ type: always('done'), view: whole() })],
-  joined: [3, record<answers.Joined>({ type: always('joined'), number: whole(), view: whole() })],
-  claims: [4, record<answers.Claims>({ type: always('claims'), results: list(claimResult, batchMax) })],
-  counted: [5, record<answers.Counted>({ type: always('counted'), count: whole() })],
-  rehomed: [6, record<answers.Rehomed>({ type: always('rehomed'), epochs: list(whole(), batchMax) })],
-  leased: [7, record<answers.Leased>({ type: always('leased'), epoch: whole() })],
+  done: [2, record<answers.Done>({ type: constant('done'), view: uint() })],
+  joined: [3, record<answers.Joined>({ type: constant('joined'), number: uint(), view: uint() })],
+  claims: [4, record<answers.Claims>({ type: constant('claims'), results: list(claimResult, batchMax) })],
+  counted: [5, record<answers.Counted>({ type: constant('counted'), count: uint() })],
+  rehomed: [6, record<answers.Rehomed>({ type: constant('rehomed'), epochs: list(uint(), batchMax) })],
+  leased: [7, record<answers.Leased>({ type: constant('leased'), epoch: uint() })],
 })

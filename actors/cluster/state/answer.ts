@@ -83,4 +83,4 @@ export interface Done {
   readonly view: number
 }
 
-export type Answer = Joined | Claims | Counted | Rehomed | Leased | Done | Refusal
+export type CommandResult = Joined | Claims | Counted | Rehomed | Leased | Done | Refusal

@@ -38,7 +38,7 @@ export interface ClusterFacts {
   memberByUid(uid: string): Member | undefined
   /** By number, the lowest first. */
   members(): Iterable<Member>
-  home(top: string): Home | undefined
+  home(rootPath: string): Home | undefined
   /** The root that is the longest prefix of the path. */
   under(path: string): Home | undefined
   /** Roots that are ancestors or descendants of the path; they are colocated. */

@@ -1,10 +1,10 @@
 // The replicated cluster state: a deterministic state machine over commands.
 import { endLease, setSetting, shed, takeLease } from './agreement-verbs.ts'
 import { claimHomes, rehomeHomes, releaseHomes, settleHomes } from './home-verbs.ts'
-import { Ledger } from './ledger.ts'
-import { findHomes } from './member-end.ts'
-import { drain, join, leave, mirror, pardon, remove, revoke, up, update } from './member-verbs.ts'
-import type { Answer } from './answer.ts'
+import { StateTables } from './ledger.ts'
+import { assignWaitingRoots } from './member-end.ts'
+import { drain, join, leave, mirror, unrevoke, remove, revoke, up, update } from './member-verbs.ts'
+import type { CommandResult } from './answer.ts'
 import type { ClusterChange } from './change.ts'
 import type { ClusterFacts, Lease, Shard } from './cluster-facts.ts'
 import type { Command } from './command.ts'
@@ -13,169 +13,169 @@ import type { Home } from './home.ts'
 import type { Member } from './member.ts'
 
 export interface Applied {
-  readonly answer: Answer
+  readonly answer: CommandResult
   /** In the order in which they happened. */
   readonly changes: readonly ClusterChange[]
 }
 
 export class ClusterState implements ClusterFacts {
-  readonly #ledger: Ledger
+  readonly #tables: StateTables
 
-  constructor(ledger: Ledger = new Ledger()) {
-    this.#ledger = ledger
+  constructor(tables: StateTables = new StateTables()) {
+    this.#tables = tables
   }
 
   /** For snapshots; do not modify. */
-  get ledger(): Ledger {
-    return this.#ledger
+  get ledger(): StateTables {
+    return this.#tables
   }
 
   /** Applies a command that decoding has validated. */
   apply(command: Command): Applied {
-    const answer = perform(this.#ledger, command)
-    return { answer, changes: this.#ledger.takeChanges() }
+    const answer = perform(this.#tables, command)
+    return { answer, changes: this.#tables.takeChanges() }
   }
 
   get view(): number {
-    return this.#ledger.roster.view
+    return this.#tables.members.view
   }
 
   get language(): number {
-    return this.#ledger.language
+    return this.#tables.language
   }
 
   get lastEpoch(): number {
-    return this.#ledger.homes.lastEpoch
+    return this.#tables.homes.lastEpoch
   }
 
   get lastMember(): number {
-    return this.#ledger.roster.lastNumber
+    return this.#tables.members.lastNumber
   }
 
   get memberCount(): number {
-    return this.#ledger.roster.count
+    return this.#tables.members.count
   }
 
   get homeCount(): number {
-    return this.#ledger.homes.count
+    return this.#tables.homes.count
   }
 
   member(number: number): Member | undefined {
-    return this.#ledger.roster.get(number)
+    return this.#tables.members.get(number)
   }
 
   memberByPeer(peer: string): Member | undefined {
-    return this.#ledger.roster.byPeer(peer)
+    return this.#tables.members.byPeer(peer)
   }
 
   memberByName(name: string): Member | undefined {
-    return this.#ledger.roster.byName(name)
+    return this.#tables.members.byName(name)
   }
 
   memberByUid(uid: string): Member | undefined {
-    return this.#ledger.roster.byUid(uid)
+    return this.#tables.members.byUid(uid)
   }
 
   members(): IterableIterator<Member> {
-    return this.#ledger.roster.all()
+    return this.#tables.members.all()
   }
 
-  home(top: string): Home | undefined {
-    return this.#ledger.homes.get(top)
+  home(rootPath: string): Home | undefined {
+    return this.#tables.homes.get(rootPath)
   }
 
   under(path: string): Home | undefined {
-    return this.#ledger.homes.under(path)
+    return this.#tables.homes.under(path)
   }
 
   kinOf(path: string): Home[] {
-    return this.#ledger.homes.kinOf(path)
+    return this.#tables.homes.colocatedWith(path)
   }
 
   homes(): IterableIterator<Home> {
-    return this.#ledger.homes.all()
+    return this.#tables.homes.all()
   }
 
   homesOf(member: number): IterableIterator<Home> {
-    return this.#ledger.homes.of(member)
+    return this.#tables.homes.of(member)
   }
 
   homeCountOf(member: number): number {
-    return this.#ledger.homes.countOf(member)
+    return this.#tables.homes.countOf(member)
   }
 
   setting(key: string): string | undefined {
-    return this.#ledger.settings.get(key)
+    return this.#tables.settings.get(key)
   }
 
   settings(): IterableIterator<readonly [key: string, value: string]> {
-    return this.#ledger.settings.entries()
+    return this.#tables.settings.entries()
   }
 
   lease(name: string): Lease | undefined {
-    return this.#ledger.leases.get(name)
+    return this.#tables.leases.get(name)
   }
 
   leases(): IterableIterator<Lease> {
-    return this.#ledger.leases.values()
+    return this.#tables.leases.values()
   }
 
   shards(): readonly Shard[] {
-    return this.#ledger.shards.all()
+    return this.#tables.shards.all()
   }
 
   isRevoked(peer: string): boolean {
-    return this.#ledger.revoked.has(peer)
+    return this.#tables.revoked.has(peer)
   }
 
   revoked(): IterableIterator<string> {
-    return this.#ledger.revoked.values()
+    return this.#tables.revoked.values()
   }
 
   ended(): readonly Ended[] {
-    return this.#ledger.ended
+    return this.#tables.ended
   }
 }
 
-function perform(ledger: Ledger, command: Command): Answer {
+function perform(tables: StateTables, command: Command): CommandResult {
   switch (command.type) {
     case 'join':
-      return join(ledger, command)
+      return join(tables, command)
     case 'update':
-      return update(ledger, command)
+      return update(tables, command)
     case 'up':
-      return up(ledger, command)
+      return up(tables, command)
     case 'drain':
-      return drain(ledger, command)
+      return drain(tables, command)
     case 'mirror':
-      return mirror(ledger, command)
+      return mirror(tables, command)
     case 'leave':
-      return leave(ledger, command)
+      return leave(tables, command)
     case 'remove':
-      return remove(ledger, command)
+      return remove(tables, command)
     case 'revoke':
-      return revoke(ledger, command)
+      return revoke(tables, command)
     case 'pardon':
-      return pardon(ledger, command)
+      return unrevoke(tables, command)
     case 'claim':
-      return claimHomes(ledger, command)
+      return claimHomes(tables, command)
     case 'release': {
-      const answer = releaseHomes(ledger, command)
+      const answer = releaseHomes(tables, command)
       // Roots that waited only because of the released colocated roots can be assigned now.
-      if (command.member === 0) findHomes(ledger)
+      if (command.member === 0) assignWaitingRoots(tables)
       return answer
     }
     case 'rehome':
-      return rehomeHomes(ledger, command)
+      return rehomeHomes(tables, command)
     case 'settle':
-      return settleHomes(ledger, command)
+      return settleHomes(tables, command)
     case 'shed':
-      return shed(ledger, command)
+      return shed(tables, command)
     case 'lease':
-      return takeLease(ledger, command)
+      return takeLease(tables, command)
     case 'unlease':
-      return endLease(ledger, command)
+      return endLease(tables, command)
     case 'set':
-      return setSetting(ledger, command)
+      return setSetting(tables, command)
   }
 }

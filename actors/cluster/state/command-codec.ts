@@ -2,13 +2,13 @@
 import { describeThrown } from '../../../runtime/thrown.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { commandBytesMax } from '../council/entry.ts'
-import { answerShape } from './answer-shape.ts'
+import { resultSchema } from './answer-shape.ts'
 import { batchMax } from './command.ts'
 import { ByteReader } from '../council/byte-reader.ts'
-import { languageOf } from './language.ts'
-import { commandShape } from './command-shape.ts'
+import { requiredVersionOf } from './language.ts'
+import { commandSchema } from './command-shape.ts'
 import { fromBytes, toBytes } from './shape.ts'
-import type { Answer, Refusal } from './answer.ts'
+import type { CommandResult, Refusal } from './answer.ts'
 import type { Claim, Command } from './command.ts'
 
 /** Format of results. Only the proposer reads a result, and it supports the command. */
@@ -26,7 +26,7 @@ export const refusedCommand: Refusal = {
 /** @throws {Fault} `command-invalid` a field is too long or invalid */
 export function encodeCommand(command: Command): Uint8Array {
   try {
-    return toBytes(commandShape, languageOf(command), command)
+    return toBytes(commandSchema, requiredVersionOf(command), command)
   } catch (error) {
     const { message } = describeThrown(error)
     throw new Fault('command-invalid', `Cannot propose a "${command.type}" to the cluster: ${message}`, {
@@ -39,28 +39,28 @@ export function encodeCommand(command: Command): Uint8Array {
 /** Never throws. @returns undefined if malformed or from a newer cluster version */
 export function decodeCommand(bytes: Uint8Array): Command | undefined {
   try {
-    const language = languageIn(bytes)
-    const command = fromBytes(commandShape, language, bytes)
-    return languageOf(command) === language ? command : undefined
+    const language = encodedVersionOf(bytes)
+    const command = fromBytes(commandSchema, language, bytes)
+    return requiredVersionOf(command) === language ? command : undefined
   } catch {
     return undefined
   }
 }
 
 /** The cluster version that an encoded command declares; 0 if unreadable. */
-export function languageIn(bytes: Uint8Array): number {
+export function encodedVersionOf(bytes: Uint8Array): number {
   return new ByteReader(bytes).number()
 }
 
 /** @returns at most `answerBytesMax` of the council, for an answer to a command that was decoded */
-export function encodeAnswer(answer: Answer): Uint8Array {
-  return toBytes(answerShape, format, answer)
+export function encodeResult(answer: CommandResult): Uint8Array {
+  return toBytes(resultSchema, format, answer)
 }
 
 /** @throws {Fault} `answer-malformed` */
-export function decodeAnswer(bytes: Uint8Array): Answer {
+export function decodeResult(bytes: Uint8Array): CommandResult {
   try {
-    return fromBytes(answerShape, format, bytes)
+    return fromBytes(resultSchema, format, bytes)
   } catch (error) {
     const { message } = describeThrown(error)
     throw new Fault('answer-malformed', `Cannot read an answer of ${bytes.byteLength} bytes: ${message}`, {
@@ -73,8 +73,8 @@ export function decodeAnswer(bytes: Uint8Array): Answer {
 /** How many leading claims fit in one command; at least one unless empty. */
 export function claimsThatFit(claims: readonly Claim[]): number {
   let left = commandBytesMax - claimHeadBytes
-  const end = claims.findIndex(({ top, definition, spec }, index) => {
-    left -= claimHeadBytes + top.length + definition.length + spec.byteLength
+  const end = claims.findIndex(({ top: rootPath, definition, spec }, index) => {
+    left -= claimHeadBytes + rootPath.length + definition.length + spec.byteLength
     return index >= batchMax || (left < 0 && index > 0)
   })
   return end < 0 ? claims.length : end

@@ -1,10 +1,10 @@
 // Binary schema of commands in the council's log. Never change the meaning of an existing tag or field.
 import { batchMax } from './command.ts'
 import * as field from './field.ts'
-import { always, flag, list, maybe, record, variants, whole } from './shape.ts'
+import { constant, flag, list, optional, record, variants, uint } from './shape.ts'
 import { shardCount } from '../placement/shard-of.ts'
 import type * as commands from './command.ts'
-import type { Shape } from './shape.ts'
+import type { BinarySchema } from './shape.ts'
 
 const claim = record<commands.Claim>({
   top: field.top,
@@ -12,16 +12,16 @@ const claim = record<commands.Claim>({
   definition: field.definition,
   spec: field.spec,
   isSingleton: flag,
-  ticket: whole(),
+  ticket: uint(),
 })
-const homes = list(record<commands.HomeMark>({ top: field.top, epoch: whole() }), batchMax)
-const shards = list(record<commands.ShardMark>({ shard: whole(shardCount - 1), epoch: whole() }), shardCount)
+const homes = list(record<commands.HomeMark>({ top: field.top, epoch: uint() }), batchMax)
+const shards = list(record<commands.ShardMark>({ shard: uint(shardCount - 1), epoch: uint() }), shardCount)
 
-export const commandShape: Shape<commands.Command> = variants<commands.Command>({
+export const commandSchema: BinarySchema<commands.Command> = variants<commands.Command>({
   join: [
     1,
     record<commands.Join>({
-      type: always('join'),
+      type: constant('join'),
       peer: field.peer,
       uid: field.uid,
       name: field.nodeName,
@@ -30,55 +30,58 @@ export const commandShape: Shape<commands.Command> = variants<commands.Command>(
       labels: field.labels,
       hosts: field.hosts,
       atMs: field.wallMs,
-      speaks: maybe(whole()),
+      speaks: optional(uint()),
     }),
   ],
   update: [
     2,
     record<commands.Update>({
-      type: always('update'),
-      number: whole(),
-      addresses: maybe(field.addresses),
-      labels: maybe(field.labels),
-      hosts: maybe(field.hosts),
-      load: maybe(field.load),
-      door: maybe(field.door),
+      type: constant('update'),
+      number: uint(),
+      addresses: optional(field.addresses),
+      labels: optional(field.labels),
+      hosts: optional(field.hosts),
+      load: optional(field.load),
+      door: optional(field.door),
     }),
   ],
-  up: [3, record<commands.Up>({ type: always('up'), number: whole() })],
-  drain: [4, record<commands.Drain>({ type: always('drain'), number: whole() })],
-  leave: [5, record<commands.Leave>({ type: always('leave'), number: whole(), atMs: field.wallMs })],
-  remove: [6, record<commands.Remove>({ type: always('remove'), number: whole(), decision: field.decision })],
+  up: [3, record<commands.Up>({ type: constant('up'), number: uint() })],
+  drain: [4, record<commands.Drain>({ type: constant('drain'), number: uint() })],
+  leave: [5, record<commands.Leave>({ type: constant('leave'), number: uint(), atMs: field.wallMs })],
+  remove: [
+    6,
+    record<commands.Remove>({ type: constant('remove'), number: uint(), decision: field.decision }),
+  ],
   revoke: [
     7,
-    record<commands.Revoke>({ type: always('revoke'), peer: field.peer, decision: field.decision }),
+    record<commands.Revoke>({ type: constant('revoke'), peer: field.peer, decision: field.decision }),
   ],
-  pardon: [8, record<commands.Pardon>({ type: always('pardon'), peer: field.peer })],
+  pardon: [8, record<commands.Unrevoke>({ type: constant('pardon'), peer: field.peer })],
   claim: [
     9,
-    record<commands.ClaimHomes>({ type: always('claim'), member: whole(), claims: list(claim, batchMax) }),
+    record<commands.ClaimHomes>({ type: constant('claim'), member: uint(), claims: list(claim, batchMax) }),
   ],
-  release: [10, record<commands.ReleaseHomes>({ type: always('release'), member: whole(), homes })],
-  rehome: [11, record<commands.RehomeHomes>({ type: always('rehome'), homes, to: whole() })],
-  settle: [12, record<commands.SettleHomes>({ type: always('settle'), member: whole(), homes })],
-  shed: [13, record<commands.Shed>({ type: always('shed'), member: whole(), shards })],
-  lease: [14, record<commands.TakeLease>({ type: always('lease'), name: field.path, member: whole() })],
+  release: [10, record<commands.ReleaseHomes>({ type: constant('release'), member: uint(), homes })],
+  rehome: [11, record<commands.RehomeHomes>({ type: constant('rehome'), homes, to: uint() })],
+  settle: [12, record<commands.SettleHomes>({ type: constant('settle'), member: uint(), homes })],
+  shed: [13, record<commands.Shed>({ type: constant('shed'), member: uint(), shards })],
+  lease: [14, record<commands.TakeLease>({ type: constant('lease'), name: field.path, member: uint() })],
   unlease: [
     15,
     record<commands.EndLease>({
-      type: always('unlease'),
+      type: constant('unlease'),
       name: field.path,
-      member: whole(),
-      epoch: whole(),
+      member: uint(),
+      epoch: uint(),
     }),
   ],
   set: [
     16,
     record<commands.SetSetting>({
-      type: always('set'),
+      type: constant('set'),
       key: field.nodeName,
       value: field.maybeSetting,
     }),
   ],
-  mirror: [17, record<commands.Mirror>({ type: always('mirror'), number: whole(), mirrors: field.mirrors })],
+  mirror: [17, record<commands.Mirror>({ type: constant('mirror'), number: uint(), mirrors: field.mirrors })],
 })

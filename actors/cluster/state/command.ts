@@ -93,7 +93,7 @@ export interface Revoke {
 }
 
 /** Lifts a revocation. */
-export interface Pardon {
+export interface Unrevoke {
   readonly type: 'pardon'
   readonly peer: PeerId
 }
@@ -163,7 +163,7 @@ export type Command =
   | Leave
   | Remove
   | Revoke
-  | Pardon
+  | Unrevoke
   | ClaimHomes
   | ReleaseHomes
   | RehomeHomes

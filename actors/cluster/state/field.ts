@@ -1,13 +1,13 @@
 // Field schemas shared by commands, results and snapshots.
 import { isPath, pathBytesMax } from '../../../runtime/path.ts'
 import { decisionFactsMax } from './decision.ts'
-import { specBytesMax, topSegmentsMax } from './home.ts'
+import { specBytesMax, rootSegmentsMax } from './home.ts'
 import { addressesMax, hostsMax, labelsMax, mirrorsMax } from './member.ts'
-import { ascii, bytes, flag, list, maybe, number, record, text, whole, word } from './shape.ts'
+import { ascii, bytes, flag, list, optional, number, record, text, uint, enumOf } from './shape.ts'
 import type { Decision, DecisionFact, MemberEnd } from './decision.ts'
 import type { Home, HomeSite, OnLoss } from './home.ts'
 import type { MemberStatus } from './member.ts'
-import type { Shape } from './shape.ts'
+import type { BinarySchema } from './shape.ts'
 import type { NodeKind } from '../../../runtime/transport.ts'
 
 /** Characters of a node's name, which stands in the paths of unnamed roots; also of a uid, a label and the key of a setting. */
@@ -26,62 +26,73 @@ const printable = /^[!-~][ -~]*$/
 const definitionAndVersion = /^[A-Za-z][\w.-]{0,63}@[1-9]\d{0,15}$/
 const definitionMax = 81
 
-export const peer: Shape<string> = ascii(
+export const peer: BinarySchema<string> = ascii(
   peerIdMax,
   (value) => printable.test(value),
   `1 to ${peerIdMax} printable characters`,
 )
-export const uid: Shape<string> = ascii(
+export const uid: BinarySchema<string> = ascii(
   nodeNameMax,
   (value) => printable.test(value),
   `1 to ${nodeNameMax} printable characters`,
 )
 /** Of nodes, labels and settings. */
-export const nodeName: Shape<string> = ascii(
+export const nodeName: BinarySchema<string> = ascii(
   nodeNameMax,
   (value) => name.test(value),
   `a name of 1 to ${nodeNameMax} letters, digits and ._:@+=,~-`,
 )
-export const address: Shape<string> = ascii(
+export const address: BinarySchema<string> = ascii(
   addressMax,
   (value) => printable.test(value),
   `1 to ${addressMax} printable characters`,
 )
-export const door: Shape<string> = ascii(
+export const door: BinarySchema<string> = ascii(
   addressMax,
   (value) => value === '' || printable.test(value),
   `up to ${addressMax} printable characters`,
 )
-export const definition: Shape<string> = ascii(
+export const definition: BinarySchema<string> = ascii(
   definitionMax,
   (value) => definitionAndVersion.test(value),
   'a definition, as name@version',
 )
-export const path: Shape<string> = ascii(pathBytesMax, isPath, 'a path')
-export const top: Shape<string> = ascii(
+export const path: BinarySchema<string> = ascii(pathBytesMax, isPath, 'a path')
+export const top: BinarySchema<string> = ascii(
   pathBytesMax,
-  (value) => isPath(value) && value.split('/', topSegmentsMax + 1).length <= topSegmentsMax,
-  `a path of at most ${topSegmentsMax} segments`,
+  (value) => isPath(value) && value.split('/', rootSegmentsMax + 1).length <= rootSegmentsMax,
+  `a path of at most ${rootSegmentsMax} segments`,
 )
-export const load: Shape<number> = number((value) => value >= 0 && value <= 1, 'a fraction from 0 to 1')
-export const wallMs: Shape<number> = number((value) => value >= 0 && value < Infinity, 'a Unix timestamp')
+export const load: BinarySchema<number> = number(
+  (value) => value >= 0 && value <= 1,
+  'a fraction from 0 to 1',
+)
+export const wallMs: BinarySchema<number> = number(
+  (value) => value >= 0 && value < Infinity,
+  'a Unix timestamp',
+)
 
-export const kind: Shape<NodeKind> = word<NodeKind>('initial', 'trusted', 'local', 'proxy')
-export const status: Shape<MemberStatus> = word<MemberStatus>('joining', 'up', 'draining')
-export const memberEnd: Shape<MemberEnd> = word<MemberEnd>('removed', 'left', 'superseded', 'revoked')
-export const onLoss: Shape<OnLoss> = word<OnLoss>('rehome', 'wait', 'stop', 'follow')
+export const kind: BinarySchema<NodeKind> = enumOf<NodeKind>('initial', 'trusted', 'local', 'proxy')
+export const status: BinarySchema<MemberStatus> = enumOf<MemberStatus>('joining', 'up', 'draining')
+export const memberEnd: BinarySchema<MemberEnd> = enumOf<MemberEnd>(
+  'removed',
+  'left',
+  'superseded',
+  'revoked',
+)
+export const onLoss: BinarySchema<OnLoss> = enumOf<OnLoss>('rehome', 'wait', 'stop', 'follow')
 
-export const addresses: Shape<readonly string[]> = list(address, addressesMax)
-export const labels: Shape<readonly string[]> = list(nodeName, labelsMax)
-export const hosts: Shape<readonly string[]> = list(definition, hostsMax)
-export const mirrors: Shape<readonly number[]> = list(whole(), mirrorsMax)
-export const spec: Shape<Uint8Array> = bytes(specBytesMax)
+export const addresses: BinarySchema<readonly string[]> = list(address, addressesMax)
+export const labels: BinarySchema<readonly string[]> = list(nodeName, labelsMax)
+export const hosts: BinarySchema<readonly string[]> = list(definition, hostsMax)
+export const mirrors: BinarySchema<readonly number[]> = list(uint(), mirrorsMax)
+export const spec: BinarySchema<Uint8Array> = bytes(specBytesMax)
 
 const reason = text(reasonBytesMax)
 const factNumber = number((value) => Number.isFinite(value), 'a finite number')
 
 /** A number or a string, tagged by a flag. */
-const factValue: Shape<number | string> = {
+const factValue: BinarySchema<number | string> = {
   write(out, value) {
     flag.write(out, typeof value === 'number')
     if (typeof value === 'number') factNumber.write(out, value)
@@ -90,28 +101,28 @@ const factValue: Shape<number | string> = {
   read: (from) => (flag.read(from) ? factNumber.read(from) : reason.read(from)),
 }
 
-export const decision: Shape<Decision> = record<Decision>({
+export const decision: BinarySchema<Decision> = record<Decision>({
   why: reason,
   atMs: wallMs,
-  by: whole(),
+  by: uint(),
   facts: list(record<DecisionFact>({ name: reason, value: factValue }), decisionFactsMax),
 })
 
-export const homeSite: Shape<HomeSite> = record<HomeSite>({ top, member: whole(), epoch: whole() })
+export const homeSite: BinarySchema<HomeSite> = record<HomeSite>({ top, member: uint(), epoch: uint() })
 
-export const home: Shape<Home> = record<Home>({
+export const home: BinarySchema<Home> = record<Home>({
   top,
-  member: whole(),
-  epoch: whole(),
+  member: uint(),
+  epoch: uint(),
   onLoss,
   definition,
   spec,
   isSingleton: flag,
   isSettled: flag,
-  since: whole(),
-  ticket: whole(),
+  since: uint(),
+  ticket: uint(),
   node: nodeName,
 })
 
-export const setting: Shape<string> = text(settingBytesMax)
-export const maybeSetting: Shape<string | undefined> = maybe(setting)
+export const setting: BinarySchema<string> = text(settingBytesMax)
+export const maybeSetting: BinarySchema<string | undefined> = optional(setting)

@@ -1,6 +1,6 @@
 // The homes of named roots, indexed by path, path prefix and member.
 import { invariant } from '../../../runtime/invariant.ts'
-import { upwards } from '../../../runtime/path.ts'
+import { findInAncestors } from '../../../runtime/path.ts'
 import { homeBytes } from './home.ts'
 import type { Home } from './home.ts'
 
@@ -30,24 +30,24 @@ export class HomeTable {
     return this.#homes.values()
   }
 
-  get(top: string): Home | undefined {
-    return this.#homes.get(top)
+  get(rootPath: string): Home | undefined {
+    return this.#homes.get(rootPath)
   }
 
   under(path: string): Home | undefined {
-    return upwards(path, (top) => this.#homes.get(top))
+    return findInAncestors(path, (rootPath) => this.#homes.get(rootPath))
   }
 
   *of(member: number): Generator<Home> {
-    for (const top of this.#byMember.get(member) ?? []) yield this.#at(top)
+    for (const rootPath of this.#byMember.get(member) ?? []) yield this.#at(rootPath)
   }
 
   countOf(member: number): number {
     return this.#byMember.get(member)?.size ?? 0
   }
 
-  kinOf(path: string): Home[] {
-    const above = beginningsOf(path).flatMap((beginning) => this.#homes.get(beginning) ?? [])
+  colocatedWith(path: string): Home[] {
+    const above = prefixesOf(path).flatMap((beginning) => this.#homes.get(beginning) ?? [])
     return [...above, ...this.below(path)]
   }
 
@@ -57,7 +57,7 @@ export class HomeTable {
   }
 
   *below(path: string): Generator<Home> {
-    for (const top of this.#below.get(path) ?? []) yield this.#at(top)
+    for (const rootPath of this.#below.get(path) ?? []) yield this.#at(rootPath)
   }
 
   /** One global counter, so a name's epoch never decreases even after the name is released. */
@@ -69,28 +69,29 @@ export class HomeTable {
 
   /** Adds or updates a home, preserving insertion order. */
   put(home: Home): void {
-    const { top, member } = home
-    const before = this.#homes.get(top)
+    const { top: rootPath, member } = home
+    const before = this.#homes.get(rootPath)
     invariant(home.epoch <= this.#lastEpoch, 'A home has an epoch that was never issued')
     invariant(before === undefined || before.epoch <= home.epoch, 'The epoch of a home decreased')
     this.#bytes += homeBytes(home) - (before === undefined ? 0 : homeBytes(before))
-    this.#homes.set(top, home)
-    if (before === undefined) for (const beginning of beginningsOf(top)) add(this.#below, beginning, top)
+    this.#homes.set(rootPath, home)
+    if (before === undefined)
+      for (const beginning of prefixesOf(rootPath)) add(this.#below, beginning, rootPath)
     if (before?.member === member) return
-    if (before !== undefined) drop(this.#byMember, before.member, top)
-    add(this.#byMember, member, top)
+    if (before !== undefined) drop(this.#byMember, before.member, rootPath)
+    add(this.#byMember, member, rootPath)
   }
 
   remove(home: Home): void {
-    const { top } = home
-    invariant(this.#homes.delete(top), 'An unknown home was removed')
+    const { top: rootPath } = home
+    invariant(this.#homes.delete(rootPath), 'An unknown home was removed')
     this.#bytes -= homeBytes(home)
-    drop(this.#byMember, home.member, top)
-    for (const beginning of beginningsOf(top)) drop(this.#below, beginning, top)
+    drop(this.#byMember, home.member, rootPath)
+    for (const beginning of prefixesOf(rootPath)) drop(this.#below, beginning, rootPath)
   }
 
   /** Restores an empty table from a snapshot. */
-  fill(homes: readonly Home[], lastEpoch: number): void {
+  restore(homes: readonly Home[], lastEpoch: number): void {
     this.#lastEpoch = lastEpoch
     for (const home of homes) {
       invariant(!this.#homes.has(home.top), 'Two homes have one name')
@@ -98,28 +99,28 @@ export class HomeTable {
     }
   }
 
-  #at(top: string): Home {
-    const home = this.#homes.get(top)
+  #at(rootPath: string): Home {
+    const home = this.#homes.get(rootPath)
     invariant(home !== undefined, 'An index refers to an unknown home')
     return home
   }
 }
 
 /** `a`, `a/b` of `a/b/c`. */
-export function beginningsOf(path: string): string[] {
+export function prefixesOf(path: string): string[] {
   const found: string[] = []
   for (let cut = path.indexOf('/'); cut > 0; cut = path.indexOf('/', cut + 1)) found.push(path.slice(0, cut))
   return found
 }
 
-function add<K>(index: Map<K, Set<string>>, key: K, top: string): void {
-  const tops = index.get(key)
-  if (tops === undefined) index.set(key, new Set([top]))
-  else tops.add(top)
+function add<K>(index: Map<K, Set<string>>, key: K, rootPath: string): void {
+  const rootPaths = index.get(key)
+  if (rootPaths === undefined) index.set(key, new Set([rootPath]))
+  else rootPaths.add(rootPath)
 }
 
-function drop<K>(index: Map<K, Set<string>>, key: K, top: string): void {
-  const tops = index.get(key)
-  tops?.delete(top)
-  if (tops?.size === 0) index.delete(key)
+function drop<K>(index: Map<K, Set<string>>, key: K, rootPath: string): void {
+  const rootPaths = index.get(key)
+  rootPaths?.delete(rootPath)
+  if (rootPaths?.size === 0) index.delete(key)
 }

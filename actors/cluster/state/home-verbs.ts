@@ -1,65 +1,67 @@
 // Command handlers for claiming, releasing and moving roots. Each validates before it mutates.
 import { homeBytes, homesBytesMax, homesMax } from './home.ts'
 import { memberUnknown, refused, siteOf } from './refused.ts'
-import type { Answer, ClaimResult, Refusal } from './answer.ts'
+import type { CommandResult, ClaimResult, Refusal } from './answer.ts'
 import type { HomeCause } from './change.ts'
 import type { Claim, ClaimHomes, HomeMark, RehomeHomes, ReleaseHomes, SettleHomes } from './command.ts'
 import type { Home } from './home.ts'
-import type { Ledger } from './ledger.ts'
+import type { StateTables } from './ledger.ts'
 import type { Member } from './member.ts'
 
-export function claimHomes(ledger: Ledger, { member: number, claims }: ClaimHomes): Answer {
-  const member = ledger.roster.get(number)
+export function claimHomes(tables: StateTables, { member: number, claims }: ClaimHomes): CommandResult {
+  const member = tables.members.get(number)
   if (member === undefined) return memberUnknown(number)
   // A draining member may claim its anonymous roots, which it must do to move them.
-  const isNew = claims.some(({ top }) => !top.includes('$') || !top.startsWith(`${member.name}/`))
+  const isNew = claims.some(
+    ({ top: rootPath }) => !rootPath.includes('$') || !rootPath.startsWith(`${member.name}/`),
+  )
   if (member.status === 'draining' && isNew) return draining(member)
-  return { type: 'claims', results: claims.map((claim) => claimHome(ledger, member, claim)) }
+  return { type: 'claims', results: claims.map((claim) => claimHome(tables, member, claim)) }
 }
 
-export function releaseHomes(ledger: Ledger, { member, homes }: ReleaseHomes): Answer {
+export function releaseHomes(tables: StateTables, { member, homes }: ReleaseHomes): CommandResult {
   let count = 0
   for (const mark of homes) {
-    const home = marked(ledger, mark)
+    const home = marked(tables, mark)
     if (home?.member !== member) continue
-    letGo(ledger, home, 'released')
+    releaseHome(tables, home, 'released')
     count++
   }
   return { type: 'counted', count }
 }
 
-export function settleHomes(ledger: Ledger, { member, homes }: SettleHomes): Answer {
-  if (ledger.roster.get(member) === undefined) return memberUnknown(member)
+export function settleHomes(tables: StateTables, { member, homes }: SettleHomes): CommandResult {
+  if (tables.members.get(member) === undefined) return memberUnknown(member)
   let count = 0
   for (const mark of homes) {
-    const home = marked(ledger, mark)
+    const home = marked(tables, mark)
     if (home === undefined || home.member !== member || home.isSettled) continue
     const settled = { ...home, isSettled: true }
-    ledger.homes.put(settled)
-    ledger.note({ type: 'home-settled', home: settled })
+    tables.homes.put(settled)
+    tables.emit({ type: 'home-settled', home: settled })
     count++
   }
   return { type: 'counted', count }
 }
 
-export function rehomeHomes(ledger: Ledger, { homes: marks, to }: RehomeHomes): Answer {
-  const target = ledger.roster.get(to)
+export function rehomeHomes(tables: StateTables, { homes: marks, to }: RehomeHomes): CommandResult {
+  const target = tables.members.get(to)
   if (target === undefined) return memberUnknown(to)
   // A draining member may still take unassigned roots.
-  const isTakenBack = marks.every((mark) => marked(ledger, mark)?.member === 0)
+  const isTakenBack = marks.every((mark) => marked(tables, mark)?.member === 0)
   if (target.status === 'draining' && !isTakenBack) return draining(target)
-  const tops = new Set(marks.map(({ top }) => top))
+  const rootPaths = new Set(marks.map(({ top: rootPath }) => rootPath))
   const homes: Home[] = []
   for (const mark of marks) {
-    const home = marked(ledger, mark)
-    if (home === undefined || tops.size !== marks.length) return stale(ledger, mark)
-    const apart = partedBy(ledger, { top: home.top, member: to }, tops)
+    const home = marked(tables, mark)
+    if (home === undefined || rootPaths.size !== marks.length) return stale(tables, mark)
+    const apart = checkColocation(tables, { top: home.top, member: to }, rootPaths)
     if (apart !== undefined) return apart
     homes.push(home)
   }
   // An unassigned root carries no state, so its new member must start it.
   const moved = homes.map((home) =>
-    giveHome(ledger, home, { to: target, cause: home.member === 0 ? 'taken' : 'moved' }),
+    assignHome(tables, home, { to: target, cause: home.member === 0 ? 'taken' : 'moved' }),
   )
   return { type: 'rehomed', epochs: moved.map(({ epoch }) => epoch) }
 }
@@ -68,36 +70,44 @@ export function rehomeHomes(ledger: Ledger, { homes: marks, to }: RehomeHomes): 
  * Assigns a root at the next epoch, or unassigns it if `to` is undefined. After a failover the home is unsettled
  * until the new member confirms it.
  */
-export function giveHome(
-  ledger: Ledger,
+export function assignHome(
+  tables: StateTables,
   home: Home,
   { to, cause }: { to: Member | undefined; cause: HomeCause },
 ): Home {
   const member = to?.number ?? 0
   const node = to?.name ?? home.node
-  const epoch = ledger.homes.nextEpoch()
+  const epoch = tables.homes.nextEpoch()
   const given = { ...home, member, node, epoch, isSettled: cause === 'moved' }
-  ledger.homes.put(given)
-  const { top } = home
-  ledger.note({ type: 'home-changed', top, from: home.member, to: member, epoch, cause, home: given })
+  tables.homes.put(given)
+  const { top: rootPath } = home
+  tables.emit({
+    type: 'home-changed',
+    top: rootPath,
+    from: home.member,
+    to: member,
+    epoch,
+    cause,
+    home: given,
+  })
   return given
 }
 
-export function letGo(ledger: Ledger, home: Home, cause: 'released' | 'stopped'): void {
-  ledger.homes.remove(home)
-  const { top, member, epoch } = home
-  ledger.note({ type: 'home-changed', top, from: member, to: 0, epoch, cause, home })
+export function releaseHome(tables: StateTables, home: Home, cause: 'released' | 'stopped'): void {
+  tables.homes.remove(home)
+  const { top: rootPath, member, epoch } = home
+  tables.emit({ type: 'home-changed', top: rootPath, from: member, to: 0, epoch, cause, home })
 }
 
-function claimHome(ledger: Ledger, member: Member, claim: Claim): ClaimResult {
-  const { homes } = ledger
-  const { top, ticket } = claim
-  const taken = homes.get(top)
+function claimHome(tables: StateTables, member: Member, claim: Claim): ClaimResult {
+  const { homes } = tables
+  const { top: rootPath, ticket } = claim
+  const taken = homes.get(rootPath)
   if (taken !== undefined) {
     const isSame = taken.member === member.number && taken.ticket === ticket
     return isSame ? { type: 'claimed', epoch: taken.epoch } : { type: 'taken', home: siteOf(taken) }
   }
-  const apart = partedBy(ledger, { top, member: member.number }, new Set())
+  const apart = checkColocation(tables, { top: rootPath, member: member.number }, new Set())
   if (apart !== undefined) return apart
   const epoch = homes.lastEpoch + 1
   const home = { ...claim, member: member.number, epoch, since: epoch, isSettled: true, node: member.name }
@@ -108,7 +118,15 @@ function claimHome(ledger: Ledger, member: Member, claim: Claim): ClaimResult {
   }
   homes.nextEpoch()
   homes.put(home)
-  ledger.note({ type: 'home-changed', top, from: 0, to: member.number, epoch, cause: 'claimed', home })
+  tables.emit({
+    type: 'home-changed',
+    top: rootPath,
+    from: 0,
+    to: member.number,
+    epoch,
+    cause: 'claimed',
+    home,
+  })
   return { type: 'claimed', epoch }
 }
 
@@ -116,28 +134,31 @@ function claimHome(ledger: Ledger, member: Member, claim: Claim): ClaimResult {
  * Roots with nested paths are colocated, because a child of one could have the other's name.
  * @param along roots that move together with this one
  */
-function partedBy(
-  { homes }: Ledger,
-  { top, member }: { top: string; member: number },
+function checkColocation(
+  { homes }: StateTables,
+  { top: rootPath, member }: { top: string; member: number },
   along: ReadonlySet<string>,
 ): Refusal | undefined {
-  const isApart = (kin: Home): boolean => kin.member !== member && !along.has(kin.top)
-  const above = homes.above(top)
+  const isApart = (colocated: Home): boolean => colocated.member !== member && !along.has(colocated.top)
+  const above = homes.above(rootPath)
   // All ancestors are colocated and move together, so checking the nearest is enough.
-  const apart = above !== undefined && isApart(above) ? above : homes.below(top).find((kin) => isApart(kin))
+  const apart =
+    above !== undefined && isApart(above)
+      ? above
+      : homes.below(rootPath).find((colocated) => isApart(colocated))
   if (apart === undefined) return undefined
   const where = apart.member === 0 ? 'it is unassigned' : `member ${apart.member} has it`
   return refused('place-split', `it shares a path, and so a node, with another root: ${where}`, apart)
 }
 
-function stale(ledger: Ledger, { top, epoch }: HomeMark): Refusal {
-  const home = ledger.homes.get(top)
+function stale(tables: StateTables, { top: rootPath, epoch }: HomeMark): Refusal {
+  const home = tables.homes.get(rootPath)
   const now = home === undefined ? 'it has no home' : `it has epoch ${home.epoch}`
   return refused('home-stale', `${now}, not epoch ${epoch}, or it is named twice`, home)
 }
 
-function marked(ledger: Ledger, { top, epoch }: HomeMark): Home | undefined {
-  const home = ledger.homes.get(top)
+function marked(tables: StateTables, { top: rootPath, epoch }: HomeMark): Home | undefined {
+  const home = tables.homes.get(rootPath)
   return home?.epoch === epoch ? home : undefined
 }
 

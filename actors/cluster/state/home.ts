@@ -7,7 +7,7 @@ export const specBytesMax = 65_536
 /** Size limit of all homes in a snapshot: half of the snapshot limit. */
 export const homesBytesMax = 134_217_728
 /** Path segments of a named root; each prefix costs an index entry. */
-export const topSegmentsMax = 32
+export const rootSegmentsMax = 32
 
 /**
  * `rehome` another member takes it over · `wait` it waits for a member of the same node name · `stop` its name becomes free · `follow` it waits
@@ -15,7 +15,7 @@ export const topSegmentsMax = 32
  */
 export type OnLoss = 'rehome' | 'wait' | 'stop' | 'follow'
 /** The policies that a caller can request; `follow` is derived for durable roots. */
-export type LossWish = Exclude<OnLoss, 'follow'>
+export type LossPolicy = Exclude<OnLoss, 'follow'>
 
 /** A home without its restart data, as returned in results. */
 export interface HomeSite {
@@ -48,6 +48,6 @@ export interface Home extends HomeSite {
 }
 
 /** Upper bound on a home's size in a snapshot. */
-export function homeBytes({ top, definition, node, spec }: Home): number {
-  return 64 + top.length + definition.length + node.length + spec.byteLength
+export function homeBytes({ top: rootPath, definition, node, spec }: Home): number {
+  return 64 + rootPath.length + definition.length + node.length + spec.byteLength
 }

@@ -1,13 +1,13 @@
 // The mutable tables of the cluster state, and the changes made by the current command.
 import { HomeTable } from './home-table.ts'
-import { Roster } from './roster.ts'
+import { MemberTable } from './roster.ts'
 import { ShardTable } from './shard-table.ts'
 import type { ClusterChange } from './change.ts'
 import type { Lease } from './cluster-facts.ts'
 import type { Ended } from './decision.ts'
 
-export class Ledger {
-  readonly roster: Roster = new Roster()
+export class StateTables {
+  readonly members: MemberTable = new MemberTable()
   readonly homes: HomeTable = new HomeTable()
   readonly shards: ShardTable = new ShardTable()
   readonly leases: Map<string, Lease> = new Map()
@@ -20,7 +20,7 @@ export class Ledger {
   #changes: ClusterChange[] = []
 
   /** Records a change event. */
-  note(change: ClusterChange): void {
+  emit(change: ClusterChange): void {
     this.#changes.push(change)
   }
 

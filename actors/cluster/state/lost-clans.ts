@@ -1,9 +1,9 @@
 // Plans failover for roots that lost their member. Colocated roots are assigned together.
-import { beginningsOf } from './home-table.ts'
+import { prefixesOf } from './home-table.ts'
 import type { Spread } from '../placement/spread.ts'
 import type { Home } from './home.ts'
 
-export interface Fate {
+export interface FailoverOutcome {
   readonly home: Home
   /** The new member, 0 if none is eligible, or `stopped` to free the name. */
   readonly to: number | 'stopped'
@@ -13,14 +13,14 @@ export interface Fate {
  * Plans for all roots of an ended member. `stop` roots are released and impose no colocation. If one root of a
  * colocated group waits, the whole group does.
  */
-export function fatesOf(homes: Iterable<Home>, spread: Spread): readonly Fate[] {
+export function planFailover(homes: Iterable<Home>, spread: Spread): readonly FailoverOutcome[] {
   const { stopped = [], kept = [] } = Object.groupBy(homes, ({ onLoss }) =>
     onLoss === 'stop' ? 'stopped' : 'kept',
   )
   const gone = inOrder(stopped).map((home) => ({ home, to: 'stopped' as const }))
-  const fates = clans(kept).flatMap((clan) => {
-    const to = isWaiting(clan) ? 0 : (spread.give(definitionsOf(clan)) ?? 0)
-    return clan.map((home) => ({ home, to }))
+  const fates = colocatedGroups(kept).flatMap((group) => {
+    const to = isWaiting(group) ? 0 : (spread.assign(definitionsOf(group)) ?? 0)
+    return group.map((home) => ({ home, to }))
   })
   return [...gone, ...fates]
 }
@@ -31,43 +31,44 @@ export function fatesOf(homes: Iterable<Home>, spread: Spread): readonly Fate[] 
  * @param homes all unassigned roots
  * @returns the roots that can be assigned
  */
-export function foundHomes(homes: Iterable<Home>, ways: FindWays): readonly FoundHome[] {
-  return clans(homes).flatMap((clan) => {
-    const definitions = definitionsOf(clan)
-    const waiting = clan.find(waits)
-    const to = waiting === undefined ? ways.spread.give(definitions) : ways.named(waiting.node, definitions)
-    return to === undefined ? [] : clan.map((home) => ({ home, to }))
+export function planAssignments(homes: Iterable<Home>, deps: AssignmentDeps): readonly Assignment[] {
+  return colocatedGroups(homes).flatMap((group) => {
+    const definitions = definitionsOf(group)
+    const waiting = group.find(waits)
+    const to = waiting === undefined ? deps.spread.assign(definitions) : deps.named(waiting.node, definitions)
+    return to === undefined ? [] : group.map((home) => ({ home, to }))
   })
 }
 
-export interface FindWays {
+export interface AssignmentDeps {
   readonly spread: Spread
   named(node: string, definitions: readonly string[]): number | undefined
 }
 
-export interface FoundHome {
+export interface Assignment {
   readonly home: Home
   readonly to: number
 }
 
-function isWaiting(clan: readonly Home[]): boolean {
-  return clan.some(waits)
+function isWaiting(group: readonly Home[]): boolean {
+  return group.some(waits)
 }
 
 function waits({ onLoss }: Home): boolean {
   return onLoss === 'wait' || onLoss === 'follow'
 }
 
-function definitionsOf(clan: readonly Home[]): string[] {
-  return clan.map(({ definition }) => definition)
+function definitionsOf(group: readonly Home[]): string[] {
+  return group.map(({ definition }) => definition)
 }
 
 /** Groups roots that must be colocated. Groups are complete because they shared a member. */
-function clans(homes: Iterable<Home>): Home[][] {
+function colocatedGroups(homes: Iterable<Home>): Home[][] {
   const ordered = inOrder(homes)
-  const tops = new Set(ordered.map(({ top }) => top))
-  const highest = (top: string): string => beginningsOf(top).find((beginning) => tops.has(beginning)) ?? top
-  return [...Map.groupBy(ordered, ({ top }) => highest(top)).values()]
+  const rootPaths = new Set(ordered.map(({ top: rootPath }) => rootPath))
+  const highest = (rootPath: string): string =>
+    prefixesOf(rootPath).find((beginning) => rootPaths.has(beginning)) ?? rootPath
+  return [...Map.groupBy(ordered, ({ top: rootPath }) => highest(rootPath)).values()]
 }
 
 /** Epochs are unique, so the plan does not depend on index order. */

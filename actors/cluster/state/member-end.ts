@@ -3,23 +3,23 @@ import { isOpen } from './member.ts'
 import { hosting } from '../placement/hosting.ts'
 import { Spread } from '../placement/spread.ts'
 import { decisionsMax } from './decision.ts'
-import { giveHome, letGo } from './home-verbs.ts'
-import { fatesOf, foundHomes } from './lost-clans.ts'
+import { assignHome, releaseHome } from './home-verbs.ts'
+import { planFailover, planAssignments } from './lost-clans.ts'
 import { shardOwners } from './entity-setting.ts'
 import type { Shard } from './cluster-facts.ts'
 import type { Decision, Ended, MemberEnd } from './decision.ts'
-import type { Ledger } from './ledger.ts'
+import type { StateTables } from './ledger.ts'
 import type { Member } from './member.ts'
 
 export function endMember(
-  ledger: Ledger,
+  tables: StateTables,
   member: Member,
   how: { end: MemberEnd; decision: Decision },
 ): Ended {
-  const { roster, homes } = ledger
+  const { members, homes } = tables
   const { number, name, peer, uid } = member
-  roster.remove(member)
-  const fates = fatesOf(homes.of(number), spreadOf(ledger))
+  members.remove(member)
+  const fates = planFailover(homes.of(number), spreadOf(tables))
   const count = (isSo: (to: number | 'stopped') => boolean): number =>
     fates.filter(({ to }) => isSo(to)).length
   const ended: Ended = {
@@ -28,62 +28,62 @@ export function endMember(
     peer,
     uid,
     end: how.end,
-    view: roster.view,
+    view: members.view,
     decision: how.decision,
     rehomed: count((to) => to !== 'stopped' && to !== 0),
     waiting: count((to) => to === 0),
     stopped: count((to) => to === 'stopped'),
   }
-  ledger.ended = [...ledger.ended, ended].slice(-decisionsMax)
-  ledger.note({ type: 'member-ended', member, end: how.end, view: roster.view, ended })
+  tables.ended = [...tables.ended, ended].slice(-decisionsMax)
+  tables.emit({ type: 'member-ended', member, end: how.end, view: members.view, ended })
   for (const { home, to } of fates) {
-    if (to === 'stopped') letGo(ledger, home, 'stopped')
-    else giveHome(ledger, home, { to: roster.get(to), cause: 'lost' })
+    if (to === 'stopped') releaseHome(tables, home, 'stopped')
+    else assignHome(tables, home, { to: members.get(to), cause: 'lost' })
   }
-  endLeases(ledger, number)
-  const heir = member.mirrors.find((one) => roster.get(one)?.status === 'up')
+  endLeases(tables, number)
+  const successor = member.mirrors.find((one) => members.get(one)?.status === 'up')
   // The mirror has the records; shards are rebalanced from there.
-  if (heir !== undefined) noteShards(ledger, ledger.shards.inherit(number, heir))
-  shareAgain(ledger)
+  if (successor !== undefined) noteShards(tables, tables.shards.failOver(number, successor))
+  rebalanceShards(tables)
   return ended
 }
 
 /** Assigns unassigned roots that now have an eligible member. */
-export function findHomes(ledger: Ledger): void {
-  const { roster, homes } = ledger
+export function assignWaitingRoots(tables: StateTables): void {
+  const { members, homes } = tables
   const named = (node: string, definitions: readonly string[]): number | undefined => {
-    const member = roster.byName(node)
+    const member = members.byName(node)
     if (member?.status !== 'up') return undefined
     return definitions.every((one) => hosting(member.hosts, one) !== 'none') ? member.number : undefined
   }
-  const found = foundHomes(homes.of(0), { spread: spreadOf(ledger), named })
-  for (const { home, to } of found) giveHome(ledger, home, { to: roster.get(to), cause: 'found' })
+  const found = planAssignments(homes.of(0), { spread: spreadOf(tables), named })
+  for (const { home, to } of found) assignHome(tables, home, { to: members.get(to), cause: 'found' })
 }
 
 /** Rebalances shards across eligible members. */
-export function shareAgain(ledger: Ledger): void {
-  const { roster, shards, settings } = ledger
-  const owners = shardOwners(roster.all(), settings.keys())
-  const changed = shards.share(owners, (number) => roster.get(number) !== undefined)
-  noteShards(ledger, changed)
+export function rebalanceShards(tables: StateTables): void {
+  const { members, shards, settings } = tables
+  const owners = shardOwners(members.all(), settings.keys())
+  const changed = shards.rebalance(owners, (number) => members.get(number) !== undefined)
+  noteShards(tables, changed)
 }
 
-export function noteShards(ledger: Ledger, changed: readonly Shard[]): void {
+export function noteShards(tables: StateTables, changed: readonly Shard[]): void {
   for (const { shard, owner, from, epoch } of changed)
-    ledger.note({ type: 'shard-changed', shard, from, to: owner, epoch })
+    tables.emit({ type: 'shard-changed', shard, from, to: owner, epoch })
 }
 
-function endLeases(ledger: Ledger, number: number): void {
-  for (const { name, member, epoch } of ledger.leases.values()) {
+function endLeases(tables: StateTables, number: number): void {
+  for (const { name, member, epoch } of tables.leases.values()) {
     if (member !== number) continue
-    ledger.leases.delete(name)
-    ledger.note({ type: 'lease-changed', name, from: number, to: 0, epoch })
+    tables.leases.delete(name)
+    tables.emit({ type: 'lease-changed', name, from: number, to: 0, epoch })
   }
 }
 
 /** An allocator over the members eligible for automatic placement. */
-function spreadOf({ roster, homes }: Ledger): Spread {
-  const open = [...roster.all()].filter(isOpen)
+function spreadOf({ members, homes }: StateTables): Spread {
+  const open = [...members.all()].filter(isOpen)
   return new Spread(
     open.map(({ number, hosts, load }) => ({ number, hosts, load, roots: homes.countOf(number) })),
   )

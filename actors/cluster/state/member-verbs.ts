@@ -1,149 +1,153 @@
 // Command handlers for membership. Each validates before it mutates.
-import { endMember, findHomes, shareAgain } from './member-end.ts'
+import { endMember, assignWaitingRoots, rebalanceShards } from './member-end.ts'
 import { membersMax } from './member.ts'
-import { raiseLanguage } from './language.ts'
+import { raiseClusterVersion } from './language.ts'
 import { memberUnknown, refused } from './refused.ts'
-import type { Answer, Refusal } from './answer.ts'
-import type { Drain, Join, Leave, Mirror, Pardon, Remove, Revoke, Up, Update } from './command.ts'
+import type { CommandResult, Refusal } from './answer.ts'
+import type { Drain, Join, Leave, Mirror, Unrevoke, Remove, Revoke, Up, Update } from './command.ts'
 import type { Decision } from './decision.ts'
-import type { Ledger } from './ledger.ts'
+import type { StateTables } from './ledger.ts'
 import type { Member, MemberStatus } from './member.ts'
 
 /** Limit on revoked peers. A revocation can be lifted once its certificates have expired. */
 export const revokedPeersMax = 10_000
 
-export function join(ledger: Ledger, command: Join): Answer {
-  const { roster } = ledger
+export function join(tables: StateTables, command: Join): CommandResult {
+  const { members } = tables
   const { peer, uid, name, kind, addresses, labels, hosts, atMs, speaks = 1 } = command
-  const again = roster.byUid(uid)
-  if (again?.peer === peer) return { type: 'joined', number: again.number, view: roster.view }
-  const older = roster.byPeer(peer)
-  const refusal = joinRefusal(ledger, command, older)
+  const again = members.byUid(uid)
+  if (again?.peer === peer) return { type: 'joined', number: again.number, view: members.view }
+  const older = members.byPeer(peer)
+  const refusal = joinRefusal(tables, command, older)
   if (refusal !== undefined) return refusal
   if (older !== undefined) {
     const why = `its node has started again as "${name}"`
-    endMember(ledger, older, { end: 'superseded', decision: { why, atMs, by: 0, facts: [] } })
+    endMember(tables, older, { end: 'superseded', decision: { why, atMs, by: 0, facts: [] } })
   }
-  const member = roster.add({
+  const member = members.add({
     peer,
     uid,
     name,
     kind,
     status: 'joining',
     addresses,
-    labels: inOrder(labels),
-    hosts: inOrder(hosts),
+    labels: sortedUnique(labels),
+    hosts: sortedUnique(hosts),
     load: 0,
     door: '',
     mirrors: [],
     mirrorsSince: 0,
     speaks,
   })
-  raiseLanguage(ledger)
-  ledger.note({ type: 'member-joined', member, view: roster.view })
-  return { type: 'joined', number: member.number, view: roster.view }
+  raiseClusterVersion(tables)
+  tables.emit({ type: 'member-joined', member, view: members.view })
+  return { type: 'joined', number: member.number, view: members.view }
 }
 
-export function update(ledger: Ledger, command: Update): Answer {
-  const { roster } = ledger
-  const before = roster.get(command.number)
+export function update(tables: StateTables, command: Update): CommandResult {
+  const { members } = tables
+  const before = members.get(command.number)
   if (before === undefined) return memberUnknown(command.number)
   const { addresses, labels, hosts, load, door } = command
   const member = {
     ...before,
     ...(addresses === undefined ? {} : { addresses }),
-    ...(labels === undefined ? {} : { labels: inOrder(labels) }),
-    ...(hosts === undefined ? {} : { hosts: inOrder(hosts) }),
+    ...(labels === undefined ? {} : { labels: sortedUnique(labels) }),
+    ...(hosts === undefined ? {} : { hosts: sortedUnique(hosts) }),
     ...(load === undefined ? {} : { load }),
     ...(door === undefined ? {} : { door }),
   }
   const isNewView = [addresses, labels, hosts, door].some((one) => one !== undefined)
-  roster.change(member, isNewView)
-  if (isNewView) ledger.note({ type: 'member-changed', member, before, view: roster.view })
-  else ledger.note({ type: 'load-changed', member, before })
+  members.change(member, isNewView)
+  if (isNewView) tables.emit({ type: 'member-changed', member, before, view: members.view })
+  else tables.emit({ type: 'load-changed', member, before })
   if (hosts !== undefined) {
-    findHomes(ledger)
-    shareAgain(ledger)
+    assignWaitingRoots(tables)
+    rebalanceShards(tables)
   }
-  return { type: 'done', view: roster.view }
+  return { type: 'done', view: members.view }
 }
 
-export function up(ledger: Ledger, { number }: Up): Answer {
-  const answer = enter(ledger, number, 'up')
-  if (answer.type === 'done') findHomes(ledger)
+export function up(tables: StateTables, { number }: Up): CommandResult {
+  const answer = setStatus(tables, number, 'up')
+  if (answer.type === 'done') assignWaitingRoots(tables)
   return answer
 }
 
-export function drain(ledger: Ledger, { number }: Drain): Answer {
-  return enter(ledger, number, 'draining')
+export function drain(tables: StateTables, { number }: Drain): CommandResult {
+  return setStatus(tables, number, 'draining')
 }
 
 /** Every mirror must be another current member. */
-export function mirror(ledger: Ledger, { number, mirrors }: Mirror): Answer {
-  const { roster } = ledger
-  const before = roster.get(number)
+export function mirror(tables: StateTables, { number, mirrors }: Mirror): CommandResult {
+  const { members } = tables
+  const before = members.get(number)
   if (before === undefined) return memberUnknown(number)
-  const stranger = mirrors.find((one) => one === number || roster.get(one) === undefined)
-  if (stranger !== undefined) return memberUnknown(stranger)
-  const member = { ...before, mirrors: [...new Set(mirrors)], mirrorsSince: roster.view + 1 }
-  roster.change(member, true)
-  ledger.note({ type: 'member-changed', member, before, view: roster.view })
-  return { type: 'done', view: roster.view }
+  const invalidMirror = mirrors.find((one) => one === number || members.get(one) === undefined)
+  if (invalidMirror !== undefined) return memberUnknown(invalidMirror)
+  const member = { ...before, mirrors: [...new Set(mirrors)], mirrorsSince: members.view + 1 }
+  members.change(member, true)
+  tables.emit({ type: 'member-changed', member, before, view: members.view })
+  return { type: 'done', view: members.view }
 }
 
-export function leave(ledger: Ledger, { number, atMs }: Leave): Answer {
+export function leave(tables: StateTables, { number, atMs }: Leave): CommandResult {
   const decision = { why: 'it has left', atMs, by: number, facts: [] }
-  return end(ledger, number, { end: 'left', decision })
+  return end(tables, number, { end: 'left', decision })
 }
 
-export function remove(ledger: Ledger, { number, decision }: Remove): Answer {
-  return end(ledger, number, { end: 'removed', decision })
+export function remove(tables: StateTables, { number, decision }: Remove): CommandResult {
+  return end(tables, number, { end: 'removed', decision })
 }
 
-export function revoke(ledger: Ledger, { peer, decision }: Revoke): Answer {
-  const { roster, revoked } = ledger
+export function revoke(tables: StateTables, { peer, decision }: Revoke): CommandResult {
+  const { members, revoked } = tables
   const count = revoked.size
   if (!revoked.has(peer)) {
     if (count >= revokedPeersMax)
       return refused('revocations-full', `${count} of ${revokedPeersMax} peers are revoked`)
     revoked.add(peer)
-    ledger.note({ type: 'peer-revoked', peer })
+    tables.emit({ type: 'peer-revoked', peer })
   }
-  const member = roster.byPeer(peer)
-  if (member !== undefined) endMember(ledger, member, { end: 'revoked', decision })
-  return { type: 'done', view: roster.view }
+  const member = members.byPeer(peer)
+  if (member !== undefined) endMember(tables, member, { end: 'revoked', decision })
+  return { type: 'done', view: members.view }
 }
 
-export function pardon(ledger: Ledger, { peer }: Pardon): Answer {
-  if (ledger.revoked.delete(peer)) ledger.note({ type: 'peer-pardoned', peer })
-  return { type: 'done', view: ledger.roster.view }
+export function unrevoke(tables: StateTables, { peer }: Unrevoke): CommandResult {
+  if (tables.revoked.delete(peer)) tables.emit({ type: 'peer-pardoned', peer })
+  return { type: 'done', view: tables.members.view }
 }
 
-function end(ledger: Ledger, number: number, how: { end: 'left' | 'removed'; decision: Decision }): Answer {
-  const member = ledger.roster.get(number)
+function end(
+  tables: StateTables,
+  number: number,
+  how: { end: 'left' | 'removed'; decision: Decision },
+): CommandResult {
+  const member = tables.members.get(number)
   if (member === undefined) return memberUnknown(number)
-  endMember(ledger, member, how)
-  return { type: 'done', view: ledger.roster.view }
+  endMember(tables, member, how)
+  return { type: 'done', view: tables.members.view }
 }
 
-function enter(ledger: Ledger, number: number, status: MemberStatus): Answer {
-  const { roster } = ledger
-  const before = roster.get(number)
+function setStatus(tables: StateTables, number: number, status: MemberStatus): CommandResult {
+  const { members } = tables
+  const before = members.get(number)
   if (before === undefined) return memberUnknown(number)
-  if (before.status === status) return { type: 'done', view: roster.view }
+  if (before.status === status) return { type: 'done', view: members.view }
   const member: Member = { ...before, status }
-  roster.change(member, true)
-  ledger.note({ type: 'member-changed', member, before, view: roster.view })
-  shareAgain(ledger)
-  return { type: 'done', view: roster.view }
+  members.change(member, true)
+  tables.emit({ type: 'member-changed', member, before, view: members.view })
+  rebalanceShards(tables)
+  return { type: 'done', view: members.view }
 }
 
 function joinRefusal(
-  ledger: Ledger,
+  tables: StateTables,
   { peer, uid, name, speaks = 1 }: Join,
   older: Member | undefined,
 ): Refusal | undefined {
-  const { roster, revoked, ended, language } = ledger
+  const { members, revoked, ended, language } = tables
   if (revoked.has(peer)) return refused('member-revoked', `peer ${peer} is revoked`)
   if (speaks < language)
     return refused(
@@ -154,16 +158,16 @@ function joinRefusal(
   const past = ended.find((one) => one.uid === uid)
   if (past !== undefined)
     return refused('member-ended', `this process was member ${past.number}, which has ended`)
-  const same = roster.byUid(uid)
+  const same = members.byUid(uid)
   if (same !== undefined) return refused('member-ended', `member ${same.number} has the same uid`)
-  const named = roster.byName(name)
+  const named = members.byName(name)
   if (named !== undefined && named !== older)
     return refused('name-taken', `member ${named.number}, with other keys, is "${name}"`)
-  if (older === undefined && roster.count >= membersMax)
-    return refused('cluster-full', `it has ${roster.count} of ${membersMax} members`)
+  if (older === undefined && members.count >= membersMax)
+    return refused('cluster-full', `it has ${members.count} of ${membersMax} members`)
   return undefined
 }
 
-function inOrder(words: readonly string[]): readonly string[] {
+function sortedUnique(words: readonly string[]): readonly string[] {
   return [...new Set(words)].toSorted()
 }

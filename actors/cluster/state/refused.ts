@@ -11,6 +11,6 @@ export function memberUnknown(number: number): Refusal {
 }
 
 /** Strips the restart data from a home. */
-export function siteOf({ top, member, epoch }: Home): HomeSite {
-  return { top, member, epoch }
+export function siteOf({ top: rootPath, member, epoch }: Home): HomeSite {
+  return { top: rootPath, member, epoch }
 }

@@ -2,7 +2,7 @@
 import { invariant } from '../../../runtime/invariant.ts'
 import type { Member } from './member.ts'
 
-export class Roster {
+export class MemberTable {
   readonly #members = new Map<number, Member>()
   readonly #byPeer = new Map<string, number>()
   readonly #byName = new Map<string, number>()
@@ -48,7 +48,7 @@ export class Roster {
   add(member: Omit<Member, 'number'>): Member {
     const added = { ...member, number: this.#lastNumber + 1 }
     this.#view++
-    this.#keep(added)
+    this.#insert(added)
     return added
   }
 
@@ -71,14 +71,14 @@ export class Roster {
    * Restores an empty table from a snapshot.
    * @param members by number
    */
-  fill(members: readonly Member[], lastNumber: number, view: number): void {
-    for (const member of members) this.#keep(member)
+  restore(members: readonly Member[], lastNumber: number, view: number): void {
+    for (const member of members) this.#insert(member)
     invariant(lastNumber >= this.#lastNumber, 'A member has a number that was never issued')
     this.#lastNumber = lastNumber
     this.#view = view
   }
 
-  #keep(member: Member): void {
+  #insert(member: Member): void {
     const { number, peer, name, uid } = member
     invariant(
       number > this.#lastNumber &&

@@ -4,7 +4,7 @@ import { ByteWriter } from '../council/byte-writer.ts'
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-export interface Shape<T> {
+export interface BinarySchema<T> {
   /** @throws {Error} if the value is invalid */
   write(out: ByteWriter, value: T): void
   /**
@@ -15,26 +15,26 @@ export interface Shape<T> {
 }
 
 /** Encodes a value with a format version prefix. @throws {Error} if it is invalid */
-export function toBytes<T>(shape: Shape<T>, version: number, value: T): Uint8Array {
+export function toBytes<T>(schema: BinarySchema<T>, version: number, value: T): Uint8Array {
   const out = new ByteWriter()
   out.number(version)
-  shape.write(out, value)
+  schema.write(out, value)
   return out.done()
 }
 
 /** @throws {Error} unless the bytes are exactly one valid value */
-export function fromBytes<T>(shape: Shape<T>, version: number, body: Uint8Array): T {
+export function fromBytes<T>(schema: BinarySchema<T>, version: number, body: Uint8Array): T {
   const reader = new ByteReader(body)
   const theirs = reader.number()
   if (theirs !== version) throw new Error(`it has format ${theirs}, not ${version}`)
-  const value = shape.read(reader)
+  const value = schema.read(reader)
   if (!reader.isGood) throw new Error('it is truncated or has an invalid number')
   if (reader.left > 0) throw new Error(`it has ${reader.left} trailing bytes`)
   return value
 }
 
 /** An integer from 0 to `max`. */
-export function whole(max: number = Number.MAX_SAFE_INTEGER): Shape<number> {
+export function uint(max: number = Number.MAX_SAFE_INTEGER): BinarySchema<number> {
   const checked = (value: number): number => {
     if (!Number.isSafeInteger(value) || value < 0 || value > max)
       throw new Error(`${value} is not an integer from 0 to ${max}`)
@@ -47,9 +47,9 @@ export function whole(max: number = Number.MAX_SAFE_INTEGER): Shape<number> {
 }
 
 /** A float that satisfies a predicate. */
-export function number(isSo: (value: number) => boolean, what: string): Shape<number> {
+export function number(isValid: (value: number) => boolean, what: string): BinarySchema<number> {
   const checked = (value: number): number => {
-    if (!isSo(value) || Object.is(value, -0)) throw new Error(`${value} is not ${what}`)
+    if (!isValid(value) || Object.is(value, -0)) throw new Error(`${value} is not ${what}`)
     return value
   }
   return {
@@ -59,9 +59,13 @@ export function number(isSo: (value: number) => boolean, what: string): Shape<nu
 }
 
 /** An ASCII string that satisfies a predicate. */
-export function ascii(bytesMax: number, isSo: (value: string) => boolean, what: string): Shape<string> {
+export function ascii(
+  bytesMax: number,
+  isValid: (value: string) => boolean,
+  what: string,
+): BinarySchema<string> {
   const checked = (value: string): string => {
-    if (value.length > bytesMax || !isSo(value)) throw new Error(`it is not ${what}`)
+    if (value.length > bytesMax || !isValid(value)) throw new Error(`it is not ${what}`)
     return value
   }
   return {
@@ -71,7 +75,7 @@ export function ascii(bytesMax: number, isSo: (value: string) => boolean, what: 
 }
 
 /** A well-formed UTF-8 string. */
-export function text(bytesMax: number): Shape<string> {
+export function text(bytesMax: number): BinarySchema<string> {
   return {
     write(out, value) {
       const encoded = new TextEncoder().encode(value)
@@ -83,7 +87,7 @@ export function text(bytesMax: number): Shape<string> {
   }
 }
 
-export function bytes(bytesMax: number): Shape<Uint8Array> {
+export function bytes(bytesMax: number): BinarySchema<Uint8Array> {
   return {
     write(out, value) {
       if (value.byteLength > bytesMax)
@@ -96,7 +100,7 @@ export function bytes(bytesMax: number): Shape<Uint8Array> {
 }
 
 /** A string enum, encoded by index. */
-export function word<W extends string>(...words: readonly W[]): Shape<W> {
+export function enumOf<W extends string>(...words: readonly W[]): BinarySchema<W> {
   return {
     write(out, value) {
       const index = words.indexOf(value)
@@ -111,7 +115,7 @@ export function word<W extends string>(...words: readonly W[]): Shape<W> {
   }
 }
 
-export const flag: Shape<boolean> = {
+export const flag: BinarySchema<boolean> = {
   write: (out, value) => void out.number(value ? 1 : 0),
   read(from) {
     const value = from.number()
@@ -121,23 +125,23 @@ export const flag: Shape<boolean> = {
 }
 
 /** A constant, which takes no bytes. */
-export function always<T>(value: T): Shape<T> {
+export function constant<T>(value: T): BinarySchema<T> {
   return { write: () => undefined, read: () => value }
 }
 
 /** An optional value. */
-export function maybe<T>(shape: Shape<T>): Shape<T | undefined> {
+export function optional<T>(schema: BinarySchema<T>): BinarySchema<T | undefined> {
   return {
     write(out, value) {
       flag.write(out, value !== undefined)
-      if (value !== undefined) shape.write(out, value)
+      if (value !== undefined) schema.write(out, value)
     },
-    read: (from) => (flag.read(from) ? shape.read(from) : undefined),
+    read: (from) => (flag.read(from) ? schema.read(from) : undefined),
   }
 }
 
 /** @param max the maximum length */
-export function list<T>(shape: Shape<T>, max: number): Shape<readonly T[]> {
+export function list<T>(schema: BinarySchema<T>, max: number): BinarySchema<readonly T[]> {
   const checked = (length: number): number => {
     if (length > max) throw new Error(`${length} where ${max} are allowed`)
     return length
@@ -145,13 +149,13 @@ export function list<T>(shape: Shape<T>, max: number): Shape<readonly T[]> {
   return {
     write(out, values) {
       out.number(checked(values.length))
-      for (const value of values) shape.write(out, value)
+      for (const value of values) schema.write(out, value)
     },
     read(from) {
       const length = checked(from.number())
       const values: T[] = []
       // Do not preallocate: the length is untrusted.
-      for (let index = 0; index < length && from.isGood; index++) values.push(shape.read(from))
+      for (let index = 0; index < length && from.isGood; index++) values.push(schema.read(from))
       return values
     },
   }
@@ -159,19 +163,19 @@ export function list<T>(shape: Shape<T>, max: number): Shape<readonly T[]> {
 
 /** A schema per property; those of optional properties accept `undefined`. */
 export type Fields<T> = {
-  readonly [K in keyof T]-?: {} extends Pick<T, K> ? Shape<T[K] | undefined> : Shape<T[K]>
+  readonly [K in keyof T]-?: {} extends Pick<T, K> ? BinarySchema<T[K] | undefined> : BinarySchema<T[K]>
 }
 
-export function record<T extends object>(fields: Fields<T>): Shape<T> {
+export function record<T extends object>(fields: Fields<T>): BinarySchema<T> {
   // `Fields<T>` guarantees that each schema matches its property.
-  const shapes = Object.entries(fields) as [keyof T & string, Shape<unknown>][]
+  const schemas = Object.entries(fields) as [keyof T & string, BinarySchema<unknown>][]
   return {
     write(out, value) {
       let at = ''
       try {
-        for (const [name, shape] of shapes) {
+        for (const [name, schema] of schemas) {
           at = name
-          shape.write(out, value[name])
+          schema.write(out, value[name])
         }
       } catch (error) {
         throw under(at, error)
@@ -181,9 +185,9 @@ export function record<T extends object>(fields: Fields<T>): Shape<T> {
       const value: Partial<Record<keyof T, unknown>> = {}
       let at = ''
       try {
-        for (const [name, shape] of shapes) {
+        for (const [name, schema] of schemas) {
           at = name
-          const member = shape.read(from)
+          const member = schema.read(from)
           if (member !== undefined) value[name] = member
         }
       } catch (error) {
@@ -197,9 +201,9 @@ export function record<T extends object>(fields: Fields<T>): Shape<T> {
 
 /** A union discriminated by `type`. Numeric tags must never be reused. */
 export function variants<T extends { readonly type: string }>(table: {
-  readonly [K in T['type']]: readonly [number: number, shape: Shape<Extract<T, { readonly type: K }>>]
-}): Shape<T> {
-  const byType = new Map<string, readonly [number, Shape<T>]>(Object.entries(table))
+  readonly [K in T['type']]: readonly [number: number, shape: BinarySchema<Extract<T, { readonly type: K }>>]
+}): BinarySchema<T> {
+  const byType = new Map<string, readonly [number, BinarySchema<T>]>(Object.entries(table))
   const byNumber = new Map(byType.values())
   return {
     write(out, value) {
@@ -210,9 +214,9 @@ export function variants<T extends { readonly type: string }>(table: {
     },
     read(from) {
       const kind = from.number()
-      const shape = byNumber.get(kind)
-      if (shape === undefined) throw new Error(`kind ${kind} is unknown`)
-      return shape.read(from)
+      const schema = byNumber.get(kind)
+      if (schema === undefined) throw new Error(`kind ${kind} is unknown`)
+      return schema.read(from)
     },
   }
 }

@@ -1,6 +1,6 @@
 // Shard ownership and pending handoffs.
 import { shardCount } from '../placement/shard-of.ts'
-import { shareShards } from '../placement/shard-shares.ts'
+import { allocateShards } from '../placement/shard-shares.ts'
 import type { Shard } from './cluster-facts.ts'
 import type { ShardMark } from './command.ts'
 
@@ -22,8 +22,8 @@ export class ShardTable {
    * @param isLiving whether a member could still hold its shards
    * @returns the changed shards
    */
-  share(members: readonly number[], isLiving: (member: number) => boolean): Shard[] {
-    const owners = shareShards(
+  rebalance(members: readonly number[], isLiving: (member: number) => boolean): Shard[] {
+    const owners = allocateShards(
       this.#shards.map(({ owner }) => owner),
       members,
     )
@@ -39,10 +39,10 @@ export class ShardTable {
   }
 
   /** Gives a lost member's shards to the mirror that has their records. @returns the changed shards */
-  inherit(member: number, heir: number): Shard[] {
+  failOver(member: number, successor: number): Shard[] {
     return this.#replace((shard) => {
       const holder = shard.from === 0 ? shard.owner : shard.from
-      return holder === member ? { ...shard, owner: heir, from: 0, epoch: shard.epoch + 1 } : shard
+      return holder === member ? { ...shard, owner: successor, from: 0, epoch: shard.epoch + 1 } : shard
     })
   }
 
@@ -55,7 +55,7 @@ export class ShardTable {
   }
 
   /** @param shards all of them, by number */
-  fill(shards: readonly Shard[]): void {
+  restore(shards: readonly Shard[]): void {
     this.#shards = shards
   }
 

@@ -7,10 +7,10 @@ import { ClusterState } from './cluster-state.ts'
 import { decisionsMax } from './decision.ts'
 import * as field from './field.ts'
 import { homesMax } from './home.ts'
-import { Ledger } from './ledger.ts'
+import { StateTables } from './ledger.ts'
 import { membersMax } from './member.ts'
 import { revokedPeersMax } from './member-verbs.ts'
-import { fromBytes, list, record, toBytes, whole } from './shape.ts'
+import { fromBytes, list, record, toBytes, uint } from './shape.ts'
 import { shardCount } from '../placement/shard-of.ts'
 import type { Lease, Shard } from './cluster-facts.ts'
 import type { Ended } from './decision.ts'
@@ -39,14 +39,14 @@ interface Setting {
   readonly value: string
 }
 
-export function snapshotState({ ledger }: ClusterState): Uint8Array {
-  const { roster, homes, shards, leases, settings, revoked, ended } = ledger
-  return toBytes(snapshotShape, format, {
-    view: roster.view,
-    language: ledger.language,
-    lastNumber: roster.lastNumber,
+export function snapshotState({ ledger: tables }: ClusterState): Uint8Array {
+  const { members, homes, shards, leases, settings, revoked, ended } = tables
+  return toBytes(snapshotSchema, format, {
+    view: members.view,
+    language: tables.language,
+    lastNumber: members.lastNumber,
     lastEpoch: homes.lastEpoch,
-    members: [...roster.all()],
+    members: [...members.all()],
     homes: [...homes.all()],
     shards: shards.all(),
     leases: [...leases.values()],
@@ -59,7 +59,7 @@ export function snapshotState({ ledger }: ClusterState): Uint8Array {
 /** @throws {Fault} `snapshot-malformed` */
 export function restoreState(bytes: Uint8Array): ClusterState {
   try {
-    return new ClusterState(ledgerOf(fromBytes(snapshotShape, format, bytes)))
+    return new ClusterState(tablesOf(fromBytes(snapshotSchema, format, bytes)))
   } catch (error) {
     const { message } = describeThrown(error)
     const attempted = `Cannot restore the cluster's state from ${bytes.byteLength} bytes`
@@ -70,30 +70,33 @@ export function restoreState(bytes: Uint8Array): ClusterState {
   }
 }
 
-function ledgerOf(snapshot: Snapshot): Ledger {
-  const ledger = new Ledger()
-  ledger.language = snapshot.language
-  const { roster, homes, shards, leases, settings, revoked } = ledger
-  roster.fill(snapshot.members, snapshot.lastNumber, snapshot.view)
-  homes.fill(snapshot.homes, snapshot.lastEpoch)
-  const isMember = (number: number): boolean => number === 0 || roster.get(number) !== undefined
-  for (const { top, member } of homes.all()) {
+function tablesOf(snapshot: Snapshot): StateTables {
+  const tables = new StateTables()
+  tables.language = snapshot.language
+  const { members, homes, shards, leases, settings, revoked } = tables
+  members.restore(snapshot.members, snapshot.lastNumber, snapshot.view)
+  homes.restore(snapshot.homes, snapshot.lastEpoch)
+  const isMember = (number: number): boolean => number === 0 || members.get(number) !== undefined
+  for (const { top: rootPath, member } of homes.all()) {
     invariant(isMember(member), 'A home refers to an unknown member')
-    invariant((homes.above(top)?.member ?? member) === member, 'Colocated roots are on different members')
+    invariant(
+      (homes.above(rootPath)?.member ?? member) === member,
+      'Colocated roots are on different members',
+    )
   }
   const isTable =
     snapshot.shards.length === shardCount && snapshot.shards.every(({ shard }, at) => shard === at)
   invariant(isTable, 'The shard table is incomplete')
-  shards.fill(snapshot.shards)
+  shards.restore(snapshot.shards)
   for (const lease of snapshot.leases) leases.set(lease.name, lease)
   for (const { key, value } of snapshot.settings) settings.set(key, value)
   for (const peer of snapshot.revoked) revoked.add(peer)
-  ledger.ended = snapshot.ended
-  return ledger
+  tables.ended = snapshot.ended
+  return tables
 }
 
 const member = record<Member>({
-  number: whole(),
+  number: uint(),
   peer: field.peer,
   uid: field.uid,
   name: field.nodeName,
@@ -105,32 +108,32 @@ const member = record<Member>({
   load: field.load,
   door: field.door,
   mirrors: field.mirrors,
-  mirrorsSince: whole(),
-  speaks: whole(),
+  mirrorsSince: uint(),
+  speaks: uint(),
 })
 
 const ended = record<Ended>({
-  number: whole(),
+  number: uint(),
   name: field.nodeName,
   peer: field.peer,
   uid: field.uid,
   end: field.memberEnd,
-  view: whole(),
+  view: uint(),
   decision: field.decision,
-  rehomed: whole(),
-  waiting: whole(),
-  stopped: whole(),
+  rehomed: uint(),
+  waiting: uint(),
+  stopped: uint(),
 })
 
-const snapshotShape = record<Snapshot>({
-  view: whole(),
-  language: whole(),
-  lastNumber: whole(),
-  lastEpoch: whole(),
+const snapshotSchema = record<Snapshot>({
+  view: uint(),
+  language: uint(),
+  lastNumber: uint(),
+  lastEpoch: uint(),
   members: list(member, membersMax),
   homes: list(field.home, homesMax),
-  shards: list(record<Shard>({ shard: whole(), owner: whole(), epoch: whole(), from: whole() }), shardCount),
-  leases: list(record<Lease>({ name: field.path, member: whole(), epoch: whole() }), leasesMax),
+  shards: list(record<Shard>({ shard: uint(), owner: uint(), epoch: uint(), from: uint() }), shardCount),
+  leases: list(record<Lease>({ name: field.path, member: uint(), epoch: uint() }), leasesMax),
   settings: list(record<Setting>({ key: field.nodeName, value: field.setting }), settingsMax),
   revoked: list(field.peer, revokedPeersMax),
   ended: list(ended, decisionsMax),

@@ -1,6 +1,6 @@
 // The `limit` link between processes: 64 messages per frame, one slab per turn, and cached payload shapes.
 import { Packr, Unpackr } from 'msgpackr'
-import type { Hear, Link } from '../../threads/link.ts'
+import type { MessageHandler, Link } from '../../threads/link.ts'
 import type { Pipe } from './pipe.ts'
 
 /** Messages of one frame; a turn that ends sooner sends fewer. */
@@ -44,7 +44,7 @@ export class PipeLink implements Link {
     setImmediate(this.#flush)
   }
 
-  listen(hear: Hear): void {
+  listen(onMessage: MessageHandler): void {
     let left: Buffer = Buffer.alloc(0)
     let missing = 0
     let parts: Buffer[] = []
@@ -55,7 +55,7 @@ export class PipeLink implements Link {
       if (missing > 0) return
       left = this.#takeAll(
         left.byteLength === 0 && parts.length === 1 ? parts[0] : Buffer.concat([left, ...parts]),
-        hear,
+        onMessage,
       )
       parts = []
       missing = left.byteLength < headBytes ? 0 : left.readUInt32LE(0) - left.byteLength
@@ -63,7 +63,7 @@ export class PipeLink implements Link {
   }
 
   /** @returns the incomplete trailing frame */
-  #takeAll(bytes: Buffer = Buffer.alloc(0), hear: Hear): Buffer {
+  #takeAll(bytes: Buffer = Buffer.alloc(0), onMessage: MessageHandler): Buffer {
     let at = 0
     while (at + headBytes <= bytes.byteLength) {
       const end = at + bytes.readUInt32LE(at)
@@ -74,7 +74,7 @@ export class PipeLink implements Link {
       // The other end packs nothing but lists.
       const payloads = this.#unpackr.unpack(body) as unknown[]
       for (let i = 0; i < count; i++)
-        hear(bytes.readUInt16LE(columns + i * 4), bytes.readUInt16LE(columns + i * 4 + 2), payloads[i])
+        onMessage(bytes.readUInt16LE(columns + i * 4), bytes.readUInt16LE(columns + i * 4 + 2), payloads[i])
       at = end
     }
     return bytes.subarray(at)

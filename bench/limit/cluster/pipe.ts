@@ -16,19 +16,19 @@ export type BarePeer = 'limit' | 'tls'
 /** Do not modify bytes after writing them. */
 export interface Pipe {
   write(bytes: Uint8Array): void
-  listen(hear: (bytes: Uint8Array) => void): void
+  listen(onMessage: (bytes: Uint8Array) => void): void
 }
 
-export interface Door {
+export interface PipeServer {
   readonly address: string
 }
 
 /** Listens on loopback and passes each connection to `take`. */
-export async function openDoor(
+export async function startPipeServer(
   peer: BarePeer,
   identity: Identity,
   take: (pipe: Pipe) => void,
-): Promise<Door> {
+): Promise<PipeServer> {
   if (peer === 'limit') {
     const transport = await openTransport(identity, ['/ip4/127.0.0.1/tcp/0'])
     await transport.listen({ opened: (stream) => take(pipeOver(stream)), readdressed: () => undefined })
@@ -42,14 +42,14 @@ export async function openDoor(
   return { address: String((server.address() as AddressInfo).port) }
 }
 
-export async function call(peer: BarePeer, identity: Identity, address: string): Promise<Pipe> {
-  if (peer === 'tls') return pipeOf(await callTls(identity, address))
+export async function dial(peer: BarePeer, identity: Identity, address: string): Promise<Pipe> {
+  if (peer === 'tls') return pipeOf(await dialTls(identity, address))
   const transport = await openTransport(identity, [])
   return pipeOver(await transport.dial({ addresses: [address] }, 'main', new AbortController().signal))
 }
 
 /** Resolves once OpenSSL has verified the server's certificate. */
-export async function callTls(identity: Identity, address: string): Promise<TLSSocket> {
+export async function dialTls(identity: Identity, address: string): Promise<TLSSocket> {
   const socket = connect({ port: Number(address), host: '127.0.0.1', ...contextsOf(identity).client() })
   socket.setNoDelay(true)
   await once(socket, 'secureConnect')

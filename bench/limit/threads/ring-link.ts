@@ -4,7 +4,7 @@ import { columnWords } from './ring.ts'
 import { RingReader } from './ring-reader.ts'
 import { RingWriter } from './ring-writer.ts'
 import type { MessagePort } from 'node:worker_threads'
-import type { Hear, Link } from '../../threads/link.ts'
+import type { MessageHandler, Link } from '../../threads/link.ts'
 import type { BareFrame } from './ring-writer.ts'
 
 /** Messages of one frame; a turn that ends sooner sends fewer. */
@@ -64,10 +64,10 @@ export class RingLink implements Link {
     if (this.#payloads.push(copy) === frameLargeMax) this.#send()
   }
 
-  listen(hear: Hear): void {
+  listen(onMessage: MessageHandler): void {
     const each = (columns: Int32Array, payloads: readonly unknown[]): void => {
       for (let i = 0; i < payloads.length; i++) {
-        hear(columns[i * columnWords] ?? 0, columns[i * columnWords + 1] ?? 0, payloads[i])
+        onMessage(columns[i * columnWords] ?? 0, columns[i * columnWords + 1] ?? 0, payloads[i])
       }
     }
     // oxlint-disable-next-line no-new

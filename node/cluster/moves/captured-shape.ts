@@ -34,19 +34,19 @@ const cellFields: Readonly<Record<string, (value: unknown) => boolean>> = {
 }
 
 /** @param path the root path in the reservation @throws {Fault} `frame-malformed` */
-export function captureOf(value: unknown, path: string): Captured {
+export function validateCapture(value: unknown, path: string): Captured {
   const { path: top, cells } = fieldsOf(value)
   if (top !== path || !Array.isArray(cells) || cells.length === 0)
     throw malformed(path, 'the root does not match the reservation')
   for (const [index, cell] of cells.entries()) {
-    const flaw = flawOf(fieldsOf(cell), index)
-    if (flaw !== undefined) throw malformed(path, `"${flaw}" of actor ${index} is invalid`)
+    const problem = invalidField(fieldsOf(cell), index)
+    if (problem !== undefined) throw malformed(path, `"${problem}" of actor ${index} is invalid`)
   }
   if (fieldsOf(cells[0])['key'] !== path) throw malformed(path, 'its first actor has another name')
   return value as Captured
 }
 
-function flawOf(cell: Fields, index: number): string | undefined {
+function invalidField(cell: Fields, index: number): string | undefined {
   const { parent } = cell
   // Parents precede their children, and the root has no parent.
   const isBelow = index === 0 ? parent === -1 : isWhole(parent) && parent < index

@@ -1,42 +1,42 @@
 // Tracks a move's progress and lets the requester cancel it until it commits.
-import { takenBack } from '../../threads/uprooting.ts'
+import { moveCancelled } from '../../threads/uprooting.ts'
 import type { CancelSignal } from '../../../runtime/cancel-signal.ts'
 
 /** Bytes transferred and total bytes. */
-export interface Stand {
+export interface TransferProgress {
   readonly done: number
   readonly all: number
 }
 
 /** Held by the source node. */
-export class Course {
-  readonly #top: string
-  readonly #recall = new AbortController()
+export class MoveTracker {
+  readonly #rootPath: string
+  readonly #abort = new AbortController()
   /** Size of the serialized subtree; 0 before the transfer. */
   #bytes = 0
   #bytesLeft: () => number = () => 0
 
-  constructor(top: string) {
-    this.#top = top
+  constructor(rootPath: string) {
+    this.#rootPath = rootPath
   }
 
   /** Aborted when the move is cancelled. */
   get signal(): CancelSignal {
-    return this.#recall.signal
+    return this.#abort.signal
   }
 
-  get stand(): Stand {
+  get progress(): TransferProgress {
     return { done: Math.max(0, this.#bytes - this.#bytesLeft()), all: this.#bytes }
   }
 
   /** Marks the start of the transfer. @param left returns the bytes remaining */
-  loading(bytes: number, left: () => number): void {
+  startTransfer(bytes: number, left: () => number): void {
     this.#bytes = bytes
     this.#bytesLeft = left
   }
 
-  recall(): void {
-    this.#recall.abort()
+  cancel(): void {
+    this.#abort.abort()
   }
 
   /**
@@ -44,20 +44,20 @@ export class Course {
    * @throws {Fault} `move-given-up`
    */
   check(): void {
-    if (this.#recall.signal.aborted) throw takenBack(this.#top)
+    if (this.#abort.signal.aborted) throw moveCancelled(this.#rootPath)
   }
 
   /**
    * Awaits a promise, rejecting early on cancellation.
    * @throws {Fault} `move-given-up`
    */
-  async unlessRecalled<T>(promise: Promise<T>): Promise<T> {
+  async unlessCancelled<T>(promise: Promise<T>): Promise<T> {
     this.check()
-    const { promise: recalled, reject } = Promise.withResolvers<never>()
-    const stop = (): void => reject(takenBack(this.#top))
+    const { promise: cancelled, reject } = Promise.withResolvers<never>()
+    const stop = (): void => reject(moveCancelled(this.#rootPath))
     this.signal.addEventListener('abort', stop, { once: true })
     try {
-      return await Promise.race([promise, recalled])
+      return await Promise.race([promise, cancelled])
     } finally {
       this.signal.removeEventListener('abort', stop)
     }
@@ -65,18 +65,18 @@ export class Course {
 }
 
 /** Observed moves, keyed by requesting member and request id. */
-export class Courses {
-  readonly #byOrder = new Map<string, Course>()
+export class MoveTrackers {
+  readonly #byOrder = new Map<string, MoveTracker>()
 
   /** @param order the request id, or 0 if the move is not observed */
-  begin(member: number, order: number, top: string): Course {
-    const course = new Course(top)
-    if (order > 0) this.#byOrder.set(`${member}:${order}`, course)
-    return course
+  begin(member: number, order: number, rootPath: string): MoveTracker {
+    const tracker = new MoveTracker(rootPath)
+    if (order > 0) this.#byOrder.set(`${member}:${order}`, tracker)
+    return tracker
   }
 
   /** Undefined if the move is finished or unknown. */
-  get(member: number, order: number): Course | undefined {
+  get(member: number, order: number): MoveTracker | undefined {
     return this.#byOrder.get(`${member}:${order}`)
   }
 

@@ -6,7 +6,7 @@ import { Encoder } from '../../../transports/codec/encoder.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import type { Captured } from '../../../runtime/captured.ts'
 
-export interface Crate {
+export interface SerializedSubtree {
   readonly body: Uint8Array
   /** Large buffers from states and messages, which are not copied into the body. */
   readonly attachments: readonly ArrayBuffer[]
@@ -15,23 +15,23 @@ export interface Crate {
 }
 
 /** @throws {Fault} `payload-unencodable` `payload-too-large` */
-export function packCrate(captured: Captured): Crate {
+export function serializeSubtree(captured: Captured): SerializedSubtree {
   const admitted = new Encoder().admit(captured, `move "${captured.path}"`)
   const { bytes: body, attachments } = new BodyWriter().encode([admitted], 1)
   return { body, attachments, checksum: checksumOf(body, attachments) }
 }
 
-export function sizeOf({ body, attachments }: Crate): number {
+export function sizeOf({ body, attachments }: SerializedSubtree): number {
   return attachments.reduce((sum, one) => sum + one.byteLength, body.byteLength)
 }
 
 /** @param refAt resolves embedded refs @throws {Fault} `frame-malformed` if the data is corrupt */
-export function unpackCrate(crate: Crate, refAt: (path: string) => unknown): unknown {
-  const { body, attachments, checksum } = crate
+export function deserializeSubtree(serialized: SerializedSubtree, refAt: (path: string) => unknown): unknown {
+  const { body, attachments, checksum } = serialized
   if (checksumOf(body, attachments) !== checksum) {
     throw new Fault(
       'frame-malformed',
-      `Cannot unpack ${sizeOf(crate)} bytes of a move: their checksum differs`,
+      `Cannot unpack ${sizeOf(serialized)} bytes of a move: their checksum differs`,
       {
         hint: 'Retry the move. If it fails again, check for faulty hardware between the nodes.',
       },

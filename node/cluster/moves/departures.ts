@@ -1,23 +1,23 @@
 // Handles move and dry-run requests on the source node.
-import { Courses } from './course.ts'
+import { MoveTrackers } from './course.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { hosting } from '../../../actors/cluster/placement/hosting.ts'
-import { Outbound } from './outbound.ts'
-import { Pace } from './pace.ts'
-import { refusedTrip } from './refused-trip.ts'
-import type { Course, Stand } from './course.ts'
+import { OutboundMoves } from './outbound.ts'
+import { MoveThrottle } from './pace.ts'
+import { checkNodeMove } from './refused-trip.ts'
+import type { MoveTracker, TransferProgress } from './course.ts'
 import type { ClusterFacts } from '../../../actors/cluster/state/cluster-facts.ts'
-import type { ClusterParts } from '../cluster-parts.ts'
+import type { ClusterDeps } from '../cluster-parts.ts'
 import type { FaultRecord } from '../../../runtime/fault.ts'
-import type { Freight } from './freight.ts'
+import type { JournalTransfer } from './freight.ts'
 import type { HomeEntry } from '../../threads/homes.ts'
 import type { Member } from '../../../actors/cluster/state/member.ts'
 import type { MoveRequest } from './move-words.ts'
-import type { OutboundParts } from './outbound.ts'
-import type { Survey } from '../../threads/survey.ts'
+import type { OutboundMovesDeps } from './outbound.ts'
+import type { PreflightReport } from '../../threads/survey.ts'
 
 /** The result of a move. */
-export interface Moved {
+export interface NodeMoveResult {
   readonly path: string
   /** Names of nodes. */
   readonly from: string
@@ -32,7 +32,7 @@ export interface Moved {
 }
 
 /** The result of a dry run. */
-export interface MovePlan extends Omit<Moved, 'pausedMs' | 'stranded'> {
+export interface MovePlan extends Omit<NodeMoveResult, 'pausedMs' | 'stranded'> {
   /** Queued and stashed messages that would move. */
   readonly messages: number
   /** Pause estimated from the size. */
@@ -43,66 +43,69 @@ export interface MovePlan extends Omit<Moved, 'pausedMs' | 'stranded'> {
   readonly oneWay: FaultRecord | null
 }
 
-export interface DepartureParts extends OutboundParts, Pick<ClusterParts, 'usage'> {
+export interface MoveRequestsDeps extends OutboundMovesDeps, Pick<ClusterDeps, 'usage'> {
   facts(): ClusterFacts
   /** This node's member number. */
   member(): number
-  freight(): Freight | undefined
+  freight(): JournalTransfer | undefined
   /** Resolves once the root reaches its final thread on the target, or with the fault that prevented it. */
-  landed(member: number, top: string): Promise<FaultRecord | null>
+  landed(member: number, rootPath: string): Promise<FaultRecord | null>
   /** Asks a member whether it could downgrade to these definitions. */
   oneWay(member: number, definitions: readonly string[]): Promise<FaultRecord | null>
 }
 
-export class Departures {
-  readonly #parts: DepartureParts
-  readonly #outbound: Outbound
-  readonly #pace: Pace
-  readonly #courses = new Courses()
+export class MoveRequests {
+  readonly #deps: MoveRequestsDeps
+  readonly #outbound: OutboundMoves
+  readonly #throttle: MoveThrottle
+  readonly #trackers = new MoveTrackers()
 
-  constructor(parts: DepartureParts) {
-    this.#parts = parts
-    this.#outbound = new Outbound(parts)
-    this.#pace = new Pace(parts)
+  constructor(deps: MoveRequestsDeps) {
+    this.#deps = deps
+    this.#outbound = new OutboundMoves(deps)
+    this.#throttle = new MoveThrottle(deps)
   }
 
   /** @param by the requesting member @throws {Fault} those of `NodeMoves.move` */
-  async move(request: MoveRequest, by: number): Promise<Moved> {
+  async move(request: MoveRequest, by: number): Promise<NodeMoveResult> {
     const { order, path, isPaced } = request
-    const course = this.#courses.begin(by, order, path)
-    const move = (): Promise<Moved> => this.#move(request, course)
+    const tracker = this.#trackers.begin(by, order, path)
+    const move = (): Promise<NodeMoveResult> => this.#move(request, tracker)
     try {
-      return await (isPaced ? this.#pace.run(move) : move())
+      return await (isPaced ? this.#throttle.run(move) : move())
     } finally {
-      this.#courses.end(by, order)
+      this.#trackers.end(by, order)
     }
   }
 
   /** @throws {Fault} `actor-unknown` `node-unknown` */
   async plan({ path, node, isWeighed }: MoveRequest): Promise<MovePlan> {
-    const entry = this.#parts.fleet.journeys.movable(path)
+    const entry = this.#deps.fleet.journeys.movable(path)
     const target = this.#targetOf(path, node)
-    const survey = await this.#survey(entry, isWeighed)
+    const survey = await this.#preflight(entry, isWeighed)
     const { actors, messages, bytes, definitions } = survey
-    const whyNot = this.#flawOf(entry, target, survey)?.toJSON() ?? null
+    const whyNot = this.#validate(entry, target, survey)?.toJSON() ?? null
     const isNewer = definitions.some((one) => hosting(target.hosts, one) === 'newer')
-    const oneWay = whyNot === null && isNewer ? await this.#parts.oneWay(target.number, definitions) : null
+    const oneWay = whyNot === null && isNewer ? await this.#deps.oneWay(target.number, definitions) : null
     const weight = { actors, messages, bytes, pauseMs: pauseMsOf(bytes) }
     return { path, from: this.#own?.name ?? '', to: target.name, ...weight, whyNot, oneWay }
   }
 
   /** Cancels a move unless it has committed or finished. */
-  recall(by: number, order: number): void {
-    this.#courses.get(by, order)?.recall()
+  cancel(by: number, order: number): void {
+    this.#trackers.get(by, order)?.cancel()
   }
 
   /** Returns a move's progress, or undefined if it has finished. */
-  look(by: number, order: number): Stand | undefined {
-    return this.#courses.get(by, order)?.stand
+  progress(by: number, order: number): TransferProgress | undefined {
+    return this.#trackers.get(by, order)?.progress
   }
 
-  async #move({ path, node, thread, deadlineMs }: MoveRequest, course: Course): Promise<Moved> {
-    const { fleet, clock, landed } = this.#parts
+  async #move(
+    { path, node, thread, deadlineMs }: MoveRequest,
+    tracker: MoveTracker,
+  ): Promise<NodeMoveResult> {
+    const { fleet, clock, landed } = this.#deps
     const entry = fleet.journeys.movable(path)
     const target = this.#targetOf(path, node)
     const own = this.#own
@@ -113,32 +116,32 @@ export class Departures {
       const pausedMs = actors === 0 ? 0 : clock.now() - startMs
       return { ...ends, actors, bytes: 0, pausedMs, stranded: null }
     }
-    const survey = await this.#survey(entry, false)
-    const flaw = this.#flawOf(entry, target, survey)
-    if (flaw !== undefined) throw flaw
-    const trip = { entry, target: target.number, thread, deadlineMs, survey, course }
-    const travelled = await this.#outbound.send(trip)
-    return { ...ends, ...travelled, stranded: await landed(target.number, path) }
+    const survey = await this.#preflight(entry, false)
+    const problem = this.#validate(entry, target, survey)
+    if (problem !== undefined) throw problem
+    const move = { entry, target: target.number, thread, deadlineMs, survey, course: tracker }
+    const stats = await this.#outbound.send(move)
+    return { ...ends, ...stats, stranded: await landed(target.number, path) }
   }
 
-  #survey(entry: HomeEntry, isWeighed: boolean): Promise<Survey> {
-    return this.#parts.fleet.call(entry.thread, 'survey', { path: entry.top, isWeighed })
+  #preflight(entry: HomeEntry, isWeighed: boolean): Promise<PreflightReport> {
+    return this.#deps.fleet.call(entry.thread, 'survey', { path: entry.top, isWeighed })
   }
 
-  #flawOf(entry: HomeEntry, target: Member, survey: Survey): Fault | undefined {
-    const hasFreight = this.#parts.freight() !== undefined
+  #validate(entry: HomeEntry, target: Member, survey: PreflightReport): Fault | undefined {
+    const hasFreight = this.#deps.freight() !== undefined
     const { top: path, isEntity } = entry
-    const { definitions: loaded } = this.#parts
-    return refusedTrip({ path, isEntity, own: this.#own, target, survey, loaded, hasFreight })
+    const { definitions: loaded } = this.#deps
+    return checkNodeMove({ path, isEntity, own: this.#own, target, survey, loaded, hasFreight })
   }
 
   get #own(): Member | undefined {
-    return this.#parts.facts().member(this.#parts.member())
+    return this.#deps.facts().member(this.#deps.member())
   }
 
   /** @throws {Fault} `node-unknown` */
   #targetOf(path: string, name: string): Member {
-    const facts = this.#parts.facts()
+    const facts = this.#deps.facts()
     const found = facts.memberByName(name)
     if (found !== undefined) return found
     const names = [...facts.members()].map((member) => member.name)

@@ -1,38 +1,38 @@
 // Drains a node for shutdown or maintenance by moving its actors to other nodes under live traffic.
-import { emptying } from '../../../actors/cluster/placement/emptying.ts'
+import { planDrain } from '../../../actors/cluster/placement/emptying.ts'
 import { entityNameIn } from '../../../actors/cluster/state/entity-setting.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { isOpen } from '../../../actors/cluster/state/member.ts'
 import { pause } from '../../../runtime/pause.ts'
 import type { Clock } from '../../../runtime/clock.ts'
 import type { ClusterFacts } from '../../../actors/cluster/state/cluster-facts.ts'
-import type { EmptyingOptions } from '../../../actors/cluster/placement/emptying.ts'
-import type { MoveAllOptions, MoveEnd, Moves, MoveTarget } from './moves.ts'
+import type { DrainPlanOptions } from '../../../actors/cluster/placement/emptying.ts'
+import type { MoveAllOptions, MoveEnd, NodeMoves, MoveTarget } from './moves.ts'
 import type { OnLoss } from '../../../actors/cluster/state/home.ts'
-import type { PeerTalk } from '../peer-talk.ts'
+import type { PeerConnection } from '../peer-talk.ts'
 
 /** Drain timeout at shutdown. Remaining roots follow their node-loss policy. */
-export const evacuationMsMax = 4_000
+export const shutdownDrainMsMax = 4_000
 /** How long to wait without reachable peers or a lease; long enough for a reconnect or an election. */
-export const evacuationStuckMsMax = 500
+export const shutdownDrainStuckMsMax = 500
 
 /** Attempts for rejected moves: a root may have just arrived, or its target may be shutting down too. */
-export const evacuationTriesMax = 3
+export const shutdownDrainTriesMax = 3
 const retryMs = 50
 
 /** Minimum time to stay after the last move, for senders with stale routes. */
 const lingerMs = 100
 /** Poll interval for the lease, shard handoffs and pending replies. */
-const lookEveryMs = 10
+const pollEveryMs = 10
 
 /** The subset of `Cluster` that draining needs. */
-export interface Evacuating {
+export interface DrainContext {
   readonly facts: ClusterFacts
   readonly member: number
   readonly mayAct: boolean
-  readonly moves: Pick<Moves, 'moveAll' | 'nameless'>
+  readonly moves: Pick<NodeMoves, 'moveAll' | 'nameless'>
   drain(number: number): Promise<void>
-  talk(member: number): Pick<PeerTalk, 'line'> | undefined
+  talk(member: number): Pick<PeerConnection, 'line'> | undefined
 }
 
 interface Bounds {
@@ -46,25 +46,28 @@ interface Bounds {
  * @param options selects the roots; default all named roots
  * @returns results in completion order; `definition-unhosted` for a root that no node can host
  */
-export async function* evacuate(
-  { facts, moves }: Pick<Evacuating, 'facts' | 'moves'>,
+export async function* drainNode(
+  { facts, moves }: Pick<DrainContext, 'facts' | 'moves'>,
   from: number,
-  options: MoveAllOptions & EmptyingOptions = {},
+  options: MoveAllOptions & DrainPlanOptions = {},
 ): AsyncGenerator<MoveEnd, void, undefined> {
   const needs = new Map<string, readonly string[]>()
-  let leaving = emptying(facts, from, options)
+  let leaving = planDrain(facts, from, options)
   while (leaving.length > 0) {
     const targets = new Map<string, string>()
-    for (const { top, definition, to } of leaving) {
+    for (const { top: rootPath, definition, to } of leaving) {
       if (to === undefined)
-        yield { path: top, fault: nowhere(top, [definition, ...(needs.get(top) ?? [])].join(' and ')) }
-      else targets.set(top, to)
+        yield {
+          path: rootPath,
+          fault: noHostFault(rootPath, [definition, ...(needs.get(rootPath) ?? [])].join(' and ')),
+        }
+      else targets.set(rootPath, to)
     }
     const refused = new Set<string>()
     const target = (path: string): MoveTarget => ({ node: targets.get(path) ?? '' })
     for await (const end of moves.moveAll(targets.keys(), target, options)) {
       const known = needs.get(end.path) ?? []
-      const missing = missingIn(end.fault)
+      const missing = missingDefinition(end.fault)
       // Terminates because each retry adds a required definition.
       if (missing === undefined || known.includes(missing)) yield end
       else {
@@ -72,12 +75,12 @@ export async function* evacuate(
         refused.add(end.path)
       }
     }
-    leaving = emptying(facts, from, { ...options, needs }).filter(({ top }) => refused.has(top))
+    leaving = planDrain(facts, from, { ...options, needs }).filter(({ top }) => refused.has(top))
   }
 }
 
 /** The missing definition that caused a rejection, if any. */
-function missingIn(fault: Fault | undefined): string | undefined {
+function missingDefinition(fault: Fault | undefined): string | undefined {
   const { definition } = Object(fault?.details) as { readonly definition?: unknown }
   return fault?.code === 'definition-unhosted' && typeof definition === 'string' ? definition : undefined
 }
@@ -87,73 +90,82 @@ function missingIn(fault: Fault | undefined): string | undefined {
  * and waits for pending replies. Never throws. Returns within the timeout, or immediately if there is no target.
  * @param owes whether replies still have to pass through this node
  */
-export async function evacuateOwn(own: Evacuating, clock: Clock, owes: () => boolean): Promise<void> {
-  if (own.member === 0 || !isInTouch(own)) return
-  const enough = new AbortController()
-  const { signal } = enough
-  const all = bringAway(own, clock, { owes, signal }).catch(() => undefined)
+export async function drainBeforeShutdown(
+  cluster: DrainContext,
+  clock: Clock,
+  owes: () => boolean,
+): Promise<void> {
+  if (cluster.member === 0 || !hasConnectedTarget(cluster)) return
+  const controller = new AbortController()
+  const { signal } = controller
+  const all = runDrain(cluster, clock, { owes, signal }).catch(() => undefined)
   // In-flight moves may be waiting for a response that never arrives.
-  await Promise.race([all, tooLong(own, clock, signal)])
-  enough.abort()
+  await Promise.race([all, drainTimeout(cluster, clock, signal)])
+  controller.abort()
 }
 
-async function bringAway(own: Evacuating, clock: Clock, { owes, signal }: Bounds): Promise<void> {
+async function runDrain(cluster: DrainContext, clock: Clock, { owes, signal }: Bounds): Promise<void> {
   const until = async (isSo: () => boolean): Promise<void> => {
-    while (!isSo() && !signal.aborted) await pause(clock, lookEveryMs)
+    while (!isSo() && !signal.aborted) await pause(clock, pollEveryMs)
   }
   // Even a passivated entity may receive a message at any time.
-  const hasEntities = [...own.facts.settings()].some(([key]) => entityNameIn(key) !== undefined)
-  if (!hasEntities && emptying(own.facts, own.member, await leavingWith(own)).length === 0) return
+  const hasEntities = [...cluster.facts.settings()].some(([key]) => entityNameIn(key) !== undefined)
+  if (!hasEntities && planDrain(cluster.facts, cluster.member, await selectRoots(cluster)).length === 0)
+    return
   // The leader may have just left; actors cannot run until a new one grants a lease.
-  await until(() => own.mayAct)
+  await until(() => cluster.mayAct)
   // Blocks new placements and starts the shard handoff.
-  await own.drain(own.member)
-  for (let tries = 1; tries <= evacuationTriesMax && !signal.aborted; tries++) {
-    const ends = evacuate(own, own.member, { ...(await leavingWith(own)), signal, isUrgent: true })
+  await cluster.drain(cluster.member)
+  for (let tries = 1; tries <= shutdownDrainTriesMax && !signal.aborted; tries++) {
+    const ends = drainNode(cluster, cluster.member, {
+      ...(await selectRoots(cluster)),
+      signal,
+      isUrgent: true,
+    })
     let isAgain = false
     for await (const { fault } of ends)
       isAgain ||= fault !== undefined && fault.code !== 'definition-unhosted'
     if (!isAgain) break
     await pause(clock, retryMs)
   }
-  await until(() => own.facts.shards().every(({ from }) => from !== own.member))
+  await until(() => cluster.facts.shards().every(({ from }) => from !== cluster.member))
   await pause(clock, lingerMs)
   await until(() => !owes())
 }
 
 /** Resolves when the drain times out or no target remains. */
-async function tooLong(own: Evacuating, clock: Clock, signal: AbortSignal): Promise<void> {
-  const untilMs = clock.now() + evacuationMsMax
+async function drainTimeout(cluster: DrainContext, clock: Clock, signal: AbortSignal): Promise<void> {
+  const untilMs = clock.now() + shutdownDrainMsMax
   let ableMs = clock.now()
-  while (!signal.aborted && clock.now() < untilMs && clock.now() - ableMs < evacuationStuckMsMax) {
-    await pause(clock, lookEveryMs)
-    if (heirs(own).length === 0) return
-    if (own.mayAct && isInTouch(own)) ableMs = clock.now()
+  while (!signal.aborted && clock.now() < untilMs && clock.now() - ableMs < shutdownDrainStuckMsMax) {
+    await pause(clock, pollEveryMs)
+    if (eligibleTargets(cluster).length === 0) return
+    if (cluster.mayAct && hasConnectedTarget(cluster)) ableMs = clock.now()
   }
 }
 
 /** Selects the roots that fail over rather than wait or stop. */
-async function leavingWith({ moves, member }: Evacuating): Promise<EmptyingOptions> {
-  return { isWanted: isBrought, nameless: (await moves.nameless(member)).filter(isBrought) }
+async function selectRoots({ moves, member }: DrainContext): Promise<DrainPlanOptions> {
+  return { isWanted: failsOver, nameless: (await moves.nameless(member)).filter(failsOver) }
 }
 
-function isBrought({ onLoss }: { readonly onLoss: OnLoss }): boolean {
+function failsOver({ onLoss }: { readonly onLoss: OnLoss }): boolean {
   return onLoss === 'rehome' || onLoss === 'follow'
 }
 
-function isInTouch(own: Evacuating): boolean {
-  return heirs(own).some(({ number }) => own.talk(number)?.line.isAttached === true)
+function hasConnectedTarget(cluster: DrainContext): boolean {
+  return eligibleTargets(cluster).some(({ number }) => cluster.talk(number)?.line.isAttached === true)
 }
 
 /** Other members that accept roots. */
-function heirs({ facts, member }: Evacuating): { readonly number: number }[] {
+function eligibleTargets({ facts, member }: DrainContext): { readonly number: number }[] {
   return [...facts.members()].filter((one) => one.number !== member && isOpen(one))
 }
 
-function nowhere(top: string, definition: string): Fault {
+function noHostFault(rootPath: string, definition: string): Fault {
   return new Fault(
     'definition-unhosted',
-    `Cannot move "${top}": no other node is up that hosts ${definition}`,
+    `Cannot move "${rootPath}": no other node is up that hosts ${definition}`,
     {
       hint: 'Load the same version on another node, or a newer one with an upgrade.',
       details: { definition },

@@ -2,9 +2,9 @@
 import type { Home } from '../../../actors/cluster/state/home.ts'
 
 /** `waits`: undecided. `comes`: activate it here. `goes`: discard it. */
-export type Fate = 'waits' | 'comes' | 'goes'
+export type InboundOutcome = 'waits' | 'comes' | 'goes'
 
-export interface FateFacts {
+export interface InboundOutcomeInput {
   /** This node's member number. */
   readonly self: number
   /** The source's home epoch at capture; 0 before the transfer. */
@@ -14,7 +14,10 @@ export interface FateFacts {
 }
 
 /** @param home from the local replica, which may lag behind the source's */
-export function fateOf(home: Home | undefined, { self, epoch, isSourceThere }: FateFacts): Fate {
+export function inboundOutcome(
+  home: Home | undefined,
+  { self, epoch, isSourceThere }: InboundOutcomeInput,
+): InboundOutcome {
   // No transfer or commit has been seen yet. A live source will either commit or cancel.
   if (epoch === 0 || home === undefined || home.epoch <= epoch) return isSourceThere ? 'waits' : 'goes'
   // An unsettled home comes from failover, not this move. Discard the capture: the source may have resumed after it.

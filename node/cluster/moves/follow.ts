@@ -1,12 +1,12 @@
 // Polls a move's progress and forwards cancellation to the source node.
 import type { Alarm, Clock } from '../../../runtime/clock.ts'
 import type { CancelSignal } from '../../../runtime/cancel-signal.ts'
-import type { Stand } from './course.ts'
+import type { TransferProgress } from './course.ts'
 
 /** Poll interval. */
-export const followEveryMs = 200
+export const progressEveryMs = 200
 
-export interface Following {
+export interface ObserveMoveOptions {
   /** Cancels the move. A move that has already committed still succeeds. */
   readonly signal?: CancelSignal | undefined
   /** Called periodically with the bytes transferred. */
@@ -14,30 +14,30 @@ export interface Following {
 }
 
 /** Access to the source node. Methods must not throw. */
-export interface Followed {
+export interface MoveSource {
   readonly clock: Clock
-  recall(): void
-  look(): Promise<Stand | undefined>
+  cancel(): void
+  poll(): Promise<TransferProgress | undefined>
 }
 
 /** Awaits a move and passes its result through unchanged. */
-export async function follow<T>(
+export async function observeMove<T>(
   move: Promise<T>,
-  { signal, progress }: Following,
-  { clock, recall, look }: Followed,
+  { signal, progress }: ObserveMoveOptions,
+  { clock, cancel: recall, poll: look }: MoveSource,
 ): Promise<T> {
   let alarm: Alarm | undefined
   let isOver = false
-  const lookSoon = (): void => {
-    alarm = clock.alarm(clock.now() + followEveryMs, () => {
-      void look().then((stand) => {
+  const schedulePoll = (): void => {
+    alarm = clock.alarm(clock.now() + progressEveryMs, () => {
+      void look().then((transferred) => {
         if (isOver) return
-        if (stand !== undefined && stand.all > 0) progress?.(stand.done, stand.all)
-        lookSoon()
+        if (transferred !== undefined && transferred.all > 0) progress?.(transferred.done, transferred.all)
+        schedulePoll()
       })
     })
   }
-  if (progress !== undefined) lookSoon()
+  if (progress !== undefined) schedulePoll()
   signal?.addEventListener('abort', recall, { once: true })
   try {
     return await move

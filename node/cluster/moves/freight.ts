@@ -1,14 +1,14 @@
 // The interface for copying journal records to a move's target. Durable actors cannot move without it.
 
-export interface Freight {
+export interface JournalTransfer {
   /**
    * Makes all current records of a root and its past and present descendants durable on a member. Called before the
    * pause for the bulk, and during it for the remainder; the second call must be fast.
    * @throws {Fault} if the transfer fails or stalls, which aborts the move
    */
-  bring(top: string, member: number): Promise<void>
+  bring(rootPath: string, member: number): Promise<void>
   /** Reports how recent the local records of the given roots are. */
-  traces(tops: readonly string[]): Promise<readonly unknown[]>
+  traces(rootPaths: readonly string[]): Promise<readonly unknown[]>
   /** Sends retained records to the member that respawned the root. @throws {Fault} if the transfer fails */
-  bequeath(top: string, member: number): Promise<void>
+  bequeath(rootPath: string, member: number): Promise<void>
 }

@@ -1,10 +1,10 @@
 // The target side of a node move: reserves capacity, restores the root paused, then activates or discards it as the
 // council log decides.
-import { captureOf } from './captured-shape.ts'
+import { validateCapture } from './captured-shape.ts'
 import { actorsMax } from '../../../runtime/spawn.ts'
 import { capturedPaths } from '../../../runtime/captured.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { fateOf } from './fate.ts'
+import { inboundOutcome } from './fate.ts'
 import { isTrusted } from '../../../actors/cluster/state/member.ts'
 import { journalMissing } from '../../../runtime/durable/recovery.ts'
 import { definitionName, hosting } from '../../../actors/cluster/placement/hosting.ts'
@@ -12,56 +12,56 @@ import { refAt } from '../../../runtime/ref.ts'
 import { restore } from '../../../runtime/restore.ts'
 import { restoreContextOf } from '../../threads/move-context.ts'
 import { threadEpochs } from '../../threads/beyond.ts'
-import { unpackCrate } from './crate.ts'
-import type { Arrival } from '../../../runtime/arrival.ts'
-import type { Booking, Cargo } from './move-words.ts'
+import { deserializeSubtree } from './crate.ts'
+import type { RestoredSubtree } from '../../../runtime/arrival.ts'
+import type { ReserveRequest, TransferRequest } from './move-words.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { CarriedAsk } from './carried-asks.ts'
 import type { ClusterFacts } from '../../../actors/cluster/state/cluster-facts.ts'
 import type { Definitions } from '../../definitions.ts'
-import type { Fleet } from '../../threads/fleet.ts'
+import type { ThreadCoordinator } from '../../threads/fleet.ts'
 import type { HomeEntry } from '../../threads/homes.ts'
 import type { Home } from '../../../actors/cluster/state/home.ts'
 import type { MoveStep } from './move-step.ts'
 import type { Origin } from '../../../runtime/envelope.ts'
 
-export const berthsMax = 4_096
+export const moveReservationsMax = 4_096
 
-export interface InboundParts {
-  readonly fleet: Fleet
+export interface InboundMovesDeps {
+  readonly fleet: ThreadCoordinator
   readonly definitions: Definitions
   facts(): ClusterFacts
   /** This node's member number. */
   member(): number
   isLeaving(): boolean
-  failpoint?(step: MoveStep, top: string): void
+  failpoint?(step: MoveStep, rootPath: string): void
   /** The root is active on the main thread and may need handing off to a worker. */
   landed(entry: HomeEntry, root: Cell, thread: number | null): void
 }
 
 /** Held until the source cancels or the council log decides the owner. */
-interface Berth {
+interface Reservation {
   readonly source: number
-  readonly booking: Booking
+  readonly booking: ReserveRequest
   /** The restored, paused subtree. */
   cargo:
-    | { readonly epoch: number; readonly arrival: Arrival; readonly ownAsks: readonly number[] }
+    | { readonly epoch: number; readonly arrival: RestoredSubtree; readonly ownAsks: readonly number[] }
     | undefined
 }
 
-export class Inbound {
-  readonly #parts: InboundParts
-  readonly #berths = new Map<string, Berth>()
+export class InboundMoves {
+  readonly #deps: InboundMovesDeps
+  readonly #reservations = new Map<string, Reservation>()
   /** Reservations with a restored subtree, by root path. */
-  readonly #laden = new Map<string, Berth>()
+  readonly #restored = new Map<string, Reservation>()
   #actors = 0
 
-  constructor(parts: InboundParts) {
-    this.#parts = parts
+  constructor(deps: InboundMovesDeps) {
+    this.#deps = deps
   }
 
   get count(): number {
-    return this.#berths.size
+    return this.#reservations.size
   }
 
   /**
@@ -69,10 +69,10 @@ export class Inbound {
    * @throws {Fault} why the root cannot come: `node-draining` `definition-unhosted` `actors-full` `moves-full`
    * `journal-missing`
    */
-  book(source: number, booking: Booking): void {
-    const fault = this.#flawOf(booking) ?? this.#strangerOf(source, booking.order.path, booking.definitions)
+  reserve(source: number, booking: ReserveRequest): void {
+    const fault = this.#validate(booking) ?? this.#checkTrust(source, booking.order.path, booking.definitions)
     if (fault !== undefined) throw fault
-    this.#berths.set(keyOf(source, booking.id), { source, booking, cargo: undefined })
+    this.#reservations.set(keyOf(source, booking.id), { source, booking, cargo: undefined })
     this.#actors += booking.actors
   }
 
@@ -80,59 +80,64 @@ export class Inbound {
    * Restores a reserved root, releasing the reservation on failure. @throws {Fault} `move-given-up`, those of
    * `restore` and `deserializeSubtree`
    */
-  load(source: number, { id, epoch, ...crate }: Cargo): void {
-    const berth = this.#berths.get(keyOf(source, id))
-    if (berth === undefined || berth.cargo !== undefined) throw givenUp()
-    const { path: top } = berth.booking.order
+  load(source: number, { id, epoch, ...serialized }: TransferRequest): void {
+    const reservation = this.#reservations.get(keyOf(source, id))
+    if (reservation === undefined || reservation.cargo !== undefined) throw cancelled()
+    const { path: rootPath } = reservation.booking.order
     try {
       // A new transfer implies that any earlier move of this root was aborted.
-      this.#free(this.#laden.get(top))
-      this.#restore(berth, { epoch, crate })
-      this.#laden.set(top, berth)
-      this.#parts.failpoint?.('restored', top)
+      this.#free(this.#restored.get(rootPath))
+      this.#restore(reservation, { epoch, crate: serialized })
+      this.#restored.set(rootPath, reservation)
+      this.#deps.failpoint?.('restored', rootPath)
     } catch (error) {
-      this.#free(berth)
-      throw Fault.wrap(error, 'frame-malformed', `Cannot restore "${top}"`)
+      this.#free(reservation)
+      throw Fault.wrap(error, 'frame-malformed', `Cannot restore "${rootPath}"`)
     }
-    this.#look(berth)
+    this.#recheck(reservation)
   }
 
   /** The source aborted the move. */
   cancel(source: number, id: number): void {
-    this.#free(this.#berths.get(keyOf(source, id)))
+    this.#free(this.#reservations.get(keyOf(source, id)))
   }
 
-  homeChanged(top: string): void {
-    const berth = this.#laden.get(top)
-    if (berth !== undefined) this.#look(berth)
+  homeChanged(rootPath: string): void {
+    const reservation = this.#restored.get(rootPath)
+    if (reservation !== undefined) this.#recheck(reservation)
   }
 
   /** Rechecks all reservations after a member ends or a snapshot is installed. */
-  lookAtAll(): void {
-    for (const berth of this.#berths.values()) this.#look(berth)
+  recheckAll(): void {
+    for (const reservation of this.#reservations.values()) this.#recheck(reservation)
   }
 
   /** Discards all reservations when this node's membership ends. */
   clear(): void {
-    for (const berth of this.#berths.values()) this.#free(berth)
+    for (const reservation of this.#reservations.values()) this.#free(reservation)
   }
 
   /** Applies the outcome according to the current council state. */
-  #look(berth: Berth): void {
-    const { facts, member } = this.#parts
-    const { source, booking, cargo } = berth
+  #recheck(reservation: Reservation): void {
+    const { facts, member } = this.#deps
+    const { source, booking, cargo } = reservation
     const home = facts().home(booking.order.path)
     const isSourceThere = facts().member(source) !== undefined
-    const fate = fateOf(home, { self: member(), epoch: cargo?.epoch ?? 0, isSourceThere })
-    if (fate === 'goes') this.#free(berth)
-    else if (fate === 'comes' && home !== undefined && cargo !== undefined) this.#wake(berth, cargo, home)
+    const outcome = inboundOutcome(home, { self: member(), epoch: cargo?.epoch ?? 0, isSourceThere })
+    if (outcome === 'goes') this.#free(reservation)
+    else if (outcome === 'comes' && home !== undefined && cargo !== undefined)
+      this.#activate(reservation, cargo, home)
   }
 
-  #wake(berth: Berth, { arrival, ownAsks }: NonNullable<Berth['cargo']>, home: Home): void {
-    const { fleet, definitions, failpoint, landed } = this.#parts
+  #activate(
+    reservation: Reservation,
+    { arrival, ownAsks }: NonNullable<Reservation['cargo']>,
+    home: Home,
+  ): void {
+    const { fleet, definitions, failpoint, landed } = this.#deps
     const { resident, office } = fleet
-    const { order, thread } = berth.booking
-    this.#remove(berth)
+    const { order, thread } = reservation.booking
+    this.#remove(reservation)
     const epoch = home.epoch * threadEpochs
     // Respawns use the locally loaded version.
     const { version } = definitions.get(order.definition)
@@ -146,7 +151,7 @@ export class Inbound {
       resident.adopt(arrival.root, entry.home)
       arrival.activate()
       entry.settle()
-      for (const path of capturedPaths(arrival.captured)) office.watches.observeAnew(path)
+      for (const path of capturedPaths(arrival.captured)) office.watches.reobserve(path)
       failpoint?.('activated', home.top)
       landed(entry, arrival.root, thread)
     }
@@ -155,11 +160,11 @@ export class Inbound {
   }
 
   /** Lookups wait until the journal is claimed. If the claim fails, the root is respawned from the local records. */
-  async #takeRecordsOver(entry: HomeEntry, arrival: Arrival, begin: () => void): Promise<void> {
-    const { office, resident } = this.#parts.fleet
+  async #takeRecordsOver(entry: HomeEntry, arrival: RestoredSubtree, begin: () => void): Promise<void> {
+    const { office, resident } = this.#deps.fleet
     const isOurs = (): boolean => office.homes.get(entry.top) === entry
     try {
-      await arrival.takeRecordsOver()
+      await arrival.claimJournals()
       // This node may have been removed meanwhile.
       if (isOurs()) begin()
       else arrival.dispose()
@@ -170,58 +175,65 @@ export class Inbound {
         await resident.spawn({ ...entry.order, epoch: entry.epoch })
       } catch (error) {
         const fault = Fault.wrap(error, 'start-failed', `Cannot restore "${entry.top}"`)
-        office.ends(entry, { cause: 'failed', fault: fault.toJSON() })
+        office.abandon(entry, { cause: 'failed', fault: fault.toJSON() })
       }
     }
   }
 
-  #restore(berth: Berth, { epoch, crate }: { epoch: number; crate: Omit<Cargo, 'id' | 'epoch'> }): void {
-    const { resident } = this.#parts.fleet
+  #restore(
+    reservation: Reservation,
+    { epoch, crate: serialized }: { epoch: number; crate: Omit<TransferRequest, 'id' | 'epoch'> },
+  ): void {
+    const { resident } = this.#deps.fleet
     const { host, guardian } = resident.station.runtime
-    const { path } = berth.booking.order
-    const captured = captureOf(
-      unpackCrate(crate, (at) => refAt(host, at)),
+    const { path } = reservation.booking.order
+    const captured = validateCapture(
+      deserializeSubtree(serialized, (at) => refAt(host, at)),
       path,
     )
-    const stranger = this.#strangerOf(
-      berth.source,
+    const trustFault = this.#checkTrust(
+      reservation.source,
       path,
       captured.cells.map(({ definition, version }) => `${definition}@${version}`),
     )
-    if (stranger !== undefined) throw stranger
+    if (trustFault !== undefined) throw trustFault
     // A durable child may have been spawned since the reservation.
     if (host.durability === undefined && captured.cells.some(({ durable }) => durable !== undefined))
       throw journalMissing(path)
     const ownAsks: number[] = []
-    const context = restoreContextOf(resident, (data) => this.#originOf(data, berth.source, ownAsks))
+    const context = restoreContextOf(resident, (data) => this.#originOf(data, reservation.source, ownAsks))
     const arrival = restore(host, guardian, captured, context)
     arrival.hide()
-    berth.cargo = { epoch, arrival, ownAsks }
+    reservation.cargo = { epoch, arrival, ownAsks }
   }
 
   #originOf(data: unknown, source: number, ownAsks: number[]): Origin {
-    const { fleet } = this.#parts
+    const { fleet } = this.#deps
     const { station } = fleet.resident
     // Produced by `CarriedAsks` and checked by `validateCapture`.
     const { id, remainingMs, ...beside } = data as CarriedAsk
-    const { replyTo = -source, chain = [] } = fleet.border.besideIn(beside, -source)
+    const { replyTo = -source, chain = [] } = fleet.border.extensionIn(beside, -source)
     if (replyTo === station.thread) ownAsks.push(id)
     const dueMs = station.runtime.host.clock.now() + remainingMs
     return station.askers.originOf({ thread: replyTo, id, dueMs, chain })
   }
 
-  #flawOf({ order: { path }, actors, definitions }: Booking): Fault | undefined {
-    const { facts, member, isLeaving, definitions: loaded, fleet } = this.#parts
+  #validate({ order: { path }, actors, definitions }: ReserveRequest): Fault | undefined {
+    const { facts, member, isLeaving, definitions: loaded, fleet } = this.#deps
     const own = facts().member(member())
     const attempt = `Cannot move "${path}" to node "${own?.name ?? ''}"`
     if (own?.status !== 'up' || isLeaving())
       return new Fault('node-draining', `${attempt}: it takes no new roots`, {
         hint: 'Choose a node that is up; see "nodes".',
       })
-    if (this.#berths.size >= berthsMax)
-      return new Fault('moves-full', `${attempt}: ${berthsMax} moves to it are already in progress`, {
-        hint: 'Wait for some to finish.',
-      })
+    if (this.#reservations.size >= moveReservationsMax)
+      return new Fault(
+        'moves-full',
+        `${attempt}: ${moveReservationsMax} moves to it are already in progress`,
+        {
+          hint: 'Wait for some to finish.',
+        },
+      )
     const { totals } = fleet.resident.station.runtime.host
     if (totals.actors + this.#actors + actors > actorsMax)
       return new Fault('actors-full', `${attempt}: ${totals.actors} of ${actorsMax} actors live there`, {
@@ -237,11 +249,11 @@ export class Inbound {
   }
 
   /** Accepts actors from an untrusted node only if their definitions allow it. */
-  #strangerOf(source: number, path: string, definitions: readonly string[]): Fault | undefined {
-    const { facts, definitions: loaded } = this.#parts
+  #checkTrust(source: number, path: string, definitions: readonly string[]): Fault | undefined {
+    const { facts, definitions: loaded } = this.#deps
     const from = facts().member(source)
     if (from !== undefined && isTrusted(from)) return undefined
-    const pinned = definitions.find((one) => !loaded.goesAnywhere(definitionName(one)))
+    const pinned = definitions.find((one) => !loaded.allowsUntrustedNodes(definitionName(one)))
     if (pinned === undefined) return undefined
     return new Fault(
       'move-refused',
@@ -250,18 +262,18 @@ export class Inbound {
     )
   }
 
-  #free(berth: Berth | undefined): void {
-    if (berth === undefined) return
-    this.#remove(berth)
-    berth.cargo?.arrival.dispose()
+  #free(reservation: Reservation | undefined): void {
+    if (reservation === undefined) return
+    this.#remove(reservation)
+    reservation.cargo?.arrival.dispose()
   }
 
-  #remove({ source, booking }: Berth): void {
+  #remove({ source, booking }: Reservation): void {
     const key = keyOf(source, booking.id)
-    const berth = this.#berths.get(key)
-    if (!this.#berths.delete(key)) return
+    const reservation = this.#reservations.get(key)
+    if (!this.#reservations.delete(key)) return
     this.#actors -= booking.actors
-    if (this.#laden.get(booking.order.path) === berth) this.#laden.delete(booking.order.path)
+    if (this.#restored.get(booking.order.path) === reservation) this.#restored.delete(booking.order.path)
   }
 }
 
@@ -284,7 +296,7 @@ function unhosted(attempt: string, definition: string): Fault {
   })
 }
 
-function givenUp(): Fault {
+function cancelled(): Fault {
   return new Fault('move-given-up', 'Cannot restore a root: its move was cancelled', {
     hint: 'Retry the move.',
   })

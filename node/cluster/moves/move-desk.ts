@@ -1,77 +1,79 @@
 // Handles the `move-*` RPCs from other nodes.
-import { bookingOf, cargoOf, isTexts, moveRequestOf } from './move-words.ts'
-import { descentFlaw, lowerVersions } from './way-back.ts'
-import { notOurs } from '../../mirrors/mirror.ts'
-import { talkMsMax, talkOf } from './talk.ts'
-import type { Agreement } from '../agreement.ts'
-import type { ClusterParts } from '../cluster-parts.ts'
-import type { Departures } from './departures.ts'
+import { parseReserveRequest, parseTransferRequest, isStringArray, parseMoveRequest } from './move-words.ts'
+import { checkDowngrade, lowerVersions } from './way-back.ts'
+import { notOwnerFault } from '../../mirrors/mirror.ts'
+import { trafficSampleMsMax, sampleTraffic } from './talk.ts'
+import type { CouncilClient } from '../agreement.ts'
+import type { ClusterDeps } from '../cluster-parts.ts'
+import type { MoveRequests } from './departures.ts'
 import type { FaultRecord } from '../../../runtime/fault.ts'
-import type { Freight } from './freight.ts'
-import type { Inbound } from './inbound.ts'
-import type { Landings } from './landings.ts'
-import type { Nameless } from '../../../actors/cluster/placement/emptying.ts'
+import type { JournalTransfer } from './freight.ts'
+import type { InboundMoves } from './inbound.ts'
+import type { ThreadHandoff } from './landings.ts'
+import type { AnonymousRoot } from '../../../actors/cluster/placement/emptying.ts'
 
 /** Maximum anonymous roots in one response. */
 export const namelessMax = 10_000
 
-export interface MoveDeskParts extends Pick<ClusterParts, 'fleet' | 'definitions'> {
-  readonly agreement: Agreement
-  readonly inbound: Inbound
-  readonly departures: Departures
-  readonly landings: Landings
-  freight(): Freight | undefined
+export interface MoveHandlerDeps extends Pick<ClusterDeps, 'fleet' | 'definitions'> {
+  readonly agreement: CouncilClient
+  readonly inbound: InboundMoves
+  readonly requests: MoveRequests
+  readonly handoff: ThreadHandoff
+  freight(): JournalTransfer | undefined
 }
 
-export class MoveDesk {
-  readonly #parts: MoveDeskParts
+export class MoveHandler {
+  readonly #deps: MoveHandlerDeps
 
-  constructor(parts: MoveDeskParts) {
-    this.#parts = parts
+  constructor(deps: MoveHandlerDeps) {
+    this.#deps = deps
   }
 
   /**
    * Returns undefined for an unknown or malformed request.
    * @throws {Fault}
    */
-  answer(verb: string, input: unknown, member: number): unknown {
-    const { inbound, departures, fleet, freight } = this.#parts
-    switch (verb) {
+  handle(method: string, input: unknown, member: number): unknown {
+    const { inbound, requests: departures, fleet, freight } = this.#deps
+    switch (method) {
       case 'move-book': {
-        const booking = bookingOf(input)
-        if (booking !== undefined) inbound.book(member, booking)
+        const booking = parseReserveRequest(input)
+        if (booking !== undefined) inbound.reserve(member, booking)
         return booking === undefined ? undefined : null
       }
       case 'move-load': {
-        const cargo = cargoOf(input)
-        if (cargo !== undefined) inbound.load(member, cargo)
-        return cargo === undefined ? undefined : null
+        const transfer = parseTransferRequest(input)
+        if (transfer !== undefined) inbound.load(member, transfer)
+        return transfer === undefined ? undefined : null
       }
       case 'move-cancel':
         if (typeof input === 'number') inbound.cancel(member, input)
         return null
       case 'move-recall':
-        if (typeof input === 'number') departures.recall(member, input)
+        if (typeof input === 'number') departures.cancel(member, input)
         return null
       case 'move-look':
-        return typeof input === 'number' ? (departures.look(member, input) ?? null) : undefined
+        return typeof input === 'number' ? (departures.progress(member, input) ?? null) : undefined
       case 'move-talk':
-        return typeof input === 'number' && input <= talkMsMax ? talkOf(fleet, Math.max(0, input)) : undefined
+        return typeof input === 'number' && input <= trafficSampleMsMax
+          ? sampleTraffic(fleet, Math.max(0, input))
+          : undefined
       case 'move-return':
-        return isTexts(input) ? this.#oneWay(input) : undefined
+        return isStringArray(input) ? this.#checkDowngrade(input) : undefined
       case 'move-nameless':
         return this.nameless()
       case 'move-trace':
-        return isTexts(input) ? (freight()?.traces(input) ?? []) : undefined
+        return isStringArray(input) ? (freight()?.traces(input) ?? []) : undefined
       case 'move-bequeath':
-        return typeof input === 'string' ? this.#bequeath(input, member) : undefined
+        return typeof input === 'string' ? this.#sendRetainedRecords(input, member) : undefined
       case 'move-landed':
-        return typeof input === 'string' ? this.#landed(input) : undefined
+        return typeof input === 'string' ? this.#awaitHandoff(input) : undefined
       case 'move-root':
       case 'move-plan': {
-        const request = moveRequestOf(input)
+        const request = parseMoveRequest(input)
         if (request === undefined) return undefined
-        return verb === 'move-root' ? departures.move(request, member) : departures.plan(request)
+        return method === 'move-root' ? departures.move(request, member) : departures.plan(request)
       }
       default:
         return undefined
@@ -79,37 +81,40 @@ export class MoveDesk {
   }
 
   /** Lists the local anonymous roots that are not registered with the council. */
-  nameless(): Nameless[] {
-    const { fleet, agreement } = this.#parts
+  nameless(): AnonymousRoot[] {
+    const { fleet, agreement } = this.#deps
     return [...fleet.office.homes.entries()]
-      .filter(({ top, order }) => order.number !== undefined && agreement.facts.home(top) === undefined)
+      .filter(
+        ({ top: rootPath, order }) =>
+          order.number !== undefined && agreement.facts.home(rootPath) === undefined,
+      )
       .slice(0, namelessMax)
-      .map(({ top, order }) => ({
-        top,
+      .map(({ top: rootPath, order }) => ({
+        top: rootPath,
         definition: `${order.definition}@${order.version}`,
         onLoss: order.onLoss ?? 'rehome',
       }))
   }
 
   /** Sends records only to the root's owner according to the council. */
-  async #bequeath(top: string, member: number): Promise<null> {
-    const { agreement } = this.#parts
+  async #sendRetainedRecords(rootPath: string, member: number): Promise<null> {
+    const { agreement } = this.#deps
     await new Promise<void>((resolve) => agreement.applied.catchUp(() => resolve()))
-    if (agreement.facts.home(top)?.member !== member) throw notOurs(top)
-    await this.#parts.freight()?.bequeath(top, member)
+    if (agreement.facts.home(rootPath)?.member !== member) throw notOwnerFault(rootPath)
+    await this.#deps.freight()?.bequeath(rootPath, member)
     return null
   }
 
   /** Why roots could not be downgraded to these definitions, or null. */
-  #oneWay(definitions: readonly string[]): FaultRecord | null {
-    const { definitions: loaded } = this.#parts
+  #checkDowngrade(definitions: readonly string[]): FaultRecord | null {
+    const { definitions: loaded } = this.#deps
     const own = loaded.list().map(({ definition: one }) => `${one.name}@${one.version}`)
-    return descentFlaw('Cannot move it back', lowerVersions(own, definitions), loaded)?.toJSON() ?? null
+    return checkDowngrade('Cannot move it back', lowerVersions(own, definitions), loaded)?.toJSON() ?? null
   }
 
   /** Resolves once an incoming root reaches its final thread, or with the fault that prevented it. */
-  async #landed(top: string): Promise<FaultRecord | null> {
-    await new Promise<void>((resolve) => this.#parts.agreement.applied.catchUp(() => resolve()))
-    return (await this.#parts.landings.ended(top))?.toJSON() ?? null
+  async #awaitHandoff(rootPath: string): Promise<FaultRecord | null> {
+    await new Promise<void>((resolve) => this.#deps.agreement.applied.catchUp(() => resolve()))
+    return (await this.#deps.handoff.ended(rootPath))?.toJSON() ?? null
   }
 }

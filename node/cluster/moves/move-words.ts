@@ -1,18 +1,18 @@
 // Messages of the node move protocol. Input is validated here or at the point of use.
 import { batchMax } from '../../../actors/cluster/state/command.ts'
 import { isPath } from '../../../runtime/path.ts'
-import type { Crate } from './crate.ts'
-import type { SpawnOrder } from '../../threads/spawn-order.ts'
+import type { SerializedSubtree } from './crate.ts'
+import type { RootSpawnRequest } from '../../threads/spawn-order.ts'
 
 /** Maximum distinct definitions in a subtree. */
 export const treeDefinitionsMax: number = batchMax * 8
 
 /** Asks the target to reserve capacity. */
-export interface Booking {
+export interface ReserveRequest {
   /** Move id, assigned by the source. */
   readonly id: number
   /** The original spawn request, reused if the root's thread is lost. */
-  readonly order: Omit<SpawnOrder, 'epoch' | 'number'>
+  readonly order: Omit<RootSpawnRequest, 'epoch' | 'number'>
   readonly actors: number
   /** `name@version`. */
   readonly definitions: readonly string[]
@@ -21,7 +21,7 @@ export interface Booking {
 }
 
 /** Transfers a subtree that has a reservation. */
-export interface Cargo extends Crate {
+export interface TransferRequest extends SerializedSubtree {
   readonly id: number
   /** The root's home epoch at the source. */
   readonly epoch: number
@@ -41,32 +41,36 @@ export interface MoveRequest {
   readonly order: number
 }
 
-export function bookingOf(input: unknown): Booking | undefined {
+export function parseReserveRequest(input: unknown): ReserveRequest | undefined {
   const { id, order, actors, definitions, thread } = fieldsOf(input)
-  const isSound =
-    isCount(id) && isCount(actors) && isPlace(thread) && isTexts(definitions) && isOrder(fieldsOf(order))
-  return isSound && definitions.length <= treeDefinitionsMax
-    ? { id, order: order as Booking['order'], actors, definitions, thread }
+  const isValid =
+    isCount(id) &&
+    isCount(actors) &&
+    isThreadSlot(thread) &&
+    isStringArray(definitions) &&
+    isSpawnRequest(fieldsOf(order))
+  return isValid && definitions.length <= treeDefinitionsMax
+    ? { id, order: order as ReserveRequest['order'], actors, definitions, thread }
     : undefined
 }
 
-export function cargoOf(input: unknown): Cargo | undefined {
+export function parseTransferRequest(input: unknown): TransferRequest | undefined {
   const { id, epoch, body, attachments, checksum } = fieldsOf(input)
-  const isSound = isCount(id) && isCount(epoch) && isCount(checksum) && body instanceof Uint8Array
-  if (!isSound || !Array.isArray(attachments)) return undefined
+  const isValid = isCount(id) && isCount(epoch) && isCount(checksum) && body instanceof Uint8Array
+  if (!isValid || !Array.isArray(attachments)) return undefined
   if (!attachments.every((one) => one instanceof ArrayBuffer)) return undefined
   return { id, epoch, checksum, body, attachments }
 }
 
-export function moveRequestOf(input: unknown): MoveRequest | undefined {
+export function parseMoveRequest(input: unknown): MoveRequest | undefined {
   const { path, node, thread, deadlineMs, isPaced, isWeighed, order = 0 } = fieldsOf(input)
-  const isSound = typeof path === 'string' && typeof node === 'string' && isPlace(thread)
-  return isSound && isCount(deadlineMs) && isCount(order)
+  const isValid = typeof path === 'string' && typeof node === 'string' && isThreadSlot(thread)
+  return isValid && isCount(deadlineMs) && isCount(order)
     ? { path, node, thread, deadlineMs, isPaced: isPaced === true, isWeighed: isWeighed !== false, order }
     : undefined
 }
 
-function isOrder({ path, definition, version, args, options }: Record<string, unknown>): boolean {
+function isSpawnRequest({ path, definition, version, args, options }: Record<string, unknown>): boolean {
   return (
     typeof path === 'string' &&
     isPath(path) &&
@@ -86,10 +90,10 @@ function isCount(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0
 }
 
-function isPlace(value: unknown): value is number | null {
+function isThreadSlot(value: unknown): value is number | null {
   return value === null || isCount(value)
 }
 
-export function isTexts(value: unknown): value is readonly string[] {
+export function isStringArray(value: unknown): value is readonly string[] {
   return Array.isArray(value) && value.every((one) => typeof one === 'string')
 }

@@ -1,43 +1,43 @@
 // The API for moving roots between nodes. Any node can request a move.
-import { Departures } from './departures.ts'
+import { MoveRequests } from './departures.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { follow } from './follow.ts'
-import { Inbound } from './inbound.ts'
-import { Landings } from './landings.ts'
+import { observeMove } from './follow.ts'
+import { InboundMoves } from './inbound.ts'
+import { ThreadHandoff } from './landings.ts'
 import { moveDeadlineMsDefault } from '../../threads/journeys.ts'
-import { MoveDesk } from './move-desk.ts'
-import { pooled } from './pooled.ts'
+import { MoveHandler } from './move-desk.ts'
+import { mapConcurrent } from './pooled.ts'
 import { isOpen } from '../../../actors/cluster/state/member.ts'
-import { takenBack } from '../../threads/uprooting.ts'
-import { talkOf } from './talk.ts'
+import { moveCancelled } from '../../threads/uprooting.ts'
+import { sampleTraffic } from './talk.ts'
 import { threadEpochs } from '../../threads/beyond.ts'
-import { within } from '../../threads/within-time.ts'
+import { withTimeout } from '../../threads/within-time.ts'
 import type { CancelSignal } from '../../../runtime/cancel-signal.ts'
-import type { Agreement } from '../agreement.ts'
-import type { ClusterParts } from '../cluster-parts.ts'
+import type { CouncilClient } from '../agreement.ts'
+import type { ClusterDeps } from '../cluster-parts.ts'
 import type { FaultRecord } from '../../../runtime/fault.ts'
-import type { Following } from './follow.ts'
-import type { Freight } from './freight.ts'
-import type { Nameless } from '../../../actors/cluster/placement/emptying.ts'
-import type { Moved, MovePlan } from './departures.ts'
+import type { ObserveMoveOptions } from './follow.ts'
+import type { JournalTransfer } from './freight.ts'
+import type { AnonymousRoot } from '../../../actors/cluster/placement/emptying.ts'
+import type { NodeMoveResult, MovePlan } from './departures.ts'
 import type { MoveRequest } from './move-words.ts'
-import type { Stand } from './course.ts'
-import type { Talk } from '../../../actors/cluster/placement/near-talkers.ts'
+import type { TransferProgress } from './course.ts'
+import type { TrafficSample } from '../../../actors/cluster/placement/near-talkers.ts'
 
 /** Default concurrency of `moveAll`. */
 export const movesAtOnceDefault = 16
 
-export interface MovesParts extends Pick<
-  ClusterParts,
+export interface NodeMovesDeps extends Pick<
+  ClusterDeps,
   'fleet' | 'definitions' | 'clock' | 'usage' | 'failpoint'
 > {
-  readonly agreement: Agreement
+  readonly agreement: CouncilClient
   member(): number
   isLeaving(): boolean
 }
 
 /** Time allowed for a traffic sample's response, beyond the sampling period. */
-const talkLateMs = 3_000
+const sampleGraceMs = 3_000
 
 /** Attempts to locate a root's owner. */
 const ownerTriesMax = 3
@@ -61,33 +61,33 @@ export interface MoveAllOptions {
 
 /** One result of `moveAll`. */
 export type MoveEnd = { readonly path: string } & (
-  | { readonly moved: Moved; readonly fault?: undefined }
+  | { readonly moved: NodeMoveResult; readonly fault?: undefined }
   | { readonly moved?: undefined; readonly fault: Fault }
 )
 
-export class Moves {
+export class NodeMoves {
   /** Transfers journal records. Durable actors cannot move while this is unset. */
-  freight: Freight | undefined = undefined
-  readonly #parts: MovesParts
-  readonly #inbound: Inbound
-  readonly #departures: Departures
-  readonly #landings: Landings
+  freight: JournalTransfer | undefined = undefined
+  readonly #deps: NodeMovesDeps
+  readonly #inbound: InboundMoves
+  readonly #requests: MoveRequests
+  readonly #handoff: ThreadHandoff
   /** Handles move RPCs from other nodes. */
-  readonly desk: MoveDesk
-  #lastOrder = 0
+  readonly desk: MoveHandler
+  #lastRequestId = 0
   #isClosed = false
 
-  constructor(parts: MovesParts) {
-    this.#parts = parts
-    const { agreement, fleet } = parts
-    this.#landings = new Landings(parts)
-    this.#inbound = new Inbound({
-      ...parts,
+  constructor(deps: NodeMovesDeps) {
+    this.#deps = deps
+    const { agreement, fleet } = deps
+    this.#handoff = new ThreadHandoff(deps)
+    this.#inbound = new InboundMoves({
+      ...deps,
       facts: () => agreement.facts,
-      landed: (entry, root, thread) => this.#landings.land(entry, root, thread),
+      landed: (entry, root, thread) => this.#handoff.handOff(entry, root, thread),
     })
-    this.#departures = new Departures({
-      ...parts,
+    this.#requests = new MoveRequests({
+      ...deps,
       facts: () => agreement.facts,
       propose: (command) => agreement.proposals.propose(command),
       isClosed: () => this.#isClosed,
@@ -97,9 +97,9 @@ export class Moves {
         entry.claimed = epoch / threadEpochs
         return entry.claimed
       },
-      landed: (to, top) =>
+      landed: (to, rootPath) =>
         // The move has committed even if the target does not respond.
-        this.#call(to, 'move-landed', top).then(
+        this.#call(to, 'move-landed', rootPath).then(
           (fault) => fault as FaultRecord | null,
           () => null,
         ),
@@ -110,26 +110,26 @@ export class Moves {
             Fault.wrap(error, 'node-lost', 'Cannot check whether the move is reversible').toJSON(),
         ),
     })
-    this.desk = new MoveDesk({
-      ...parts,
+    this.desk = new MoveHandler({
+      ...deps,
       inbound: this.#inbound,
-      departures: this.#departures,
-      landings: this.#landings,
+      requests: this.#requests,
+      handoff: this.#handoff,
       freight: () => this.freight,
     })
     // Must be the first listener, so that lookups triggered by the change find the root.
     agreement.directory.watch(
       (change) => {
         if (change.type === 'home-changed') this.#inbound.homeChanged(change.top)
-        else if (change.type === 'member-ended') this.#inbound.lookAtAll()
+        else if (change.type === 'member-ended') this.#inbound.recheckAll()
       },
-      () => this.#inbound.lookAtAll(),
+      () => this.#inbound.recheckAll(),
     )
   }
 
   /** Incoming roots left on the main thread by a failed handoff. */
   get stranded(): number {
-    return this.#landings.stranded
+    return this.#handoff.stranded
   }
 
   /** Number of reservations on this node. */
@@ -144,16 +144,16 @@ export class Moves {
    * `definition-unhosted` the root stays where it is
    * @throws {Fault} `actor-unknown` · `node-lost` the outcome is unknown; check "homes"
    */
-  async move(path: string, target: MoveTarget, following: Following = {}): Promise<Moved> {
+  async move(path: string, target: MoveTarget, following: ObserveMoveOptions = {}): Promise<NodeMoveResult> {
     const request = requestOf(path, target)
     const { signal, progress } = following
     if (signal === undefined && progress === undefined) return await this.#move(request)
-    if (signal?.aborted === true) throw takenBack(path)
-    const order = ++this.#lastOrder
-    return await follow(this.#move({ ...request, order }), following, {
-      clock: this.#parts.clock,
-      recall: () => void this.#ask(path, 'move-recall', order),
-      look: () => this.#ask(path, 'move-look', order),
+    if (signal?.aborted === true) throw moveCancelled(path)
+    const order = ++this.#lastRequestId
+    return await observeMove(this.#move({ ...request, order }), following, {
+      clock: this.#deps.clock,
+      cancel: () => void this.#ask(path, 'move-recall', order),
+      poll: () => this.#ask(path, 'move-look', order),
     })
   }
 
@@ -168,7 +168,7 @@ export class Moves {
     { isWeighed = true }: { readonly isWeighed?: boolean } = {},
   ): Promise<MovePlan> {
     const request = { ...requestOf(path, target), isWeighed }
-    return await this.#atOwner('move-plan', request, () => this.#departures.plan(request))
+    return await this.#atOwner('move-plan', request, () => this.#requests.plan(request))
   }
 
   /**
@@ -191,36 +191,37 @@ export class Moves {
         return { path, fault: Fault.wrap(error, 'move-failed', `Cannot move "${path}"`) }
       }
     }
-    return pooled(paths, one, { atOnceMax, isOver: () => signal?.aborted === true })
+    return mapConcurrent(paths, one, { atOnceMax, isOver: () => signal?.aborted === true })
   }
 
   /** Samples message traffic on all trusted members, by member number. Unresponsive members are omitted. */
-  async talks(overMs: number): Promise<Map<number, Talk>> {
-    const { agreement, fleet, member } = this.#parts
+  async talks(overMs: number): Promise<Map<number, TrafficSample>> {
+    const { agreement, fleet, member } = this.#deps
     const { host } = fleet.resident.station.runtime
     const asked = [...agreement.facts.members()].filter(isOpen)
     const answers = asked.map(async ({ number }) => {
-      const talk = number === member() ? talkOf(fleet, overMs) : this.#call(number, 'move-talk', overMs)
+      const sample =
+        number === member() ? sampleTraffic(fleet, overMs) : this.#call(number, 'move-talk', overMs)
       // The response comes from `MoveHandler`.
-      return [number, (await within(host, overMs + talkLateMs, talk)) as Talk] as const
+      return [number, (await withTimeout(host, overMs + sampleGraceMs, sample)) as TrafficSample] as const
     })
     const ends = await Promise.allSettled(answers)
     return new Map(ends.flatMap((end) => (end.status === 'fulfilled' ? [end.value] : [])))
   }
 
   /** Lists a member's unregistered anonymous roots; empty if it does not respond. */
-  async nameless(member: number): Promise<readonly Nameless[]> {
-    if (member === this.#parts.member()) return this.desk.nameless()
+  async nameless(member: number): Promise<readonly AnonymousRoot[]> {
+    if (member === this.#deps.member()) return this.desk.nameless()
     // The response comes from `MoveHandler`.
     return await this.#call(member, 'move-nameless', null).then(
-      (roots) => roots as readonly Nameless[],
+      (roots) => roots as readonly AnonymousRoot[],
       () => [],
     )
   }
 
   /** Lists the anonymous roots of all trusted members that are up, by member number. */
-  async allNameless(): Promise<Map<number, readonly Nameless[]>> {
-    const { facts } = this.#parts.agreement
+  async allNameless(): Promise<Map<number, readonly AnonymousRoot[]>> {
+    const { facts } = this.#deps.agreement
     const asked = [...facts.members()].filter(isOpen)
     return new Map(
       await Promise.all(asked.map(async ({ number }) => [number, await this.nameless(number)] as const)),
@@ -239,13 +240,13 @@ export class Moves {
   }
 
   /** Runs a request on the root's owner, retrying if the owner has changed. */
-  async #atOwner<T>(verb: string, request: MoveRequest, own: () => Promise<T>): Promise<T> {
-    const { applied } = this.#parts.agreement
+  async #atOwner<T>(method: string, request: MoveRequest, own: () => Promise<T>): Promise<T> {
+    const { applied } = this.#deps.agreement
     for (let tries = 1; ; tries++) {
       const owner = this.#ownerOf(request.path)
       try {
         // The response comes from `MoveHandler`.
-        return owner === undefined ? await own() : ((await this.#call(owner, verb, request)) as T)
+        return owner === undefined ? await own() : ((await this.#call(owner, method, request)) as T)
       } catch (fault) {
         if (!Fault.is(fault) || fault.code !== 'actor-unknown' || tries === ownerTriesMax) throw fault
       }
@@ -254,32 +255,36 @@ export class Moves {
     }
   }
 
-  #move(request: MoveRequest): Promise<Moved> {
-    const { member } = this.#parts
-    return this.#atOwner('move-root', request, () => this.#departures.move(request, member()))
+  #move(request: MoveRequest): Promise<NodeMoveResult> {
+    const { member } = this.#deps
+    return this.#atOwner('move-root', request, () => this.#requests.move(request, member()))
   }
 
   /** Polls or cancels a move that this node requested; undefined if it has finished. */
-  async #ask(path: string, verb: 'move-recall' | 'move-look', order: number): Promise<Stand | undefined> {
-    const { member } = this.#parts
+  async #ask(
+    path: string,
+    method: 'move-recall' | 'move-look',
+    order: number,
+  ): Promise<TransferProgress | undefined> {
+    const { member } = this.#deps
     const owner = this.#ownerOf(path)
     const answer =
-      owner === undefined ? this.desk.answer(verb, order, member()) : this.#call(owner, verb, order)
+      owner === undefined ? this.desk.handle(method, order, member()) : this.#call(owner, method, order)
     // The response comes from `MoveHandler`.
-    return ((await Promise.resolve(answer).catch(() => null)) as Stand | null) ?? undefined
+    return ((await Promise.resolve(answer).catch(() => null)) as TransferProgress | null) ?? undefined
   }
 
   /** The root's remote owner; undefined if it is local or unowned. */
   #ownerOf(path: string): number | undefined {
-    const { fleet, agreement, member } = this.#parts
+    const { fleet, agreement, member } = this.#deps
     if (fleet.office.homes.under(path) !== undefined) return undefined
-    const born = path.includes('$') ? agreement.facts.memberByName(path.split('/', 1)[0] ?? '') : undefined
-    const owner = agreement.facts.under(path)?.member ?? born?.number ?? 0
+    const origin = path.includes('$') ? agreement.facts.memberByName(path.split('/', 1)[0] ?? '') : undefined
+    const owner = agreement.facts.under(path)?.member ?? origin?.number ?? 0
     return owner === 0 || owner === member() ? undefined : owner
   }
 
-  #call(member: number, verb: string, input: unknown): Promise<unknown> {
-    return this.#parts.fleet.resident.station.call(-member, verb, input)
+  #call(member: number, method: string, input: unknown): Promise<unknown> {
+    return this.#deps.fleet.resident.station.call(-member, method, input)
   }
 }
 

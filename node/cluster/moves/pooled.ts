@@ -7,31 +7,31 @@ export interface PoolOptions {
 }
 
 /** @param work must not reject @returns results in completion order */
-export async function* pooled<T, R>(
-  things: Iterable<T>,
-  work: (thing: T) => Promise<R>,
+export async function* mapConcurrent<T, R>(
+  items: Iterable<T>,
+  work: (item: T) => Promise<R>,
   { atOnceMax, isOver }: PoolOptions,
 ): AsyncGenerator<R, void, undefined> {
-  const waiting = things[Symbol.iterator]()
+  const waiting = items[Symbol.iterator]()
   const ended: R[] = []
-  let underWay = 0
-  let news = Promise.withResolvers<void>()
-  const begin = async (thing: T): Promise<void> => {
-    ended.push(await work(thing))
-    news.resolve()
+  let inFlight = 0
+  let completion = Promise.withResolvers<void>()
+  const begin = async (item: T): Promise<void> => {
+    ended.push(await work(item))
+    completion.resolve()
   }
   for (;;) {
-    while (underWay < atOnceMax && !isOver()) {
+    while (inFlight < atOnceMax && !isOver()) {
       const next = waiting.next()
       if (next.done === true) break
-      underWay++
+      inFlight++
       void begin(next.value)
     }
-    if (underWay === 0) return
-    await news.promise
-    news = Promise.withResolvers()
+    if (inFlight === 0) return
+    await completion.promise
+    completion = Promise.withResolvers()
     for (const result of ended.splice(0)) {
-      underWay--
+      inFlight--
       yield result
     }
   }

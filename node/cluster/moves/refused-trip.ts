@@ -1,26 +1,26 @@
 // Preconditions of a node move that the source can check without contacting the target.
-import { descentFlaw, lowerVersions } from './way-back.ts'
+import { checkDowngrade, lowerVersions } from './way-back.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { hosting, versionIn, definitionName } from '../../../actors/cluster/placement/hosting.ts'
 import { isTrusted, journalMissing, keepsJournal } from '../../../actors/cluster/state/member.ts'
 import type { Definitions } from '../../definitions.ts'
 import type { Member } from '../../../actors/cluster/state/member.ts'
-import type { Survey } from '../../threads/survey.ts'
+import type { PreflightReport } from '../../threads/survey.ts'
 
-export interface TripFacts {
+export interface NodeMoveInput {
   readonly path: string
   readonly isEntity: boolean
   /** Undefined if this node is not a member. */
   readonly own: Member | undefined
   readonly target: Member
-  readonly survey: Survey
+  readonly survey: PreflightReport
   readonly loaded: Definitions
   /** Whether journal transfer is available. */
   readonly hasFreight: boolean
 }
 
 /** @returns undefined if the move may proceed */
-export function refusedTrip(facts: TripFacts): Fault | undefined {
+export function checkNodeMove(facts: NodeMoveInput): Fault | undefined {
   const { path, isEntity, own, target, survey, hasFreight } = facts
   if (survey.flaw !== null) return Fault.from(survey.flaw)
   if (isEntity)
@@ -31,20 +31,20 @@ export function refusedTrip(facts: TripFacts): Fault | undefined {
     )
   if (own === undefined)
     return refused(path, 'this node is not a cluster member', 'Wait until "nodes" says that it is up.')
-  const stranger = [own, target].find((member) => !isTrusted(member))
-  if (stranger !== undefined && !survey.goesAnywhere)
+  const untrusted = [own, target].find((member) => !isTrusted(member))
+  if (untrusted !== undefined && !survey.goesAnywhere)
     return refused(
       path,
-      `"${stranger.name}" is of the kind "${stranger.kind}", and some of the actors are restricted to trusted nodes`,
+      `"${untrusted.name}" is of the kind "${untrusted.kind}", and some of the actors are restricted to trusted nodes`,
       "Move between initial and trusted nodes, or set moves: 'anywhere' in the definitions.",
     )
   const [durable] = survey.durable
   if (durable !== undefined && !hasFreight)
     return refused(path, `"${durable}" is durable, and its journal is here`, 'Leave it on this node.')
-  return closed(facts)
+  return checkTarget(facts)
 }
 
-function closed({ path, target, survey, loaded }: TripFacts): Fault | undefined {
+function checkTarget({ path, target, survey, loaded }: NodeMoveInput): Fault | undefined {
   const { name, status, hosts } = target
   if (status !== 'up')
     return new Fault('node-draining', `Cannot move "${path}" to "${name}": it is ${status}, not up`, {
@@ -54,7 +54,11 @@ function closed({ path, target, survey, loaded }: TripFacts): Fault | undefined 
     hosting(hosts, one) === 'none' && versionIn(hosts, definitionName(one)) === 0
   const missing = survey.definitions.find(isMissing)
   if (missing === undefined)
-    return descentFlaw(`Cannot move "${path}" to "${name}"`, lowerVersions(survey.definitions, hosts), loaded)
+    return checkDowngrade(
+      `Cannot move "${path}" to "${name}"`,
+      lowerVersions(survey.definitions, hosts),
+      loaded,
+    )
   const why = `it does not host ${missing}${keepsJournal(target) ? '' : journalMissing}`
   return new Fault('definition-unhosted', `Cannot move "${path}" to "${name}": ${why}`, {
     hint: 'Load the same version there, or a newer one with an upgrade.',

@@ -2,24 +2,24 @@
 import type { Fault } from '../../../runtime/fault.ts'
 import { pause } from '../../../runtime/pause.ts'
 import { refusalFault } from '../refusal-fault.ts'
-import type { Answer } from '../../../actors/cluster/state/answer.ts'
+import type { CommandResult } from '../../../actors/cluster/state/answer.ts'
 import type { Clock } from '../../../runtime/clock.ts'
 import type { ClusterFacts } from '../../../actors/cluster/state/cluster-facts.ts'
 import type { Command, HomeMark } from '../../../actors/cluster/state/command.ts'
 import type { Home } from '../../../actors/cluster/state/home.ts'
 
 /** Delay before retrying an unanswered proposal. */
-export const askAgainMs = 100
+export const commitRetryMs = 100
 
-export interface RehomingParts {
+export interface CommitMoveDeps {
   readonly clock: Clock
   facts(): ClusterFacts
-  propose(command: Command): Promise<Answer>
+  propose(command: Command): Promise<CommandResult>
   isClosed(): boolean
 }
 
 /** `gone`: this node no longer owns the root. `stays`: rejected, and no earlier attempt can still commit. */
-export type Decided =
+export type CommitOutcome =
   | { readonly type: 'gone'; readonly home: Home | undefined }
   | { readonly type: 'stays'; readonly fault: Fault }
 
@@ -29,19 +29,26 @@ export type Decided =
  * tracks abandoned proposals.
  * @returns undefined if this node shuts down first
  */
-export async function rehome(parts: RehomingParts, mark: HomeMark, to: number): Promise<Decided | undefined> {
-  const { clock, facts, propose, isClosed } = parts
+export async function commitMove(
+  deps: CommitMoveDeps,
+  mark: HomeMark,
+  to: number,
+): Promise<CommitOutcome | undefined> {
+  const { clock, facts, propose, isClosed } = deps
   while (!isClosed()) {
     const answer = await propose({ type: 'rehome', homes: [mark], to }).catch(() => undefined)
     const home = facts().home(mark.top)
     if (home?.epoch !== mark.epoch) return { type: 'gone', home }
     if (answer?.type === 'refused') return { type: 'stays', fault: refusalOf(mark, answer) }
-    await pause(clock, askAgainMs)
+    await pause(clock, commitRetryMs)
   }
   return undefined
 }
 
-function refusalOf({ top }: HomeMark, { code, why, home }: Answer & { readonly type: 'refused' }): Fault {
+function refusalOf(
+  { top: rootPath }: HomeMark,
+  { code, why, home }: CommandResult & { readonly type: 'refused' },
+): Fault {
   const hint = 'Check "nodes" and "homes".'
-  return refusalFault(`Cannot move "${top}"`, code, { why, hint, home })
+  return refusalFault(`Cannot move "${rootPath}"`, code, { why, hint, home })
 }

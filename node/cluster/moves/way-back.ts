@@ -14,7 +14,7 @@ export function lowerVersions(definitions: readonly string[], hosts: readonly st
 }
 
 /** Rewrites `name@version` entries to the target's older versions. */
-export function asThere(definitions: readonly string[], lower: LowerVersions): string[] {
+export function withTargetVersions(definitions: readonly string[], lower: LowerVersions): string[] {
   return definitions.map((one) => {
     const version = lower.get(definitionName(one))
     return version === undefined ? one : `${definitionName(one)}@${version}`
@@ -22,7 +22,11 @@ export function asThere(definitions: readonly string[], lower: LowerVersions): s
 }
 
 /** Returns a fault if a required `downgrade` is missing. */
-export function descentFlaw(attempt: string, lower: LowerVersions, loaded: Definitions): Fault | undefined {
+export function checkDowngrade(
+  attempt: string,
+  lower: LowerVersions,
+  loaded: Definitions,
+): Fault | undefined {
   for (const [name, version] of lower) {
     const own = loaded.find(name)
     if (own?.spec.downgrade !== undefined) continue

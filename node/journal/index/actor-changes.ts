@@ -1,7 +1,7 @@
 // Computes the table changes that index an actor's new records. `RecordIndex` does the I/O.
 import { bytesInPage, encodePage } from './page.ts'
 import { encodeHead, isSuperseded } from './head.ts'
-import { weigh } from './droppable.ts'
+import { updateByteEstimates } from './droppable.ts'
 import { headKey, pageKey, pageSeq, tagKey, wakeKey, wholeKey, wholeKind, wholeSeq } from './keys.ts'
 import type { Head } from './head.ts'
 import type { WholeKind } from './keys.ts'
@@ -30,7 +30,7 @@ export interface ActorUpdate {
 }
 
 /** What has to be read before the changes are known. */
-export interface StoredParts {
+export interface StoredEntries {
   /** Records of the last page, if it is to be made longer. */
   readonly lastPage: readonly JournalRecord[]
   /** Keys of all pages or wholes, if some of several are to be dropped. */
@@ -56,10 +56,10 @@ export function wantsWholeKeys({ old, head }: ActorUpdate): boolean {
  * Adds an actor's changes to a batch and updates the page bookkeeping in its head.
  * @returns estimated log bytes that became droppable
  */
-export function changeActor(update: ActorUpdate, parts: StoredParts, batch: TableChange[]): number {
-  dropPages(update, parts, batch)
-  dropWholes(update, parts, batch)
-  addPages(update, parts, batch)
+export function changeActor(update: ActorUpdate, deps: StoredEntries, batch: TableChange[]): number {
+  dropPages(update, deps, batch)
+  dropWholes(update, deps, batch)
+  addPages(update, deps, batch)
   addWholes(update, batch)
   const { id, old, head, records } = update
   if (old.wakeMs !== head.wakeMs) {
@@ -69,12 +69,12 @@ export function changeActor(update: ActorUpdate, parts: StoredParts, batch: Tabl
   for (const { tags, position } of records) {
     for (const tag of tags) batch.push([tagKey(tag, position), new Uint8Array()])
   }
-  const droppable = weigh(update.old, update.head, update.records)
+  const droppable = updateByteEstimates(update.old, update.head, update.records)
   batch.push([headKey(id), encodeHead(head)])
   return droppable
 }
 
-function dropPages({ id, old, head }: ActorUpdate, { pageKeys }: StoredParts, batch: TableChange[]): void {
+function dropPages({ id, old, head }: ActorUpdate, { pageKeys }: StoredEntries, batch: TableChange[]): void {
   if (old.pages === 0 || head.floor === 0) return
   if (pageKeys === undefined) {
     if (old.pages > 1 || old.seq >= head.floor) return
@@ -109,7 +109,11 @@ function knownWholes(old: Head): readonly WholeName[] | undefined {
   return old.wholes === names.length && old.snapshotSeq > 0 ? names : undefined
 }
 
-function dropWholes({ id, old, head }: ActorUpdate, { wholeKeys }: StoredParts, batch: TableChange[]): void {
+function dropWholes(
+  { id, old, head }: ActorUpdate,
+  { wholeKeys }: StoredEntries,
+  batch: TableChange[],
+): void {
   if (!dropsWholes(old, head)) return
   const named = wholeKeys?.map((key): WholeName => [wholeSeq(key), wholeKind(key)])
   const kept: number[] = []
@@ -123,7 +127,7 @@ function dropWholes({ id, old, head }: ActorUpdate, { wholeKeys }: StoredParts, 
 
 function addPages(
   { id, old, head, records }: ActorUpdate,
-  { lastPage }: StoredParts,
+  { lastPage }: StoredEntries,
   batch: TableChange[],
 ): void {
   let page: JournalRecord[] = lastPage.filter(({ seq }) => seq >= head.floor)

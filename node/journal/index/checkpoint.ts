@@ -1,11 +1,11 @@
 // The index checkpoint: the last indexed log position and the damage known at that point.
-import { seal, sealBytes, unsealed } from './sealed.ts'
+import { writeChecksum, checksumBytes, verifyChecksum } from './sealed.ts'
 
 /** Incremented on incompatible changes. An index in another format is rebuilt from the log. */
 export const indexFormat = 3
 
 /** Offset of the text, after the checksum and the fixed-size fields. */
-const textAt = sealBytes + 34
+const textAt = checksumBytes + 34
 
 export interface Checkpoint {
   /** All records up to this position are in the index. */
@@ -35,27 +35,27 @@ export function encodeCheckpoint(checkpoint: Checkpoint): Uint8Array {
   const { position, suspectUntil, epoch, droppableBytes, isLast, where } = checkpoint
   const bytes = Buffer.byteLength(where)
   const value = Buffer.alloc(textAt + bytes)
-  value.writeUInt8(indexFormat, sealBytes)
-  value.writeDoubleBE(position, sealBytes + 1)
-  value.writeDoubleBE(suspectUntil, sealBytes + 9)
-  value.writeDoubleBE(epoch, sealBytes + 17)
-  value.writeDoubleBE(droppableBytes, sealBytes + 25)
-  value.writeUInt8(isLast ? 1 : 0, sealBytes + 33)
+  value.writeUInt8(indexFormat, checksumBytes)
+  value.writeDoubleBE(position, checksumBytes + 1)
+  value.writeDoubleBE(suspectUntil, checksumBytes + 9)
+  value.writeDoubleBE(epoch, checksumBytes + 17)
+  value.writeDoubleBE(droppableBytes, checksumBytes + 25)
+  value.writeUInt8(isLast ? 1 : 0, checksumBytes + 33)
   value.write(where, textAt)
-  return seal(value)
+  return writeChecksum(value)
 }
 
 /** Returns undefined if the value is corrupt or in another format. */
 export function decodeCheckpoint(value: Uint8Array): Checkpoint | undefined {
-  const bytes = unsealed(value)
+  const bytes = verifyChecksum(value)
   if (bytes === undefined || bytes.length < textAt) return undefined
-  if (bytes.readUInt8(sealBytes) !== indexFormat) return undefined
+  if (bytes.readUInt8(checksumBytes) !== indexFormat) return undefined
   return {
-    position: bytes.readDoubleBE(sealBytes + 1),
-    suspectUntil: bytes.readDoubleBE(sealBytes + 9),
-    epoch: bytes.readDoubleBE(sealBytes + 17),
-    droppableBytes: bytes.readDoubleBE(sealBytes + 25),
-    isLast: bytes.readUInt8(sealBytes + 33) === 1,
+    position: bytes.readDoubleBE(checksumBytes + 1),
+    suspectUntil: bytes.readDoubleBE(checksumBytes + 9),
+    epoch: bytes.readDoubleBE(checksumBytes + 17),
+    droppableBytes: bytes.readDoubleBE(checksumBytes + 25),
+    isLast: bytes.readUInt8(checksumBytes + 33) === 1,
     where: bytes.toString('utf8', textAt),
   }
 }

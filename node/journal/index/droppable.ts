@@ -3,7 +3,7 @@ import { isSuperseded } from './head.ts'
 import type { Head } from './head.ts'
 import type { RecordKind } from '../../../runtime/journal.ts'
 
-export interface Weighed {
+export interface RecordSize {
   readonly seq: number
   readonly kind: RecordKind
   readonly logBytes: number
@@ -13,7 +13,7 @@ export interface Weighed {
  * Updates the byte counts in a head. Stored records are assumed equal in size to avoid reading them.
  * @returns bytes that became droppable
  */
-export function weigh(old: Head, head: Head, records: readonly Weighed[]): number {
+export function updateByteEstimates(old: Head, head: Head, records: readonly RecordSize[]): number {
   const before = old.numberedBytes
   const kept = before * (1 - droppedShare(old, head.floor))
   const numbered = { kept, dropped: before - kept }

@@ -1,5 +1,5 @@
 // The head: the index's summary of one actor's records. A "whole" is a sequenced record that holds the full state.
-import { seal, sealBytes, unsealed } from './sealed.ts'
+import { writeChecksum, checksumBytes, verifyChecksum } from './sealed.ts'
 import type { JournalHead, RecordKind } from '../../../runtime/journal.ts'
 import type { StoredRecord } from '../log/stored-record.ts'
 import type { WholeKind } from './keys.ts'
@@ -73,7 +73,7 @@ const numbers = [
   'previousBytes',
 ] as const satisfies readonly (keyof Head)[]
 
-const headBytes = sealBytes + 1 + numbers.length * 8
+const headBytes = checksumBytes + 1 + numbers.length * 8
 
 export function newHead(): Head {
   return {
@@ -108,25 +108,25 @@ export function newHead(): Head {
 
 export function encodeHead(head: Head): Uint8Array {
   const value = Buffer.allocUnsafe(headBytes)
-  value[sealBytes] =
+  value[checksumBytes] =
     (head.isEnded ? 1 : 0) |
     (head.snapshotKind === 'snapshot' ? 2 : 0) |
     (head.previousKind === 'snapshot' ? 4 : 0)
-  let offset = sealBytes + 1
+  let offset = checksumBytes + 1
   for (const name of numbers) offset = value.writeDoubleBE(head[name], offset)
-  return seal(value)
+  return writeChecksum(value)
 }
 
 /** Returns undefined if the value is corrupt. */
 export function decodeHead(value: Uint8Array): Head | undefined {
-  const bytes = unsealed(value)
+  const bytes = verifyChecksum(value)
   if (bytes?.length !== headBytes) return undefined
-  const flags = bytes[sealBytes] ?? 0
+  const flags = bytes[checksumBytes] ?? 0
   const head = newHead()
   head.isEnded = (flags & 1) !== 0
   head.snapshotKind = (flags & 2) === 0 ? 'whole' : 'snapshot'
   head.previousKind = (flags & 4) === 0 ? 'whole' : 'snapshot'
-  let offset = sealBytes + 1
+  let offset = checksumBytes + 1
   for (const name of numbers) {
     head[name] = bytes.readDoubleBE(offset)
     offset += 8

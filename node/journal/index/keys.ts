@@ -12,7 +12,7 @@ export const checkpointKey: Uint8Array = Buffer.from([kinds.checkpoint])
 export type WholeKind = 'whole' | 'snapshot'
 
 export function headKey(id: string): Uint8Array {
-  return texted(kinds.head, id, 0)
+  return textKey(kinds.head, id, 0)
 }
 
 /** Range of the heads after `id`. */
@@ -26,13 +26,13 @@ export function headId(key: Uint8Array): string {
 
 /** Pages are keyed by their first sequence number. */
 export function pageKey(id: string, firstSeq: number): Uint8Array {
-  const key = texted(kinds.page, id, numberBytes + 1)
+  const key = textKey(kinds.page, id, numberBytes + 1)
   writeNumber(key, firstSeq, key.length - numberBytes)
   return key
 }
 
 export function wholeKey(id: string, seq: number, kind: WholeKind): Uint8Array {
-  const key = texted(kinds.whole, id, numberBytes + 2)
+  const key = textKey(kinds.whole, id, numberBytes + 2)
   writeNumber(key, seq, key.length - numberBytes - 1)
   key[key.length - 1] = kind === 'snapshot' ? 1 : 0
   return key
@@ -51,7 +51,7 @@ export function wholeKind(key: Uint8Array): WholeKind {
 }
 
 export function tagKey(tag: string, position: number): Uint8Array {
-  const key = texted(kinds.tag, tag, numberBytes + 1)
+  const key = textKey(kinds.tag, tag, numberBytes + 1)
   writeNumber(key, position, key.length - numberBytes)
   return key
 }
@@ -87,7 +87,7 @@ export function asBuffer(bytes: Uint8Array): Buffer {
 }
 
 /** Type byte, text, and `room` spare bytes that start with a NUL separator. Texts never contain NUL. */
-function texted(kind: number, text: string, room: number): Buffer {
+function textKey(kind: number, text: string, room: number): Buffer {
   const bytes = Buffer.byteLength(text)
   const key = Buffer.allocUnsafe(1 + bytes + room)
   key[0] = kind

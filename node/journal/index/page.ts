@@ -1,12 +1,12 @@
 // Encodes several records of one actor as a single table value.
-import { seal, sealBytes, unsealed } from './sealed.ts'
+import { writeChecksum, checksumBytes, verifyChecksum } from './sealed.ts'
 import type { JournalRecord, RecordKind } from '../../../runtime/journal.ts'
 
 const kinds: readonly RecordKind[] = ['commit', 'whole', 'snapshot', 'end']
 const noTags: readonly string[] = []
 
 /** Checksum, first and last sequence number. */
-const pageHeadBytes: number = sealBytes + 16
+const pageHeadBytes: number = checksumBytes + 16
 /** Position, number, epoch, time, kind, tags, length of the body. */
 const recordHeadBytes = 38
 
@@ -20,16 +20,16 @@ export function bytesInPage({ tags, body }: JournalRecord): number {
 export function encodePage(records: readonly JournalRecord[], bytes: number): Uint8Array {
   const page = Buffer.allocUnsafe(pageHeadBytes + bytes)
   const view = new DataView(page.buffer, page.byteOffset, page.byteLength)
-  view.setFloat64(sealBytes, records[0]?.seq ?? 0)
-  view.setFloat64(sealBytes + 8, records.at(-1)?.seq ?? 0)
+  view.setFloat64(checksumBytes, records[0]?.seq ?? 0)
+  view.setFloat64(checksumBytes + 8, records.at(-1)?.seq ?? 0)
   let offset = pageHeadBytes
   for (const record of records) offset = writeRecord(page, view, offset, record)
-  return seal(page)
+  return writeChecksum(page)
 }
 
 /** Bodies are views into the page. Returns undefined if it is corrupt. */
 export function decodePage(value: Uint8Array, id: string): JournalRecord[] | undefined {
-  const page = unsealed(value)
+  const page = verifyChecksum(value)
   if (page === undefined || page.length < pageHeadBytes) return undefined
   const view = new DataView(page.buffer, page.byteOffset, page.byteLength)
   const records: JournalRecord[] = []
@@ -52,7 +52,8 @@ export function decodePage(value: Uint8Array, id: string): JournalRecord[] | und
     offset = end
   }
   const isWhole =
-    records[0]?.seq === view.getFloat64(sealBytes) && records.at(-1)?.seq === view.getFloat64(sealBytes + 8)
+    records[0]?.seq === view.getFloat64(checksumBytes) &&
+    records.at(-1)?.seq === view.getFloat64(checksumBytes + 8)
   return isWhole ? records : undefined
 }
 

@@ -53,7 +53,7 @@ export class CompactedSegment {
   async add(frame: Frame, kept: ReadonlySet<number>): Promise<void> {
     for (const { position, raw } of rawRecords(frame)) {
       if (!kept.has(position)) continue
-      if (!this.#group.hasRoom(raw.length) || !this.#group.canSay(position)) await this.#flush()
+      if (!this.#group.hasRoom(raw.length) || !this.#group.canEncodePosition(position)) await this.#flush()
       this.#group.addRaw(raw, position)
     }
   }

@@ -9,15 +9,15 @@ import type { Frame } from './frame.ts'
 import type { LogIdentity } from './segment-header.ts'
 import type { Segment } from './segment.ts'
 import type { StoredRecord } from './stored-record.ts'
-import type { Turns } from './turns.ts'
+import type { Mutex } from './turns.ts'
 
-export interface CompactionParts {
+export interface CompactionDeps {
   readonly disk: DurableDisk
   readonly folder: string
   readonly identity: LogIdentity
   readonly segmentBytes: number
   readonly segments: Segment[]
-  readonly turns: Turns
+  readonly turns: Mutex
 }
 
 export interface CompactionOptions {
@@ -44,7 +44,7 @@ const smallShare = 8
 /** Records that are looked at between two chances to pause. */
 const recordsInTurnMax = 1_000
 
-interface Look {
+interface SegmentStats {
   readonly segment: Segment
   readonly records: number
   readonly dropped: number
@@ -54,7 +54,7 @@ interface Look {
 
 /** Replaces segments by atomic rename. Damaged segments are left untouched for inspection. */
 export class Compaction {
-  readonly #parts: CompactionParts
+  readonly #deps: CompactionDeps
   readonly #isKept: IsKept
   readonly #options: CompactionOptions
   #bytesDone = 0
@@ -63,31 +63,31 @@ export class Compaction {
   #dropped = 0
   #freed = 0
 
-  constructor(parts: CompactionParts, isKept: IsKept, options: CompactionOptions) {
-    this.#parts = parts
+  constructor(deps: CompactionDeps, isKept: IsKept, options: CompactionOptions) {
+    this.#deps = deps
     this.#isKept = isKept
     this.#options = options
   }
 
   async run(): Promise<CompactionOutcome> {
-    const bytesBefore = sumOf(this.#parts.segments)
-    const closed = this.#parts.segments.slice(0, -1)
+    const bytesBefore = sumOf(this.#deps.segments)
+    const closed = this.#deps.segments.slice(0, -1)
     this.#bytesAll = sumOf(closed)
-    let together: Look[] = []
+    let together: SegmentStats[] = []
     for (const segment of closed) {
-      const look = await this.#look(segment)
-      if (!this.#belongs(look, together)) {
+      const stats = await this.#analyze(segment)
+      if (!this.#canMerge(stats, together)) {
         await this.#replace(together)
         together = []
       }
-      if (look.isWhole && (look.dropped > 0 || together.length > 0)) together.push(look)
+      if (stats.isWhole && (stats.dropped > 0 || together.length > 0)) together.push(stats)
     }
     await this.#replace(together)
-    const bytesAfter = sumOf(this.#parts.segments)
+    const bytesAfter = sumOf(this.#deps.segments)
     return { bytesBefore, bytesAfter, records: this.#records, dropped: this.#dropped, freed: this.#freed }
   }
 
-  async #look(segment: Segment): Promise<Look> {
+  async #analyze(segment: Segment): Promise<SegmentStats> {
     let keptBytes = 0
     let records = 0
     let dropped = 0
@@ -109,21 +109,21 @@ export class Compaction {
   }
 
   /** Whether a segment can be put together with those before it. */
-  #belongs(look: Look, together: readonly Look[]): boolean {
-    const isWorthIt = look.dropped > 0 || look.keptBytes <= this.#parts.segmentBytes / smallShare
-    const bytes = together.reduce((sum, { keptBytes }) => sum + keptBytes, look.keptBytes)
-    return look.isWhole && isWorthIt && bytes + segmentHeaderBytes <= this.#parts.segmentBytes
+  #canMerge(stats: SegmentStats, together: readonly SegmentStats[]): boolean {
+    const isWorthIt = stats.dropped > 0 || stats.keptBytes <= this.#deps.segmentBytes / smallShare
+    const bytes = together.reduce((sum, { keptBytes }) => sum + keptBytes, stats.keptBytes)
+    return stats.isWhole && isWorthIt && bytes + segmentHeaderBytes <= this.#deps.segmentBytes
   }
 
-  async #replace(looks: readonly Look[]): Promise<void> {
-    if (looks.length === 0) return
-    const { disk, folder, identity, segments, turns } = this.#parts
-    const old = looks.map(({ segment }) => segment)
+  async #replace(batch: readonly SegmentStats[]): Promise<void> {
+    if (batch.length === 0) return
+    const { disk, folder, identity, segments, turns } = this.#deps
+    const old = batch.map(({ segment }) => segment)
     const made = await CompactedSegment.begin(disk, folder, old)
     try {
       for (const segment of old) this.#dropped += await this.#copy(segment, made)
       await made.finish(identity)
-      const segment = await turns.take(async () => {
+      const segment = await turns.run(async () => {
         const renamed = await made.rename()
         // Update under the same lock: the file now has the new offsets.
         segments.splice(segments.indexOf(old[0] as Segment), old.length, renamed)
@@ -163,7 +163,7 @@ export class Compaction {
 
   /** @returns whether all of it could be read */
   async #each(segment: Segment, take: (frame: Frame) => Promise<void>): Promise<boolean> {
-    const { disk, folder } = this.#parts
+    const { disk, folder } = this.#deps
     const file = await disk.open(`${folder}/${segment.file}`, 'read')
     try {
       const range = { segment: segment.number, from: segmentHeaderBytes, to: segment.bytes }

@@ -1,6 +1,6 @@
 // Group commit: batches the appends that arrive during a sync into the next sync.
 import { Fault } from '../../../runtime/fault.ts'
-import { closed, shown, tooLarge } from '../refused-append.ts'
+import { closed, describeRecord, tooLarge } from '../refused-append.ts'
 import { Group, recordLength, tagsLength } from './group.ts'
 import { idLengthMax, journalWaitingBytesMax, tagBytesMax } from './layout.ts'
 import { busy, failed } from './log-faults.ts'
@@ -20,7 +20,7 @@ export class GroupCommit {
   readonly #clock: Clock
   readonly #tail: LogTail
   /** Called when a group is durable, before its append callbacks. */
-  onSafe: (from: number, to: number) => void = () => {}
+  onDurable: (from: number, to: number) => void = () => {}
   #gathering = new Group()
   /** Full groups, oldest first. */
   #waiting: Group[] = []
@@ -44,14 +44,14 @@ export class GroupCommit {
     const bytes = recordLength(append, tagBytes)
     const refusal = this.#refusal(append, bytes, tagBytes)
     if (refusal !== undefined) {
-      this.tell(() => done(refusal))
+      this.enqueueCallback(() => done(refusal))
       return 0
     }
     if (!this.#gathering.hasRoom(bytes)) this.#gatherNext()
     const position = this.#nextPosition
     this.#gathering.add(append, position, bytes, tagBytes)
-    this.#gathering.dones.push(done)
-    if (written !== undefined) this.#gathering.writtens.push(written)
+    this.#gathering.doneCallbacks.push(done)
+    if (written !== undefined) this.#gathering.writtenCallbacks.push(written)
     this.#nextPosition = position + 1
     this.#waitingBytes += bytes
     this.#wake()
@@ -59,8 +59,8 @@ export class GroupCommit {
   }
 
   /** Queues a callback in order with the append callbacks. */
-  tell(call: () => void): void {
-    this.#gathering.dones.push(call)
+  enqueueCallback(call: () => void): void {
+    this.#gathering.doneCallbacks.push(call)
     this.#wake()
   }
 
@@ -72,12 +72,12 @@ export class GroupCommit {
   }
 
   #refusal(append: Append, bytes: number, tagBytes: number): Fault | undefined {
-    if (this.#isClosed) return closed(`append ${shown(append)}`)
+    if (this.#isClosed) return closed(`append ${describeRecord(append)}`)
     if (this.#tail.failed !== undefined) return this.#tail.failed
     const large = tooLarge(append) ?? (isOverlong(append, tagBytes) ? overlong(append, tagBytes) : undefined)
     if (large !== undefined) return large
     if (this.#waitingBytes + bytes > journalWaitingBytesMax)
-      return busy(`append ${shown(append)}`, this.#waitingBytes)
+      return busy(`append ${describeRecord(append)}`, this.#waitingBytes)
     return undefined
   }
 
@@ -94,7 +94,7 @@ export class GroupCommit {
   }
 
   async #run(): Promise<void> {
-    while (this.#waiting.length > 0 || this.#gathering.dones.length > 0) {
+    while (this.#waiting.length > 0 || this.#gathering.doneCallbacks.length > 0) {
       if (this.#waiting.length === 0) this.#gatherNext()
       const group = this.#waiting.shift()
       if (group !== undefined) await this.#commit(group)
@@ -110,7 +110,7 @@ export class GroupCommit {
 
   async #commit(group: Group): Promise<void> {
     try {
-      if (group.count > 0) await this.#tail.write(group, () => this.#tellWritten(group))
+      if (group.count > 0) await this.#tail.write(group, () => this.#notifyWritten(group))
     } catch (error) {
       this.#refuseAll(group, Fault.is(error) ? error : failed('log', error))
       return
@@ -119,11 +119,11 @@ export class GroupCommit {
     const to = from + group.count
     if (group.count > 0) {
       this.#waitingBytes -= group.recordBytes
-      this.#guarded(() => this.onSafe(from, to), undefined)
+      this.#guarded(() => this.onDurable(from, to), undefined)
     }
-    this.#tell(group, undefined)
+    this.#complete(group, undefined)
     group.clear()
-    if (group.isThrifty) this.#spare = group
+    if (group.isReusable) this.#spare = group
   }
 
   /**
@@ -136,15 +136,15 @@ export class GroupCommit {
     this.#gathering = new Group()
     this.#waitingBytes = 0
     this.#nextPosition = this.#tail.tip
-    for (const one of refused) this.#tell(one, fault)
+    for (const one of refused) this.#complete(one, fault)
   }
 
-  #tellWritten({ writtens }: Group): void {
+  #notifyWritten({ writtenCallbacks: writtens }: Group): void {
     for (const written of writtens) this.#guarded(written, undefined)
   }
 
-  #tell(group: Group, fault: Fault | undefined): void {
-    for (const done of group.dones) this.#guarded(done, fault)
+  #complete(group: Group, fault: Fault | undefined): void {
+    for (const done of group.doneCallbacks) this.#guarded(done, fault)
   }
 
   /** Rethrows asynchronously, so that one failing callback does not block the rest. */
@@ -166,7 +166,7 @@ function isOverlong({ id }: Append, tagBytes: number): boolean {
 function overlong(append: Append, tagBytes: number): Fault {
   return new Fault(
     'record-too-large',
-    `Cannot append ${shown(append)}: its tags have ${tagBytes} bytes and its name ${append.id.length}, ${tagBytesMax} and ${idLengthMax} are allowed`,
+    `Cannot append ${describeRecord(append)}: its tags have ${tagBytes} bytes and its name ${append.id.length}, ${tagBytesMax} and ${idLengthMax} are allowed`,
     { hint: 'Give it fewer or shorter tags.', details: { tagBytes, idLength: append.id.length } },
   )
 }

@@ -30,9 +30,9 @@ export class Group {
   #count = 0
   #firstPosition = 0
   /** In the order of the calls; some may belong to refused appends. */
-  dones: Done[] = []
+  doneCallbacks: Done[] = []
   /** Called after the write, before the sync completes. */
-  writtens: (() => void)[] = []
+  writtenCallbacks: (() => void)[] = []
 
   get length(): number {
     return this.#length
@@ -52,7 +52,7 @@ export class Group {
   }
 
   /** Whether its buffer is small enough to be kept for another group. */
-  get isThrifty(): boolean {
+  get isReusable(): boolean {
     return this.#bytes.length <= groupBytesMax
   }
 
@@ -93,7 +93,7 @@ export class Group {
   }
 
   /** Whether the position fits the frame's 32-bit delta. */
-  canSay(position: number): boolean {
+  canEncodePosition(position: number): boolean {
     return this.#count === 0 || position - this.#firstPosition <= 0xff_ff_ff_ff
   }
 
@@ -113,8 +113,8 @@ export class Group {
   clear(): void {
     this.#length = frameHeaderBytes
     this.#count = 0
-    this.dones = []
-    this.writtens = []
+    this.doneCallbacks = []
+    this.writtenCallbacks = []
   }
 
   #head(append: Append, position: number, bytes: number, tagBytes: number): number {

@@ -5,20 +5,20 @@ import type { Frame } from './frame.ts'
 import type { FoundSegment } from './survey.ts'
 import type { LogHole } from './stored-record.ts'
 
-type Lack = Pick<LogHole, 'file' | 'offset' | 'bytes'>
+type MissingRange = Pick<LogHole, 'file' | 'offset' | 'bytes'>
 
 /** A hole is closed by the next position that is known. */
-export class HoleLedger {
+export class GapTracker {
   readonly holes: LogHole[] = []
   /** The position that comes next if nothing is missing. */
   expected = 1
   #number = 1
-  #open: Lack[] = []
-  #readTo: Lack = { file: segmentName(1), offset: 0, bytes: 0 }
+  #open: MissingRange[] = []
+  #readTo: MissingRange = { file: segmentName(1), offset: 0, bytes: 0 }
   readonly #damaged = new Set<string>()
 
   /** Records a corrupt or missing byte range. */
-  lack(file: string, offset: number, bytes: number): void {
+  addMissing(file: string, offset: number, bytes: number): void {
     this.#open.push({ file, offset, bytes })
     this.#damaged.add(file)
   }
@@ -28,15 +28,15 @@ export class HoleLedger {
   }
 
   begin({ number, file, header }: FoundSegment): void {
-    if (number > this.#number) this.lack(segmentName(this.#number), 0, 0)
+    if (number > this.#number) this.addMissing(segmentName(this.#number), 0, 0)
     if (header !== undefined) this.#settle(header.firstPosition)
-    else this.lack(file, 0, segmentHeaderBytes)
+    else this.addMissing(file, 0, segmentHeaderBytes)
     this.#number = (header?.lastNumber ?? number) + 1
     this.#readTo = { file, offset: segmentHeaderBytes, bytes: 0 }
   }
 
   /** Advances past a frame if its positions are consistent with the earlier ones. */
-  fits({ file, header }: FoundSegment, frame: Frame): boolean {
+  acceptFrame({ file, header }: FoundSegment, frame: Frame): boolean {
     const { firstPosition, lastPosition } = frame
     const mayLeap = header !== undefined && isCompacted(header)
     const isDense = lastPosition - firstPosition + 1 === frame.count

@@ -1,7 +1,7 @@
 // Faults for opening and writing the log.
 import { Fault } from '../../../runtime/fault.ts'
 import { journalWaitingBytesMax } from './layout.ts'
-import type { DiskTrouble } from '../../../runtime/disk.ts'
+import type { DiskErrorKind } from '../../../runtime/disk.ts'
 import type { LogIdentity } from './segment-header.ts'
 
 export function newer(file: string, version: number, known: number): Fault {
@@ -57,7 +57,7 @@ export function full(file: string, cause: unknown): Fault {
 }
 
 /** For in-flight records that were discarded; the log continues in a new segment. */
-export function unkept(file: string, cause: unknown): Fault {
+export function writeDiscarded(file: string, cause: unknown): Fault {
   return new Fault('journal-failed', `Cannot append to "${file}": the disk failed, nothing was stored`, {
     hint: 'Check the disk and retry.',
     details: { file },
@@ -85,7 +85,7 @@ export function failedBefore(file: string, cause: unknown): Fault {
 }
 
 /** Classifies a disk error. */
-export function troubleOf(error: unknown): DiskTrouble {
+export function troubleOf(error: unknown): DiskErrorKind {
   const trouble = Fault.is(error) ? error.details?.['trouble'] : undefined
-  return typeof trouble === 'string' ? (trouble as DiskTrouble) : 'other'
+  return typeof trouble === 'string' ? (trouble as DiskErrorKind) : 'other'
 }

@@ -6,14 +6,14 @@ import type { Frame } from './frame.ts'
 import type { Gap } from './segment-scan.ts'
 import type { LogHole, StoredRecord } from './stored-record.ts'
 import type { Segment } from './segment.ts'
-import type { Turns } from './turns.ts'
+import type { Mutex } from './turns.ts'
 
-export interface ReaderParts {
+export interface ReaderDeps {
   readonly disk: DurableDisk
   readonly folder: string
   readonly segments: readonly Segment[]
   /** Serializes opening files with their replacement by compaction. */
-  readonly turns: Turns
+  readonly turns: Mutex
 }
 
 export interface LogPage {
@@ -53,11 +53,11 @@ class Page {
 }
 
 export class LogReader {
-  readonly #parts: ReaderParts
+  readonly #deps: ReaderDeps
   #bookmark: Bookmark | undefined
 
-  constructor(parts: ReaderParts) {
-    this.#parts = parts
+  constructor(deps: ReaderDeps) {
+    this.#deps = deps
   }
 
   async read(from: number, countMax: number): Promise<LogPage> {
@@ -72,7 +72,7 @@ export class LogReader {
 
   /** The first segment with records at or after a position. */
   #segmentOf(position: number): Segment | undefined {
-    const { segments } = this.#parts
+    const { segments } = this.#deps
     let low = 0
     let high = segments.length
     while (low < high) {
@@ -105,8 +105,8 @@ export class LogReader {
 
   /** @returns undefined if compaction has replaced the segment */
   #open(segment: Segment): Promise<DiskFile | undefined> {
-    const { disk, folder, segments, turns } = this.#parts
-    return turns.take(async () =>
+    const { disk, folder, segments, turns } = this.#deps
+    return turns.run(async () =>
       segments.includes(segment) ? disk.open(`${folder}/${segment.file}`, 'read') : undefined,
     )
   }

@@ -1,7 +1,7 @@
 // Writes the active segment, rotates it when full, and handles disk failures.
 import { beginningHeader, encodeSegmentHeader } from './segment-header.ts'
 import { segmentHeaderBytes, segmentName } from './layout.ts'
-import { failed, failedBefore, full, troubleOf, unkept } from './log-faults.ts'
+import { failed, failedBefore, full, troubleOf, writeDiscarded } from './log-faults.ts'
 import { Segment } from './segment.ts'
 import { writeAll } from './write-all.ts'
 import type { DiskFile, DurableDisk } from '../../../runtime/disk.ts'
@@ -9,7 +9,7 @@ import type { Fault } from '../../../runtime/fault.ts'
 import type { Group } from './group.ts'
 import type { LogIdentity } from './segment-header.ts'
 
-export interface TailParts {
+export interface TailDeps {
   readonly disk: DurableDisk
   /** Where the segments are. */
   readonly folder: string
@@ -25,14 +25,14 @@ export interface TailParts {
  * failed sync, because the OS may mark unwritten pages as clean.
  */
 export class LogTail {
-  readonly #parts: TailParts
+  readonly #deps: TailDeps
   #file: DiskFile | undefined
   #tip: number
   #failed: Fault | undefined
 
   /** @param file the last segment, durable up to its `bytes`; undefined to create one on the first write */
-  constructor(parts: TailParts, file: DiskFile | undefined, tip: number) {
-    this.#parts = parts
+  constructor(deps: TailDeps, file: DiskFile | undefined, tip: number) {
+    this.#deps = deps
     this.#file = file
     this.#tip = tip
   }
@@ -54,19 +54,19 @@ export class LogTail {
    */
   async write(group: Group, written: () => void): Promise<void> {
     if (this.#failed !== undefined) throw this.#failed
-    const { file, segment } = await this.#room(group.length)
+    const { file, segment } = await this.#segmentFor(group.length)
     const frame = group.seal(segment.number, segment.bytes)
     try {
       await writeAll(file, frame, segment.bytes)
     } catch (error) {
-      throw await this.#unwritten(file, segment, error)
+      throw await this.#handleWriteError(file, segment, error)
     }
     try {
       const safe = file.sync()
       written()
       await safe
     } catch (error) {
-      throw await this.#leave(file, segment, error)
+      throw await this.#abandonSegment(file, segment, error)
     }
     segment.mark(group.firstPosition, segment.bytes)
     segment.bytes += frame.length
@@ -81,11 +81,11 @@ export class LogTail {
   }
 
   /** The segment that a frame goes to: the next one if this one is full. */
-  async #room(bytes: number): Promise<{ file: DiskFile; segment: Segment }> {
-    const last = this.#parts.segments.at(-1)
+  async #segmentFor(bytes: number): Promise<{ file: DiskFile; segment: Segment }> {
+    const last = this.#deps.segments.at(-1)
     const hasRoom =
       last !== undefined &&
-      (last.bytes + bytes <= this.#parts.segmentBytes || last.bytes === segmentHeaderBytes)
+      (last.bytes + bytes <= this.#deps.segmentBytes || last.bytes === segmentHeaderBytes)
     if (this.#file !== undefined && hasRoom) return { file: this.#file, segment: last }
     // Its contents are already synced.
     await this.close().catch(() => {})
@@ -98,13 +98,13 @@ export class LogTail {
   }
 
   /** On a full disk, truncates the partial write and keeps using the segment. */
-  async #unwritten(file: DiskFile, segment: Segment, error: unknown): Promise<Fault> {
-    if (troubleOf(error) !== 'full') return this.#leave(file, segment, error)
+  async #handleWriteError(file: DiskFile, segment: Segment, error: unknown): Promise<Fault> {
+    if (troubleOf(error) !== 'full') return this.#abandonSegment(file, segment, error)
     try {
       await file.truncate(segment.bytes)
       return full(segment.file, error)
     } catch {
-      return this.#leave(file, segment, error)
+      return this.#abandonSegment(file, segment, error)
     }
   }
 
@@ -112,7 +112,7 @@ export class LogTail {
    * Rotates away from a failed segment. The new header guarantees that the group cannot reappear. If rotation
    * fails, the outcome is unknown and appends are rejected until the log is reopened.
    */
-  async #leave(file: DiskFile, segment: Segment, error: unknown): Promise<Fault> {
+  async #abandonSegment(file: DiskFile, segment: Segment, error: unknown): Promise<Fault> {
     this.#file = undefined
     // Both may fail as well, and nothing depends on them: the next segment's header says where this one ends.
     await file.truncate(segment.bytes).catch(() => {})
@@ -123,11 +123,11 @@ export class LogTail {
       this.#fail(failure)
       return failed(segment.file, error)
     }
-    return unkept(segment.file, error)
+    return writeDiscarded(segment.file, error)
   }
 
   async #begin(): Promise<{ file: DiskFile; segment: Segment }> {
-    const { segments, identity } = this.#parts
+    const { segments, identity } = this.#deps
     const last = segments.at(-1)
     const header = beginningHeader(
       (last?.lastNumber ?? 0) + 1,
@@ -144,7 +144,7 @@ export class LogTail {
 
   /** Replaces any file left by an earlier attempt. */
   async #create(name: string, header: Buffer): Promise<DiskFile> {
-    const { disk, folder } = this.#parts
+    const { disk, folder } = this.#deps
     if ((await disk.names(folder)).includes(name)) await disk.remove(`${folder}/${name}`)
     const file = await disk.open(`${folder}/${name}`, 'create')
     try {
@@ -164,6 +164,6 @@ export class LogTail {
   }
 
   #nextName(): string {
-    return segmentName((this.#parts.segments.at(-1)?.lastNumber ?? 0) + 1)
+    return segmentName((this.#deps.segments.at(-1)?.lastNumber ?? 0) + 1)
   }
 }

@@ -1,5 +1,5 @@
 // A read-only scan of all segments that tracks unreadable ranges.
-import { HoleLedger } from './hole-ledger.ts'
+import { GapTracker } from './hole-ledger.ts'
 import { isCompacted } from './segment-header.ts'
 import { segmentHeaderBytes } from './layout.ts'
 import { Segment } from './segment.ts'
@@ -20,7 +20,7 @@ export interface WalkVisitor {
 }
 
 export class LogWalk {
-  readonly ledger: HoleLedger = new HoleLedger()
+  readonly gaps: GapTracker = new GapTracker()
   readonly #disk: DurableDisk
   readonly #folder: string
   readonly #visitor: WalkVisitor
@@ -34,16 +34,16 @@ export class LogWalk {
 
   /** @returns the segment, limited to its valid length */
   async take(found: FoundSegment, next: FoundSegment | undefined): Promise<Segment> {
-    this.ledger.begin(found)
+    this.gaps.begin(found)
     const end = closedAt(found, next)
-    const segment = new Segment(headOf(found, this.ledger.expected), Math.min(end ?? found.size, found.size))
+    const segment = new Segment(headOf(found, this.gaps.expected), Math.min(end ?? found.size, found.size))
     const known = this.#knownEnd(found, next, end)
     if (known === undefined) await this.#scan(found, segment, next === undefined)
-    else this.ledger.expected = Math.max(this.ledger.expected, known)
-    if (end !== undefined && found.size < end) this.ledger.lack(found.file, found.size, end - found.size)
-    this.ledger.end(found, next)
-    segment.endPosition = Math.max(segment.firstPosition, this.ledger.expected)
-    segment.isDamaged = this.ledger.isDamaged(found.file)
+    else this.gaps.expected = Math.max(this.gaps.expected, known)
+    if (end !== undefined && found.size < end) this.gaps.addMissing(found.file, found.size, end - found.size)
+    this.gaps.end(found, next)
+    segment.endPosition = Math.max(segment.firstPosition, this.gaps.expected)
+    segment.isDamaged = this.gaps.isDamaged(found.file)
     this.#bytesDone += found.size
     this.#visitor.progress(this.#bytesDone)
     return segment
@@ -77,8 +77,8 @@ export class LogWalk {
   }
 
   async #frame(found: FoundSegment, segment: Segment, frame: Frame): Promise<void> {
-    if (!this.ledger.fits(found, frame)) {
-      this.ledger.lack(found.file, frame.offset, frame.length)
+    if (!this.gaps.acceptFrame(found, frame)) {
+      this.gaps.addMissing(found.file, frame.offset, frame.length)
       return
     }
     segment.mark(frame.firstPosition, frame.offset)
@@ -89,7 +89,7 @@ export class LogWalk {
   #gap(found: FoundSegment, segment: Segment, { gap, isLast }: { gap: Gap; isLast: boolean }): void {
     const isTorn = isLast && gap.isTail && found.header !== undefined && !isCompacted(found.header)
     if (!isTorn) {
-      this.ledger.lack(found.file, gap.offset, gap.bytes)
+      this.gaps.addMissing(found.file, gap.offset, gap.bytes)
       return
     }
     segment.bytes = gap.offset

@@ -5,9 +5,9 @@ import { checkIdentity } from './identity-file.ts'
 import { Compaction } from './compaction.ts'
 import { GroupCommit } from './group-commit.ts'
 import { LogReader } from './log-reader.ts'
-import { Opening } from './opening.ts'
+import { LogOpener } from './opening.ts'
 import { segmentBytesMax, segmentNumber } from './layout.ts'
-import { Turns } from './turns.ts'
+import { Mutex } from './turns.ts'
 import type { Append } from '../../../runtime/journal.ts'
 import type { Clock } from '../../../runtime/clock.ts'
 import type { CompactionOptions, CompactionOutcome } from './compaction.ts'
@@ -15,12 +15,12 @@ import type { Done } from './group.ts'
 import type { DurableDisk } from '../../../runtime/disk.ts'
 import type { LogFindings, StoredRecord } from './stored-record.ts'
 import type { LogIdentity } from './segment-header.ts'
-import type { LogOpening } from './opening.ts'
+import type { LogOpenOptions } from './opening.ts'
 import type { LogPage } from './log-reader.ts'
-import type { LogTail, TailParts } from './log-tail.ts'
+import type { LogTail, TailDeps } from './log-tail.ts'
 import type { Segment } from './segment.ts'
 
-export interface LogParts {
+export interface LogDeps {
   readonly disk: DurableDisk
   /** The caller must hold the lock on this folder. */
   readonly folder: string
@@ -34,40 +34,40 @@ export interface LogParts {
 export class Log {
   /** Problems found while opening. */
   readonly findings: LogFindings
-  readonly #parts: TailParts
+  readonly #deps: TailDeps
   readonly #tail: LogTail
   readonly #commit: GroupCommit
   readonly #reader: LogReader
-  readonly #turns = new Turns()
-  readonly #life = new AbortController()
+  readonly #mutex = new Mutex()
+  readonly #shutdown = new AbortController()
   #compaction: Promise<unknown> | undefined
 
   /**
    * @throws {Fault} `journal-newer` `journal-foreign` `journal-damaged` the folder is not this node's, or not to be read by this program
    * @throws {Fault} `disk-failed`, and what `replay` throws
    */
-  static async open(parts: LogParts, opening: LogOpening): Promise<Log> {
-    const { disk, folder, identity, clock, segmentBytes = segmentBytesMax } = parts
+  static async open(deps: LogDeps, opening: LogOpenOptions): Promise<Log> {
+    const { disk, folder, identity, clock, segmentBytes = segmentBytesMax } = deps
     const logFolder = `${folder}/log`
     await disk.makeFolder(logFolder)
     const names = await disk.names(logFolder)
     const hasSegments = names.some((name) => segmentNumber(name) !== undefined)
     await checkIdentity(disk, folder, identity, hasSegments)
-    const tailParts: TailParts = { disk, folder: logFolder, identity, segmentBytes, segments: [] }
-    const opened = new Opening(tailParts, opening)
+    const tailParts: TailDeps = { disk, folder: logFolder, identity, segmentBytes, segments: [] }
+    const opened = new LogOpener(tailParts, opening)
     const tail = await opened.run()
     return new Log(tailParts, tail, { clock, findings: opened.findings })
   }
 
   private constructor(
-    parts: TailParts,
+    deps: TailDeps,
     tail: LogTail,
     { clock, findings }: { readonly clock: Clock; readonly findings: LogFindings },
   ) {
-    this.#parts = parts
+    this.#deps = deps
     this.#tail = tail
     this.#commit = new GroupCommit(clock, tail)
-    this.#reader = new LogReader({ ...parts, turns: this.#turns })
+    this.#reader = new LogReader({ ...deps, turns: this.#mutex })
     this.findings = findings
   }
 
@@ -80,21 +80,21 @@ export class Log {
     Segment,
     'file' | 'firstPosition' | 'endPosition' | 'bytes' | 'isCompacted'
   >[] {
-    return this.#parts.segments
+    return this.#deps.segments
   }
 
   /** Durable bytes in all segments. */
   get bytes(): number {
-    return this.#parts.segments.reduce((sum, { bytes }) => sum + bytes, 0)
+    return this.#deps.segments.reduce((sum, { bytes }) => sum + bytes, 0)
   }
 
   /** Called when positions [from, to) become durable, before their append callbacks. */
-  get onSafe(): (from: number, to: number) => void {
-    return this.#commit.onSafe
+  get onDurable(): (from: number, to: number) => void {
+    return this.#commit.onDurable
   }
 
-  set onSafe(listener: (from: number, to: number) => void) {
-    this.#commit.onSafe = listener
+  set onDurable(listener: (from: number, to: number) => void) {
+    this.#commit.onDurable = listener
   }
 
   /**
@@ -109,8 +109,8 @@ export class Log {
   }
 
   /** Calls back asynchronously, after the callbacks of all earlier appends. */
-  tell(call: () => void): void {
-    this.#commit.tell(call)
+  enqueueCallback(call: () => void): void {
+    this.#commit.enqueueCallback(call)
   }
 
   /**
@@ -118,7 +118,7 @@ export class Log {
    * @throws {Fault} `journal-closed` `disk-failed`
    */
   async read(from: number, countMax: number): Promise<LogPage> {
-    if (this.#life.signal.aborted) throw closed('read records')
+    if (this.#shutdown.signal.aborted) throw closed('read records')
     return this.#reader.read(from, countMax)
   }
 
@@ -132,11 +132,11 @@ export class Log {
     isKept: (record: StoredRecord) => boolean,
     options: CompactionOptions,
   ): Promise<CompactionOutcome> {
-    this.#life.signal.throwIfAborted()
+    this.#shutdown.signal.throwIfAborted()
     invariant(this.#compaction === undefined, 'A log was compacted twice at once')
-    const { signal = this.#life.signal } = options
-    const either = { ...options, signal: AbortSignal.any([this.#life.signal, signal]) }
-    const running = new Compaction({ ...this.#parts, turns: this.#turns }, isKept, either).run()
+    const { signal = this.#shutdown.signal } = options
+    const either = { ...options, signal: AbortSignal.any([this.#shutdown.signal, signal]) }
+    const running = new Compaction({ ...this.#deps, turns: this.#mutex }, isKept, either).run()
     this.#compaction = running.catch(() => {})
     try {
       return await running
@@ -147,7 +147,7 @@ export class Log {
 
   /** Flushes pending appends and cancels any compaction. */
   async close(): Promise<void> {
-    this.#life.abort(closed('compact the log'))
+    this.#shutdown.abort(closed('compact the log'))
     const committed = this.#commit.close()
     await this.#compaction
     await committed

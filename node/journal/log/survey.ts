@@ -21,7 +21,7 @@ export const unfinishedSuffix = '.new'
  * @param own the expected identity; undefined skips the check
  * @throws {Fault} `journal-newer` `journal-foreign` `disk-failed`
  */
-export async function survey(
+export async function listSegments(
   disk: DurableDisk,
   folder: string,
   own: LogIdentity | undefined,
@@ -38,7 +38,7 @@ export async function survey(
 }
 
 /** Segments that an interrupted compaction merged but did not delete. */
-export function covered(found: readonly FoundSegment[]): FoundSegment[] {
+export function supersededSegments(found: readonly FoundSegment[]): FoundSegment[] {
   let last = 0
   return found.filter(({ number, header }) => {
     if (number <= last) return true
@@ -69,6 +69,6 @@ function checkHeader(file: string, header: SegmentHeader, own: LogIdentity | und
 }
 
 /** The header is synced before any frame, so a last segment without one has no records. */
-export function isUnbegun({ header, size }: FoundSegment): boolean {
+export function isUninitialized({ header, size }: FoundSegment): boolean {
   return header === undefined && size <= segmentHeaderBytes
 }

@@ -1,10 +1,10 @@
 // A FIFO mutex for asynchronous tasks.
 
-export class Turns {
+export class Mutex {
   #last: Promise<unknown> = Promise.resolve()
 
   /** Runs a task after all earlier ones have settled. */
-  take<T>(run: () => Promise<T>): Promise<T> {
+  run<T>(run: () => Promise<T>): Promise<T> {
     const turn = this.#last.then(run)
     this.#last = turn.catch(() => {})
     return turn

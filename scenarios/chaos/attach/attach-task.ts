@@ -2,16 +2,16 @@
 import { attachedFaults, runAttached } from './attached-run.ts'
 import { chaosMsMax, defaultPlan } from '../plan/chaos-plan.ts'
 import { choice, duration, file, option, optionOr, repeated, text } from '../../../node/verbs/parameter.ts'
-import { concludeRun } from '../report/run-files.ts'
-import { furtherTask } from '../../../node/console/further-program.ts'
+import { writeReports } from '../report/run-files.ts'
+import { extensionTask } from '../../../node/console/further-program.ts'
 import { machineMs } from '../members/machine-clock.ts'
 import { runText } from '../run-text.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import { startNode } from '../../../node/start-node.ts'
 import { SystemClock } from '../../../node/system-clock.ts'
 import { SystemRandom } from '../../../node/system-random.ts'
-import type { FurtherTask } from '../../../node/console/further-program.ts'
-import type { RunAnswer } from '../report/chaos-report.ts'
+import type { ExtensionTask } from '../../../node/console/further-program.ts'
+import type { RunSummary } from '../report/chaos-report.ts'
 
 interface AttachInput {
   readonly cluster: string
@@ -24,7 +24,7 @@ interface AttachInput {
   readonly out: string
 }
 
-export const chaosAttach: FurtherTask = furtherTask<AttachInput, RunAnswer>(
+export const chaosAttach: ExtensionTask = extensionTask<AttachInput, RunSummary>(
   {
     name: 'chaos attach',
     summary: 'Inject faults into an existing cluster and check that it recovers.',
@@ -53,7 +53,7 @@ async function attach(
   { cluster, passphraseFile, address, lasts: lastsMs, heals: healMs, fault, out, ...input }: AttachInput,
   signal: AbortSignal,
   progress: ((done: number, all: number) => void) | undefined,
-): Promise<RunAnswer> {
+): Promise<RunSummary> {
   const seed = input.seed ?? String(new SystemRandom().integer(2 ** 32))
   const startedMs = machineMs()
   // This node does not load the guest module, so other runs cannot target it.
@@ -75,5 +75,5 @@ async function attach(
   const replay = `troupe chaos attach ${cluster} --seed ${seed}`
   const lastedMs = machineMs() - startedMs
   const report = { plan, seed, replay, lastedMs, steps: [], done, judgements, unavailable: [] }
-  return await concludeRun(report, log, out)
+  return await writeReports(report, log, out)
 }

@@ -16,7 +16,7 @@ import type { RunEvent, RunLine, RunLog } from '../../testing/run-log.ts'
 /** Faults that an actor can inject from inside its process. */
 export const attachedFaults = ['die', 'stall', 'hog'] as const
 /** Ping interval per guest. */
-const greetEveryMs = 100
+const pingIntervalMs = 100
 const askMs = 2_000
 const faultMs = [500, 4_000] as const
 
@@ -48,7 +48,7 @@ export async function runAttached(options: AttachedOptions): Promise<AttachedOut
 class AttachedRun {
   readonly #options: AttachedOptions
   readonly #guests = new Map<string, RefOf<typeof guest>>()
-  readonly #greetedMs = new Map<string, number>()
+  readonly #lastReplyMs = new Map<string, number>()
   readonly #lines: RunLine[] = []
   readonly #done: DoneStep[] = []
   #isOver = false
@@ -59,7 +59,7 @@ class AttachedRun {
 
   async run(): Promise<AttachedOutcome> {
     const { lastsMs, signal, progress } = this.#options
-    const names = this.#willing()
+    const names = this.#optedInNodes()
     if (names.length === 0) throw refused()
     const run = Math.round(machineMs())
     for (const name of names) {
@@ -71,15 +71,15 @@ class AttachedRun {
       } as const
       this.#guests.set(name, await this.#options.node.spawn(guest, options))
     }
-    const greetings = [...this.#guests].map(([name, ref]) => this.#greet(name, ref))
+    const pings = [...this.#guests].map(([name, ref]) => this.#ping(name, ref))
     const startedMs = machineMs()
     let trouble: string | undefined
     while (trouble === undefined && !signal.aborted && machineMs() - startedMs < lastsMs) {
       progress?.(machineMs() - startedMs, lastsMs)
-      trouble = await this.#disturb(names)
+      trouble = await this.#injectFault(names)
     }
     this.#isOver = true
-    await Promise.all(greetings)
+    await Promise.all(pings)
     for (const ref of this.#guests.values()) ref.stop()
     const log = inOrder(this.#lines)
     return {
@@ -91,7 +91,7 @@ class AttachedRun {
   }
 
   /** Members that opted in by loading the guest module. */
-  #willing(): string[] {
+  #optedInNodes(): string[] {
     const { cluster } = this.#options.node
     const members = [...(cluster?.facts.members() ?? [])]
     return members
@@ -100,7 +100,7 @@ class AttachedRun {
   }
 
   /** @returns the remaining problems if recovery timed out */
-  async #disturb(names: readonly string[]): Promise<string | undefined> {
+  async #injectFault(names: readonly string[]): Promise<string | undefined> {
     const { faults, random, healMs } = this.#options
     const fault = faults[random.integer(faults.length)] ?? 'stall'
     const victim = names[random.integer(names.length)] ?? ''
@@ -113,13 +113,13 @@ class AttachedRun {
     const ref = this.#guests.get(victim)
     if (fault === 'die') ref?.tell('die')
     else ref?.tell(fault, lastsMs)
-    await this.#pass(lastsMs)
+    await this.#sleep(lastsMs)
     this.#note({ ...line, phase: 'end' })
     const endedMs = machineMs()
-    let lacks = this.#lacks(names, endedMs)
+    let lacks = this.#healthProblems(names, endedMs)
     while (lacks.length > 0 && machineMs() - endedMs < healMs) {
-      await this.#pass(greetEveryMs)
-      lacks = this.#lacks(names, endedMs)
+      await this.#sleep(pingIntervalMs)
+      lacks = this.#healthProblems(names, endedMs)
     }
     const trouble = lacks.length === 0 ? undefined : `after "${fault}" on ${victim}: ${lacks.join('; ')}`
     this.#done.push({
@@ -135,7 +135,7 @@ class AttachedRun {
     return trouble
   }
 
-  #lacks(names: readonly string[], sinceMs: number): string[] {
+  #healthProblems(names: readonly string[], sinceMs: number): string[] {
     const { cluster } = this.#options.node
     const up = new Set(
       [...(cluster?.facts.members() ?? [])].flatMap((one) => (one.status === 'up' ? [one.name] : [])),
@@ -143,13 +143,13 @@ class AttachedRun {
     return [
       ...names.filter((name) => !up.has(name)).map((name) => `${name} is not up`),
       ...names
-        .filter((name) => (this.#greetedMs.get(name) ?? 0) < sinceMs)
+        .filter((name) => (this.#lastReplyMs.get(name) ?? 0) < sinceMs)
         .map((name) => `the guest of ${name} does not answer`),
     ]
   }
 
   /** Pings are sequential, so alternating replies from two incarnations prove that they overlapped. */
-  async #greet(name: string, ref: RefOf<typeof guest>): Promise<void> {
+  async #ping(name: string, ref: RefOf<typeof guest>): Promise<void> {
     for (let seq = 1; !this.#isOver; seq++) {
       const id = `${name} ${seq}`
       this.#note({ type: 'sent', id, from: 'run', to: ref.path, seq })
@@ -159,12 +159,12 @@ class AttachedRun {
         this.#note({ type: 'received', id, by: ref.path, life })
         this.#note({ type: 'handled', id, by: ref.path, life })
         this.#note({ type: 'answered', id, atMs: machineMs(), how: 'reply', echo })
-        this.#greetedMs.set(name, machineMs())
+        this.#lastReplyMs.set(name, machineMs())
       } catch (error) {
         const isExpired = Fault.is(error) && error.code === 'ask-expired'
         this.#note({ type: 'answered', id, atMs: machineMs(), how: isExpired ? 'expired' : 'fault' })
       }
-      await this.#pass(greetEveryMs)
+      await this.#sleep(pingIntervalMs)
     }
   }
 
@@ -172,7 +172,7 @@ class AttachedRun {
     this.#lines.push({ atMs: machineMs(), node: 'run', ...event })
   }
 
-  #pass(ms: number): Promise<void> {
+  #sleep(ms: number): Promise<void> {
     const { clock } = this.#options
     return new Promise((resolve) => clock.alarm(clock.now() + ms, resolve))
   }

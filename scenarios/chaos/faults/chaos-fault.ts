@@ -1,13 +1,13 @@
 // The interface of a chaos fault: its targets, duration and host requirements.
 import { Namespaces } from '../ground/namespaces.ts'
 import type { ChaosCluster } from '../members/chaos-cluster.ts'
-import type { Need } from '../ground/needs.ts'
+import type { Capability } from '../ground/needs.ts'
 import type { Random } from '../../../runtime/random.ts'
 
 /** Faults in one lane never overlap, because reverting one would revert the other. */
 export type Lane = 'nodes' | 'network' | 'load'
 
-export type Aim = 'leader' | 'follower' | 'all'
+export type TargetRole = 'leader' | 'follower' | 'all'
 
 export interface Target {
   readonly cluster: ChaosCluster
@@ -26,9 +26,9 @@ export interface ChaosFault {
   readonly name: string
   readonly tells: string
   readonly lane: Lane
-  readonly aims: readonly Aim[]
+  readonly aims: readonly TargetRole[]
   readonly lastsMs: readonly [min: number, max: number]
-  readonly needs: readonly Need[]
+  readonly needs: readonly Capability[]
   /** Minimum cluster size and worker threads per node. */
   readonly nodesMin?: number
   readonly threadsMin?: number
@@ -38,7 +38,7 @@ export interface ChaosFault {
 export const nothingToUndo: Undo = () => Promise.resolve()
 
 /** The namespace network, for faults that require `namespaces`. */
-export function netOf({ ground }: ChaosCluster): Namespaces {
-  if (ground instanceof Namespaces) return ground
+export function netOf({ testbed }: ChaosCluster): Namespaces {
+  if (testbed instanceof Namespaces) return testbed
   throw new Error('this fault requires network namespaces')
 }

@@ -1,8 +1,8 @@
 // Load faults: message floods, misbehaving code and unauthenticated connections.
 import { nothingToUndo } from './chaos-fault.ts'
-import { programWords } from '../members/program-words.ts'
+import { programArgs } from '../members/program-words.ts'
 import type { ChaosFault, Target, Undo } from './chaos-fault.ts'
-import type { Misdeed, Sabotage } from '../members/misdeeds.ts'
+import type { LoadRequest, ThreadFaultKind } from '../members/misdeeds.ts'
 
 const load = { lane: 'load', aims: ['leader', 'follower'], needs: [] } as const
 
@@ -26,7 +26,7 @@ export const loadFaults: readonly ChaosFault[] = [
     name: 'poison',
     tells: 'sends two poison messages to each root',
     lastsMs: [500, 2_000],
-    begin: misdeeds(({ cluster }) =>
+    begin: injectOnTarget(({ cluster }) =>
       [...cluster.roots, ...cluster.roots].map((root) => ({ do: 'poison', root })),
     ),
   },
@@ -35,21 +35,23 @@ export const loadFaults: readonly ChaosFault[] = [
     name: 'flood',
     tells: 'sends a burst of 20,000 messages to each root',
     lastsMs: [500, 2_000],
-    begin: misdeeds(({ cluster }) => cluster.roots.map((root) => ({ do: 'flood', root, count: 20_000 }))),
+    begin: injectOnTarget(({ cluster }) =>
+      cluster.roots.map((root) => ({ do: 'flood', root, count: 20_000 })),
+    ),
   },
   {
     ...load,
     name: 'stall',
     tells: 'blocks the main event loop',
     lastsMs: [300, 4_000],
-    begin: misdeeds(({ lastsMs: ms }) => [{ do: 'stall', ms }]),
+    begin: injectOnTarget(({ lastsMs: ms }) => [{ do: 'stall', ms }]),
   },
   {
     ...load,
     name: 'hog',
     tells: 'allocates and discards memory in a tight loop',
     lastsMs: [1_000, 4_000],
-    begin: misdeeds(({ lastsMs: ms }) => [{ do: 'hog', ms }]),
+    begin: injectOnTarget(({ lastsMs: ms }) => [{ do: 'hog', ms }]),
   },
   {
     ...load,
@@ -68,11 +70,11 @@ export const loadFaults: readonly ChaosFault[] = [
     tells: 'opens 40 concurrent connections that send garbage, a partial handshake, or nothing',
     lastsMs: [1_000, 6_000],
     begin({ cluster, victim, random }) {
-      const { ground } = cluster
+      const { testbed } = cluster
       const host = cluster.hostOf(victim)
-      const words = [ground.address(host), String(ground.port(host)), String(random.next())]
+      const args = [testbed.address(host), String(testbed.port(host)), String(random.next())]
       // From the next host, if there is one.
-      const child = ground.run((host % ground.count) + 1, [...programWords('intruder'), ...words])
+      const child = testbed.run((host % testbed.count) + 1, [...programArgs('intruder'), ...args])
       child.stdout.resume()
       child.stderr.resume()
       return Promise.resolve(async () => void child.kill('SIGKILL'))
@@ -86,25 +88,25 @@ export const loadFaults: readonly ChaosFault[] = [
       ['heap', 'a worker thread fills its heap'],
       ['buffers', 'unbounded off-heap allocation in a worker thread'],
     ] as const
-  ).map(([how, tells]): ChaosFault => sabotage(how, tells)),
+  ).map(([how, tells]): ChaosFault => threadFault(how, tells)),
 ]
 
-function sabotage(how: Sabotage, tells: string): ChaosFault {
+function threadFault(how: ThreadFaultKind, tells: string): ChaosFault {
   return {
     ...load,
     name: `thread-${how}`,
     tells,
     threadsMin: 1,
     lastsMs: [1_500, 3_000],
-    begin: misdeeds(() => [{ do: 'sabotage', how }]),
+    begin: injectOnTarget(() => [{ do: 'sabotage', how }]),
   }
 }
 
 /** Sends the requests to the target node. */
-function misdeeds(of: (target: Target) => readonly Misdeed[]): (target: Target) => Promise<Undo> {
+function injectOnTarget(of: (target: Target) => readonly LoadRequest[]): (target: Target) => Promise<Undo> {
   return async (target) => {
     const member = target.cluster.member(target.victim)
-    await Promise.all(of(target).map((misdeed) => member.ask(misdeed)))
+    await Promise.all(of(target).map((request) => member.ask(request)))
     return nothingToUndo
   }
 }

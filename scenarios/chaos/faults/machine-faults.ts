@@ -1,5 +1,5 @@
 // Machine faults: CPU limits, frozen threads, file descriptor exhaustion and disk errors.
-import { Grip } from '../ground/grip.ts'
+import { ProcessControl } from '../ground/grip.ts'
 import type { ChaosFault, Target, Undo } from './chaos-fault.ts'
 
 const machine = { lane: 'nodes', aims: ['leader', 'follower'] } as const
@@ -11,7 +11,7 @@ export const machineFaults: readonly ChaosFault[] = [
     tells: 'limits the node to 10% of a core',
     needs: ['cpu-groups'],
     lastsMs: [1_000, 6_000],
-    begin: held((grip) => grip.starve(0.1)),
+    begin: processFault((control) => control.limitCpu(0.1)),
   },
   {
     ...machine,
@@ -20,7 +20,7 @@ export const machineFaults: readonly ChaosFault[] = [
     needs: ['freezer'],
     threadsMin: 1,
     lastsMs: [500, 4_000],
-    begin: held((grip) => grip.freeze((name) => name.startsWith('troupe-'))),
+    begin: processFault((control) => control.freeze((name) => name.startsWith('troupe-'))),
   },
   {
     ...machine,
@@ -28,7 +28,7 @@ export const machineFaults: readonly ChaosFault[] = [
     tells: 'exhausts the file descriptors',
     needs: ['prlimit'],
     lastsMs: [1_000, 5_000],
-    begin: held((grip) => grip.holdFiles()),
+    begin: processFault((control) => control.limitOpenFiles()),
   },
   {
     ...machine,
@@ -36,7 +36,7 @@ export const machineFaults: readonly ChaosFault[] = [
     tells: 'delays each disk sync by 0.2 s',
     needs: ['strace'],
     lastsMs: [1_000, 5_000],
-    begin: held((grip) => grip.inject('fdatasync,fsync:delay_enter=200000')),
+    begin: processFault((control) => control.inject('fdatasync,fsync:delay_enter=200000')),
   },
   {
     ...machine,
@@ -44,7 +44,7 @@ export const machineFaults: readonly ChaosFault[] = [
     tells: 'fails writes with ENOSPC, then restarts the node',
     needs: ['strace'],
     lastsMs: [500, 4_000],
-    begin: mended('pwrite64:error=ENOSPC'),
+    begin: diskFaultWithRestart('pwrite64:error=ENOSPC'),
   },
   {
     ...machine,
@@ -52,25 +52,25 @@ export const machineFaults: readonly ChaosFault[] = [
     tells: 'fails syncs with EIO, then restarts the node',
     needs: ['strace'],
     lastsMs: [500, 4_000],
-    begin: mended('fdatasync,fsync:error=EIO'),
+    begin: diskFaultWithRestart('fdatasync,fsync:error=EIO'),
   },
 ]
 
-function gripOn({ cluster, victim }: Target): Grip {
-  return new Grip(cluster.ground.record, cluster.member(victim).pid)
+function controlOf({ cluster, victim }: Target): ProcessControl {
+  return new ProcessControl(cluster.testbed.record, cluster.member(victim).pid)
 }
 
-function held(take: (grip: Grip) => Promise<Undo>): (target: Target) => Promise<Undo> {
-  return (target) => take(gripOn(target))
+function processFault(take: (control: ProcessControl) => Promise<Undo>): (target: Target) => Promise<Undo> {
+  return (target) => take(controlOf(target))
 }
 
 /** After a disk failure a node stays inactive until it is restarted. */
-function mended(injection: string): (target: Target) => Promise<Undo> {
+function diskFaultWithRestart(injection: string): (target: Target) => Promise<Undo> {
   return async (target) => {
     const { cluster, victim } = target
-    const loosen = await gripOn(target).inject(injection)
+    const revert = await controlOf(target).inject(injection)
     return async () => {
-      await loosen()
+      await revert()
       await cluster.running.get(victim)?.kill()
       await cluster.restart(victim)
     }

@@ -20,7 +20,7 @@ export const networkFaults: readonly ChaosFault[] = [
     tells: 'drops all outbound packets',
     lastsMs: [1_000, 8_000],
     begin: cutting(async (net, host) => {
-      for (const other of others(net, host)) await net.cutWay(host, other)
+      for (const other of others(net, host)) await net.cutOneWay(host, other)
     }),
   },
   {
@@ -29,7 +29,7 @@ export const networkFaults: readonly ChaosFault[] = [
     tells: 'drops all inbound packets',
     lastsMs: [1_000, 8_000],
     begin: cutting(async (net, host) => {
-      for (const other of others(net, host)) await net.cutWay(other, host)
+      for (const other of others(net, host)) await net.cutOneWay(other, host)
     }),
   },
   {
@@ -82,7 +82,7 @@ export const networkFaults: readonly ChaosFault[] = [
     async begin({ cluster, victim }) {
       const net = netOf(cluster)
       const host = cluster.hostOf(victim)
-      await net.pull(host)
+      await net.unplug(host)
       return () => net.plug(host)
     },
   },
@@ -108,9 +108,9 @@ export const networkFaults: readonly ChaosFault[] = [
       const net = netOf(cluster)
       for (let time = 0; time < 10; time++) {
         await net.isolate(cluster.hostOf(victim))
-        await cluster.ear.pass(100 + random.integer(800))
+        await cluster.waiter.sleep(100 + random.integer(800))
         await net.heal()
-        await cluster.ear.pass(100 + random.integer(400))
+        await cluster.waiter.sleep(100 + random.integer(400))
       }
       return nothingToUndo
     },
@@ -123,7 +123,7 @@ export const networkFaults: readonly ChaosFault[] = [
     async begin({ cluster, victim }) {
       for (let time = 0; time < 5; time++) {
         await netOf(cluster).reset(cluster.hostOf(victim))
-        await cluster.ear.pass(400)
+        await cluster.waiter.sleep(400)
       }
       return nothingToUndo
     },

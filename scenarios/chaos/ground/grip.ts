@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { leaveGroup } from './run-record.ts'
+import { removeCgroup } from './run-record.ts'
 import { processOf } from '../../../node/process-life.ts'
 import type { RunRecord } from './run-record.ts'
 
@@ -10,9 +10,9 @@ import type { RunRecord } from './run-record.ts'
 const groups = '/sys/fs/cgroup'
 const periodUs = 100_000
 
-export type Loosen = () => Promise<void>
+export type Revert = () => Promise<void>
 
-export class Grip {
+export class ProcessControl {
   readonly #record: RunRecord
   readonly #pid: number
   #count = 0
@@ -23,16 +23,16 @@ export class Grip {
   }
 
   /** Limits the process to a fraction of one core. */
-  async starve(share: number): Promise<Loosen> {
+  async limitCpu(share: number): Promise<Revert> {
     const path = await this.#group('cpu')
     await writeFile(join(path, 'cpu.cfs_period_us'), String(periodUs))
     await writeFile(join(path, 'cpu.cfs_quota_us'), String(Math.round(periodUs * share)))
     await writeFile(join(path, 'cgroup.procs'), String(this.#pid))
-    return () => leaveGroup(path)
+    return () => removeCgroup(path)
   }
 
   /** Freezes the threads whose names match. */
-  async freeze(isMeant: (name: string) => boolean): Promise<Loosen> {
+  async freeze(isMeant: (name: string) => boolean): Promise<Revert> {
     const path = await this.#group('freezer')
     const tasks = `/proc/${this.#pid}/task`
     for (const task of await readdir(tasks)) {
@@ -40,16 +40,16 @@ export class Grip {
       if (isMeant(name.trim())) await writeFile(join(path, 'tasks'), task)
     }
     await writeFile(join(path, 'freezer.state'), 'FROZEN')
-    return () => leaveGroup(path)
+    return () => removeCgroup(path)
   }
 
   /** Lowers the file descriptor limit to the number currently open. */
-  async holdFiles(): Promise<Loosen> {
+  async limitOpenFiles(): Promise<Revert> {
     const limits = await readFile(`/proc/${this.#pid}/limits`, 'utf8')
     const [, soft = '', hard = ''] = /^Max open files\s+(\d+)\s+(\d+)/m.exec(limits) ?? []
     const open = (await readdir(`/proc/${this.#pid}/fd`)).length
     const limit = (count: string | number): Promise<void> =>
-      ran('prlimit', ['--pid', String(this.#pid), `--nofile=${count}:${hard}`])
+      runCommand('prlimit', ['--pid', String(this.#pid), `--nofile=${count}:${hard}`])
     await limit(open)
     return () => limit(soft)
   }
@@ -58,9 +58,9 @@ export class Grip {
    * Fails or delays system calls.
    * @param injection in strace syntax, such as `fdatasync:error=EIO`
    */
-  async inject(injection: string): Promise<Loosen> {
+  async inject(injection: string): Promise<Revert> {
     const [calls = ''] = injection.split(':')
-    const words = [
+    const args = [
       '-f',
       '-p',
       String(this.#pid),
@@ -71,18 +71,20 @@ export class Grip {
       '-e',
       `inject=${injection}`,
     ]
-    const child = spawn('strace', words, { stdio: ['ignore', 'ignore', 'pipe'] })
+    const child = spawn('strace', args, { stdio: ['ignore', 'ignore', 'pipe'] })
     if (child.pid !== undefined)
       await this.#record.note({ made: 'process', process: await processOf(child.pid) })
     const ended = new Promise<void>((resolve) => child.on('close', () => resolve()))
-    let said = ''
+    let stderr = ''
     await new Promise<void>((resolve, reject) => {
       child.stderr.setEncoding('utf8').on('data', (text: string) => {
-        said += text
-        if (said.includes('attached')) resolve()
+        stderr += text
+        if (stderr.includes('attached')) resolve()
       })
       child.on('error', reject)
-      void ended.then(() => reject(new Error(`strace cannot attach to process ${this.#pid}: ${said.trim()}`)))
+      void ended.then(() =>
+        reject(new Error(`strace cannot attach to process ${this.#pid}: ${stderr.trim()}`)),
+      )
     })
     return async () => {
       // SIGKILL would leave the traced process stopped.
@@ -99,8 +101,8 @@ export class Grip {
   }
 }
 
-async function ran(program: string, words: readonly string[]): Promise<void> {
-  const child = spawn(program, words, { stdio: 'ignore' })
+async function runCommand(program: string, args: readonly string[]): Promise<void> {
+  const child = spawn(program, args, { stdio: 'ignore' })
   const code = await new Promise((resolve, reject) => child.on('error', reject).on('close', resolve))
-  if (code !== 0) throw new Error(`${program} ${words.join(' ')} exited with ${String(code)}`)
+  if (code !== 0) throw new Error(`${program} ${args.join(' ')} exited with ${String(code)}`)
 }

@@ -2,7 +2,7 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import type { RunRecord } from './run-record.ts'
 
-export interface Ground extends AsyncDisposable {
+export interface Testbed extends AsyncDisposable {
   readonly count: number
   /** Resources are recorded here before they are created. */
   readonly record: RunRecord
@@ -10,5 +10,5 @@ export interface Ground extends AsyncDisposable {
   address(host: number): string
   port(host: number): number
   /** Runs a Node.js program on a host; `pid` is the program's, not a wrapper's. */
-  run(host: number, words: readonly string[]): ChildProcessWithoutNullStreams
+  run(host: number, args: readonly string[]): ChildProcessWithoutNullStreams
 }

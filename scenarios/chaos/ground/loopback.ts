@@ -5,9 +5,9 @@ import { processOf } from '../../../node/process-life.ts'
 import { RunRecord } from './run-record.ts'
 import type { AddressInfo } from 'node:net'
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
-import type { Ground } from './ground.ts'
+import type { Testbed } from './ground.ts'
 
-export class Loopback implements Ground {
+export class Loopback implements Testbed {
   readonly record: RunRecord
   readonly #ports: readonly number[]
 
@@ -33,8 +33,8 @@ export class Loopback implements Ground {
     return this.#ports[host - 1] ?? 0
   }
 
-  run(_host: number, words: readonly string[]): ChildProcessWithoutNullStreams {
-    const child = spawn(process.execPath, words)
+  run(_host: number, args: readonly string[]): ChildProcessWithoutNullStreams {
+    const child = spawn(process.execPath, args)
     // The child exits with this process unless it is paused at that time.
     if (child.pid !== undefined) void this.#note(child.pid)
     return child

@@ -3,7 +3,7 @@ import { execFile, spawn } from 'node:child_process'
 import { promisify } from 'node:util'
 import { RunRecord } from './run-record.ts'
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
-import type { Ground } from './ground.ts'
+import type { Testbed } from './ground.ts'
 
 const command = promisify(execFile)
 /** Not routable from outside the namespaces, so concurrent runs can use the same subnet. */
@@ -14,7 +14,7 @@ const port = 4_001
  * Requires only root and iproute2. Packets are dropped by redirecting them (`tc`, clsact) to an unread device on
  * the bridge side, so the sender sees no error.
  */
-export class Namespaces implements Ground {
+export class Namespaces implements Testbed {
   readonly count: number
   readonly record: RunRecord
   #rules = 0
@@ -25,7 +25,7 @@ export class Namespaces implements Ground {
   }
 
   /** Creates and removes a trial network. Returns why that failed, or undefined. */
-  static async lack(): Promise<string | undefined> {
+  static async unavailableReason(): Promise<string | undefined> {
     if (process.getuid?.() !== 0) return 'network namespaces need root'
     try {
       await using net = await Namespaces.open(1)
@@ -59,21 +59,21 @@ export class Namespaces implements Ground {
     return port
   }
 
-  run(host: number, words: readonly string[]): ChildProcessWithoutNullStreams {
+  run(host: number, args: readonly string[]): ChildProcessWithoutNullStreams {
     const { PATH = '', HOME = '' } = process.env
-    const program = ['netns', 'exec', this.hostName(host), process.execPath, ...words]
+    const program = ['netns', 'exec', this.hostName(host), process.execPath, ...args]
     return spawn('ip', program, { env: { PATH, HOME, LANG: 'C.UTF-8' } })
   }
 
   /** Drops packets in one direction. */
-  async cutWay(from: number, to: number): Promise<void> {
-    await this.#stray(from, 'ingress', `u32 match ip dst ${this.address(to)}/32`)
+  async cutOneWay(from: number, to: number): Promise<void> {
+    await this.#addDropFilter(from, 'ingress', `u32 match ip dst ${this.address(to)}/32`)
   }
 
   /** Drops packets in both directions. */
   async cut(one: number, other: number): Promise<void> {
-    await this.cutWay(one, other)
-    await this.cutWay(other, one)
+    await this.cutOneWay(one, other)
+    await this.cutOneWay(other, one)
   }
 
   async isolate(host: number): Promise<void> {
@@ -85,12 +85,12 @@ export class Namespaces implements Ground {
     const most = Math.round(2 ** 32 * part)
     // Classic BPF, which needs no compiler: load a random number and match if it is below the threshold.
     const code = `4,32 0 0 4294963256,53 1 0 ${most},6 0 0 4294967295,6 0 0 0`
-    await this.#stray(host, 'ingress', `bpf bytecode ${code}`)
+    await this.#addDropFilter(host, 'ingress', `bpf bytecode ${code}`)
   }
 
   /** Blocks inbound TCP connections like a NAT; outbound connections still work. */
   async closeInbound(host: number): Promise<void> {
-    await this.#stray(host, 'egress', 'u32 match ip protocol 6 0xff match u8 0x02 0x12 at 33')
+    await this.#addDropFilter(host, 'egress', 'u32 match ip protocol 6 0xff match u8 0x02 0x12 at 33')
   }
 
   /** Resets all TCP connections of a host once. */
@@ -110,13 +110,13 @@ export class Namespaces implements Ground {
   /** Removes all filters. Links that are down stay down. */
   async heal(): Promise<void> {
     for (let host = 1; host <= this.count; host++) {
-      for (const way of ['ingress', 'egress'])
-        await command('tc', ['filter', 'del', 'dev', this.#linkName(host), way])
+      for (const direction of ['ingress', 'egress'])
+        await command('tc', ['filter', 'del', 'dev', this.#linkName(host), direction])
     }
   }
 
   /** Takes the link down, which the host can detect. */
-  async pull(host: number): Promise<void> {
+  async unplug(host: number): Promise<void> {
     await command('ip', ['link', 'set', this.#linkName(host), 'down'])
   }
 
@@ -148,12 +148,12 @@ export class Namespaces implements Ground {
     return `${this.record.prefix}x`
   }
 
-  async #stray(host: number, way: 'ingress' | 'egress', match: string): Promise<void> {
-    const words = `filter add dev ${this.#linkName(host)} ${way} protocol ip prio ${++this.#rules}`
-    const astray = `action mirred egress redirect dev ${this.#sink}`
+  async #addDropFilter(host: number, direction: 'ingress' | 'egress', match: string): Promise<void> {
+    const args = `filter add dev ${this.#linkName(host)} ${direction} protocol ip prio ${++this.#rules}`
+    const redirect = `action mirred egress redirect dev ${this.#sink}`
     const [kind = '', ...rest] = match.split(' ')
     const code = kind === 'bpf' ? ['bpf', 'bytecode', rest.slice(1).join(' ')] : [kind, ...rest]
-    await command('tc', [...words.split(' '), ...code, ...astray.split(' ')])
+    await command('tc', [...args.split(' '), ...code, ...redirect.split(' ')])
   }
 
   async #make(): Promise<void> {
@@ -185,6 +185,6 @@ export class Namespaces implements Ground {
   }
 }
 
-async function ip(words: string): Promise<void> {
-  await command('ip', words.split(' '))
+async function ip(args: string): Promise<void> {
+  await command('ip', args.split(' '))
 }

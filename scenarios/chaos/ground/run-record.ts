@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Fault } from '../../../runtime/fault.ts'
 import { isRunning, thisProcess } from '../../../node/process-life.ts'
-import type { ProcessName } from '../../../node/process-life.ts'
+import type { ProcessIdentity } from '../../../node/process-life.ts'
 
 /** A resource created by a run. Removal is idempotent. */
-export type Trace =
+export type Resource =
   /** Removal kills the processes in the namespace. */
   | { readonly made: 'namespace'; readonly name: string }
   | { readonly made: 'device'; readonly name: string }
@@ -18,16 +18,16 @@ export type Trace =
   | { readonly made: 'group'; readonly path: string }
   | { readonly made: 'mount'; readonly path: string }
   /** A process outside any namespace. */
-  | { readonly made: 'process'; readonly process: ProcessName }
+  | { readonly made: 'process'; readonly process: ProcessIdentity }
 
-interface Kept {
-  readonly owner: ProcessName
-  readonly traces: readonly Trace[]
+interface StoredRecord {
+  readonly owner: ProcessIdentity
+  readonly traces: readonly Resource[]
 }
 
 const user = process.getuid?.() ?? 0
 /** Cleanup acts on these records, so only the current user may be able to write them. */
-const place = join(tmpdir(), `troupe-chaos-${user}`)
+const recordsFolder = join(tmpdir(), `troupe-chaos-${user}`)
 const command = promisify(execFile)
 
 export class RunRecord {
@@ -35,13 +35,13 @@ export class RunRecord {
   readonly prefix: string
   /** Working folder, removed on cleanup. */
   readonly folder: string
-  readonly #owner: ProcessName
-  readonly #traces: Trace[]
+  readonly #owner: ProcessIdentity
+  readonly #traces: Resource[]
   #written: Promise<void> = Promise.resolve()
 
-  private constructor(prefix: string, { owner, traces }: Kept) {
+  private constructor(prefix: string, { owner, traces }: StoredRecord) {
     this.prefix = prefix
-    this.folder = join(place, prefix)
+    this.folder = join(recordsFolder, prefix)
     this.#owner = owner
     this.#traces = [...traces]
   }
@@ -57,8 +57,8 @@ export class RunRecord {
   /** Cleans up runs whose process has exited. @returns the number of runs */
   static async reap(): Promise<number> {
     let count = 0
-    for (const name of (await isOurs()) ? await readdir(place) : []) {
-      const kept = name.endsWith('.json') ? await read(join(place, name)) : undefined
+    for (const name of (await isOurs()) ? await readdir(recordsFolder) : []) {
+      const kept = name.endsWith('.json') ? await read(join(recordsFolder, name)) : undefined
       if (kept === undefined || (await isRunning(kept.owner))) continue
       await new RunRecord(name.replace(/\.json$/, ''), kept).clear()
       count++
@@ -67,7 +67,7 @@ export class RunRecord {
   }
 
   /** Await this before creating the resources. */
-  async note(...traces: readonly Trace[]): Promise<void> {
+  async note(...traces: readonly Resource[]): Promise<void> {
     this.#traces.push(...traces)
     this.#written = this.#written.then(() => this.#write())
     await this.#written
@@ -81,12 +81,12 @@ export class RunRecord {
   }
 
   async #write(): Promise<void> {
-    const kept: Kept = { owner: this.#owner, traces: this.#traces }
+    const kept: StoredRecord = { owner: this.#owner, traces: this.#traces }
     await writeFile(`${this.folder}.json`, JSON.stringify(kept), { mode: 0o600 })
   }
 }
 
-async function undo(trace: Trace): Promise<void> {
+async function undo(trace: Resource): Promise<void> {
   switch (trace.made) {
     case 'namespace': {
       const pids = await output('ip', ['netns', 'pids', trace.name])
@@ -99,7 +99,7 @@ async function undo(trace: Trace): Promise<void> {
       await output('ip', ['link', 'del', trace.name])
       return
     case 'group':
-      await leaveGroup(trace.path)
+      await removeCgroup(trace.path)
       return
     case 'mount':
       await output('umount', ['--lazy', trace.path])
@@ -110,7 +110,7 @@ async function undo(trace: Trace): Promise<void> {
 }
 
 /** Thaws a cgroup's tasks, moves them to the parent, and removes the cgroup. */
-export async function leaveGroup(path: string): Promise<void> {
+export async function removeCgroup(path: string): Promise<void> {
   await put(join(path, 'freezer.state'), 'THAWED')
   const tasks = await text(join(path, 'tasks'))
   for (const task of tasks.split('\n').filter(Boolean)) await put(join(path, '..', 'tasks'), task)
@@ -122,9 +122,9 @@ async function put(file: string, value: string): Promise<void> {
   await writeFile(file, value, { flag: 'r+' }).catch(() => undefined)
 }
 
-async function output(program: string, words: readonly string[]): Promise<string> {
+async function output(program: string, args: readonly string[]): Promise<string> {
   try {
-    return (await command(program, words)).stdout
+    return (await command(program, args)).stdout
   } catch {
     return ''
   }
@@ -132,14 +132,14 @@ async function output(program: string, words: readonly string[]): Promise<string
 
 /** Whether the folder is owned by, and writable only by, the current user. */
 async function isOurs(): Promise<boolean> {
-  const found = await lstat(place).catch(() => undefined)
+  const found = await lstat(recordsFolder).catch(() => undefined)
   return found?.isDirectory() === true && found.uid === user && (found.mode & 0o022) === 0
 }
 
 function foreign(): Fault {
   return new Fault(
     'disk-failed',
-    `Cannot store the run record in ${place}: the folder is not private to this user`,
+    `Cannot store the run record in ${recordsFolder}: the folder is not private to this user`,
     {
       hint: 'Remove it, or set TMPDIR to a folder of your own.',
       details: { trouble: 'forbidden' },
@@ -151,9 +151,9 @@ async function text(file: string): Promise<string> {
   return await readFile(file, 'utf8').catch(() => '')
 }
 
-async function read(file: string): Promise<Kept | undefined> {
+async function read(file: string): Promise<StoredRecord | undefined> {
   try {
-    return JSON.parse(await readFile(file, 'utf8')) as Kept
+    return JSON.parse(await readFile(file, 'utf8')) as StoredRecord
   } catch {
     return undefined
   }

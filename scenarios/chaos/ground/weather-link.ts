@@ -2,7 +2,7 @@
 import type { Random } from '../../../runtime/random.ts'
 
 /** Omitted impairments are disabled. */
-export interface Weather {
+export interface NetworkConditions {
   readonly delayMs?: number
   /** Maximum random extra delay per packet; causes reordering. */
   readonly jitterMs?: number
@@ -17,20 +17,20 @@ export interface Weather {
 /** A rate-limited link drops packets that would queue longer than this. */
 const queueMsMax = 500
 
-export class WeatherLink {
-  readonly #weather: Weather
+export class EmulatedLink {
+  readonly #conditions: NetworkConditions
   readonly #random: Random
   /** When the send queue becomes empty. */
   #freeAtMs = 0
 
-  constructor(weather: Weather, random: Random) {
-    this.#weather = weather
+  constructor(conditions: NetworkConditions, random: Random) {
+    this.#conditions = conditions
     this.#random = random
   }
 
   /** @returns the arrival times; empty if the packet is lost */
   arrivals(nowMs: number, bytes: number): number[] {
-    const { loss = 0, duplicates = 0 } = this.#weather
+    const { loss = 0, duplicates = 0 } = this.#conditions
     if (this.#random.next() < loss) return []
     const sentMs = this.#sentMs(nowMs, bytes)
     if (sentMs - nowMs > queueMsMax) return []
@@ -39,7 +39,7 @@ export class WeatherLink {
   }
 
   #sentMs(nowMs: number, bytes: number): number {
-    const { bytesPerSecond } = this.#weather
+    const { bytesPerSecond } = this.#conditions
     if (bytesPerSecond === undefined) return nowMs
     const sentMs = Math.max(nowMs, this.#freeAtMs) + (1_000 * bytes) / bytesPerSecond
     if (sentMs - nowMs <= queueMsMax) this.#freeAtMs = sentMs
@@ -47,7 +47,7 @@ export class WeatherLink {
   }
 
   #arrivalMs(sentMs: number): number {
-    const { delayMs = 0, jitterMs = 0, jamMs = 0 } = this.#weather
+    const { delayMs = 0, jitterMs = 0, jamMs = 0 } = this.#conditions
     const atMs = sentMs + delayMs + this.#random.next() * jitterMs
     return jamMs === 0 ? atMs : Math.ceil(atMs / jamMs) * jamMs
   }

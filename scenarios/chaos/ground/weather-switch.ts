@@ -3,8 +3,8 @@ import { closeSync, openSync, read, writeSync } from 'node:fs'
 import { dlopen } from 'node:ffi'
 import { seededRandom } from '../../../runtime/random.ts'
 import { SystemClock } from '../../../node/system-clock.ts'
-import { WeatherLink } from './weather-link.ts'
-import type { Weather } from './weather-link.ts'
+import { EmulatedLink } from './weather-link.ts'
+import type { NetworkConditions } from './weather-link.ts'
 
 /** TUNSETIFF and IFF_TUN | IFF_NO_PI, from if_tun.h. */
 const setInterface = 0x400454ca
@@ -15,11 +15,11 @@ const packetBytesMax = 65_536
 /** Offset of the last octet of the IPv4 destination, which is the host number. */
 const receiverAt = 19
 
-const [names = '', weather = '', seed = ''] = process.argv.slice(2)
+const [names = '', conditions = '', seed = ''] = process.argv.slice(2)
 const clock = new SystemClock()
 const random = seededRandom(seed)
 const devices = names.split(',').map(openDevice)
-for (const [index, device] of devices.entries()) carry(index + 1, device)
+for (const [index, device] of devices.entries()) forward(index + 1, device)
 // The devices can now be moved into their namespaces.
 process.stdout.write('ready\n')
 process.stdin.on('close', () => process.exit(0)).resume()
@@ -38,15 +38,16 @@ function openDevice(name: string): number {
 }
 
 /** Forwards the packets that one host sends. */
-function carry(from: number, device: number): void {
-  const links = new Map<number, WeatherLink>()
+function forward(from: number, device: number): void {
+  const links = new Map<number, EmulatedLink>()
   const packet = Buffer.alloc(packetBytesMax)
   const next = (): void =>
     read(device, packet, 0, packetBytesMax, null, (error, length) => {
       if (error !== null) return process.exit(1)
       const to = packet[receiverAt] ?? 0
       const link =
-        links.get(to) ?? new WeatherLink(JSON.parse(weather) as Weather, random.fork(`${from} ${to}`))
+        links.get(to) ??
+        new EmulatedLink(JSON.parse(conditions) as NetworkConditions, random.fork(`${from} ${to}`))
       links.set(to, link)
       const receiver = devices[to - 1]
       if (receiver !== undefined) send(link, receiver, Buffer.from(packet.subarray(0, length)))
@@ -55,7 +56,7 @@ function carry(from: number, device: number): void {
   next()
 }
 
-function send(link: WeatherLink, receiver: number, packet: Buffer): void {
+function send(link: EmulatedLink, receiver: number, packet: Buffer): void {
   for (const atMs of link.arrivals(clock.now(), packet.byteLength))
     clock.alarm(atMs, () => deliver(receiver, packet))
 }

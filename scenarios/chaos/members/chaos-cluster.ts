@@ -1,14 +1,14 @@
 // The cluster under test: one node process per host, each sending to all roots.
 import { join } from 'node:path'
-import { Ear } from './ear.ts'
+import { ConditionWaiter } from './ear.ts'
 import { inOrder } from '../../testing/run-log.ts'
 import { machineMs } from './machine-clock.ts'
 import { MemberProcess } from './member-process.ts'
 import type { ClusterOptions } from '../../../node/cluster/cluster-options.ts'
-import type { Ground } from '../ground/ground.ts'
+import type { Testbed } from '../ground/ground.ts'
 import type { JoinKind } from '../../../node/trust/token-shelf.ts'
-import type { Letters } from './ledger.ts'
-import type { MemberOrder, MemberPlan } from './member.ts'
+import type { PaymentLog } from './ledger.ts'
+import type { MemberRequest, MemberPlan } from './member.ts'
 import type { RunEvent, RunLine, RunLog } from '../../testing/run-log.ts'
 
 /** Allows for an overloaded machine. */
@@ -27,34 +27,34 @@ export interface ChaosClusterOptions {
   readonly threads?: number
 }
 
-type KeptLetters = Letters & { readonly by: string }
-type Sketch = Omit<MemberPlan, 'life'>
+type LedgerContents = PaymentLog & { readonly by: string }
+type MemberConfig = Omit<MemberPlan, 'life'>
 
 export class ChaosCluster implements AsyncDisposable {
-  readonly ground: Ground
-  readonly ear: Ear = new Ear()
+  readonly testbed: Testbed
+  readonly waiter: ConditionWaiter = new ConditionWaiter()
   readonly roots: string[] = []
   /** Durable roots that pay each other. */
   readonly ledgers: string[] = []
   readonly running: Map<string, MemberProcess> = new Map()
   readonly #options: ChaosClusterOptions
-  readonly #sketches = new Map<string, { readonly host: number; readonly sketch: Sketch }>()
-  readonly #lives: MemberProcess[] = []
+  readonly #configs = new Map<string, { readonly host: number; readonly sketch: MemberConfig }>()
+  readonly #processes: MemberProcess[] = []
   readonly #own: RunLine[] = []
 
-  constructor(ground: Ground, options: ChaosClusterOptions = {}) {
-    this.ground = ground
+  constructor(testbed: Testbed, options: ChaosClusterOptions = {}) {
+    this.testbed = testbed
     this.#options = options
   }
 
   /** All expected members, running or not. */
   get names(): string[] {
-    return [...this.#sketches.keys()].toSorted()
+    return [...this.#configs.keys()].toSorted()
   }
 
   /** The merged log of all processes. */
   get log(): RunLog {
-    return inOrder([...this.#own, ...this.#lives.flatMap(({ lines }) => lines)])
+    return inOrder([...this.#own, ...this.#processes.flatMap(({ lines }) => lines)])
   }
 
   member(name: string): MemberProcess {
@@ -64,7 +64,7 @@ export class ChaosCluster implements AsyncDisposable {
   }
 
   hostOf(name: string): number {
-    return this.#sketches.get(name)?.host ?? 0
+    return this.#configs.get(name)?.host ?? 0
   }
 
   /** Logs an event of the controller. */
@@ -82,24 +82,24 @@ export class ChaosCluster implements AsyncDisposable {
     const token = first === undefined ? undefined : await this.#token(first, kind)
     const seeds = [...this.running.values()].map((one) => this.addressOf(one)).slice(0, 2)
     const cluster = {
-      folder: join(this.ground.record.folder, name),
-      ...(kind === 'local' ? {} : { listen: [this.#place(host)] }),
+      folder: join(this.testbed.record.folder, name),
+      ...(kind === 'local' ? {} : { listen: [this.#listenAddress(host)] }),
       seeds,
       ...options,
     }
     const { threads } = this.#options
     const sketch = { name, cluster, ...(threads === undefined || threads === 0 ? {} : { threads }) }
-    this.#sketches.set(name, { host, sketch })
+    this.#configs.set(name, { host, sketch })
     return await this.#begin(host, { ...sketch, trust: token === undefined ? 'found' : { token } })
   }
 
   addressOf({ host, peer }: MemberProcess): string {
-    return `${this.#place(host)}${peer === '' ? '' : `/p2p/${peer}`}`
+    return `${this.#listenAddress(host)}${peer === '' ? '' : `/p2p/${peer}`}`
   }
 
   /** Restarts a node with its existing keys. */
   async restart(name: string): Promise<MemberProcess> {
-    const known = this.#sketches.get(name)
+    const known = this.#configs.get(name)
     if (known === undefined) throw new Error(`${name} never ran`)
     const member = await this.#begin(known.host, known.sketch)
     await member.ask(this.#drive())
@@ -112,12 +112,12 @@ export class ChaosCluster implements AsyncDisposable {
 
   /** Kills a node permanently. */
   async remove(name: string): Promise<void> {
-    this.#sketches.delete(name)
+    this.#configs.delete(name)
     await this.kill(name)
   }
 
   /** Stops the workload and waits for pending asks. */
-  async rest(): Promise<void> {
+  async stopWorkload(): Promise<void> {
     // A receiver's log line may arrive after the sender's response; the second round flushes those lines.
     for (let time = 0; time < 2; time++) await this.#each({ do: 'rest' })
   }
@@ -132,7 +132,7 @@ export class ChaosCluster implements AsyncDisposable {
   }
 
   /** Spawns one ledger per node and starts the payment, name race and entity workloads. */
-  async endow(): Promise<void> {
+  async startLedgers(): Promise<void> {
     this.roots.push('sprite/one', 'sprite/two')
     for (const [name, member] of this.running) {
       const root = `ledger-${member.host}`
@@ -148,10 +148,10 @@ export class ChaosCluster implements AsyncDisposable {
    */
   async audit(ms: number): Promise<readonly string[]> {
     const untilMs = machineMs() + ms
-    let found = await this.#letters()
-    while (!(found.length === this.ledgers.length && haveCome(found)) && machineMs() < untilMs) {
-      await this.ear.pass(500)
-      found = await this.#letters()
+    let found = await this.#readLedgers()
+    while (!(found.length === this.ledgers.length && allDelivered(found)) && machineMs() < untilMs) {
+      await this.waiter.sleep(500)
+      found = await this.#readLedgers()
     }
     for (const letters of found) this.note({ type: 'letters', ...letters })
     return this.ledgers.filter((ledger) => !found.some(({ by }) => by === ledger))
@@ -174,7 +174,7 @@ export class ChaosCluster implements AsyncDisposable {
   }
 
   async converge(sinceMs: number, ms: number): Promise<Convergence> {
-    const isReached = await this.ear.until(() => this.lacks(sinceMs).length === 0, ms)
+    const isReached = await this.waiter.until(() => this.lacks(sinceMs).length === 0, ms)
     return { isReached, afterMs: machineMs() - sinceMs, lacks: this.lacks(sinceMs) }
   }
 
@@ -192,11 +192,11 @@ export class ChaosCluster implements AsyncDisposable {
     }
   }
 
-  #place(host: number): string {
-    return `/ip4/${this.ground.address(host)}/tcp/${this.ground.port(host)}`
+  #listenAddress(host: number): string {
+    return `/ip4/${this.testbed.address(host)}/tcp/${this.testbed.port(host)}`
   }
 
-  #drive(): MemberOrder {
+  #drive(): MemberRequest {
     return {
       do: 'drive',
       roots: this.roots,
@@ -210,40 +210,40 @@ export class ChaosCluster implements AsyncDisposable {
     this.roots.push(root)
   }
 
-  async #begin(host: number, sketch: Sketch): Promise<MemberProcess> {
+  async #begin(host: number, sketch: MemberConfig): Promise<MemberProcess> {
     const { name } = sketch
-    const life = `${name}.${this.#lives.filter((one) => one.name === name).length + 1}`
-    const member = new MemberProcess(this.ground, host, { ...sketch, life }, this.ear.heard)
+    const life = `${name}.${this.#processes.filter((one) => one.name === name).length + 1}`
+    const member = new MemberProcess(this.testbed, host, { ...sketch, life }, this.waiter.notify)
     this.running.set(name, member)
-    this.#lives.push(member)
+    this.#processes.push(member)
     void member.ended.then(() => {
-      if (!member.isMeantToEnd)
-        this.note({ type: 'note', kind: 'node-fell', why: member.trouble.trim() }, life)
+      if (!member.isExitExpected)
+        this.note({ type: 'note', kind: 'node-fell', why: member.stderr.trim() }, life)
       this.note({ type: 'gone' }, life)
       if (this.running.get(name) === member) this.running.delete(name)
     })
-    const isUp = await this.ear.until(() => member.isUp || member.isOver, startMs)
+    const isUp = await this.waiter.until(() => member.isUp || member.isOver, startMs)
     if (isUp && !member.isOver) return member
     const broken = member.lines.flatMap((line) => (line.type === 'note' ? [line.why ?? line.kind] : []))
     // Free the port and folder for the next process.
     await member.kill()
-    throw new Error(`${name} is not up: ${broken.join(' ')} ${member.trouble}`)
+    throw new Error(`${name} is not up: ${broken.join(' ')} ${member.stderr}`)
   }
 
-  async #letters(): Promise<KeptLetters[]> {
+  async #readLedgers(): Promise<LedgerContents[]> {
     const [first] = this.running.values()
     const read = this.ledgers.map(async (ledger) => {
       const letters = await first?.ask({ do: 'letters', ledger }).catch(() => undefined)
-      return letters === undefined ? [] : [{ by: ledger, ...(letters as Letters) }]
+      return letters === undefined ? [] : [{ by: ledger, ...(letters as PaymentLog) }]
     })
     return (await Promise.all(read)).flat()
   }
 
   async #token(first: MemberProcess, kind: JoinKind): Promise<string> {
-    return (await first.ask({ do: 'token', addresses: [this.#place(first.host)], kind })) as string
+    return (await first.ask({ do: 'token', addresses: [this.#listenAddress(first.host)], kind })) as string
   }
 
-  async #each(order: MemberOrder): Promise<void> {
+  async #each(order: MemberRequest): Promise<void> {
     await Promise.all([...this.running.values()].map((member) => member.ask(order)))
   }
 }
@@ -261,7 +261,7 @@ function rootsAnswered(lines: readonly RunLine[], sinceMs: number): Set<string> 
   return answered
 }
 
-function haveCome(found: readonly KeptLetters[]): boolean {
+function allDelivered(found: readonly LedgerContents[]): boolean {
   const taken = new Set(found.flatMap((letters) => letters.taken))
   return found.every(({ sent }) => sent.every(({ id }) => taken.has(id)))
 }

@@ -1,9 +1,9 @@
 // Sends a steady stream of tells and asks to roots, and logs the results.
 import { Fault } from '../../../runtime/fault.ts'
 import { pauseBorneMsMax } from '../../testing/accuracy-of.ts'
-import { say } from './witnessed.ts'
-import { sprite } from './witness.ts'
-import { Stillness } from './stillness.ts'
+import { logEvent } from './witnessed.ts'
+import { recordingEntity } from './witness.ts'
+import { PauseMeter } from './stillness.ts'
 import type { Alarm, Clock } from '../../../runtime/clock.ts'
 import type { Node } from '../../../node/node.ts'
 import type { Ref } from 'troupe'
@@ -13,11 +13,11 @@ export const askMs = 2_000
 /** Every nth message is an ask. */
 const asksEvery = 5
 
-export class Driver {
+export class MessageWorkload {
   readonly #node: Node
   readonly #clock: Clock
   readonly #from: string
-  readonly #stillness: Stillness
+  readonly #pauseMeter: PauseMeter
   readonly #open = new Set<Promise<void>>()
   readonly #seqs = new Map<string, number>()
   #alarm: Alarm | undefined = undefined
@@ -25,9 +25,9 @@ export class Driver {
   constructor(node: Node, clock: Clock) {
     this.#node = node
     this.#clock = clock
-    this.#stillness = new Stillness(clock, (ms) => {
+    this.#pauseMeter = new PauseMeter(clock, (ms) => {
       // A longer pause justifies removing the node, whatever its cause.
-      if (ms > pauseBorneMsMax) say({ type: 'note', kind: 'node-still', why: String(Math.ceil(ms)) })
+      if (ms > pauseBorneMsMax) logEvent({ type: 'note', kind: 'node-still', why: String(Math.ceil(ms)) })
     })
     this.#from = `${node.name}-${process.pid}`
   }
@@ -36,7 +36,7 @@ export class Driver {
   start(roots: readonly string[], everyMs: number): void {
     this.#alarm?.cancel()
     const turn = (): void => {
-      for (const root of roots) this.speak(root)
+      for (const root of roots) this.send(root)
       this.#alarm = this.#clock.alarm(this.#clock.now() + everyMs, turn)
     }
     turn()
@@ -50,10 +50,12 @@ export class Driver {
 
   #refOf(root: string): Ref | undefined {
     const [definition, key = ''] = root.split('/')
-    return definition === sprite.name ? this.#node.entity(sprite, key) : this.#node.find(root)
+    return definition === recordingEntity.name
+      ? this.#node.entity(recordingEntity, key)
+      : this.#node.find(root)
   }
 
-  speak(root: string): void {
+  send(root: string): void {
     const ref = this.#refOf(root)
     if (ref === undefined) return
     const seq = (this.#seqs.get(root) ?? 0) + 1
@@ -61,17 +63,23 @@ export class Driver {
     const from = this.#from
     const id = `${from} ${root} ${seq}`
     const message = { id, from, seq }
-    say({ type: 'sent', id, from, to: root, seq })
+    logEvent({ type: 'sent', id, from, to: root, seq })
     if (seq % asksEvery !== 0) {
       ref.tell('count', message)
       return
     }
-    say({ type: 'asked', id, timeoutMs: askMs, to: root })
-    const stillBefore = this.#stillness.ms
+    logEvent({ type: 'asked', id, timeoutMs: askMs, to: root })
+    const stillBefore = this.#pauseMeter.ms
     const dueMs = this.#clock.now() + askMs
     const answered = (how: string, what: object): void => {
       const lateMs = Math.max(0, this.#clock.now() - dueMs)
-      say({ type: 'answered', id, how, stillMs: Math.min(lateMs, this.#stillness.ms - stillBefore), ...what })
+      logEvent({
+        type: 'answered',
+        id,
+        how,
+        stillMs: Math.min(lateMs, this.#pauseMeter.ms - stillBefore),
+        ...what,
+      })
     }
     const asked = ref.ask('echo', message, { timeoutMs: askMs }).then(
       (echo) => answered('reply', { echo }),

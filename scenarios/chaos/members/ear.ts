@@ -1,33 +1,33 @@
 // Waits for conditions that depend on the output of other processes.
 import { SystemClock } from '../../../node/system-clock.ts'
 
-export class Ear {
+export class ConditionWaiter {
   readonly #waits = new Set<() => void>()
   readonly #clock = new SystemClock()
 
   /** Re-evaluates all pending conditions. */
-  readonly heard = (): void => {
-    for (const look of this.#waits) look()
+  readonly notify = (): void => {
+    for (const check of this.#waits) check()
   }
 
   /** @returns false on timeout */
-  async until(isSo: () => boolean, ms: number): Promise<boolean> {
-    if (isSo()) return true
+  async until(condition: () => boolean, ms: number): Promise<boolean> {
+    if (condition()) return true
     return await new Promise((resolve) => {
       const done = (is: boolean): void => {
         alarm.cancel()
-        this.#waits.delete(look)
+        this.#waits.delete(check)
         resolve(is)
       }
-      const look = (): void => {
-        if (isSo()) done(true)
+      const check = (): void => {
+        if (condition()) done(true)
       }
-      const alarm = this.#clock.alarm(this.#clock.now() + ms, () => done(isSo()))
-      this.#waits.add(look)
+      const alarm = this.#clock.alarm(this.#clock.now() + ms, () => done(condition()))
+      this.#waits.add(check)
     })
   }
 
-  async pass(ms: number): Promise<void> {
+  async sleep(ms: number): Promise<void> {
     await this.until(() => false, ms)
   }
 }

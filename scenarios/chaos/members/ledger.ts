@@ -13,7 +13,7 @@ interface Paid {
 }
 
 /** Both lists are in commit order. */
-export interface Letters {
+export interface PaymentLog {
   readonly sent: readonly Paid[]
   readonly taken: readonly string[]
 }
@@ -35,6 +35,6 @@ export const ledger = defineActor('ledger', {
       await self.persist('paid', { id, to: to.path })
     },
     take: (self, id: string) => self.persist('taken', id),
-    letters: ({ state }): Letters => ({ sent: [...state.sent], taken: [...state.taken] }),
+    letters: ({ state }): PaymentLog => ({ sent: [...state.sent], taken: [...state.taken] }),
   },
 })

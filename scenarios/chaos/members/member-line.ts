@@ -1,8 +1,8 @@
 // The JSON lines that a member process writes to stdout.
-import type { RunLine, Seen } from '../../testing/run-log.ts'
+import type { RunLine, LineHeader } from '../../testing/run-log.ts'
 
 /** Periodic status; not part of the run log. */
-export interface Status extends Seen {
+export interface Status extends LineHeader {
   readonly type: 'status'
   readonly mayAct: boolean
   readonly leader?: string
@@ -12,13 +12,13 @@ export interface Status extends Seen {
 }
 
 /** The node has joined with this peer id. */
-export interface Up extends Seen {
+export interface Up extends LineHeader {
   readonly type: 'up'
   readonly peer: string
 }
 
 /** The response to a request. */
-export interface Answer extends Seen {
+export interface Answer extends LineHeader {
   readonly type: 'answer'
   readonly number: number
   readonly value?: unknown

@@ -1,13 +1,13 @@
 // The controller's handle on one node process.
-import { programWords } from './program-words.ts'
+import { programArgs } from './program-words.ts'
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
-import type { MemberOrder, MemberPlan } from './member.ts'
-import type { Ground } from '../ground/ground.ts'
+import type { MemberRequest, MemberPlan } from './member.ts'
+import type { Testbed } from '../ground/ground.ts'
 import type { MemberLine, Status } from './member-line.ts'
 import type { RunLine } from '../../testing/run-log.ts'
 
 /** Length of the retained stderr tail. */
-const troubleCharacters = 4_000
+const stderrTailLength = 4_000
 
 export class MemberProcess {
   readonly name: string
@@ -20,38 +20,38 @@ export class MemberProcess {
   peer = ''
   isOver = false
   /** Whether the run has killed or stopped the process. */
-  isMeantToEnd = false
+  isExitExpected = false
   readonly #child: ChildProcessWithoutNullStreams
   readonly #answers = new Map<number, PromiseWithResolvers<unknown>>()
-  readonly #heard: () => void
-  #orders = 0
+  readonly #onOutput: () => void
+  #lastRequest = 0
   #rest = ''
-  #trouble = ''
+  #stderr = ''
 
   /** @param heard called after each chunk of output */
-  constructor(ground: Ground, host: number, plan: MemberPlan, heard: () => void) {
+  constructor(testbed: Testbed, host: number, plan: MemberPlan, heard: () => void) {
     this.name = plan.name
     this.host = host
-    this.#heard = heard
-    this.#child = ground.run(host, [...programWords('member'), JSON.stringify(plan)])
+    this.#onOutput = heard
+    this.#child = testbed.run(host, [...programArgs('member'), JSON.stringify(plan)])
     this.#child.stdout.setEncoding('utf8').on('data', (text: string) => this.#take(text))
     this.#child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      this.#trouble = (this.#trouble + text).slice(-troubleCharacters)
+      this.#stderr = (this.#stderr + text).slice(-stderrTailLength)
     })
     this.#child.stdin.on('error', () => {})
     this.ended = new Promise((resolve) => {
       this.#child.on('close', () => {
         this.isOver = true
         for (const answer of this.#answers.values())
-          answer.reject(new Error(`${this.name} has exited: ${this.trouble}`))
-        this.#heard()
+          answer.reject(new Error(`${this.name} has exited: ${this.stderr}`))
+        this.#onOutput()
         resolve()
       })
     })
   }
 
   /** The connection type: `direct` or `relayed`. */
-  wayTo({ peer }: MemberProcess): string | undefined {
+  connectionTypeTo({ peer }: MemberProcess): string | undefined {
     return this.#streamTo(peer)?.[1]
   }
 
@@ -69,14 +69,14 @@ export class MemberProcess {
     return this.peer !== ''
   }
 
-  get trouble(): string {
-    return this.#trouble
+  get stderr(): string {
+    return this.#stderr
   }
 
-  async ask(order: MemberOrder): Promise<unknown> {
-    if (this.isOver) throw new Error(`${this.name} has exited: ${this.trouble}`)
-    if (order.do === 'stop') this.isMeantToEnd = true
-    const number = ++this.#orders
+  async ask(order: MemberRequest): Promise<unknown> {
+    if (this.isOver) throw new Error(`${this.name} has exited: ${this.stderr}`)
+    if (order.do === 'stop') this.isExitExpected = true
+    const number = ++this.#lastRequest
     const answer = Promise.withResolvers<unknown>()
     this.#answers.set(number, answer)
     this.#child.stdin.write(`${JSON.stringify({ ...order, number })}\n`)
@@ -88,7 +88,7 @@ export class MemberProcess {
   }
 
   async kill(): Promise<void> {
-    this.isMeantToEnd = true
+    this.isExitExpected = true
     this.signal('SIGKILL')
     await this.ended
   }
@@ -100,11 +100,11 @@ export class MemberProcess {
   #take(text: string): void {
     const lines = (this.#rest + text).split('\n')
     this.#rest = lines.pop() ?? ''
-    for (const line of lines) if (line.startsWith('{')) this.#hear(JSON.parse(line) as MemberLine)
-    this.#heard()
+    for (const line of lines) if (line.startsWith('{')) this.#handleLine(JSON.parse(line) as MemberLine)
+    this.#onOutput()
   }
 
-  #hear(line: MemberLine): void {
+  #handleLine(line: MemberLine): void {
     if (line.type === 'answer') {
       const answer = this.#answers.get(line.number)
       this.#answers.delete(line.number)

@@ -1,28 +1,28 @@
 // Entry point of a chaos node process. Reads requests from stdin and logs events to stdout.
 import { createInterface } from 'node:readline'
 import { joinCluster, foundCluster, makeToken } from '../../../node/trust/cluster-verbs.ts'
-import { callDesk } from '../../../node/cluster/call-desk.ts'
-import { Driver } from './driver.ts'
+import { connectToJoinServer } from '../../../node/cluster/call-desk.ts'
+import { MessageWorkload } from './driver.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { fileBeside } from './program-words.ts'
+import { siblingModuleUrl } from './program-words.ts'
 import { ledger } from './ledger.ts'
-import { misbehave } from './misdeeds.ts'
-import { Payer } from './payer.ts'
-import { Racer } from './racer.ts'
-import { knowEpochs, lifeVariable, say } from './witnessed.ts'
+import { injectLoad } from './misdeeds.ts'
+import { PaymentWorkload } from './payer.ts'
+import { NameRaceWorkload } from './racer.ts'
+import { setEpochSource, incarnationVariable, logEvent } from './witnessed.ts'
 import { scryptPowerBounds } from '../../../node/trust/seal.ts'
-import { seatOf } from '../../../node/cluster/seat.ts'
+import { voterIdOf } from '../../../node/cluster/seat.ts'
 import { startNode } from '../../../node/start-node.ts'
 import { SystemClock } from '../../../node/system-clock.ts'
 import { SystemDurableDisk } from '../../../node/system-durable-disk.ts'
 import { SystemPathGuard } from '../../../node/trust/path-guard.ts'
-import { sprite, stubborn, witness } from './witness.ts'
+import { recordingEntity, hangingActor, recordingActor } from './witness.ts'
 import type { Cluster } from '../../../node/cluster/cluster.ts'
 import type { ClusterOptions } from '../../../node/cluster/cluster-options.ts'
 import type { JoinKind } from '../../../node/trust/token-shelf.ts'
-import type { Misdeed } from './misdeeds.ts'
+import type { LoadRequest } from './misdeeds.ts'
 import type { Node } from '../../../node/node.ts'
-import type { TrustVerbOptions } from '../../../node/trust/cluster-verbs.ts'
+import type { TrustCommandOptions } from '../../../node/trust/cluster-verbs.ts'
 
 /** Startup configuration. */
 export interface MemberPlan {
@@ -43,7 +43,7 @@ export interface Drive {
 }
 
 /** Each request gets an `answer` line with the same number. */
-export type MemberOrder =
+export type MemberRequest =
   | { readonly do: 'token'; readonly addresses: readonly string[]; readonly kind: JoinKind }
   | { readonly do: 'spawn'; readonly root: string; readonly on: string; readonly isDurable?: boolean }
   | ({ readonly do: 'drive' } & Drive)
@@ -52,7 +52,7 @@ export type MemberOrder =
   | { readonly do: 'rest' }
   /** Graceful stop; with `hangs`, an actor blocks it. */
   | { readonly do: 'stop'; readonly hangs: boolean }
-  | Misdeed
+  | LoadRequest
 
 const passphrase = 'of a run in a namespace'
 const statusEveryMs = 100
@@ -60,7 +60,7 @@ const statusEveryMs = 100
 const paysEvery = 5
 const clock = new SystemClock()
 const plan = JSON.parse(process.argv[2] ?? '') as MemberPlan
-const trust: TrustVerbOptions = {
+const trust: TrustCommandOptions = {
   disk: new SystemDurableDisk(),
   guard: new SystemPathGuard(),
   clock,
@@ -69,62 +69,69 @@ const trust: TrustVerbOptions = {
 }
 
 process.on('uncaughtException', (error) => {
-  say({ type: 'note', kind: 'broken', why: told(error) })
+  logEvent({ type: 'note', kind: 'broken', why: describeError(error) })
   process.exit(1)
 })
-process.env[lifeVariable] = plan.life
-await enterTrust()
+process.env[incarnationVariable] = plan.life
+await setUpTrust()
 const node = await startNode({
   name: plan.name,
-  load: ['witness', 'ledger', 'saboteur'].map(fileBeside),
+  load: ['recording-actors', 'ledger', 'thread-crasher'].map(siblingModuleUrl),
   cluster: { ...plan.cluster, passphrase },
   journal: `${plan.cluster.folder}/journal`,
   ...(plan.threads === undefined ? {} : { threads: plan.threads }),
 })
-node.entities(sprite, { idleMs: 2_000 })
+node.entities(recordingEntity, { idleMs: 2_000 })
 const cluster = node.cluster
 if (cluster === undefined) throw new Error('the node is not in a cluster')
-const driver = new Driver(node, clock)
-const payer = new Payer(node, clock)
-const racer = new Racer(node, clock, driver)
+const driver = new MessageWorkload(node, clock)
+const payer = new PaymentWorkload(node, clock)
+const racer = new NameRaceWorkload(node, clock, driver)
 watch(node, cluster)
-say({ type: 'up', peer: cluster.facts.member(cluster.member)?.peer })
+logEvent({ type: 'up', peer: cluster.facts.member(cluster.member)?.peer })
 listen(node)
 
-async function enterTrust(): Promise<void> {
+async function setUpTrust(): Promise<void> {
   const path = `${plan.cluster.folder}/trust`
   if (plan.trust === 'found') await foundCluster(path, trust)
   else if (plan.trust !== undefined)
-    await joinCluster(path, plan.trust.token, { ...trust, call: (token) => callDesk(token, clock) })
+    await joinCluster(path, plan.trust.token, {
+      ...trust,
+      call: (token) => connectToJoinServer(token, clock),
+    })
 }
 
 /** Logs membership changes and reports the status periodically. */
 function watch({ runtime }: Node, here: Cluster): void {
   const { agreement } = here
   // With worker threads, only some incarnations would have an epoch.
-  if (plan.threads === undefined) knowEpochs((root) => here.facts.home(root)?.epoch)
+  if (plan.threads === undefined) setEpochSource((root) => here.facts.home(root)?.epoch)
   const view = (): void => {
     const members = [...here.facts.members()].map(({ number, name, status }) => [number, name, status])
-    say({ type: 'view', view: agreement.directory.index, members })
+    logEvent({ type: 'view', view: agreement.directory.index, members })
   }
   agreement.directory.watch((change) => {
     if (change.type.startsWith('member-')) view()
   }, view)
   runtime.host.events.follow(({ kind, subject, detail }) => {
     if (!kind.startsWith('node-') && kind !== 'council-stopped' && kind !== 'failed') return
-    say({ type: 'note', kind, why: `${subject.path}${detail instanceof Error ? `: ${told(detail)}` : ''}` })
+    logEvent({
+      type: 'note',
+      kind,
+      why: `${subject.path}${detail instanceof Error ? `: ${describeError(detail)}` : ''}`,
+    })
   })
   const status = (): void => {
     const members = [...here.facts.members()]
-    const leader = members.find(({ peer }) => seatOf(peer) === agreement.council.leader)?.name
+    const leader = members.find(({ peer }) => voterIdOf(peer) === agreement.council.leader)?.name
     const up = members.filter((one) => one.status === 'up').map(({ name }) => name)
     const homes = [...here.facts.homes()].map(({ top, member }) => [top, here.facts.member(member)?.name])
-    const ways = [...here.company.peers.talks].map(({ peer, line: { session } }) => [
+    const ways = [...here.company.peers.connections].map(({ peer, line: { session } }) => [
       peer,
       session.stream?.way,
       session.stream?.address,
     ])
-    say({ type: 'status', mayAct: here.mayAct, leader, up: up.toSorted(), homes, ways })
+    logEvent({ type: 'status', mayAct: here.mayAct, leader, up: up.toSorted(), homes, ways })
     clock.alarm(clock.now() + statusEveryMs, status)
   }
   status()
@@ -133,45 +140,45 @@ function watch({ runtime }: Node, here: Cluster): void {
 function listen(own: Node): void {
   const lines = createInterface({ input: process.stdin })
   lines.on('line', (line) => {
-    const { number, ...order } = JSON.parse(line) as MemberOrder & { readonly number: number }
-    obey(order as MemberOrder, own).then(
-      (value) => say({ type: 'answer', number, value }),
-      (error: unknown) => say({ type: 'answer', number, failure: told(error) }),
+    const { number, ...request } = JSON.parse(line) as MemberRequest & { readonly number: number }
+    handleRequest(request as MemberRequest, own).then(
+      (value) => logEvent({ type: 'answer', number, value }),
+      (error: unknown) => logEvent({ type: 'answer', number, failure: describeError(error) }),
     )
   })
   // Exit with the parent process.
   lines.on('close', () => process.exit(0))
 }
 
-async function obey(order: MemberOrder, own: Node): Promise<unknown> {
-  switch (order.do) {
+async function handleRequest(request: MemberRequest, own: Node): Promise<unknown> {
+  switch (request.do) {
     case 'token':
-      return await makeToken(`${plan.cluster.folder}/trust`, { ...trust, ...order })
+      return await makeToken(`${plan.cluster.folder}/trust`, { ...trust, ...request })
     case 'spawn': {
-      const options = { name: order.root, place: { node: order.on }, onNodeLoss: 'rehome' } as const
-      await (order.isDurable === true ? own.spawn(ledger, options) : own.spawn(witness, options))
+      const options = { name: request.root, place: { node: request.on }, onNodeLoss: 'rehome' } as const
+      await (request.isDurable === true ? own.spawn(ledger, options) : own.spawn(recordingActor, options))
       return undefined
     }
     case 'drive':
-      driver.start(order.roots, order.everyMs)
-      payer.start(order.ledgers, order.everyMs * paysEvery)
-      if (order.ledgers.length > 0) racer.start()
+      driver.start(request.roots, request.everyMs)
+      payer.start(request.ledgers, request.everyMs * paysEvery)
+      if (request.ledgers.length > 0) racer.start()
       return undefined
     case 'rest':
       return await Promise.all([racer.stop().then(() => driver.stop()), payer.stop()])
     case 'letters':
-      return await own.find(order.ledger)?.ask('letters')
+      return await own.find(request.ledger)?.ask('letters')
     case 'stop':
-      if (order.hangs) await own.spawn(stubborn)
+      if (request.hangs) await own.spawn(hangingActor)
       await own.stop()
       process.exit(0)
     default:
-      return await misbehave(order, own)
+      return await injectLoad(request, own)
   }
 }
 
-function told(error: unknown): string {
+function describeError(error: unknown): string {
   if (Fault.is(error))
-    return `${error.code}: ${error.message}${error.cause === undefined ? '' : ` (${told(error.cause)})`}`
+    return `${error.code}: ${error.message}${error.cause === undefined ? '' : ` (${describeError(error.cause)})`}`
   return error instanceof Error ? (error.stack ?? error.message) : String(error)
 }

@@ -1,10 +1,10 @@
 // Executes load faults inside a member process.
 import { Fault } from '../../../runtime/fault.ts'
 import { machineMs } from './machine-clock.ts'
-import { saboteur } from './saboteur.ts'
+import { threadCrasher } from './saboteur.ts'
 import type { Node } from '../../../node/node.ts'
 
-export type Misdeed =
+export type LoadRequest =
   /** Moves a root between nodes for `ms`. */
   | { readonly do: 'tour'; readonly root: string; readonly nodes: readonly string[]; readonly ms: number }
   /** Sends a burst of no-op messages. */
@@ -17,42 +17,45 @@ export type Misdeed =
   /** Offsets the wall clock. */
   | { readonly do: 'skew'; readonly ms: number }
   /** Crashes or blocks the first worker thread. */
-  | { readonly do: 'sabotage'; readonly how: Sabotage }
+  | { readonly do: 'sabotage'; readonly how: ThreadFaultKind }
 
-export type Sabotage = 'spin' | 'exit' | 'throw' | 'heap' | 'buffers'
+export type ThreadFaultKind = 'spin' | 'exit' | 'throw' | 'heap' | 'buffers'
 
 const realNow = Date.now
 
-export async function misbehave(order: Misdeed, node: Node): Promise<unknown> {
-  switch (order.do) {
+export async function injectLoad(request: LoadRequest, node: Node): Promise<unknown> {
+  switch (request.do) {
     case 'tour':
-      return await tour(order, node)
+      return await tour(request, node)
     case 'flood': {
-      const ref = node.find(order.root)
-      for (let count = 0; count < order.count; count++) ref?.tell('noise', count)
+      const ref = node.find(request.root)
+      for (let count = 0; count < request.count; count++) ref?.tell('noise', count)
       return undefined
     }
     case 'poison':
-      return node.find(order.root)?.tell('poison')
+      return node.find(request.root)?.tell('poison')
     case 'stall': {
-      const untilMs = machineMs() + order.ms
+      const untilMs = machineMs() + request.ms
       while (machineMs() < untilMs);
       return undefined
     }
     case 'hog':
-      return await hog(order.ms)
+      return await hog(request.ms)
     case 'skew':
-      Date.now = () => realNow() + order.ms
+      Date.now = () => realNow() + request.ms
       return undefined
     case 'sabotage': {
-      const ref = await node.spawn(saboteur, { place: { thread: 1 } })
-      return ref.tell(order.how)
+      const ref = await node.spawn(threadCrasher, { place: { thread: 1 } })
+      return ref.tell(request.how)
     }
   }
 }
 
 /** @returns the number of moves, and the number of refusals by fault code */
-async function tour({ root, nodes, ms }: Misdeed & { readonly do: 'tour' }, node: Node): Promise<unknown> {
+async function tour(
+  { root, nodes, ms }: LoadRequest & { readonly do: 'tour' },
+  node: Node,
+): Promise<unknown> {
   const untilMs = machineMs() + ms
   const refused: Record<string, number> = {}
   let moved = 0

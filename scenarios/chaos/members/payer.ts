@@ -1,12 +1,12 @@
 // Drives payments between ledgers and logs the acknowledged ones.
-import { say } from './witnessed.ts'
+import { logEvent } from './witnessed.ts'
 import type { Alarm, Clock } from '../../../runtime/clock.ts'
 import type { Node } from '../../../node/node.ts'
 
 /** Allows time for disk recovery or mirror replacement. */
 const payMsMax = 10_000
 
-export class Payer {
+export class PaymentWorkload {
   readonly #node: Node
   readonly #clock: Clock
   readonly #open = new Set<Promise<void>>()
@@ -42,7 +42,7 @@ export class Payer {
     if (payer === undefined || to === undefined) return
     const id = `${this.#node.name}-${process.pid} ${count}`
     const paid = payer.ask('pay', { id, to }, { timeoutMs: payMsMax }).then(
-      () => say({ type: 'acknowledged', id, by }),
+      () => logEvent({ type: 'acknowledged', id, by }),
       // The outcome is unknown.
       () => undefined,
     )

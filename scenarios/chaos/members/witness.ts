@@ -1,7 +1,7 @@
 // Actors that log each handled message with their incarnation and the time.
 import { defineActor } from 'troupe'
 import { machineMs } from './machine-clock.ts'
-import { say } from './witnessed.ts'
+import { logEvent } from './witnessed.ts'
 import type { Self } from 'troupe'
 
 export interface Numbered {
@@ -19,7 +19,7 @@ interface Seen {
 /** Identifies this thread on the machine. */
 const thread = machineMs()
 
-const born = (): Seen => ({ life: machineMs(), thread })
+const initialState = (): Seen => ({ life: machineMs(), thread })
 
 const on = {
   count({ state, path }: Self<Seen>, message: Numbered) {
@@ -35,13 +35,13 @@ const on = {
   },
 }
 
-export const witness = defineActor('witness', { state: born, moves: 'anywhere', on })
+export const recordingActor = defineActor('witness', { state: initialState, moves: 'anywhere', on })
 
 /** The entity variant. */
-export const sprite = defineActor('sprite', { state: (_key: string) => born(), on })
+export const recordingEntity = defineActor('sprite', { state: (_key: string) => initialState(), on })
 
 /** Never finishes stopping. */
-export const stubborn = defineActor('stubborn', {
+export const hangingActor = defineActor('stubborn', {
   state: () => null,
   on: { noop() {} },
   stopping: () => new Promise<void>(() => {}),
@@ -50,6 +50,6 @@ export const stubborn = defineActor('stubborn', {
 function handle(state: Seen, by: string, message: Numbered): void {
   if (state.thread !== thread) Object.assign(state, { life: machineMs(), thread })
   const { life } = state
-  say({ type: 'received', by, life, ...message })
-  say({ type: 'handled', by, life, id: message.id })
+  logEvent({ type: 'received', by, life, ...message })
+  logEvent({ type: 'handled', by, life, id: message.id })
 }

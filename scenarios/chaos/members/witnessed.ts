@@ -3,27 +3,27 @@ import { writeSync } from 'node:fs'
 import { machineMs } from './machine-clock.ts'
 
 /** Passes the node's incarnation label to its threads. */
-export const lifeVariable = 'TROUPE_CHAOS_LIFE'
+export const incarnationVariable = 'TROUPE_CHAOS_LIFE'
 
 /** A root's epoch on this node; known only on the main thread. */
 let epochOf: (root: string) => number | undefined = () => undefined
 
-export function knowEpochs(known: typeof epochOf): void {
+export function setEpochSource(known: typeof epochOf): void {
   epochOf = known
 }
 
-export function say(what: {
+export function logEvent(what: {
   readonly type: string
   readonly by?: string
   readonly [field: string]: unknown
 }): void {
-  const node = process.env[lifeVariable]
+  const node = process.env[incarnationVariable]
   const epoch = what.by === undefined ? undefined : epochOf(what.by)
-  written(`${JSON.stringify({ atMs: machineMs(), node, epoch, ...what })}\n`)
+  writeLine(`${JSON.stringify({ atMs: machineMs(), node, epoch, ...what })}\n`)
 }
 
 /** Writes synchronously from any thread, so the line survives an immediate kill. */
-function written(line: string): void {
+function writeLine(line: string): void {
   const bytes = Buffer.from(line)
   for (let from = 0; from < bytes.byteLength;) {
     try {

@@ -1,5 +1,5 @@
 // A serializable description of a chaos run: cluster size, duration and faults.
-import type { Aim } from '../faults/chaos-fault.ts'
+import type { TargetRole } from '../faults/chaos-fault.ts'
 
 export interface ChaosPlan {
   readonly name: string
@@ -30,7 +30,7 @@ export interface ChaosStep {
   /** Relative to the start of fault injection. */
   readonly atMs: number
   readonly fault: string
-  readonly on: Aim | (string & {})
+  readonly on: TargetRole | (string & {})
   readonly lastsMs: number
 }
 

@@ -24,7 +24,7 @@ export interface ChaosReport {
 }
 
 /** The `--json` output: a summary and the path of the HTML report. */
-export interface RunAnswer extends Omit<ChaosReport, 'blackouts' | 'steps'> {
+export interface RunSummary extends Omit<ChaosReport, 'blackouts' | 'steps'> {
   readonly holds: true | false | 'unknown'
   /** The longest time in which a root handled nothing. */
   readonly silentMsMax: number

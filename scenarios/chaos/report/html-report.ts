@@ -1,7 +1,7 @@
 // Renders a self-contained, accessible HTML report with light and dark themes.
 import { countsOf, holdsOf } from './chaos-report.ts'
 import { htmlStyle } from './html-style.ts'
-import { markupText } from './markup-text.ts'
+import { escapeMarkup } from './markup-text.ts'
 import { timelineOf } from './timeline.ts'
 import type { ChaosReport } from './chaos-report.ts'
 import type { Judgement } from '../../testing/judge-run.ts'
@@ -23,13 +23,13 @@ export function htmlReport(report: ChaosReport, log: RunLog): string {
 <meta name="viewport" content="width=device-width">
 <meta name="color-scheme" content="light dark">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-<title>${markupText(`${words[`${holds}`]} · ${title}`)}</title>
+<title>${escapeMarkup(`${words[`${holds}`]} · ${title}`)}</title>
 <style>${htmlStyle}</style>
 </head>
 <body>
 <header>
 <p class="verdict ${words[`${holds}`]}"><span aria-hidden="true">${signs[`${holds}`]}</span> ${headline(report)}</p>
-<h1>${markupText(title)}</h1>
+<h1>${escapeMarkup(title)}</h1>
 <dl>${facts(report)}</dl>
 </header>
 <main>
@@ -65,16 +65,16 @@ function facts({ plan, done, lastedMs, replay, blackouts }: ChaosReport): string
     ['Longest root outage', seconds(longest)],
   ]
   const entries = all.map(
-    ([name = '', value = '']) => `<div><dt>${name}</dt><dd>${markupText(value)}</dd></div>`,
+    ([name = '', value = '']) => `<div><dt>${name}</dt><dd>${escapeMarkup(value)}</dd></div>`,
   )
-  return `${entries.join('')}<div><dt>Replay</dt><dd><code tabindex="0">${markupText(replay)}</code></dd></div>`
+  return `${entries.join('')}<div><dt>Replay</dt><dd><code tabindex="0">${escapeMarkup(replay)}</code></dd></div>`
 }
 
 function guarantees(judgements: readonly Judgement[]): string {
   const rows = judgements.map(({ guarantee, checker, title, verdict }) => {
     const word = words[`${verdict.holds}`]
     const mark = `<td class="${word}">${signs[`${verdict.holds}`]} ${word}</td>`
-    return `<tr>${mark}<th scope="row">${markupText(title)}</th><td>${guarantee} ${checker}</td><td>${markupText(verdict.reason)}</td></tr>`
+    return `<tr>${mark}<th scope="row">${escapeMarkup(title)}</th><td>${guarantee} ${checker}</td><td>${escapeMarkup(verdict.reason)}</td></tr>`
   })
   return table(['Verdict', 'Guarantee', 'Checker', 'Why'], rows)
 }
@@ -86,7 +86,7 @@ function drawn({ rows, lastedMs }: Timeline): string {
   })
   const lines = rows.map(
     ({ name, segments }) =>
-      `<li><span class="name">${markupText(name)}</span><span class="lane">${segments.map((one) => bar(one, lastedMs)).join('')}</span></li>`,
+      `<li><span class="name">${escapeMarkup(name)}</span><span class="lane">${segments.map((one) => bar(one, lastedMs)).join('')}</span></li>`,
   )
   return `<p class="legend"><i class="nodes"></i> fault of nodes <i class="network"></i> fault of the network <i class="load"></i> load and traps <i class="off"></i> no process <i class="frozen"></i> no lease, may not act <i class="silent"></i> root handles nothing <i class="view"></i> new view</p>
 <div class="scroll" tabindex="0" role="region" aria-label="Timeline, scrolls sideways"><ol class="timeline"><li class="ticks" aria-hidden="true"><span class="name"></span><span class="lane">${ticks.join('')}</span></li>${lines.join('')}</ol></div>`
@@ -94,7 +94,7 @@ function drawn({ rows, lastedMs }: Timeline): string {
 
 function bar({ kind, fromMs, untilMs, tells, number }: Segment, lastedMs: number): string {
   const percent = (ms: number): string => `${((100 * ms) / lastedMs).toFixed(3)}%`
-  const label = markupText(`${seconds(fromMs)}: ${tells}`)
+  const label = escapeMarkup(`${seconds(fromMs)}: ${tells}`)
   const looks = `class="${kind}" style="left:${percent(fromMs)};width:${percent(untilMs - fromMs)}" title="${label}"`
   if (number !== undefined) return `<a href="#fault-${number}" ${looks} aria-label="${label}"></a>`
   return `<span ${looks}></span>`
@@ -118,7 +118,7 @@ function faults({ done, blackouts }: ChaosReport, { startMs, rows }: Timeline): 
         silence,
         ...(isTroubled ? [trouble ?? ''] : []),
       ]
-      return `<tr id="fault-${number}" tabindex="-1"><th scope="row">${number} ${fault}</th>${cells.map((cell) => `<td>${markupText(cell)}</td>`).join('')}</tr>`
+      return `<tr id="fault-${number}" tabindex="-1"><th scope="row">${number} ${fault}</th>${cells.map((cell) => `<td>${escapeMarkup(cell)}</td>`).join('')}</tr>`
     })
   return table(['Fault', 'At', 'On', 'Lasted', 'Longest outage', ...(isTroubled ? ['Trouble'] : [])], lines)
 }
@@ -126,7 +126,7 @@ function faults({ done, blackouts }: ChaosReport, { startMs, rows }: Timeline): 
 function unavailable({ unavailable: all }: ChaosReport): string {
   if (all.length === 0) return ''
   const rows = all.map(
-    ({ fault, why }) => `<tr><th scope="row">${fault}</th><td>${markupText(why)}</td></tr>`,
+    ({ fault, why }) => `<tr><th scope="row">${fault}</th><td>${escapeMarkup(why)}</td></tr>`,
   )
   return `<section aria-labelledby="unavailable"><h2 id="unavailable">Unavailable here</h2>${table(['Fault', 'Why'], rows)}</section>`
 }

@@ -6,17 +6,17 @@ import { join, resolve } from 'node:path'
 import { junitReport } from './junit-report.ts'
 import { runLineText } from '../../testing/run-log.ts'
 import { SystemDisk } from '../../../node/system-disk.ts'
-import type { ChaosReport, RunAnswer } from './chaos-report.ts'
+import type { ChaosReport, RunSummary } from './chaos-report.ts'
 import type { RunLog } from '../../testing/run-log.ts'
 
 const reportFile = 'report.html'
 
 /** Replaces existing files. @returns the console summary @throws {Fault} `disk-failed` */
-export async function concludeRun(
+export async function writeReports(
   outcome: Omit<ChaosReport, 'blackouts'>,
   log: RunLog,
   out: string,
-): Promise<RunAnswer> {
+): Promise<RunSummary> {
   const report = { ...outcome, blackouts: blackoutsOf(log) }
   const folder = resolve(out)
   const disk = new SystemDisk()

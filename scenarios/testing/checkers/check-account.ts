@@ -1,6 +1,6 @@
 // C-ACCOUNT: the message counters balance and every sent message is accounted for.
 import { isBalanced } from '../../../runtime/accounting.ts'
-import { isWhole } from './history.ts'
+import { isComplete } from './history.ts'
 import { broken, kept, missing } from './verdict.ts'
 import type { Account } from '../../../runtime/accounting.ts'
 import type { History, Id, Sent } from './history.ts'
@@ -38,7 +38,7 @@ function judge(
   const [first] = open.values()
   if (first === undefined || open.size <= held) return kept(count, 'messages')
   return missing(
-    isWhole(history),
+    isComplete(history),
     `${open.size} messages have no outcome and ${held} are held: the first is ${first.id} from "${first.from}" to "${first.to}"`,
   )
 }

@@ -32,9 +32,9 @@ export interface AccuracyBounds {
 }
 
 /** Guarantee N5 and the failure detection bounds. */
-export function checkAccuracy(story: readonly AccuracyEvent[], bounds: AccuracyBounds): Verdict {
-  const removals = story.filter((event) => event.type === 'removed')
-  const faults = story.filter((event) => event.type === 'fault')
+export function checkAccuracy(history: readonly AccuracyEvent[], bounds: AccuracyBounds): Verdict {
+  const removals = history.filter((event) => event.type === 'removed')
+  const faults = history.filter((event) => event.type === 'fault')
   for (const removal of removals) {
     const reason = falseRemoval(removal, faults, bounds)
     if (reason !== undefined) return broken(reason)

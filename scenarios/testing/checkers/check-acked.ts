@@ -1,15 +1,15 @@
 // C-ACKED: acknowledged records are recovered, and rejected ones are not.
-import { isSame, told } from './journal-story.ts'
+import { isSame, describeRecord } from './journal-story.ts'
 import { broken, kept } from './verdict.ts'
-import type { Answered, Attempted, Claimed, JournalStory, StoryRecord } from './journal-story.ts'
+import type { Answered, Attempted, Claimed, JournalHistory, HistoryRecord } from './journal-story.ts'
 import type { Verdict } from './verdict.ts'
 
 /** Guarantee P1: acknowledged ⊆ recovered. Records before the recovery starting point or an end record are exempt. */
-export function checkAcked(story: JournalStory): Verdict {
+export function checkAcked(history: JournalHistory): Verdict {
   const attempts = new Map<string, Attempted[]>()
   const answers = new Map<number, Answered['how']>()
   let count = 0
-  for (const event of story) {
+  for (const event of history) {
     if (event.type === 'attempted') {
       const own = attempts.get(event.id)
       if (own === undefined) attempts.set(event.id, [event])
@@ -34,17 +34,17 @@ function lost(claimed: Claimed, safe: readonly Attempted[]): string | undefined 
   const found = bySeq(records)
   for (const one of safe) {
     if (one.seq > seq)
-      return `${told(id, one)} was durable, and epoch ${epoch} has recovered up to ${seq} only`
+      return `${describeRecord(id, one)} was durable, and epoch ${epoch} has recovered up to ${seq} only`
     if (one.seq < from || one.kind === 'snapshot') continue
     const record = found.get(one.seq)
     if (record === undefined || !isSame(record, one))
-      return `${told(id, one)} was durable, and epoch ${epoch} has not recovered it`
+      return `${describeRecord(id, one)} was durable, and epoch ${epoch} has not recovered it`
   }
   return undefined
 }
 
 /** The first sequence number that must be recovered: after the last durable end record and the snapshot. */
-function firstNeeded([first]: readonly StoryRecord[], safe: readonly Attempted[]): number {
+function firstNeeded([first]: readonly HistoryRecord[], safe: readonly Attempted[]): number {
   const end = safe.findLast(({ kind }) => kind === 'end')?.seq ?? 0
   if (first === undefined || first.kind === 'commit') return end + 1
   return Math.max(end + 1, first.kind === 'snapshot' ? first.seq + 1 : first.seq)
@@ -61,11 +61,11 @@ function revived(
     const record = found.get(one.seq)
     if (record === undefined || !isSame(record, one)) continue
     if (!own.some((other) => !refused.includes(other) && isSame(other, one)))
-      return `${told(id, one)} was refused, and epoch ${epoch} has recovered it`
+      return `${describeRecord(id, one)} was refused, and epoch ${epoch} has recovered it`
   }
   return undefined
 }
 
-function bySeq(records: readonly StoryRecord[]): Map<number, StoryRecord> {
+function bySeq(records: readonly HistoryRecord[]): Map<number, HistoryRecord> {
   return new Map(records.map((record) => [record.seq, record]))
 }

@@ -1,5 +1,5 @@
 // C-ASK: each ask ends exactly once, with its own reply, and at most one tick after its deadline.
-import { isWhole } from './history.ts'
+import { isComplete } from './history.ts'
 import { broken, kept, missing } from './verdict.ts'
 import type { Answered, Asked, History, Id } from './history.ts'
 import type { Verdict } from './verdict.ts'
@@ -18,15 +18,15 @@ export function checkAsk(history: History, tickMs: number): Verdict {
     if (event.type !== 'answered') continue
     if (ended.has(event.id))
       return broken(`ask ${event.id} ended twice: ${ended.get(event.id)?.how}, then ${event.how}`)
-    const verdict = rightly(event, open.get(event.id), tickMs)
+    const verdict = checkCompletion(event, open.get(event.id), tickMs)
     if (verdict !== undefined) return verdict
     open.delete(event.id)
     ended.set(event.id, event)
   }
-  return disowned(ended, handled) ?? overdue(history, open, tickMs) ?? kept(ended.size, 'asks')
+  return checkOutcomes(ended, handled) ?? overdue(history, open, tickMs) ?? kept(ended.size, 'asks')
 }
 
-function rightly(event: Answered, asked: Asked | undefined, tickMs: number): Verdict | undefined {
+function checkCompletion(event: Answered, asked: Asked | undefined, tickMs: number): Verdict | undefined {
   if (asked === undefined) return broken(`ask ${event.id} ended by ${event.how}, but was never asked`)
   const { id, how, atMs, echo } = event
   if (how === 'reply' && echo !== id) return broken(`ask ${id} got the reply to ${echo}`)
@@ -38,7 +38,7 @@ function rightly(event: Answered, asked: Asked | undefined, tickMs: number): Ver
 }
 
 /** A refused ask must never be handled, and a reply requires a completed handler. */
-function disowned(ended: ReadonlyMap<Id, Answered>, handled: ReadonlySet<Id>): Verdict | undefined {
+function checkOutcomes(ended: ReadonlyMap<Id, Answered>, handled: ReadonlySet<Id>): Verdict | undefined {
   for (const { id, how } of ended.values()) {
     if (how === 'refused' && handled.has(id))
       return broken(`ask ${id} was refused as not handled, and handled`)
@@ -53,7 +53,7 @@ function overdue(history: History, open: ReadonlyMap<Id, Asked>, tickMs: number)
   const lastMs = history.reduce((ms, event) => ('atMs' in event ? Math.max(ms, event.atMs) : ms), 0)
   let verdict: Verdict | undefined
   for (const { id, atMs, timeoutMs } of open.values()) {
-    const isLost = isWhole(history) || lastMs > atMs + timeoutMs + tickMs
+    const isLost = isComplete(history) || lastMs > atMs + timeoutMs + tickMs
     verdict = missing(isLost, `ask ${id} has had no ending until ${lastMs} ms`)
     if (verdict.holds === false) return verdict
   }

@@ -6,7 +6,7 @@ import type { HomeCause } from '../../../actors/cluster/state/change.ts'
 import type { Verdict } from './verdict.ts'
 
 /** A committed home change, logged by the first node that applied it. */
-export interface HomeSeen {
+export interface HomeLine {
   readonly type: 'home'
   readonly top: string
   readonly cause: HomeCause
@@ -17,17 +17,17 @@ export interface HomeSeen {
 }
 
 /** The council log index on the watcher's node. The watch targets the name's owner at that index. */
-export interface Knowing {
+export interface WatcherView {
   readonly view?: number
 }
 
-export interface BegunSeen {
+export interface StartedLine {
   readonly type: 'begun'
   readonly path: string
 }
 
 /** A named actor terminated on a node. */
-export interface ExitSeen {
+export interface ExitLine {
   readonly type: 'exit'
   readonly path: string
   readonly cause: ExitCause
@@ -36,19 +36,19 @@ export interface ExitSeen {
 }
 
 /** A fault was injected or healed. */
-interface Trouble {
+interface FaultEvent {
   readonly type: 'fault'
   readonly number: number
   readonly phase: 'begin' | 'end'
 }
 
 export type EndEvent = { readonly atMs: number } & (
-  | (Watched & Knowing)
+  | (Watched & WatcherView)
   | Down
-  | HomeSeen
-  | BegunSeen
-  | ExitSeen
-  | Trouble
+  | HomeLine
+  | StartedLine
+  | ExitLine
+  | FaultEvent
 )
 
 /** How long the effects of a fault may last, in milliseconds. */
@@ -71,22 +71,22 @@ interface Watch {
 }
 
 /** Guarantee S2 in a cluster. `checkDownDelivery` checks that each watcher is notified exactly once. */
-export function checkEnds(story: readonly EndEvent[]): Verdict {
-  const ends = new Ends()
-  for (const event of story) {
-    const flaw = ends.take(event)
+export function checkDownCauses(history: readonly EndEvent[]): Verdict {
+  const model = new WatchModel()
+  for (const event of history) {
+    const flaw = model.take(event)
     if (flaw !== undefined) return broken(flaw)
   }
-  const [early] = ends.early.values()
-  return early === undefined ? kept(ends.heardCount, 'downs') : broken(early)
+  const [early] = model.early.values()
+  return early === undefined ? kept(model.heardCount, 'downs') : broken(early)
 }
 
-class Ends {
+class WatchModel {
   readonly #watches = new Map<Id, Watch>()
   /** The owning node of each name; empty while it has no host. */
   readonly #homes = new Map<string, string>()
   /** Claimed names whose actor has not started, and may never start. */
-  readonly #unborn = new Set<string>()
+  readonly #notStarted = new Set<string>()
   /** Names whose actor has terminated but that are not yet released. */
   readonly #over = new Set<string>()
   /** The council log index of each name's current claim. */
@@ -96,11 +96,11 @@ class Ends {
   /** Downs reported before the name was released. The release must precede the next owner. */
   readonly early = new Map<string, string>()
   /** The last down per watcher and target. */
-  readonly #news = new Map<string, { readonly cause: ExitCause; readonly atMs: number }>()
+  readonly #lastDowns = new Map<string, { readonly cause: ExitCause; readonly atMs: number }>()
   /** Exit times of stale instances on former owners, by node and path. */
-  readonly #strays = new Map<string, number>()
+  readonly #staleExits = new Map<string, number>()
   heardCount = 0
-  readonly #troubles = new Set<number>()
+  readonly #activeFaults = new Set<number>()
   /** When the effects of the last fault end. */
   #calmMs = -Infinity
 
@@ -108,35 +108,35 @@ class Ends {
     switch (event.type) {
       case 'watched': {
         const { watch, watcher, target, atMs: sinceMs, view = Infinity } = event
-        const isVacant = !this.#homes.has(target) || this.#over.has(target) || this.#unborn.has(target)
+        const isVacant = !this.#homes.has(target) || this.#over.has(target) || this.#notStarted.has(target)
         const wasVacant = isVacant || view < (this.#since.get(target) ?? 0)
-        const isCalm = this.#troubles.size === 0 && sinceMs > this.#calmMs
+        const isCalm = this.#activeFaults.size === 0 && sinceMs > this.#calmMs
         const of = { watcher, target, sinceMs }
         this.#watches.set(watch, { ...of, isCalm, due: undefined, causes: new Set(), wasVacant })
         return undefined
       }
       case 'begun':
-        this.#unborn.delete(event.path)
+        this.#notStarted.delete(event.path)
         return undefined
       case 'exit':
         if (this.#homes.get(event.path) === event.at) return this.#exit(event)
-        this.#strays.set(`${event.at} ${event.path}`, event.atMs)
+        this.#staleExits.set(`${event.at} ${event.path}`, event.atMs)
         return undefined
       case 'fault':
-        return this.#trouble(event)
+        return this.#onFault(event)
       case 'home':
         return this.#rehome(event)
       case 'down':
-        return this.#hear(event)
+        return this.#onDown(event)
     }
   }
 
-  #rehome({ top, cause, at = '', view = 0 }: HomeSeen): string | undefined {
+  #rehome({ top, cause, at = '', view = 0 }: HomeLine): string | undefined {
     this.#over.delete(top)
     if (cause !== 'released' && cause !== 'stopped') {
       this.#homes.set(top, at)
       if (cause !== 'claimed') return this.early.get(top)
-      this.#unborn.add(top)
+      this.#notStarted.add(top)
       this.#since.set(top, view)
       return undefined
     }
@@ -147,9 +147,9 @@ class Ends {
     return undefined
   }
 
-  #trouble({ number, phase, atMs }: Trouble & { readonly atMs: number }): undefined {
-    if (phase === 'begin') this.#troubles.add(number)
-    else this.#troubles.delete(number)
+  #onFault({ number, phase, atMs }: FaultEvent & { readonly atMs: number }): undefined {
+    if (phase === 'begin') this.#activeFaults.add(number)
+    else this.#activeFaults.delete(number)
     this.#calmMs = atMs + troubleFeltMs
     for (const watch of this.#watches.values()) {
       watch.isCalm = false
@@ -158,7 +158,7 @@ class Ends {
     }
   }
 
-  #exit({ path, cause, atMs }: ExitSeen & { readonly atMs: number }): string | undefined {
+  #exit({ path, cause, atMs }: ExitLine & { readonly atMs: number }): string | undefined {
     this.#over.add(path)
     this.#end(path, cause)
     for (const [id, watch] of this.#watches) {
@@ -178,7 +178,7 @@ class Ends {
     for (const { target, causes } of this.#watches.values()) if (target === path) causes.add(cause)
   }
 
-  #hear({ watch: id, cause, atMs }: Down & { readonly atMs: number }): string | undefined {
+  #onDown({ watch: id, cause, atMs }: Down & { readonly atMs: number }): string | undefined {
     const watch = this.#watches.get(id)
     if (watch === undefined) return `watch ${id} brought a down, but was never begun`
     this.#watches.delete(id)
@@ -188,16 +188,16 @@ class Ends {
       return `watch ${id} heard that "${target}" ended by ${cause}, and it was ${due.cause}`
     const names = `${watcher} ${target}`
     if (causes.has(cause)) {
-      this.#news.set(names, { cause, atMs })
+      this.#lastDowns.set(names, { cause, atMs })
       return undefined
     }
     // A late notification also reaches watches added on that node in the meantime.
-    const news = this.#news.get(names)
+    const news = this.#lastDowns.get(names)
     if (news?.cause === cause && news.atMs === atMs) return undefined
     if (wasVacant && (cause === 'never-existed' || this.#past.get(target)?.has(cause) === true))
       return undefined
     // A watch on a former owner targets its stale instance.
-    if ((this.#strays.get(`${nodeOf(watcher)} ${target}`) ?? -Infinity) >= watch.sinceMs) return undefined
+    if ((this.#staleExits.get(`${nodeOf(watcher)} ${target}`) ?? -Infinity) >= watch.sinceMs) return undefined
     const what = `watch ${id} heard that "${target}" ended by ${cause}`
     if (cause !== 'node-lost') return `${what}, and it did not`
     // The actor was lost with its thread, so no runtime logged an exit.

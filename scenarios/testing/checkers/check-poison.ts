@@ -1,12 +1,12 @@
 // C-POISON: a reliable message that always fails is retried up to the limit, then quarantined for good.
 import { broken, kept } from './verdict.ts'
-import type { LetterId } from './letters-story.ts'
+import type { MessageId } from './letters-story.ts'
 import type { Verdict } from './verdict.ts'
 
 /** A handler failed on a reliable message. */
-export interface Stumbled {
+export interface FailedAttempt {
   readonly type: 'stumbled'
-  readonly id: LetterId
+  readonly id: MessageId
   readonly node: string
   /** The runtime. */
   readonly place: number
@@ -15,32 +15,32 @@ export interface Stumbled {
 }
 
 /** A journal write failed, possibly the record of a final attempt. */
-export interface Unwritten {
+export interface WriteFailed {
   readonly type: 'unwritten'
   readonly node: string
 }
 
 export interface Quarantined {
   readonly type: 'quarantined'
-  readonly id: LetterId
+  readonly id: MessageId
   readonly place: number
 }
 
 /** Chronological, with the final quarantine contents last. */
-export type PoisonStory = readonly (Stumbled | Unwritten | Quarantined)[]
+export type PoisonHistory = readonly (FailedAttempt | WriteFailed | Quarantined)[]
 
 /** Guarantee D3 for poison messages. */
-export function checkPoison(story: PoisonStory, triesMax: number): Verdict {
+export function checkPoison(history: PoisonHistory, triesMax: number): Verdict {
   const tries = new Map<string, { readonly node: string; count: number }>()
-  const lastPlace = new Map<LetterId, number>()
-  const aside = new Set<LetterId>()
-  for (const event of story) {
+  const lastPlace = new Map<MessageId, number>()
+  const quarantined = new Set<MessageId>()
+  for (const event of history) {
     if (event.type === 'unwritten') forget(tries, event.node)
     if (event.type === 'quarantined') {
       const { id, place } = event
-      if (aside.has(id)) return broken(`message ${id} was quarantined twice`)
+      if (quarantined.has(id)) return broken(`message ${id} was quarantined twice`)
       if (lastPlace.get(id) !== place) return broken(`message ${id} was tried after it was quarantined`)
-      aside.add(id)
+      quarantined.add(id)
     }
     if (event.type === 'stumbled') {
       const { id, node, place, stay } = event
@@ -50,7 +50,7 @@ export function checkPoison(story: PoisonStory, triesMax: number): Verdict {
       lastPlace.set(id, place)
     }
   }
-  return kept(aside.size, 'quarantined messages')
+  return kept(quarantined.size, 'quarantined messages')
 }
 
 function forget(tries: Map<string, { readonly node: string }>, of: string): void {
@@ -61,10 +61,14 @@ function forget(tries: Map<string, { readonly node: string }>, of: string): void
  * Messages that reached the attempt limit within one activation.
  * @param isCertain ignore attempts that were followed by a failed write
  */
-export function triedOut(story: PoisonStory, triesMax: number, isCertain: boolean): Set<LetterId> {
-  const tries = new Map<string, { readonly node: string; readonly id: LetterId; count: number }>()
-  const out = new Set<LetterId>()
-  for (const event of story) {
+export function exhaustedMessages(
+  history: PoisonHistory,
+  triesMax: number,
+  isCertain: boolean,
+): Set<MessageId> {
+  const tries = new Map<string, { readonly node: string; readonly id: MessageId; count: number }>()
+  const out = new Set<MessageId>()
+  for (const event of history) {
     if (event.type === 'quarantined') out.add(event.id)
     if (event.type === 'unwritten' && isCertain) forget(tries, event.node)
     if (event.type === 'stumbled') {

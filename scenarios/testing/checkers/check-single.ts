@@ -3,7 +3,7 @@ import { broken, kept } from './verdict.ts'
 import type { Verdict } from './verdict.ts'
 
 /** An interval in which an incarnation was active, on a clock shared by all nodes. */
-export interface Lived {
+export interface ActiveInterval {
   readonly type: 'lived'
   readonly identity: string
   readonly epoch: number
@@ -22,12 +22,12 @@ export interface Wrote {
   readonly atMs: number
 }
 
-export type SingleEvent = Lived | Wrote
+export type SingleEvent = ActiveInterval | Wrote
 
 /** Guarantees M1 and N2. An incarnation may pause and resume on the same node and epoch. */
-export function checkSingle(story: readonly SingleEvent[]): Verdict {
+export function checkSingle(history: readonly SingleEvent[]): Verdict {
   let lives = 0
-  for (const [identity, events] of Map.groupBy(story, (event) => event.identity)) {
+  for (const [identity, events] of Map.groupBy(history, (event) => event.identity)) {
     const lived = events
       .filter((event) => event.type === 'lived')
       .toSorted((a, b) => a.fromMs - b.fromMs || a.epoch - b.epoch)
@@ -38,40 +38,42 @@ export function checkSingle(story: readonly SingleEvent[]): Verdict {
   return kept(lives, 'lives')
 }
 
-function overlap(lived: readonly Lived[]): string | undefined {
+function overlap(lived: readonly ActiveInterval[]): string | undefined {
   // Track the latest end so far: a long interval can overlap more than its successor.
-  let longest: Lived | undefined
-  let last: Lived | undefined
+  let longest: ActiveInterval | undefined
+  let last: ActiveInterval | undefined
   for (const life of lived) {
-    if (life.untilMs !== undefined && life.untilMs < life.fromMs) return `${told(life)} ends before it begins`
+    if (life.untilMs !== undefined && life.untilMs < life.fromMs)
+      return `${describeInterval(life)} ends before it begins`
     if (longest !== undefined && life.fromMs < endOf(longest))
-      return `${told(life)} began at ${life.fromMs} ms, and ${told(longest)} could act until ${endOf(longest)} ms`
-    if (last !== undefined && !follows(last, life)) return `${told(life)} came after ${told(last)}`
+      return `${describeInterval(life)} began at ${life.fromMs} ms, and ${describeInterval(longest)} could act until ${endOf(longest)} ms`
+    if (last !== undefined && !follows(last, life))
+      return `${describeInterval(life)} came after ${describeInterval(last)}`
     if (longest === undefined || endOf(life) > endOf(longest)) longest = life
     last = life
   }
   return undefined
 }
 
-function follows(before: Lived, after: Lived): boolean {
+function follows(before: ActiveInterval, after: ActiveInterval): boolean {
   return after.epoch > before.epoch || (after.epoch === before.epoch && after.node === before.node)
 }
 
 /** A write is stale once an incarnation with a higher epoch has started. */
-function staleWrite(events: readonly SingleEvent[], lived: readonly Lived[]): string | undefined {
+function staleWrite(events: readonly SingleEvent[], lived: readonly ActiveInterval[]): string | undefined {
   for (const event of events) {
     if (event.type !== 'wrote') continue
     const newer = lived.find(({ epoch, fromMs }) => epoch > event.epoch && fromMs < event.atMs)
     if (newer !== undefined)
-      return `a write of epoch ${event.epoch} was accepted at ${event.atMs} ms, and ${told(newer)} lived since ${newer.fromMs} ms`
+      return `a write of epoch ${event.epoch} was accepted at ${event.atMs} ms, and ${describeInterval(newer)} lived since ${newer.fromMs} ms`
   }
   return undefined
 }
 
-function endOf({ untilMs }: Lived): number {
+function endOf({ untilMs }: ActiveInterval): number {
   return untilMs ?? Infinity
 }
 
-function told({ epoch, node }: Lived): string {
+function describeInterval({ epoch, node }: ActiveInterval): string {
   return `epoch ${epoch} on ${node}`
 }

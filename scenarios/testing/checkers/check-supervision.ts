@@ -2,7 +2,7 @@
 import { restarts } from '../../../supervisors/restart-type.ts'
 import { exhausted } from './life.ts'
 import { broken, kept, missing } from './verdict.ts'
-import type { ActorId, Failed, LifeEvent, LifeStory, Spawned } from './life.ts'
+import type { ActorId, Failed, LifecycleEntry, LifecycleHistory, Spawned } from './life.ts'
 import type { ExitCause } from '../../../runtime/exit.ts'
 import type { Verdict } from './verdict.ts'
 
@@ -11,15 +11,15 @@ import type { Verdict } from './verdict.ts'
  * uses backoff. Timestamps are whole milliseconds, so windows have a 1 ms tolerance.
  * @param isWhole whether the history extends to node shutdown
  */
-export function checkSupervision(story: LifeStory, isWhole: boolean): Verdict {
-  const house = new House()
-  for (const event of story) {
-    const reason = house.take(event)
+export function checkSupervision(history: LifecycleHistory, isWhole: boolean): Verdict {
+  const model = new SupervisionModel()
+  for (const event of history) {
+    const reason = model.take(event)
     if (reason !== undefined) return broken(`${reason}, at ${event.atMs} ms`)
   }
-  const undecided = house.undecided()
+  const undecided = model.undecided()
   if (undecided !== undefined) return missing(isWhole, `"${undecided}" has failed, and nothing was decided`)
-  return kept(house.decisionCount, 'decisions')
+  return kept(model.decisionCount, 'decisions')
 }
 
 /** Why an actor is down, and since when. */
@@ -49,14 +49,14 @@ interface Budget {
   readonly endsAtMs: number[]
 }
 
-class House {
+class SupervisionModel {
   readonly #actors = new Map<ActorId, Actor>()
   readonly #budgets = new Map<string, Budget>()
   /** Each supervisor incarnation has a fresh budget. */
-  readonly #lives = new Map<ActorId, number>()
+  readonly #incarnations = new Map<ActorId, number>()
   decisionCount = 0
 
-  take(event: LifeEvent): string | undefined {
+  take(event: LifecycleEntry): string | undefined {
     if (event.type === 'spawned') {
       this.#actors.set(event.id, {
         ...event,
@@ -123,7 +123,7 @@ class House {
     actor.down = undefined
     actor.hasStarted = false
     this.decisionCount++
-    this.#lives.set(actor.id, this.#lifeOf(actor.id) + 1)
+    this.#incarnations.set(actor.id, this.#incarnationOf(actor.id) + 1)
     if (down.isLast === true) return `"${path}" is started again, and was to end`
     if (down.by === 'order') return undefined
     if (down.by === 'sibling') {
@@ -180,14 +180,14 @@ class House {
   }
 
   #budget(supervisor: ActorId, child?: ActorId): Budget {
-    const key = `${supervisor} ${this.#lifeOf(supervisor)} ${child ?? ''}`
+    const key = `${supervisor} ${this.#incarnationOf(supervisor)} ${child ?? ''}`
     let budget = this.#budgets.get(key)
     if (budget === undefined) this.#budgets.set(key, (budget = { spentAtMs: [], endsAtMs: [] }))
     return budget
   }
 
-  #lifeOf(id: ActorId): number {
-    return this.#lives.get(id) ?? 1
+  #incarnationOf(id: ActorId): number {
+    return this.#incarnations.get(id) ?? 1
   }
 }
 

@@ -1,13 +1,13 @@
 // C-TREE: no child outlives its parent's incarnation; a group restart stops siblings in reverse order and starts them
 // in order.
 import { broken, kept } from './verdict.ts'
-import type { ActorId, LifeEvent, LifeStory, Spawned } from './life.ts'
+import type { ActorId, LifecycleEntry, LifecycleHistory, Spawned } from './life.ts'
 import type { Verdict } from './verdict.ts'
 
 /** Guarantee S1, second half. */
-export function checkTree(story: LifeStory): Verdict {
+export function checkTree(history: LifecycleHistory): Verdict {
   const tree = new Tree()
-  for (const event of story) {
+  for (const event of history) {
     const reason = tree.take(event)
     if (reason !== undefined) return broken(`${reason}, at ${event.atMs} ms`)
   }
@@ -34,7 +34,7 @@ class Tree {
   endCount = 0
 
   /** @returns the violation, if any */
-  take(event: LifeEvent): string | undefined {
+  take(event: LifecycleEntry): string | undefined {
     if (event.type === 'spawned') return this.#spawn(event)
     const actor = this.#actors.get(event.id)
     if (actor === undefined) return `actor ${event.id} is ${event.type}, and was never spawned`

@@ -24,11 +24,11 @@ export interface ViewDecided {
 export type ViewEvent = ViewInstalled | ViewDecided
 
 /** Guarantee N1. The first decision is trusted, since its predecessor is unknown. */
-export function checkView(story: readonly ViewEvent[]): Verdict {
+export function checkView(history: readonly ViewEvent[]): Verdict {
   const contents = new Map<number, ViewInstalled>()
   const latest = new Map<string, number>()
   let installs = 0
-  for (const event of story) {
+  for (const event of history) {
     if (event.type === 'decided') continue
     installs++
     const { node, view, content } = event
@@ -41,15 +41,15 @@ export function checkView(story: readonly ViewEvent[]): Verdict {
       return broken(`view ${view} of ${node} is ${content}, and of ${other.node} it is ${other.content}`)
     contents.set(view, event)
   }
-  const reason = decisionFlaw(story, contents)
+  const reason = decisionFlaw(history, contents)
   return reason === undefined ? kept(installs, 'installed views') : broken(reason)
 }
 
 function decisionFlaw(
-  story: readonly ViewEvent[],
+  history: readonly ViewEvent[],
   installed: ReadonlyMap<number, ViewInstalled>,
 ): string | undefined {
-  const decisions = story.filter((event) => event.type === 'decided').toSorted((a, b) => a.view - b.view)
+  const decisions = history.filter((event) => event.type === 'decided').toSorted((a, b) => a.view - b.view)
   let last: ViewDecided | undefined
   for (const decision of decisions) {
     const reason = last === undefined ? undefined : stepFlaw(last, decision)

@@ -1,5 +1,5 @@
 // C-WATCH: a watch delivers exactly one down with the correct cause, unless it is cancelled or the watcher terminates.
-import { isWhole } from './history.ts'
+import { isComplete } from './history.ts'
 import { broken, kept, missing } from './verdict.ts'
 import type { ExitCause } from '../../../runtime/exit.ts'
 import type { Down, History, HistoryEvent, Id } from './history.ts'
@@ -23,7 +23,7 @@ export function checkWatch(history: History): Verdict {
   const lost = watches.lost()
   if (lost !== undefined) {
     return missing(
-      isWhole(history),
+      isComplete(history),
       `"${lost.watcher}" has not heard that "${lost.target}" ended by ${lost.cause}`,
     )
   }

@@ -96,7 +96,7 @@ export interface Down {
 }
 
 /** The message counters of an actor, or of the node if the path is empty. */
-export interface Books {
+export interface CounterSnapshot {
   readonly type: 'books'
   readonly path: string
   readonly account: Account
@@ -126,13 +126,13 @@ export type HistoryEvent =
   | Watched
   | Unwatched
   | Down
-  | Books
+  | CounterSnapshot
   | Lost
   | Quiet
 
 export type History = readonly HistoryEvent[]
 
 /** In a complete history, missing events are lost rather than late. */
-export function isWhole(history: History): boolean {
+export function isComplete(history: History): boolean {
   return history.at(-1)?.type === 'quiet'
 }

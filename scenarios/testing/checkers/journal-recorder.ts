@@ -10,25 +10,29 @@ import type {
   JournalRecord,
 } from '../../../runtime/journal.ts'
 import type { Fault } from '../../../runtime/fault.ts'
-import type { JournalEvent, JournalStory, StoryRecord } from './journal-story.ts'
+import type { JournalEvent, JournalHistory, HistoryRecord } from './journal-story.ts'
 
 export class JournalRecorder implements Journal {
   readonly #journal: Journal
-  readonly #story: JournalEvent[]
+  readonly #history: JournalEvent[]
   readonly #wrote: (event: JournalEvent) => void
   #number = 0
 
   /** @param before the earlier history of a reopened journal @param wrote called for each event */
-  constructor(journal: Journal, before: JournalStory = [], wrote: (event: JournalEvent) => void = () => {}) {
+  constructor(
+    journal: Journal,
+    before: JournalHistory = [],
+    wrote: (event: JournalEvent) => void = () => {},
+  ) {
     this.#journal = journal
     this.#wrote = wrote
-    this.#story = [...before]
+    this.#history = [...before]
     this.#number = before.length
     if (before.length > 0) this.#write({ type: 'reopened' })
   }
 
-  get story(): JournalStory {
-    return this.#story
+  get history(): JournalHistory {
+    return this.#history
   }
 
   get tip(): number {
@@ -46,7 +50,7 @@ export class JournalRecorder implements Journal {
   ): Promise<Claim> {
     const claim = ++this.#number
     this.#write({ type: 'claiming', claim, id })
-    const records: StoryRecord[] = []
+    const records: HistoryRecord[] = []
     const claimed = await this.#journal.recover(id, epoch, (page) => {
       records.push(...page.map(recordOf))
       take(page)
@@ -107,11 +111,16 @@ export class JournalRecorder implements Journal {
   }
 
   #write(event: JournalEvent): void {
-    this.#story.push(event)
+    this.#history.push(event)
     this.#wrote(event)
   }
 }
 
-function recordOf({ seq, epoch, kind, body }: Omit<StoryRecord, 'mark'> & { body: Uint8Array }): StoryRecord {
+function recordOf({
+  seq,
+  epoch,
+  kind,
+  body,
+}: Omit<HistoryRecord, 'mark'> & { body: Uint8Array }): HistoryRecord {
   return { seq, epoch, kind, mark: `${body.byteLength}:${crc32(body)}` }
 }

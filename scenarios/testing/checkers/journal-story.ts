@@ -2,7 +2,7 @@
 import type { RecordKind } from '../../../runtime/journal.ts'
 
 /** A record summary; `mark` is a fingerprint of the body. */
-export interface StoryRecord {
+export interface HistoryRecord {
   readonly seq: number
   readonly epoch: number
   readonly kind: RecordKind
@@ -10,7 +10,7 @@ export interface StoryRecord {
 }
 
 /** An append was requested. */
-export interface Attempted extends StoryRecord {
+export interface Attempted extends HistoryRecord {
   readonly type: 'attempted'
   /** Unique id. */
   readonly attempt: number
@@ -39,7 +39,7 @@ export interface Claimed {
   readonly id: string
   readonly epoch: number
   readonly seq: number
-  readonly records: readonly StoryRecord[]
+  readonly records: readonly HistoryRecord[]
 }
 
 /** A new process opened the journal. Earlier writers are gone, and claims without writes may be forgotten. */
@@ -54,14 +54,14 @@ export interface Followed {
 }
 
 export type JournalEvent = Attempted | Answered | Claiming | Claimed | Reopened | Followed
-export type JournalStory = readonly JournalEvent[]
+export type JournalHistory = readonly JournalEvent[]
 
 /** Removes replicated actors, because no single journal has their full history. */
-export function withoutCopies(stories: readonly JournalStory[]): JournalStory[] {
-  const copied = new Set(stories.flat().flatMap((event) => (event.type === 'followed' ? [event.id] : [])))
-  return stories.map((story) => {
+export function withoutReplicated(histories: readonly JournalHistory[]): JournalHistory[] {
+  const copied = new Set(histories.flat().flatMap((event) => (event.type === 'followed' ? [event.id] : [])))
+  return histories.map((history) => {
     const left = new Set<number>()
-    return story.filter((event) => {
+    return history.filter((event) => {
       if (event.type === 'reopened') return true
       if (event.type === 'answered') return !left.has(event.attempt)
       if (event.type === 'attempted' && copied.has(event.id)) left.add(event.attempt)
@@ -70,10 +70,10 @@ export function withoutCopies(stories: readonly JournalStory[]): JournalStory[] 
   })
 }
 
-export function told(id: string, { seq, epoch, kind }: StoryRecord): string {
+export function describeRecord(id: string, { seq, epoch, kind }: HistoryRecord): string {
   return `${kind} ${seq} of "${id}" by epoch ${epoch}`
 }
 
-export function isSame(a: StoryRecord, b: StoryRecord): boolean {
+export function isSame(a: HistoryRecord, b: HistoryRecord): boolean {
   return a.seq === b.seq && a.epoch === b.epoch && a.kind === b.kind && a.mark === b.mark
 }

@@ -1,29 +1,29 @@
 // Accepted reliable messages and their effects, as persisted by senders and receivers.
 
-export type LetterId = string | number
+export type MessageId = string | number
 
 /** A message committed by its sender. Listed in send order per sender. */
-export interface AcceptedLetter {
-  readonly id: LetterId
+export interface AcceptedMessage {
+  readonly id: MessageId
   readonly from: string
   readonly to: string
 }
 
 /** A message committed by its receiver. Listed in commit order per receiver. */
-export interface LetterEffect {
-  readonly id: LetterId
+export interface MessageEffect {
+  readonly id: MessageId
   readonly by: string
 }
 
-export interface LettersStory {
-  readonly accepted: readonly AcceptedLetter[]
-  readonly effects: readonly LetterEffect[]
+export interface DeliveryHistory {
+  readonly accepted: readonly AcceptedMessage[]
+  readonly effects: readonly MessageEffect[]
   /** Dead-lettered messages, which must have no effect. */
-  readonly givenUp: readonly LetterId[]
+  readonly givenUp: readonly MessageId[]
   /** No deliveries are pending, so missing messages are lost. */
   readonly isWhole: boolean
 }
 
-export function lettersById(story: LettersStory): Map<LetterId, AcceptedLetter> {
-  return new Map(story.accepted.map((letter) => [letter.id, letter]))
+export function messagesById(history: DeliveryHistory): Map<MessageId, AcceptedMessage> {
+  return new Map(history.accepted.map((message) => [message.id, message]))
 }

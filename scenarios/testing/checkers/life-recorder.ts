@@ -9,22 +9,22 @@ import { supervisionSpec } from '../../../supervisors/supervision-spec.ts'
 import type { Exit } from '../../../runtime/exit.ts'
 import type { Halted, LifecycleEvent } from '../../../runtime/event-log.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
-import type { ActorId, LifeEvent, LifeStory } from './life.ts'
+import type { ActorId, LifecycleEntry, LifecycleHistory } from './life.ts'
 
-export class LifeRecorder {
-  readonly #story: LifeEvent[] = []
+export class LifecycleRecorder {
+  readonly #history: LifecycleEntry[] = []
   readonly #ids = new Map<Cell, ActorId>()
-  readonly #wrote: (event: LifeEvent) => void
+  readonly #wrote: (event: LifecycleEntry) => void
 
   /** Ignores existing actors and actors that migrate in. @param wrote called for each event */
-  constructor(runtime: Runtime, wrote: (event: LifeEvent) => void = () => {}) {
+  constructor(runtime: Runtime, wrote: (event: LifecycleEntry) => void = () => {}) {
     this.#wrote = wrote
     this.#ids.set(runtime.guardian, 0)
     runtime.host.events.follow((event) => this.#write(event))
   }
 
-  get story(): LifeStory {
-    return this.#story
+  get history(): LifecycleHistory {
+    return this.#history
   }
 
   #write(event: LifecycleEvent): void {
@@ -37,16 +37,16 @@ export class LifeRecorder {
     const base = { id: this.#idOf(subject), atMs }
     const line = lineOf(event, base) ?? this.#lineOf(event, subject, base)
     if (line === undefined) return
-    this.#story.push(line)
+    this.#history.push(line)
     this.#wrote(line)
   }
 
-  #lineOf(event: LifecycleEvent, cell: Cell, base: Base): LifeEvent | undefined {
+  #lineOf(event: LifecycleEvent, cell: Cell, base: Base): LifecycleEntry | undefined {
     if (event.kind === 'spawned' || event.kind === 'activated') return this.#spawned(cell, base)
     return event.kind === 'failed' ? failed(event, cell, base) : undefined
   }
 
-  #spawned(cell: Cell, base: Base): LifeEvent | undefined {
+  #spawned(cell: Cell, base: Base): LifecycleEntry | undefined {
     if (cell.parent === undefined) return undefined
     const supervision = supervisionSpec(cell.definition.spec.supervision)
     const parent = this.#idOf(cell.parent)
@@ -68,7 +68,7 @@ interface Base {
 /** These faults wrap the original error; supervision rules match the cause. */
 const wrapped: ReadonlySet<string> = new Set(['handler-failed', 'start-failed', 'hook-failed'])
 
-function failed({ detail }: LifecycleEvent, cell: Cell, base: Base): LifeEvent {
+function failed({ detail }: LifecycleEvent, cell: Cell, base: Base): LifecycleEntry {
   const rules = supervisionSpec(cell.parent?.definition.spec.supervision).directives
   const error = Fault.is(detail) && wrapped.has(detail.code) && 'cause' in detail ? detail.cause : detail
   const isStopping = (cell.flags & closed) !== 0 && !restarts(cell.spec.restart, STOPPED)
@@ -76,11 +76,11 @@ function failed({ detail }: LifecycleEvent, cell: Cell, base: Base): LifeEvent {
     type: 'failed',
     ...base,
     directive: directiveFor(rules, error),
-    isLast: cell.isOrdered || isStopping,
+    isLast: cell.isStopOrdered || isStopping,
   }
 }
 
-function lineOf({ kind, detail }: LifecycleEvent, base: Base): LifeEvent | undefined {
+function lineOf({ kind, detail }: LifecycleEvent, base: Base): LifecycleEntry | undefined {
   switch (kind) {
     case 'started':
     case 'restarted':

@@ -28,7 +28,7 @@ export interface Failed {
   readonly isLast: boolean
 }
 
-export type LifeEvent =
+export type LifecycleEntry =
   | Spawned
   | { readonly type: 'started'; readonly id: ActorId; readonly atMs: number }
   | Failed
@@ -45,7 +45,7 @@ export type LifeEvent =
   | { readonly type: 'escalated'; readonly id: ActorId; readonly atMs: number; readonly code: string }
   | { readonly type: 'ended'; readonly id: ActorId; readonly atMs: number; readonly cause: ExitCause }
 
-export type LifeStory = readonly LifeEvent[]
+export type LifecycleHistory = readonly LifecycleEntry[]
 
 /** The fault of a supervisor that has used up its budget. */
 export const exhausted = 'restarts-exhausted'

@@ -1,7 +1,7 @@
 // Searches for a linearization of the operations on one key.
 import type { LinearModel, Operation } from './linearizability-model.ts'
 
-export type Found = 'linear' | 'exhausted' | { readonly reason: string }
+export type SearchResult = 'linear' | 'exhausted' | { readonly reason: string }
 
 /** A call that has to be put in order. */
 interface Pending<Call, Reply> {
@@ -19,7 +19,7 @@ interface Step<State, Call, Reply> {
 }
 
 /** A search state and its untried steps. */
-interface Place<State, Call, Reply> {
+interface Frame<State, Call, Reply> {
   readonly state: State
   readonly steps: Step<State, Call, Reply>[]
   /** The step that led here; undefined at the start. */
@@ -59,26 +59,26 @@ export class LinearSearch<State, Call, Reply> {
     this.#done = this.#calls.map(() => false)
   }
 
-  run(): Found {
-    const places: Place<State, Call, Reply>[] = [this.#place(this.#model.start, undefined)]
-    for (let place = places.at(-1); place !== undefined; place = places.at(-1)) {
+  run(): SearchResult {
+    const stack: Frame<State, Call, Reply>[] = [this.#frame(this.#model.start, undefined)]
+    for (let frame = stack.at(-1); frame !== undefined; frame = stack.at(-1)) {
       if (this.#doneCount === this.#calls.length) return 'linear'
       if (this.steps > this.#stepsMax) return 'exhausted'
-      const step = place.steps.pop()
+      const step = frame.steps.pop()
       if (step === undefined) {
-        places.pop()
-        if (place.by !== undefined) this.#mark(place.by, false)
+        stack.pop()
+        if (frame.by !== undefined) this.#mark(frame.by, false)
         continue
       }
       this.#mark(step, true)
-      if (this.#isNew(step.after)) places.push(this.#place(step.after, step))
+      if (this.#isNew(step.after)) stack.push(this.#frame(step.after, step))
       else this.#mark(step, false)
     }
     return { reason: this.#stuck }
   }
 
   /** The candidate steps in a state, the likeliest last. */
-  #place(state: State, by: Step<State, Call, Reply> | undefined): Place<State, Call, Reply> {
+  #frame(state: State, by: Step<State, Call, Reply> | undefined): Frame<State, Call, Reply> {
     const window = this.#window()
     const steps: Step<State, Call, Reply>[] = []
     const name = this.#model.nameOf(state)

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { tmpdir } from 'node:os'
 import { BareCommit } from '../../../bench/journal/bare-commit.ts'
 import { BareFile } from '../../../bench/journal/bare-file.ts'
-import { keepAll } from '../../../bench/journal/writers.ts'
+import { appendAll } from '../../../bench/journal/writers.ts'
 
 /** Fake batches that commit when the test says so. */
 function groups() {
@@ -60,7 +60,7 @@ test('reads back all records, including those that span read buffers', async () 
   const folder = mkdtempSync(join(tmpdir(), 'bare-file-'))
   const file = new BareFile(folder)
   const lengthOf = (writer: number, seq: number) => (writer * 7_919 + seq * 104_729) % 60_000
-  await keepAll(10, 20, (writer, seq) =>
+  await appendAll(10, 20, (writer, seq) =>
     file.commit.write(writer, seq, new Uint8Array(lengthOf(writer, seq))),
   )
   const lastOf = new Map<number, number>()

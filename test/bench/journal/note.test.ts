@@ -1,7 +1,7 @@
 // Tests the payloads and job scheduling of the `journal` suite.
 import { describe, expect, test } from 'vitest'
 import { gzipSync } from 'node:zlib'
-import { inPlaces } from '../../../bench/journal/places.ts'
+import { runConcurrently } from '../../../bench/journal/places.ts'
 import { Notes } from '../../../bench/journal/note.ts'
 
 describe('notes', () => {
@@ -31,7 +31,7 @@ test('runs each job once within the concurrency limit', async () => {
   const done: number[] = []
   let underWay = 0
   let most = 0
-  await inPlaces(3, 10, async (index) => {
+  await runConcurrently(3, 10, async (index) => {
     most = Math.max(most, ++underWay)
     await Promise.resolve()
     underWay--

@@ -1,6 +1,6 @@
 // Tests the payload and state sizes of the `threads` suite.
 import { describe, expect, test } from 'vitest'
-import { ballast } from '../../../bench/threads/ballast.ts'
+import { sampleState } from '../../../bench/threads/ballast.ts'
 import { payloads, sumOf } from '../../../bench/threads/payload.ts'
 
 const jsonBytes = (value: unknown) => Buffer.byteLength(JSON.stringify(value))
@@ -40,13 +40,13 @@ describe('payloads', () => {
 describe('sample state', () => {
   for (const bytes of [100, 1_024, 65_536, 1_048_576]) {
     test(`is just over ${bytes} bytes`, () => {
-      expect(jsonBytes(ballast(bytes))).toBeGreaterThanOrEqual(bytes)
-      expect(jsonBytes(ballast(bytes))).toBeLessThan(bytes + 100)
+      expect(jsonBytes(sampleState(bytes))).toBeGreaterThanOrEqual(bytes)
+      expect(jsonBytes(sampleState(bytes))).toBeLessThan(bytes + 100)
     })
   }
 
   test('no two entries are the same', () => {
-    const ids = ballast(1_024).map(({ id }) => id)
+    const ids = sampleState(1_024).map(({ id }) => id)
     expect(new Set(ids).size).toBe(ids.length)
   })
 })

@@ -31,7 +31,7 @@ class SlowFiles extends MemoryFiles {
 test('persists entries across restarts', async () => {
   const files = new MemoryFiles()
   const book = await read(files)
-  book.keep([entry('a'), entry('b')])
+  book.save([entry('a'), entry('b')])
   await book.settled()
   expect((await read(files)).entries).toEqual([entry('a'), entry('b')])
 })
@@ -39,7 +39,7 @@ test('persists entries across restarts', async () => {
 test('coalesces changes made during a write', async () => {
   const files = new SlowFiles()
   const book = await read(files)
-  for (const names of ['a', 'ab', 'abc']) book.keep([...names].map(entry))
+  for (const names of ['a', 'ab', 'abc']) book.save([...names].map(entry))
   expect(files.writes).toHaveLength(1)
   const settled = book.settled()
   files.writes[0]!.done.resolve()
@@ -54,7 +54,7 @@ test('writes a change that follows an unchanged save', async () => {
   const files = new MemoryFiles()
   const book = await read(files)
   for (const names of ['a', 'a', 'ab']) {
-    book.keep([...names].map(entry))
+    book.save([...names].map(entry))
     await book.settled()
   }
   expect((await read(files)).entries).toEqual([...'ab'].map(entry))
@@ -63,10 +63,10 @@ test('writes a change that follows an unchanged save', async () => {
 test('skips unchanged content', async () => {
   const files = new SlowFiles()
   const book = await read(files)
-  book.keep([entry('a')])
+  book.save([entry('a')])
   files.writes[0]!.done.resolve()
   await book.settled()
-  book.keep([entry('a')])
+  book.save([entry('a')])
   await book.settled()
   expect(files.writes).toHaveLength(1)
 })
@@ -76,14 +76,14 @@ test('reports a failed write and writes the next change', async () => {
   const failed: unknown[] = []
   const book = new AddressBook(files, 'peers', (fault) => failed.push(fault))
   await book.open()
-  book.keep([entry('a')])
+  book.save([entry('a')])
   files.writes[0]!.done.reject(
     new Fault('file-unwritable', 'Cannot write: the disk is full', { hint: 'Wait.' }),
   )
   await book.settled()
   expect(book.entries).toEqual([entry('a')])
   expect(failed).toMatchObject([{ code: 'file-unwritable' }])
-  book.keep([entry('b')])
+  book.save([entry('b')])
   files.writes[1]!.done.resolve()
   await book.settled()
   expect((await read(files)).entries).toEqual([entry('b')])
@@ -104,7 +104,7 @@ test('skips invalid entries and treats an invalid file as empty', async () => {
 
 test('truncates entries beyond the limit', async () => {
   const book = await read(new MemoryFiles())
-  book.keep(Array.from({ length: bookPeersMax + 1 }, (_, index) => entry(`n${index}`)))
+  book.save(Array.from({ length: bookPeersMax + 1 }, (_, index) => entry(`n${index}`)))
   await book.settled()
   expect([book.entries.length, book.entries.at(-1)?.peer]).toEqual([bookPeersMax, `n${bookPeersMax - 1}`])
 })

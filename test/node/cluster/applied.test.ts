@@ -1,6 +1,6 @@
 // Tests waiting for an applied index, and the read barrier.
 import { expect, test } from 'vitest'
-import { Applied } from '../../../node/cluster/applied.ts'
+import { AppliedIndex } from '../../../node/cluster/applied.ts'
 import type { Council } from '../../../actors/cluster/council/council.ts'
 
 class Follower {
@@ -8,7 +8,7 @@ class Follower {
   readonly reads: PromiseWithResolvers<number>[] = []
   readonly heard: string[] = []
   // Nothing else of the council is used.
-  readonly waits = new Applied(() => this as unknown as Council)
+  readonly waits = new AppliedIndex(() => this as unknown as Council)
 
   read(): Promise<number> {
     const read = Promise.withResolvers<number>()

@@ -1,16 +1,16 @@
 // Tests that links and routes follow the membership.
 import { expect, test } from 'vitest'
-import { Bindings } from '../../../node/cluster/bindings.ts'
-import { Town } from '../../actors/cluster/state/town.ts'
-import type { BindingParts } from '../../../node/cluster/bindings.ts'
-import type { PeerTalk } from '../../../node/cluster/peer-talk.ts'
+import { MemberLinks } from '../../../node/cluster/bindings.ts'
+import { StateFixture } from '../../actors/cluster/state/town.ts'
+import type { MemberLinksDeps } from '../../../node/cluster/bindings.ts'
+import type { PeerConnection } from '../../../node/cluster/peer-talk.ts'
 
 class Switchboard {
-  readonly town = new Town('a', 'b', 'c')
+  readonly town = new StateFixture('a', 'b', 'c')
   member = 1
   readonly heard: string[] = []
   roads: { home: { thread: number } }[] = []
-  readonly bindings: Bindings
+  readonly bindings: MemberLinks
 
   constructor() {
     // Omitted members are unused.
@@ -28,13 +28,16 @@ class Switchboard {
       },
       facts: () => this.town.state,
       member: () => this.member,
-      talkTo: ({ number }: { readonly number: number }): PeerTalk =>
+      connectTo: ({ number }: { readonly number: number }): PeerConnection =>
         ({
-          wire: { wire: {}, refersTo: (index: number) => this.heard.push(`${number} refers to ${index}`) },
+          wire: {
+            wire: {},
+            requireIndex: (index: number) => this.heard.push(`${number} refers to ${index}`),
+          },
           end: () => this.heard.push(`end ${number}`),
-        }) as unknown as PeerTalk,
+        }) as unknown as PeerConnection,
     }
-    this.bindings = new Bindings(parts as unknown as BindingParts)
+    this.bindings = new MemberLinks(parts as unknown as MemberLinksDeps)
   }
 
   /** Events since the last call. */
@@ -45,28 +48,28 @@ class Switchboard {
 
 test('creates exactly one link per other member', () => {
   const board = new Switchboard()
-  board.bindings.renew()
-  board.bindings.renew()
+  board.bindings.sync()
+  board.bindings.sync()
   expect(board.take()).toEqual(['link -2', 'link -3'])
 })
 
 test('creates no links before joining', () => {
   const board = new Switchboard()
   board.member = 0
-  board.bindings.renew()
+  board.bindings.sync()
   for (const one of board.town.state.members()) board.bindings.begin(one)
   expect([board.take(), board.bindings.members]).toEqual([[], []])
 })
 
 test('closes routes, connection and watches once, in that order, when a member ends', () => {
   const board = new Switchboard()
-  board.bindings.renew()
+  board.bindings.sync()
   board.take()
   board.town.remove(3)
-  board.bindings.renew()
-  board.bindings.renew()
+  board.bindings.sync()
+  board.bindings.sync()
   expect(board.take()).toEqual(['lost -3', 'end 3', 'gone -3'])
-  expect([board.bindings.members, board.bindings.talk(3)]).toEqual([[2], undefined])
+  expect([board.bindings.members, board.bindings.connection(3)]).toEqual([[2], undefined])
 })
 
 test('drops routes to a member whose removal was missed', () => {
@@ -78,26 +81,26 @@ test('drops routes to a member whose removal was missed', () => {
     { home: { thread: 0 } },
     { home: { thread: -1 } },
   ]
-  board.bindings.renew()
+  board.bindings.sync()
   expect(board.take()).toEqual(['lost -3', 'gone -3', 'link -2'])
 })
 
 test('drops all links on removal and recreates them after rejoining', () => {
   const board = new Switchboard()
-  board.bindings.renew()
+  board.bindings.sync()
   board.take()
   board.bindings.dropAll()
   expect(board.take()).toEqual(['end 2', 'parted -2', 'end 3', 'parted -3'])
   board.town.join('a', { uid: 'anew' })
   board.member = board.town.state.memberByName('a')?.number ?? 0
-  board.bindings.renew()
+  board.bindings.sync()
   expect(board.take()).toEqual(['link -2', 'link -3'])
 })
 
 test('passes the required log index to all links', () => {
   const board = new Switchboard()
-  board.bindings.renew()
+  board.bindings.sync()
   board.take()
-  board.bindings.refersTo(12)
+  board.bindings.requireIndex(12)
   expect(board.take()).toEqual(['2 refers to 12', '3 refers to 12'])
 })

@@ -1,14 +1,14 @@
 // Tests path resolution against a possibly stale state replica.
 import { expect, test } from 'vitest'
-import { ClusterGuide, homelessQuestionsMax } from '../../../node/cluster/cluster-guide.ts'
+import { ClusterResolver, waitingLookupsMax } from '../../../node/cluster/cluster-guide.ts'
 import { shardOf } from '../../../actors/cluster/placement/shard-of.ts'
 import { threadEpochs } from '../../../node/threads/beyond.ts'
-import { Town } from '../../actors/cluster/state/town.ts'
+import { StateFixture } from '../../actors/cluster/state/town.ts'
 import type { Home } from '../../../transports/link/record.ts'
 
 /** Members 1 to 3 are a, b and c; this one is a. */
 class Desk {
-  readonly town = new Town('a', 'b', 'c')
+  readonly town = new StateFixture('a', 'b', 'c')
   member = 1
   isLeaving = false
   isTold = true
@@ -19,11 +19,11 @@ class Desk {
   readonly takeovers = new Map<string, () => void>()
   readonly released: string[] = []
   readonly ends: unknown[] = []
-  readonly guide = new ClusterGuide({
+  readonly guide = new ClusterResolver({
     facts: () => this.town.state,
     member: () => this.member,
     isServed: () => true,
-    isTold: () => this.isTold,
+    isAnnounced: () => this.isTold,
     isEntity: (path) => path.startsWith('soul/'),
     catchUp: (run) => this.questions.push(run),
     takeOver: (top, run) => {
@@ -105,10 +105,10 @@ test('seek reports a name missing only after confirmation', () => {
   const hasty = desk.ask('quiet')
   for (const run of desk.questions.splice(0)) run(false)
   expect([answers, hasty]).toEqual([[], [undefined]])
-  desk.guide.heard()
+  desk.guide.quorumReached()
   for (const run of desk.questions.splice(0)) run(true)
   expect(answers).toEqual([undefined])
-  desk.guide.heard()
+  desk.guide.quorumReached()
   expect(desk.questions).toEqual([])
 })
 
@@ -119,7 +119,7 @@ test('seek confirms that a stopped local root was not restarted elsewhere', () =
   desk.guide.seek('own', (home) => answers.push(home))
   for (const run of desk.questions.splice(0)) run(false)
   expect([answers, desk.ask('own')]).toEqual([[], [undefined]])
-  desk.guide.heard()
+  desk.guide.quorumReached()
   const home = { top: 'own', epoch: desk.town.epochOf('own') }
   desk.town.do({ type: 'release', member: 1, homes: [home] })
   desk.town.claim(2, 'own')
@@ -134,7 +134,7 @@ test('seek with a newer claim does not return the previous home', () => {
   desk.guide.seek('busy', (home) => answers.push(home), desk.guide.lastClaim() + 1)
   for (const run of desk.questions.splice(0)) run(false)
   expect(answers).toEqual([])
-  desk.guide.heard()
+  desk.guide.quorumReached()
   const home = { top: 'busy', epoch: desk.town.epochOf('busy') }
   desk.town.do({ type: 'release', member: 2, homes: [home] })
   desk.town.claim(3, 'busy')
@@ -169,7 +169,7 @@ test('resolves as not found when too many lookups are waiting', () => {
   const desk = new Desk()
   desk.member = 0
   const first = desk.ask('x')
-  for (let count = 1; count < homelessQuestionsMax; count++) desk.ask('x')
+  for (let count = 1; count < waitingLookupsMax; count++) desk.ask('x')
   expect([first, desk.ask('x')]).toEqual([[], [undefined]])
 })
 

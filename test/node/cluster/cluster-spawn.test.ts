@@ -2,20 +2,20 @@
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { spawnInCluster } from '../../../node/cluster/cluster-spawn.ts'
-import { Town } from '../../actors/cluster/state/town.ts'
+import { StateFixture } from '../../actors/cluster/state/town.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
-import type { ClusterRequest, ClusterSpawnParts } from '../../../node/cluster/cluster-spawn.ts'
+import type { ClusterSpawnRequest, ClusterSpawnDeps } from '../../../node/cluster/cluster-spawn.ts'
 
 const counter = defineActor('counter', { state: () => 0, on: { get: () => 0 } }) as unknown as ActorDefinition
 
 /** This node is a, of a, b and c. */
 class Bench {
-  readonly town = new Town('a', 'b', 'c')
+  readonly town = new StateFixture('a', 'b', 'c')
   isDraining = false
   readonly here: Record<string, unknown>[] = []
   readonly there: unknown[] = []
 
-  async spawn(place: unknown, more: Partial<ClusterRequest> = {}): Promise<void> {
+  async spawn(place: unknown, more: Partial<ClusterSpawnRequest> = {}): Promise<void> {
     // Omitted members are unused.
     const parts = {
       fleet: {
@@ -40,7 +40,7 @@ class Bench {
       args: [],
       ...more,
     }
-    await spawnInCluster(parts as unknown as ClusterSpawnParts, request)
+    await spawnInCluster(parts as unknown as ClusterSpawnDeps, request)
   }
 }
 

@@ -1,6 +1,6 @@
 // Tests upgrading relayed connections to direct ones.
 import { expect, test } from 'vitest'
-import { directTryMsBounds, DirectWays } from '../../../node/cluster/direct-ways.ts'
+import { directTryMsBounds, RelayUpgrade } from '../../../node/cluster/direct-ways.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import { sessionPair } from '../../transports/session/session-pair.ts'
@@ -14,7 +14,7 @@ class Bench {
     line: { target: () => ({ peer: 'b', addresses: ['memory/relay/p2p-circuit'] }) },
   })
   readonly asked: number[] = []
-  readonly ways = new DirectWays({
+  readonly ways = new RelayUpgrade({
     clock: this.clock,
     random: seededRandom(2),
     transport: {

@@ -1,7 +1,7 @@
 // Tests that entity routes follow shard handoffs.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
-import { lullMsMax } from '../../../node/cluster/shards.ts'
+import { handoffGraceMsMax } from '../../../node/cluster/shards.ts'
 import { refAt } from '../../../runtime/ref.ts'
 import { shardOf } from '../../../actors/cluster/placement/shard-of.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
@@ -72,7 +72,7 @@ test('authorizes the original senders of messages forwarded in a handoff', async
   await cluster.advance(100)
   const drained = former.cluster.drain(former.cluster.member)
   // Wait out the passivation grace period.
-  await cluster.advance(lullMsMax + 500)
+  await cluster.advance(handoffGraceMsMax + 500)
   done()
   await cluster.through(drained)
   await cluster.until(() => log.length === 3)

@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest'
 import fc from 'fast-check'
 import { FailureCodec } from '../../../node/cluster/failure-codec.ts'
-import type { Beat, FailureMessage } from '../../../actors/cluster/failure/failure-message.ts'
+import type { Heartbeat, FailureMessage } from '../../../actors/cluster/failure/failure-message.ts'
 
-const beat: Beat = {
+const beat: Heartbeat = {
   type: 'beat',
   member: 3,
   sequence: 12,

@@ -58,7 +58,7 @@ test('restarts a failing child and escalates at the restart limit', async () => 
   }
   await fail()
   expect(await cluster.through(home.chief.ask('work', 1))).toBe(1)
-  const restarts = (): number => home.nodes[0]!.node.runtime.cellAt('chief')?.rareIfAny?.restarts ?? 0
+  const restarts = (): number => home.nodes[0]!.node.runtime.cellAt('chief')?.extrasIfAny?.restarts ?? 0
   for (let count = 0; count < 2; count++) await fail()
   expect(restarts()).toBe(0)
   await fail()

@@ -1,7 +1,7 @@
 // A fake join-endpoint stream with scripted input and recorded output.
 import type { PeerStream, StreamListener } from '../../../runtime/transport.ts'
 
-export class FoyerStream implements PeerStream {
+export class FakeJoinStream implements PeerStream {
   readonly peer = 'other'
   readonly purpose = 'foyer'
   readonly isDialled = true

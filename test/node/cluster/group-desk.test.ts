@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { encodeGroupMessage } from '../../../actors/cluster/groups/group-message.ts'
 import { entriesMax } from '../../../actors/cluster/groups/own-entries.ts'
 import { counter } from '../../../scenarios/hello/counter.ts'
-import { GroupDesk } from '../../../node/cluster/group-desk.ts'
+import { GroupsApi } from '../../../node/cluster/group-desk.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
@@ -12,12 +12,12 @@ test('counts entries dropped at the limit', async () => {
   const { node } = await cluster.start('a')
   const ref = await cluster.through(node.spawn(counter, 'clicks'))
   let fallen = 0
-  const desk = new GroupDesk({
+  const desk = new GroupsApi({
     host: node.runtime.host,
     clock: cluster.clock,
     random: seededRandom(1),
-    say: () => undefined,
-    heirOf: () => 2,
+    send: () => undefined,
+    survivingOwnerOf: () => 2,
     overfull: () => fallen++,
   })
   desk.became(2)

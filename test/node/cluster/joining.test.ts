@@ -1,7 +1,7 @@
 // Tests joining through seeds that are not leaders, voters or members.
 import { expect, test } from 'vitest'
-import { pointerBytesMax, pointerTo, readPointer } from '../../../node/cluster/pointer.ts'
-import { seatOf } from '../../../node/cluster/seat.ts'
+import { leaderHintBytesMax, encodeLeaderHint, decodeLeaderHint } from '../../../node/cluster/pointer.ts'
+import { voterIdOf } from '../../../node/cluster/seat.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 test('keeps dialling seeds after reaching only a non-voter', async () => {
@@ -50,7 +50,7 @@ test('a node with a new disk joins after its predecessor is removed, and replace
   await expect(cluster.start('c')).rejects.toMatchObject({ code: 'name-taken' })
   await cluster.until(() => a!.cluster.facts.memberCount === 2)
   await cluster.start('c')
-  const seat = seatOf(cluster.peerOf('c'))
+  const seat = voterIdOf(cluster.peerOf('c'))
   await cluster.until(() => council.voters.length === 3 && council.voters.includes(seat), 20_000)
 })
 
@@ -58,8 +58,8 @@ const bytesOf = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.st
 
 test('round-trips a leader hint and rejects malformed ones', () => {
   const leader = { peer: '12D3', addresses: ['memory/a'] }
-  expect(readPointer(pointerTo(leader))).toEqual(leader)
-  const long = { peer: 'x', addresses: ['x'.repeat(pointerBytesMax)] }
+  expect(decodeLeaderHint(encodeLeaderHint(leader))).toEqual(leader)
+  const long = { peer: 'x', addresses: ['x'.repeat(leaderHintBytesMax)] }
   const many = { peer: 'x', addresses: Array.from({ length: 33 }, () => 'x') }
   for (const wrong of [
     null,
@@ -70,6 +70,6 @@ test('round-trips a leader hint and rejects malformed ones', () => {
     long,
     many,
   ])
-    expect(readPointer(bytesOf(wrong))).toBeUndefined()
-  expect(readPointer(Uint8Array.of(123))).toBeUndefined()
+    expect(decodeLeaderHint(bytesOf(wrong))).toBeUndefined()
+  expect(decodeLeaderHint(Uint8Array.of(123))).toBeUndefined()
 })

@@ -1,14 +1,14 @@
 // Tests cluster version negotiation, which keeps replicas from diverging during upgrades.
 import { expect, test } from 'vitest'
-import { decodeAnswer, encodeCommand } from '../../../actors/cluster/state/command-codec.ts'
-import { Directory } from '../../../node/cluster/directory.ts'
-import { languageKnown, languageOf } from '../../../actors/cluster/state/language.ts'
+import { decodeResult, encodeCommand } from '../../../actors/cluster/state/command-codec.ts'
+import { StateReplica } from '../../../node/cluster/directory.ts'
+import { supportedClusterVersion, requiredVersionOf } from '../../../actors/cluster/state/language.ts'
 import { restoreState, snapshotState } from '../../../actors/cluster/state/state-snapshot.ts'
 import { ClusterState } from '../../../actors/cluster/state/cluster-state.ts'
-import type { Answer } from '../../../actors/cluster/state/answer.ts'
+import type { CommandResult } from '../../../actors/cluster/state/answer.ts'
 import type { Command } from '../../../actors/cluster/state/command.ts'
 
-const newer = languageKnown + 1
+const newer = supportedClusterVersion + 1
 
 function join(name: string, speaks?: number): Command {
   const uid = Buffer.from(name).toString('hex').padEnd(32, '0')
@@ -27,18 +27,18 @@ function join(name: string, speaks?: number): Command {
 /** A command encoded by a newer version. */
 function later(command: Command): Uint8Array {
   const bytes = encodeCommand(command)
-  expect(bytes[0]).toBe(languageOf(command))
+  expect(bytes[0]).toBe(requiredVersionOf(command))
   bytes[0] = newer
   return bytes
 }
 
 class Log {
-  readonly directory = new Directory()
+  readonly directory = new StateReplica()
   #index = 0
 
-  take(bytes: Uint8Array | Command): Answer {
+  take(bytes: Uint8Array | Command): CommandResult {
     const said = bytes instanceof Uint8Array ? bytes : encodeCommand(bytes)
-    return decodeAnswer(this.directory.apply(++this.#index, said))
+    return decodeResult(this.directory.apply(++this.#index, said))
   }
 }
 

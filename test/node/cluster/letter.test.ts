@@ -1,7 +1,13 @@
 // Tests the framing of join requests and responses.
 import { expect, test } from 'vitest'
-import { askByLetter, letterBytesMax, letterIn, letterMsMax, letterOf } from '../../../node/cluster/letter.ts'
-import { FoyerStream } from './foyer-stream.ts'
+import {
+  sendJoinRequest,
+  joinFrameBytesMax,
+  decodeJoinFrame,
+  joinResponseMsMax,
+  encodeJoinFrame,
+} from '../../../node/cluster/letter.ts'
+import { FakeJoinStream } from './foyer-stream.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 
 function headOf(length: number): Uint8Array {
@@ -12,48 +18,49 @@ function headOf(length: number): Uint8Array {
 
 interface Asking {
   readonly clock: ManualClock
-  readonly stream: FoyerStream
+  readonly stream: FakeJoinStream
   readonly end: Promise<unknown>
 }
 
 function begin(): Asking {
   const clock = new ManualClock()
-  const stream = new FoyerStream()
-  const end = askByLetter(stream, Uint8Array.of(7), clock).catch((fault: unknown) => fault)
+  const stream = new FakeJoinStream()
+  const end = sendJoinRequest(stream, Uint8Array.of(7), clock).catch((fault: unknown) => fault)
   return { clock, stream, end }
 }
 
 test('decodes a frame only once it is complete', () => {
-  const letter = letterOf(Uint8Array.of(1, 2, 3))
-  for (let end = 0; end < letter.byteLength; end++) expect(letterIn(letter.subarray(0, end))).toBe(undefined)
-  expect(letterIn(letter)).toEqual(Uint8Array.of(1, 2, 3))
+  const letter = encodeJoinFrame(Uint8Array.of(1, 2, 3))
+  for (let end = 0; end < letter.byteLength; end++)
+    expect(decodeJoinFrame(letter.subarray(0, end))).toBe(undefined)
+  expect(decodeJoinFrame(letter)).toEqual(Uint8Array.of(1, 2, 3))
 })
 
 test('rejects empty and oversized frames, and trailing bytes', () => {
-  expect(letterIn(headOf(0))).toBe('malformed')
-  expect(letterIn(headOf(letterBytesMax))).toBe(undefined)
-  expect(letterIn(headOf(letterBytesMax + 1))).toBe('malformed')
-  expect(letterIn(Uint8Array.of(...letterOf(Uint8Array.of(1)), 2))).toBe('malformed')
+  expect(decodeJoinFrame(headOf(0))).toBe('malformed')
+  expect(decodeJoinFrame(headOf(joinFrameBytesMax))).toBe(undefined)
+  expect(decodeJoinFrame(headOf(joinFrameBytesMax + 1))).toBe('malformed')
+  expect(decodeJoinFrame(Uint8Array.of(...encodeJoinFrame(Uint8Array.of(1)), 2))).toBe('malformed')
 })
 
 test('reassembles a response byte by byte and closes the stream', async () => {
   const { clock, stream, end } = begin()
-  expect(stream.written).toEqual(letterOf(Uint8Array.of(7)))
-  stream.come(letterOf(Uint8Array.of(8, 9)), 1)
+  expect(stream.written).toEqual(encodeJoinFrame(Uint8Array.of(7)))
+  stream.come(encodeJoinFrame(Uint8Array.of(8, 9)), 1)
   expect(await end).toEqual(Uint8Array.of(8, 9))
   expect([stream.end, clock.nextAlarmMs]).toEqual(['closed', Infinity])
 })
 
 test('rejects an oversized response by its header', async () => {
   const { stream, end } = begin()
-  stream.come(headOf(letterBytesMax + 1))
+  stream.come(headOf(joinFrameBytesMax + 1))
   expect(await end).toMatchObject({ code: 'peer-refused', outcome: 'unknown' })
   expect(stream.end).toBe('aborted')
 })
 
 test('reports an unknown outcome on timeout or disconnect', async () => {
   const silent = begin()
-  await silent.clock.advance(letterMsMax - 1)
+  await silent.clock.advance(joinResponseMsMax - 1)
   expect(silent.stream.end).toBe(undefined)
   await silent.clock.advance(1)
   expect(await silent.end).toMatchObject({ code: 'peer-unreachable', outcome: 'unknown' })

@@ -1,8 +1,14 @@
 // Tests the peer handshake.
 import { describe, expect, test } from 'vitest'
-import { answerMeeting, cardBytesMax, isCard, meet, meetingMsMax } from '../../../node/cluster/meeting.ts'
-import { FoyerStream } from './foyer-stream.ts'
-import { letterOf } from '../../../node/cluster/letter.ts'
+import {
+  acceptHandshake,
+  peerHelloBytesMax,
+  isHelloPrefix,
+  initiateHandshake,
+  peerHandshakeMsMax,
+} from '../../../node/cluster/meeting.ts'
+import { FakeJoinStream } from './foyer-stream.ts'
+import { encodeJoinFrame } from '../../../node/cluster/letter.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 
 const own = { uid: '0'.repeat(32), name: 'a', cluster: 'one' }
@@ -11,14 +17,14 @@ const cardOf = (card: object): string => `meet1 ${JSON.stringify(card)}\n`
 
 interface Meeting {
   readonly clock: ManualClock
-  readonly stream: FoyerStream
+  readonly stream: FakeJoinStream
   readonly end: Promise<unknown>
 }
 
 function begin(): Meeting {
   const clock = new ManualClock()
-  const stream = new FoyerStream()
-  const end = meet(stream, own, clock).catch((fault: unknown) => fault)
+  const stream = new FakeJoinStream()
+  const end = initiateHandshake(stream, own, clock).catch((fault: unknown) => fault)
   return { clock, stream, end }
 }
 
@@ -31,18 +37,19 @@ test('reassembles a hello byte by byte and cancels the timeout', async () => {
 
 test('round-trips a hello', async () => {
   const { stream, end } = begin()
-  const guest = new FoyerStream()
-  expect(isCard(stream.written)).toBe(true)
-  expect(answerMeeting(guest, stream.written, other)).toEqual(own)
+  const guest = new FakeJoinStream()
+  expect(isHelloPrefix(stream.written)).toBe(true)
+  expect(acceptHandshake(guest, stream.written, other)).toEqual(own)
   stream.come(guest.written)
   expect(await end).toEqual(other)
 })
 
 test('distinguishes a hello from a join request by the first byte', () => {
   const card = new TextEncoder().encode(cardOf(own))
-  for (let end = 1; end <= card.byteLength; end++) expect(isCard(card.subarray(0, end))).toBe(true)
-  const letter = letterOf(card)
-  for (let end = 1; end <= letter.byteLength; end++) expect(isCard(letter.subarray(0, end))).toBe(false)
+  for (let end = 1; end <= card.byteLength; end++) expect(isHelloPrefix(card.subarray(0, end))).toBe(true)
+  const letter = encodeJoinFrame(card)
+  for (let end = 1; end <= letter.byteLength; end++)
+    expect(isHelloPrefix(letter.subarray(0, end))).toBe(false)
 })
 
 const bad: Readonly<Record<string, string>> = {
@@ -54,8 +61,8 @@ const bad: Readonly<Record<string, string>> = {
   'a uid in capitals': cardOf({ ...other, uid: 'F'.repeat(32) }),
   'no name': cardOf({ ...other, name: 1 }),
   'no cluster': cardOf({ uid: other.uid, name: 'b' }),
-  'a card that is too long': cardOf({ ...other, name: 'b'.repeat(cardBytesMax) }),
-  'a line without an end': `meet1 ${' '.repeat(cardBytesMax)}`,
+  'a card that is too long': cardOf({ ...other, name: 'b'.repeat(peerHelloBytesMax) }),
+  'a line without an end': `meet1 ${' '.repeat(peerHelloBytesMax)}`,
 }
 
 describe.each(Object.entries(bad))('rejects %s as a hello', (_, text) => {
@@ -67,8 +74,8 @@ describe.each(Object.entries(bad))('rejects %s as a hello', (_, text) => {
   })
 
   test('on the accepting side, without revealing its identity', () => {
-    const stream = new FoyerStream()
-    expect(answerMeeting(stream, new TextEncoder().encode(text), own)).toBe(undefined)
+    const stream = new FakeJoinStream()
+    expect(acceptHandshake(stream, new TextEncoder().encode(text), own)).toBe(undefined)
     expect([stream.end, stream.written.byteLength]).toEqual(['aborted', 0])
   })
 })
@@ -78,15 +85,15 @@ test('both sides reject a foreign cluster after exchanging hellos', async () => 
   const { stream, end } = begin()
   stream.come(cardOf(foreign))
   expect(await end).toMatchObject({ code: 'peer-refused', message: expect.stringContaining('"two"') })
-  const guest = new FoyerStream()
-  expect(answerMeeting(guest, new TextEncoder().encode(cardOf(foreign)), own)).toBe(undefined)
+  const guest = new FakeJoinStream()
+  expect(acceptHandshake(guest, new TextEncoder().encode(cardOf(foreign)), own)).toBe(undefined)
   expect(new TextDecoder().decode(guest.written)).toBe(cardOf(own))
 })
 
 test('times out on a silent peer', async () => {
   const { clock, stream, end } = begin()
   stream.come('meet1 {')
-  await clock.advance(meetingMsMax - 1)
+  await clock.advance(peerHandshakeMsMax - 1)
   expect(stream.end).toBe(undefined)
   await clock.advance(1)
   expect(await end).toMatchObject({ code: 'peer-unreachable' })

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest'
 import { joinMsMax, Membership } from '../../../node/cluster/membership.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
-import type { Answer } from '../../../actors/cluster/state/answer.ts'
+import type { CommandResult } from '../../../actors/cluster/state/answer.ts'
 
-function membershipOf(propose: () => Promise<Answer>): { clock: ManualClock; membership: Membership } {
+function membershipOf(propose: () => Promise<CommandResult>): { clock: ManualClock; membership: Membership } {
   const clock = new ManualClock()
   const self = { peer: 'a', name: 'a', kind: 'trusted' as const, labels: [], addresses: [], hosts: [] }
   const parts = { clock, self: () => self, uid: () => '00', numberOf: () => 0, isAlone: () => false, propose }
@@ -13,7 +13,7 @@ function membershipOf(propose: () => Promise<Answer>): { clock: ManualClock; mem
 }
 
 test('fails a join with "cluster-unreachable" after a minute without a council', async () => {
-  const nobody = (): Promise<Answer> =>
+  const nobody = (): Promise<CommandResult> =>
     Promise.reject(new Fault('council-unreachable', 'Cannot decide: nobody leads', { hint: 'Wait.' }))
   const { clock, membership } = membershipOf(nobody)
   const joined = membership.join().catch((fault: unknown) => fault)

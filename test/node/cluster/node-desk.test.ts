@@ -1,17 +1,17 @@
 // Tests validation and authorization of peer RPCs.
 import { expect, test } from 'vitest'
-import { NodeDesk } from '../../../node/cluster/node-desk.ts'
-import type { HeadOffice } from '../../../node/threads/head-office.ts'
+import { PeerRpcHandler } from '../../../node/cluster/node-desk.ts'
+import type { NodeDirectory } from '../../../node/threads/head-office.ts'
 import type { Link } from '../../../transports/link/link.ts'
 import type { Member } from '../../../actors/cluster/state/member.ts'
 
 const link = { thread: -3 } as unknown as Link
 
-function deskOf(kind: Member['kind']): { desk: NodeDesk; refused: string[]; spawned: unknown[] } {
+function deskOf(kind: Member['kind']): { desk: PeerRpcHandler; refused: string[]; spawned: unknown[] } {
   const refused: string[] = []
   const spawned: unknown[] = []
-  const desk = new NodeDesk({
-    office: {} as HeadOffice,
+  const desk = new PeerRpcHandler({
+    office: {} as NodeDirectory,
     member: () => ({ number: 3, kind }) as Member,
     mayTell: () => false,
     spawn: (wish) => {

@@ -1,10 +1,10 @@
 // Tests when a peer connection dials.
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
-import { PeerTalk } from '../../../node/cluster/peer-talk.ts'
+import { PeerConnection } from '../../../node/cluster/peer-talk.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import { SlabPool } from '../../../transports/session/slab-pool.ts'
-import type { TalkEvents } from '../../../node/cluster/peer-talk.ts'
+import type { PeerConnectionEvents } from '../../../node/cluster/peer-talk.ts'
 import type { Transport } from '../../../runtime/transport.ts'
 
 test('dials an inbound-only peer once its address is known', async () => {
@@ -19,7 +19,7 @@ test('dials an inbound-only peer once its address is known', async () => {
   } as unknown as Transport
   const parts = { clock, random: seededRandom(1), transport, pool: new SlabPool(), session: 'a.1 b.2' }
   // No events occur in this test.
-  const talk = new PeerTalk({ peer: 'b', uid: '2', addresses: [] }, parts, {} as TalkEvents)
+  const talk = new PeerConnection({ peer: 'b', uid: '2', addresses: [] }, parts, {} as PeerConnectionEvents)
   talk.line.start()
   talk.bulk.write('messages', {
     words: new Int32Array(0),
@@ -29,7 +29,7 @@ test('dials an inbound-only peer once its address is known', async () => {
   })
   await clock.advance(60_000)
   expect(dialled).toEqual([])
-  talk.reachAt(['memory/b'])
+  talk.setAddresses(['memory/b'])
   await clock.advance(1_000)
   expect(dialled).toEqual(['main memory/b', 'bulk memory/b'])
 })

@@ -15,7 +15,7 @@ class End {
 
   constructor(session: ConstructorParameters<typeof PeerWire>[0]) {
     this.peer = new PeerWire(session, {
-      word: (kind, bytes) => this.said.push(`${kind} ${new TextDecoder().decode(bytes)}`),
+      message: (kind, bytes) => this.said.push(`${kind} ${new TextDecoder().decode(bytes)}`),
       closed: () => this.closed.push('session'),
       whenApplied: (index, run) => {
         if (this.applied >= index) run()
@@ -51,7 +51,7 @@ function bench(): { readonly clock: ManualClock; readonly a: End; readonly b: En
 test('delivers control messages before the link attaches and buffers actor messages', async () => {
   const { clock, a, b } = bench()
   a.peer.wire.write('messages', frame(1))
-  a.peer.say('council', new TextEncoder().encode('vote'))
+  a.peer.sendControl('council', new TextEncoder().encode('vote'))
   await clock.settle()
   expect([b.said, b.frames]).toEqual([['council vote'], []])
   b.listen()
@@ -62,9 +62,9 @@ test('messages behind a barrier wait until its index is applied, and keep their 
   const { clock, a, b } = bench()
   b.listen()
   a.peer.wire.write('messages', frame(1))
-  a.peer.refersTo(7)
+  a.peer.requireIndex(7)
   a.peer.wire.write('messages', frame(2))
-  a.peer.refersTo(9)
+  a.peer.requireIndex(9)
   a.peer.wire.write('messages', frame(3))
   a.peer.wire.write('signals', frame(100))
   await clock.settle()
@@ -80,7 +80,7 @@ test('messages behind a barrier wait until its index is applied, and keep their 
 test('delivers early signals first, regardless of barriers', async () => {
   const { clock, a, b } = bench()
   a.peer.wire.write('signals', frame(1))
-  a.peer.refersTo(7)
+  a.peer.requireIndex(7)
   a.peer.wire.write('messages', frame(10))
   a.peer.wire.write('signals', frame(2))
   await clock.settle()
@@ -95,9 +95,9 @@ test('delivers early signals first, regardless of barriers', async () => {
 test('sends one barrier per index', async () => {
   const { clock, a, b } = bench()
   b.listen()
-  a.peer.refersTo(5)
+  a.peer.requireIndex(5)
   a.peer.wire.write('messages', frame(1))
-  a.peer.refersTo(5)
+  a.peer.requireIndex(5)
   a.peer.wire.write('messages', frame(2))
   await clock.settle()
   expect(b.waiting).toHaveLength(1)

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest'
 import { ClusterState } from '../../../actors/cluster/state/cluster-state.ts'
 import { encodeCommand } from '../../../actors/cluster/state/command-codec.ts'
 import { mayPropose } from '../../../node/cluster/proposal-gate.ts'
-import { seatOf } from '../../../node/cluster/seat.ts'
+import { voterIdOf } from '../../../node/cluster/seat.ts'
 import type { Claim, Command } from '../../../actors/cluster/state/command.ts'
-import type { GateParts } from '../../../node/cluster/proposal-gate.ts'
+import type { ProposalAuthorizationDeps } from '../../../node/cluster/proposal-gate.ts'
 import type { NodeKind } from '../../../runtime/transport.ts'
 
 function join(peer: string, kind: NodeKind): Command {
@@ -30,12 +30,12 @@ function founded(): ClusterState {
   return state
 }
 
-function gateOf(facts: ClusterState): GateParts {
+function gateOf(facts: ClusterState): ProposalAuthorizationDeps {
   return { facts, goesAnywhere: (definition) => definition === 'avatar' }
 }
 
 function may(state: ClusterState, peer: string, command: Command): boolean {
-  return mayPropose(gateOf(state), { seat: seatOf(peer), kind: kinds[peer] }, encodeCommand(command))
+  return mayPropose(gateOf(state), { seat: voterIdOf(peer), kind: kinds[peer] }, encodeCommand(command))
 }
 
 function claimOf(definition: string, onLoss: Claim['onLoss']): Claim {
@@ -85,7 +85,7 @@ test('rejects remote removals and malformed commands', () => {
   const state = founded()
   const decision = { why: 'gone', atMs: 1, by: 1, facts: [] }
   expect(may(state, 'founder', { type: 'remove', number: 2, decision })).toBe(false)
-  const founder = { seat: seatOf('founder'), kind: 'initial' } as const
+  const founder = { seat: voterIdOf('founder'), kind: 'initial' } as const
   expect(mayPropose(gateOf(state), founder, Uint8Array.of(1, 2, 3))).toBe(false)
 })
 

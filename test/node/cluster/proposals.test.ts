@@ -1,19 +1,22 @@
 // Tests the results of council proposals.
 import { expect, test } from 'vitest'
-import { decodeCommand, encodeAnswer } from '../../../actors/cluster/state/command-codec.ts'
+import { decodeCommand, encodeResult } from '../../../actors/cluster/state/command-codec.ts'
 import { Proposals } from '../../../node/cluster/proposals.ts'
-import type { Answer } from '../../../actors/cluster/state/answer.ts'
+import type { CommandResult } from '../../../actors/cluster/state/answer.ts'
 import type { Council } from '../../../actors/cluster/council/council.ts'
 import type { Command } from '../../../actors/cluster/state/command.ts'
 
 const drain: Command = { type: 'drain', number: 3 }
 
-function councilOf(answer: Answer | undefined): { proposals: Proposals; heard: (Command | undefined)[] } {
+function councilOf(answer: CommandResult | undefined): {
+  proposals: Proposals
+  heard: (Command | undefined)[]
+} {
   const heard: (Command | undefined)[] = []
   const council = {
     propose: (bytes: Uint8Array) => {
       heard.push(decodeCommand(bytes))
-      const said = answer === undefined ? new Uint8Array(0) : encodeAnswer(answer)
+      const said = answer === undefined ? new Uint8Array(0) : encodeResult(answer)
       return Promise.resolve({ index: 1, answer: said, isAnswerLost: answer === undefined })
     },
   }

@@ -1,9 +1,9 @@
 // Tests aggregation of rejection counters.
 import { expect, test } from 'vitest'
-import { refusedCounts } from '../../../node/cluster/refused-counts.ts'
+import { rejectionCounts } from '../../../node/cluster/refused-counts.ts'
 
 test('sums all sources by reason and omits zero counts', () => {
-  const counts = refusedCounts({
+  const counts = rejectionCounts({
     errands: { refused: new Map([['call-refused', 2]]) },
     company: {
       refused: [

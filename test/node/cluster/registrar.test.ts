@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { claimsWaitingMax, Registrar, releaseRetryMs } from '../../../node/cluster/registrar.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
-import type { Answer } from '../../../actors/cluster/state/answer.ts'
+import type { CommandResult } from '../../../actors/cluster/state/answer.ts'
 import type { Claim, Command } from '../../../actors/cluster/state/command.ts'
 
 function claimOf(top: string): Claim {
@@ -20,9 +20,9 @@ class Desk {
   readonly clock = new ManualClock()
   readonly proposed: Command[] = []
   readonly registrar: Registrar
-  answer: (command: Command) => Promise<Answer>
+  answer: (command: Command) => Promise<CommandResult>
 
-  constructor(answer: (command: Command) => Promise<Answer>) {
+  constructor(answer: (command: Command) => Promise<CommandResult>) {
     this.answer = answer
     this.registrar = new Registrar({
       clock: this.clock,
@@ -35,7 +35,7 @@ class Desk {
   }
 }
 
-function granted(command: Command): Promise<Answer> {
+function granted(command: Command): Promise<CommandResult> {
   if (command.type !== 'claim') return Promise.resolve({ type: 'counted', count: 1 })
   const results = command.claims.map((_, index) => ({ type: 'claimed' as const, epoch: 10 + index }))
   return Promise.resolve({ type: 'claims', results })
@@ -90,7 +90,7 @@ test('retries a release until it commits', async () => {
 })
 
 test('counts queued releases towards the limit', async () => {
-  const silent = (): Promise<Answer> => new Promise(() => undefined)
+  const silent = (): Promise<CommandResult> => new Promise(() => undefined)
   const { registrar } = new Desk(silent)
   for (let index = 0; index < claimsWaitingMax; index++) registrar.release({ top: `r${index}`, epoch: 1 })
   expect(() => registrar.claim(claimOf('one'))).toThrow(expect.objectContaining({ code: 'homes-full' }))

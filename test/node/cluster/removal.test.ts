@@ -50,7 +50,7 @@ test.each([0, 3, 999])('round-trips a record with %i observers', (members) => {
 
 test('lists the explanation first, then named inputs up to the limit', () => {
   const { why, by, atMs, facts } = decisionOf(failureOf(3))
-  expect([why, by, atMs]).toEqual([expect.stringContaining('hear nothing of it'), 2, 1_700_000_000_000])
+  expect([why, by, atMs]).toEqual([expect.stringContaining('receive nothing from it'), 2, 1_700_000_000_000])
   const values = new Map(facts.map(({ name, value }) => [name, value]))
   expect(values.get('subject')).toBe(7)
   expect(values.get('judgement.why')).toBe('silent')

@@ -1,6 +1,6 @@
 // Tests that revocations apply locally at once and are published only by trusted nodes.
 import { expect, test } from 'vitest'
-import { address, TrustRoom } from '../trust/trust-room.ts'
+import { address, TrustFixture } from '../trust/trust-room.ts'
 import { ClusterState } from '../../../actors/cluster/state/cluster-state.ts'
 import { makeToken, revoke } from '../../../node/trust/cluster-verbs.ts'
 import { RevocationWatch } from '../../../node/cluster/revocation-watch.ts'
@@ -12,7 +12,7 @@ test.each([
   ['local', []],
   ['proxy', []],
 ] as const)('a %s node publishes these local revocations: %j', async (kind, told) => {
-  const room = new TrustRoom()
+  const room = new TrustFixture()
   await room.found('/a')
   const founder = await room.open('/a')
   await room.join('/b', await makeToken('/a', { ...room.options, addresses: [address], kind }), founder)

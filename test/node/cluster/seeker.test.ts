@@ -1,7 +1,7 @@
 // Tests seed dialling and its backoff.
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
-import { Seeker, seekEveryMs } from '../../../node/cluster/seeker.ts'
+import { SeedDialer, seedDialEveryMs } from '../../../node/cluster/seeker.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import type { DialTarget } from '../../../runtime/transport.ts'
 
@@ -10,11 +10,11 @@ class Search {
   targets: DialTarget[] = [{ addresses: ['memory/a'] }]
   readonly triesMs: number[] = []
   meet: () => Promise<unknown> = () => Promise.reject(new Error('nobody there'))
-  readonly seeker = new Seeker({
+  readonly seeker = new SeedDialer({
     clock: this.clock,
     random: seededRandom('seeker'),
     targets: () => this.targets,
-    meet: () => {
+    handshake: () => {
       this.triesMs.push(this.clock.now())
       return this.meet()
     },
@@ -26,8 +26,8 @@ test('keeps retrying with backoff', async () => {
   search.seeker.start()
   await search.clock.advance(120_000)
   const gaps = search.triesMs.slice(1).map((ms, index) => ms - (search.triesMs[index] ?? 0))
-  expect(Math.min(...gaps)).toBeGreaterThanOrEqual(seekEveryMs)
-  expect(Math.max(...gaps)).toBeLessThanOrEqual(15_000 + seekEveryMs)
+  expect(Math.min(...gaps)).toBeGreaterThanOrEqual(seedDialEveryMs)
+  expect(Math.max(...gaps)).toBeLessThanOrEqual(15_000 + seedDialEveryMs)
   expect(gaps.at(-1)).toBeGreaterThan(5_000)
   search.seeker.close()
 })
@@ -37,7 +37,7 @@ test('dials a target once at a time and records the first failure', async () => 
   const dial = Promise.withResolvers<unknown>()
   search.meet = () => dial.promise
   search.seeker.start()
-  await search.clock.advance(10 * seekEveryMs)
+  await search.clock.advance(10 * seedDialEveryMs)
   expect(search.triesMs).toHaveLength(1)
   dial.reject(new Error('late'))
   await search.clock.settle()
@@ -53,7 +53,7 @@ test('resets the backoff after a success', async () => {
   await search.clock.advance(20_000)
   expect(search.seeker.failures.size).toBe(0)
   const before = search.triesMs.length
-  await search.clock.advance(2 * seekEveryMs)
+  await search.clock.advance(2 * seedDialEveryMs)
   expect(search.triesMs.length).toBeGreaterThan(before)
   search.seeker.close()
 })
@@ -65,9 +65,9 @@ test('drops the failure of a removed target, even if the dial ends later', async
   const dial = Promise.withResolvers<unknown>()
   search.meet = () => dial.promise
   search.targets.push({ peer: 'b', addresses: [] })
-  await search.clock.advance(seekEveryMs)
+  await search.clock.advance(seedDialEveryMs)
   search.targets = []
-  await search.clock.advance(seekEveryMs)
+  await search.clock.advance(seedDialEveryMs)
   dial.reject(new Error('late'))
   await search.clock.settle()
   expect([...search.seeker.failures.keys()]).toEqual([])

@@ -1,7 +1,7 @@
 // Tests that a shard is released only after its entities have stopped.
 import { expect, test } from 'vitest'
 import { shardOf } from '../../../actors/cluster/placement/shard-of.ts'
-import { lullMsMax, Shards } from '../../../node/cluster/shards.ts'
+import { handoffGraceMsMax, ShardHandoff } from '../../../node/cluster/shards.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import type { ClusterFacts } from '../../../actors/cluster/state/cluster-facts.ts'
 import type { Command } from '../../../actors/cluster/state/command.ts'
@@ -17,7 +17,7 @@ class Table {
   from = 2
   /** The stalled owner of another shard. */
   stuckOwner: number | undefined
-  readonly shards: Shards = new Shards({
+  readonly shards: ShardHandoff = new ShardHandoff({
     clock: this.clock,
     // No other state is read.
     facts: () =>
@@ -30,7 +30,7 @@ class Table {
           ),
       }) as unknown as ClusterFacts,
     member: () => 2,
-    bring: (shards) =>
+    replicate: (shards) =>
       shards[0]?.owner === this.stuckOwner ? new Promise(() => undefined) : Promise.resolve(shards),
     propose: (command) => {
       this.proposed.push(command)
@@ -38,7 +38,7 @@ class Table {
       return Promise.resolve({ type: 'counted', count: 1 })
     },
     entities: () => this.awake,
-    lull: () => {
+    passivate: () => {
       if (this.maySleep) this.awake = []
       return Promise.resolve()
     },
@@ -63,7 +63,7 @@ test('stops an entity after the grace period, then releases its shard', async ()
   const table = new Table()
   table.maySleep = false
   table.shards.changed()
-  await table.clock.advance(lullMsMax - 1)
+  await table.clock.advance(handoffGraceMsMax - 1)
   expect(table.proposed).toEqual([])
   await table.clock.advance(200)
   expect(table.stopped).toEqual([path])
@@ -74,7 +74,7 @@ test('ignores handoffs from other nodes', async () => {
   const table = new Table()
   table.from = 7
   table.shards.changed()
-  await table.clock.advance(lullMsMax * 2)
+  await table.clock.advance(handoffGraceMsMax * 2)
   expect(table.proposed).toEqual([])
   expect(table.awake).toEqual([path])
 })

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { counter } from '../../../scenarios/hello/counter.ts'
-import { evacuate } from '../../../node/cluster/moves/evacuation.ts'
+import { drainNode } from '../../../node/cluster/moves/evacuation.ts'
 import { refAt } from '../../../runtime/ref.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import type { Cluster } from '../../../node/cluster/cluster.ts'
@@ -122,7 +122,7 @@ describe('an actor stays in its groups', () => {
     const { a, b, ref, heard, members } = await openChoir(cluster)
     await cluster.through(b.node.move(ref, { thread: 0 }))
     await cluster.through(a.cluster.drain(b.cluster.member))
-    const ends = evacuate(a.cluster, b.cluster.member)
+    const ends = drainNode(a.cluster, b.cluster.member)
     expect(await cluster.through(ends.next())).toMatchObject({ value: { path: 'clicks', moved: {} } })
     await cluster.advance(1_000)
     await cluster.through(b.node.stop())

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { Authority } from '../../../node/trust/authority.ts'
 import { ClusterState } from '../../../actors/cluster/state/cluster-state.ts'
 import { SharedTrust } from '../../../node/cluster/shared-trust.ts'
-import { TrustRoom } from '../trust/trust-room.ts'
+import { TrustFixture } from '../trust/trust-room.ts'
 import { agreedName, ofAgreedName } from '../../../node/trust/revocations.ts'
 import type { ClusterChange } from '../../../actors/cluster/state/change.ts'
 import type { OwnTrust } from '../../../node/cluster/shared-trust.ts'
@@ -126,7 +126,7 @@ test('reports a failed update and applies later ones', async () => {
 })
 
 test('rejects roots that no trusted authority has signed', async () => {
-  const room = new TrustRoom()
+  const room = new TrustFixture()
   await room.found('/a')
   const founder = await room.open('/a')
   await room.join('/b', await room.token('/a'), founder)

@@ -3,16 +3,16 @@ import { expect, test } from 'vitest'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import { sessionPair } from '../../transports/session/session-pair.ts'
-import { silentEveryMs, SilentLines } from '../../../node/cluster/silent-lines.ts'
-import type { Line } from '../../../transports/session/line.ts'
+import { silentEveryMs, StaleReconnect } from '../../../node/cluster/silent-lines.ts'
+import type { Reconnector } from '../../../transports/session/line.ts'
 
 test('replaces only unresponsive streams at the next poll', async () => {
   const clock = new ManualClock()
   const { near, far } = sessionPair({ clock, random: seededRandom(1) })
   await clock.advance(300)
   const first = near.session.stream
-  const silent: Line[] = []
-  const lines = new SilentLines({ clock, silent: () => silent })
+  const silent: Reconnector[] = []
+  const lines = new StaleReconnect({ clock, silent: () => silent })
   lines.start()
   await clock.advance(silentEveryMs * 3)
   expect(near.session.stream).toBe(first)

@@ -1,6 +1,6 @@
 // Tests serialization of spawn specs.
 import { expect, test } from 'vitest'
-import { orderFrom, specOf } from '../../../node/cluster/spec.ts'
+import { decodeSpawnSpec, encodeSpawnSpec } from '../../../node/cluster/spec.ts'
 import { specBytesMax } from '../../../actors/cluster/state/home.ts'
 
 const order = {
@@ -12,25 +12,25 @@ const order = {
 }
 
 test('round-trips a spawn request with a new epoch', () => {
-  const spec = specOf(order)
-  expect(orderFrom({ top: 'bank', definition: 'bank@3', spec }, 9, () => undefined)).toEqual({
+  const spec = encodeSpawnSpec(order)
+  expect(decodeSpawnSpec({ top: 'bank', definition: 'bank@3', spec }, 9, () => undefined)).toEqual({
     ...order,
     epoch: 9,
   })
 })
 
 test('does not share buffers between specs', () => {
-  const spec = specOf(order)
+  const spec = encodeSpawnSpec(order)
   const before = spec.slice()
-  specOf({ ...order, path: 'other', args: ['x'.repeat(100)] })
+  encodeSpawnSpec({ ...order, path: 'other', args: ['x'.repeat(100)] })
   expect(spec).toEqual(before)
 })
 
 test('rejects oversized arguments, reporting size and limit', () => {
-  const fits = specOf({ ...order, args: ['x'.repeat(specBytesMax - 200)] })
+  const fits = encodeSpawnSpec({ ...order, args: ['x'.repeat(specBytesMax - 200)] })
   expect(fits.byteLength).toBeLessThanOrEqual(specBytesMax)
   const args = ['x'.repeat(specBytesMax)]
-  expect(() => specOf({ ...order, args })).toThrow(
+  expect(() => encodeSpawnSpec({ ...order, args })).toThrow(
     expect.objectContaining({
       code: 'payload-too-large',
       message: expect.stringContaining(`${specBytesMax}`),
@@ -39,20 +39,24 @@ test('rejects oversized arguments, reporting size and limit', () => {
 })
 
 test('rejects unserializable arguments', () => {
-  expect(() => specOf({ ...order, args: [() => 1] })).toThrow(
+  expect(() => encodeSpawnSpec({ ...order, args: [() => 1] })).toThrow(
     expect.objectContaining({ code: 'payload-unencodable' }) as Error,
   )
 })
 
 test('rejects malformed bytes', () => {
   expect(() =>
-    orderFrom({ top: 'bank', definition: 'bank@3', spec: Uint8Array.of(255, 255, 255) }, 1, () => undefined),
+    decodeSpawnSpec(
+      { top: 'bank', definition: 'bank@3', spec: Uint8Array.of(255, 255, 255) },
+      1,
+      () => undefined,
+    ),
   ).toThrow(expect.objectContaining({ code: 'frame-malformed' }) as Error)
 })
 
 test('rejects a spec that does not match the claimed definition', () => {
-  const home = { top: 'bank', definition: 'avatar@3', spec: specOf(order) }
-  expect(() => orderFrom(home, 1, () => undefined)).toThrow(
+  const home = { top: 'bank', definition: 'avatar@3', spec: encodeSpawnSpec(order) }
+  expect(() => decodeSpawnSpec(home, 1, () => undefined)).toThrow(
     expect.objectContaining({ code: 'frame-malformed' }) as Error,
   )
 })

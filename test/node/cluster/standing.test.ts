@@ -4,21 +4,21 @@ import { Fault } from '../../../runtime/fault.ts'
 import { joinRetryMs } from '../../../node/cluster/membership.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { seededRandom } from '../../../runtime/random.ts'
-import { Standing } from '../../../node/cluster/standing.ts'
-import type { Answer } from '../../../actors/cluster/state/answer.ts'
+import { MemberLifecycle } from '../../../node/cluster/standing.ts'
+import type { CommandResult } from '../../../actors/cluster/state/answer.ts'
 import type { Command } from '../../../actors/cluster/state/command.ts'
-import type { StandingParts } from '../../../node/cluster/standing.ts'
+import type { MemberLifecycleDeps } from '../../../node/cluster/standing.ts'
 
 class Bench {
   readonly clock = new ManualClock()
   readonly heard: string[] = []
   readonly joins: string[] = []
-  answer: () => Promise<Answer> = () =>
+  answer: () => Promise<CommandResult> = () =>
     Promise.resolve({ type: 'refused', code: 'member-revoked', why: 'its keys are kept out' })
-  readonly standing: Standing
+  readonly standing: MemberLifecycle
 
   constructor() {
-    const propose = (command: Command): Promise<Answer> => {
+    const propose = (command: Command): Promise<CommandResult> => {
       if (command.type === 'join') this.joins.push(command.uid)
       return this.answer()
     }
@@ -38,7 +38,7 @@ class Bench {
       returned: () => Promise.resolve(),
       leaseChanged: () => this.heard.push('lease'),
     }
-    this.standing = new Standing(parts as unknown as StandingParts)
+    this.standing = new MemberLifecycle(parts as unknown as MemberLifecycleDeps)
   }
 }
 
@@ -102,5 +102,5 @@ test('does not rejoin while leaving', async () => {
 test('a non-member does not publish addresses', async () => {
   const bench = new Bench()
   bench.answer = () => Promise.reject(new Error('nobody was to be asked'))
-  expect(await bench.standing.readdress()).toBe(true)
+  expect(await bench.standing.publishAddresses()).toBe(true)
 })

@@ -3,11 +3,11 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startNode } from 'troupe'
-import { callDesk } from '../../../node/cluster/call-desk.ts'
+import { connectToJoinServer } from '../../../node/cluster/call-desk.ts'
 import { foundCluster, joinCluster, makeToken, revoke } from '../../../node/trust/cluster-verbs.ts'
 import { leafLifeMsBounds } from '../../../node/trust/authority.ts'
 import { issueOwnLeaf } from '../../../node/trust/leaf.ts'
-import { keepGrant, readAuthority, readIdentity, readLeaf, readRoots } from '../../../node/trust/trust.ts'
+import { saveGrant, readAuthority, readIdentity, readLeaf, readRoots } from '../../../node/trust/trust.ts'
 import { SystemClock } from '../../../node/system-clock.ts'
 import { SystemDurableDisk } from '../../../node/system-durable-disk.ts'
 import { SystemPathGuard } from '../../../node/trust/path-guard.ts'
@@ -16,7 +16,7 @@ import type { Cluster } from '../../../node/cluster/cluster.ts'
 import type { ClusterFacts } from '../../../actors/cluster/state/cluster-facts.ts'
 import type { ClusterOptions } from '../../../node/cluster/cluster-options.ts'
 import type { EventKind, LifecycleEvent } from '../../../runtime/event-log.ts'
-import type { Founded, TrustVerbOptions } from '../../../node/trust/cluster-verbs.ts'
+import type { Founded, TrustCommandOptions } from '../../../node/trust/cluster-verbs.ts'
 import type { Ref } from '../../../runtime/actor.ts'
 import type { Leaf } from '../../../node/trust/leaf.ts'
 import type { Node } from '../../../node/node.ts'
@@ -24,7 +24,7 @@ import type { Node } from '../../../node/node.ts'
 export const passphrase = 'only for tests, nothing to hide'
 export const counterFile: string = new URL('../../../scenarios/hello/counter.ts', import.meta.url).pathname
 
-export class SystemRoom implements AsyncDisposable {
+export class SystemClusterFixture implements AsyncDisposable {
   readonly folder: string
   readonly #nodes = new Set<Node>()
 
@@ -32,12 +32,12 @@ export class SystemRoom implements AsyncDisposable {
     this.folder = folder
   }
 
-  static async open(): Promise<SystemRoom> {
-    return new SystemRoom(await mkdtemp(join(tmpdir(), 'troupe-system-')))
+  static async open(): Promise<SystemClusterFixture> {
+    return new SystemClusterFixture(await mkdtemp(join(tmpdir(), 'troupe-system-')))
   }
 
   /** Trust command options, with a cheap KDF for tests. */
-  trustOptions(): TrustVerbOptions {
+  trustOptions(): TrustCommandOptions {
     const [disk, guard, clock] = [new SystemDurableDisk(), new SystemPathGuard(), new SystemClock()]
     return { disk, guard, clock, passphrase, scryptPower: 12 }
   }
@@ -64,8 +64,8 @@ export class SystemRoom implements AsyncDisposable {
 
   async join(name: string, token: string): Promise<Founded> {
     const options = this.trustOptions()
-    const call = (read: Parameters<typeof callDesk>[0]): ReturnType<typeof callDesk> =>
-      callDesk(read, options.clock)
+    const call = (read: Parameters<typeof connectToJoinServer>[0]): ReturnType<typeof connectToJoinServer> =>
+      connectToJoinServer(read, options.clock)
     return await joinCluster(`${this.folderOf(name)}/trust`, token, { ...options, call })
   }
 
@@ -99,7 +99,7 @@ export class SystemRoom implements AsyncDisposable {
     const identity = await readIdentity(folder)
     if (authority === undefined || identity === undefined) throw new Error('There are no keys')
     const nowMs = Date.now() + leftMs - authority.lifeMs
-    await keepGrant(folder, { leaf: issueOwnLeaf(authority, identity, nowMs), roots: authority.roots })
+    await saveGrant(folder, { leaf: issueOwnLeaf(authority, identity, nowMs), roots: authority.roots })
   }
 
   async leafEndsMs(name: string): Promise<number> {
@@ -147,7 +147,7 @@ export async function found(node: Node, path: string): Promise<Ref> {
 }
 
 /** Resolves with the next event of a kind. */
-export function happens(node: Node, kind: EventKind): Promise<void> {
+export function nextEvent(node: Node, kind: EventKind): Promise<void> {
   const { events } = node.runtime.host
   return new Promise((resolve) => {
     const follow = (event: LifecycleEvent): void => {

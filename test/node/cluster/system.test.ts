@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { counter } from '../../../scenarios/hello/counter.ts'
-import { addressesOf, clusterOf, found, happens, SystemRoom, until } from './system-room.ts'
+import { addressesOf, clusterOf, found, nextEvent, SystemClusterFixture, until } from './system-room.ts'
 
 const echo = defineActor('echo', {
   state: () => ({}),
@@ -10,7 +10,7 @@ const echo = defineActor('echo', {
 })
 
 test('three nodes form a cluster, exchange messages, and recover from a full restart', async () => {
-  await using room = await SystemRoom.open()
+  await using room = await SystemClusterFixture.open()
   const [a, b, c] = await room.startAll(['a', 'b', 'c'])
   await a!.spawn(counter, { name: 'at-c', place: { node: 'c' } })
   await c!.spawn(echo, 'at-home')
@@ -30,7 +30,7 @@ test('three nodes form a cluster, exchange messages, and recover from a full res
 })
 
 test('fails to start with missing keys, a wrong passphrase or a locked folder', async () => {
-  await using room = await SystemRoom.open()
+  await using room = await SystemClusterFixture.open()
   await expect(room.start('a')).rejects.toMatchObject({ code: 'trust-missing' })
   await room.found('a')
   await expect(room.start('a', { passphrase: 'not the one it was made with' })).rejects.toMatchObject({
@@ -41,21 +41,21 @@ test('fails to start with missing keys, a wrong passphrase or a locked folder', 
 })
 
 test('a node of another cluster is refused, and so is its token', async () => {
-  await using room = await SystemRoom.open()
-  await using other = await SystemRoom.open()
+  await using room = await SystemClusterFixture.open()
+  await using other = await SystemClusterFixture.open()
   const [a] = await room.startAll(['a'])
   await other.found('x')
   const x = await other.start('x', { seeds: addressesOf(a!) })
   const address = addressesOf(a!)
   const peer = address[0]!.split('/p2p/')[1]!
-  await expect(clusterOf(x).company.peers.meet({ peer, addresses: address })).rejects.toMatchObject({
+  await expect(clusterOf(x).company.peers.handshake({ peer, addresses: address })).rejects.toMatchObject({
     code: 'peer-refused',
   })
   expect(clusterOf(a!).facts.memberCount).toBe(1)
 })
 
 test('a revoked node is removed, detects it, and cannot rejoin', async () => {
-  await using room = await SystemRoom.open()
+  await using room = await SystemClusterFixture.open()
   const [a, b, c] = await room.startAll(['a', 'b', 'c'])
   const { peer } = clusterOf(a!).facts.memberByName('c')!
   const isOut = Promise.all(
@@ -63,30 +63,30 @@ test('a revoked node is removed, detects it, and cannot rejoin', async () => {
       until(node, (facts) => facts.isRevoked(peer) && facts.memberByName('c') === undefined),
     ),
   )
-  const isTold = happens(c!, 'node-expelled')
+  const isTold = nextEvent(c!, 'node-expelled')
   await room.revoke('a', peer)
   await isOut
   await isTold
   expect([clusterOf(c!).mayAct, clusterOf(c!).member]).toEqual([false, 0])
   const target = { peer: clusterOf(b!).facts.memberByName('b')!.peer, addresses: addressesOf(b!) }
-  await expect(clusterOf(c!).company.peers.meet(target)).rejects.toMatchObject({
+  await expect(clusterOf(c!).company.peers.handshake(target)).rejects.toMatchObject({
     code: expect.stringMatching(/^peer-/),
   })
 })
 
 test('a certificate that is revoked in the folder of one node is refused by all', async () => {
-  await using room = await SystemRoom.open()
+  await using room = await SystemClusterFixture.open()
   const [, b, c] = await room.startAll(['a', 'b', 'c'])
   const { serial } = (await room.leafOf('c'))!
-  const isOut = happens(c!, 'node-expelled')
+  const isOut = nextEvent(c!, 'node-expelled')
   await room.revoke('a', serial, 'serial')
   await isOut
   const target = { peer: clusterOf(b!).facts.memberByName('b')!.peer, addresses: addressesOf(b!) }
-  await expect(clusterOf(c!).company.peers.meet(target)).rejects.toMatchObject({ code: 'peer-refused' })
+  await expect(clusterOf(c!).company.peers.handshake(target)).rejects.toMatchObject({ code: 'peer-refused' })
 })
 
 test('renews an expiring certificate under traffic without stalling messages', async () => {
-  await using room = await SystemRoom.open()
+  await using room = await SystemClusterFixture.open()
   const [a] = await room.startAll(['a'])
   await room.join('b', await room.token(a!))
   await room.shortenLeaf('b', 'a', 3_000)

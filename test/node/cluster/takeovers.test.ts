@@ -83,7 +83,7 @@ test('starts a requested root first and notifies the caller', async () => {
   await bench.clock.settle()
   const last = `r${takeoversAtOnceMax + 4}`
   let told = false
-  bench.takeovers.want(last, () => {
+  bench.takeovers.startOnDemand(last, () => {
     told = true
   })
   await bench.clock.settle()
@@ -98,7 +98,7 @@ test('retries with backoff, then releases the name and the waiters', async () =>
   bench.add('bad')
   await bench.clock.settle()
   let told = false
-  bench.takeovers.want('bad', () => {
+  bench.takeovers.startOnDemand('bad', () => {
     told = true
   })
   for (let tries = 1; tries <= takeoverTriesMax; tries++) {

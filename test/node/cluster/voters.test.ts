@@ -1,16 +1,16 @@
 // Tests management of the voter set.
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
-import { seatOf } from '../../../node/cluster/seat.ts'
-import { Town } from '../../actors/cluster/state/town.ts'
-import { voteKeptMs, Voters } from '../../../node/cluster/voters.ts'
+import { voterIdOf } from '../../../node/cluster/seat.ts'
+import { StateFixture } from '../../actors/cluster/state/town.ts'
+import { voteKeptMs, VoterManager } from '../../../node/cluster/voters.ts'
 import type { Council, VoterChange } from '../../../actors/cluster/council/council.ts'
 
-const seat = (name: string): number => seatOf(`peer-${name}`)
+const seat = (name: string): number => voterIdOf(`peer-${name}`)
 
 class Parliament {
   readonly clock = new ManualClock()
-  readonly town: Town
+  readonly town: StateFixture
   voters: number[]
   role = 'leader'
   readonly changes: string[] = []
@@ -19,15 +19,15 @@ class Parliament {
   readonly look: () => void
 
   constructor(names: string, voting: string) {
-    this.town = new Town(...names)
+    this.town = new StateFixture(...names)
     this.#names = new Map([...names, 'z'].map((name) => [seat(name), name]))
     this.voters = [...voting].map(seat)
-    const voters = new Voters({
+    const voters = new VoterManager({
       clock: this.clock,
       facts: () => this.town.state,
       council: () => this as unknown as Council,
     })
-    this.look = () => voters.look()
+    this.look = () => voters.reconcile()
   }
 
   get leader(): number {

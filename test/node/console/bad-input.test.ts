@@ -1,6 +1,6 @@
 // Invalid input produces a fault with a hint and leaves the node healthy.
 import { expect, test } from 'vitest'
-import { openDesk } from './desk.ts'
+import { openConsole } from './desk.ts'
 import { hostileText } from './cast.ts'
 import { payloadDepthMax } from '../../../runtime/payload.ts'
 import { followersMax } from '../../../runtime/event-log.ts'
@@ -44,15 +44,15 @@ const misunderstood: readonly (readonly [line: string, code: string, hint: strin
 ]
 
 test.each(misunderstood)('rejects an invalid line without running it: %.60s', async (line, code, hint) => {
-  await using desk = await openDesk()
-  await desk.run('spawn counter clicks')
-  const outcome = await desk.fail(line)
+  await using harness = await openConsole()
+  await harness.run('spawn counter clicks')
+  const outcome = await harness.fail(line)
   expect(outcome.code).toBe(2)
   expect(outcome.fault?.code).toBe(code)
   expect(outcome.fault?.hint).toMatch(hint)
-  expect(desk.notices).toHaveLength(1)
-  expect(desk.notices[0]).toMatch(new RegExp(`^${code}: .+\\n→ .+$`))
-  expect(await desk.run('ask clicks value')).toBe('0')
+  expect(harness.notices).toHaveLength(1)
+  expect(harness.notices[0]).toMatch(new RegExp(`^${code}: .+\\n→ .+$`))
+  expect(await harness.run('ask clicks value')).toBe('0')
 })
 
 const refused: readonly (readonly [line: string, code: string, hint: string])[] = [
@@ -78,10 +78,10 @@ const refused: readonly (readonly [line: string, code: string, hint: string])[] 
   ['spawn counter "a\\u0007b"', 'name-invalid', 'Use letters'],
   [`spawn counter ${'n'.repeat(4_096)}`, 'name-invalid', 'Use letters'],
   ['spawn counter a$1', 'name-invalid', 'Use letters'],
-  ['spawn stillborn s', 'start-failed', 'Read the cause'],
+  ['spawn stillborn s', 'start-failed', 'Fix the code that threw'],
   ['tell bank/ada deposit {amount: "5"}', 'payload-refused', 'See what "deposit" accepts'],
   ['tell bank/ada deposit', 'payload-refused', 'See what "deposit" accepts'],
-  ['ask bank/ada broken 1', 'payload-refused', 'Read the cause'],
+  ['ask bank/ada broken 1', 'payload-refused', 'Fix the code that threw'],
   ['tell box keep {"__proto__": 1}', 'payload-unencodable', 'plain data'],
   [
     `tell box keep ${'['.repeat(payloadDepthMax + 1)}${']'.repeat(payloadDepthMax + 1)}`,
@@ -96,21 +96,21 @@ const refused: readonly (readonly [line: string, code: string, hint: string])[] 
 ]
 
 test.each(refused)('reports a fault and a hint: %.60s', async (line, code, hint) => {
-  await using desk = await openDesk()
-  await desk.run('spawn counter clicks', 'spawn account bank/ada', 'spawn keeper box')
-  const outcome = await desk.fail(line)
+  await using harness = await openConsole()
+  await harness.run('spawn counter clicks', 'spawn account bank/ada', 'spawn keeper box')
+  const outcome = await harness.fail(line)
   expect(outcome.fault?.code).toBe(code)
   expect(outcome.code).toBe(code === 'argument-invalid' && !line.startsWith('dead') ? 2 : 1)
   expect(outcome.fault?.hint).toContain(hint)
   // Output must be terminal-safe for any input.
-  expect(desk.notices.join('\n').replaceAll('\n', '')).not.toMatch(/[\p{C}]/u)
-  expect(desk.node.runtime.host.totals.actors).toBe(3)
+  expect(harness.notices.join('\n').replaceAll('\n', '')).not.toMatch(/[\p{C}]/u)
+  expect(harness.node.runtime.host.totals.actors).toBe(3)
 })
 
 test('lists schema issues with their paths and delivers schema defaults', async () => {
-  await using desk = await openDesk()
-  await desk.run('spawn account bank/ada')
-  const { fault } = await desk.fail('tell bank/ada deposit {amount: -5}')
+  await using harness = await openConsole()
+  await harness.run('spawn account bank/ada')
+  const { fault } = await harness.fail('tell bank/ada deposit {amount: -5}')
   expect(fault?.message).toContain('$.amount: must be positive; $: looks odd')
   expect(fault?.details).toEqual({
     issues: [
@@ -118,95 +118,95 @@ test('lists schema issues with their paths and delivers schema defaults', async 
       { path: '$', message: 'looks odd' },
     ],
   })
-  await desk.run('ask bank/ada deposit {amount: 5}')
-  expect(await desk.run('state bank/ada')).toBe(`{ owner: 'nobody', balance: 5, currency: 'EUR' }`)
+  await harness.run('ask bank/ada deposit {amount: 5}')
+  expect(await harness.run('state bank/ada')).toBe(`{ owner: 'nobody', balance: 5, currency: 'EUR' }`)
 })
 
 test('a schema that never answers is cancelled with the command', async () => {
-  await using desk = await openDesk()
-  await desk.run('spawn account bank/ada')
-  const asking = desk.console.execute('ask bank/ada endless')
-  await desk.node.settle()
-  expect(desk.console.cancel()).toBe(true)
+  await using harness = await openConsole()
+  await harness.run('spawn account bank/ada')
+  const asking = harness.console.execute('ask bank/ada endless')
+  await harness.node.settle()
+  expect(harness.console.cancel()).toBe(true)
   expect(await asking).toMatchObject({ code: 130, fault: { code: 'command-cancelled' } })
-  expect(desk.notices).toEqual(['cancelled'])
-  expect(desk.console.cancel()).toBe(false)
+  expect(harness.notices).toEqual(['cancelled'])
+  expect(harness.console.cancel()).toBe(false)
 })
 
 test('reports a tell rejected by a full mailbox or a stopping actor', async () => {
-  await using desk = await openDesk()
-  await desk.run('spawn narrow n', 'tell n forever', 'tell n take', 'tell n take')
-  expect((await desk.fail('tell n take')).fault?.code).toBe('mailbox-full')
-  desk.node.find('n')?.stop()
-  expect((await desk.fail('tell n take')).fault?.code).toBe('actor-stopped')
-  await desk.run('kill n')
+  await using harness = await openConsole()
+  await harness.run('spawn narrow n', 'tell n forever', 'tell n take', 'tell n take')
+  expect((await harness.fail('tell n take')).fault?.code).toBe('mailbox-full')
+  harness.node.find('n')?.stop()
+  expect((await harness.fail('tell n take')).fault?.code).toBe('actor-stopped')
+  await harness.run('kill n')
 })
 
 test('reports misbehaving handlers as printable faults', async () => {
-  await using desk = await openDesk()
-  await desk.run('spawn villain v --restart temporary')
-  expect(await desk.run('ask v reply')).toBe(String.raw`'\u001b[31m\u202eevil\u0007\n<b>'`)
-  expect(await desk.run('ask v bomb')).toBe(`'first'`)
-  expect((await desk.fail('ask v unencodable')).fault?.code).toBe('payload-unencodable')
-  expect((await desk.fail('ask v throwFault')).fault?.code).toBe('villain-caught')
-  await desk.run('tell v log', 'tail --since 1m --kind log --count 1')
-  expect((await desk.fail('ask v throwText')).fault?.code).toBe('handler-failed')
-  await desk.run('spawn villain v --restart temporary')
-  expect((await desk.fail('ask v reject')).fault?.message).toContain('it threw null')
-  await desk.run('why v', 'dead', 'dead --json')
-  expect([...desk.out, ...desk.notices].join('\n').replaceAll('\n', '')).not.toMatch(/[\p{C}]/u)
+  await using harness = await openConsole()
+  await harness.run('spawn villain v --restart temporary')
+  expect(await harness.run('ask v reply')).toBe(String.raw`'\u001b[31m\u202eevil\u0007\n<b>'`)
+  expect(await harness.run('ask v bomb')).toBe(`'first'`)
+  expect((await harness.fail('ask v unencodable')).fault?.code).toBe('payload-unencodable')
+  expect((await harness.fail('ask v throwFault')).fault?.code).toBe('villain-caught')
+  await harness.run('tell v log', 'tail --since 1m --kind log --count 1')
+  expect((await harness.fail('ask v throwText')).fault?.code).toBe('handler-failed')
+  await harness.run('spawn villain v --restart temporary')
+  expect((await harness.fail('ask v reject')).fault?.message).toContain('it threw null')
+  await harness.run('why v', 'dead', 'dead --json')
+  expect([...harness.out, ...harness.notices].join('\n').replaceAll('\n', '')).not.toMatch(/[\p{C}]/u)
   expect(hostileText).toMatch(/[\p{C}]/u)
 })
 
 test('an ask to a hung handler times out without affecting other actors', async () => {
-  await using desk = await openDesk()
-  await desk.run('spawn sleeper bed', 'spawn counter clicks')
-  expect((await desk.runFor(200, 'ask bed forever --timeout 200ms')).fault?.code).toBe('ask-expired')
-  expect((await desk.runFor(1_000, 'restart bed --timeout 1s')).fault).toMatchObject({
+  await using harness = await openConsole()
+  await harness.run('spawn sleeper bed', 'spawn counter clicks')
+  expect((await harness.runFor(200, 'ask bed forever --timeout 200ms')).fault?.code).toBe('ask-expired')
+  expect((await harness.runFor(1_000, 'restart bed --timeout 1s')).fault).toMatchObject({
     code: 'restart-expired',
     message: expect.stringContaining('it is busy'),
   })
-  expect((await desk.runFor(1_000, 'watch bed --for 1s')).fault?.code).toBe('watch-expired')
-  expect((await desk.runFor(1_000, 'stop bed --timeout 1s')).fault?.code).toBe('stop-expired')
-  expect(await desk.run('ask clicks value')).toBe('0')
-  await desk.node.advance(5_000)
-  expect((await desk.fail('info bed')).fault?.code).toBe('actor-unknown')
+  expect((await harness.runFor(1_000, 'watch bed --for 1s')).fault?.code).toBe('watch-expired')
+  expect((await harness.runFor(1_000, 'stop bed --timeout 1s')).fault?.code).toBe('stop-expired')
+  expect(await harness.run('ask clicks value')).toBe('0')
+  await harness.node.advance(5_000)
+  expect((await harness.fail('info bed')).fault?.code).toBe('actor-unknown')
 })
 
 test('enforces the limits on background jobs and event subscribers', async () => {
-  await using desk = await openDesk()
-  for (let n = 0; n < jobsMax; n++) expect((await desk.fail('tail &')).code).toBe(0)
-  expect((await desk.fail('tail &')).fault?.code).toBe('jobs-full')
-  expect(desk.console.cancel()).toBe(true)
-  await desk.node.settle()
-  const { events } = desk.node.runtime.host
+  await using harness = await openConsole()
+  for (let n = 0; n < jobsMax; n++) expect((await harness.fail('tail &')).code).toBe(0)
+  expect((await harness.fail('tail &')).fault?.code).toBe('jobs-full')
+  expect(harness.console.cancel()).toBe(true)
+  await harness.node.settle()
+  const { events } = harness.node.runtime.host
   for (let n = 0; n < followersMax; n++) events.follow(() => n)
-  expect((await desk.fail('tail')).fault?.code).toBe('followers-full')
+  expect((await harness.fail('tail')).fault?.code).toBe('followers-full')
   // Control commands must still work at the limit.
-  expect(await desk.run('spawn counter clicks', 'kill clicks')).toContain('1 restart')
+  expect(await harness.run('spawn counter clicks', 'kill clicks')).toContain('1 restart')
 })
 
 test('a filter over too many actors is refused with advice, a plain list is not', async () => {
-  await using desk = await openDesk()
-  await desk.run('spawn family f 0', `ask f more ${scannedActorsMax} --timeout 1h`)
-  const { fault } = await desk.fail('ls --status failed')
+  await using harness = await openConsole()
+  await harness.run('spawn family f 0', `ask f more ${scannedActorsMax} --timeout 1h`)
+  const { fault } = await harness.fail('ls --status failed')
   expect(fault).toMatchObject({ code: 'scan-too-wide', hint: expect.stringContaining('Narrow it') })
-  expect((await desk.fail('top')).fault?.code).toBe('scan-too-wide')
-  expect(await desk.run('ls --limit 1')).toContain(`${scannedActorsMax} more`)
+  expect((await harness.fail('top')).fault?.code).toBe('scan-too-wide')
+  expect(await harness.run('ls --limit 1')).toContain(`${scannedActorsMax} more`)
 })
 
 test('reports a bug in a command and keeps running', async () => {
-  await using desk = await openDesk()
-  const { events } = desk.node.runtime.host
+  await using harness = await openConsole()
+  const { events } = harness.node.runtime.host
   const recent = events.recent.bind(events)
   events.recent = () => {
     throw new TypeError('events are broken')
   }
-  await desk.run('spawn counter clicks')
-  expect((await desk.fail('info clicks')).fault).toMatchObject({
+  await harness.run('spawn counter clicks')
+  expect((await harness.fail('info clicks')).fault).toMatchObject({
     code: 'command-failed',
     message: expect.stringContaining('TypeError: events are broken'),
   })
   events.recent = recent
-  expect(await desk.run('info clicks')).toContain('counter')
+  expect(await harness.run('info clicks')).toContain('counter')
 })

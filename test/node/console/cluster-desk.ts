@@ -91,9 +91,9 @@ export class ClusterDesks implements AsyncDisposable {
   desk(name: string): NodeDesk {
     const known = this.#desks.get(name)
     if (known !== undefined) return known
-    const desk = new NodeDesk(this.cluster.node(name), this.cluster)
-    this.#desks.set(name, desk)
-    return desk
+    const harness = new NodeDesk(this.cluster.node(name), this.cluster)
+    this.#desks.set(name, harness)
+    return harness
   }
 
   /** Forgets the console of a node whose process has ended. */

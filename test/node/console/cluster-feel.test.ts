@@ -1,7 +1,7 @@
 // Completion, banner and notifications in a cluster.
 import { expect, test } from 'vitest'
 import { banner } from '../../../node/console/banner.ts'
-import { Bulletin } from '../../../node/console/bulletin.ts'
+import { Notifications } from '../../../node/console/bulletin.ts'
 import { completion } from '../../../node/console/completion.ts'
 import { openDesks } from './cluster-desk.ts'
 import type { ClusterDesks } from './cluster-desk.ts'
@@ -59,7 +59,7 @@ test('notifies once about joins, node losses and remote failures', async () => {
   const { cluster } = desks
   const told: string[] = []
   const { node, style } = desks.desk('a')
-  const bulletin = new Bulletin(node, style, (text) => void told.push(text))
+  const bulletin = new Notifications(node, style, (text) => void told.push(text))
   bulletin.release()
   await cluster.advance(100)
   await desks.desk('b').run('tell clicks crash')

@@ -10,7 +10,7 @@ import { runClusterProgram } from '../../../node/console/cluster-program.ts'
 import { SystemClock } from '../../../node/system-clock.ts'
 import { tokensFrom } from '../../../node/console/tokens.ts'
 import { plainInput, Sheet } from './tty.ts'
-import type { TrustDesk } from '../../../node/console/trust-desk.ts'
+import type { TrustContext } from '../../../node/console/trust-desk.ts'
 
 interface Ran {
   readonly code: number
@@ -35,7 +35,7 @@ class Shelter {
 
   async run(words: string, passphraseFile: string | undefined = '/pass'): Promise<Ran> {
     const [stdout, stderr] = [new Sheet(false), new Sheet(false)]
-    const desk: TrustDesk = {
+    const harness: TrustContext = {
       disk: this.disk,
       durableDisk: this.durableDisk,
       guard: openGuard,
@@ -53,7 +53,7 @@ class Shelter {
     const options = { input: plainInput, isJson: false, words: tokensFrom(['cluster', ...words.split(' ')]) }
     const signal = new AbortController().signal
     const env = { LANG: 'C.UTF-8' }
-    const code = await runClusterProgram(options, { stdout, stderr, env, desk, signal })
+    const code = await runClusterProgram(options, { stdout, stderr, env, desk: harness, signal })
     return { code, out: stdout.text, err: stderr.text }
   }
 }
@@ -89,7 +89,7 @@ test('writes a generated passphrase to a new file and removes it on failure', as
   expect(await shelter.durableDisk.names(resolve('.'))).toContain('secret')
   expect(await shelter.run('init b --make-passphrase secret')).toMatchObject({
     code: 1,
-    err: expect.stringMatching(/^disk-failed: .*it is there already/),
+    err: expect.stringMatching(/^disk-failed: .*it already exists/),
   })
   expect(await shelter.run('init a --make-passphrase second')).toMatchObject({ code: 1 })
   expect(await shelter.durableDisk.names(resolve('.'))).not.toContain('second')

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { commands } from '../../../node/console/table.ts'
 import { NodeDesk, openDesks } from './cluster-desk.ts'
-import { openDesk } from './desk.ts'
+import { openConsole } from './desk.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 const three = ['a', 'b', 'c'] as const
@@ -62,11 +62,11 @@ test('a node without a quorum reports that it is frozen and has no leader', asyn
 test('a node that has just joined waits for its lease, and is not called frozen', async () => {
   await using cluster = new TestCluster()
   await cluster.start('a')
-  const desk = new NodeDesk(await cluster.start('b'), cluster)
-  expect(desk.node.cluster?.mayAct).toBe(false)
-  expect(await desk.run('cluster')).toMatch(/^lease +pending: the node is not active yet$/m)
-  expect(await desk.data('nodes')).toMatchObject({ nodes: [{}, { status: 'up', isFrozen: false }] })
-  expect(desk.node.cluster?.mayAct).toBe(false)
+  const harness = new NodeDesk(await cluster.start('b'), cluster)
+  expect(harness.node.cluster?.mayAct).toBe(false)
+  expect(await harness.run('cluster')).toMatch(/^lease +pending: the node is not active yet$/m)
+  expect(await harness.data('nodes')).toMatchObject({ nodes: [{}, { status: 'up', isFrozen: false }] })
+  expect(harness.node.cluster?.mayAct).toBe(false)
 })
 
 test("homes shows each root's node and applies filters", async () => {
@@ -189,7 +189,7 @@ test('simulates a partition without cutting links', async () => {
 })
 
 test('cluster commands fail with the same fault on a standalone node', async () => {
-  await using desk = await openDesk()
+  await using harness = await openConsole()
   const lines = [
     'nodes',
     'cluster',
@@ -207,8 +207,8 @@ test('cluster commands fail with the same fault on a standalone node', async () 
     'spawn counter c --anywhere',
     'spawn counter c --on-node-loss stop',
   ]
-  for (const line of lines) expect((await desk.fail(line)).fault?.code, line).toBe('cluster-missing')
-  expect(await desk.run('spawn counter clicks', 'ls --node local')).toMatch(/^PATH +DEFINITION/)
+  for (const line of lines) expect((await harness.fail(line)).fault?.code, line).toBe('cluster-missing')
+  expect(await harness.run('spawn counter clicks', 'ls --node local')).toMatch(/^PATH +DEFINITION/)
 })
 
 test("each cluster command returns one envelope with its table's fields", async () => {

@@ -1,19 +1,19 @@
 // Tab completion.
 import { expect, test } from 'vitest'
 import { completion, offeredMax } from '../../../node/console/completion.ts'
-import { openDesk } from './desk.ts'
-import type { Desk } from './desk.ts'
+import { openConsole } from './desk.ts'
+import type { TestConsole } from './desk.ts'
 
-async function openSet(): Promise<Desk> {
-  const desk = await openDesk()
-  await desk.run(
+async function openSet(): Promise<TestConsole> {
+  const harness = await openConsole()
+  await harness.run(
     'spawn counter clicks',
     'spawn counter clocks',
     'spawn account bank/ada',
     'spawn account bank/bob',
     'spawn family f 1',
   )
-  return desk
+  return harness
 }
 
 const places: readonly (readonly [line: string, word: string, offers: readonly string[]])[] = [
@@ -50,36 +50,36 @@ const places: readonly (readonly [line: string, word: string, offers: readonly s
 ]
 
 test.each(places)('"%s" is completed', async (line, word, offers) => {
-  await using desk = await openSet()
-  for (const file of ['./demo.txt', 'sub/x.ts', 'sub/inner/y.ts']) desk.disk.files.set(file, '')
-  const found = await completion(line, desk.console)
+  await using harness = await openSet()
+  for (const file of ['./demo.txt', 'sub/x.ts', 'sub/inner/y.ts']) harness.disk.files.set(file, '')
+  const found = await completion(line, harness.console)
   expect({ word: found.word, offers: found.offers.toSorted() }).toEqual({ word, offers })
 })
 
 test('without a word the first words of all commands are offered, each once', async () => {
-  await using desk = await openSet()
-  const { offers } = await completion('', desk.console)
+  await using harness = await openSet()
+  const { offers } = await completion('', harness.console)
   expect(offers.filter((offer) => offer === 'journal')).toHaveLength(1)
-  const single = desk.console.commands.filter(({ name }) => !name.includes(' '))
+  const single = harness.console.commands.filter(({ name }) => !name.includes(' '))
   expect(offers).toEqual([...single.map(({ name }) => name), 'journal'].toSorted())
 })
 
 test('actors without a name are offered below what is typed', async () => {
-  await using desk = await openSet()
-  await desk.run('ask f more 2', 'spawn counter')
-  expect((await completion('info f/keeper$', desk.console)).offers).toHaveLength(2)
-  expect((await completion('info local/c', desk.console)).offers).toEqual([
+  await using harness = await openSet()
+  await harness.run('ask f more 2', 'spawn counter')
+  expect((await completion('info f/keeper$', harness.console)).offers).toHaveLength(2)
+  expect((await completion('info local/c', harness.console)).offers).toEqual([
     expect.stringMatching(/^local\/counter\$/),
   ])
 })
 
 test('limits suggestions among 100,000 paths', async () => {
-  await using desk = await openSet()
-  const { registry } = desk.node.runtime.host
-  const clicks = desk.node.runtime.cellAt('clicks')
+  await using harness = await openSet()
+  const { registry } = harness.node.runtime.host
+  const clicks = harness.node.runtime.cellAt('clicks')
   if (clicks === undefined) throw new Error('clicks lives')
   for (let n = 0; n < 100_000; n++) registry.set(`many/${n}`, clicks)
-  expect((await completion('info many/', desk.console)).offers).toHaveLength(offeredMax)
-  expect((await completion('info many/9999', desk.console)).offers).toHaveLength(11)
+  expect((await completion('info many/', harness.console)).offers).toHaveLength(offeredMax)
+  expect((await completion('info many/9999', harness.console)).offers).toHaveLength(11)
   for (let n = 0; n < 100_000; n++) registry.delete(`many/${n}`)
 })

@@ -9,7 +9,7 @@ import type { Answer } from '../../../node/console/envelope.ts'
 import type { Outcome } from '../../../node/console/outcome.ts'
 import type { RedrawnLine, Screen } from '../../../node/console/output.ts'
 
-export interface DeskOptions {
+export interface TestConsoleOptions {
   readonly isJson?: boolean
   readonly isTerminal?: boolean
   readonly columns?: number
@@ -20,12 +20,12 @@ export interface DeskOptions {
 }
 
 /** The modules that test nodes load. */
-export const castFiles: readonly string[] = ['../../../scenarios/hello/counter.ts', 'cast.ts'].map(
+export const castFiles: readonly string[] = ['../../../scenarios/hello/counter.ts', './cast.ts'].map(
   (file) => new URL(file, import.meta.url).href,
 )
 
 /** Created by `openConsole`. Closing it audits the node's message counters. */
-export class Desk implements AsyncDisposable {
+export class TestConsole implements AsyncDisposable {
   readonly node: TestNode
   readonly console: Console
   readonly disk: MemoryDisk = new MemoryDisk()
@@ -40,7 +40,7 @@ export class Desk implements AsyncDisposable {
   /** Status line updates; an empty string marks a clear. */
   readonly redrawn: string[] = []
 
-  constructor(options: DeskOptions) {
+  constructor(options: TestConsoleOptions) {
     const {
       isJson = false,
       isTerminal = false,
@@ -125,7 +125,7 @@ export class Desk implements AsyncDisposable {
     this.press = onKey
     return {
       show: (text) => void screens.push(text),
-      giveBack: () => {
+      restore: () => {
         this.screens = undefined
       },
     }
@@ -133,9 +133,9 @@ export class Desk implements AsyncDisposable {
 }
 
 /** Opens a console with the fixture actors loaded. */
-export async function openDesk(options: DeskOptions = {}): Promise<Desk> {
-  const desk = new Desk(options)
-  for (const file of castFiles) await desk.node.definitions.load(file)
-  await desk.node.openThreads()
-  return desk
+export async function openConsole(options: TestConsoleOptions = {}): Promise<TestConsole> {
+  const harness = new TestConsole(options)
+  for (const file of castFiles) await harness.node.definitions.load(file)
+  await harness.node.openThreads()
+  return harness
 }

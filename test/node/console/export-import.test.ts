@@ -3,9 +3,9 @@ import { Buffer } from 'node:buffer'
 import { crc32 } from 'node:zlib'
 import { expect, test } from 'vitest'
 import { Fault } from 'troupe'
-import { openDesk } from './desk.ts'
+import { openConsole } from './desk.ts'
 import { write } from './ledger.ts'
-import type { Desk } from './desk.ts'
+import type { TestConsole } from './desk.ts'
 import type { DurableDisk } from '../../../runtime/disk.ts'
 import type { JournalRecord } from '../../../runtime/journal.ts'
 
@@ -23,22 +23,22 @@ const oddities: readonly unknown[] = [
 ]
 
 /** Advances the manual clock until the promise settles. */
-async function settled<T>(desk: Desk, promise: Promise<T>): Promise<T> {
+async function settled<T>(harness: TestConsole, promise: Promise<T>): Promise<T> {
   promise.catch(() => {})
-  await desk.node.settle()
+  await harness.node.settle()
   return await promise
 }
 
-async function openFull(): Promise<Desk> {
-  const desk = await openDesk()
-  const own = desk.node.probe('self').ref
-  await write(desk.node, 'bank/ada', [
+async function openFull(): Promise<TestConsole> {
+  const harness = await openConsole()
+  const own = harness.node.probe('self').ref
+  await write(harness.node, 'bank/ada', [
     { events: [['paid', 5, 1]], of: { tags: ['money'], wakeMs: 99 } },
     { events: oddities.map((payload) => ['odd', payload, 2] as const) },
     { state: { version: 3, data: { own, oddities } }, of: { kind: 'snapshot' } },
     { replies: [['a'], ['b', undefined]], of: { atMs: 0.5, wakeMs: 1_000 } },
   ])
-  await write(desk.node, 'bank/bob', [
+  await write(harness.node, 'bank/bob', [
     {
       timers: [
         { key: 'k', name: 'tick', payload: 1, dueMs: 5, periodMs: undefined, catchUp: 'skip' },
@@ -50,20 +50,23 @@ async function openFull(): Promise<Desk> {
       handled: [['y', 's2', 2]],
     },
   ])
-  await write(desk.node, 'bank/bob', [{ events: [['again', null, 1]] }])
-  await write(desk.node, 'shop', [
+  await write(harness.node, 'bank/bob', [{ events: [['again', null, 1]] }])
+  await write(harness.node, 'shop', [
     { events: [['opened', 1, 1]] },
     { of: { kind: 'end' } },
     { events: [['re', 1, 1]] },
   ])
-  await write(desk.node, 'odd', [{ of: { body: Uint8Array.of(9, 9, 9) } }])
-  await write(desk.node, '$projection/sums', [{ state: { version: 1, data: 1 } }])
-  return desk
+  await write(harness.node, 'odd', [{ of: { body: Uint8Array.of(9, 9, 9) } }])
+  await write(harness.node, '$projection/sums', [{ state: { version: 1, data: 1 } }])
+  return harness
 }
 
-async function recordsOf(desk: Desk, id: string): Promise<readonly Omit<JournalRecord, 'position'>[]> {
-  const { journal } = desk.node.runtime.host.durability!
-  const records = await settled(desk, journal.read(id, 1, 1_000))
+async function recordsOf(
+  harness: TestConsole,
+  id: string,
+): Promise<readonly Omit<JournalRecord, 'position'>[]> {
+  const { journal } = harness.node.runtime.host.durability!
+  const records = await settled(harness, journal.read(id, 1, 1_000))
   return records.map(({ position: _position, ...rest }) => rest)
 }
 
@@ -83,16 +86,16 @@ async function put(disk: DurableDisk, path: string, text: string | Uint8Array): 
 }
 
 /** A console with an empty journal and a file containing the text. */
-async function openEmpty(text: string | Uint8Array): Promise<Desk> {
-  const desk = await openDesk()
-  await put(desk.durableDisk, 'in', text)
-  return desk
+async function openEmpty(text: string | Uint8Array): Promise<TestConsole> {
+  const harness = await openConsole()
+  await put(harness.durableDisk, 'in', text)
+  return harness
 }
 
 async function exported(): Promise<string> {
-  await using desk = await openFull()
-  await desk.run('journal export out')
-  return await textOf(desk.durableDisk, 'out')
+  await using harness = await openFull()
+  await harness.run('journal export out')
+  return await textOf(harness.durableDisk, 'out')
 }
 
 test('exports a header, one readable line per record and a trailer', async () => {
@@ -122,42 +125,42 @@ test('exports a header, one readable line per record and a trailer', async () =>
 test('import restores sequence numbers and bytes exactly', async () => {
   await using source = await openFull()
   expect(await source.run('journal export out')).toMatch(/^✔ 9 records, .* in out$/)
-  await using desk = await openEmpty(await textOf(source.durableDisk, 'out'))
-  expect(await desk.run('journal import in')).toBe('✔ 9 records of 4 actors, 1 actor renumbered')
+  await using harness = await openEmpty(await textOf(source.durableDisk, 'out'))
+  expect(await harness.run('journal import in')).toBe('✔ 9 records of 4 actors, 1 actor renumbered')
   for (const id of ['bank/ada', 'bank/bob', 'odd']) {
-    const [before, after] = [await recordsOf(source, id), await recordsOf(desk, id)]
+    const [before, after] = [await recordsOf(source, id), await recordsOf(harness, id)]
     expect(after).toEqual(before)
   }
-  const heads = await settled(desk, desk.node.runtime.host.durability!.journal.heads(undefined, 10))
+  const heads = await settled(harness, harness.node.runtime.host.durability!.journal.heads(undefined, 10))
   expect(heads.map(({ id, wakeMs }) => [id, wakeMs])).toEqual([
     ['bank/ada', 1_000],
     ['bank/bob', Infinity],
     ['odd', Infinity],
     ['shop', Infinity],
   ])
-  await desk.run('journal export again')
-  const lines = async (on: Desk, path: string): Promise<unknown> =>
+  await harness.run('journal export again')
+  const lines = async (on: TestConsole, path: string): Promise<unknown> =>
     (await textOf(on.durableDisk, path))
       .split('\n')
       .slice(1, -2)
       .filter((line) => !line.includes('"shop"'))
       .map((line) => line.replace(/"position":\d+/, ''))
-  expect(await lines(desk, 'again')).toEqual(await lines(source, 'out'))
+  expect(await lines(harness, 'again')).toEqual(await lines(source, 'out'))
 })
 
 test('binds imported refs to the importing node', async () => {
-  await using desk = await openEmpty(await exported())
-  await desk.run('journal import in')
-  const { codec } = desk.node.runtime.host.durability!
-  const snapshot = (await recordsOf(desk, 'bank/ada')).find(({ kind }) => kind === 'snapshot')
+  await using harness = await openEmpty(await exported())
+  await harness.run('journal import in')
+  const { codec } = harness.node.runtime.host.durability!
+  const snapshot = (await recordsOf(harness, 'bank/ada')).find(({ kind }) => kind === 'snapshot')
   const data = codec.decode(snapshot?.body ?? new Uint8Array()).state?.data as { own: { path: string } }
   expect(data.own.path).toBe('self')
 })
 
 test('exports only matching actors', async () => {
-  await using desk = await openFull()
-  await desk.run(`journal export some --actor 'bank/b*'`)
-  const lines = (await textOf(desk.durableDisk, 'some')).trimEnd().split('\n')
+  await using harness = await openFull()
+  await harness.run(`journal export some --actor 'bank/b*'`)
+  const lines = (await textOf(harness.durableDisk, 'some')).trimEnd().split('\n')
   expect(JSON.parse(lines[0] ?? '')).toMatchObject({ actors: 'bank/b*' })
   expect(lines.slice(1, -1).map((line) => (JSON.parse(line) as { id: string }).id)).toEqual([
     'bank/bob',
@@ -166,83 +169,83 @@ test('exports only matching actors', async () => {
 })
 
 test('an actor that writes during the export is activated immediately after import', async () => {
-  await using desk = await openFull()
-  const { journal } = desk.node.runtime.host.durability!
+  await using harness = await openFull()
+  const { journal } = harness.node.runtime.host.durability!
   const heads = journal.heads.bind(journal)
   let isFirst = true
   journal.heads = async (after, count) => {
     if (isFirst) {
       isFirst = false
-      await write(desk.node, 'bank/ada', [{ events: [['late', 1, 1]], of: { wakeMs: Infinity } }])
+      await write(harness.node, 'bank/ada', [{ events: [['late', 1, 1]], of: { wakeMs: Infinity } }])
     }
     return heads(after, count)
   }
-  await desk.run('journal export out')
-  const lines = (await textOf(desk.durableDisk, 'out')).split('\n')
+  await harness.run('journal export out')
+  const lines = (await textOf(harness.durableDisk, 'out')).split('\n')
   expect(lines.filter((line) => line.startsWith('{"wake"'))).toEqual(['{"wake":"bank/ada","at":0}'])
   expect(lines.some((line) => line.includes('late'))).toBe(false)
 })
 
 test('export never overwrites a file and removes partial output', async () => {
-  await using desk = await openFull()
-  await desk.run('journal export out')
-  expect(await desk.fail('journal export out')).toMatchObject({
+  await using harness = await openFull()
+  await harness.run('journal export out')
+  expect(await harness.fail('journal export out')).toMatchObject({
     code: 1,
     fault: { code: 'file-unwritable', message: 'Cannot write "out": it is there already' },
   })
-  const { journal } = desk.node.runtime.host.durability!
+  const { journal } = harness.node.runtime.host.durability!
   const failing = new Fault('journal-failed', 'Cannot read: it failed', { hint: 'Wait.' })
   journal.feed = () => Promise.reject(failing)
-  expect(await desk.fail('journal export other')).toMatchObject({ fault: { code: 'journal-failed' } })
-  expect(await desk.durableDisk.names('')).toEqual(['out'])
+  expect(await harness.fail('journal export other')).toMatchObject({ fault: { code: 'journal-failed' } })
+  expect(await harness.durableDisk.names('')).toEqual(['out'])
 })
 
 test('import is idempotent and resumes after an interruption', async () => {
   const text = await exported()
-  await using desk = await openEmpty(text)
-  const { journal } = desk.node.runtime.host.durability!
+  await using harness = await openEmpty(text)
+  const { journal } = harness.node.runtime.host.durability!
   const append = journal.append.bind(journal)
   let left = 4
   journal.append = (one, done) => {
     if (left-- > 0) append(one, done)
     else done(new Fault('journal-full', 'Cannot keep it: the disk is full', { hint: 'Make room.' }))
   }
-  expect(await desk.fail('journal import in')).toMatchObject({ fault: { code: 'journal-full' } })
+  expect(await harness.fail('journal import in')).toMatchObject({ fault: { code: 'journal-full' } })
   journal.append = append
-  expect(await desk.run('journal import in')).toMatch(/^✔ 5 records of 3 actors, 4 already present, /)
-  expect(await desk.run('journal import in')).toBe('✔ 0 records of 0 actors, 9 already present')
+  expect(await harness.run('journal import in')).toMatch(/^✔ 5 records of 3 actors, 4 already present, /)
+  expect(await harness.run('journal import in')).toBe('✔ 0 records of 0 actors, 9 already present')
   await using source = await openFull()
   for (const id of ['bank/ada', 'bank/bob', 'shop'])
-    expect((await recordsOf(desk, id)).map(({ body, kind }) => [kind, body])).toEqual(
+    expect((await recordsOf(harness, id)).map(({ body, kind }) => [kind, body])).toEqual(
       (await recordsOf(source, id)).map(({ body, kind }) => [kind, body]),
     )
 })
 
 test('retries on a busy journal without duplicates or reordering', async () => {
   const text = await exported()
-  await using desk = await openEmpty(text)
-  const refusals = refusing(desk, (count) => count % 4 === 0)
+  await using harness = await openEmpty(text)
+  const refusals = refusing(harness, (count) => count % 4 === 0)
   // A record behind one that was refused is refused as a conflict; both are tried again.
-  expect(await desk.runFor(1_000, 'journal import in')).toEqual({ code: 0 })
+  expect(await harness.runFor(1_000, 'journal import in')).toEqual({ code: 0 })
   expect(refusals()).toBeGreaterThan(1)
-  expect(desk.out.at(-1)).toMatch(/^✔ 9 records of 4 actors/)
+  expect(harness.out.at(-1)).toMatch(/^✔ 9 records of 4 actors/)
   await using source = await openFull()
-  expect(await recordsOf(desk, 'bank/ada')).toEqual(await recordsOf(source, 'bank/ada'))
+  expect(await recordsOf(harness, 'bank/ada')).toEqual(await recordsOf(source, 'bank/ada'))
 })
 
 test('a journal that stays busy for ten seconds ends the import', async () => {
-  await using desk = await openEmpty(await exported())
-  refusing(desk, () => true)
-  const importing = desk.console.execute('journal import in')
-  await desk.node.advance(9_990)
-  expect(desk.notices.filter((text) => text.startsWith('journal-busy'))).toEqual([])
-  await desk.node.advance(20)
+  await using harness = await openEmpty(await exported())
+  refusing(harness, () => true)
+  const importing = harness.console.execute('journal import in')
+  await harness.node.advance(9_990)
+  expect(harness.notices.filter((text) => text.startsWith('journal-busy'))).toEqual([])
+  await harness.node.advance(20)
   expect(await importing).toMatchObject({ code: 1, fault: { code: 'journal-busy' } })
 })
 
 /** Makes the journal reject some appends as busy, and counts them. */
-function refusing(desk: Desk, isRefused: (count: number) => boolean): () => number {
-  const { journal } = desk.node.runtime.host.durability!
+function refusing(harness: TestConsole, isRefused: (count: number) => boolean): () => number {
+  const { journal } = harness.node.runtime.host.durability!
   const append = journal.append.bind(journal)
   let count = 0
   let refused = 0
@@ -252,7 +255,7 @@ function refusing(desk: Desk, isRefused: (count: number) => boolean): () => numb
       return
     }
     refused++
-    desk.node.clock.later(() =>
+    harness.node.clock.later(() =>
       done(new Fault('journal-busy', 'Cannot keep it: too much waits', { hint: 'Try later.' })),
     )
   }
@@ -261,9 +264,9 @@ function refusing(desk: Desk, isRefused: (count: number) => boolean): () => numb
 
 test('rejects an actor that is running or has conflicting records', async () => {
   const text = await exported()
-  await using desk = await openEmpty(text)
-  await write(desk.node, 'bank/ada', [{ events: [['paid', 6, 1]] }])
-  const outcome = await desk.fail('journal import in')
+  await using harness = await openEmpty(text)
+  await write(harness.node, 'bank/ada', [{ events: [['paid', 6, 1]] }])
+  const outcome = await harness.fail('journal import in')
   expect(outcome).toMatchObject({
     code: 1,
     fault: { code: 'import-refused', details: { id: 'bank/ada', line: 3 } },
@@ -277,7 +280,7 @@ test('rejects an actor that is running or has conflicting records', async () => 
 })
 
 test('renumbers a truncated history from 1, starting with its snapshot', async () => {
-  await using source = await openDesk()
+  await using source = await openConsole()
   await write(source.node, 'old', [
     { events: [['a', 1, 1]] },
     { events: [['b', 2, 1]] },
@@ -285,13 +288,13 @@ test('renumbers a truncated history from 1, starting with its snapshot', async (
     { events: [['c', 4, 1]] },
   ])
   await source.run('journal export out')
-  await using desk = await openEmpty(await textOf(source.durableDisk, 'out'))
-  expect(await desk.run('journal import in')).toBe('✔ 2 records of 1 actor, 1 actor renumbered')
-  expect((await recordsOf(desk, 'old')).map(({ seq, kind }) => [seq, kind])).toEqual([
+  await using harness = await openEmpty(await textOf(source.durableDisk, 'out'))
+  expect(await harness.run('journal import in')).toBe('✔ 2 records of 1 actor, 1 actor renumbered')
+  expect((await recordsOf(harness, 'old')).map(({ seq, kind }) => [seq, kind])).toEqual([
     [1, 'whole'],
     [2, 'commit'],
   ])
-  expect(await desk.run('journal import in')).toBe('✔ 0 records of 0 actors, 2 already present')
+  expect(await harness.run('journal import in')).toBe('✔ 0 records of 0 actors, 2 already present')
   await source.durableDisk.rename('out', 'in')
   expect(await source.run('journal import in')).toBe('✔ 0 records of 0 actors, 2 already present')
 })
@@ -307,9 +310,9 @@ test('defers a commit that precedes its snapshot and skips one without a snapsho
     record(57, 'snapshot', 'late'),
     record(59, 'commit', 'late'),
   ])
-  await using desk = await openEmpty(text)
-  expect(await desk.run('journal import in')).toMatch(/^✔ 3 records of 1 actor, .*, 1 record skipped/)
-  expect((await recordsOf(desk, 'late')).map(({ seq, kind }) => [seq, kind])).toEqual([
+  await using harness = await openEmpty(text)
+  expect(await harness.run('journal import in')).toMatch(/^✔ 3 records of 1 actor, .*, 1 record skipped/)
+  expect((await recordsOf(harness, 'late')).map(({ seq, kind }) => [seq, kind])).toEqual([
     [1, 'whole'],
     [2, 'commit'],
     [3, 'commit'],
@@ -319,9 +322,9 @@ test('defers a commit that precedes its snapshot and skips one without a snapsho
 test('imports nothing from a truncated file', async () => {
   const bytes = Buffer.from(await exported())
   for (let length = 0; length < bytes.byteLength; length += 97) {
-    await using desk = await openEmpty(bytes.subarray(0, length))
-    expect(await desk.fail('journal import in')).toMatchObject({ code: 1, fault: { code: 'export-cut' } })
-    expect(await desk.run('journal ls')).toContain('No matching actor')
+    await using harness = await openEmpty(bytes.subarray(0, length))
+    expect(await harness.fail('journal import in')).toMatchObject({ code: 1, fault: { code: 'export-cut' } })
+    expect(await harness.run('journal ls')).toContain('No matching actor')
   }
 })
 
@@ -330,11 +333,11 @@ test('a file in which a byte was changed is refused before anything is imported'
   for (let at = 5; at < bytes.byteLength; at += 211) {
     const changed = Buffer.from(bytes)
     changed[at] = (changed[at] ?? 0) ^ 1
-    await using desk = await openEmpty(changed)
-    const { code, fault } = await desk.fail('journal import in')
+    await using harness = await openEmpty(changed)
+    const { code, fault } = await harness.fail('journal import in')
     expect(code).toBe(1)
     expect(fault?.code).toMatch(/^export-(?:cut|malformed|newer)$/)
-    expect(await desk.run('journal ls')).toContain('No matching actor')
+    expect(await harness.run('journal ls')).toContain('No matching actor')
   }
 })
 
@@ -343,8 +346,8 @@ test('a bad line is named with its number and column', async () => {
   const wrong = async (text: string): Promise<unknown> => {
     const all = lines.slice(0, -1)
     all[2] = text
-    await using desk = await openEmpty(sealed(all))
-    const { fault } = await desk.fail('journal import in')
+    await using harness = await openEmpty(sealed(all))
+    const { fault } = await harness.fail('journal import in')
     return [fault?.code, fault?.message]
   }
   const good = lines[2] ?? ''
@@ -352,15 +355,13 @@ test('a bad line is named with its number and column', async () => {
     'export-malformed',
     `Cannot read line 3 of the export, column ${column}: ${what}`,
   ]
-  expect(await wrong(good.replace('"seq":1', '"seq":x'))).toEqual(at(24, '"x" cannot stand here'))
-  expect(await wrong(good.replace('"seq":1', '"seq":-1'))).toEqual(at(18, '"seq" is not what it has to be'))
+  expect(await wrong(good.replace('"seq":1', '"seq":x'))).toEqual(at(24, 'unexpected "x"'))
+  expect(await wrong(good.replace('"seq":1', '"seq":-1'))).toEqual(at(18, '"seq" is invalid'))
   expect(await wrong(good.replace('"seq":1,', ''))).toEqual(at(1, '"seq" is missing'))
-  expect(await wrong(good.replace('bank/ada', '../ada'))).toEqual(at(2, '"id" is not what it has to be'))
-  expect(await wrong(good.replace('"kind":"commit"', '"kind":"x"'))).toEqual(
-    at(36, '"kind" is not what it has to be'),
-  )
+  expect(await wrong(good.replace('bank/ada', '../ada'))).toEqual(at(2, '"id" is invalid'))
+  expect(await wrong(good.replace('"kind":"commit"', '"kind":"x"'))).toEqual(at(36, '"kind" is invalid'))
   expect(await wrong(good.slice(0, 40))).toEqual(at(41, 'the line ends too early'))
-  expect(await wrong('[]')).toEqual(at(1, 'it is no record of JSON'))
+  expect(await wrong('[]')).toEqual(at(1, 'expected a JSON object'))
   expect(await wrong('{}')).toEqual(at(1, '"troupe" is missing'))
   expect(await wrong(lines[0] ?? '')).toEqual([
     'export-cut',
@@ -378,16 +379,16 @@ test('a bad line is named with its number and column', async () => {
 
 test('a file of a newer format is refused as such', async () => {
   const text = await exported()
-  await using desk = await openEmpty(text.replace('"format":1', '"format":2'))
-  expect(await desk.fail('journal import in')).toMatchObject({ fault: { code: 'export-newer' } })
+  await using harness = await openEmpty(text.replace('"format":1', '"format":2'))
+  expect(await harness.fail('journal import in')).toMatchObject({ fault: { code: 'export-newer' } })
 })
 
 test('a file that is not there, or not UTF-8, is refused', async () => {
-  await using desk = await openEmpty(Uint8Array.of(0xff, 10))
-  expect(await desk.fail('journal import nowhere')).toMatchObject({
+  await using harness = await openEmpty(Uint8Array.of(0xff, 10))
+  expect(await harness.fail('journal import nowhere')).toMatchObject({
     fault: { code: 'file-unreadable', message: 'Cannot read "nowhere": it is not there' },
   })
-  expect(await desk.fail('journal import in')).toMatchObject({ fault: { code: 'export-malformed' } })
+  expect(await harness.fail('journal import in')).toMatchObject({ fault: { code: 'export-malformed' } })
 })
 
 /** Appends the matching trailer. */

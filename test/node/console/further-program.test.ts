@@ -2,15 +2,15 @@
 import { expect, test } from 'vitest'
 import { count } from '../../../node/verbs/parameter.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { furtherTask, runFurtherProgram } from '../../../node/console/further-program.ts'
+import { extensionTask, runExtensionProgram } from '../../../node/console/further-program.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { programHelp } from '../../../node/console/program.ts'
 import { Style } from '../../../node/console/style.ts'
 import { tokensFrom } from '../../../node/console/tokens.ts'
 import { plainInput, Sheet } from './tty.ts'
-import type { FurtherProgram } from '../../../node/console/further-program.ts'
+import type { ExtensionProgram } from '../../../node/console/further-program.ts'
 
-const halve = furtherTask<{ readonly number: number }, { readonly half: number }>(
+const halve = extensionTask<{ readonly number: number }, { readonly half: number }>(
   {
     name: 'maths halve',
     summary: 'Halves a number.',
@@ -25,7 +25,7 @@ const halve = furtherTask<{ readonly number: number }, { readonly half: number }
   },
   { print: ({ half }) => `half is ${half}`, isNo: ({ half }) => half === 0 },
 )
-const maths: FurtherProgram = {
+const maths: ExtensionProgram = {
   name: 'maths',
   tells: 'how numbers are halved',
   load: () => Promise.resolve([halve]),
@@ -36,7 +36,7 @@ async function run(words: string): Promise<readonly [code: number, out: string, 
   const options = { input: plainInput, isJson: false, words: tokensFrom(words.split(' ')) }
   const signal = new AbortController().signal
   const surroundings = { stdout, stderr, env: {}, clock: new ManualClock(), signal }
-  const code = await runFurtherProgram(maths, options, surroundings)
+  const code = await runExtensionProgram(maths, options, surroundings)
   return [code, stdout.text, stderr.text]
 }
 

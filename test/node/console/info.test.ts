@@ -4,7 +4,7 @@ import { startTestNode } from 'troupe/testing'
 import { account } from '../../../scenarios/hello/account.ts'
 import { info } from '../../../node/console/info.ts'
 import { info as verb } from '../../../node/verbs/info.ts'
-import { perform } from '../../../node/verbs/perform.ts'
+import { execute } from '../../../node/verbs/perform.ts'
 import { Style } from '../../../node/console/style.ts'
 
 test('the last record of a durable actor is shown, and none of another', async () => {
@@ -12,7 +12,7 @@ test('the last record of a durable actor is shown, and none of another', async (
   const ada = await node.spawn(account, 'ada', 'Ada')
   await ada.ask('deposit', 5)
   const { signal } = new AbortController()
-  const found = await perform(node, verb, { actor: 'ada' }, { signal })
+  const found = await execute(node, verb, { actor: 'ada' }, { signal })
   expect(found.journal).toEqual({ seq: 1, epoch: 1, letters: 0, durableTimers: 0 })
   const style = new Style({ env: { NO_COLOR: '1' }, isTerminal: false })
   const print = info.answers === 'once' ? info.print : () => ''

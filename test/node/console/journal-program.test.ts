@@ -4,14 +4,14 @@ import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
 import { CrashDisk } from '../../../scenarios/testing/crash-disk.ts'
 import { MemoryTables } from '../../../scenarios/testing/memory-table.ts'
-import { openOfflineArchive } from '../../../node/journal/offline-archive.ts'
+import { openOfflineJournal } from '../../../node/journal/offline-archive.ts'
 import { runJournalProgram } from '../../../node/console/journal-program.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import { SystemClock } from '../../../node/system-clock.ts'
 import { tokensFrom } from '../../../node/console/tokens.ts'
 import { plainInput, Sheet } from './tty.ts'
 import type { Commit } from '../../../runtime/commit.ts'
-import type { OfflineParts } from '../../../node/journal/offline-archive.ts'
+import type { OfflineDeps } from '../../../node/journal/offline-archive.ts'
 
 interface Ran {
   readonly code: number
@@ -23,7 +23,7 @@ interface Ran {
 class Shelter {
   readonly disk: CrashDisk = new CrashDisk()
   readonly tables: MemoryTables = new MemoryTables()
-  readonly offline: OfflineParts = {
+  readonly offline: OfflineDeps = {
     disk: this.disk,
     table: (folder) => this.tables.open(folder),
     clock: new SystemClock(),
@@ -46,7 +46,7 @@ class Shelter {
   /** Makes a journal of a node named `old`, and puts one record for each commit into it. */
   async fill(folder: string, commits: readonly (readonly [id: string, commit: Commit])[]): Promise<void> {
     const makeFor = { node: 'old', cluster: 'alone' }
-    const archive = await openOfflineArchive(this.offline, { folder: resolve(folder), makeFor })
+    const archive = await openOfflineJournal(this.offline, { folder: resolve(folder), makeFor })
     for (const [id, commit] of commits) {
       const { epoch, seq } = await archive.journal.recover(id, undefined, () => {})
       const body = archive.codec.encode(commit, 'write')

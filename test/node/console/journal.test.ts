@@ -1,13 +1,13 @@
 // Journal commands on a running node.
 import { expect, test } from 'vitest'
-import { openDesk } from './desk.ts'
+import { openConsole } from './desk.ts'
 import { giveUpkeep, ledgerFile, write } from './ledger.ts'
-import type { Desk } from './desk.ts'
+import type { TestConsole } from './desk.ts'
 
-async function openLedger(options: Parameters<typeof openDesk>[0] = {}): Promise<Desk> {
-  const desk = await openDesk(options)
-  await desk.node.definitions.load(ledgerFile)
-  await write(desk.node, 'bank/ada', [
+async function openLedger(options: Parameters<typeof openConsole>[0] = {}): Promise<TestConsole> {
+  const harness = await openConsole(options)
+  await harness.node.definitions.load(ledgerFile)
+  await write(harness.node, 'bank/ada', [
     { events: [['paid', 5, 1]], of: { tags: ['money', 'eur'] } },
     {
       events: [
@@ -18,7 +18,7 @@ async function openLedger(options: Parameters<typeof openDesk>[0] = {}): Promise
     { state: { version: 1, data: { owner: 'Ada', balance: 7 } }, of: { kind: 'snapshot' } },
     { events: [['paid', -1, 1]], of: { wakeMs: Date.parse('2026-01-02T00:00:00Z') } },
   ])
-  await write(desk.node, 'bank/bob', [
+  await write(harness.node, 'bank/bob', [
     {
       timers: [
         { key: 'k', name: 'tick', payload: 1, dueMs: 1_767_225_600_000, periodMs: 1_000, catchUp: 'once' },
@@ -32,14 +32,16 @@ async function openLedger(options: Parameters<typeof openDesk>[0] = {}): Promise
       of: { wakeMs: 0 },
     },
   ])
-  await write(desk.node, 'shop', [{ events: [['opened', undefined, 2]] }, { of: { kind: 'end' } }])
-  return desk
+  await write(harness.node, 'shop', [{ events: [['opened', undefined, 2]] }, { of: { kind: 'end' } }])
+  return harness
 }
 
 test('journal ls has a line for each actor with its numbers, its snapshot, its wake and its end', async () => {
-  await using desk = await openLedger()
+  await using harness = await openLedger()
   expect(
-    (await desk.run('journal ls')).split('\n').map((line) => line.split(/\s+/).filter((word) => word !== '')),
+    (await harness.run('journal ls'))
+      .split('\n')
+      .map((line) => line.split(/\s+/).filter((word) => word !== '')),
   ).toEqual([
     ['PATH', 'FIRST', 'LAST', 'EPOCH', 'AT', 'SNAPSHOT', 'WAKE', 'ENDED'],
     ['bank/ada', '1', '3', '1', '2026-01-01T00:00:00.000Z', '2', '2026-01-02T00:00:00.000Z'],
@@ -49,9 +51,9 @@ test('journal ls has a line for each actor with its numbers, its snapshot, its w
 })
 
 test('journal ls filters by pattern and paginates', async () => {
-  await using desk = await openLedger()
+  await using harness = await openLedger()
   const paths = async (line: string): Promise<unknown> => {
-    const [answer] = await desk.answers(line)
+    const [answer] = await harness.answers(line)
     const { actors, after } = answer?.data as { actors: { path: string }[]; after: string | null }
     return [actors.map(({ path }) => path), after]
   }
@@ -63,13 +65,13 @@ test('journal ls filters by pattern and paginates', async () => {
   expect(await paths('journal ls --limit 1')).toEqual([['bank/ada'], 'bank/ada'])
   expect(await paths('journal ls --limit 1 --after bank/ada')).toEqual([['bank/bob'], 'bank/bob'])
   expect(await paths(`journal ls 'bank/*' --after bank/ada --limit 5`)).toEqual([['bank/bob'], null])
-  expect(await desk.run('journal ls --limit 1')).toContain('continue with --after bank/ada')
+  expect(await harness.run('journal ls --limit 1')).toContain('continue with --after bank/ada')
 })
 
 test('journal show decodes each record', async () => {
-  await using desk = await openLedger()
-  await desk.run('journal show bank/ada')
-  expect(desk.out.splice(0).join('\n').split('\n')).toEqual([
+  await using harness = await openLedger()
+  await harness.run('journal show bank/ada')
+  expect(harness.out.splice(0).join('\n').split('\n')).toEqual([
     '1  2026-01-01T00:00:00.000Z  commit  epoch 1  [money, eur]',
     '  event     paid  5',
     '2  2026-01-01T00:00:00.000Z  commit  epoch 1',
@@ -80,8 +82,8 @@ test('journal show decodes each record', async () => {
     '3  2026-01-01T00:00:00.000Z  commit  epoch 1',
     '  event     paid  -1',
   ])
-  await desk.run('journal show bank/bob')
-  expect(desk.out.splice(0).join('\n').split('\n').slice(1)).toEqual([
+  await harness.run('journal show bank/bob')
+  expect(harness.out.splice(0).join('\n').split('\n').slice(1)).toEqual([
     '  timer     k → tick  1 at 2026-01-01T00:00:00.000Z and every 1s, once',
     '  timer-ended  old',
     '  sender    s1',
@@ -91,42 +93,42 @@ test('journal show decodes each record', async () => {
     `  reply     key  'ok'`,
     '  reply     quiet',
   ])
-  expect(await desk.run('journal show shop')).toBe('2  2026-01-01T00:00:00.000Z  end  epoch 1')
+  expect(await harness.run('journal show shop')).toBe('2  2026-01-01T00:00:00.000Z  end  epoch 1')
 })
 
 test('journal show honours its range and reports an empty one', async () => {
-  await using desk = await openLedger()
+  await using harness = await openLedger()
   const numbers = async (line: string): Promise<unknown> =>
-    (await desk.answers(line)).map(
+    (await harness.answers(line)).map(
       ({ data, end }) => (data as { seq: number } | undefined)?.seq ?? end?.records,
     )
   expect(await numbers('journal show bank/ada --from 2')).toEqual([2, 2, 3, 3])
   expect(await numbers('journal show bank/ada --to 1')).toEqual([1, 1])
   expect(await numbers('journal show bank/ada --from 2 --limit 1')).toEqual([2, 1])
   for (const line of ['journal show nobody', 'journal show bank/ada --from 4'])
-    expect(await desk.fail(line)).toMatchObject({ code: 1, fault: { code: 'record-unknown' } })
+    expect(await harness.fail(line)).toMatchObject({ code: 1, fault: { code: 'record-unknown' } })
 })
 
 test('journal verify passes an intact journal and fails on an unreadable record', async () => {
-  await using desk = await openLedger()
-  expect((await desk.run('journal verify')).split('\n')).toEqual([
+  await using harness = await openLedger()
+  expect((await harness.run('journal verify')).split('\n')).toEqual([
     '✔ the journal is intact',
     'actors   3',
     'records  6',
   ])
-  await write(desk.node, 'bank/eve', [{ of: { body: Uint8Array.of(1, 2, 3) } }])
-  const from = desk.out.length
-  expect(await desk.fail('journal verify')).toMatchObject({ code: 1 })
-  expect(desk.out.slice(from).join('\n')).toMatch(
-    /^✖ 1 place is damaged\n[\s\S]*\n {2}actor {2}record 1 of "bank\/eve" says nothing: /,
+  await write(harness.node, 'bank/eve', [{ of: { body: Uint8Array.of(1, 2, 3) } }])
+  const from = harness.out.length
+  expect(await harness.fail('journal verify')).toMatchObject({ code: 1 })
+  expect(harness.out.slice(from).join('\n')).toMatch(
+    /^✖ 1 place is damaged\n[\s\S]*\n {2}actor {2}record 1 of "bank\/eve" cannot be decoded: /,
   )
-  expect(await desk.run('journal show bank/eve')).toMatch(/\n {2}unreadable {2}Cannot decode/)
+  expect(await harness.run('journal show bank/eve')).toMatch(/\n {2}unreadable {2}Cannot decode/)
 })
 
 test('rejects maintenance of an in-memory journal, and all commands without a journal', async () => {
-  await using desk = await openLedger()
-  expect(await desk.fail('journal compact')).toMatchObject({ code: 1, fault: { code: 'upkeep-missing' } })
-  Object.assign(desk.node.runtime.host, { durability: undefined })
+  await using harness = await openLedger()
+  expect(await harness.fail('journal compact')).toMatchObject({ code: 1, fault: { code: 'upkeep-missing' } })
+  Object.assign(harness.node.runtime.host, { durability: undefined })
   for (const line of [
     'journal ls',
     'journal verify',
@@ -135,27 +137,27 @@ test('rejects maintenance of an in-memory journal, and all commands without a jo
     'replay x',
     'state x --at 1',
   ])
-    expect(await desk.fail(line)).toMatchObject({ code: 1, fault: { code: 'journal-missing' } })
+    expect(await harness.fail(line)).toMatchObject({ code: 1, fault: { code: 'journal-missing' } })
 })
 
 test('state --at rebuilds historical state without affecting the actor', async () => {
-  await using desk = await openLedger()
-  const at = (seq: number): Promise<string> => desk.run(`state bank/ada --at ${seq} --definition purse`)
+  await using harness = await openLedger()
+  const at = (seq: number): Promise<string> => harness.run(`state bank/ada --at ${seq} --definition purse`)
   expect(await at(1)).toBe(`{ owner: 'nobody', balance: 5 }`)
   expect(await at(2)).toBe(`{ owner: 'Ada', balance: 7 }`)
   expect(await at(3)).toBe(`{ owner: 'Ada', balance: 6 }`)
-  expect(await desk.run('state bank/ada --at 3 --definition purse --path balance')).toBe('6')
-  expect(await desk.fail('state bank/ada --at 4 --definition purse')).toMatchObject({
+  expect(await harness.run('state bank/ada --at 3 --definition purse --path balance')).toBe('6')
+  expect(await harness.fail('state bank/ada --at 4 --definition purse')).toMatchObject({
     fault: { code: 'record-unknown' },
   })
-  expect(await desk.fail('state bank/ada --at 1')).toMatchObject({ fault: { code: 'argument-missing' } })
-  expect(await desk.fail('state bank/ada --at 1 --definition nothing')).toMatchObject({
+  expect(await harness.fail('state bank/ada --at 1')).toMatchObject({ fault: { code: 'argument-missing' } })
+  expect(await harness.fail('state bank/ada --at 1 --definition nothing')).toMatchObject({
     fault: { code: 'definition-unknown' },
   })
-  await desk.run(`spawn purse bank/eve 'Eve'`, 'tell bank/eve pay 1', 'tell bank/eve pay 2')
-  expect(await desk.run('state bank/eve --at 1')).toBe(`{ owner: 'Eve', balance: 1 }`)
-  expect(await desk.run('state bank/eve')).toBe(`{ owner: 'Eve', balance: 3 }`)
-  expect((await desk.answers('state bank/eve --at 2'))[0]?.data).toEqual({
+  await harness.run(`spawn purse bank/eve 'Eve'`, 'tell bank/eve pay 1', 'tell bank/eve pay 2')
+  expect(await harness.run('state bank/eve --at 1')).toBe(`{ owner: 'Eve', balance: 1 }`)
+  expect(await harness.run('state bank/eve')).toBe(`{ owner: 'Eve', balance: 3 }`)
+  expect((await harness.answers('state bank/eve --at 2'))[0]?.data).toEqual({
     path: 'bank/eve',
     version: 1,
     seq: 2,
@@ -164,15 +166,15 @@ test('state --at rebuilds historical state without affecting the actor', async (
 })
 
 test("rebuilds a passivated entity's state from its path and key", async () => {
-  await using desk = await openLedger()
-  await write(desk.node, 'purse/zoe', [{ events: [['paid', 1, 1]] }])
-  expect(await desk.run('state purse/zoe --at 1')).toBe(`{ owner: 'zoe', balance: 1 }`)
+  await using harness = await openLedger()
+  await write(harness.node, 'purse/zoe', [{ events: [['paid', 1, 1]] }])
+  expect(await harness.run('state purse/zoe --at 1')).toBe(`{ owner: 'zoe', balance: 1 }`)
 })
 
 test('replay goes through the events one by one, with the state after each', async () => {
-  await using desk = await openLedger()
-  await desk.run('replay bank/ada --definition purse')
-  expect(desk.out.splice(0).join('\n').split('\n')).toEqual([
+  await using harness = await openLedger()
+  await harness.run('replay bank/ada --definition purse')
+  expect(harness.out.splice(0).join('\n').split('\n')).toEqual([
     '1  2026-01-01T00:00:00.000Z  paid  5',
     `  → { owner: 'nobody', balance: 5 }`,
     '2  2026-01-01T00:00:00.000Z  paid  2',
@@ -182,45 +184,45 @@ test('replay goes through the events one by one, with the state after each', asy
     '3  2026-01-01T00:00:00.000Z  paid  -1',
     `  → { owner: 'Ada', balance: 6 }`,
   ])
-  await desk.run('replay bank/ada --definition purse --from 3')
-  expect(desk.out.splice(0)).toEqual([expect.stringContaining('balance: 6')])
-  await desk.run('replay bank/ada --definition purse --to 1')
-  expect(desk.out.splice(0)).toEqual([expect.stringContaining('balance: 5')])
-  expect(await desk.fail('replay bank/ada --definition purse --from 4')).toMatchObject({
+  await harness.run('replay bank/ada --definition purse --from 3')
+  expect(harness.out.splice(0)).toEqual([expect.stringContaining('balance: 6')])
+  await harness.run('replay bank/ada --definition purse --to 1')
+  expect(harness.out.splice(0)).toEqual([expect.stringContaining('balance: 5')])
+  expect(await harness.fail('replay bank/ada --definition purse --from 4')).toMatchObject({
     fault: { code: 'record-unknown' },
   })
 })
 
 test('starts from the snapshot when earlier records were dropped', async () => {
-  await using desk = await openLedger()
-  await write(desk.node, 'bank/old', [
+  await using harness = await openLedger()
+  await write(harness.node, 'bank/old', [
     { events: [['paid', 1, 1]] },
     { events: [['paid', 2, 1]] },
     { state: { version: 1, data: { owner: 'old', balance: 3 } }, of: { kind: 'snapshot', keepFrom: 3 } },
     { events: [['paid', 4, 1]] },
   ])
-  expect(await desk.run('state bank/old --at 3 --definition purse')).toBe(`{ owner: 'old', balance: 7 }`)
-  expect(await desk.fail('state bank/old --at 1 --definition purse')).toMatchObject({
+  expect(await harness.run('state bank/old --at 3 --definition purse')).toBe(`{ owner: 'old', balance: 7 }`)
+  expect(await harness.fail('state bank/old --at 1 --definition purse')).toMatchObject({
     fault: { code: 'record-unknown' },
   })
-  await desk.run('replay bank/old --definition purse')
-  expect(desk.out.splice(-2)).toEqual([
+  await harness.run('replay bank/old --definition purse')
+  expect(harness.out.splice(-2)).toEqual([
     expect.stringContaining('(state)'),
     expect.stringContaining('balance: 7'),
   ])
 })
 
 test('replay fails on an event unknown to the current code', async () => {
-  await using desk = await openLedger()
-  await write(desk.node, 'bank/eve', [{ events: [['paid', 1, 1]] }, { events: [['burnt', 1, 1]] }])
-  const outcome = await desk.fail('replay bank/eve --definition purse')
+  await using harness = await openLedger()
+  await write(harness.node, 'bank/eve', [{ events: [['paid', 1, 1]] }, { events: [['burnt', 1, 1]] }])
+  const outcome = await harness.fail('replay bank/eve --definition purse')
   expect(outcome).toMatchObject({ code: 1, fault: { code: 'event-unknown' } })
-  expect(desk.out.at(-1)).toContain('balance: 1')
+  expect(harness.out.at(-1)).toContain('balance: 1')
 })
 
 test('journal verify prints findings with their locations', async () => {
-  await using desk = await openLedger()
-  const upkeep = giveUpkeep(desk.node)
+  await using harness = await openLedger()
+  const upkeep = giveUpkeep(harness.node)
   upkeep.findings.push(
     { kind: 'tail-cut', isDamage: false, file: '3.log', bytes: 12, text: '12 bytes were torn' },
     {
@@ -233,8 +235,8 @@ test('journal verify prints findings with their locations', async () => {
       text: 'not what was written',
     },
   )
-  expect(await desk.fail('journal verify')).toMatchObject({ code: 1 })
-  expect(desk.out.at(-1)?.split('\n')).toEqual([
+  expect(await harness.fail('journal verify')).toMatchObject({ code: 1 })
+  expect(harness.out.at(-1)?.split('\n')).toEqual([
     '✖ 1 place is damaged',
     'actors   3',
     'records  6',
@@ -245,22 +247,22 @@ test('journal verify prints findings with their locations', async () => {
 })
 
 test('journal compact reports the reclaimed space', async () => {
-  await using desk = await openLedger()
-  giveUpkeep(desk.node)
-  expect(await desk.run('journal compact')).toBe('✔ 9 bytes → 5 bytes, 2 → 1 segment, 3 records dropped')
+  await using harness = await openLedger()
+  giveUpkeep(harness.node)
+  expect(await harness.run('journal compact')).toBe('✔ 9 bytes → 5 bytes, 2 → 1 segment, 3 records dropped')
 })
 
 test('shows progress as a bar on a terminal, as lines on a pipe, and not in JSON', async () => {
-  const told = async (options: Parameters<typeof openDesk>[0], line: string): Promise<Desk> => {
-    await using desk = await openLedger(options)
-    const upkeep = giveUpkeep(desk.node)
+  const told = async (options: Parameters<typeof openConsole>[0], line: string): Promise<TestConsole> => {
+    await using harness = await openLedger(options)
+    const upkeep = giveUpkeep(harness.node)
     upkeep.isHeld = true
-    const running = await desk.begin(line)
+    const running = await harness.begin(line)
     upkeep.progress?.(25, 100)
-    await desk.node.advance(5_500)
+    await harness.node.advance(5_500)
     upkeep.letGo()
     expect(await running.ended).toEqual({ code: 0 })
-    return desk
+    return harness
   }
   const terminal = await told({ isTerminal: true }, 'journal compact')
   expect(terminal.redrawn.at(-2)).toMatch(/^█{7}░{23} {3}25 %, 25 bytes of 100 bytes/)
@@ -273,15 +275,15 @@ test('shows progress as a bar on a terminal, as lines on a pipe, and not in JSON
 })
 
 test('a command group has help and requires a subcommand', async () => {
-  await using desk = await openDesk()
+  await using harness = await openConsole()
   for (const line of ['help journal', 'journal --help'])
-    expect(await desk.run(line)).toMatch(/^ {2}journal ls {7}List the actors[\s\S]*journal compact/)
-  expect(await desk.run('help journal ls')).toBe(await desk.run('journal ls --help'))
-  expect(await desk.fail('journal')).toMatchObject({
+    expect(await harness.run(line)).toMatch(/^ {2}journal ls {7}List the actors[\s\S]*journal compact/)
+  expect(await harness.run('help journal ls')).toBe(await harness.run('journal ls --help'))
+  expect(await harness.fail('journal')).toMatchObject({
     code: 2,
     fault: { code: 'command-unknown', hint: expect.stringContaining('journal ls, journal show') },
   })
-  expect(await desk.fail('journal shwo x')).toMatchObject({
+  expect(await harness.fail('journal shwo x')).toMatchObject({
     code: 2,
     fault: { hint: expect.stringContaining('Did you mean "journal show"?') },
   })

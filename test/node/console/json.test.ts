@@ -1,10 +1,10 @@
 // Every command's JSON output includes the data in its text output.
 import { expect, test } from 'vitest'
 import { commands } from '../../../node/console/table.ts'
-import { openDesk } from './desk.ts'
+import { openConsole } from './desk.ts'
 import { giveUpkeep, ledgerFile, write } from './ledger.ts'
 import { depositOn, sums } from '../projections/stand.ts'
-import type { Desk } from './desk.ts'
+import type { TestConsole } from './desk.ts'
 import type { Answer } from '../../../node/console/envelope.ts'
 
 /** One line for each command on a node where all have something to show, and what its data must hold. */
@@ -74,35 +74,35 @@ const threaded: readonly string[] = ['threads', 'move', 'spread', 'rebalance']
 /** Tables that have a row only where threads are really busy. */
 const mayBeEmpty: readonly string[] = ['spread', 'rebalance']
 
-async function openBusyDesk(command: string): Promise<Desk> {
-  const desk = await openDesk({ threads: threaded.includes(command) ? 2 : 0 })
-  await desk.run('spawn counter clicks', 'tell clicks crash', 'spawn family f 2')
-  await desk.run('spawn keeper still', 'suspend still', `tell still keep {a: 1}`)
-  desk.disk.files.set('script', 'suspend clicks')
-  await desk.node.definitions.load(ledgerFile)
-  await depositOn(desk.node, 'bank/ada', 5)
-  desk.node.entities(desk.node.definitions.get('counter'))
-  await write(desk.node, 'purse/eve', [{ events: [['paid', 5, 1]] }])
-  await desk.run('journal export in')
-  desk.out.length = 0
-  giveUpkeep(desk.node)
-  await desk.node.project({ name: 'totals', ...sums })
-  return desk
+async function openBusyDesk(command: string): Promise<TestConsole> {
+  const harness = await openConsole({ threads: threaded.includes(command) ? 2 : 0 })
+  await harness.run('spawn counter clicks', 'tell clicks crash', 'spawn family f 2')
+  await harness.run('spawn keeper still', 'suspend still', `tell still keep {a: 1}`)
+  harness.disk.files.set('script', 'suspend clicks')
+  await harness.node.definitions.load(ledgerFile)
+  await depositOn(harness.node, 'bank/ada', 5)
+  harness.node.entities(harness.node.definitions.get('counter'))
+  await write(harness.node, 'purse/eve', [{ events: [['paid', 5, 1]] }])
+  await harness.run('journal export in')
+  harness.out.length = 0
+  giveUpkeep(harness.node)
+  await harness.node.project({ name: 'totals', ...sums })
+  return harness
 }
 
 /** Runs a line of the table above to its end. */
-async function answersOf(desk: Desk, line: string): Promise<Answer[]> {
-  const from = desk.out.length
-  const { ended } = await desk.begin(`${line} --json`)
-  desk.node.find('clicks')?.tell('increment')
-  await desk.node.advance(1_000)
+async function answersOf(harness: TestConsole, line: string): Promise<Answer[]> {
+  const from = harness.out.length
+  const { ended } = await harness.begin(`${line} --json`)
+  harness.node.find('clicks')?.tell('increment')
+  await harness.node.advance(1_000)
   if (line.startsWith('watch')) {
-    const cell = desk.node.runtime.cellAt('clicks')
-    if (cell !== undefined) desk.node.operator.killForGood(cell)
-    await desk.node.settle()
+    const cell = harness.node.runtime.cellAt('clicks')
+    if (cell !== undefined) harness.node.operator.killForGood(cell)
+    await harness.node.settle()
   }
   await ended
-  return desk.out
+  return harness.out
     .slice(from)
     .flatMap((text) => text.split('\n'))
     .map((text) => JSON.parse(text) as Answer)
@@ -117,9 +117,9 @@ test('there is a line for each command', () => {
 test.each(alone.map((command) => [command.name, command] as const))(
   '%s answers in envelopes that hold what its table shows',
   async (name, command) => {
-    await using desk = await openBusyDesk(name)
+    await using harness = await openBusyDesk(name)
     const [line, expected] = lines[name] ?? ['', {}]
-    const answers = (await answersOf(desk, line)).filter((answer) => answer.command === name)
+    const answers = (await answersOf(harness, line)).filter((answer) => answer.command === name)
     for (const answer of answers) {
       expect(answer).toMatchObject({
         schema: 'troupe.console/v1',
@@ -143,10 +143,10 @@ test.each(alone.map((command) => [command.name, command] as const))(
 )
 
 test('JSON mode wraps results and faults in envelopes', async () => {
-  await using desk = await openDesk({ isJson: true })
-  await desk.run('spawn counter clicks', 'tell clicks incremant', 'frobnicate', 'ask clicks value')
-  expect(desk.notices).toEqual([])
-  const answers = desk.out.map((text) => JSON.parse(text) as Answer)
+  await using harness = await openConsole({ isJson: true })
+  await harness.run('spawn counter clicks', 'tell clicks incremant', 'frobnicate', 'ask clicks value')
+  expect(harness.notices).toEqual([])
+  const answers = harness.out.map((text) => JSON.parse(text) as Answer)
   expect(answers.map(({ command, status, data, error }) => [command, status, data ?? error?.code])).toEqual([
     ['spawn', 'ok', { path: 'clicks', definition: 'counter' }],
     ['tell', 'error', 'message-unknown'],
@@ -160,28 +160,31 @@ test('JSON mode wraps results and faults in envelopes', async () => {
 })
 
 test('--json applies to parse errors', async () => {
-  await using desk = await openDesk()
-  expect((await desk.answers('ls --limt 3'))[0]).toMatchObject({
+  await using harness = await openConsole()
+  expect((await harness.answers('ls --limt 3'))[0]).toMatchObject({
     status: 'error',
     error: { code: 'option-unknown' },
   })
-  expect((await desk.answers('info nobody'))[0]).toMatchObject({
+  expect((await harness.answers('info nobody'))[0]).toMatchObject({
     command: 'info',
     error: { code: 'actor-unknown' },
   })
 })
 
 test('a stream that is cancelled ends with a record that says so', async () => {
-  await using desk = await openDesk()
-  const { ended } = await desk.begin('tail --json')
-  desk.console.cancel()
+  await using harness = await openConsole()
+  const { ended } = await harness.begin('tail --json')
+  harness.console.cancel()
   expect(await ended).toEqual({ code: 130 })
-  expect(JSON.parse(desk.out.at(-1) ?? '')).toMatchObject({ command: 'tail', end: { reason: 'cancelled' } })
+  expect(JSON.parse(harness.out.at(-1) ?? '')).toMatchObject({
+    command: 'tail',
+    end: { reason: 'cancelled' },
+  })
 })
 
 test('every envelope is a single line', async () => {
-  await using desk = await openDesk()
-  await desk.run('spawn keeper box', String.raw`tell box keep 'a\nb\u2028c'`, 'ask box kept --json')
-  expect(desk.out.at(-1)?.split('\n')).toHaveLength(1)
-  expect(JSON.parse(desk.out.at(-1) ?? '')).toMatchObject({ data: { reply: 'a\nb\u2028c' } })
+  await using harness = await openConsole()
+  await harness.run('spawn keeper box', String.raw`tell box keep 'a\nb\u2028c'`, 'ask box kept --json')
+  expect(harness.out.at(-1)?.split('\n')).toHaveLength(1)
+  expect(JSON.parse(harness.out.at(-1) ?? '')).toMatchObject({ data: { reply: 'a\nb\u2028c' } })
 })

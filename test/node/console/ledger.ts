@@ -7,8 +7,8 @@ import type {
   CompactReport,
   JournalFinding,
   JournalSizes,
-  JournalUpkeep,
-  UpkeepOptions,
+  JournalMaintenance,
+  MaintenanceOptions,
   VerifyReport,
 } from '../../../node/journal/upkeep.ts'
 
@@ -62,7 +62,7 @@ function appended(journal: Journal, append: Append): Promise<void> {
 }
 
 /** Fake journal maintenance with scripted results. */
-export class ToldUpkeep implements JournalUpkeep {
+export class ToldUpkeep implements JournalMaintenance {
   readonly findings: JournalFinding[] = []
   /** Progress reported by verify and compact until they are released. */
   progress: ((done: number, all: number) => void) | undefined = undefined
@@ -73,14 +73,14 @@ export class ToldUpkeep implements JournalUpkeep {
     return { logBytes: 9, segments: 2, tailBytes: 0 }
   }
 
-  async verify({ progress }: UpkeepOptions): Promise<VerifyReport> {
+  async verify({ progress }: MaintenanceOptions): Promise<VerifyReport> {
     await this.#work(progress)
     const { findings } = this
     const damaged = findings.filter(({ isDamage }) => isDamage).length
     return { actors: 1, records: 1, bytes: 9, segments: 2, findings, findingsCount: findings.length, damaged }
   }
 
-  async compact({ progress }: UpkeepOptions): Promise<CompactReport> {
+  async compact({ progress }: MaintenanceOptions): Promise<CompactReport> {
     await this.#work(progress)
     return { bytesBefore: 9, bytesAfter: 5, segmentsBefore: 2, segmentsAfter: 1, recordsDropped: 3 }
   }
@@ -91,7 +91,7 @@ export class ToldUpkeep implements JournalUpkeep {
     for (const go of this.#held.splice(0)) go()
   }
 
-  async #work(progress: UpkeepOptions['progress']): Promise<void> {
+  async #work(progress: MaintenanceOptions['progress']): Promise<void> {
     this.progress = progress
     if (this.isHeld) await new Promise<void>((resolve) => this.#held.push(resolve))
   }

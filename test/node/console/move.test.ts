@@ -1,7 +1,7 @@
 // Confirmation and cancellation of `move`.
 import { expect, test } from 'vitest'
 import { flag } from '../../../node/verbs/parameter.ts'
-import { own } from '../../../node/console/command.ts'
+import { builtin } from '../../../node/console/command.ts'
 import { openDesks } from './cluster-desk.ts'
 import { openTty } from './tty.ts'
 
@@ -49,7 +49,7 @@ test('an interrupt aborts a move and reports it', async () => {
 })
 
 test('a question is answered by the next line that is typed; Ctrl-C is a no', async () => {
-  const sure = own<{ readonly yes: boolean }, boolean>(
+  const sure = builtin<{ readonly yes: boolean }, boolean>(
     {
       name: 'sure',
       summary: 'Asks whether one is sure.',

@@ -67,7 +67,7 @@ test('confirms irreversible upgrades, and rollback explains why they stay', asyn
   const reason = 'version 1 of "basket" is there, and version 2 has no downgrade'
   await a.run('spawn basket one')
   expect(await a.run('cluster upgrade --dry-run')).toMatch(
-    `1 cannot be rolled back:\n  one  Cannot bring it back: ${reason}`,
+    `1 cannot be rolled back:\n  one  Cannot move it back: ${reason}`,
   )
   a.reply = false
   expect(await a.run('cluster upgrade')).toMatch(/^command-cancelled/)

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { ManualClock } from 'troupe/testing'
 import { Progress, progressLine, progressText } from '../../../node/console/progress.ts'
 import { Style } from '../../../node/console/style.ts'
-import type { ProgressParts } from '../../../node/console/progress.ts'
+import type { ProgressDeps } from '../../../node/console/progress.ts'
 
 function styleOf(
   columns: number,
@@ -19,7 +19,7 @@ interface Seen {
   readonly progress: Progress
 }
 
-function begin(isRedrawn: boolean, parts: Partial<ProgressParts> = {}): Seen {
+function begin(isRedrawn: boolean, deps: Partial<ProgressDeps> = {}): Seen {
   const clock = new ManualClock()
   const shown: string[] = []
   const told: string[] = []
@@ -30,7 +30,7 @@ function begin(isRedrawn: boolean, parts: Partial<ProgressParts> = {}): Seen {
     name: 'work',
     line: isRedrawn ? line : undefined,
     tell: (text) => void told.push(text),
-    ...parts,
+    ...deps,
   })
   return { clock, shown, told, progress }
 }

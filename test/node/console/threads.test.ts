@@ -1,21 +1,21 @@
 // The console on a node with worker threads.
 import { expect, test } from 'vitest'
 import { banner } from '../../../node/console/banner.ts'
-import { Bulletin } from '../../../node/console/bulletin.ts'
+import { Notifications } from '../../../node/console/bulletin.ts'
 import { completion } from '../../../node/console/completion.ts'
 import { sizeText } from '../../../node/console/size-text.ts'
-import { openDesk } from './desk.ts'
+import { openConsole } from './desk.ts'
 import { TestNode } from 'troupe/testing'
-import type { Desk } from './desk.ts'
+import type { TestConsole } from './desk.ts'
 
-async function openSet(): Promise<Desk> {
-  const desk = await openDesk({ threads: 2 })
-  await desk.run(
+async function openSet(): Promise<TestConsole> {
+  const harness = await openConsole({ threads: 2 })
+  await harness.run(
     'spawn counter clicks --place 1',
     'spawn counter clocks --place 2',
     'spawn family f 1 --place 2',
   )
-  return desk
+  return harness
 }
 
 const places: readonly (readonly [line: string, offers: readonly string[]])[] = [
@@ -30,46 +30,46 @@ const places: readonly (readonly [line: string, offers: readonly string[]])[] = 
 ]
 
 test.each(places)('"%s" is completed from all threads', async (line, offers) => {
-  await using desk = await openSet()
-  expect((await completion(line, desk.console)).offers.toSorted()).toEqual(offers)
+  await using harness = await openSet()
+  expect((await completion(line, harness.console)).offers.toSorted()).toEqual(offers)
 })
 
 test('Tab does not wait long for a thread that is blocked', async () => {
-  await using desk = await openSet()
-  desk.node.threads.freeze(1)
-  const completing = completion('tell cl', desk.console)
-  await desk.node.advance(250)
+  await using harness = await openSet()
+  harness.node.threads.freeze(1)
+  const completing = completion('tell cl', harness.console)
+  await harness.node.advance(250)
   expect((await completing).offers).toEqual(['clocks'])
-  desk.node.threads.thaw(1)
+  harness.node.threads.thaw(1)
 })
 
 test('notifies about failures in any thread and about thread loss', async () => {
-  await using desk = await openSet()
+  await using harness = await openSet()
   const told: string[] = []
-  const bulletin = new Bulletin(desk.node, desk.style, (text) => void told.push(text))
+  const bulletin = new Notifications(harness.node, harness.style, (text) => void told.push(text))
   bulletin.release()
-  await desk.node.settle()
-  desk.node.find('clicks')?.tell('crash')
-  await desk.node.advance(1_000)
+  await harness.node.settle()
+  harness.node.find('clicks')?.tell('crash')
+  await harness.node.advance(1_000)
   expect(told.join('\n')).toMatch(/clicks failed: handler-failed.*\n.*clicks restarted/)
-  desk.node.killThread(2)
-  await desk.node.advance(1_000)
+  harness.node.killThread(2)
+  await harness.node.advance(1_000)
   expect(told.join('\n')).toMatch(/thread 2 thread-lost: thread-crashed/)
   bulletin.close()
-  desk.node.find('clicks')?.tell('crash')
+  harness.node.find('clicks')?.tell('crash')
   const before = told.length
-  await desk.node.advance(1_000)
+  await harness.node.advance(1_000)
   expect(told).toHaveLength(before)
 })
 
 test('the banner says how many threads there are', async () => {
-  await using desk = await openSet()
-  expect(banner(desk.node, '1.0', desk.style)).toMatch(/^Troupe 1\.0, node local, 2 threads; /)
+  await using harness = await openSet()
+  expect(banner(harness.node, '1.0', harness.style)).toMatch(/^Troupe 1\.0, node local, 2 threads; /)
 })
 
 test('threads are listed with what is in them', async () => {
-  await using desk = await openSet()
-  const lines = (await desk.run('threads')).split('\n')
+  await using harness = await openSet()
+  const lines = (await harness.run('threads')).split('\n')
   expect(lines[0]).toMatch(/^SLOT +ID +STATUS +ROOTS +ACTORS +LOAD/)
   expect(lines.slice(1).map((line) => line.trim().split(/ +/).slice(0, 5))).toMatchObject([
     ['0', '0', 'main', '0', '0'],
@@ -80,36 +80,36 @@ test('threads are listed with what is in them', async () => {
 })
 
 test('without workers, threads prints one row and a hint', async () => {
-  await using desk = await openDesk()
-  expect(await desk.run('threads')).toMatch(/main[\s\S]*"troupe --threads 2" starts two workers/)
+  await using harness = await openConsole()
+  expect(await harness.run('threads')).toMatch(/main[\s\S]*"troupe --threads 2" starts two workers/)
   for (const line of ['move clicks 1', 'spread', 'rebalance --dry-run'])
-    expect((await desk.fail(line)).fault?.code).toBe('thread-unknown')
-  expect(await desk.run('spawn counter a --place main', 'spawn counter b --place auto')).toBe('b')
-  expect((await desk.fail('spawn counter c --place 1')).fault?.code).toBe('thread-unknown')
+    expect((await harness.fail(line)).fault?.code).toBe('thread-unknown')
+  expect(await harness.run('spawn counter a --place main', 'spawn counter b --place auto')).toBe('b')
+  expect((await harness.fail('spawn counter c --place 1')).fault?.code).toBe('thread-unknown')
 })
 
 test('move prints its size and pause, and a dry run prints the plan', async () => {
-  await using desk = await openSet()
-  expect(await desk.run('move f 1 --dry-run')).toMatch(/^✖ state-unmovable: /)
-  expect(await desk.console.execute('move f 1 --dry-run')).toEqual({ code: 1 })
-  expect(await desk.run('move clicks 2 --dry-run')).toMatch(
+  await using harness = await openSet()
+  expect(await harness.run('move f 1 --dry-run')).toMatch(/^✖ state-unmovable: /)
+  expect(await harness.console.execute('move f 1 --dry-run')).toEqual({ code: 1 })
+  expect(await harness.run('move clicks 2 --dry-run')).toMatch(
     /^would move clicks from thread 1 to thread 2: 1 actor, about \d+ bytes$/,
   )
-  expect(await desk.run('move clicks 2')).toMatch(
+  expect(await harness.run('move clicks 2')).toMatch(
     /^✔ moved clicks from thread 1 to thread 2: .*, paused for 0ms$/,
   )
-  expect(await desk.run('move clicks 2')).toBe('clicks is already in thread 2')
+  expect(await harness.run('move clicks 2')).toBe('clicks is already in thread 2')
 })
 
 test('audit sums the counters of all threads', async () => {
-  await using desk = await openSet()
-  await desk.run('tell clicks increment', 'tell clocks crash')
-  expect(await desk.run('audit')).toMatch(
+  await using harness = await openSet()
+  await harness.run('tell clicks increment', 'tell clocks crash')
+  expect(await harness.run('audit')).toMatch(
     /^✔ every message is accounted for\naccepted +2 = 1 handled .* 1 dead[\s\S]*in transit +0 between 3 threads/,
   )
-  desk.node.killThread(1)
-  await desk.node.settle()
-  expect(await desk.run('audit')).toMatch(/^lost +1 threads and their counters$/m)
+  harness.node.killThread(1)
+  await harness.node.settle()
+  expect(await harness.run('audit')).toMatch(/^lost +1 threads and their counters$/m)
 })
 
 test('accepts 0 to 63 threads', async () => {

@@ -182,7 +182,7 @@ function leftovers(node: TestNode): string[] {
       const isThere = (cell.flags & (absent & ~settling)) === 0
       flaws.push(`"${cell.path}" never slept in ${index}: ${cell.flags} ${String(isThere)}`)
     }
-    const { elsewhere } = runtime.host
+    const { remoting: elsewhere } = runtime.host
     const roads = elsewhere as { held?: number; flushing?: number } | undefined
     if ((roads?.held ?? 0) > 0) flaws.push(`${roads?.held} are held in ${index}`)
     if ((roads?.flushing ?? 0) > 0) flaws.push(`${roads?.flushing} flushes are open in ${index}`)

@@ -3,12 +3,12 @@ import { expect, test } from 'vitest'
 import { Fault } from 'troupe'
 import { failedExit, KILLED, STOPPED } from '../../../runtime/exit.ts'
 import { cooldownMsMax, Cooldowns, cooldownsKeptMax, nextCooldown } from '../../../node/entities/cooldown.ts'
-import { awakeReasons, whyAwake } from '../../../node/entities/may-sleep.ts'
-import { roomFor } from '../../../node/entities/room.ts'
-import { sweepPeriodMs, sweepVerdict } from '../../../node/entities/sweep-verdict.ts'
-import type { SleepFacts } from '../../../node/entities/may-sleep.ts'
+import { passivationBlockers, passivationBlocker } from '../../../node/entities/may-sleep.ts'
+import { checkCapacity } from '../../../node/entities/room.ts'
+import { sweepPeriodMs, sweepDecision } from '../../../node/entities/sweep-verdict.ts'
+import type { PassivationInput } from '../../../node/entities/may-sleep.ts'
 
-const idle: SleepFacts = {
+const idle: PassivationInput = {
   isBusy: false,
   hasMail: false,
   children: 0,
@@ -20,7 +20,7 @@ const idle: SleepFacts = {
   isUnsaved: false,
 }
 
-const flaws: readonly [Partial<SleepFacts>, string][] = [
+const flaws: readonly [Partial<PassivationInput>, string][] = [
   [{ isBusy: true }, 'busy'],
   [{ hasMail: true }, 'mail'],
   [{ children: 1 }, 'children'],
@@ -33,19 +33,19 @@ const flaws: readonly [Partial<SleepFacts>, string][] = [
 ]
 
 test('a used, idle entity can be passivated', () => {
-  expect(whyAwake(idle, false)).toBeUndefined()
+  expect(passivationBlocker(idle, false)).toBeUndefined()
 })
 
 test.each(flaws)('%j blocks passivation with %s', (facts, reason) => {
-  expect(whyAwake({ ...idle, ...facts }, false)).toBe(reason)
+  expect(passivationBlocker({ ...idle, ...facts }, false)).toBe(reason)
 })
 
 test('covers every blocker', () => {
-  expect(flaws.map(([, reason]) => reason).toSorted()).toEqual([...awakeReasons].toSorted())
+  expect(flaws.map(([, reason]) => reason).toSorted()).toEqual([...passivationBlockers].toSorted())
 })
 
 test('a fresh entity can be passivated after a long idle time', () => {
-  expect(whyAwake({ ...idle, accepted: 0 }, true)).toBeUndefined()
+  expect(passivationBlocker({ ...idle, accepted: 0 }, true)).toBeUndefined()
 })
 
 test.each([
@@ -54,7 +54,7 @@ test.each([
   [false, 999, 'wait'],
   [false, 1_000, 'due'],
 ] as const)('a sweep with changed=%s after %i ms decides %s', (isChanged, nowMs, verdict) => {
-  expect(sweepVerdict({ isChanged, usedMs: 0, nowMs, idleMs: 1_000 })).toBe(verdict)
+  expect(sweepDecision({ isChanged, usedMs: 0, nowMs, idleMs: 1_000 })).toBe(verdict)
 })
 
 test('sweeps four times per idle period', () => {
@@ -68,7 +68,7 @@ test.each([
   [9, 100, 'node-full'],
   [10, 100, 'kind-full'],
 ] as const)('with %i of 10 and %i of 100 active the result is %s', (resident, nodeResident, expected) => {
-  expect(roomFor({ resident, residentMax: 10, nodeResident, nodeResidentMax: 100 })).toBe(expected)
+  expect(checkCapacity({ resident, residentMax: 10, nodeResident, nodeResidentMax: 100 })).toBe(expected)
 })
 
 test('the cooldown doubles up to a minute and resets after a minute without failures', () => {

@@ -4,7 +4,7 @@ import { startTestNode } from 'troupe/testing'
 import { entities } from '../../../node/verbs/entities.ts'
 import { info } from '../../../node/verbs/info.ts'
 import { tell } from '../../../node/verbs/tell.ts'
-import { perform } from '../../../node/verbs/perform.ts'
+import { execute } from '../../../node/verbs/perform.ts'
 import { clerk } from './clerk.ts'
 
 const context = { signal: new AbortController().signal }
@@ -16,7 +16,7 @@ test.each([0, 2])('lists counts and passivation blockers with %i worker threads'
   await node.entity(clerk, 'ada').ask('note', 1)
   node.entity(clerk, 'bob').tell('hire')
   await node.advance(5_000)
-  const { entities: lines, ...sums } = await perform(node, entities, { node: undefined }, context)
+  const { entities: lines, ...sums } = await execute(node, entities, { node: undefined }, context)
   expect(sums).toEqual({ resident: 1, residentMax: 1_000_000, waiting: 0 })
   expect(lines).toEqual([
     {
@@ -40,16 +40,16 @@ test.each([0, 2])(
   async (threads) => {
     await using node = await startTestNode({ threads, load })
     node.entities(clerk, { idleMs: 1_000 })
-    await perform(node, tell, { actor: 'clerk/ada', message: 'hire', payload: undefined }, context)
+    await execute(node, tell, { actor: 'clerk/ada', message: 'hire', payload: undefined }, context)
     await node.settle()
-    expect(await perform(node, info, { actor: 'clerk/ada' }, context)).toMatchObject({
+    expect(await execute(node, info, { actor: 'clerk/ada' }, context)).toMatchObject({
       entity: { idleMs: 1_000, keptAwakeBy: 'children' },
     })
-    expect(await perform(node, info, { actor: 'clerk/ada/assistant' }, context)).toMatchObject({
+    expect(await execute(node, info, { actor: 'clerk/ada/assistant' }, context)).toMatchObject({
       entity: null,
     })
     await expect(
-      perform(node, tell, { actor: 'clerk/ada/x', message: 'note', payload: 1 }, context),
+      execute(node, tell, { actor: 'clerk/ada/x', message: 'note', payload: 1 }, context),
     ).rejects.toMatchObject({
       code: 'actor-unknown',
     })
@@ -62,6 +62,6 @@ test.each([0, 2])('reports why activation failed with %i worker threads', async 
   node.entity(clerk, 'ada').watch(() => undefined)
   await node.settle()
   const told = async (): Promise<unknown> =>
-    await perform(node, tell, { actor: 'clerk/bob', message: 'note', payload: 1 }, context)
+    await execute(node, tell, { actor: 'clerk/bob', message: 'note', payload: 1 }, context)
   await expect(told()).rejects.toMatchObject({ code: 'entities-full' })
 })

@@ -1,14 +1,14 @@
 // Tests that a shard handoff forwards all unhandled messages.
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { Carrier } from '../../runtime/move/carrier.ts'
+import { MigrationHarness } from '../../runtime/move/carrier.ts'
 import { defineActor } from 'troupe'
-import { oust, oustMsMax } from '../../../node/entities/ousting.ts'
+import { stopForHandoff, handoffStopMsMax } from '../../../node/entities/ousting.ts'
 import type { LocalRef } from '../../../runtime/ref.ts'
 
-let carrier = new Carrier()
+let carrier = new MigrationHarness()
 let ending = Promise.withResolvers<void>()
 beforeEach(() => {
-  carrier = new Carrier()
+  carrier = new MigrationHarness()
   ending = Promise.withResolvers()
 })
 afterEach(async () => {
@@ -51,18 +51,18 @@ test('forwards stashed messages in order, except timer ticks', async () => {
   expect(carrier.books().stashed).toBe(3)
   old.tell('note', 'three')
   ending.resolve()
-  oust(carrier.cell('gate'))
+  stopForHandoff(carrier.cell('gate'))
   await carrier.clock.settle()
   expect(await notes()).toEqual(['one', 'two', 'three'])
 })
 
 test('forwards messages received during the stopping hook, despite repeated handoff requests', async () => {
   const { old, notes } = await spawnBoth()
-  oust(carrier.cell('gate'))
+  stopForHandoff(carrier.cell('gate'))
   await carrier.clock.settle()
   old.tell('note', 'one')
-  oust(carrier.cell('gate'))
-  await carrier.clock.advance(oustMsMax + 1)
+  stopForHandoff(carrier.cell('gate'))
+  await carrier.clock.advance(handoffStopMsMax + 1)
   old.tell('note', 'two')
   ending.resolve()
   await carrier.clock.settle()

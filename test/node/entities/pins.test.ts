@@ -1,28 +1,28 @@
 // Tests thread affinity of passivated entities.
 import { expect, test } from 'vitest'
-import { pinMsMax, Pins, pinsMax } from '../../../node/entities/pins.ts'
+import { affinityMsMax, ThreadAffinity, affinitiesMax } from '../../../node/entities/pins.ts'
 
 test('returns the previous thread once', () => {
-  const pins = new Pins()
+  const pins = new ThreadAffinity()
   pins.note('a/1', 2, 0)
-  expect(pins.take('a/1', pinMsMax - 1)).toBe(2)
+  expect(pins.take('a/1', affinityMsMax - 1)).toBe(2)
   expect(pins.take('a/1', 0)).toBeUndefined()
 })
 
 test('expires after a minute and is pruned by later inserts', () => {
-  const pins = new Pins()
+  const pins = new ThreadAffinity()
   pins.note('a/1', 2, 0)
   pins.note('a/2', 2, 0)
-  pins.note('a/3', 2, pinMsMax)
+  pins.note('a/3', 2, affinityMsMax)
   expect(pins.count).toBe(1)
-  pins.note('a/4', 2, pinMsMax)
-  expect(pins.take('a/4', pinMsMax * 2)).toBeUndefined()
+  pins.note('a/4', 2, affinityMsMax)
+  expect(pins.take('a/4', affinityMsMax * 2)).toBeUndefined()
 })
 
 test('evicts the oldest entries at the limit', () => {
-  const pins = new Pins()
-  for (let key = 0; key <= pinsMax + 10; key++) pins.note(`a/${key}`, 1, 0)
-  expect(pins.count).toBe(pinsMax)
+  const pins = new ThreadAffinity()
+  for (let key = 0; key <= affinitiesMax + 10; key++) pins.note(`a/${key}`, 1, 0)
+  expect(pins.count).toBe(affinitiesMax)
   expect(pins.take('a/0', 1)).toBeUndefined()
-  expect(pins.take(`a/${pinsMax}`, 1)).toBe(1)
+  expect(pins.take(`a/${affinitiesMax}`, 1)).toBe(1)
 })

@@ -73,7 +73,7 @@ test.each(reasons)('an entity with %s stays active, and the reason is counted', 
   make(ada, node)
   await node.advance(10_000)
   expect(isAwake(node, 'ada')).toBe(true)
-  const [ward] = node.entityKeeper.residents.wards()
+  const [ward] = node.entityKeeper.residents.lrus()
   expect(ward?.kept.get(reason as never)).toBeGreaterThan(0)
   node.runtime.cellAt('clerk/ada')?.ref?.kill()
   ada.stop()
@@ -101,9 +101,9 @@ test('the next incarnation handles messages received during passivation in order
   await using node = await startTestNode()
   let end: () => void = () => undefined
   const ada = node.entity(clerk, 'ada', { idleMs: 1_000 })
-  node.entityKeeper.residents.care = {
+  node.entityKeeper.residents.hooks = {
     isQuiet: () => true,
-    beforeSleep: () => new Promise<void>((resolve) => (end = resolve)),
+    beforePassivate: () => new Promise<void>((resolve) => (end = resolve)),
   }
   await ada.ask('note', 1)
   await node.advance(1_500)
@@ -121,15 +121,15 @@ test('the next incarnation handles messages received during passivation in order
 
 test('stays active if persisting fails', async () => {
   await using node = await startTestNode()
-  node.entityKeeper.residents.care = {
+  node.entityKeeper.residents.hooks = {
     isQuiet: () => true,
-    beforeSleep: () => Promise.reject(new Error('the disk is full')),
+    beforePassivate: () => Promise.reject(new Error('the disk is full')),
   }
   const ada = node.entity(clerk, 'ada', { idleMs: 1_000 })
   await ada.ask('note', 1)
   await node.advance(5_000)
   expect(await ada.ask('count')).toBe(1)
-  const [ward] = node.entityKeeper.residents.wards()
+  const [ward] = node.entityKeeper.residents.lrus()
   expect(ward?.kept.get('unsaved')).toBeGreaterThan(0)
 })
 

@@ -4,7 +4,7 @@ import { isWorthCompacting } from '../../../node/journal/compacting.ts'
 import { Writer } from '../../contracts/journal-writer.ts'
 import { JournalPlace, recovered } from './journal-place.ts'
 import type { DiskJournal } from '../../../node/journal/disk-journal.ts'
-import type { DiskMishap, DiskOperation } from '../../../scenarios/testing/disk-gate.ts'
+import type { InjectedDiskFault, DiskOperation } from '../../../scenarios/testing/disk-gate.ts'
 
 const body = Buffer.alloc(2_000)
 
@@ -22,7 +22,7 @@ async function writeUntil(
   place: JournalPlace,
   journal: DiskJournal,
   isIt: (operation: DiskOperation) => boolean,
-  then: () => DiskMishap | undefined = () => undefined,
+  then: () => InjectedDiskFault | undefined = () => undefined,
 ): Promise<Writer> {
   let has = false
   place.disk.hook = (operation) => {

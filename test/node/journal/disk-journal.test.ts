@@ -9,7 +9,7 @@ import { openLevelTable } from '../../../node/journal/level-table.ts'
 import { CrashDisk } from '../../../scenarios/testing/crash-disk.ts'
 import { MemoryTables } from '../../../scenarios/testing/memory-table.ts'
 import { testJournal, testMainJournal } from '../../contracts/journal.ts'
-import type { JournalPlace } from '../../../node/journal/open-journal.ts'
+import type { OpenJournalOptions } from '../../../node/journal/open-journal.ts'
 import type { DiskJournal } from '../../../node/journal/disk-journal.ts'
 import type { OpenJournal } from '../../contracts/journal-given.ts'
 
@@ -39,7 +39,7 @@ async function compacting(journal: DiskJournal): Promise<DiskJournal> {
 }
 
 async function inMemory(
-  options: Partial<JournalPlace> = {},
+  options: Partial<OpenJournalOptions> = {},
   changed: (journal: DiskJournal) => Promise<DiskJournal> = (journal) => Promise.resolve(journal),
 ): Promise<OpenJournal> {
   const disk = new CrashDisk()

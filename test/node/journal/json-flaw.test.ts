@@ -1,7 +1,7 @@
 // Tests locating JSON syntax errors.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { jsonFlaw } from '../../../node/journal/json-flaw.ts'
+import { locateJsonError } from '../../../node/journal/json-flaw.ts'
 
 const flaws: readonly (readonly [text: string, column: number])[] = [
   ['', 1],
@@ -28,7 +28,7 @@ const flaws: readonly (readonly [text: string, column: number])[] = [
 
 test.each(flaws)('the error in %j is in column %i', (text, column) => {
   expect(() => JSON.parse(text) as unknown).toThrow(SyntaxError)
-  expect(jsonFlaw(text).column).toBe(column)
+  expect(locateJsonError(text).column).toBe(column)
 })
 
 test('the text before the reported column is a valid JSON prefix', () => {
@@ -40,9 +40,12 @@ test('the text before the reported column is a valid JSON prefix', () => {
         JSON.parse(text)
         return
       } catch {
-        const { column } = jsonFlaw(text)
+        const { column } = locateJsonError(text)
         expect(column).toBeGreaterThan(0)
-        expect(jsonFlaw(text.slice(0, column - 1))).toEqual({ column, what: 'the line ends too early' })
+        expect(locateJsonError(text.slice(0, column - 1))).toEqual({
+          column,
+          what: 'the line ends too early',
+        })
       }
     }),
   )

@@ -1,25 +1,25 @@
 // An abandoned replication must not interfere with its successor.
 import { beforeEach, expect, test } from 'vitest'
 import { checkFrame, frameHeadAt, readRecords } from '../../../node/journal/log/frame.ts'
-import { Copier } from '../../../node/mirrors/copier.ts'
+import { Replicator } from '../../../node/mirrors/copier.ts'
 import { copyRetryMs } from '../../../node/mirrors/copy.ts'
-import { decodeCopyLetter } from '../../../node/mirrors/copy-letter.ts'
+import { decodeReplicationMessage } from '../../../node/mirrors/copy-letter.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { Writer } from '../../contracts/journal-writer.ts'
-import type { CopyQuestion, Found } from '../../../node/mirrors/copy-letter.ts'
+import type { ReplicationRequest, ReplicaStatus } from '../../../node/mirrors/copy-letter.ts'
 
 const refused = new Fault('copies-refused', 'Cannot bring it', { hint: 'Try again.' })
-const notOpen: Found = { isOpen: false, seq: 0, epoch: 0, fence: 0 }
+const notOpen: ReplicaStatus = { isOpen: false, seq: 0, epoch: 0, fence: 0 }
 /** Divergent records that the replica must discard. */
-const strange: Found = { isOpen: true, seq: 2, epoch: 77, fence: 0 }
+const strange: ReplicaStatus = { isOpen: true, seq: 2, epoch: 77, fence: 0 }
 
 /** A replicator and a fake peer that accepts all records and answers open requests on demand. */
 class Road {
   readonly clock = new ManualClock()
   readonly journal = new MemoryJournal(this.clock)
-  readonly copier: Copier
+  readonly copier: Replicator
   /** Ids of the open requests. */
   readonly openings: number[] = []
   readonly kept: string[] = []
@@ -27,24 +27,24 @@ class Road {
   #last = 0
 
   constructor() {
-    this.copier = new Copier({
+    this.copier = new Replicator({
       clock: this.clock,
       journal: this.journal,
       ownerOf: () => this.owner,
       nextNumber: () => ++this.#last,
       send: (bytes) => {
-        this.#take(decodeCopyLetter(bytes) as CopyQuestion)
+        this.#take(decodeReplicationMessage(bytes) as ReplicationRequest)
         return true
       },
     })
   }
 
-  async say(found: Found): Promise<void> {
+  async say(found: ReplicaStatus): Promise<void> {
     this.copier.take({ type: 'opened', number: this.openings.at(-1)!, found: [found] })
     await this.clock.settle()
   }
 
-  #take(question: CopyQuestion): void {
+  #take(question: ReplicationRequest): void {
     const { type, number } = question
     if (type === 'open') this.openings.push(number)
     if (type !== 'copy') return

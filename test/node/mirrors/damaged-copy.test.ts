@@ -1,8 +1,8 @@
 // The primary can reset a damaged replica.
 import { expect, test } from 'vitest'
-import { CopyDesk } from '../../../node/mirrors/copy-desk.ts'
+import { ReplicationServer } from '../../../node/mirrors/copy-desk.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
-import { Remains } from '../../../scenarios/testing/remains.ts'
+import { NodeStorage } from '../../../scenarios/testing/remains.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import type { Append, Journal } from '../../../runtime/journal.ts'
 
@@ -22,12 +22,12 @@ function keep(journal: Journal, record: Pick<Append, 'seq' | 'epoch' | 'kind'>):
 
 /** A journal with twelve replicated records and one flipped bit. */
 async function rotten(seed: number): Promise<Journal> {
-  const remains = new Remains('a', 'disk')
+  const remains = new NodeStorage('a', 'disk')
   const before = await during(remains.begin(clock))
   await during(before.follow('ada', 9))
   for (let seq = 1; seq <= 12; seq++) expect(await keep(before, { seq, epoch: 3, kind: 'commit' })).toBe(true)
-  remains.fall(seededRandom(seed))
-  remains.rotJournal(seededRandom(seed))
+  remains.crash(seededRandom(seed))
+  remains.corruptJournal(seededRandom(seed))
   return await during(remains.begin(clock))
 }
 
@@ -35,9 +35,14 @@ test('a damaged replica reports epoch 0 and can be reset', async () => {
   let damaged = 0
   for (let seed = 1; seed <= 12; seed++) {
     const journal = await rotten(seed)
-    const desk = new CopyDesk({ journal, topOf: () => 'ada', holds: () => true, refused: () => undefined })
+    const desk = new ReplicationServer({
+      journal,
+      topOf: () => 'ada',
+      holds: () => true,
+      refused: () => undefined,
+    })
     const answer = await during(
-      desk.answer(2, { type: 'open', number: 1, actors: [{ id: 'ada', epoch: 9 }] }),
+      desk.handle(2, { type: 'open', number: 1, actors: [{ id: 'ada', epoch: 9 }] }),
     )
     const [found] = answer?.type === 'opened' ? answer.found : []
     expect(found?.isOpen).toBe(true)

@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest'
 import { account } from './account.ts'
 import { Definitions } from '../../../node/definitions.ts'
-import { inherit } from '../../../node/mirrors/inheritance.ts'
-import { MirroredTown } from './mirrored-town.ts'
-import type { SpawnOrder } from '../../../node/threads/spawn-order.ts'
+import { claimAndFetch } from '../../../node/mirrors/inheritance.ts'
+import { MirrorFixture } from './mirrored-town.ts'
+import type { RootSpawnRequest } from '../../../node/threads/spawn-order.ts'
 
-const order: Omit<SpawnOrder, 'epoch'> = {
+const order: Omit<RootSpawnRequest, 'epoch'> = {
   path: 'bank/ada',
   definition: account.name,
   version: 1,
@@ -21,12 +21,12 @@ async function definitions(): Promise<Definitions> {
 }
 
 test('a failed fetch names the source node and releases the claim', async () => {
-  const town = new MirroredTown()
+  const fixture = new MirrorFixture()
   const asked: string[] = []
   const released: unknown[] = []
   const ground = {
-    mirrors: town.node(1).mirrors,
-    facts: town.town.state,
+    mirrors: fixture.node(1).mirrors,
+    facts: fixture.town.state,
     member: 1,
     async call(member: number, verb: string) {
       asked.push(`${verb} ${member}`)
@@ -39,8 +39,8 @@ test('a failed fetch names the source node and releases the claim', async () => 
     release: (...home: unknown[]) => void released.push(home),
   }
   const parts = { definitions: await definitions(), claims }
-  const beginning = inherit(order, ground, parts)
-  await expect(inherit(order, ground, parts)).rejects.toMatchObject({ code: 'name-taken' })
+  const beginning = claimAndFetch(order, ground, parts)
+  await expect(claimAndFetch(order, ground, parts)).rejects.toMatchObject({ code: 'name-taken' })
   await expect(beginning).rejects.toMatchObject({
     code: 'records-unreachable',
     message: expect.stringContaining('node "c" has its newest records'),

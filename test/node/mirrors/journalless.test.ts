@@ -1,7 +1,7 @@
 // A node without a journal is never a mirror or a target for durable actors.
 import { expect, test } from 'vitest'
 import { account, branch } from './account.ts'
-import { evacuate } from '../../../node/cluster/moves/evacuation.ts'
+import { drainNode } from '../../../node/cluster/moves/evacuation.ts'
 import { hall } from './hall.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode } from '../../../scenarios/testing/test-cluster.ts'
@@ -48,7 +48,7 @@ test('a root that is durable or has a durable descendant moves to a node with a 
   await cluster.through(south.ask('open', 'till'))
   const ends: MoveEnd[] = []
   const all = async (): Promise<void> => {
-    for await (const end of evacuate(a!.cluster, a!.cluster.member)) ends.push(end)
+    for await (const end of drainNode(a!.cluster, a!.cluster.member)) ends.push(end)
   }
   await cluster.through(all())
   expect(ends.map(({ moved }) => moved?.to)).toEqual(['d', 'd'])

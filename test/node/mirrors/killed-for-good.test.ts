@@ -1,7 +1,7 @@
 // Permanent node loss in a real cluster under payment load.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
-import { LocalWorld } from '../../../scenarios/stage/local-world.ts'
+import { LocalEnvironment } from '../../../scenarios/stage/local-world.ts'
 import { until } from '../cluster/system-room.ts'
 import { wallet } from './wallet.ts'
 import type { Ref } from 'troupe'
@@ -38,7 +38,7 @@ test(
   'acknowledged payments and the total balance survive permanent node loss',
   { timeout: 60_000 },
   async () => {
-    await using world = await LocalWorld.open({
+    await using world = await LocalEnvironment.open({
       count: 2,
       kinds: {},
       threads: 0,

@@ -1,7 +1,7 @@
 // Mirrors in a full cluster: acknowledged records survive node loss.
 import { expect, test } from 'vitest'
 import { account, branch, purse } from './account.ts'
-import { heirMsMax } from '../../../actors/cluster/groups/groups.ts'
+import { failoverGraceMsMax } from '../../../actors/cluster/groups/groups.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode, ClusterNodeOptions } from '../../../scenarios/testing/test-cluster.ts'
 import type { Ref } from 'troupe'
@@ -67,7 +67,7 @@ test('an unreplicated durable root leaves its groups two seconds after node loss
   await cluster.until(() => [a!, b!].every(({ cluster: own }) => own.facts.memberCount === 2))
   const counts = (): number[] => [a!, b!].map(({ cluster: own }) => own.groups.members('banks').length)
   expect(counts()).toEqual([1, 1])
-  await cluster.advance(heirMsMax)
+  await cluster.advance(failoverGraceMsMax)
   expect(counts()).toEqual([0, 0])
 })
 

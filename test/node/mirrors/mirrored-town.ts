@@ -3,36 +3,36 @@ import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { MirroredJournal } from '../../../node/mirrors/mirrored-journal.ts'
 import { Mirrors } from '../../../node/mirrors/mirrors.ts'
-import { Town } from '../../actors/cluster/state/town.ts'
-import type { Answer } from '../../../actors/cluster/state/answer.ts'
+import { StateFixture } from '../../actors/cluster/state/town.ts'
+import type { CommandResult } from '../../../actors/cluster/state/answer.ts'
 import type { Claim } from '../../../runtime/journal.ts'
 import type { Command } from '../../../actors/cluster/state/command.ts'
 
 /** Longer than any unblocked operation. */
 const calmMs = 50
 
-export interface TownNode {
+export interface FixtureNode {
   readonly disk: MemoryJournal
   readonly journal: MirroredJournal
   readonly mirrors: Mirrors
 }
 
-export class MirroredTown {
+export class MirrorFixture {
   readonly clock = new ManualClock()
-  readonly town = new Town('a', 'b', 'c')
+  readonly town = new StateFixture('a', 'b', 'c')
   /** By member number. */
-  readonly #nodes = new Map<number, TownNode>()
+  readonly #nodes = new Map<number, FixtureNode>()
 
   constructor() {
     for (const { number } of this.town.state.members()) this.#nodes.set(number, this.#open(number))
   }
 
-  node(number: number): TownNode {
+  node(number: number): FixtureNode {
     return this.#nodes.get(number)!
   }
 
   /** Commits a command and notifies all nodes except a lagging one. */
-  decide(command: Command, behind = 0): Answer {
+  decide(command: Command, behind = 0): CommandResult {
     const answer = this.town.do(command)
     for (const change of this.town.changes)
       for (const [number, { mirrors }] of this.#nodes) if (number !== behind) mirrors.changed(change)
@@ -83,19 +83,19 @@ export class MirroredTown {
     return isAcked
   }
 
-  #open(number: number): TownNode {
-    const { clock, town } = this
+  #open(number: number): FixtureNode {
+    const { clock, town: fixture } = this
     const disk = new MemoryJournal(clock)
     const journal = new MirroredJournal(disk)
     const mirrors = new Mirrors({
       clock,
       journal: disk,
       count: 1,
-      facts: () => town.state,
+      facts: () => fixture.state,
       member: () => number,
       // The test assigns the mirrors.
       propose: async (command) =>
-        command.type === 'mirror' ? { type: 'done', view: town.state.view } : this.decide(command),
+        command.type === 'mirror' ? { type: 'done', view: fixture.state.view } : this.decide(command),
       send: (to, bytes) => {
         clock.alarm(clock.now() + 1, () => this.#nodes.get(to)?.mirrors.take(number, bytes))
         return true

@@ -1,7 +1,7 @@
 // Step-by-step tests of replication: acknowledgement, promotion and epochs.
 import { expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
-import { MirroredTown } from './mirrored-town.ts'
+import { MirrorFixture } from './mirrored-town.ts'
 import { numberingSpan } from '../../../runtime/journal.ts'
 import { threadEpochs } from '../../../node/threads/beyond.ts'
 import type { Claim } from '../../../runtime/journal.ts'
@@ -10,8 +10,8 @@ const [a, b, c] = [1, 2, 3]
 const ada = 'bank/ada'
 
 /** Ada lives in a, whose mirror is b. */
-async function begin(): Promise<MirroredTown> {
-  const nodes = new MirroredTown()
+async function begin(): Promise<MirrorFixture> {
+  const nodes = new MirrorFixture()
   nodes.town.claim(a, ada, { onLoss: 'follow' })
   nodes.decide({ type: 'mirror', number: a, mirrors: [b] })
   await nodes.calm()
@@ -95,7 +95,7 @@ test('a transfer to a former member fails at once', async () => {
   await nodes.lose(c)
   const outcome = nodes
     .node(a)
-    .mirrors.bring(ada, c)
+    .mirrors.transfer(ada, c)
     .catch(({ code }: Fault) => code)
   await nodes.calm()
   expect(await outcome).toBe('node-lost')
@@ -108,7 +108,7 @@ test.each([
   const nodes = await begin()
   await nodes.persist(a, ada)
   nodes.decide({ type: 'mirror', number: c, mirrors })
-  const brought = nodes.node(a).mirrors.bring(ada, c)
+  const brought = nodes.node(a).mirrors.transfer(ada, c)
   await nodes.calm()
   await brought
   nodes.node(b).disk.hold()
@@ -121,7 +121,7 @@ test.each([
 
 test('a reassigned mirror ignores in-sync reports from before its replacement', async () => {
   const nodes = await begin()
-  const { estate } = nodes.node(b).mirrors
+  const { promotion: estate } = nodes.node(b).mirrors
   const since = (): number => nodes.town.state.member(a)!.mirrorsSince
   const before = since()
   for (const mirror of [c, b]) nodes.decide({ type: 'mirror', number: a, mirrors: [mirror] })
@@ -131,7 +131,7 @@ test('a reassigned mirror ignores in-sync reports from before its replacement', 
 
 test('ignores in-sync reports for an earlier home', async () => {
   const nodes = await begin()
-  const { estate } = nodes.node(b).mirrors
+  const { promotion: estate } = nodes.node(b).mirrors
   const { epoch } = nodes.town.state.home(ada)!
   const since = nodes.town.state.member(a)!.mirrorsSince
   expect([epoch - 1, epoch].map((one) => estate.hold(a, since, { top: ada, epoch: one }))).toEqual([
@@ -163,7 +163,7 @@ test('a mirror that skipped the end of another still stores records', async () =
 test.each(['is held', 'is acknowledged'])(
   'nothing of a root %s before the mirror has all records of it and of those below it',
   async (what) => {
-    const nodes = new MirroredTown()
+    const nodes = new MirrorFixture()
     nodes.town.claim(a, ada, { onLoss: 'follow' })
     // Actors are synced one at a time.
     const kids = ['x', 'y', 'z'].map((name) => `${ada}/${name}`)
@@ -172,7 +172,7 @@ test.each(['is held', 'is acknowledged'])(
     nodes.decide({ type: 'mirror', number: a, mirrors: [b] })
     const isAcked = nodes.append(a, ada, claim)
     const { disk, mirrors } = nodes.node(b)
-    const isSo = what === 'is held' ? () => mirrors.estate.counts.get(a) === 1 : isAcked
+    const isSo = what === 'is held' ? () => mirrors.promotion.counts.get(a) === 1 : isAcked
     for (let ms = 0; ms < 50 && !isSo(); ms++) await nodes.clock.advance(1)
     expect(isSo()).toBe(true)
     expect((await disk.heads(undefined, 9)).map(({ id }) => id)).toEqual([ada, ...kids])

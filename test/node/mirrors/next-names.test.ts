@@ -1,8 +1,8 @@
 // Paged id lookups match a full scan.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Firsts } from '../../../node/journal/firsts.ts'
-import { NextNames } from '../../../node/mirrors/next-names.ts'
+import { TopK } from '../../../node/journal/firsts.ts'
+import { IdCursor } from '../../../node/mirrors/next-names.ts'
 import type { JournalHead } from '../../../runtime/journal.ts'
 
 const names = fc.uniqueArray(
@@ -16,7 +16,7 @@ test('finds the successor of each id', async () => {
   await fc.assert(
     fc.asyncProperty(names, names, async (known, asked) => {
       const sorted = known.toSorted()
-      const next = new NextNames({
+      const next = new IdCursor({
         heads: (after = '', most) =>
           Promise.resolve(
             sorted
@@ -25,8 +25,7 @@ test('finds the successor of each id', async () => {
               .map((id) => ({ id }) as JournalHead),
           ),
       })
-      for (const name of asked.toSorted())
-        expect(await next.behind(name)).toBe(sorted.find((id) => id > name))
+      for (const name of asked.toSorted()) expect(await next.after(name)).toBe(sorted.find((id) => id > name))
     }),
   )
 })
@@ -34,8 +33,8 @@ test('finds the successor of each id', async () => {
 test('partial selection matches a full sort', () => {
   fc.assert(
     fc.property(names, names, fc.nat(30), (some, others, most) => {
-      const firsts = new Firsts(most, some)
-      for (const name of others) if (firsts.isOne(name)) firsts.add(name)
+      const firsts = new TopK(most, some)
+      for (const name of others) if (firsts.isCandidate(name)) firsts.add(name)
       expect(firsts.list()).toEqual([...new Set([...some, ...others])].toSorted().slice(0, most))
     }),
   )

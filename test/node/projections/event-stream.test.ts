@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest'
 import { projectionReadAheadMax } from '../../../node/projections/journal-reader.ts'
 import { eventStreamsMax, Projections } from '../../../node/projections/projections.ts'
-import { all, counted, Stand } from './stand.ts'
+import { all, counted, JournalFixture } from './stand.ts'
 
 test('yields events in position order, including several per record', async () => {
-  const stand = new Stand()
-  await stand.write(
+  const fixture = new JournalFixture()
+  await fixture.write(
     'bank/ada',
     [
       ['deposited', 1],
@@ -14,9 +14,9 @@ test('yields events in position order, including several per record', async () =
     ],
     { tags: ['money'] },
   )
-  await stand.write('bank/bob', [['opened', { by: 'bob' }, 3]])
-  await stand.write('bank/ada', [['deposited', 3]])
-  const events = await all(stand.node().events({}))
+  await fixture.write('bank/bob', [['opened', { by: 'bob' }, 3]])
+  await fixture.write('bank/ada', [['deposited', 3]])
+  const events = await all(fixture.node().events({}))
   expect(
     events.map(({ position, index, actor, seq, event, payload }) => [
       position,
@@ -38,16 +38,16 @@ test('yields events in position order, including several per record', async () =
     [3, []],
     [1, []],
   ])
-  expect(events[0]?.atMs).toBe(stand.clock.wall())
+  expect(events[0]?.atMs).toBe(fixture.clock.wall())
 })
 
 test('filters by actor, tag and definition', async () => {
-  const stand = new Stand()
-  await stand.write('account/ada', [['deposited', 1]], { tags: ['money', 'eu'] })
-  await stand.write('bank/bob', [['deposited', 2]], { tags: ['money'] })
-  await stand.write('bank/bob/audit', [['deposited', 3]])
-  await stand.write('$projection/odd', [['deposited', 4]], { kind: 'whole', tags: ['money'] })
-  const node = stand.node()
+  const fixture = new JournalFixture()
+  await fixture.write('account/ada', [['deposited', 1]], { tags: ['money', 'eu'] })
+  await fixture.write('bank/bob', [['deposited', 2]], { tags: ['money'] })
+  await fixture.write('bank/bob/audit', [['deposited', 3]])
+  await fixture.write('$projection/odd', [['deposited', 4]], { kind: 'whole', tags: ['money'] })
+  const node = fixture.node()
   const payloads = async (options: object): Promise<unknown[]> =>
     (await all(node.events(options))).map(({ payload }) => payload)
   expect(await payloads({ actor: 'bank/*' })).toEqual([2])
@@ -68,58 +68,62 @@ test.each([
   [{ tags: Array.from({ length: 17 }, (_, index) => `t${index}`) }],
   [{ definition: {} as { name: string } }],
 ])('rejects an invalid filter: %o', (filter) => {
-  expect(() => new Stand().node().events(filter)).toThrow(expect.objectContaining({ code: 'filter-invalid' }))
+  expect(() => new JournalFixture().node().events(filter)).toThrow(
+    expect.objectContaining({ code: 'filter-invalid' }),
+  )
 })
 
 test.each([[-1], [0], [NaN], [2 ** 53], [1.5], ['7' as unknown as number], [9]])(
   'position %s of a journal with one record is refused',
   async (from) => {
-    const stand = new Stand()
-    await stand.deposits(1)
-    expect(() => stand.node().events({ from })).toThrow(expect.objectContaining({ code: 'position-invalid' }))
+    const fixture = new JournalFixture()
+    await fixture.deposits(1)
+    expect(() => fixture.node().events({ from })).toThrow(
+      expect.objectContaining({ code: 'position-invalid' }),
+    )
   },
 )
 
 test('a non-live stream ends at the initial tip', async () => {
-  const stand = new Stand()
-  await stand.deposits(1, 2)
+  const fixture = new JournalFixture()
+  await fixture.deposits(1, 2)
   const seen: unknown[] = []
-  for await (const { payload } of stand.node().events({})) {
+  for await (const { payload } of fixture.node().events({})) {
     seen.push(payload)
-    await stand.deposits(3)
+    await fixture.deposits(3)
   }
   expect(seen).toEqual([1, 2])
 })
 
 test('a live stream from now waits without polling', async () => {
-  const stand = new Stand()
-  await stand.deposits(1)
-  const { journal, feeds, listeners } = counted(stand.journal)
-  const events = stand.node(journal).events({ from: 'now', live: true })[Symbol.asyncIterator]()
+  const fixture = new JournalFixture()
+  await fixture.deposits(1)
+  const { journal, feeds, listeners } = counted(fixture.journal)
+  const events = fixture.node(journal).events({ from: 'now', live: true })[Symbol.asyncIterator]()
   const first = events.next()
-  await stand.clock.settle()
+  await fixture.clock.settle()
   const before = feeds()
-  await stand.clock.advance(3_600_000)
+  await fixture.clock.advance(3_600_000)
   expect(feeds()).toBe(before)
-  await stand.deposits(2)
+  await fixture.deposits(2)
   expect((await first).value).toMatchObject({ payload: 2, position: 2 })
   expect(listeners()).toBe(0)
   await events.return(undefined)
 })
 
 test('an abort ends a live stream, waiting or not', async () => {
-  const stand = new Stand()
-  await stand.deposits(1, 2)
+  const fixture = new JournalFixture()
+  await fixture.deposits(1, 2)
   const abort = new AbortController()
-  const events = stand.node().events({ live: true, signal: abort.signal })
+  const events = fixture.node().events({ live: true, signal: abort.signal })
   const waiting = all(events)
-  await stand.clock.settle()
+  await fixture.clock.settle()
   abort.abort()
   expect((await waiting).map(({ payload }) => payload)).toEqual([1, 2])
   expect(await all(events)).toEqual([])
   const later = new AbortController()
   const seen: unknown[] = []
-  for await (const { payload } of stand.node().events({ signal: later.signal })) {
+  for await (const { payload } of fixture.node().events({ signal: later.signal })) {
     seen.push(payload)
     later.abort()
   }
@@ -127,11 +131,11 @@ test('an abort ends a live stream, waiting or not', async () => {
 })
 
 test('a slow reader holds at most one page and does not block appends', async () => {
-  const stand = new Stand()
-  const { journal, handedOut } = counted(stand.journal)
-  const events = stand.node(journal).events({ live: true })[Symbol.asyncIterator]()
+  const fixture = new JournalFixture()
+  const { journal, handedOut } = counted(fixture.journal)
+  const events = fixture.node(journal).events({ live: true })[Symbol.asyncIterator]()
   const total = projectionReadAheadMax * 8
-  for (let amount = 0; amount < total; amount++) await stand.write('bank/ada', [['deposited', amount]])
+  for (let amount = 0; amount < total; amount++) await fixture.write('bank/ada', [['deposited', amount]])
   let taken = 0
   for (; taken < total; taken++) {
     const { value } = await events.next()
@@ -142,27 +146,27 @@ test('a slow reader holds at most one page and does not block appends', async ()
 })
 
 test('pages of large records become smaller', async () => {
-  const stand = new Stand()
-  const { journal, pages } = counted(stand.journal)
-  for (let index = 0; index < 40; index++) await stand.write('a', [['grown', 'x'.repeat(1_000_000)]])
-  await all(stand.node(journal).events({}))
+  const fixture = new JournalFixture()
+  const { journal, pages } = counted(fixture.journal)
+  for (let index = 0; index < 40; index++) await fixture.write('a', [['grown', 'x'.repeat(1_000_000)]])
+  await all(fixture.node(journal).events({}))
   expect(pages().at(-2)).toBeLessThanOrEqual(8)
 })
 
 test('starts at the oldest retained record and reports truncation', async () => {
-  const stand = new Stand()
-  await stand.deposits(1, 2)
-  await stand.write('bank/ada', [], {
+  const fixture = new JournalFixture()
+  await fixture.deposits(1, 2)
+  await fixture.write('bank/ada', [], {
     kind: 'snapshot',
     keepFrom: 1,
     commit: { state: { version: 1, data: 0 }, events: [['deposited', 1, 1]] },
   })
-  await stand.write('bank/ada', [['deposited', 3]], { keepFrom: 2 })
-  const whole = stand.node().events({ from: 2 })
+  await fixture.write('bank/ada', [['deposited', 3]], { keepFrom: 2 })
+  const whole = fixture.node().events({ from: 2 })
   expect((await all(whole)).map(({ payload }) => payload)).toEqual([2, 3])
   expect(whole.truncated).toBe(false)
-  await stand.write('bank/ada', [], { kind: 'end' })
-  const cut = stand.node().events({})
+  await fixture.write('bank/ada', [], { kind: 'end' })
+  const cut = fixture.node().events({})
   expect(cut.truncated).toBeUndefined()
   expect((await all(cut)).map(({ event, actor }) => [event, actor])).toEqual([
     ['deposited', 'bank/bob'],
@@ -172,8 +176,8 @@ test('starts at the oldest retained record and reports truncation', async () => 
 })
 
 test('upcasts or drops old events', async () => {
-  const stand = new Stand()
-  await stand.write('account/ada', [
+  const fixture = new JournalFixture()
+  await fixture.write('account/ada', [
     ['paid', 5, 1],
     ['noise', 0, 1],
     ['deposited', 3, 1],
@@ -187,23 +191,23 @@ test('upcasts or drops old events', async () => {
     name: 'account',
     spec: { events: { deposited: () => undefined }, eventVersions: { deposited: 2 }, upcast },
   }
-  const events = await all(stand.node().events({ definition }))
+  const events = await all(fixture.node().events({ definition }))
   expect(events.map(({ event, payload, version }) => [event, payload, version])).toEqual([
     ['deposited', { cents: 500 }, 1],
     ['deposited', { cents: 300 }, 1],
     ['deposited', { cents: 7 }, 2],
   ])
-  const own = stand.node().events({ upcast: (event) => (event.name === 'noise' ? event : undefined) })
+  const own = fixture.node().events({ upcast: (event) => (event.name === 'noise' ? event : undefined) })
   expect((await all(own)).map(({ event }) => event)).toEqual(['noise'])
 })
 
 test('fails with the event position when an upcast throws', async () => {
-  const stand = new Stand()
-  await stand.deposits(1)
+  const fixture = new JournalFixture()
+  await fixture.deposits(1)
   const upcast = (): never => {
     throw new RangeError('of no use')
   }
-  await expect(all(stand.node().events({ upcast }))).rejects.toMatchObject({
+  await expect(all(fixture.node().events({ upcast }))).rejects.toMatchObject({
     code: 'upcast-failed',
     message:
       'Cannot read "deposited" of version 1 of "bank/ada" at position 1: its upcast threw RangeError: of no use',
@@ -211,9 +215,9 @@ test('fails with the event position when an upcast throws', async () => {
 })
 
 test('limits concurrent streams', async () => {
-  const stand = new Stand()
-  await stand.deposits(1)
-  const node = stand.node()
+  const fixture = new JournalFixture()
+  await fixture.deposits(1)
+  const node = fixture.node()
   const open = Array.from({ length: eventStreamsMax }, () => node.events({})[Symbol.asyncIterator]())
   await Promise.all(open.map((stream) => stream.next()))
   await expect(all(node.events({}))).rejects.toMatchObject({ code: 'event-streams-full' })
@@ -222,16 +226,16 @@ test('limits concurrent streams', async () => {
 })
 
 test('shutdown closes streams and rejects new ones', async () => {
-  const stand = new Stand()
-  const node = stand.node()
+  const fixture = new JournalFixture()
+  const node = fixture.node()
   const waiting = all(node.events({ live: true }))
-  await stand.clock.settle()
+  await fixture.clock.settle()
   await node.close()
   expect(await waiting).toEqual([])
   expect(() => node.events({})).toThrow(expect.objectContaining({ code: 'projection-stopped' }))
 })
 
 test('a node without a journal has no events', () => {
-  const node = new Projections({ clock: new Stand().clock, durability: () => undefined })
+  const node = new Projections({ clock: new JournalFixture().clock, durability: () => undefined })
   expect(() => node.events({})).toThrow(expect.objectContaining({ code: 'journal-missing' }))
 })

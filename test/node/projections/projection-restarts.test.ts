@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
-import { all, Stand } from './stand.ts'
+import { all, JournalFixture } from './stand.ts'
 import type { Journal } from '../../../runtime/journal.ts'
 import type { Projection } from '../../../node/projections/projection.ts'
 import type { Projections } from '../../../node/projections/projections.ts'
@@ -15,22 +15,22 @@ const saveMs = 50
 test('applies each event exactly once after a crash at any step', async () => {
   let steps = 0
   for (let lastStep = 1; ; lastStep++) {
-    const stand = new Stand()
-    const dying = mortal(stand.journal, lastStep)
-    const node = stand.node(dying.journal)
+    const fixture = new JournalFixture()
+    const dying = mortal(fixture.journal, lastStep)
+    const node = fixture.node(dying.journal)
     const beginning = begin(node)
-    await stand.clock.settle()
-    await write(stand, 5)
-    await stand.clock.advance(saveMs)
-    await write(stand, 4)
-    await stand.clock.settle()
+    await fixture.clock.settle()
+    await write(fixture, 5)
+    await fixture.clock.advance(saveMs)
+    await write(fixture, 4)
+    await fixture.clock.settle()
     // Not awaited: a crashed journal never responds.
     void beginning.then((projection) => projection.stop())
-    await stand.clock.settle()
+    await fixture.clock.settle()
     const isDead = dying.isDead()
-    const next = await begin(stand.crash())
+    const next = await begin(fixture.crash())
     await next.reached()
-    expect(next.state.seen, `died at step ${lastStep}`).toEqual(await keysOf(stand))
+    expect(next.state.seen, `died at step ${lastStep}`).toEqual(await keysOf(fixture))
     steps = lastStep
     if (!isDead) break
   }
@@ -48,15 +48,15 @@ test('random appends, stops, crashes and failures of saves: in the end the state
   )
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
-      const stand = new Stand()
-      const life: Life = { node: stand.node(), projection: undefined }
+      const fixture = new JournalFixture()
+      const life: Life = { node: fixture.node(), projection: undefined }
       for (const one of steps) {
-        if ('actor' in one) await append(stand, `actor/${one.actor}`, one.events)
-        else await take(stand, life, one.do)
+        if ('actor' in one) await append(fixture, `actor/${one.actor}`, one.events)
+        else await take(fixture, life, one.do)
       }
-      const last = await begin(stand.crash())
+      const last = await begin(fixture.crash())
       await last.reached()
-      expect(last.state.seen).toEqual(await keysOf(stand))
+      expect(last.state.seen).toEqual(await keysOf(fixture))
       expect(last.applied).toBe(last.state.seen.length)
     }),
     { numRuns: 150 },
@@ -68,24 +68,24 @@ interface Life {
   projection: Seen | undefined
 }
 
-async function take(stand: Stand, life: Life, what: string): Promise<void> {
+async function take(fixture: JournalFixture, life: Life, what: string): Promise<void> {
   const { projection } = life
-  if (what === 'turn') await stand.clock.settle()
-  if (what === 'wait') await stand.clock.advance(saveMs)
+  if (what === 'turn') await fixture.clock.settle()
+  if (what === 'wait') await fixture.clock.advance(saveMs)
   if (what === 'start' && projection === undefined) life.projection = await begin(life.node)
   if (what === 'stop') {
     await projection?.stop()
     life.projection = undefined
   }
   if (what === 'lose' || what === 'keep') {
-    stand.journal.failNext(
+    fixture.journal.failNext(
       new Fault('journal-failed', 'Cannot keep it', { hint: 'Wait.', outcome: 'unknown' }),
       what === 'keep',
     )
-    await stand.clock.advance(saveMs)
+    await fixture.clock.advance(saveMs)
   }
   if (!['lose', 'keep', 'crash'].includes(what)) return
-  life.node = stand.crash()
+  life.node = fixture.crash()
   life.projection = undefined
 }
 
@@ -106,19 +106,19 @@ function begin(node: Projections): Promise<Seen> {
 }
 
 /** Cycles through records of one, two and three events. */
-async function write(stand: Stand, count: number): Promise<void> {
-  for (let index = 0; index < count; index++) await append(stand, `actor/${index % 3}`, 1 + (index % 3))
+async function write(fixture: JournalFixture, count: number): Promise<void> {
+  for (let index = 0; index < count; index++) await append(fixture, `actor/${index % 3}`, 1 + (index % 3))
 }
 
-async function append(stand: Stand, id: string, count: number): Promise<void> {
-  await stand.write(
+async function append(fixture: JournalFixture, id: string, count: number): Promise<void> {
+  await fixture.write(
     id,
     Array.from({ length: count }, (_, index) => ['happened', index] as const),
   )
 }
 
-async function keysOf(stand: Stand): Promise<string[]> {
-  return (await all(stand.node().events({}))).map(keyOf)
+async function keysOf(fixture: JournalFixture): Promise<string[]> {
+  return (await all(fixture.node().events({}))).map(keyOf)
 }
 
 function keyOf({ position, index, actor, seq }: RecordedEvent): string {

@@ -6,18 +6,18 @@ import { projectionReadAheadMax } from '../../../node/projections/journal-reader
 import { passedMax, stopMsMax, turnEventsMax } from '../../../node/projections/projection.ts'
 import { projectionsMax } from '../../../node/projections/projections.ts'
 import { SystemClock } from '../../../node/system-clock.ts'
-import { counted, Stand, sums } from './stand.ts'
+import { counted, JournalFixture, sums } from './stand.ts'
 import type { RecordedEvent } from '../../../node/projections/recorded-event.ts'
 
 test('applies existing and new events and reports its position', async () => {
-  const stand = new Stand()
-  await stand.deposits(1, 2)
-  const totals = await stand.node().project({ name: 'totals', ...sums })
+  const fixture = new JournalFixture()
+  await fixture.deposits(1, 2)
+  const totals = await fixture.node().project({ name: 'totals', ...sums })
   expect(totals.position).toBe(0)
   await totals.reached(2)
   expect(totals.state.sum).toBe(3)
   const later = totals.reached(4)
-  await stand.deposits(4)
+  await fixture.deposits(4)
   await later
   expect(totals).toMatchObject({
     state: { sum: 7 },
@@ -33,22 +33,22 @@ test('applies existing and new events and reports its position', async () => {
 })
 
 test('from now skips existing events, even after a crash before the first event', async () => {
-  const stand = new Stand()
-  await stand.deposits(1)
-  await stand.node().project({ name: 'totals', from: 'now', ...sums })
-  const next = stand.crash()
-  await stand.deposits(2)
+  const fixture = new JournalFixture()
+  await fixture.deposits(1)
+  await fixture.node().project({ name: 'totals', from: 'now', ...sums })
+  const next = fixture.crash()
+  await fixture.deposits(2)
   const totals = await next.project({ name: 'totals', from: 'now', ...sums })
   await totals.reached()
   expect(totals.state.seen).toEqual([2])
 })
 
 test('applies filters', async () => {
-  const stand = new Stand()
-  await stand.write('bank/ada', [['deposited', 1]], { tags: ['money'] })
-  await stand.write('bank/bob', [['deposited', 2]])
-  await stand.write('shop/eve', [['deposited', 4]], { tags: ['money'] })
-  const node = stand.node()
+  const fixture = new JournalFixture()
+  await fixture.write('bank/ada', [['deposited', 1]], { tags: ['money'] })
+  await fixture.write('bank/bob', [['deposited', 2]])
+  await fixture.write('shop/eve', [['deposited', 4]], { tags: ['money'] })
+  const node = fixture.node()
   const tagged = await node.project({ name: 'tagged', tags: ['money'], ...sums })
   const banks = await node.project({ name: 'banks', actor: 'bank/*', ...sums })
   const shops = await node.project({ name: 'shops', definition: { name: 'shop' }, ...sums })
@@ -57,8 +57,8 @@ test('applies filters', async () => {
 })
 
 test('applies the final events of a deleted actor, then $forgotten', async () => {
-  const stand = new Stand()
-  const balances = await stand.node().project({
+  const fixture = new JournalFixture()
+  const balances = await fixture.node().project({
     name: 'balances',
     state: () => new Map<string, number>(),
     on: {
@@ -70,19 +70,19 @@ test('applies the final events of a deleted actor, then $forgotten', async () =>
       },
     },
   })
-  await stand.deposits(1, 2)
+  await fixture.deposits(1, 2)
   await balances.reached()
-  await stand.write('bank/ada', [], { kind: 'end' })
+  await fixture.write('bank/ada', [], { kind: 'end' })
   await balances.reached()
   expect([...balances.state]).toEqual([['bank/bob', 2]])
 })
 
 test('runs async handlers sequentially, holding one page and not blocking appends', async () => {
-  const stand = new Stand()
-  const { journal, handedOut } = counted(stand.journal)
+  const fixture = new JournalFixture()
+  const { journal, handedOut } = counted(fixture.journal)
   let running = 0
   let release = (): void => undefined
-  const slow = await stand.node(journal).project({
+  const slow = await fixture.node(journal).project({
     name: 'slow',
     state: () => ({ seen: [] as number[] }),
     on: {
@@ -96,8 +96,8 @@ test('runs async handlers sequentially, holding one page and not blocking append
     },
   })
   const total = projectionReadAheadMax * 8
-  for (let amount = 0; amount < total; amount++) await stand.write('a', [['deposited', amount]])
-  await stand.clock.settle()
+  for (let amount = 0; amount < total; amount++) await fixture.write('a', [['deposited', amount]])
+  await fixture.clock.settle()
   expect(slow.state.seen).toHaveLength(700)
   expect(slow.lag).toBeGreaterThanOrEqual(total - 700)
   release()
@@ -106,14 +106,14 @@ test('runs async handlers sequentially, holding one page and not blocking append
 })
 
 test('rolls back and stops when a handler throws, and resumes there after a fix', async () => {
-  const stand = new Stand()
-  await stand.write('bank/ada', [['deposited', 1]])
-  await stand.write('bank/bob', [
+  const fixture = new JournalFixture()
+  await fixture.write('bank/ada', [['deposited', 1]])
+  await fixture.write('bank/bob', [
     ['deposited', 2],
     ['deposited', 0],
     ['deposited', 3],
   ])
-  const node = stand.node()
+  const node = fixture.node()
   const totals = await node.project({ name: 'totals', ...sums, on: { deposited: fragile } })
   const fault = await totals.ended
   expect(fault?.toJSON()).toMatchObject({
@@ -133,9 +133,9 @@ test('rolls back and stops when a handler throws, and resumes there after a fix'
 })
 
 test('rolls back, skips and counts failed events with onError skip', async () => {
-  const stand = new Stand()
-  await stand.deposits(1, 0, 2, 0, 0, 3)
-  const totals = await stand
+  const fixture = new JournalFixture()
+  await fixture.deposits(1, 0, 2, 0, 0, 3)
+  const totals = await fixture
     .node()
     .project({ name: 'totals', onError: 'skip', ...sums, on: { deposited: fragile } })
   await totals.reached()
@@ -147,30 +147,30 @@ test('rolls back, skips and counts failed events with onError skip', async () =>
   })
   expect(totals.lastSkipped).toMatchObject({ code: 'projection-failed', details: { position: 5 } })
   await totals.stop()
-  const next = await stand.node().project({ name: 'totals', ...sums })
+  const next = await fixture.node().project({ name: 'totals', ...sums })
   expect(next).toMatchObject({ skipped: 3, applied: 3 })
 })
 
 test('stops at or skips an unreadable record', async () => {
-  const stand = new Stand()
-  await stand.deposits(1)
-  const encode = stand.codec.encode.bind(stand.codec)
-  Object.assign(stand.codec, { encode: () => new Uint8Array([255, 1, 2]) })
-  await stand.deposits(2)
-  Object.assign(stand.codec, { encode })
-  await stand.deposits(3)
-  const totals = await stand.node().project({ name: 'totals', ...sums })
+  const fixture = new JournalFixture()
+  await fixture.deposits(1)
+  const encode = fixture.codec.encode.bind(fixture.codec)
+  Object.assign(fixture.codec, { encode: () => new Uint8Array([255, 1, 2]) })
+  await fixture.deposits(2)
+  Object.assign(fixture.codec, { encode })
+  await fixture.deposits(3)
+  const totals = await fixture.node().project({ name: 'totals', ...sums })
   expect(await totals.ended).toMatchObject({ code: 'projection-failed', details: { position: 2 } })
-  const careless = await stand.node().project({ name: 'totals', onError: 'skip', ...sums })
+  const careless = await fixture.node().project({ name: 'totals', onError: 'skip', ...sums })
   await careless.reached()
   expect(careless).toMatchObject({ state: { seen: [1, 3] }, skipped: 1 })
 })
 
 test('falls back to the checkpoint when a handler fails during replay', async () => {
-  const stand = new Stand()
-  await stand.deposits(1, 2, 0)
+  const fixture = new JournalFixture()
+  await fixture.deposits(1, 2, 0)
   let calls = 0
-  const totals = await stand.node().project({
+  const totals = await fixture.node().project({
     name: 'totals',
     ...sums,
     on: {
@@ -185,64 +185,64 @@ test('falls back to the checkpoint when a handler fails during replay', async ()
 })
 
 test('an upcast that throws is a failure of its event', async () => {
-  const stand = new Stand()
-  await stand.deposits(1)
+  const fixture = new JournalFixture()
+  await fixture.deposits(1)
   const upcast = (): never => {
     throw new Error('unknown shape')
   }
-  const totals = await stand.node().project({ name: 'totals', upcast, ...sums })
+  const totals = await fixture.node().project({ name: 'totals', upcast, ...sums })
   expect(await totals.ended).toMatchObject({ code: 'projection-failed', cause: { code: 'upcast-failed' } })
 })
 
 test('checkpoints by event count, by time and on stop', async () => {
-  const stand = new Stand()
-  const totals = await stand.node().project({ name: 'totals', saveEvents: 3, saveMs: 500, ...sums })
-  const saved = async (): Promise<number> => (await stand.journal.heads(undefined, 1))[0]?.seq ?? 0
+  const fixture = new JournalFixture()
+  const totals = await fixture.node().project({ name: 'totals', saveEvents: 3, saveMs: 500, ...sums })
+  const saved = async (): Promise<number> => (await fixture.journal.heads(undefined, 1))[0]?.seq ?? 0
   expect(await saved()).toBe(1)
-  await stand.deposits(1, 2)
-  await stand.clock.settle()
+  await fixture.deposits(1, 2)
+  await fixture.clock.settle()
   expect(await saved()).toBe(1)
-  await stand.deposits(3)
-  await stand.clock.settle()
+  await fixture.deposits(3)
+  await fixture.clock.settle()
   expect(await saved()).toBe(2)
-  await stand.deposits(4)
-  await stand.clock.advance(499)
+  await fixture.deposits(4)
+  await fixture.clock.advance(499)
   expect(await saved()).toBe(2)
-  await stand.clock.advance(1)
+  await fixture.clock.advance(1)
   expect(await saved()).toBe(3)
-  await stand.clock.advance(60_000)
+  await fixture.clock.advance(60_000)
   expect(await saved()).toBe(3)
-  await stand.deposits(5)
+  await fixture.deposits(5)
   await totals.reached()
   await totals.stop()
   expect(await saved()).toBe(4)
-  expect(await stand.journal.heads('$projection', 1)).toMatchObject([
+  expect(await fixture.journal.heads('$projection', 1)).toMatchObject([
     { id: '$projection/totals', firstSeq: 4, seq: 4 },
   ])
-  expect(stand.clock.pendingAlarms).toBe(0)
+  expect(fixture.clock.pendingAlarms).toBe(0)
 })
 
 test('periodically checkpoints past unmatched records', async () => {
-  const stand = new Stand()
-  const totals = await stand.node().project({ name: 'totals', actor: 'bank/ada', ...sums })
-  for (let amount = 0; amount < passedMax; amount++) await stand.write('bank/bob', [['deposited', amount]])
+  const fixture = new JournalFixture()
+  const totals = await fixture.node().project({ name: 'totals', actor: 'bank/ada', ...sums })
+  for (let amount = 0; amount < passedMax; amount++) await fixture.write('bank/bob', [['deposited', amount]])
   await totals.reached()
-  await stand.clock.settle()
-  const next = await stand.crash().project({ name: 'totals', actor: 'bank/ada', ...sums })
+  await fixture.clock.settle()
+  const next = await fixture.crash().project({ name: 'totals', actor: 'bank/ada', ...sums })
   expect(next.position).toBeGreaterThanOrEqual(passedMax)
 })
 
 test('yields to the event loop within a large record', async () => {
-  const stand = new Stand(new SystemClock())
-  await stand.write(
+  const fixture = new JournalFixture(new SystemClock())
+  await fixture.write(
     'a',
     Array.from({ length: turnEventsMax * 3 }, (_, amount) => ['deposited', amount] as const),
   )
-  const totals = await stand.node().project({ name: 'totals', ...sums })
+  const totals = await fixture.node().project({ name: 'totals', ...sums })
   const seen: number[] = []
   const look = (): void => {
     seen.push(totals.applied)
-    if (totals.applied < turnEventsMax * 3) stand.clock.later(look)
+    if (totals.applied < turnEventsMax * 3) fixture.clock.later(look)
   }
   look()
   await totals.reached()
@@ -251,36 +251,36 @@ test('yields to the event loop within a large record', async () => {
 })
 
 test('checkpoints do not trigger checkpoints of other projections', async () => {
-  const stand = new Stand()
-  const node = stand.node()
+  const fixture = new JournalFixture()
+  const node = fixture.node()
   for (const name of ['a', 'b', 'c']) await node.project({ name, saveMs: 1, ...sums })
-  await stand.deposits(1)
-  await stand.clock.advance(1_000)
-  expect(stand.journal.tip - 1).toBe(3 + 1 + 3)
+  await fixture.deposits(1)
+  await fixture.clock.advance(1_000)
+  expect(fixture.journal.tip - 1).toBe(3 + 1 + 3)
   expect(node.list.map(({ lag }) => lag)).toEqual([0, 0, 0])
 })
 
 test('fences an earlier instance of the same name', async () => {
-  const stand = new Stand()
-  await stand.deposits(1)
-  const first = await stand.node().project({ name: 'totals', saveEvents: 1, ...sums })
+  const fixture = new JournalFixture()
+  await fixture.deposits(1)
+  const first = await fixture.node().project({ name: 'totals', saveEvents: 1, ...sums })
   await first.reached()
-  const second = await stand.node().project({ name: 'totals', saveEvents: 1, ...sums })
-  await stand.deposits(2)
+  const second = await fixture.node().project({ name: 'totals', saveEvents: 1, ...sums })
+  await fixture.deposits(2)
   expect(await first.ended).toMatchObject({ code: 'journal-fenced' })
   await second.reached()
   expect(second).toMatchObject({ status: 'running', state: { sum: 3 } })
   await second.stop()
-  const third = await stand.node().project({ name: 'totals', ...sums })
+  const third = await fixture.node().project({ name: 'totals', ...sums })
   expect(third.state.seen).toEqual([1, 2])
 })
 
 test('stops after the current handler and resumes mid-record', async () => {
-  const stand = new Stand()
+  const fixture = new JournalFixture()
   // With tags, the interrupted record is the last of its page.
   const tags = ['money']
   const deposits = (...amounts: number[]): Promise<void> =>
-    stand.write(
+    fixture.write(
       'a',
       amounts.map((amount) => ['deposited', amount] as const),
       { tags },
@@ -295,17 +295,17 @@ test('stops after the current handler and resumes mid-record', async () => {
         if (event.payload === last) void totals.stop()
       },
     }
-    const totals = await stand.node().project({ name: 'totals', tags, ...sums, on })
+    const totals = await fixture.node().project({ name: 'totals', tags, ...sums, on })
     await totals.ended
     expect(totals.state.seen.at(-1)).toBe(last)
   }
-  const next = await stand.node().project({ name: 'totals', tags, ...sums })
+  const next = await fixture.node().project({ name: 'totals', tags, ...sums })
   expect(next.state.seen).toEqual([1, 2, 3, 4, 5, 6])
 })
 
 test('rejects a duplicate name, even during startup', async () => {
-  const stand = new Stand()
-  const node = stand.node()
+  const fixture = new JournalFixture()
+  const node = fixture.node()
   const first = node.project({ name: 'totals', ...sums })
   await expect(node.project({ name: 'totals', ...sums })).rejects.toMatchObject({ code: 'projection-taken' })
   await (await first).stop()
@@ -314,23 +314,23 @@ test('rejects a duplicate name, even during startup', async () => {
 })
 
 test.each([['journal-full'], ['journal-busy']])('continues after %s and checkpoints later', async (code) => {
-  const stand = new Stand()
-  const totals = await stand.node().project({ name: 'totals', saveMs: 100, ...sums })
-  await stand.deposits(1)
+  const fixture = new JournalFixture()
+  const totals = await fixture.node().project({ name: 'totals', saveMs: 100, ...sums })
+  await fixture.deposits(1)
   await totals.reached()
-  stand.journal.failNext(new Fault(code, 'Cannot keep it: no room', { hint: 'Wait.' }))
-  await stand.clock.advance(100)
+  fixture.journal.failNext(new Fault(code, 'Cannot keep it: no room', { hint: 'Wait.' }))
+  await fixture.clock.advance(100)
   expect([totals.status, totals.fault?.code]).toEqual(['running', code])
-  await stand.clock.advance(100)
+  await fixture.clock.advance(100)
   expect([totals.status, totals.fault]).toEqual(['running', undefined])
-  const next = await stand.crash().project({ name: 'totals', ...sums })
+  const next = await fixture.crash().project({ name: 'totals', ...sums })
   expect(next.state.seen).toEqual([1])
 })
 
 test('stops on unserializable state', async () => {
-  const stand = new Stand()
-  await stand.deposits(1)
-  const totals = await stand.node().project({
+  const fixture = new JournalFixture()
+  await fixture.deposits(1)
+  const totals = await fixture.node().project({
     name: 'totals',
     state: (): { kept: unknown } => ({ kept: null }),
     on: { deposited: (state) => void (state.kept = () => 1) },
@@ -340,12 +340,12 @@ test('stops on unserializable state', async () => {
 })
 
 test('rebuilds for a higher version and rejects a lower one', async () => {
-  const stand = new Stand()
-  await stand.deposits(1, 2)
-  const first = await stand.node().project({ name: 'totals', ...sums })
+  const fixture = new JournalFixture()
+  await fixture.deposits(1, 2)
+  const first = await fixture.node().project({ name: 'totals', ...sums })
   await first.reached()
   await first.stop()
-  const second = await stand.node().project({
+  const second = await fixture.node().project({
     name: 'totals',
     version: 2,
     state: () => ({ count: 0 }),
@@ -354,24 +354,24 @@ test('rebuilds for a higher version and rejects a lower one', async () => {
   await second.reached()
   expect(second).toMatchObject({ state: { count: 2 }, applied: 2 })
   await second.stop()
-  await expect(stand.node().project({ name: 'totals', ...sums })).rejects.toMatchObject({
+  await expect(fixture.node().project({ name: 'totals', ...sums })).rejects.toMatchObject({
     code: 'projection-outdated',
   })
 })
 
 test('reports a malformed checkpoint as damage', async () => {
-  const stand = new Stand()
-  await stand.write('$projection/totals', [], { kind: 'whole', commit: { state: { version: 1, data: 7 } } })
-  await expect(stand.node().project({ name: 'totals', ...sums })).rejects.toMatchObject({
+  const fixture = new JournalFixture()
+  await fixture.write('$projection/totals', [], { kind: 'whole', commit: { state: { version: 1, data: 7 } } })
+  await expect(fixture.node().project({ name: 'totals', ...sums })).rejects.toMatchObject({
     code: 'journal-damaged',
   })
 })
 
 test('rejects a checkpoint beyond the journal tip', async () => {
-  const stand = new Stand()
+  const fixture = new JournalFixture()
   const data = { next: 99, index: 0, applied: 0, skipped: 0, state: null }
-  await stand.write('$projection/totals', [], { kind: 'whole', commit: { state: { version: 1, data } } })
-  await expect(stand.node().project({ name: 'totals', ...sums })).rejects.toMatchObject({
+  await fixture.write('$projection/totals', [], { kind: 'whole', commit: { state: { version: 1, data } } })
+  await expect(fixture.node().project({ name: 'totals', ...sums })).rejects.toMatchObject({
     code: 'position-invalid',
     details: { position: 99, tip: 2 },
   })
@@ -388,11 +388,13 @@ test.each([
   [{ saveMs: 3_600_001 }],
 ])('a spec with %o is refused', async (flaw) => {
   const spec = { name: 'totals', ...sums, ...flaw } as unknown as typeof sums & { name: string }
-  await expect(new Stand().node().project(spec)).rejects.toMatchObject({ code: 'projection-invalid' })
+  await expect(new JournalFixture().node().project(spec)).rejects.toMatchObject({
+    code: 'projection-invalid',
+  })
 })
 
 test('rejects an invalid name, position or filter and cleans up', async () => {
-  const node = new Stand().node()
+  const node = new JournalFixture().node()
   await expect(node.project({ name: 'a/b', ...sums })).rejects.toMatchObject({ code: 'name-invalid' })
   await expect(node.project({ name: 'a', from: 7, ...sums })).rejects.toMatchObject({
     code: 'position-invalid',
@@ -404,12 +406,12 @@ test('rejects an invalid name, position or filter and cleans up', async () => {
 })
 
 test('limits projections, evicting failed ones first', async () => {
-  const stand = new Stand()
-  const node = stand.node()
+  const fixture = new JournalFixture()
+  const node = fixture.node()
   const failing = await node.project({ name: 'failing', ...sums, on: { deposited: fragile } })
   for (let index = 1; index < projectionsMax; index++) await node.project({ name: `p${index}`, ...sums })
   await expect(node.project({ name: 'more', ...sums })).rejects.toMatchObject({ code: 'projections-full' })
-  await stand.deposits(0)
+  await fixture.deposits(0)
   await failing.ended
   expect(await node.project({ name: 'more', ...sums })).toMatchObject({ status: 'running' })
   await node.close()
@@ -417,8 +419,8 @@ test('limits projections, evicting failed ones first', async () => {
 })
 
 test('rejects position waiters on stop and beyond the limit', async () => {
-  const stand = new Stand()
-  const totals = await stand.node().project({ name: 'totals', ...sums })
+  const fixture = new JournalFixture()
+  const totals = await fixture.node().project({ name: 'totals', ...sums })
   const waits = Array.from({ length: positionWaitsMax }, () => totals.reached(7))
   await expect(totals.reached(7)).rejects.toMatchObject({ code: 'projection-waits-full' })
   await expect(totals.reached(NaN)).rejects.toMatchObject({ code: 'position-invalid' })
@@ -428,9 +430,9 @@ test('rejects position waiters on stop and beyond the limit', async () => {
 })
 
 test('abandons a hung handler on stop and replays from the checkpoint', async () => {
-  const stand = new Stand()
-  await stand.deposits(1, 0)
-  const stuck = await stand.node().project({
+  const fixture = new JournalFixture()
+  await fixture.deposits(1, 0)
+  const stuck = await fixture.node().project({
     name: 'totals',
     ...sums,
     on: {
@@ -440,23 +442,23 @@ test('abandons a hung handler on stop and replays from the checkpoint', async ()
       },
     },
   })
-  await stand.clock.settle()
+  await fixture.clock.settle()
   const stopping = stuck.stop()
-  await stand.clock.advance(stopMsMax)
+  await fixture.clock.advance(stopMsMax)
   await stopping
   expect(stuck).toMatchObject({
     status: 'failed',
     fault: { code: 'projection-stopped' },
     state: { seen: [] },
   })
-  const next = await stand.node().project({ name: 'totals', ...sums })
+  const next = await fixture.node().project({ name: 'totals', ...sums })
   await next.reached()
   expect(next.state.seen).toEqual([1, 0])
 })
 
 test('shutdown rejects new projections and stops starting ones', async () => {
-  const stand = new Stand()
-  const node = stand.node()
+  const fixture = new JournalFixture()
+  const node = fixture.node()
   const beginning = node.project({ name: 'totals', ...sums })
   await node.close()
   expect((await beginning).status).toBe('stopped')

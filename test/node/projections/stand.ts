@@ -18,7 +18,7 @@ export interface WriteOptions {
   readonly commit?: Commit
 }
 
-export class Stand<C extends Clock = ManualClock> {
+export class JournalFixture<C extends Clock = ManualClock> {
   readonly clock: C
   readonly journal: MemoryJournal
   readonly codec: BodyCodec = new BodyCodec((path) => path)

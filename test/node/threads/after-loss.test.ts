@@ -1,8 +1,8 @@
 // Tests the respawn, quarantine and strike policy for lost threads.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { afterLoss } from '../../../node/threads/after-loss.ts'
-import type { AfterLoss, LossFacts, LossRecord, LostRoot } from '../../../node/threads/after-loss.ts'
+import { decideAfterLoss } from '../../../node/threads/after-loss.ts'
+import type { LossDecision, LossFacts, LossRecord, LostRoot } from '../../../node/threads/after-loss.ts'
 
 const blank: LossRecord = { losses: [], strikes: [] }
 const root = (path: string, given: Partial<LostRoot> = {}): LostRoot => ({
@@ -20,7 +20,7 @@ const facts = (given: Partial<LossFacts> = {}): LossFacts => ({
   hasQuarantine: true,
   ...given,
 })
-const shown = (decided: readonly AfterLoss[]): string =>
+const shown = (decided: readonly LossDecision[]): string =>
   decided.map((one) => `${one.path} ${one.act}${one.act === 'end' ? ` ${one.exit.cause}` : ''}`).join(', ')
 
 describe('a first loss', () => {
@@ -29,7 +29,7 @@ describe('a first loss', () => {
       for (const hasQuarantine of [true, false])
         expect(
           shown(
-            afterLoss(
+            decideAfterLoss(
               [
                 root('p'),
                 root('t', { restart: 'transient' }),
@@ -43,7 +43,7 @@ describe('a first loss', () => {
   })
 
   test('quarantines the running root and gives the others no strikes', () => {
-    const decided = afterLoss(
+    const decided = decideAfterLoss(
       [root('a', { wasRunning: false }), root('k', { wasRunning: true })],
       facts({ nowMs: 7 }),
     )
@@ -52,10 +52,12 @@ describe('a first loss', () => {
   })
 
   test('keeps dedicated and quarantined roots in their kind of thread', () => {
-    expect(shown(afterLoss([root('k', { wasRunning: true, home: 'dedicated' })], facts()))).toBe('k respawn')
+    expect(shown(decideAfterLoss([root('k', { wasRunning: true, home: 'dedicated' })], facts()))).toBe(
+      'k respawn',
+    )
     expect(
       shown(
-        afterLoss(
+        decideAfterLoss(
           [
             root('k', { wasRunning: false, home: 'quarantine' }),
             root('l', { wasRunning: true, home: 'quarantine' }),
@@ -67,7 +69,7 @@ describe('a first loss', () => {
   })
 
   test('is not recorded if the node caused it', () => {
-    const decided = afterLoss([root('k', { wasRunning: true })], facts({ isBlameless: true, nowMs: 9 }))
+    const decided = decideAfterLoss([root('k', { wasRunning: true })], facts({ isBlameless: true, nowMs: 9 }))
     expect(decided).toMatchObject([{ act: 'respawn', record: blank }])
   })
 })
@@ -85,11 +87,11 @@ class Story {
   }
 
   /** @param knows whether the running handler is known */
-  kill(killer: string, knows: boolean): readonly AfterLoss[] {
+  kill(killer: string, knows: boolean): readonly LossDecision[] {
     const home = this.roots.get(killer)?.home
     const lost = [...this.roots.values()].filter((one) => one.home === home)
     this.losses++
-    const decided = afterLoss(
+    const decided = decideAfterLoss(
       lost.map((one) => ({ ...one, wasRunning: knows ? one.path === killer : undefined })),
       facts({ nowMs: this.nowMs, ...this.#facts }),
     )

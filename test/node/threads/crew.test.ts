@@ -1,14 +1,14 @@
 // Tests worker replacement and liveness checks.
 import { describe, expect, test } from 'vitest'
-import { Crew, endMsMax, threadsMax } from '../../../node/threads/crew.ts'
-import { Decisions } from '../../../node/threads/decisions.ts'
+import { WorkerPool, endMsMax, threadsMax } from '../../../node/threads/crew.ts'
+import { CommitFlags } from '../../../node/threads/decisions.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { MemoryThreads } from '../../../scenarios/testing/memory-threads.ts'
 import { Runtime } from '../../../runtime/runtime.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import { threadStallMsDefault, threadStartMsMax } from '../../../node/threads/stall.ts'
-import { Tree } from '../../../supervisors/tree.ts'
+import { SupervisionTree } from '../../../supervisors/tree.ts'
 import type { RunThread } from '../../../scenarios/testing/memory-threads.ts'
 
 const failed = new Fault('file-unloadable', 'Cannot load: no', { hint: 'Mend it.' })
@@ -16,7 +16,7 @@ const failed = new Fault('file-unloadable', 'Cannot load: no', { hint: 'Mend it.
 class Camp {
   readonly clock: ManualClock = new ManualClock()
   readonly threads: MemoryThreads
-  readonly crew: Crew
+  readonly crew: WorkerPool
   readonly runtime: Runtime
   readonly started: number[] = []
   readonly lost: (readonly [id: number, slot: number, code: string])[] = []
@@ -29,7 +29,7 @@ class Camp {
   constructor(run: RunThread = async ({ turn }) => turn()) {
     const { clock } = this
     const random = seededRandom(1)
-    this.runtime = new Runtime({ name: 'camp', clock, random, supervision: new Tree() })
+    this.runtime = new Runtime({ name: 'camp', clock, random, supervision: new SupervisionTree() })
     this.threads = new MemoryThreads({
       clock,
       random,
@@ -42,10 +42,10 @@ class Camp {
       name: 'camp',
       strict: false,
       journal: false,
-      decisions: new Decisions().words,
+      decisions: new CommitFlags().words,
       load: () => [],
     }
-    this.crew = new Crew(this.threads, this.runtime.host, options, {
+    this.crew = new WorkerPool(this.threads, this.runtime.host, options, {
       started: ({ id }) => void this.started.push(id),
       lost: (member, why) => {
         this.lost.push([member.id, member.slot, why.code])
@@ -244,7 +244,7 @@ test('reports a terminated thread as lost once', async () => {
   const camp = new Camp()
   await camp.open(1)
   const member = camp.crew.inSlot(1)!
-  const ends = [camp.crew.giveUp(member, failed), camp.crew.giveUp(member, failed)]
+  const ends = [camp.crew.terminate(member, failed), camp.crew.terminate(member, failed)]
   camp.threads.kill(1)
   await Promise.all(ends)
   await camp.clock.settle()

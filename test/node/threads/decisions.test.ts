@@ -1,31 +1,31 @@
 // Tests that commit flags decide each move exactly once.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Decisions, movesMax } from '../../../node/threads/decisions.ts'
+import { CommitFlags, movesMax } from '../../../node/threads/decisions.ts'
 
 test('a committed move cannot be aborted', () => {
-  const main = new Decisions()
+  const main = new CommitFlags()
   const move = main.begin()!
-  const target = new Decisions(main.words)
+  const target = new CommitFlags(main.words)
   expect(target.commit(move)).toBe(true)
   expect(target.commit(move)).toBe(false)
-  expect([main.abort(move), new Decisions(main.words).abort(move)]).toEqual(['committed', 'committed'])
+  expect([main.abort(move), new CommitFlags(main.words).abort(move)]).toEqual(['committed', 'committed'])
 })
 
 test('an aborted move cannot be committed', () => {
-  const main = new Decisions()
+  const main = new CommitFlags()
   const move = main.begin()!
   expect(main.abort(move)).toBe('aborted')
-  expect(new Decisions(main.words).commit(move)).toBe(false)
+  expect(new CommitFlags(main.words).commit(move)).toBe(false)
   expect(main.abort(move)).toBe('aborted')
 })
 
 test('all parties agree on one decision in any order', () => {
   fc.assert(
     fc.property(fc.array(fc.boolean(), { minLength: 1, maxLength: 12 }), (tries) => {
-      const main = new Decisions()
+      const main = new CommitFlags()
       const move = main.begin()!
-      const threads = tries.map(() => new Decisions(main.words))
+      const threads = tries.map(() => new CommitFlags(main.words))
       const said = tries.map((isCommit, index) =>
         isCommit ? threads[index]!.commit(move) : threads[index]!.abort(move),
       )
@@ -37,7 +37,7 @@ test('all parties agree on one decision in any order', () => {
 })
 
 test('a stale decision does not affect a reused flag', () => {
-  const main = new Decisions()
+  const main = new CommitFlags()
   const old = main.begin()!
   main.end(old)
   const next = main.begin()!
@@ -50,7 +50,7 @@ test('a stale decision does not affect a reused flag', () => {
 })
 
 test('concurrent moves get distinct flags, up to the limit', () => {
-  const main = new Decisions()
+  const main = new CommitFlags()
   const moves = Array.from({ length: movesMax }, () => main.begin()!)
   expect(new Set(moves.map(({ slot }) => slot)).size).toBe(movesMax)
   expect(main.begin()).toBeUndefined()
@@ -60,5 +60,5 @@ test('concurrent moves get distinct flags, up to the limit', () => {
 })
 
 test('only the creating thread allocates flags', () => {
-  expect(new Decisions(new Decisions().words).begin()).toBeUndefined()
+  expect(new CommitFlags(new CommitFlags().words).begin()).toBeUndefined()
 })

@@ -141,7 +141,7 @@ test('terminating real threads under load loses no acknowledged write and fences
   expect(answered).toBeGreaterThan(40)
   await node.stop()
   for (const check of [checkAcked, checkPrefix, checkFence]) {
-    const { holds, reason } = check(journal.story)
+    const { holds, reason } = check(journal.history)
     expect(holds, reason).toBe(true)
   }
 })

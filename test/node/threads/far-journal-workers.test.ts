@@ -1,23 +1,28 @@
 // Tests the journal client over a real worker.
 import { afterAll, expect, test } from 'vitest'
 import { code } from '../../contracts/journal-given.ts'
-import { FarJournal } from '../../../node/threads/far-journal.ts'
+import { JournalClient } from '../../../node/threads/far-journal.ts'
 import { requestOf } from '../../contracts/threads.ts'
 import { Runtime } from '../../../runtime/runtime.ts'
-import { Station } from '../../../node/threads/station.ts'
+import { Endpoint } from '../../../node/threads/station.ts'
 import { SystemClock } from '../../../node/system-clock.ts'
 import { SystemRandom } from '../../../node/system-random.ts'
 import { SystemThreads } from '../../../node/threads/system-threads.ts'
 import { testJournal } from '../../contracts/journal.ts'
-import { Tree } from '../../../supervisors/tree.ts'
+import { SupervisionTree } from '../../../supervisors/tree.ts'
 import { Writer } from '../../contracts/journal-writer.ts'
-import type { Calls } from '../../../node/threads/orders.ts'
+import type { ThreadCalls } from '../../../node/threads/orders.ts'
 
 /** The roles are reversed here: the worker hosts the journal. */
-function startIn(id: number): { readonly far: () => FarJournal; readonly end: () => Promise<void> } {
+function startIn(id: number): { readonly far: () => JournalClient; readonly end: () => Promise<void> } {
   const clock = new SystemClock()
-  const runtime = new Runtime({ name: 'test', clock, random: new SystemRandom(), supervision: new Tree() })
-  const station = new Station({
+  const runtime = new Runtime({
+    name: 'test',
+    clock,
+    random: new SystemRandom(),
+    supervision: new SupervisionTree(),
+  })
+  const station = new Endpoint({
     thread: 0,
     runtime,
     guide: {
@@ -40,10 +45,10 @@ function startIn(id: number): { readonly far: () => FarJournal; readonly end: ()
   return {
     far: () => {
       station.control(id, 'journal-new', null)
-      return new FarJournal({
+      return new JournalClient({
         thread: 0,
         clock,
-        call: (verb, input) => station.call(id, verb, input) as Promise<Calls[typeof verb]['answer']>,
+        call: (verb, input) => station.call(id, verb, input) as Promise<ThreadCalls[typeof verb]['answer']>,
         tell: (verb, input) => station.control(id, verb, input),
       })
     },

@@ -6,21 +6,21 @@ import { checkFence } from '../../../scenarios/testing/checkers/check-fence.ts'
 import { checkPrefix } from '../../../scenarios/testing/checkers/check-prefix.ts'
 import { code } from '../../contracts/journal-given.ts'
 import {
-  FarJournal,
-  farJournalBytesMax,
-  farJournalWaitingBytesMax,
-  farJournalWaitingMax,
+  JournalClient,
+  journalClientBytesMax,
+  journalClientWaitingBytesMax,
+  journalClientWaitingMax,
 } from '../../../node/threads/far-journal.ts'
-import { JournalDesk, journalPageBytesMax } from '../../../node/threads/journal-desk.ts'
+import { JournalServer, journalPageBytesMax } from '../../../node/threads/journal-desk.ts'
 import { JournalRecorder } from '../../../scenarios/testing/checkers/journal-recorder.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import { testJournal } from '../../contracts/journal.ts'
 import { told, Writer } from '../../contracts/journal-writer.ts'
-import type { Calls } from '../../../node/threads/orders.ts'
+import type { ThreadCalls } from '../../../node/threads/orders.ts'
 import type { Journal } from '../../../runtime/journal.ts'
-import type { JournalStory } from '../../../scenarios/testing/checkers/journal-story.ts'
+import type { JournalHistory } from '../../../scenarios/testing/checkers/journal-story.ts'
 import type { TestNode } from 'troupe/testing'
 
 /** The journal as one thread of a node has it. */
@@ -67,15 +67,15 @@ test('shutdown flushes in-flight and queued appends of all workers', async () =>
 class Pair {
   readonly clock = new ManualClock()
   readonly journal = new MemoryJournal(this.clock, { bytesMax: 2 ** 30 })
-  readonly desk = new JournalDesk(this.journal, () => true)
+  readonly desk = new JournalServer(this.journal, () => true)
   /** The methods called. */
   readonly asked: string[] = []
-  readonly far: FarJournal = new FarJournal({
+  readonly far: JournalClient = new JournalClient({
     thread: 1,
     clock: this.clock,
     call: (verb, input) => {
       this.asked.push(verb)
-      return this.desk.answer(1, verb, input) as Promise<Calls[typeof verb]['answer']>
+      return this.desk.handle(1, verb, input) as Promise<ThreadCalls[typeof verb]['answer']>
     },
     tell: (verb, input) => {
       this.asked.push(verb)
@@ -98,7 +98,7 @@ describe('an append', () => {
     const ada = await Writer.open(pair.far, 'ada')
     pair.asked.length = 0
     pair.journal.hold()
-    const body = new Uint8Array(farJournalBytesMax / 4)
+    const body = new Uint8Array(journalClientBytesMax / 4)
     const kept = Array.from({ length: 10 }, () => ada.commit({ body }))
     await pair.clock.settle()
     expect(pair.asked).toEqual(['journal-append', 'journal-append', 'journal-append'])
@@ -117,7 +117,7 @@ describe('an append', () => {
     const ada = await Writer.open(pair.far, 'ada')
     pair.journal.hold()
     const body = new Uint8Array(2 ** 20)
-    const most = (farJournalBytesMax + farJournalWaitingBytesMax) / body.byteLength
+    const most = (journalClientBytesMax + journalClientWaitingBytesMax) / body.byteLength
     const kept: Promise<unknown>[] = []
     for (let count = 0; count < most + 2; count++) {
       kept.push(ada.commit({ body }))
@@ -137,9 +137,9 @@ describe('an append', () => {
     const pair = new Pair()
     const ada = await Writer.open(pair.far, 'ada')
     pair.journal.hold()
-    const first = ada.commit({ body: new Uint8Array(farJournalBytesMax) })
+    const first = ada.commit({ body: new Uint8Array(journalClientBytesMax) })
     await pair.clock.settle()
-    const kept = Array.from({ length: farJournalWaitingMax + 1 }, () => ada.commit({ body: '' }))
+    const kept = Array.from({ length: journalClientWaitingMax + 1 }, () => ada.commit({ body: '' }))
     pair.journal.letGo()
     expect(await first).toBeUndefined()
     const faults = await Promise.all(kept)
@@ -172,7 +172,7 @@ describe('recovery', () => {
     const body = new Uint8Array(journalPageBytesMax / 2)
     for (let count = 0; count < 6; count++) await ada.commit({ body })
     const rival = new Pair()
-    const slow = new FarJournal({
+    const slow = new JournalClient({
       thread: 2,
       clock: rival.clock,
       call: async (verb, input) => {
@@ -180,7 +180,7 @@ describe('recovery', () => {
           const other = await Writer.open(pair.journal, 'ada')
           await other.commit({ kind: 'end' })
         }
-        return (await pair.desk.answer(2, verb, input)) as Calls[typeof verb]['answer']
+        return (await pair.desk.handle(2, verb, input)) as ThreadCalls[typeof verb]['answer']
       },
       tell: () => undefined,
     })
@@ -192,7 +192,7 @@ function pages(asked: readonly string[]): string[] {
   return asked.filter((verb) => verb === 'journal-read')
 }
 
-function judge(story: JournalStory): void {
+function judge(story: JournalHistory): void {
   for (const check of [checkAcked, checkPrefix, checkFence]) {
     const { holds, reason } = check(story)
     expect(holds, reason).not.toBe(false)
@@ -218,7 +218,7 @@ describe('a thread', () => {
     async (seed) => {
       const random = seededRandom(seed)
       await using node = await startTestNode({ threads: 2, seed, delayMs: () => random.integer(10) })
-      let story: JournalStory = []
+      let story: JournalHistory = []
       for (let round = 0; round < 3; round++) {
         const recorder = new JournalRecorder(journalIn(node, 1), story)
         const opening = Promise.all(['a', 'b', 'c'].map((id) => Writer.open(recorder, id)))
@@ -227,14 +227,14 @@ describe('a thread', () => {
         await node.advance(random.integer(60))
         node.killThread(1)
         // It is silent from now on.
-        story = [...recorder.story]
+        story = [...recorder.history]
         await node.advance(100)
       }
       const own = node.runtime.host.durability!.journal
       const recorder = new JournalRecorder(own, story)
       for (const id of ['a', 'b', 'c']) expect((await Writer.open(recorder, id)).seq).toBeGreaterThan(0)
-      judge(recorder.story)
-      expect(checkAcked(recorder.story).holds).toBe(true)
+      judge(recorder.history)
+      expect(checkAcked(recorder.history).holds).toBe(true)
     },
   )
 
@@ -246,7 +246,7 @@ describe('a thread', () => {
     const frozenId = node.fleet!.crew.inSlot(1)!.id
     const faults = Array.from({ length: 3 }, () => old.commit())
     node.threads.freeze(frozenId)
-    const other = new JournalRecorder(journalIn(node, 2), frozen.story)
+    const other = new JournalRecorder(journalIn(node, 2), frozen.history)
     const ada = await Writer.open(other, 'ada')
     await ada.commits(2)
     node.threads.thaw(frozenId)
@@ -256,7 +256,7 @@ describe('a thread', () => {
     const next = await Writer.open(other, 'ada')
     expect(next.seq).toBe(ada.seq)
     expect(told(next.found)).toEqual(next.found.map(({ seq }) => `commit ${seq}`))
-    judge(other.story)
+    judge(other.history)
   })
 
   test('that is lost releases its claims, except those of moved actors', async () => {
@@ -272,8 +272,8 @@ describe('a thread', () => {
   test('whose claim arrives after its end owns nothing', async () => {
     const clock = new ManualClock()
     const journal = new MemoryJournal(clock)
-    const desk = new JournalDesk(journal, () => false)
-    const { claim } = (await desk.answer(1, 'journal-recover', { id: 'ada', epoch: null })) as {
+    const desk = new JournalServer(journal, () => false)
+    const { claim } = (await desk.handle(1, 'journal-recover', { id: 'ada', epoch: null })) as {
       claim: { epoch: number }
     }
     const ada = new Writer(journal, 'ada', { epoch: claim.epoch, seq: 0 }, [])

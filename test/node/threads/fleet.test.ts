@@ -23,9 +23,9 @@ import { seededRandom } from '../../../runtime/random.ts'
 import { compiled } from '../../../runtime/definition.ts'
 import { endMsMax } from '../../../node/threads/crew.ts'
 import { refAt } from '../../../runtime/ref.ts'
-import { orderOf } from '../../../node/threads/spawn-order.ts'
+import { spawnRequestOf } from '../../../node/threads/spawn-order.ts'
 import { movesMax } from '../../../node/threads/decisions.ts'
-import type { Fleet } from '../../../node/threads/fleet.ts'
+import type { ThreadCoordinator } from '../../../node/threads/fleet.ts'
 import type { TestNode, TestNodeOptions } from 'troupe/testing'
 
 const file = new URL('./tenants.ts', import.meta.url).href
@@ -34,7 +34,7 @@ function start(options: TestNodeOptions = {}): Promise<TestNode> {
   return startTestNode({ threads: 2, load: [file], ...options })
 }
 
-function fleetOf(node: TestNode): Fleet {
+function fleetOf(node: TestNode): ThreadCoordinator {
   return node.fleet!
 }
 
@@ -123,7 +123,14 @@ describe('a spawn', () => {
     await using node = await start()
     const fleet = fleetOf(node)
     const definition = compiled(tenant)
-    const order = orderOf({ path: 'a', number: undefined, definition, args: [], options: {}, epoch: 7 })
+    const order = spawnRequestOf({
+      path: 'a',
+      number: undefined,
+      definition,
+      args: [],
+      options: {},
+      epoch: 7,
+    })
     const begun = fleet.takeOver(order)
     const thread = homeOf(node, 'a')
     expect(thread).toBeGreaterThan(0)
@@ -136,7 +143,14 @@ describe('a spawn', () => {
     await using node = await start()
     const fleet = fleetOf(node)
     const definition = compiled(tenant)
-    const order = orderOf({ path: 'a', number: undefined, definition, args: [], options: {}, epoch: 7 })
+    const order = spawnRequestOf({
+      path: 'a',
+      number: undefined,
+      definition,
+      args: [],
+      options: {},
+      epoch: 7,
+    })
     const begun = fleet.takeOver(order)
     const heard: unknown[] = []
     refAt(node.runtime.host, 'a').watch((exit) => void heard.push(exit))
@@ -153,7 +167,14 @@ describe('a spawn', () => {
     // The cluster reports its home once it has started.
     fleet.office.beyond = { ...homeless, seek: (_path, answer) => void asked.push(() => answer(undefined)) }
     const definition = compiled(hesitant)
-    const order = orderOf({ path: 'a', number: undefined, definition, args: [], options: {}, epoch: 7 })
+    const order = spawnRequestOf({
+      path: 'a',
+      number: undefined,
+      definition,
+      args: [],
+      options: {},
+      epoch: 7,
+    })
     moods.push('the disk is full')
     const begun = fleet.takeOver(order)
     const heard: unknown[] = []

@@ -1,18 +1,18 @@
 // Tests when the heap monitor requests a collection or terminates a thread.
 import { beforeEach, expect, test } from 'vitest'
 import {
-  HeapWatch,
+  HeapMonitor,
   collectMsMax,
   excessMiBMax,
   growthMiBMin,
-  calmLookMs,
-  lookMs,
+  idlePollMs,
+  pollMs,
 } from '../../../node/threads/heap-watch.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
-import type { WatchedHeap } from '../../../node/threads/heap-watch.ts'
+import type { MonitoredHeap } from '../../../node/threads/heap-watch.ts'
 
 /** A fake heap of adjustable size. */
-class Heap implements WatchedHeap {
+class Heap implements MonitoredHeap {
   readonly mibMax = 100
   used = 0
   looks = 0
@@ -35,13 +35,13 @@ class Heap implements WatchedHeap {
 
 let clock: ManualClock
 let processMiB: number
-let watch: HeapWatch
+let watch: HeapMonitor
 let heap: Heap
 
 beforeEach(() => {
   clock = new ManualClock()
   processMiB = 0
-  watch = new HeapWatch(clock, () => processMiB)
+  watch = new HeapMonitor(clock, () => processMiB)
   heap = new Heap()
   watch.add(heap)
 })
@@ -50,35 +50,35 @@ beforeEach(() => {
 async function grow(used: number): Promise<void> {
   heap.used = used
   processMiB += growthMiBMin
-  await clock.advance(lookMs)
+  await clock.advance(pollMs)
 }
 
 test('checks no heap while process memory is stable', async () => {
   processMiB = growthMiBMin - 1
-  await clock.advance(10 * lookMs)
+  await clock.advance(10 * pollMs)
   expect(heap.looks).toBe(0)
   await grow(0)
-  await clock.advance(10 * lookMs)
+  await clock.advance(10 * pollMs)
   expect(heap.looks).toBe(1)
 })
 
 test('checks all heaps if process memory is unavailable', async () => {
   heap.used = heap.mibMax + excessMiBMax + 1
-  const blind = new HeapWatch(clock, () => {
+  const blind = new HeapMonitor(clock, () => {
     throw new Error('EMFILE: too many open files')
   })
   blind.add(heap)
-  await clock.advance(lookMs)
+  await clock.advance(pollMs)
   expect(heap.isFull).toBe(true)
 })
 
 test('measures growth from the minimum process size', async () => {
   processMiB = 500
-  await clock.advance(lookMs)
+  await clock.advance(pollMs)
   processMiB = 100
-  await clock.advance(calmLookMs)
+  await clock.advance(idlePollMs)
   processMiB = 100 + growthMiBMin
-  await clock.advance(calmLookMs)
+  await clock.advance(idlePollMs)
   expect(heap.looks).toBe(2)
 })
 
@@ -89,7 +89,7 @@ test('a heap at its bound is left alone', async () => {
 
 test('a heap over its limit collects once and survives if that suffices', async () => {
   await grow(101)
-  await clock.advance(lookMs)
+  await clock.advance(pollMs)
   expect(heap.collections).toBe(1)
   watch.collected(heap, 100)
   heap.used = 100
@@ -105,9 +105,9 @@ test('a heap that is beyond its bound without its garbage is full', async () => 
 
 test('a heap whose thread does not collect in time is full', async () => {
   await grow(101)
-  await clock.advance(collectMsMax - lookMs)
+  await clock.advance(collectMsMax - pollMs)
   expect(heap.isFull).toBe(false)
-  await clock.advance(lookMs)
+  await clock.advance(pollMs)
   expect(heap.isFull).toBe(true)
 })
 
@@ -120,7 +120,7 @@ test('a heap far beyond its bound is full at once', async () => {
 
 test('an unresponsive thread does not block checks of the others', async () => {
   const { promise } = Promise.withResolvers<number>()
-  const stuck: WatchedHeap = {
+  const stuck: MonitoredHeap = {
     mibMax: 1,
     usedMiB: async () => promise,
     collect: () => undefined,

@@ -1,7 +1,7 @@
 // A stub cluster directory with no roots.
-import type { Beyond } from '../../../node/threads/beyond.ts'
+import type { ClusterDirectory } from '../../../node/threads/beyond.ts'
 
-export const homeless: Beyond = {
+export const homeless: ClusterDirectory = {
   seek: (_path, answer) => answer(undefined),
   resolve: (_path, answer) => answer(undefined),
   catchUp: (run) => run(),

@@ -1,28 +1,28 @@
 // Tests lookups and updates in the home table.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { Homes } from '../../../node/threads/homes.ts'
+import { HomeTable } from '../../../node/threads/homes.ts'
 import type { HomeEntry } from '../../../node/threads/homes.ts'
 import type { Home } from '../../../transports/link/record.ts'
 
-function claim(homes: Homes, path: string, thread = 1): HomeEntry {
+function claim(homes: HomeTable, path: string, thread = 1): HomeEntry {
   return homes.claim({ path, definition: 'any', version: 1, args: [], options: {}, epoch: 1 }, thread)
 }
 
-function settled(homes: Homes, path: string, thread = 1): HomeEntry {
+function settled(homes: HomeTable, path: string, thread = 1): HomeEntry {
   const entry = claim(homes, path, thread)
   entry.settle()
   return entry
 }
 
-function answers(homes: Homes, ...paths: string[]): (Home | undefined)[] {
+function answers(homes: HomeTable, ...paths: string[]): (Home | undefined)[] {
   const heard: (Home | undefined)[] = []
   for (const path of paths) homes.resolve(path, (home) => void heard.push(home))
   return heard
 }
 
 test('a path resolves to the root with the longest prefix', () => {
-  const homes = new Homes()
+  const homes = new HomeTable()
   settled(homes, 'a', 1)
   settled(homes, 'a/b/c', 1)
   settled(homes, 'ab', 2)
@@ -33,19 +33,19 @@ test('a path resolves to the root with the longest prefix', () => {
 
 describe('a lookup', () => {
   test('completes immediately for settled and unknown roots', () => {
-    const homes = new Homes()
+    const homes = new HomeTable()
     settled(homes, 'a', 2)
     expect(answers(homes, 'a/child', 'b')).toEqual([{ top: 'a', thread: 2, epoch: 1 }, undefined])
   })
 
   test('returns the source of a moving root', () => {
-    const homes = new Homes()
+    const homes = new HomeTable()
     claim(homes, 'a', 2).state = 'moving'
     expect(answers(homes, 'a')).toEqual([{ top: 'a', thread: 2, epoch: 1 }])
   })
 
   test('waits while the root moves out of a lost thread', () => {
-    const homes = new Homes()
+    const homes = new HomeTable()
     homes.isRunning = (thread) => thread !== 2
     const entry = claim(homes, 'a', 2)
     entry.state = 'moving'
@@ -58,7 +58,7 @@ describe('a lookup', () => {
   test.each(['starting', 'returning'] as const)(
     'waits while the root is %s and returns its new home',
     (state) => {
-      const homes = new Homes()
+      const homes = new HomeTable()
       const entry = claim(homes, 'a', 2)
       entry.state = state
       const heard = answers(homes, 'a', 'a/child')
@@ -71,7 +71,7 @@ describe('a lookup', () => {
   )
 
   test('returns nothing if the root ends meanwhile', () => {
-    const homes = new Homes()
+    const homes = new HomeTable()
     const entry = claim(homes, 'a')
     const heard = answers(homes, 'a')
     homes.release(entry)
@@ -80,7 +80,7 @@ describe('a lookup', () => {
   })
 
   test('returns or waits for the successor', () => {
-    const homes = new Homes()
+    const homes = new HomeTable()
     const entry = claim(homes, 'a', 1)
     const heard: (Home | undefined)[] = []
     let next: HomeEntry | undefined
@@ -95,7 +95,7 @@ describe('a lookup', () => {
   })
 
   test('completes in request order', () => {
-    const homes = new Homes()
+    const homes = new HomeTable()
     const entry = claim(homes, 'a')
     const order: number[] = []
     for (const number of [1, 2, 3]) homes.resolve('a', () => void order.push(number))
@@ -105,7 +105,7 @@ describe('a lookup', () => {
 })
 
 test('a name is exclusive until released', () => {
-  const homes = new Homes()
+  const homes = new HomeTable()
   const entry = claim(homes, 'a')
   expect(() => claim(homes, 'a')).toThrow(expect.objectContaining({ code: 'name-taken' }))
   homes.release(entry)
@@ -117,7 +117,7 @@ test('a name is exclusive until released', () => {
 
 describe('a change of home', () => {
   test('applies to the expected epoch and increments it', () => {
-    const homes = new Homes()
+    const homes = new HomeTable()
     const entry = settled(homes, 'a', 1)
     expect(homes.change(entry, 1, 2)).toBe(true)
     expect(entry.home).toEqual({ top: 'a', thread: 2, epoch: 2 })
@@ -125,7 +125,7 @@ describe('a change of home', () => {
   })
 
   test('is rejected for a stale epoch or a released root', () => {
-    const homes = new Homes()
+    const homes = new HomeTable()
     const entry = settled(homes, 'a', 1)
     homes.change(entry, 1, 2)
     expect(homes.change(entry, 1, 3)).toBe(false)
@@ -138,9 +138,9 @@ describe('a change of home', () => {
 })
 
 test('colocated roots are exactly the prefixes and extensions of a path', () => {
-  const homes = new Homes()
+  const homes = new HomeTable()
   for (const path of ['a', 'a/b', 'a/b/c', 'a/x', 'ab', 'b/a']) settled(homes, path)
-  const kin = (path: string): string[] => homes.kinOf(path).map(({ top }) => top)
+  const kin = (path: string): string[] => homes.colocatedWith(path).map(({ top }) => top)
   expect(kin('a/b').toSorted()).toEqual(['a', 'a/b/c'])
   expect(kin('a').toSorted()).toEqual(['a/b', 'a/b/c', 'a/x'])
   expect(kin('a/b/c/d').toSorted()).toEqual(['a', 'a/b', 'a/b/c'])
@@ -159,7 +159,7 @@ test('colocation, counts and lists stay consistent under random changes', () => 
   })
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), path, (steps, asked) => {
-      const homes = new Homes()
+      const homes = new HomeTable()
       const model = new Map<string, number>()
       for (const { path: top, act, thread } of steps) {
         const entry = homes.get(top)
@@ -178,7 +178,7 @@ test('colocation, counts and lists stay consistent under random changes', () => 
       const isKin = (top: string): boolean => top.startsWith(`${asked}/`) || asked.startsWith(`${top}/`)
       expect(
         homes
-          .kinOf(asked)
+          .colocatedWith(asked)
           .map(({ top }) => top)
           .toSorted(),
       ).toEqual(tops.filter(isKin).toSorted())

@@ -1,19 +1,19 @@
 // A test thread that serves an in-memory journal.
-import { JournalDesk } from '../../../node/threads/journal-desk.ts'
+import { JournalServer } from '../../../node/threads/journal-desk.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { Runtime } from '../../../runtime/runtime.ts'
-import { Station } from '../../../node/threads/station.ts'
-import { Tree } from '../../../supervisors/tree.ts'
-import type { Notes } from '../../../node/threads/orders.ts'
+import { Endpoint } from '../../../node/threads/station.ts'
+import { SupervisionTree } from '../../../supervisors/tree.ts'
+import type { ThreadNotifications } from '../../../node/threads/orders.ts'
 import type { ThreadContracts } from '../../../node/threads/thread.ts'
 import type { ThreadInside } from '../../../runtime/threads.ts'
 
 /** Handles journal methods and `journal-new`, which creates a new journal. */
 export async function runThread(inside: ThreadInside, { clock, random }: ThreadContracts): Promise<void> {
   const { id, name } = inside.request
-  const runtime = new Runtime({ name, clock, random, thread: id, supervision: new Tree() })
+  const runtime = new Runtime({ name, clock, random, thread: id, supervision: new SupervisionTree() })
   let desk = newDesk(clock)
-  const station = new Station({
+  const station = new Endpoint({
     thread: id,
     runtime,
     guide: {
@@ -23,16 +23,16 @@ export async function runThread(inside: ThreadInside, { clock, random }: ThreadC
       ended: () => undefined,
     },
     desk: {
-      call: (link, verb, input) => desk.answer(link.thread, verb, input) ?? null,
+      call: (link, verb, input) => desk.handle(link.thread, verb, input) ?? null,
       control: (_link, verb, input) => {
         if (verb === 'journal-new') desk = newDesk(clock)
-        else desk.release(input as Notes['journal-release'])
+        else desk.release(input as ThreadNotifications['journal-release'])
       },
     },
   })
   station.link(0, inside.wire)
 }
 
-function newDesk(clock: ThreadContracts['clock']): JournalDesk {
-  return new JournalDesk(new MemoryJournal(clock, { bytesMax: 268_435_456 }), () => true)
+function newDesk(clock: ThreadContracts['clock']): JournalServer {
+  return new JournalServer(new MemoryJournal(clock, { bytesMax: 268_435_456 }), () => true)
 }

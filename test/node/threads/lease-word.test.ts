@@ -1,12 +1,12 @@
 // Tests that workers enforce the shared lease on their own.
 import { expect, test } from 'vitest'
-import { LeaseWord, leaseLookMs, obeyLease } from '../../../node/threads/lease-word.ts'
+import { SharedLease, leasePollMs, enforceLease } from '../../../node/threads/lease-word.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { notQueued, Scheduler } from '../../../runtime/scheduler.ts'
 import type { Runnable } from '../../../runtime/scheduler.ts'
 
 test('the lease is invalid before it is granted and after it ends', () => {
-  const word = new LeaseWord()
+  const word = new SharedLease()
   expect(word.holds(0)).toBe(false)
   word.extend(100)
   expect([word.holds(99), word.holds(99.5), word.holds(100)]).toEqual([true, false, false])
@@ -15,13 +15,13 @@ test('the lease is invalid before it is granted and after it ends', () => {
 })
 
 test('another thread sees the same lease', () => {
-  const word = new LeaseWord()
+  const word = new SharedLease()
   word.extend(5_000)
-  expect(new LeaseWord(word.words).holds(4_000)).toBe(true)
+  expect(new SharedLease(word.words).holds(4_000)).toBe(true)
 })
 
 test('handles 32-bit wraparound', () => {
-  const word = new LeaseWord()
+  const word = new SharedLease()
   const farMs = 2 ** 40
   word.extend(farMs + 10)
   expect([word.holds(farMs), word.holds(farMs + 11)]).toEqual([true, false])
@@ -37,9 +37,9 @@ test('a thread freezes on expiry and resumes within one poll of renewal', async 
     },
     wants: () => false,
   })
-  const word = new LeaseWord()
+  const word = new SharedLease()
   word.extend(50)
-  obeyLease(word, scheduler, clock, 0)
+  enforceLease(word, scheduler, clock, 0)
   const runnable = (): Runnable => ({ runNext: undefined, readyMs: notQueued, cpu: 0 })
   scheduler.ready(runnable())
   await clock.settle()
@@ -48,6 +48,6 @@ test('a thread freezes on expiry and resumes within one poll of renewal', async 
   await clock.advance(100)
   expect(turns).toEqual([0])
   word.extend(1_000)
-  await clock.advance(leaseLookMs)
+  await clock.advance(leasePollMs)
   expect(turns).toHaveLength(2)
 })

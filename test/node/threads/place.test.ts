@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { place, readPlace } from '../../../node/threads/place.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import type { PlaceFacts, PlaceWish, ThreadFacts } from '../../../node/threads/place.ts'
+import type { PlaceFacts, PlaceRequest, ThreadFacts } from '../../../node/threads/place.ts'
 
 const thread = (slot: number, facts: Partial<ThreadFacts> = {}): ThreadFacts => ({
   slot,
@@ -22,7 +22,7 @@ const facts = (given: Partial<PlaceFacts> = {}): PlaceFacts => ({
 })
 
 /** The slot, what is to be started, or the code of the fault. */
-function placed(wish: PlaceWish, given: Partial<PlaceFacts> = {}): number | string {
+function placed(wish: PlaceRequest, given: Partial<PlaceFacts> = {}): number | string {
   const found = place(wish, facts(given))
   if (Fault.is(found)) return found.code
   return 'slot' in found ? found.slot : found.start
@@ -128,7 +128,7 @@ test('always yields a fault or a valid thread shared with nested roots', () => {
     .map((all) => all.map((one, index): ThreadFacts => ({ slot: index + 1, ...one })))
   const given = fc.record({
     threads,
-    wish: fc.constantFrom<PlaceWish>(
+    wish: fc.constantFrom<PlaceRequest>(
       'auto',
       'main',
       'dedicated',

@@ -3,13 +3,13 @@ import { fileURLToPath } from 'node:url'
 import { startNode } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { expect, test } from 'vitest'
-import { RealDesk } from '../verbs/threads/real-desk.ts'
+import { ThreadedConsole } from '../verbs/threads/real-desk.ts'
 
 const hogs = fileURLToPath(new URL('../verbs/threads/hogs.ts', import.meta.url))
 
 test('moves a root with sustained high CPU use to the quarantine thread', async () => {
   const quarantine = { cpuShare: 0.3, forMs: 1_000 }
-  await using desk = new RealDesk(await startNode({ threads: 2, load: [hogs], quarantine }))
+  await using desk = new ThreadedConsole(await startNode({ threads: 2, load: [hogs], quarantine }))
   await desk.run('spawn hog h --place 1', 'spawn talker t --place 1')
   const events = await desk.run('tail h --kind log --count 1 --for 20s')
   expect(events[0]?.data).toMatchObject({

@@ -6,7 +6,7 @@ import type {
   BalanceFacts,
   BalanceRoot,
   BalanceThread,
-  TalkRate,
+  TrafficRate,
 } from '../../../node/threads/balance-board.ts'
 import type { Goal, PlannedMove } from '../../../node/threads/rebalance.ts'
 
@@ -140,7 +140,7 @@ const anyFacts: fc.Arbitrary<BalanceFacts> = fc
     nowMs: 0,
     threads: threads.map((one, index): BalanceThread => ({ slot: index + 1, ...one })),
     roots: roots.map((one, index): BalanceRoot => ({ path: `r${index}`, ...one })),
-    talk: talk.map(({ a, b, rate }): TalkRate => ({ a: `r${a}`, b: `r${b}`, rate })),
+    talk: talk.map(({ a, b, rate }): TrafficRate => ({ a: `r${a}`, b: `r${b}`, rate })),
   }))
 
 describe.each(['spread', 'rebalance'] as const)('any plan of %s', (goal: Goal) => {

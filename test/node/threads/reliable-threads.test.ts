@@ -5,7 +5,7 @@ import { listener, teller, tried } from '../../runtime/durable/bank.ts'
 import { clockwork } from '../../runtime/durable/clockwork.ts'
 import type { TestNode } from 'troupe/testing'
 
-const load = ['bank', 'clockwork'].map(
+const load = ['bank', 'timer-actor'].map(
   (name) => new URL(`../../runtime/durable/${name}.ts`, import.meta.url).href,
 )
 
@@ -56,7 +56,7 @@ test('deduplication state moves with a volatile receiver', async () => {
   await ada.ask('notify', { to: ear as never, ids: ['a', 'b'] })
   await node.settle()
   await node.move(ear, { thread: 0 })
-  const inbox = node.runtime.cellAt('ear')?.rareIfAny?.inbox
+  const inbox = node.runtime.cellAt('ear')?.extrasIfAny?.inbox
   expect(inbox?.capture()).toEqual([['bank/ada', expect.any(String), 2]])
   await ada.ask('notify', { to: ear as never, ids: ['c'] })
   await node.advance(40_000)

@@ -1,8 +1,8 @@
 // Tests that stalls are detected in time and without false positives.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { judgeStall, stallBegin, stallLimits } from '../../../node/threads/stall.ts'
-import type { Sight, Stall, StallVerdict } from '../../../node/threads/stall.ts'
+import { detectStall, initialStallState, stallLimits } from '../../../node/threads/stall.ts'
+import type { ThreadSample, StallState, StallVerdict } from '../../../node/threads/stall.ts'
 
 const limits = stallLimits(1_000)
 
@@ -13,16 +13,16 @@ class Watched {
   turns = 0
   pongs = 0
   isLoading = false
-  stall: Stall = stallBegin(this.sight)
+  stall: StallState = initialStallState(this.sight)
 
-  get sight(): Sight {
+  get sight(): ThreadSample {
     const { atMs, idleMs, turns, pongs, isLoading } = this
     return { atMs, usage: { idleMs, activeMs: atMs - idleMs, turns }, pongs, isLoading }
   }
 
   look(afterMs: number = limits.lookMs): StallVerdict {
     this.atMs += afterMs
-    const { stall, verdict } = judgeStall(this.stall, this.sight, limits)
+    const { stall, verdict } = detectStall(this.stall, this.sight, limits)
     this.stall = stall
     return verdict
   }

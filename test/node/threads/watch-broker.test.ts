@@ -2,11 +2,11 @@
 import { describe, expect, test } from 'vitest'
 import { WatchBroker } from '../../../node/threads/watch-broker.ts'
 import { NEVER_EXISTED, STOPPED } from '../../../runtime/exit.ts'
-import type { FarWatcher } from '../../../node/threads/watch-broker.ts'
+import type { RemoteWatcher } from '../../../node/threads/watch-broker.ts'
 
-const ada: FarWatcher = { path: 'ada' }
-const bob: FarWatcher = { path: 'bob' }
-const program: FarWatcher = { thread: 2, id: 1 }
+const ada: RemoteWatcher = { path: 'ada' }
+const bob: RemoteWatcher = { path: 'bob' }
+const program: RemoteWatcher = { thread: 2, id: 1 }
 
 function make(): { broker: WatchBroker; observed: string[]; told: unknown[][] } {
   const observed: string[] = []

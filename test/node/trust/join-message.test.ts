@@ -10,12 +10,12 @@ import {
   timeField,
   writeFields,
 } from '../../../node/trust/fields.ts'
-import { joinAnswerBytesMax, readJoinAnswer, writeJoinAnswer } from '../../../node/trust/join-answer.ts'
+import { joinAnswerBytesMax, readJoinResponse, writeJoinResponse } from '../../../node/trust/join-answer.ts'
 import { joinRequestBytesMax, readJoinRequest, writeJoinRequest } from '../../../node/trust/join-request.ts'
 import { readToken } from '../../../node/trust/join-token.ts'
 import { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts'
 import { PrivateKey, sha256 } from '../../../transports/libp2p/identity/keys.ts'
-import { askOf, binding, TrustRoom } from './trust-room.ts'
+import { askOf, binding, TrustFixture } from './trust-room.ts'
 
 const kind = 'test 1\n'
 const code = (name: string): unknown => expect.objectContaining({ code: name })
@@ -95,12 +95,12 @@ test('rejects oversized requests and responses', () => {
   expect(() => readJoinRequest(new Uint8Array(joinRequestBytesMax + 1), binding)).toThrow(
     code('join-malformed'),
   )
-  expect(() => readJoinAnswer(new Uint8Array(joinAnswerBytesMax + 1))).toThrow(code('join-malformed'))
+  expect(() => readJoinResponse(new Uint8Array(joinAnswerBytesMax + 1))).toThrow(code('join-malformed'))
 })
 
 test('mutated requests, responses and tokens either parse or raise a fault', { timeout: 60_000 }, () => {
-  const refusal = writeJoinAnswer({ kind: 'refused', code: 'a-b', message: 'c\n\u{1F3AD}', hint: '' })
-  expect(readJoinAnswer(refusal)).toEqual({ kind: 'refused', code: 'a-b', message: 'c???', hint: '' })
+  const refusal = writeJoinResponse({ kind: 'refused', code: 'a-b', message: 'c\n\u{1F3AD}', hint: '' })
+  expect(readJoinResponse(refusal)).toEqual({ kind: 'refused', code: 'a-b', message: 'c???', hint: '' })
   const seeds = [request(), refusal]
   const mutation = fc.record({
     seed: fc.nat({ max: 1 }),
@@ -111,7 +111,7 @@ test('mutated requests, responses and tokens either parse or raise a fault', { t
   })
   const readers = [
     (bytes: Uint8Array): unknown => readJoinRequest(bytes, binding),
-    (bytes: Uint8Array): unknown => readJoinAnswer(bytes),
+    (bytes: Uint8Array): unknown => readJoinResponse(bytes),
     (bytes: Uint8Array): unknown => readToken(`troupe-join-1.${Buffer.from(bytes).toString('base64url')}`),
   ]
   const codes = ['none', 'join-malformed', 'join-unproven', 'certificate-invalid', 'token-invalid']
@@ -127,9 +127,9 @@ test('mutated requests, responses and tokens either parse or raise a fault', { t
 })
 
 test('the server responds to arbitrary input and still admits a valid node', async () => {
-  const room = new TrustRoom()
-  await room.found('/a')
-  await using founder = await room.open('/a')
+  const fixture = new TrustFixture()
+  await fixture.found('/a')
+  await using founder = await fixture.open('/a')
   const good = request()
   let source = 0
   await fc.assert(
@@ -142,15 +142,17 @@ test('the server responds to arbitrary input and still admits a valid node', asy
           ...noise,
           ...good.subarray(at + noise.byteLength),
         ])
-        const answer = readJoinAnswer(await askOf(founder, { source: String(source++) })(bytes))
+        const answer = readJoinResponse(await askOf(founder, { source: String(source++) })(bytes))
         return answer.kind === 'refused'
       },
     ),
     { numRuns: 1_000 },
   )
-  const counted = [...(founder.desk?.counts.values() ?? [])].reduce((sum, count) => sum + count, 0)
+  const counted = [...(founder.joinServer?.counts.values() ?? [])].reduce((sum, count) => sum + count, 0)
   expect(counted).toBe(1_000)
-  expect(await room.join('/b', await room.token('/a'), founder)).toMatchObject({ cluster: founder.cluster })
+  expect(await fixture.join('/b', await fixture.token('/a'), founder)).toMatchObject({
+    cluster: founder.cluster,
+  })
 })
 
 /** Whether all signatures and the token proof are valid. */

@@ -15,10 +15,10 @@ import {
 } from '../../../transports/libp2p/identity/tls-options.ts'
 import { verifyByFingerprint, verifyPeer } from '../../../transports/libp2p/identity/verify-peer.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
-import { TrustRoom } from './trust-room.ts'
+import { TrustFixture } from './trust-room.ts'
 import type { AddressInfo } from 'node:net'
 import type { Server, TLSSocket } from 'node:tls'
-import type { DeskCall } from '../../../node/trust/cluster-verbs.ts'
+import type { JoinChannel } from '../../../node/trust/cluster-verbs.ts'
 import type { JoinToken } from '../../../node/trust/join-token.ts'
 import type { Trust } from '../../../node/trust/trust.ts'
 
@@ -71,11 +71,11 @@ async function open(
 function desk(founder: Trust): (request: Uint8Array, socket: TLSSocket) => Promise<Uint8Array> {
   return async (request, socket) => {
     const caller = { source: socket.remoteAddress ?? '', binding: bindingOf(socket) }
-    return (await founder.desk?.answer(request, caller)) ?? new Uint8Array(0)
+    return (await founder.joinServer?.answer(request, caller)) ?? new Uint8Array(0)
   }
 }
 
-function callTo(port: number): (token: JoinToken) => Promise<DeskCall> {
+function callTo(port: number): (token: JoinToken) => Promise<JoinChannel> {
   return async ({ cluster, fingerprint }) => {
     const socket = connect({ host: '127.0.0.1', port, ...joinClientOptions() })
     ends.push(() => socket.destroy())
@@ -89,17 +89,20 @@ function callTo(port: number): (token: JoinToken) => Promise<DeskCall> {
   }
 }
 
-async function founded(path = '/a'): Promise<{ room: TrustRoom; founder: Trust }> {
-  const room = new TrustRoom(new ManualClock({ wallMs: nowMs }))
-  await room.found(path)
-  return { room, founder: await room.open(path) }
+async function founded(path = '/a'): Promise<{ room: TrustFixture; founder: Trust }> {
+  const fixture = new TrustFixture(new ManualClock({ wallMs: nowMs }))
+  await fixture.found(path)
+  return { room: fixture, founder: await fixture.open(path) }
 }
 
 test('a node joins over TLS and authenticates with its new certificate', async () => {
-  const { room, founder } = await founded()
+  const { room: fixture, founder } = await founded()
   const port = await open(founder, desk(founder))
-  const { peer } = await joinCluster('/b', await room.token('/a'), { ...room.options, call: callTo(port) })
-  await using trust = await room.open('/b')
+  const { peer } = await joinCluster('/b', await fixture.token('/a'), {
+    ...fixture.options,
+    call: callTo(port),
+  })
+  await using trust = await fixture.open('/b')
   const socket = connect({ host: '127.0.0.1', port, ...clientOptions(trust.credentials.current) })
   await once(socket, 'secureConnect')
   const { admits } = trust.credentials
@@ -113,21 +116,21 @@ test('a node joins over TLS and authenticates with its new certificate', async (
 })
 
 test('a token is not shown to a server of another authority', async () => {
-  const { room, founder } = await founded()
+  const { room: fixture, founder } = await founded()
   const stranger = await founded()
   const requests: Uint8Array[] = []
   const port = await open(stranger.founder, async (request) => (requests.push(request), request))
-  const token = await room.token('/a')
-  const joined = joinCluster('/b', token, { ...room.options, call: callTo(port) })
+  const token = await fixture.token('/a')
+  const joined = joinCluster('/b', token, { ...fixture.options, call: callTo(port) })
   await expect(joined).rejects.toThrow(code('authority-foreign'))
   expect(requests).toEqual([])
-  expect(founder.desk?.counts.size).toBe(0)
+  expect(founder.joinServer?.counts.size).toBe(0)
 })
 
 test('a member that relays a request gets no certificate', async () => {
-  const { room, founder } = await founded()
+  const { room: fixture, founder } = await founded()
   const port = await open(founder, desk(founder))
-  const token = await room.token('/a')
+  const token = await fixture.token('/a')
   const between = await open(founder, async (request) => {
     const { binding: _other, ask } = await callTo(port)({
       ...emptyToken,
@@ -136,7 +139,7 @@ test('a member that relays a request gets no certificate', async () => {
     })
     return ask(request)
   })
-  const joined = joinCluster('/b', token, { ...room.options, call: callTo(between) })
+  const joined = joinCluster('/b', token, { ...fixture.options, call: callTo(between) })
   await expect(joined).rejects.toThrow(expect.objectContaining({ details: { code: 'join-unproven' } }))
 })
 

@@ -7,17 +7,17 @@ import {
   joinTriesMax,
   joinSourcesMax,
   joinTryWindowMsDefault,
-  TryGate,
+  JoinRateLimiter,
 } from '../../../node/trust/try-gate.ts'
 import { joinCluster, makeToken } from '../../../node/trust/cluster-verbs.ts'
 import { joinsAtOnceMax } from '../../../node/trust/join-desk.ts'
 import { Authority } from '../../../node/trust/authority.ts'
 import { readJoinRequest } from '../../../node/trust/join-request.ts'
-import { readJoinAnswer, writeJoinAnswer } from '../../../node/trust/join-answer.ts'
+import { readJoinResponse, writeJoinResponse } from '../../../node/trust/join-answer.ts'
 import { readToken, writeToken } from '../../../node/trust/join-token.ts'
 import { requestJoin, requestRenewal } from '../../../node/trust/request-join.ts'
-import { tokenLifeMsDefault, tokensMax, TokenShelf } from '../../../node/trust/token-shelf.ts'
-import { address, askOf, binding, TrustRoom } from './trust-room.ts'
+import { tokenLifeMsDefault, tokensMax, TokenStore } from '../../../node/trust/token-shelf.ts'
+import { address, askOf, binding, TrustFixture } from './trust-room.ts'
 import type { Trust } from '../../../node/trust/trust.ts'
 import type { Founded } from '../../../node/trust/cluster-verbs.ts'
 
@@ -26,44 +26,44 @@ const code = (name: string): unknown => expect.objectContaining({ code: name })
 const refused = (name: string): unknown =>
   expect.objectContaining({ code: 'join-refused', details: { code: name } })
 
-async function founded(): Promise<{ room: TrustRoom; founder: Trust }> {
-  const room = new TrustRoom()
-  await room.found('/a')
-  return { room, founder: await room.open('/a') }
+async function founded(): Promise<{ room: TrustFixture; founder: Trust }> {
+  const fixture = new TrustFixture()
+  await fixture.found('/a')
+  return { room: fixture, founder: await fixture.open('/a') }
 }
 
 test('a node joins the cluster with a token', async () => {
-  const { room, founder } = await founded()
-  const joined = await room.join('/b', await room.token('/a'), founder)
-  await using trust = await room.open('/b')
+  const { room: fixture, founder } = await founded()
+  const joined = await fixture.join('/b', await fixture.token('/a'), founder)
+  await using trust = await fixture.open('/b')
   expect(joined).toEqual({ cluster: founder.cluster, peer: trust.identity.peer })
   expect(trust.credentials.current).toMatchObject({
     cluster: founder.cluster,
     roots: founder.credentials.roots,
-    endsMs: room.clock.wall() + 86_400_000,
+    endsMs: fixture.clock.wall() + 86_400_000,
   })
-  expect(trust.desk).toBeUndefined()
-  expect(founder.desk?.counts).toEqual(new Map([['joined', 1]]))
+  expect(trust.joinServer).toBeUndefined()
+  expect(founder.joinServer?.counts).toEqual(new Map([['joined', 1]]))
 })
 
 test('a token is one word with the addresses and the root fingerprint', async () => {
-  const { room, founder } = await founded()
-  const text = await room.token('/a')
+  const { room: fixture, founder } = await founded()
+  const text = await fixture.token('/a')
   expect(text).toMatch(/^troupe-join-1\.[\w-]{100,400}$/)
   const token = readToken(`  ${text}\n`)
   expect(token).toMatchObject({
     cluster: founder.cluster,
     fingerprint: founder.authority?.fingerprint,
-    endsMs: room.clock.wall() + tokenLifeMsDefault,
+    endsMs: fixture.clock.wall() + tokenLifeMsDefault,
     addresses: [address],
   })
   expect(writeToken(token)).toBe(text)
 })
 
 test('the secret of a token is never sent', async () => {
-  const { room, founder } = await founded()
-  const token = readToken(await room.token('/a'))
-  const applicant = { identity: IdentityKey.make(), clock: room.clock, binding }
+  const { room: fixture, founder } = await founded()
+  const token = readToken(await fixture.token('/a'))
+  const applicant = { identity: IdentityKey.make(), clock: fixture.clock, binding }
   let sent = Buffer.alloc(0)
   await requestJoin(token, applicant, (request) => {
     sent = Buffer.from(request)
@@ -75,26 +75,26 @@ test('the secret of a token is never sent', async () => {
 })
 
 test('the secret of a token is never stored', async () => {
-  const { room } = await founded()
-  const { secret, id } = readToken(await room.token('/a'))
-  const folder = await room.folder('/a')
+  const { room: fixture } = await founded()
+  const { secret, id } = readToken(await fixture.token('/a'))
+  const folder = await fixture.folder('/a')
   const record = await folder.read(`tokens/${id}`)
   expect(Buffer.from(record ?? []).includes(Buffer.from(secret))).toBe(false)
-  for (const path of room.disk.files()) {
-    expect(Buffer.from(room.disk.contents(path)).includes(Buffer.from(secret))).toBe(false)
+  for (const path of fixture.disk.files()) {
+    expect(Buffer.from(fixture.disk.contents(path)).includes(Buffer.from(secret))).toBe(false)
   }
 })
 
 test('a node has the kind of its token, also after renewal', async () => {
-  const { room, founder } = await founded()
+  const { room: fixture, founder } = await founded()
   expect(founder.kind).toBe('initial')
   for (const kind of ['trusted', 'local', 'proxy'] as const) {
-    await room.join(
+    await fixture.join(
       `/${kind}`,
-      await makeToken('/a', { ...room.options, addresses: [address], kind }),
+      await makeToken('/a', { ...fixture.options, addresses: [address], kind }),
       founder,
     )
-    await using trust = await room.open(`/${kind}`)
+    await using trust = await fixture.open(`/${kind}`)
     expect(trust.kind).toBe(kind)
     await trust.renew(askOf(founder, { peer: trust.identity.peer }), binding)
     expect(trust.kind).toBe(kind)
@@ -102,20 +102,20 @@ test('a node has the kind of its token, also after renewal', async () => {
 })
 
 test('rejects a spent token from a second node', async () => {
-  const { room, founder } = await founded()
-  const token = await room.token('/a')
-  await room.join('/b', token, founder)
-  await expect(room.join('/c', token, founder)).rejects.toThrow(refused('token-spent'))
-  expect(founder.desk?.counts.get('token-spent')).toBe(1)
+  const { room: fixture, founder } = await founded()
+  const token = await fixture.token('/a')
+  await fixture.join('/b', token, founder)
+  await expect(fixture.join('/c', token, founder)).rejects.toThrow(refused('token-spent'))
+  expect(founder.joinServer?.counts.get('token-spent')).toBe(1)
 })
 
 test('exactly one of two concurrent nodes joins with the same token', async () => {
-  const { room, founder } = await founded()
-  const token = await room.token('/a')
+  const { room: fixture, founder } = await founded()
+  const token = await fixture.token('/a')
   const paths = ['/b', '/c', '/d', '/e']
-  const results = await Promise.allSettled(paths.map((path) => room.join(path, token, founder)))
+  const results = await Promise.allSettled(paths.map((path) => fixture.join(path, token, founder)))
   expect(results.filter(({ status }) => status === 'fulfilled')).toHaveLength(1)
-  expect(founder.desk?.counts).toEqual(
+  expect(founder.joinServer?.counts).toEqual(
     new Map([
       ['joined', 1],
       ['token-spent', 3],
@@ -124,17 +124,17 @@ test('exactly one of two concurrent nodes joins with the same token', async () =
 })
 
 test('only the node that spent a token may reuse it until it expires', async () => {
-  const { room, founder } = await founded()
-  const token = await room.token('/a')
-  const lossy = { ...room.options, call: async () => ({ binding, ask: lostAnswer(founder) }) }
+  const { room: fixture, founder } = await founded()
+  const token = await fixture.token('/a')
+  const lossy = { ...fixture.options, call: async () => ({ binding, ask: lostAnswer(founder) }) }
   await expect(joinCluster('/b', token, lossy)).rejects.toThrow('the connection broke')
-  await expect(room.join('/c', token, founder)).rejects.toThrow(refused('token-spent'))
-  const joined = await room.join('/b', token, founder)
-  await using trust = await room.open('/b')
+  await expect(fixture.join('/c', token, founder)).rejects.toThrow(refused('token-spent'))
+  const joined = await fixture.join('/b', token, founder)
+  await using trust = await fixture.open('/b')
   expect(trust.identity.peer).toBe(joined.peer)
-  await room.clock.advance(tokenLifeMsDefault)
+  await fixture.clock.advance(tokenLifeMsDefault)
   const identity = trust.identity
-  const applicant = { identity, clock: room.clock, binding }
+  const applicant = { identity, clock: fixture.clock, binding }
   await expect(
     requestJoin({ ...readToken(token), endsMs: Infinity }, applicant, askOf(founder)),
   ).rejects.toThrow(refused('token-expired'))
@@ -148,45 +148,45 @@ function lostAnswer(founder: Trust): (request: Uint8Array) => Promise<Uint8Array
 }
 
 test('an expired token is neither sent nor accepted', async () => {
-  const { room, founder } = await founded()
-  const token = await room.token('/a', 60_000)
-  await room.clock.advance(60_000)
-  await expect(room.join('/b', token, founder)).rejects.toThrow(code('token-expired'))
-  expect(founder.desk?.counts.size).toBe(0)
+  const { room: fixture, founder } = await founded()
+  const token = await fixture.token('/a', 60_000)
+  await fixture.clock.advance(60_000)
+  await expect(fixture.join('/b', token, founder)).rejects.toThrow(code('token-expired'))
+  expect(founder.joinServer?.counts.size).toBe(0)
 })
 
 test('a wrong secret is indistinguishable from an unknown token', async () => {
-  const { room, founder } = await founded()
-  const token = readToken(await room.token('/a'))
+  const { room: fixture, founder } = await founded()
+  const token = readToken(await fixture.token('/a'))
   const guessed = writeToken({ ...token, secret: new Uint8Array(32) })
   const invented = writeToken({ ...token, id: '0123456789abcdef' })
   for (const [path, text] of [['/b', guessed] as const, ['/c', invented] as const]) {
-    await expect(room.join(path, text, founder)).rejects.toThrow(refused('token-unknown'))
+    await expect(fixture.join(path, text, founder)).rejects.toThrow(refused('token-unknown'))
   }
-  expect(await room.join('/d', writeToken(token), founder)).toMatchObject({ cluster: founder.cluster })
+  expect(await fixture.join('/d', writeToken(token), founder)).toMatchObject({ cluster: founder.cluster })
 })
 
 test('rejects tokens and responses of another cluster', async () => {
-  const { room, founder } = await founded()
-  await room.found('/other')
-  await using other = await room.open('/other')
-  const token = await room.token('/other')
-  await expect(room.join('/b', token, founder)).rejects.toThrow(refused('cluster-foreign'))
+  const { room: fixture, founder } = await founded()
+  await fixture.found('/other')
+  await using other = await fixture.open('/other')
+  const token = await fixture.token('/other')
+  await expect(fixture.join('/b', token, founder)).rejects.toThrow(refused('cluster-foreign'))
   // A foreign authority with the same cluster id.
   const lying = { ...readToken(token), fingerprint: founder.authority?.fingerprint ?? '' }
-  await expect(room.join('/c', writeToken(lying), other)).rejects.toThrow(code('authority-foreign'))
+  await expect(fixture.join('/c', writeToken(lying), other)).rejects.toThrow(code('authority-foreign'))
 })
 
 test('rejects a response that lists the trusted root but is signed by another', async () => {
-  const { room, founder } = await founded()
-  const impostor = Authority.make(founder.cluster, room.clock.wall())
-  const applicant = { identity: IdentityKey.make(), clock: room.clock, binding }
+  const { room: fixture, founder } = await founded()
+  const impostor = Authority.make(founder.cluster, fixture.clock.wall())
+  const applicant = { identity: IdentityKey.make(), clock: fixture.clock, binding }
   const ask = async (request: Uint8Array): Promise<Uint8Array> => {
-    const certificate = impostor.issue(readJoinRequest(request, binding), 'trusted', room.clock.wall())
+    const certificate = impostor.issue(readJoinRequest(request, binding), 'trusted', fixture.clock.wall())
     const roots = [...impostor.roots, ...founder.credentials.roots]
-    return writeJoinAnswer({ kind: 'granted', certificate, roots })
+    return writeJoinResponse({ kind: 'granted', certificate, roots })
   }
-  const token = readToken(await room.token('/a'))
+  const token = readToken(await fixture.token('/a'))
   await expect(requestJoin(token, applicant, ask)).rejects.toThrow(code('certificate-invalid'))
   const { leaf, roots } = founder.credentials
   const former = { leaf, roots, cluster: founder.cluster }
@@ -195,19 +195,19 @@ test('rejects a response that lists the trusted root but is signed by another', 
 })
 
 test('a folder belongs to one node of one cluster', async () => {
-  const { room, founder } = await founded()
-  await room.join('/b', await room.token('/a'), founder)
-  const again = await room.token('/a')
-  await expect(room.join('/b', again, founder)).rejects.toThrow(code('trust-taken'))
-  await room.found('/other')
-  const elsewhere = await room.token('/other')
-  await expect(room.join('/a', elsewhere, founder)).rejects.toThrow(code('folder-locked'))
+  const { room: fixture, founder } = await founded()
+  await fixture.join('/b', await fixture.token('/a'), founder)
+  const again = await fixture.token('/a')
+  await expect(fixture.join('/b', again, founder)).rejects.toThrow(code('trust-taken'))
+  await fixture.found('/other')
+  const elsewhere = await fixture.token('/other')
+  await expect(fixture.join('/a', elsewhere, founder)).rejects.toThrow(code('folder-locked'))
 })
 
 test('rejects a request bound to another channel', async () => {
-  const { room, founder } = await founded()
-  const stolen = founder.desk
-  const token = await room.token('/a')
+  const { room: fixture, founder } = await founded()
+  const stolen = founder.joinServer
+  const token = await fixture.token('/a')
   const call = async (): Promise<{
     binding: Uint8Array
     ask: (request: Uint8Array) => Promise<Uint8Array>
@@ -215,16 +215,18 @@ test('rejects a request bound to another channel', async () => {
     binding: new Uint8Array(32).fill(8),
     ask: askOf(founder),
   })
-  await expect(joinCluster('/b', token, { ...room.options, call })).rejects.toThrow(refused('join-unproven'))
+  await expect(joinCluster('/b', token, { ...fixture.options, call })).rejects.toThrow(
+    refused('join-unproven'),
+  )
   expect(stolen?.counts.get('join-unproven')).toBe(1)
-  expect(await room.join('/c', token, founder)).toBeDefined()
+  expect(await fixture.join('/c', token, founder)).toBeDefined()
 })
 
 test('rejects the response to another request', async () => {
-  const { room, founder } = await founded()
+  const { room: fixture, founder } = await founded()
   const identity = IdentityKey.make()
-  const token = readToken(await room.token('/a'))
-  const applicant = { identity, clock: room.clock, binding }
+  const token = readToken(await fixture.token('/a'))
+  const applicant = { identity, clock: fixture.clock, binding }
   let first: Uint8Array | undefined
   await requestJoin(token, applicant, async (request) => (first = await askOf(founder)(request)))
   await expect(requestJoin(token, applicant, async () => first ?? new Uint8Array(0))).rejects.toThrow(
@@ -233,38 +235,38 @@ test('rejects the response to another request', async () => {
 })
 
 test('a revoked node gets no certificate, with whatever token', async () => {
-  const { room, founder } = await founded()
-  const { peer } = await room.join('/b', await room.token('/a'), founder)
-  await using trust = await room.open('/b')
+  const { room: fixture, founder } = await founded()
+  const { peer } = await fixture.join('/b', await fixture.token('/a'), founder)
+  await using trust = await fixture.open('/b')
   await founder.revoke({ kind: 'peer', value: peer, atMs: 0, reason: 'stolen' })
-  const token = readToken(await room.token('/a'))
-  const applicant = { identity: trust.identity, clock: room.clock, binding }
+  const token = readToken(await fixture.token('/a'))
+  const applicant = { identity: trust.identity, clock: fixture.clock, binding }
   await expect(requestJoin(token, applicant, askOf(founder))).rejects.toThrow(refused('peer-revoked'))
 })
 
 test('creating a token requires the authority key', async () => {
-  const { room, founder } = await founded()
-  await room.join('/b', await room.token('/a'), founder)
-  await expect(room.token('/b')).rejects.toThrow(code('authority-missing'))
-  await using trust = await room.open('/b')
+  const { room: fixture, founder } = await founded()
+  await fixture.join('/b', await fixture.token('/a'), founder)
+  await expect(fixture.token('/b')).rejects.toThrow(code('authority-missing'))
+  await using trust = await fixture.open('/b')
   await expect(trust.rotate()).rejects.toThrow(code('authority-missing'))
-  await expect(trust.renewAlone()).rejects.toThrow(code('authority-missing'))
+  await expect(trust.renewLocally()).rejects.toThrow(code('authority-missing'))
 })
 
 test('limits token lifetime, addresses and count', { timeout: 30_000 }, async () => {
-  const { room, founder } = await founded()
-  await expect(room.token('/a', 10)).rejects.toThrow(code('life-invalid'))
+  const { room: fixture, founder } = await founded()
+  await expect(fixture.token('/a', 10)).rejects.toThrow(code('life-invalid'))
   for (const addresses of [
     ['has a space'],
     [''],
     ['x'.repeat(257)],
     Array.from({ length: 9 }, () => address),
   ]) {
-    await expect(makeToken('/a', { ...room.options, addresses })).rejects.toThrow(code('address-invalid'))
+    await expect(makeToken('/a', { ...fixture.options, addresses })).rejects.toThrow(code('address-invalid'))
   }
-  const shelf = new TokenShelf(founder.folder)
+  const store = new TokenStore(founder.folder)
   const order = { addresses: [address], fingerprint: founder.authority?.fingerprint ?? '', lifeMs: 60_000 }
-  for (let count = 0; count < tokensMax; count += 100) await shelf.make(order, room.clock.wall())
+  for (let count = 0; count < tokensMax; count += 100) await store.make(order, fixture.clock.wall())
   const names = (await founder.folder.names('tokens')).length
   expect(names).toBe(tokensMax / 100)
   // Fill the store with copies of one record.
@@ -273,9 +275,9 @@ test('limits token lifetime, addresses and count', { timeout: 30_000 }, async ()
   for (let count = names; count < tokensMax; count++) {
     await founder.folder.write(`tokens/${count.toString(16).padStart(16, '0')}`, record)
   }
-  await expect(shelf.make(order, room.clock.wall())).rejects.toThrow(code('tokens-full'))
-  await room.clock.advance(60_000)
-  await shelf.make(order, room.clock.wall())
+  await expect(store.make(order, fixture.clock.wall())).rejects.toThrow(code('tokens-full'))
+  await fixture.clock.advance(60_000)
+  await store.make(order, fixture.clock.wall())
   expect(await founder.folder.names('tokens')).toHaveLength(1)
 })
 
@@ -286,35 +288,35 @@ test('rejects a malformed token', () => {
 })
 
 test('rate limits each source address separately', async () => {
-  const { room, founder } = await founded()
+  const { room: fixture, founder } = await founded()
   const ask = (source: string): Promise<Uint8Array> => askOf(founder, { source })(new Uint8Array(3))
   const codes = async (source: string): Promise<string> => {
-    const answer = readJoinAnswer(await ask(source))
+    const answer = readJoinResponse(await ask(source))
     return answer.kind === 'refused' ? answer.code : 'granted'
   }
   for (let count = 0; count < joinTriesMax; count++) expect(await codes('10.0.0.1')).toBe('join-malformed')
   expect(await codes('10.0.0.1')).toBe('join-crowded')
   expect(await codes('10.0.0.2')).toBe('join-malformed')
-  await room.clock.advance(joinTryWindowMsDefault)
+  await fixture.clock.advance(joinTryWindowMsDefault)
   expect(await codes('10.0.0.1')).toBe('join-malformed')
 })
 
 test('bounds the number of tracked addresses', async () => {
-  const room = new TrustRoom()
-  const gate = new TryGate(room.clock)
-  for (let count = 0; count <= joinTriesMax; count++) gate.isCrowded('first')
-  expect(gate.isCrowded('first')).toBe(true)
-  for (let count = 0; count < joinSourcesMax; count++) gate.isCrowded(`other ${count}`)
-  expect(gate.isCrowded('first')).toBe(false)
+  const fixture = new TrustFixture()
+  const gate = new JoinRateLimiter(fixture.clock)
+  for (let count = 0; count <= joinTriesMax; count++) gate.isLimited('first')
+  expect(gate.isLimited('first')).toBe(true)
+  for (let count = 0; count < joinSourcesMax; count++) gate.isLimited(`other ${count}`)
+  expect(gate.isLimited('first')).toBe(false)
 })
 
 test('more requests at once than allowed are refused, not queued', async () => {
-  const { room, founder } = await founded()
-  const text = await room.token('/a')
+  const { room: fixture, founder } = await founded()
+  const text = await fixture.token('/a')
   const paths = Array.from({ length: joinsAtOnceMax + 5 }, (_, index) => `/n${index}`)
   const requests: Uint8Array[] = []
   const keep = {
-    ...room.options,
+    ...fixture.options,
     call: async () => ({
       binding,
       ask: async (request: Uint8Array) => (requests.push(request), new Uint8Array(0)),
@@ -323,23 +325,23 @@ test('more requests at once than allowed are refused, not queued', async () => {
   for (const path of paths)
     await expect(joinCluster(path, text, keep)).rejects.toThrow(code('join-malformed'))
   await Promise.all(requests.map((request) => askOf(founder)(request)))
-  expect(founder.desk?.counts.get('join-crowded')).toBe(5)
-  expect(founder.desk?.counts.get('joined')).toBe(1)
+  expect(founder.joinServer?.counts.get('join-crowded')).toBe(5)
+  expect(founder.joinServer?.counts.get('joined')).toBe(1)
 })
 
 test('reports disk errors to the operator, not the client', async () => {
-  const { room, founder } = await founded()
-  const token = readToken(await room.token('/a'))
-  room.disk.hook = ({ op }) => (op === 'sync' ? { fail: 'full' } : undefined)
+  const { room: fixture, founder } = await founded()
+  const token = readToken(await fixture.token('/a'))
+  fixture.disk.hook = ({ op }) => (op === 'sync' ? { fail: 'full' } : undefined)
   const heard: Fault[] = []
-  const applicant = { identity: IdentityKey.make(), clock: room.clock, binding }
+  const applicant = { identity: IdentityKey.make(), clock: fixture.clock, binding }
   const caller = { source: '10.0.0.9', binding }
   const answer = requestJoin(token, applicant, (request) =>
-    Promise.resolve(founder.desk?.answer(request, caller, (fault) => heard.push(fault)) ?? request),
+    Promise.resolve(founder.joinServer?.answer(request, caller, (fault) => heard.push(fault)) ?? request),
   )
   await expect(answer).rejects.toThrow(refused('join-failed'))
   expect(heard).toEqual([code('disk-failed')])
-  room.disk.hook = undefined
+  fixture.disk.hook = undefined
   expect(await requestJoin(token, applicant, askOf(founder))).toBeDefined()
 })
 
@@ -347,22 +349,23 @@ test(
   'a crash at any moment of a join never lets a second node in with its token',
   { timeout: 60_000 },
   async () => {
-    const { room, founder } = await founded()
-    const text = await room.token('/a')
+    const { room: fixture, founder } = await founded()
+    const text = await fixture.token('/a')
     const first = IdentityKey.make()
     const second = IdentityKey.make()
     let granted = false
-    const worlds: { readonly room: TrustRoom; readonly wasGranted: boolean }[] = []
-    room.disk.hook = () => {
-      for (const disk of room.disk.crashStates({ samples: 8 }))
-        worlds.push({ room: room.after(disk), wasGranted: granted })
+    const worlds: { readonly room: TrustFixture; readonly wasGranted: boolean }[] = []
+    fixture.disk.hook = () => {
+      for (const disk of fixture.disk.crashStates({ samples: 8 }))
+        worlds.push({ room: fixture.after(disk), wasGranted: granted })
       return undefined
     }
-    const applicant = { identity: first, clock: room.clock, binding }
+    const applicant = { identity: first, clock: fixture.clock, binding }
     await requestJoin(readToken(text), applicant, askOf(founder))
     granted = true
-    for (const disk of room.disk.crashStates()) worlds.push({ room: room.after(disk), wasGranted: true })
-    room.disk.hook = undefined
+    for (const disk of fixture.disk.crashStates())
+      worlds.push({ room: fixture.after(disk), wasGranted: true })
+    fixture.disk.hook = undefined
     expect(worlds.length).toBeGreaterThan(10)
     for (const world of worlds) {
       await using again = await world.room.open('/a')
@@ -386,10 +389,10 @@ test(
   'after a crash the joining node has joined or can retry with the same token',
   { timeout: 60_000 },
   async () => {
-    const { room, founder } = await founded()
-    const text = await room.token('/a')
-    const nodeRoom = new TrustRoom(room.clock)
-    const worlds: TrustRoom[] = []
+    const { room: fixture, founder } = await founded()
+    const text = await fixture.token('/a')
+    const nodeRoom = new TrustFixture(fixture.clock)
+    const worlds: TrustFixture[] = []
     const remember = (samples: number): undefined => {
       for (const disk of nodeRoom.disk.crashStates({ samples })) worlds.push(nodeRoom.after(disk))
     }
@@ -410,7 +413,7 @@ test(
   },
 )
 
-async function comeBack(world: TrustRoom, text: string, founder: Trust, joined: Founded): Promise<string> {
+async function comeBack(world: TrustFixture, text: string, founder: Trust, joined: Founded): Promise<string> {
   try {
     await using trust = await world.open('/b')
     return trust.identity.peer === joined.peer ? 'joined' : 'another'

@@ -6,13 +6,13 @@ import { PrivateKey } from '../../../transports/libp2p/identity/keys.ts'
 import { readCertificate } from '../../../transports/libp2p/identity/certificate-reader.ts'
 import { Renewal, renewalDueMs, renewalRetryMsBounds } from '../../../node/trust/renewal.ts'
 import { requestRenewal } from '../../../node/trust/request-join.ts'
-import { returnMsMax } from '../../../node/trust/join-desk.ts'
+import { renewalGraceMsMax } from '../../../node/trust/join-desk.ts'
 import { revoke } from '../../../node/trust/cluster-verbs.ts'
 import { addRevocation, readRevocations, revocationsMax } from '../../../node/trust/revocations.ts'
 import { writeJoinRequest } from '../../../node/trust/join-request.ts'
-import { readJoinAnswer } from '../../../node/trust/join-answer.ts'
+import { readJoinResponse } from '../../../node/trust/join-answer.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
-import { askOf, binding, TrustRoom } from './trust-room.ts'
+import { askOf, binding, TrustFixture } from './trust-room.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { Trust } from '../../../node/trust/trust.ts'
 
@@ -21,20 +21,20 @@ const refused = (name: string): unknown =>
   expect.objectContaining({ code: 'join-refused', details: { code: name } })
 const none = new Uint8Array(0)
 
-async function pair(): Promise<{ room: TrustRoom; founder: Trust; node: Trust }> {
-  const room = new TrustRoom()
-  await room.found('/a')
-  const founder = await room.open('/a')
-  await room.join('/b', await room.token('/a'), founder)
-  return { room, founder, node: await room.open('/b') }
+async function pair(): Promise<{ room: TrustFixture; founder: Trust; node: Trust }> {
+  const fixture = new TrustFixture()
+  await fixture.found('/a')
+  const founder = await fixture.open('/a')
+  await fixture.join('/b', await fixture.token('/a'), founder)
+  return { room: fixture, founder, node: await fixture.open('/b') }
 }
 
 test('a node renews with a new key, notifies watchers and persists the result', async () => {
-  const { room, founder, node } = await pair()
+  const { room: fixture, founder, node } = await pair()
   const former = node.credentials.current
   let changes = 0
   const stop = node.credentials.watch(() => changes++)
-  await room.clock.advance(60_000)
+  await fixture.clock.advance(60_000)
   await node.renew(askOf(founder, { peer: node.identity.peer, binding: none }), none)
   expect(changes).toBe(1)
   const { current } = node.credentials
@@ -42,17 +42,17 @@ test('a node renews with a new key, notifies watchers and persists the result', 
   expect(current.endsMs).toBe(former.endsMs + 60_000)
   stop()
   await node.close()
-  await using again = await room.open('/b')
+  await using again = await fixture.open('/b')
   expect(again.credentials.current).toEqual(current)
   expect(changes).toBe(1)
 })
 
 test('the founding node renews by itself', async () => {
-  const { room, founder } = await pair()
-  await room.clock.advance(60_000)
-  await founder.renewAlone()
-  expect(founder.credentials.current.endsMs).toBe(room.clock.wall() + leafLifeMsDefault)
-  expect(founder.desk?.counts.get('renewed')).toBe(1)
+  const { room: fixture, founder } = await pair()
+  await fixture.clock.advance(60_000)
+  await founder.renewLocally()
+  expect(founder.credentials.current.endsMs).toBe(fixture.clock.wall() + leafLifeMsDefault)
+  expect(founder.joinServer?.counts.get('renewed')).toBe(1)
 })
 
 test('a member cannot renew for another', async () => {
@@ -62,10 +62,10 @@ test('a member cannot renew for another', async () => {
 })
 
 test('rejects a renewal without the key of the former certificate', async () => {
-  const { room, founder, node } = await pair()
+  const { room: fixture, founder, node } = await pair()
   const thief = IdentityKey.make()
   const stolen = { ...node.credentials.leaf, key: PrivateKey.make('ml-dsa-65') }
-  const applicant = { clock: room.clock, binding, identity: node.identity }
+  const applicant = { clock: fixture.clock, binding, identity: node.identity }
   const former = { leaf: stolen, cluster: node.cluster, roots: node.credentials.roots }
   await expect(requestRenewal(former, applicant, askOf(founder))).rejects.toThrow(refused('join-unproven'))
   const own = { ...former, leaf: node.credentials.leaf }
@@ -75,29 +75,29 @@ test('rejects a renewal without the key of the former certificate', async () => 
 })
 
 test('a certificate expired for days can be renewed, but not one expired for weeks', async () => {
-  const { room, founder, node } = await pair()
-  await room.clock.advance(leafLifeMsDefault + 2 * leafLifeMsDefault)
-  expect(node.credentials.isOver).toBe(true)
+  const { room: fixture, founder, node } = await pair()
+  await fixture.clock.advance(leafLifeMsDefault + 2 * leafLifeMsDefault)
+  expect(node.credentials.isExpired).toBe(true)
   await node.renew(askOf(founder), binding)
-  expect(node.credentials.isOver).toBe(false)
-  await room.clock.advance(leafLifeMsDefault + returnMsMax)
+  expect(node.credentials.isExpired).toBe(false)
+  await fixture.clock.advance(leafLifeMsDefault + renewalGraceMsMax)
   await expect(node.renew(askOf(founder), binding)).rejects.toThrow(refused('certificate-expired'))
 })
 
 test('a founding node that was off for weeks gives itself a new certificate', async () => {
-  const { room, founder } = await pair()
+  const { room: fixture, founder } = await pair()
   await founder.close()
-  await room.clock.advance(10 * returnMsMax)
-  await using again = await room.open('/a')
-  expect(again.credentials.isOver).toBe(false)
+  await fixture.clock.advance(10 * renewalGraceMsMax)
+  await using again = await fixture.open('/a')
+  expect(again.credentials.isExpired).toBe(false)
 })
 
 test('revoked nodes and certificates can neither renew nor connect', async () => {
-  const { room, founder, node } = await pair()
+  const { room: fixture, founder, node } = await pair()
   const { serial } = node.credentials.leaf
   const { peer } = node.identity
   expect(founder.credentials.admits(peer, serial)).toBe(true)
-  await revoke('/a', { kind: 'serial', value: serial, reason: 'copied' }, room.options)
+  await revoke('/a', { kind: 'serial', value: serial, reason: 'copied' }, fixture.options)
   expect(founder.credentials.admits(peer, serial)).toBe(true)
   await founder.reload()
   expect(founder.credentials.admits(peer, serial)).toBe(false)
@@ -107,10 +107,10 @@ test('revoked nodes and certificates can neither renew nor connect', async () =>
   expect(founder.credentials.admits(peer, 'ab')).toBe(false)
   expect(await readRevocations(founder.folder)).toEqual([
     { kind: 'peer', value: peer, atMs: 5, reason: 'gone' },
-    { kind: 'serial', value: serial, atMs: room.clock.wall(), reason: 'copied' },
+    { kind: 'serial', value: serial, atMs: fixture.clock.wall(), reason: 'copied' },
   ])
   await founder.close()
-  await using again = await room.open('/a')
+  await using again = await fixture.open('/a')
   expect(again.credentials.admits(peer, 'ab')).toBe(false)
 })
 
@@ -133,10 +133,10 @@ test('rejects invalid and excess revocations', async () => {
 })
 
 test('does not install an expired or foreign leaf', async () => {
-  const { room, founder, node } = await pair()
+  const { room: fixture, founder, node } = await pair()
   const { leaf } = node.credentials
   expect(() => founder.credentials.install(leaf)).toThrow(code('peer-unexpected'))
-  await room.clock.advance(leafLifeMsDefault)
+  await fixture.clock.advance(leafLifeMsDefault)
   expect(() => node.credentials.install(leaf)).toThrow(code('certificate-expired'))
 })
 
@@ -146,13 +146,13 @@ test('renewal is due after two thirds of the lifetime', () => {
 })
 
 test('renews each certificate when due', async () => {
-  const { room, founder } = await pair()
-  const { clock } = room
+  const { room: fixture, founder } = await pair()
+  const { clock } = fixture
   const dueInMs = (leafLifeMsDefault * 2) / 3 - earlierMsDefault / 3
   let count = 0
   const renew = async (): Promise<void> => {
     count++
-    await founder.renewAlone()
+    await founder.renewLocally()
     renewed.resolve()
   }
   let renewed = Promise.withResolvers<void>()
@@ -177,7 +177,7 @@ test('renews each certificate when due', async () => {
 })
 
 test('reports a failed renewal with the remaining validity and retries with backoff', async () => {
-  const { room, node } = await pair()
+  const { room: fixture, node } = await pair()
   const clock = new ManualClock({ wallMs: node.credentials.leaf.endsMs - 10_000 })
   const heard: { readonly fault: Fault; readonly leftMs: number }[] = []
   const renewal = new Renewal({
@@ -197,7 +197,7 @@ test('reports a failed renewal with the remaining validity and retries with back
   expect((last[0] ?? 0) - (last[1] ?? 0)).toBe(renewalRetryMsBounds[1])
   renewal.stop()
   expect(clock.pendingAlarms).toBe(0)
-  expect(room.clock.pendingAlarms).toBe(0)
+  expect(fixture.clock.pendingAlarms).toBe(0)
 })
 
 test('rejects a request without a credential', async () => {
@@ -210,7 +210,7 @@ test('rejects a request without a credential', async () => {
   const at = Buffer.from(request).indexOf(Buffer.from(node.credentials.leaf.certificate)) - 3
   expect(request[at]).toBe(6)
   request[at] = 60
-  expect(readJoinAnswer(await askOf(founder)(request))).toMatchObject({
+  expect(readJoinResponse(await askOf(founder)(request))).toMatchObject({
     kind: 'refused',
     code: 'join-unproven',
   })

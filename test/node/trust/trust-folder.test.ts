@@ -5,14 +5,14 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { foundCluster, joinCluster, makeToken } from '../../../node/trust/cluster-verbs.ts'
 import { isClusterId, makeClusterId } from '../../../node/trust/cluster-id.ts'
-import { flawOf, openGuard, SystemPathGuard } from '../../../node/trust/path-guard.ts'
+import { permissionProblem, openGuard, SystemPathGuard } from '../../../node/trust/path-guard.ts'
 import { makePassphrase, passphraseFrom } from '../../../node/trust/passphrase.ts'
 import { readIdentity, Trust } from '../../../node/trust/trust.ts'
 import { TrustFolder, trustFileBytesMax } from '../../../node/trust/trust-folder.ts'
 import { SystemClock } from '../../../node/system-clock.ts'
 import { SystemDisk } from '../../../node/system-disk.ts'
 import { SystemDurableDisk } from '../../../node/system-durable-disk.ts'
-import { passphrase, TrustRoom } from './trust-room.ts'
+import { passphrase, TrustFixture } from './trust-room.ts'
 
 const code = (name: string): unknown => expect.objectContaining({ code: name })
 const options = {
@@ -37,7 +37,7 @@ test('reopens a founded cluster', async () => {
   await using trust = await Trust.open(await TrustFolder.open(path, options), options.clock)
   expect(trust.identity.peer).toBe(founded.peer)
   expect(trust.credentials.current).toMatchObject({ cluster: founded.cluster, roots: trust.authority?.roots })
-  expect(trust.credentials.isOver).toBe(false)
+  expect(trust.credentials.isExpired).toBe(false)
 })
 
 test('files are owner-only and contain no plaintext private key', async () => {
@@ -133,12 +133,12 @@ test('tokens are not written into a folder that others may enter', async () => {
 
 test('the permission check rejects a foreign owner and special files', () => {
   const mine = { kind: 'file', mode: 0o600, owner: 1000 } as const
-  expect(flawOf(mine, 'file', [1000, 0])).toBeUndefined()
-  expect(flawOf({ ...mine, owner: 0 }, 'file', [1000, 0])).toBeUndefined()
-  expect(flawOf({ ...mine, owner: 1001 }, 'file', [1000, 0])).toContain('user 1001')
-  expect(flawOf({ ...mine, kind: 'other' }, 'file', [1000])).toContain('not a file')
-  expect(flawOf({ ...mine, kind: 'folder' }, 'folder', [1000])).toBeUndefined()
-  expect(flawOf({ ...mine, mode: 0o666 }, 'file', [])).toBeUndefined()
+  expect(permissionProblem(mine, 'file', [1000, 0])).toBeUndefined()
+  expect(permissionProblem({ ...mine, owner: 0 }, 'file', [1000, 0])).toBeUndefined()
+  expect(permissionProblem({ ...mine, owner: 1001 }, 'file', [1000, 0])).toContain('user 1001')
+  expect(permissionProblem({ ...mine, kind: 'other' }, 'file', [1000])).toContain('not a file')
+  expect(permissionProblem({ ...mine, kind: 'folder' }, 'folder', [1000])).toBeUndefined()
+  expect(permissionProblem({ ...mine, mode: 0o666 }, 'file', [])).toBeUndefined()
 })
 
 test('refuses to overwrite an existing cluster or open a missing one', async () => {
@@ -193,15 +193,15 @@ test('a passphrase is the first line of a file that its owner alone may read', a
 })
 
 test('a file that is replaced is the old one or the new one after any crash', async () => {
-  const room = new TrustRoom()
-  await room.found('/t')
-  const folder = await room.folder('/t')
+  const fixture = new TrustFixture()
+  await fixture.found('/t')
+  const folder = await fixture.folder('/t')
   await folder.write('note', Uint8Array.of(1))
   const disks: Promise<Uint8Array | undefined>[] = []
-  room.disk.hook = () => {
-    for (const disk of room.disk.crashStates({ samples: 20 })) {
+  fixture.disk.hook = () => {
+    for (const disk of fixture.disk.crashStates({ samples: 20 })) {
       disks.push(
-        room
+        fixture
           .after(disk)
           .folder('/t')
           .then((found) => found.read('note')),
@@ -209,20 +209,20 @@ test('a file that is replaced is the old one or the new one after any crash', as
     }
   }
   await folder.write('note', Uint8Array.of(2))
-  room.disk.hook = undefined
+  fixture.disk.hook = undefined
   const seen = await Promise.all(disks)
   expect(seen.length).toBeGreaterThan(10)
   expect(seen.filter((bytes) => bytes?.[0] !== 1 && bytes?.[0] !== 2)).toEqual([])
-  for (const disk of room.disk.crashStates()) {
-    expect(await (await room.after(disk).folder('/t')).read('note')).toEqual(Uint8Array.of(2))
+  for (const disk of fixture.disk.crashStates()) {
+    expect(await (await fixture.after(disk).folder('/t')).read('note')).toEqual(Uint8Array.of(2))
   }
 })
 
 test('a node has no credentials before it joins', async () => {
-  const room = new TrustRoom()
-  await TrustFolder.make('/n', makeClusterId(), room.options)
-  await expect(room.open('/n')).rejects.toThrow(code('trust-missing'))
-  const refuses = { ...room.options, call: () => Promise.reject(new Error('nobody there')) }
+  const fixture = new TrustFixture()
+  await TrustFolder.make('/n', makeClusterId(), fixture.options)
+  await expect(fixture.open('/n')).rejects.toThrow(code('trust-missing'))
+  const refuses = { ...fixture.options, call: () => Promise.reject(new Error('nobody there')) }
   await expect(joinCluster('/n', 'troupe-join-1.AAAA', refuses)).rejects.toThrow(code('token-invalid'))
   await openGuard.check('/n', 'folder')
 })

@@ -5,14 +5,14 @@ import { foundCluster, joinCluster, makeToken } from '../../../node/trust/cluste
 import { openGuard } from '../../../node/trust/path-guard.ts'
 import { Trust } from '../../../node/trust/trust.ts'
 import { TrustFolder } from '../../../node/trust/trust-folder.ts'
-import type { Founded, TrustVerbOptions } from '../../../node/trust/cluster-verbs.ts'
+import type { Founded, TrustCommandOptions } from '../../../node/trust/cluster-verbs.ts'
 import type { Caller } from '../../../node/trust/join-desk.ts'
 
 export const passphrase = 'correct horse battery'
 export const binding: Uint8Array = new Uint8Array(32).fill(7)
 export const address = '/ip4/127.0.0.1/tcp/4001'
 
-export class TrustRoom {
+export class TrustFixture {
   readonly clock: ManualClock
   readonly disk: CrashDisk
 
@@ -21,13 +21,13 @@ export class TrustRoom {
     this.disk = disk
   }
 
-  get options(): TrustVerbOptions {
+  get options(): TrustCommandOptions {
     return { clock: this.clock, disk: this.disk, guard: openGuard, passphrase, scryptPower: 12 }
   }
 
   /** The same fixture with a post-crash disk. */
-  after(disk: CrashDisk): TrustRoom {
-    return new TrustRoom(this.clock, disk)
+  after(disk: CrashDisk): TrustFixture {
+    return new TrustFixture(this.clock, disk)
   }
 
   found(path: string, leafLifeMs?: number): Promise<Founded> {
@@ -61,7 +61,7 @@ export function askOf(
 ): (request: Uint8Array) => Promise<Uint8Array> {
   const caller = { source: '10.0.0.9', binding, ...more }
   return async (request) => {
-    if (founder.desk === undefined) throw new Error('That node has no desk')
-    return founder.desk.answer(request, caller)
+    if (founder.joinServer === undefined) throw new Error('That node has no desk')
+    return founder.joinServer.answer(request, caller)
   }
 }

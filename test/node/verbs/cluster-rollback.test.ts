@@ -2,20 +2,20 @@
 import { expect, test } from 'vitest'
 import { clusterRollback } from '../../../node/verbs/cluster-rollback.ts'
 import { clusterUpgrade } from '../../../node/verbs/cluster-upgrade.ts'
-import { perform } from '../../../node/verbs/perform.ts'
+import { execute } from '../../../node/verbs/perform.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import type { Node } from '../../../node/node.ts'
-import type { VerbContext } from '../../../node/verbs/verb.ts'
+import type { CommandContext } from '../../../node/verbs/verb.ts'
 
 const wish = { definition: undefined, label: undefined, dryRun: false }
 
 test.each([
   [
     'upgrade',
-    (node: Node, context: VerbContext) =>
-      perform(node, clusterUpgrade, { ...wish, percent: 100, watch: 0 }, context),
+    (node: Node, context: CommandContext) =>
+      execute(node, clusterUpgrade, { ...wish, percent: 100, watch: 0 }, context),
   ],
-  ['rollback', (node: Node, context: VerbContext) => perform(node, clusterRollback, wish, context)],
+  ['rollback', (node: Node, context: CommandContext) => execute(node, clusterRollback, wish, context)],
 ])('cancels cluster %s immediately despite an unresponsive node', async (_, begin) => {
   await using cluster = new TestCluster()
   const [a] = await cluster.startAll(['a', 'b'])

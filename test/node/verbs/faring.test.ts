@@ -1,14 +1,14 @@
 // The canary policy separates regressions from noise.
 import { expect, test } from 'vitest'
-import { faring } from '../../../node/verbs/faring.ts'
+import { evaluateCanary } from '../../../node/verbs/faring.ts'
 import { failedExit, KILLED, NODE_LOST, STOPPED } from '../../../runtime/exit.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import type { Trial } from '../../../node/verbs/faring.ts'
+import type { CanarySample } from '../../../node/verbs/faring.ts'
 
 type Counts = readonly [good: number, failed: number, restarts?: number]
 
 /** One root that had these counts when it moved, and has these now. */
-function trial(path: string, was: Counts, is: Counts, more: Partial<Trial> = {}): Trial {
+function trial(path: string, was: Counts, is: Counts, more: Partial<CanarySample> = {}): CanarySample {
   const tally = ([good, failed, restarts = 0]: Counts) => ({
     path,
     definition: 'till',
@@ -31,22 +31,22 @@ test.each<[string, Counts, Counts, boolean]>([
   ['nothing had been sent, and all goes well', [0, 0], [100, 0], false],
   ['nothing had been sent, and all fails', [0, 0], [0, 5], true],
 ])('where %s: %j, then %j: worse is %j', (_, was, is, isWorse) => {
-  const { failing, worse } = faring([trial('a', was, is)])
+  const { failing, worse } = evaluateCanary([trial('a', was, is)])
   expect(failing).toEqual([])
   expect(worse.map(({ definition }) => definition)).toEqual(isWorse ? ['till'] : [])
 })
 
 test('the messages of all roots of a definition are judged together', () => {
-  const one = (path: string): Trial => trial(path, [50, 0], [50, 1])
-  expect(faring(['a', 'b', 'c', 'd'].map(one)).worse).toEqual([])
-  expect(faring(['a', 'b', 'c', 'd', 'e'].map(one)).worse).toEqual([
+  const one = (path: string): CanarySample => trial(path, [50, 0], [50, 1])
+  expect(evaluateCanary(['a', 'b', 'c', 'd'].map(one)).worse).toEqual([])
+  expect(evaluateCanary(['a', 'b', 'c', 'd', 'e'].map(one)).worse).toEqual([
     { definition: 'till', before: { good: 250, failed: 0 }, since: { good: 0, failed: 5 } },
   ])
 })
 
 const bug = failedExit(new Fault('till-jammed', 'Cannot open', { hint: 'Push.' }))
 
-test.each<[string, Trial, boolean]>([
+test.each<[string, CanarySample, boolean]>([
   ['goes on', trial('a', [5, 0, 2], [9, 0, 2]), false],
   ['has restarted', trial('a', [5, 0, 2], [9, 1, 3]), true],
   ['has begun anew', trial('a', [5, 0], [3, 0]), true],
@@ -57,5 +57,5 @@ test.each<[string, Trial, boolean]>([
   ['cannot be found', trial('a', [5, 0], [5, 0], { after: undefined }), true],
   ['was not known before', trial('a', [5, 0], [5, 50, 3], { before: undefined }), false],
 ])('classifies a root that %s: %#', (_, one, hasFailed) => {
-  expect(faring([one])).toEqual({ failing: hasFailed ? ['a'] : [], worse: [] })
+  expect(evaluateCanary([one])).toEqual({ failing: hasFailed ? ['a'] : [], worse: [] })
 })

@@ -1,12 +1,12 @@
 // Command input validation.
 import { expect, test } from 'vitest'
 import { inputOf } from '../../../node/verbs/input.ts'
-import { verbs } from '../../../node/verbs/table.ts'
+import { adminCommands } from '../../../node/verbs/table.ts'
 import { durationText, usageOf } from '../../../node/verbs/usage.ts'
-import type { AnyVerb } from '../../../node/verbs/verb.ts'
+import type { AnyAdminCommand } from '../../../node/verbs/verb.ts'
 
-const verb = (name: string): AnyVerb => {
-  const found = verbs.find((one) => one.name === name)
+const verb = (name: string): AnyAdminCommand => {
+  const found = adminCommands.find((one) => one.name === name)
   if (found === undefined) throw new Error(`there is no verb ${name}`)
   return found
 }
@@ -51,7 +51,7 @@ test('a value of the wrong type or out of range is refused by name', () => {
 })
 
 test('every command has a name, summary, examples, risk and role', () => {
-  for (const { name, summary, examples, risk, role } of verbs) {
+  for (const { name, summary, examples, risk, role } of adminCommands) {
     expect(summary).toMatch(/^[A-Z].*\.$/)
     expect(examples.length).toBeGreaterThan(0)
     for (const example of examples) expect(`${example} `.startsWith(`${name} `)).toBe(true)
@@ -60,7 +60,7 @@ test('every command has a name, summary, examples, risk and role', () => {
       'low medium high'.split(' ').indexOf(risk) < 2 || role === 'operate' || role === 'admin',
     ]).toEqual([true])
   }
-  expect(new Set(verbs.map(({ name }) => name)).size).toBe(verbs.length)
+  expect(new Set(adminCommands.map(({ name }) => name)).size).toBe(adminCommands.length)
 })
 
 test('a usage shows what must be given and what may be', () => {

@@ -1,34 +1,36 @@
 // Validation, limits and cleanup of commands from other nodes.
 import { expect, test } from 'vitest'
-import { NodeVerbDesk } from '../../../node/verbs/node-verb-desk.ts'
-import { streamsOpenMax, verbsRunningMax } from '../../../node/verbs/verb-desk.ts'
+import { NodeCommandServer } from '../../../node/verbs/node-verb-desk.ts'
+import { streamsOpenMax, commandsRunningMax } from '../../../node/verbs/verb-desk.ts'
 import { TestNode } from 'troupe/testing'
 import { castFiles } from '../console/desk.ts'
-import type { VerbOrder } from '../../../node/verbs/verb-order.ts'
+import type { CommandRequest } from '../../../node/verbs/verb-order.ts'
 
-async function openDesk(): Promise<{ readonly node: TestNode; readonly desk: NodeVerbDesk }> {
+async function openDesk(): Promise<{ readonly node: TestNode; readonly desk: NodeCommandServer }> {
   const node = new TestNode({ strict: true })
   for (const file of castFiles) await node.definitions.load(file)
   await node.openThreads()
-  return { node, desk: new NodeVerbDesk(node) }
+  return { node, desk: new NodeCommandServer(node) }
 }
 
-const run = (name: string, input: unknown, id = 1): VerbOrder => ({ act: 'run', id, name, input })
-const open = (name: string, input: unknown, id = 1): VerbOrder => ({ act: 'open', id, name, input })
+const run = (name: string, input: unknown, id = 1): CommandRequest => ({ act: 'run', id, name, input })
+const open = (name: string, input: unknown, id = 1): CommandRequest => ({ act: 'open', id, name, input })
 
 test('serves actor commands and fan-out commands', async () => {
-  const { node, desk } = await openDesk()
+  const { node, desk: harness } = await openDesk()
   await using _ = node
   await node.spawnRoot({ definition: node.definitions.get('counter'), options: 'clicks', args: [] })
-  expect(JSON.parse(await desk.take(run('ls', {}), 2))).toMatchObject({ total: 1 })
-  expect(JSON.parse(await desk.take(run('ask', { actor: 'clicks', message: 'value' }), 2))).toMatchObject({
+  expect(JSON.parse(await harness.handle(run('ls', {}), 2))).toMatchObject({ total: 1 })
+  expect(
+    JSON.parse(await harness.handle(run('ask', { actor: 'clicks', message: 'value' }), 2)),
+  ).toMatchObject({
     reply: 0,
   })
-  expect(JSON.parse(await desk.take(run('paths', { start: 'cl', limit: 5 }), 2))).toEqual(['clicks'])
-  expect(JSON.parse(await desk.take(run('tallies', ['clicks', 'else']), 2))).toEqual([
+  expect(JSON.parse(await harness.handle(run('paths', { start: 'cl', limit: 5 }), 2))).toEqual(['clicks'])
+  expect(JSON.parse(await harness.handle(run('tallies', ['clicks', 'else']), 2))).toEqual([
     { path: 'clicks', definition: 'counter', restarts: 0, good: 1, failed: 0 },
   ])
-  expect(JSON.parse(await desk.take(run('pulse', null), 2))).toMatchObject({ actors: 1 })
+  expect(JSON.parse(await harness.handle(run('pulse', null), 2))).toMatchObject({ actors: 1 })
 })
 
 const refused: readonly (readonly [name: string, input: unknown, code: string])[] = [
@@ -52,48 +54,48 @@ const refused: readonly (readonly [name: string, input: unknown, code: string])[
 ]
 
 test.each(refused)('%s with %j is refused', async (name, input, code) => {
-  const { node, desk } = await openDesk()
+  const { node, desk: harness } = await openDesk()
   await using _ = node
-  await expect(desk.take(run(name, input), 2)).rejects.toMatchObject({ code })
+  await expect(harness.handle(run(name, input), 2)).rejects.toMatchObject({ code })
 })
 
 test('validates stream requests', async () => {
-  const { node, desk } = await openDesk()
+  const { node, desk: harness } = await openDesk()
   await using _ = node
-  await expect(desk.take(open('news', { kinds: 'all' }), 2)).rejects.toMatchObject({
+  await expect(harness.handle(open('news', { kinds: 'all' }), 2)).rejects.toMatchObject({
     code: 'argument-invalid',
   })
-  await expect(desk.take(open('events', {}), 2)).rejects.toMatchObject({
+  await expect(harness.handle(open('events', {}), 2)).rejects.toMatchObject({
     code: 'command-unknown',
   })
-  await expect(desk.take(open('ls', {}), 2)).rejects.toMatchObject({ code: 'command-unknown' })
+  await expect(harness.handle(open('ls', {}), 2)).rejects.toMatchObject({ code: 'command-unknown' })
 })
 
 test("keeps limits per caller and cancels a departed caller's work", async () => {
-  const { node, desk } = await openDesk()
+  const { node, desk: harness } = await openDesk()
   await using _ = node
-  for (let id = 1; id <= streamsOpenMax; id++) await desk.take(open('tail', {}, id), 2)
-  await expect(desk.take(open('tail', {}, 99), 2)).rejects.toMatchObject({ code: 'streams-full' })
-  const next = desk.take({ act: 'next', id: 1 }, 2)
-  desk.ended(2)
+  for (let id = 1; id <= streamsOpenMax; id++) await harness.handle(open('tail', {}, id), 2)
+  await expect(harness.handle(open('tail', {}, 99), 2)).rejects.toMatchObject({ code: 'streams-full' })
+  const next = harness.handle({ act: 'next', id: 1 }, 2)
+  harness.ended(2)
   expect(JSON.parse(await next)).toMatchObject({ isEnd: true })
-  await desk.take(open('tail', {}, 1), 3)
-  desk.keep((member) => member !== 3)
+  await harness.handle(open('tail', {}, 1), 3)
+  harness.keep((member) => member !== 3)
 })
 
 test('limits concurrent commands per caller', async () => {
-  const { node, desk } = await openDesk()
+  const { node, desk: harness } = await openDesk()
   await using _ = node
   await node.spawnRoot({ definition: node.definitions.get('keeper'), options: 'box', args: [] })
   await node.spawnRoot({ definition: node.definitions.get('counter'), options: 'clicks', args: [] })
   node.operator.suspend(node.runtime.cellAt('clicks') as never)
   const asked = { actor: 'clicks', message: 'value' }
-  const waiting = Array.from({ length: verbsRunningMax }, (_one, id) =>
-    desk.take(run('ask', asked, id + 1), 2),
+  const waiting = Array.from({ length: commandsRunningMax }, (_one, id) =>
+    harness.handle(run('ask', asked, id + 1), 2),
   )
   const settled = Promise.allSettled(waiting)
-  await expect(desk.take(run('ls', {}, 999), 2)).rejects.toMatchObject({ code: 'streams-full' })
-  desk.ended(2)
+  await expect(harness.handle(run('ls', {}, 999), 2)).rejects.toMatchObject({ code: 'streams-full' })
+  harness.ended(2)
   await node.advance(10_000)
   expect((await settled).every(({ status }) => status === 'rejected')).toBe(true)
 })

@@ -1,7 +1,7 @@
 // Records of external client operations and their outcomes.
 import type { ClusterNode } from '../../../scenarios/testing/test-cluster.ts'
 
-export interface Question {
+export interface AskRecord {
   readonly id: string
   readonly by: ClusterNode
   readonly atMs: number
@@ -9,14 +9,14 @@ export interface Question {
   readonly ends: { readonly how: string; readonly atMs: number; readonly isRefused: boolean }[]
 }
 
-export interface Lookout {
+export interface WatchRecord {
   readonly path: string
   readonly by: ClusterNode
   readonly causes: string[]
 }
 
 /** One move from request to response, which bounds how long the root was paused. */
-export interface Trip {
+export interface MoveRecord {
   readonly path: string
   readonly fromMs: number
   readonly toMs: number

@@ -1,7 +1,7 @@
 // Cluster guarantees and recovery under random crashes, pauses and partitions.
 import { expect, test } from 'vitest'
-import { judge } from './judge.ts'
-import { Ordeal } from './ordeal.ts'
+import { checkHistory } from './judge.ts'
+import { ClusterSimulation } from './ordeal.ts'
 
 /** Number of seeds and the first seed; change them to search further. */
 const runs = Number(process.env['TROUPE_RUNS'] ?? 12)
@@ -11,19 +11,21 @@ test('each name has one incarnation at a time, messages are neither duplicated n
   const flawed: string[] = []
   let spawned = 0
   for (let seed = from; seed < from + runs; seed++) {
-    const ordeal = new Ordeal({ seed })
+    const simulation = new ClusterSimulation({ seed })
     try {
-      await ordeal.run()
+      await simulation.run()
     } catch (error) {
-      ordeal.flaws.push(String((error as Error).stack))
+      simulation.flaws.push(String((error as Error).stack))
     }
-    const flaws = judge(ordeal)
-    spawned += ordeal.spawned
-    if (flaws.length > 0) {
-      flawed.push(`seed ${seed}: ${flaws.slice(0, 5).join('\n  ')}`)
-      if (process.env['TROUPE_NOTES'] !== undefined) flawed.push(...ordeal.notes)
+    const violations = checkHistory(simulation)
+    spawned += simulation.spawned
+    if (violations.length > 0) {
+      flawed.push(`seed ${seed}: ${violations.slice(0, 5).join('\n  ')}`)
+      if (process.env['TROUPE_NOTES'] !== undefined) flawed.push(...simulation.notes)
     }
-    await ordeal.close().catch((error: unknown) => flawed.push(`seed ${seed} does not end: ${String(error)}`))
+    await simulation
+      .close()
+      .catch((error: unknown) => flawed.push(`seed ${seed} does not end: ${String(error)}`))
   }
   expect(flawed).toEqual([])
   expect(spawned).toBeGreaterThan(runs)

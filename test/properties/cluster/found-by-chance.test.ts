@@ -1,7 +1,7 @@
 // Regression seeds, each of which once violated a guarantee.
 import { expect, test } from 'vitest'
-import { judge } from './judge.ts'
-import { Ordeal } from './ordeal.ts'
+import { checkHistory } from './judge.ts'
+import { ClusterSimulation } from './ordeal.ts'
 
 test.each([
   [2055, 'a node that was removed sent on, as a new member, what had come before it knew'],
@@ -14,10 +14,10 @@ test.each([
 ])(
   'seed %i: %s',
   async (seed) => {
-    const ordeal = new Ordeal({ seed })
-    await ordeal.run()
-    expect(judge(ordeal)).toEqual([])
-    await ordeal.close()
+    const simulation = new ClusterSimulation({ seed })
+    await simulation.run()
+    expect(checkHistory(simulation)).toEqual([])
+    await simulation.close()
   },
   120_000,
 )

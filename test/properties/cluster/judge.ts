@@ -1,26 +1,26 @@
 // Checks a cluster simulation's history against the guarantees.
 import { isUnder } from '../../../node/verbs/actor-at.ts'
-import type { Ordeal } from './ordeal.ts'
+import type { ClusterSimulation } from './ordeal.ts'
 
 /** How late the end of an ask may be by its node's clock, in milliseconds. */
 const tickMs = 1
 
-export function judge(ordeal: Ordeal): string[] {
+export function checkHistory(simulation: ClusterSimulation): string[] {
   return [
-    ...ordeal.flaws,
-    ...singleLives(ordeal),
-    ...remembering(ordeal),
-    ...once(ordeal),
-    ...inOrder(ordeal),
-    ...asks(ordeal),
-    ...watches(ordeal),
-    ...timers(ordeal),
+    ...simulation.flaws,
+    ...singleLives(simulation),
+    ...remembering(simulation),
+    ...once(simulation),
+    ...inOrder(simulation),
+    ...asks(simulation),
+    ...watches(simulation),
+    ...timers(simulation),
   ]
 }
 
 /** M2, without failures: every message is handled, each name has one incarnation, and timers fire on time. */
-export function lost(ordeal: Ordeal): string[] {
-  const { told, ledger } = ordeal
+export function lost(simulation: ClusterSimulation): string[] {
+  const { told, ledger } = simulation
   const handled = new Set(ledger.acts.map(({ id }) => id))
   const lives = new Map<string, Set<number>>()
   for (const { path, life } of ledger.acts)
@@ -28,12 +28,12 @@ export function lost(ordeal: Ordeal): string[] {
   return [
     ...told.flatMap((id) => (handled.has(id) ? [] : [`${id} was told, and never handled`])),
     ...[...lives].flatMap(([path, { size }]) => (size === 1 ? [] : [`"${path}" had ${size} lives`])),
-    ...lateTimers(ordeal),
+    ...lateTimers(simulation),
   ]
 }
 
 /** A timer is delayed only while its actor is paused. */
-function lateTimers({ ledger, trips }: Ordeal): string[] {
+function lateTimers({ ledger, trips }: ClusterSimulation): string[] {
   return [...ledger.timings.values()].flatMap(({ id, path, setMs, dueMs, rings: [ring] }) => {
     if (ring === undefined) return [`timer ${id} of "${path}" never came`]
     const movedMs = trips
@@ -47,22 +47,22 @@ function lateTimers({ ledger, trips }: Ordeal): string[] {
 }
 
 /** M1: once a later incarnation has acted, no earlier one does. */
-function singleLives({ ledger }: Ordeal): string[] {
-  const flaws: string[] = []
+function singleLives({ ledger }: ClusterSimulation): string[] {
+  const violations: string[] = []
   const latest = new Map<string, { life: number; atMs: number }>()
   for (const { path, life, atMs, id } of ledger.acts) {
     const last = latest.get(path)
     if (last !== undefined && life < last.life)
-      flaws.push(
+      violations.push(
         `"${path}": life ${life} handled ${id} at ${atMs} ms, and life ${last.life} had at ${last.atMs} ms`,
       )
     if (last === undefined || life >= last.life) latest.set(path, { life, atMs })
   }
-  return flaws
+  return violations
 }
 
 /** M2: an incarnation keeps its state across moves. */
-function remembering({ ledger }: Ordeal): string[] {
+function remembering({ ledger }: ClusterSimulation): string[] {
   const counts = new Map<number, number>()
   return ledger.acts.flatMap(({ path, life, count, id }) => {
     const before = counts.get(life) ?? 0
@@ -72,7 +72,7 @@ function remembering({ ledger }: Ordeal): string[] {
 }
 
 /** D1. */
-function once({ ledger }: Ordeal): string[] {
+function once({ ledger }: ClusterSimulation): string[] {
   const seen = new Set<string>()
   return ledger.acts.flatMap(({ path, id }) => {
     const key = `${path} ${id}`
@@ -83,7 +83,7 @@ function once({ ledger }: Ordeal): string[] {
 }
 
 /** O1: per sending process. */
-function inOrder({ ledger }: Ordeal): string[] {
+function inOrder({ ledger }: ClusterSimulation): string[] {
   const last = new Map<string, number>()
   return ledger.acts.flatMap(({ path, id }) => {
     const [number, sender, to] = id.split(' ')
@@ -97,7 +97,7 @@ function inOrder({ ledger }: Ordeal): string[] {
 }
 
 /** D2. */
-function asks({ questions, cluster, ledger }: Ordeal): string[] {
+function asks({ questions, cluster, ledger }: ClusterSimulation): string[] {
   const handled = new Set(ledger.acts.map(({ path, id }) => `${path} ${id}`))
   return questions.flatMap(({ id, by, atMs, timeoutMs, ends }) => {
     const isAlive = cluster.running.includes(by)
@@ -114,7 +114,7 @@ function asks({ questions, cluster, ledger }: Ordeal): string[] {
 }
 
 /** S2: by the end, every watched actor has terminated. */
-function watches({ lookouts, cluster }: Ordeal): string[] {
+function watches({ lookouts, cluster }: ClusterSimulation): string[] {
   return lookouts.flatMap(({ path, by, causes }) => {
     const isAlive = cluster.running.includes(by)
     if (causes.length > 1 || (isAlive && causes.length === 0))
@@ -124,7 +124,7 @@ function watches({ lookouts, cluster }: Ordeal): string[] {
 }
 
 /** A timer fires at most once, never early, and only in the incarnation that set it. */
-function timers({ ledger }: Ordeal): string[] {
+function timers({ ledger }: ClusterSimulation): string[] {
   return [...ledger.timings.values()].flatMap(({ id, path, life, dueMs, rings }) => {
     const [ring] = rings
     if (ring === undefined) return []

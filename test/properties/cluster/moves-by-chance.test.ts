@@ -1,30 +1,32 @@
 // Random moves between nodes under load must not lose, duplicate or reorder messages.
 import { expect, test } from 'vitest'
-import { judge, lost } from './judge.ts'
-import { Ordeal } from './ordeal.ts'
-import type { OrdealOptions } from './ordeal.ts'
+import { checkHistory, lost } from './judge.ts'
+import { ClusterSimulation } from './ordeal.ts'
+import type { SimulationOptions } from './ordeal.ts'
 
 /** Number of seeds and the first seed; change them to search further. */
 const runs = Number(process.env['TROUPE_RUNS'] ?? 6)
 const from = Number(process.env['TROUPE_SEED'] ?? 1)
 
-async function search(options: Omit<OrdealOptions, 'seed'>): Promise<void> {
+async function search(options: Omit<SimulationOptions, 'seed'>): Promise<void> {
   const flawed: string[] = []
   let moved = 0
   for (let seed = from; seed < from + runs; seed++) {
-    const ordeal = new Ordeal({ ...options, seed, isMoving: true })
+    const simulation = new ClusterSimulation({ ...options, seed, isMoving: true })
     try {
-      await ordeal.run()
+      await simulation.run()
     } catch (error) {
-      ordeal.flaws.push(String((error as Error).stack))
+      simulation.flaws.push(String((error as Error).stack))
     }
-    const flaws = [...judge(ordeal), ...(options.isCalm === true ? lost(ordeal) : [])]
-    moved += ordeal.moved
-    if (flaws.length > 0) {
-      flawed.push(`seed ${seed}: ${flaws.length} ${flaws.slice(0, 5).join('\n  ')}`)
-      if (process.env['TROUPE_NOTES'] !== undefined) flawed.push(...ordeal.notes)
+    const violations = [...checkHistory(simulation), ...(options.isCalm === true ? lost(simulation) : [])]
+    moved += simulation.moved
+    if (violations.length > 0) {
+      flawed.push(`seed ${seed}: ${violations.length} ${violations.slice(0, 5).join('\n  ')}`)
+      if (process.env['TROUPE_NOTES'] !== undefined) flawed.push(...simulation.notes)
     }
-    await ordeal.close().catch((error: unknown) => flawed.push(`seed ${seed} does not end: ${String(error)}`))
+    await simulation
+      .close()
+      .catch((error: unknown) => flawed.push(`seed ${seed} does not end: ${String(error)}`))
   }
   expect(flawed).toEqual([])
   expect(moved).toBeGreaterThan(runs)

@@ -1,13 +1,13 @@
 // Injects seeded crashes, pauses and network faults, and heals them at the end.
-import { seatOf } from '../../../node/cluster/seat.ts'
+import { voterIdOf } from '../../../node/cluster/seat.ts'
 import type { Random } from '../../../runtime/random.ts'
 import type { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 /** Limit on concurrent faults. */
 const faultsMax = 2
 
-export type Trouble = 'kill' | 'freeze' | 'split' | 'isolate leader' | 'ring' | 'one-way' | 'break'
-export const troubles: readonly Trouble[] = [
+export type InjectedFault = 'kill' | 'freeze' | 'split' | 'isolate leader' | 'ring' | 'one-way' | 'break'
+export const injectedFaults: readonly InjectedFault[] = [
   'kill',
   'freeze',
   'split',
@@ -17,11 +17,11 @@ export const troubles: readonly Trouble[] = [
   'break',
 ]
 
-export interface NemesisParts {
+export interface NemesisDeps {
   readonly cluster: TestCluster
   readonly random: Random
   readonly names: readonly string[]
-  readonly kinds: readonly Trouble[]
+  readonly kinds: readonly InjectedFault[]
   /** Restarts a node, without a deadline. */
   restart(name: string): void
   /** The process of a node is gone. */
@@ -32,16 +32,16 @@ export interface NemesisParts {
 export class Nemesis {
   readonly frozen = new Set<string>()
   readonly down = new Set<string>()
-  readonly #parts: NemesisParts
+  readonly #deps: NemesisDeps
   #healing: { readonly atMs: number; readonly heal: () => void }[] = []
 
-  constructor(parts: NemesisParts) {
-    this.#parts = parts
+  constructor(deps: NemesisDeps) {
+    this.#deps = deps
   }
 
   /** Heals expired faults and randomly starts a new one. */
   step(chance: number): void {
-    const { cluster, random, kinds } = this.#parts
+    const { cluster, random, kinds } = this.#deps
     const nowMs = cluster.clock.now()
     const due = this.#healing.filter(({ atMs }) => atMs <= nowMs)
     this.#healing = this.#healing.filter(({ atMs }) => atMs > nowMs)
@@ -55,8 +55,8 @@ export class Nemesis {
     for (const { heal } of this.#healing.splice(0)) heal()
   }
 
-  #do(kind: Trouble): void {
-    const { cluster, random, names, note } = this.#parts
+  #do(kind: InjectedFault): void {
+    const { cluster, random, names, note } = this.#deps
     const forMs = 100 + random.integer(random.next() < 0.5 ? 900 : 7_000)
     const until = (heal: () => void): void => {
       this.#healing.push({ atMs: cluster.clock.now() + forMs, heal })
@@ -105,7 +105,7 @@ export class Nemesis {
   }
 
   #kill(until: (heal: () => void) => void): void {
-    const { cluster, random, restart, killed, note } = this.#parts
+    const { cluster, random, restart, killed, note } = this.#deps
     const alive = cluster.running.map(({ name }) => name).filter((name) => !this.frozen.has(name))
     const name = alive[random.integer(Math.max(1, alive.length))]
     if (name === undefined || this.down.has(name)) return
@@ -120,7 +120,7 @@ export class Nemesis {
   }
 
   #freeze(until: (heal: () => void) => void): void {
-    const { cluster, random, note } = this.#parts
+    const { cluster, random, note } = this.#deps
     const alive = cluster.running.map(({ name }) => name).filter((name) => !this.frozen.has(name))
     const name = alive[random.integer(Math.max(1, alive.length))]
     if (name === undefined) return
@@ -135,16 +135,16 @@ export class Nemesis {
   }
 
   #pair(): [string, string] {
-    const { random, names } = this.#parts
+    const { random, names } = this.#deps
     const one = random.integer(names.length)
     const other = (one + 1 + random.integer(names.length - 1)) % names.length
     return [names[one] ?? '', names[other] ?? '']
   }
 
   #leader(): string | undefined {
-    const { cluster, names } = this.#parts
+    const { cluster, names } = this.#deps
     const leads = cluster.running.find(({ cluster: own }) => own.agreement.council.role === 'leader')
     const seat = leads?.cluster.agreement.council.leader
-    return names.find((name) => seatOf(name) === seat)
+    return names.find((name) => voterIdOf(name) === seat)
   }
 }

@@ -1,8 +1,8 @@
 // One seeded cluster simulation with random clients and faults, followed by recovery.
 import { Fault } from '../../../runtime/fault.ts'
-import { Ledger, parent, soul, sprite } from './soul.ts'
-import { Nemesis, troubles } from './nemesis.ts'
-import { isWell, picture, whereabouts } from './picture.ts'
+import { ActivityLog, parent, soul, sprite } from './soul.ts'
+import { Nemesis, injectedFaults } from './nemesis.ts'
+import { isHealthy, describeCluster, describeOwners } from './picture.ts'
 import { refAt } from '../../../runtime/ref.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
@@ -10,12 +10,12 @@ import type { ClusterNode } from '../../../scenarios/testing/test-cluster.ts'
 import type { Random } from '../../../runtime/random.ts'
 import type { Node } from '../../../node/node.ts'
 import type { LocalRef } from '../../../runtime/ref.ts'
-import type { LossWish } from '../../../actors/cluster/state/home.ts'
-import type { Lookout, Question, Trip } from './client.ts'
-import type { Trouble } from './nemesis.ts'
+import type { LossPolicy } from '../../../actors/cluster/state/home.ts'
+import type { WatchRecord, AskRecord, MoveRecord } from './client.ts'
+import type { InjectedFault } from './nemesis.ts'
 
-const load = [new URL('soul.ts', import.meta.url).pathname]
-const losses: readonly LossWish[] = ['rehome', 'rehome', 'wait', 'stop']
+const load = [new URL('recording-actor.ts', import.meta.url).pathname]
+const losses: readonly LossPolicy[] = ['rehome', 'rehome', 'wait', 'stop']
 const roots = ['red', 'green', 'blue', 'house/one', 'house/two', 'sea']
 /** Recovery timeout. */
 const healMs = 12_000
@@ -31,28 +31,28 @@ const told: ReadonlySet<string> = new Set([
 ])
 const keys = ['p', 'q', 'r', 's']
 
-export interface OrdealOptions {
+export interface SimulationOptions {
   readonly seed: number
   readonly steps?: number
-  readonly kinds?: readonly Trouble[]
+  readonly kinds?: readonly InjectedFault[]
   /** Any node may request moves between nodes and threads. */
   readonly isMoving?: boolean
   /** No actor stops or fails, so every message must be handled. */
   readonly isCalm?: boolean
 }
 
-export class Ordeal {
+export class ClusterSimulation {
   readonly cluster: TestCluster
-  readonly ledger: Ledger
-  readonly questions: Question[] = []
-  readonly lookouts: Lookout[] = []
+  readonly ledger: ActivityLog
+  readonly questions: AskRecord[] = []
+  readonly lookouts: WatchRecord[] = []
   readonly notes: string[] = []
   /** Processes that were killed. */
   readonly dead = new Set<ClusterNode>()
   /** Each process's state by council log index. */
   readonly views = new Map<number, string>()
   readonly flaws: string[] = []
-  readonly trips: Trip[] = []
+  readonly trips: MoveRecord[] = []
   spawned = 0
   moved = 0
   /** Messages told to roots, by id. */
@@ -61,21 +61,21 @@ export class Ordeal {
   readonly #random: Random
   readonly #names: readonly string[]
   readonly #nemesis: Nemesis
-  readonly #options: OrdealOptions
+  readonly #options: SimulationOptions
   readonly #threads: number
   #sent = 0
 
-  constructor(options: OrdealOptions) {
+  constructor(options: SimulationOptions) {
     this.#options = options
     const random = seededRandom(`ordeal ${options.seed}`)
     this.#random = random
     const latencyMs = [0.5, 1, 3][random.integer(3)] ?? 1
     const jitterMs = random.next() < 0.5 ? 0 : 2
     this.cluster = new TestCluster({ seed: options.seed, shape: { latencyMs, jitterMs } })
-    this.ledger = new Ledger(() => this.cluster.clock.now())
+    this.ledger = new ActivityLog(() => this.cluster.clock.now())
     this.#names = ['a', 'b', 'c', 'd', 'e'].slice(0, 3 + random.integer(3))
     this.#threads = random.next() < 0.3 ? 1 : 0
-    const drawn = troubles.filter(() => random.next() < 0.6)
+    const drawn = injectedFaults.filter(() => random.next() < 0.6)
     const { kinds = drawn } = options
     this.#nemesis = new Nemesis({
       cluster: this.cluster,
@@ -192,7 +192,7 @@ export class Ordeal {
   async #ask(by: ClusterNode, ref: LocalRef, through?: LocalRef): Promise<void> {
     const id = this.#id(by, ref.path)
     const timeoutMs = 500 + this.#random.integer(4_000)
-    const question: Question = { id, by, atMs: this.cluster.clock.now(), timeoutMs, ends: [] }
+    const question: AskRecord = { id, by, atMs: this.cluster.clock.now(), timeoutMs, ends: [] }
     this.questions.push(question)
     const end = (how: string, isRefused: boolean): void =>
       void question.ends.push({ how, atMs: this.cluster.clock.now(), isRefused })
@@ -233,7 +233,7 @@ export class Ordeal {
 
   #watch(by: ClusterNode): void {
     const { path } = this.#anyone(by)
-    const lookout: Lookout = { path, by, causes: [] }
+    const lookout: WatchRecord = { path, by, causes: [] }
     this.lookouts.push(lookout)
     refAt(by.node.runtime.host, path).watch(({ cause }) => lookout.causes.push(cause))
   }
@@ -340,7 +340,7 @@ export class Ordeal {
   async #mustAnswer(by: ClusterNode, path: string): Promise<void> {
     const ref = refAt(by.node.runtime.host, path)
     await this.#must(
-      `${by.name} asks "${path}", ${whereabouts(this.cluster.running, path)}`,
+      `${by.name} asks "${path}", ${describeOwners(this.cluster.running, path)}`,
       ref.ask('echo', this.#id(by, path), { timeoutMs: 4_000 }),
     )
   }
@@ -357,14 +357,14 @@ export class Ordeal {
     try {
       await this.cluster.until(isSo, 90_000)
     } catch {
-      this.flaws.push(`not so in 90 s: ${what}; ${picture(this.cluster.running)}`)
-      throw new Error(`not so in 90 s: ${what}; ${picture(this.cluster.running)}`)
+      this.flaws.push(`not so in 90 s: ${what}; ${describeCluster(this.cluster.running)}`)
+      throw new Error(`not so in 90 s: ${what}; ${describeCluster(this.cluster.running)}`)
     }
   }
 
   #isWell(): boolean {
     const { running } = this.cluster
-    return running.length === this.#names.length && isWell(running)
+    return running.length === this.#names.length && isHealthy(running)
   }
 
   #note(what: string): void {

@@ -3,7 +3,7 @@ import { shardOf } from '../../../actors/cluster/placement/shard-of.ts'
 import type { ClusterNode } from '../../../scenarios/testing/test-cluster.ts'
 
 /** All nodes hold a lease and agree, and every root has a home. */
-export function isWell(running: readonly ClusterNode[]): boolean {
+export function isHealthy(running: readonly ClusterNode[]): boolean {
   const [first] = running
   return running.every(({ cluster: own }) => {
     const { facts } = own
@@ -19,7 +19,7 @@ export function isWell(running: readonly ClusterNode[]): boolean {
 }
 
 /** The expected and actual owners. */
-export function whereabouts(running: readonly ClusterNode[], path: string): string {
+export function describeOwners(running: readonly ClusterNode[], path: string): string {
   const homes = running.map(({ name, node, cluster: own }) => {
     const entry = node.fleet?.office.homes.under(path)
     const { owner, from } = own.facts.shards()[shardOf(path)] ?? {}
@@ -32,7 +32,7 @@ export function whereabouts(running: readonly ClusterNode[], path: string): stri
   return homes.join(' · ')
 }
 
-export function picture(running: readonly ClusterNode[]): string {
+export function describeCluster(running: readonly ClusterNode[]): string {
   return JSON.stringify(
     running.map(({ name, cluster: own }) => ({
       name,

@@ -25,7 +25,7 @@ export interface Timing {
 }
 
 /** Observations of actors and clients, shared globally between actor modules. */
-export class Ledger {
+export class ActivityLog {
   readonly acts: Act[] = []
   readonly downs: { readonly watcher: string; readonly life: number; readonly path: string }[] = []
   readonly timings = new Map<string, Timing>()
@@ -61,8 +61,8 @@ export class Ledger {
 
 const place = Symbol.for('test.cluster.ledger')
 
-function ledger(): Ledger {
-  return (globalThis as Record<symbol, unknown>)[place] as Ledger
+function ledger(): ActivityLog {
+  return (globalThis as Record<symbol, unknown>)[place] as ActivityLog
 }
 
 interface State {

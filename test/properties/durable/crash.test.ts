@@ -8,7 +8,7 @@ import { notebook } from './notebook.ts'
 import { openJournal } from '../../../node/journal/open-journal.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import type { DiskJournal } from '../../../node/journal/disk-journal.ts'
-import type { Said } from './notebook.ts'
+import type { AckLog } from './notebook.ts'
 import type { TestNode } from '../../../scenarios/testing/index.ts'
 
 const runs = Number(process.env['TROUPE_RUNS'] ?? 100)
@@ -46,7 +46,7 @@ const program = fc.record({
 })
 
 class Diarists {
-  readonly said = new Map<string, Said>(names.map((name) => [name, { attempted: [], acknowledged: [] }]))
+  readonly said = new Map<string, AckLog>(names.map((name) => [name, { attempted: [], acknowledged: [] }]))
   readonly #every: number
   #last = 0
 
@@ -121,7 +121,7 @@ test('every post-crash disk state recovers acknowledged records in order, and no
           const tables = new MemoryTables()
           const found = await diarists.read(await journalOn({ disk: disk.clone(), tables }))
           for (const name of names) {
-            const { attempted } = diarists.said.get(name) as Said
+            const { attempted } = diarists.said.get(name) as AckLog
             const acknowledged = safe.get(name) ?? []
             const numbers = found.get(name) ?? []
             expect(isSubsequence(numbers, acknowledged), `${acknowledged.join()} in ${numbers.join()}`).toBe(
@@ -138,7 +138,7 @@ test('every post-crash disk state recovers acknowledged records in order, and no
           await journalOn({ disk: machine.disk.clone(), tables: new MemoryTables() }),
         )
         for (const name of names) {
-          const said = diarists.said.get(name) as Said
+          const said = diarists.said.get(name) as AckLog
           said.acknowledged.splice(0, Infinity, ...(found.get(name) ?? []))
         }
       }

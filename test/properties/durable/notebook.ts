@@ -3,18 +3,18 @@ import { defineActor, Fault } from '../../../index.ts'
 import type { SnapshotOptions } from '../../../runtime/actor.ts'
 
 /** Writes acknowledged to the actor, in order, across incarnations. */
-export interface Said {
+export interface AckLog {
   readonly attempted: number[]
   readonly acknowledged: number[]
 }
 
-function heard(said: Said, numbers: readonly number[], written: Promise<void>): Promise<void> {
+function heard(said: AckLog, numbers: readonly number[], written: Promise<void>): Promise<void> {
   said.attempted.push(...numbers)
   return written.then(() => void said.acknowledged.push(...numbers))
 }
 
 /** Persists events. */
-export const notebook = (said: Said, snapshots: SnapshotOptions) =>
+export const notebook = (said: AckLog, snapshots: SnapshotOptions) =>
   defineActor('notebook', {
     state: () => ({ numbers: [] as number[] }),
     snapshots,
@@ -46,7 +46,7 @@ export const notebook = (said: Said, snapshots: SnapshotOptions) =>
   })
 
 /** Persists its whole state. */
-export const keeper = (said: Said) =>
+export const keeper = (said: AckLog) =>
   defineActor('keeper', {
     durable: 'state',
     state: () => ({ numbers: [] as number[] }),

@@ -6,7 +6,7 @@ import { keeper, notebook } from './notebook.ts'
 import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import type { Ref } from '../../../index.ts'
-import type { Said } from './notebook.ts'
+import type { AckLog } from './notebook.ts'
 import type { TestNode } from '../../../scenarios/testing/index.ts'
 
 const runs = Number(process.env['TROUPE_RUNS'] ?? 400)
@@ -43,7 +43,7 @@ interface Numbers extends Record<string, (payload?: unknown) => unknown> {
 }
 
 class Stage {
-  readonly said: Said = { attempted: [], acknowledged: [] }
+  readonly said: AckLog = { attempted: [], acknowledged: [] }
   readonly journal = new MemoryJournal(new ManualClock())
   readonly #program: Program
   #node: TestNode | undefined

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { beforeEach, expect, test } from 'vitest'
 import { checkOnceEffect } from '../../../scenarios/testing/checkers/check-once-effect.ts'
 import { checkQueue } from '../../../scenarios/testing/checkers/check-queue.ts'
-import { programs, sumAtStart, World } from './world.ts'
+import { programs, sumAtStart, PaymentSimulation } from './world.ts'
 import { tries } from './vault.ts'
 
 /** Number of programs and the seed; change them to search further. */
@@ -22,7 +22,7 @@ test.each([
     await fc.assert(
       fc.asyncProperty(programs(threads), async (program) => {
         tries.clear()
-        const world = new World(program)
+        const world = new PaymentSimulation(program)
         const story = await world.run()
         expect(checkOnceEffect(story).reason).toMatch(/^kept|^there were no/)
         expect(checkQueue(story).reason).toMatch(/^kept|^there were no/)

@@ -5,7 +5,7 @@ import { Fault } from '../../../index.ts'
 import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import type { Entry, Order, VaultState } from './vault.ts'
-import type { LettersStory } from '../../../scenarios/testing/checkers/letters-story.ts'
+import type { DeliveryHistory } from '../../../scenarios/testing/checkers/letters-story.ts'
 import type { Ref } from '../../../index.ts'
 import type { TestNode } from '../../../scenarios/testing/index.ts'
 
@@ -77,7 +77,7 @@ const full = (): Fault => new Fault('journal-full', 'Cannot keep it: full', { hi
 const failed = (): Fault =>
   new Fault('journal-failed', 'Cannot keep it: failed', { hint: 'Look.', outcome: 'unknown' })
 
-export class World {
+export class PaymentSimulation {
   readonly #program: Program
   readonly #journal = new MemoryJournal(new ManualClock())
   #node: TestNode | undefined = undefined
@@ -91,7 +91,7 @@ export class World {
   }
 
   async run(): Promise<
-    LettersStory & { readonly sum: number; readonly owed: number; readonly answered: readonly string[] }
+    DeliveryHistory & { readonly sum: number; readonly owed: number; readonly answered: readonly string[] }
   > {
     await this.#begin()
     for (const step of this.#program.steps) await this.#do(step)
@@ -199,7 +199,7 @@ export class World {
 
   /** Stops injecting faults and lets the system settle. */
   async #heal(): Promise<
-    LettersStory & { readonly sum: number; readonly owed: number; readonly answered: readonly string[] }
+    DeliveryHistory & { readonly sum: number; readonly owed: number; readonly answered: readonly string[] }
   > {
     this.#journal.letGo()
     await this.#here.advance(100_000)
@@ -257,7 +257,7 @@ export class World {
 
 export const sumAtStart: number = paths.length * 1_000
 
-function story(states: readonly VaultState[]): LettersStory {
+function story(states: readonly VaultState[]): DeliveryHistory {
   const of = (entries: (state: VaultState) => readonly Entry[]) =>
     states.flatMap((state, index) => entries(state).map((entry) => ({ path: paths[index] ?? '', entry })))
   return {

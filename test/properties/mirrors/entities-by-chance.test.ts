@@ -45,18 +45,18 @@ async function story(seed: number): Promise<string[]> {
     begin((await cluster.start(away, { load })).node)
   }
   await cluster.until(() => isCalm(cluster))
-  const flaws: string[] = []
+  const violations: string[] = []
   for (const key of keys) {
     const lines = await cluster.through(cluster.running[0]!.node.entity(diary, key).ask('lines'))
     for (const line of acked.get(key)!)
-      if (!lines.includes(line)) flaws.push(`seed ${seed}: "${key}" has lost "${line}"`)
+      if (!lines.includes(line)) violations.push(`seed ${seed}: "${key}" has lost "${line}"`)
   }
-  return flaws
+  return violations
 }
 
 test('an entity keeps its acknowledged records for any seed', async () => {
-  const flaws: string[] = []
+  const violations: string[] = []
   for (let seed = from; seed < from + runs; seed++)
-    flaws.push(...(await story(seed).catch((error: unknown) => [`seed ${seed}: ${String(error)}`])))
-  expect(flaws).toEqual([])
+    violations.push(...(await story(seed).catch((error: unknown) => [`seed ${seed}: ${String(error)}`])))
+  expect(violations).toEqual([])
 }, 3_600_000)

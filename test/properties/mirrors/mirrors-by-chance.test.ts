@@ -1,6 +1,6 @@
 // C-ACKED across nodes: acknowledged and observed records survive crashes, pauses and partitions, in order.
 import { expect, test } from 'vitest'
-import { troubles } from '../cluster/nemesis.ts'
+import { injectedFaults } from '../cluster/nemesis.ts'
 import { Writers } from './writers.ts'
 
 /** Number of seeds and the first seed; change them to search further. */
@@ -11,7 +11,7 @@ test('acknowledged ⊆ recovered ⊆ attempted after any failover', async () => 
   const flawed: string[] = []
   let [acked, moved] = [0, 0]
   for (let seed = from; seed < from + runs; seed++) {
-    const writers = new Writers(seed, troubles)
+    const writers = new Writers(seed, injectedFaults)
     try {
       await writers.run(120)
     } catch (error) {

@@ -7,7 +7,7 @@ import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode } from '../../../scenarios/testing/test-cluster.ts'
 import type { LocalRef } from '../../../runtime/ref.ts'
 import type { Random } from '../../../runtime/random.ts'
-import type { Trouble } from '../cluster/nemesis.ts'
+import type { InjectedFault } from '../cluster/nemesis.ts'
 
 const load = [new URL('diary.ts', import.meta.url).pathname]
 const paths = ['log/a', 'log/b', 'log/c', 'digest/a', 'digest/b'] as const
@@ -31,7 +31,7 @@ export class Writers {
   readonly #crashedMs = new Map<string, number>()
   #sent = 0
 
-  constructor(seed: number, kinds: readonly Trouble[]) {
+  constructor(seed: number, kinds: readonly InjectedFault[]) {
     const random = seededRandom(`writers ${seed}`)
     this.#random = random
     const shape = { latencyMs: 1, jitterMs: random.next() < 0.5 ? 0 : 2 }

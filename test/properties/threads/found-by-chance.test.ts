@@ -1,8 +1,8 @@
 // Runs the regression programs for cross-thread guarantees.
 import { expect, test } from 'vitest'
-import { found } from './found.ts'
-import { judge } from './judge.ts'
-import { Tour } from './tour.ts'
+import { regressions } from './found.ts'
+import { checkHistory } from './judge.ts'
+import { ThreadSimulation } from './tour.ts'
 import type { Job, Send } from './mobile.ts'
 import type { Step } from './program.ts'
 
@@ -27,9 +27,13 @@ function stepOf(line: string): Step {
   return { act, target: more, slot: number, ms: number } as unknown as Step
 }
 
-test.each(found.map((one) => [one.name, one] as const))('%s', async (_name, { world, steps }) => {
+test.each(regressions.map((one) => [one.name, one] as const))('%s', async (_name, { world, steps }) => {
   const lines = steps.split('\n').map((line) => line.trim())
-  const tour = new Tour({ ...world, dooms: [], steps: lines.filter((line) => line !== '').map(stepOf) })
-  await tour.run()
-  expect(await judge(tour)).toEqual([])
+  const simulation = new ThreadSimulation({
+    ...world,
+    dooms: [],
+    steps: lines.filter((line) => line !== '').map(stepOf),
+  })
+  await simulation.run()
+  expect(await checkHistory(simulation)).toEqual([])
 })

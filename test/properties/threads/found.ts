@@ -1,14 +1,14 @@
 // Shrunk random programs that once violated a cross-thread guarantee.
 import type { Program } from './program.ts'
 
-export interface Found {
+export interface Regression {
   readonly name: string
   readonly world: Omit<Program, 'steps' | 'dooms'>
   /** One step in each line: `tell work b 1 spawn` tells `b` the message `work`, which makes it spawn; 1 ms is for asks and offers. */
   readonly steps: string
 }
 
-export const found: readonly Found[] = [
+export const regressions: readonly Regression[] = [
   {
     name: 'an ask that closes a cycle in another thread and has expired by then is counted as late',
     world: {

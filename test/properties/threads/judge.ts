@@ -3,18 +3,18 @@ import { checkAsk } from '../../../scenarios/testing/checkers/check-ask.ts'
 import { checkFifo } from '../../../scenarios/testing/checkers/check-fifo.ts'
 import { checkOnce } from '../../../scenarios/testing/checkers/check-once.ts'
 import { paths } from './program.ts'
-import { watchFlaws } from './watching.ts'
+import { watchViolations } from './watching.ts'
 import type { Fault } from 'troupe'
 import type { HistoryEvent } from '../../../scenarios/testing/checkers/history.ts'
-import type { Sending, Stage } from './stage.ts'
-import type { Tour } from './tour.ts'
+import type { Sending, Recorder } from './stage.ts'
+import type { ThreadSimulation } from './tour.ts'
 
 /** Stops the node and returns the violations. */
-export async function judge(tour: Tour): Promise<string[]> {
-  const { stage, node } = tour
+export async function checkHistory(simulation: ThreadSimulation): Promise<string[]> {
+  const { stage, node } = simulation
   const kept = gatherLetters(stage)
   const { history } = stage
-  const flaws = [
+  const violations = [
     ...kept,
     ...stage.breaches,
     ...verdictOf('C-ONCE', checkOnce(history)),
@@ -22,21 +22,21 @@ export async function judge(tour: Tour): Promise<string[]> {
     ...verdictOf(
       'C-ASK',
       checkAsk(
-        history.filter((event) => !isCutOff(tour, event)),
-        tour.dozedMs,
+        history.filter((event) => !isCutOff(simulation, event)),
+        simulation.dozedMs,
       ),
     ),
-    ...watchFlaws(stage, tour),
-    ...lostMessages(tour),
+    ...watchViolations(stage, simulation),
+    ...lostMessages(simulation),
     ...lateTimers(stage),
-    ...leftovers(tour),
+    ...leftovers(simulation),
   ]
   try {
     await node[Symbol.asyncDispose]()
   } catch (error) {
-    flaws.push(`the end: ${String(error)} ${JSON.stringify((error as Fault).details)}`)
+    violations.push(`the end: ${String(error)} ${JSON.stringify((error as Fault).details)}`)
   }
-  return flaws
+  return violations
 }
 
 function verdictOf(name: string, { holds, reason }: { holds: unknown; reason: string }): string[] {
@@ -44,13 +44,13 @@ function verdictOf(name: string, { holds, reason }: { holds: unknown; reason: st
 }
 
 /** The dead letters of all threads, also of those that are lost. */
-function gatherLetters(stage: Stage): string[] {
-  const flaws: string[] = []
+function gatherLetters(stage: Recorder): string[] {
+  const violations: string[] = []
   for (const [, runtime] of stage.runtimes()) {
     const { deadLetters } = runtime.host
     const kept = deadLetters.list()
     if (kept.length < deadLetters.total)
-      flaws.push(`${deadLetters.total} dead letters are too many to be kept`)
+      violations.push(`${deadLetters.total} dead letters are too many to be kept`)
     for (const { reason, envelope } of kept) {
       stage.count(`dead ${reason}`)
       const id = (envelope.payload as { readonly id?: number } | undefined)?.id
@@ -59,28 +59,32 @@ function gatherLetters(stage: Stage): string[] {
       stage.history.push({ type: 'dead', id, reason })
     }
   }
-  return flaws
+  return violations
 }
 
 /** An ask that never completed because its thread was lost. */
-function isCutOff({ stage, lost }: Tour, event: HistoryEvent): boolean {
+function isCutOff({ stage, lost }: ThreadSimulation, event: HistoryEvent): boolean {
   return event.type === 'asked' && lost.has(stage.waiting.get(Number(event.id)) ?? -1)
 }
 
 /** Messages that were neither handled nor refused, and are unaccounted for. */
-function lostMessages(tour: Tour): string[] {
-  const { stage } = tour
+function lostMessages(simulation: ThreadSimulation): string[] {
+  const { stage } = simulation
   const open = new Map<unknown, Sending>(stage.sendings)
   for (const event of stage.history)
     if (event.type === 'handled' || event.type === 'dead') open.delete(event.id)
   for (const [, runtime] of stage.runtimes()) {
     for (const cell of runtime.cells()) {
-      const lying = [...cell.mailbox.peek(cell.mailbox.count), ...(cell.rareIfAny?.stash ?? []), cell.current]
+      const lying = [
+        ...cell.mailbox.peek(cell.mailbox.count),
+        ...(cell.extrasIfAny?.stash ?? []),
+        cell.current,
+      ]
       for (const envelope of lying) open.delete((envelope?.payload as { id?: number } | undefined)?.id ?? -1)
     }
   }
   const missing = [...open.values()].filter(
-    (sending) => !tour.mayHaveDied(sending) && !stage.unknown.has(sending.id),
+    (sending) => !simulation.mayHaveDied(sending) && !stage.unknown.has(sending.id),
   )
   // An ask that closed a remote cycle is not a dead letter; if it had expired, the reply is counted as late.
   const expired = new Set(
@@ -100,7 +104,7 @@ function lostMessages(tour: Tour): string[] {
 }
 
 /** Overdue timers of live incarnations. */
-function lateTimers(stage: Stage): string[] {
+function lateTimers(stage: Recorder): string[] {
   const lives = new Set(
     paths.flatMap((path) =>
       stage.living(path).map(([, { state }]) => (state as { life?: number } | undefined)?.life),
@@ -112,30 +116,32 @@ function lateTimers(stage: Stage): string[] {
 }
 
 /** Leaks in the idle state. */
-function leftovers({ stage, node, moving }: Tour): string[] {
-  const flaws: string[] = []
-  for (const key of moving.keys()) flaws.push(`move ${key} never ended`)
+function leftovers({ stage, node, moving }: ThreadSimulation): string[] {
+  const violations: string[] = []
+  for (const key of moving.keys()) violations.push(`move ${key} never ended`)
   for (const [id, thread] of stage.waiting)
-    if (stage.runtimes().some(([alive]) => alive === thread)) flaws.push(`ask or offer ${id} never ended`)
-  const words = node.fleet?.office.decisions.underWay ?? 0
-  if (words > 0) flaws.push(`${words} moves are said to be under way`)
+    if (stage.runtimes().some(([alive]) => alive === thread))
+      violations.push(`ask or offer ${id} never ended`)
+  const words = node.fleet?.office.decisions.inFlight ?? 0
+  if (words > 0) violations.push(`${words} moves are said to be under way`)
   for (const [thread, runtime] of stage.runtimes()) {
     const station = thread === 0 ? node.fleet?.resident.station : node.residents.get(thread)?.station
     if (station === undefined) continue
-    if (station.replies.count > 0) flaws.push(`${station.replies.count} replies are open in thread ${thread}`)
-    if (station.roads.held > 0) flaws.push(`${station.roads.held} messages are held in thread ${thread}`)
+    if (station.replies.count > 0)
+      violations.push(`${station.replies.count} replies are open in thread ${thread}`)
+    if (station.roads.held > 0) violations.push(`${station.roads.held} messages are held in thread ${thread}`)
     if (station.roads.flushing > 0)
-      flaws.push(`${station.roads.flushing} flushes are open in thread ${thread}`)
-    if (runtime.host.pauses !== undefined) flaws.push(`somebody is paused in thread ${thread}`)
-    for (const difference of runtime.audit().differences) flaws.push(`thread ${thread}: ${difference}`)
+      violations.push(`${station.roads.flushing} flushes are open in thread ${thread}`)
+    if (runtime.host.quiescence !== undefined) violations.push(`somebody is paused in thread ${thread}`)
+    for (const difference of runtime.audit().differences) violations.push(`thread ${thread}: ${difference}`)
   }
   for (const entry of node.fleet?.office.homes.entries() ?? []) {
     const homes = stage.living(entry.top)
-    if (entry.state !== 'settled') flaws.push(`"${entry.top}" is ${entry.state} for ever`)
+    if (entry.state !== 'settled') violations.push(`"${entry.top}" is ${entry.state} for ever`)
     else if (homes.length !== 1 || homes[0]?.[0] !== entry.thread)
-      flaws.push(
+      violations.push(
         `"${entry.top}" is said to live in ${entry.thread}, and lives in [${homes.map(([id]) => id).join()}]`,
       )
   }
-  return flaws
+  return violations
 }

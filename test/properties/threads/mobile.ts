@@ -1,7 +1,7 @@
 // A scripted, movable actor that records its history.
 import { defineActor, Fault } from 'troupe'
 import { isThenable } from '../../../runtime/thenable.ts'
-import { stage } from './stage.ts'
+import { recorder } from './stage.ts'
 import type { Exit, Ref, Self } from 'troupe'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { LocalRef } from '../../../runtime/ref.ts'
@@ -44,7 +44,7 @@ type Me = Self<State>
 /** Sends for an actor, or for the world outside; an ask or offer resolves when it has ended. */
 export async function send(from: { path: string; thread: number }, ref: Ref, what: Send): Promise<void> {
   const { how, name, target, job, timeoutMs } = what
-  const on = stage()
+  const on = recorder()
   const id = on.nextId()
   const message: Message = { id, isAsk: how === 'ask', job }
   on.sent({ id, from: from.path, to: target, how, thread: from.thread }, how === 'offer')
@@ -73,7 +73,7 @@ export async function send(from: { path: string; thread: number }, ref: Ref, wha
 
 /** The message outcome implied by a failed ask or offer. */
 function refused({ id, isAsk }: Message, fault: Fault, target: string): void {
-  const on = stage()
+  const on = recorder()
   const { code, message } = fault
   on.count(`refused ${code}`)
   // An unsent message leaves no dead letter.
@@ -81,7 +81,7 @@ function refused({ id, isAsk }: Message, fault: Fault, target: string): void {
   else if (!isAsk || code === 'ask-cycle') on.history.push({ type: 'dead', id, reason: code })
   if (!isAsk) return
   const isUnknown = code === 'handler-abandoned' || code === 'thread-lost'
-  const isRefusal = !isUnknown && message.startsWith(`Cannot have "${target}" handle`)
+  const isRefusal = !isUnknown && /^Cannot deliver "[^"]*" to "([^"]*)"/.exec(message)?.[1] === target
   const isExpired = code === 'ask-expired'
   const how = isExpired ? 'expired' : isRefusal ? 'refused' : 'fault'
   on.history.push({ type: 'answered', id, atMs: on.nowMs, how })
@@ -100,7 +100,7 @@ function cellOf(self: Me): Cell {
 }
 
 function take(self: Me, message: Message): unknown {
-  const on = stage()
+  const on = recorder()
   const { path } = self
   const cell = cellOf(self)
   const thread = on.threadOf(cell)
@@ -184,7 +184,7 @@ function relay(error: unknown): never {
 }
 
 function after(self: Me, id: number, ms: number): void {
-  const on = stage()
+  const on = recorder()
   const key = `t${id}`
   const dueMs = on.nowMs + ms
   on.timings.set(key, { key, path: self.path, life: self.state.life, dueMs, firedMs: undefined })
@@ -192,7 +192,7 @@ function after(self: Me, id: number, ms: number): void {
 }
 
 function tick(self: Me, key: string): void {
-  const on = stage()
+  const on = recorder()
   if (on.threadOf(cellOf(self)) < 0) return
   const timing = on.timings.get(key)
   if (timing === undefined || timing.life !== self.state.life)
@@ -204,7 +204,7 @@ function tick(self: Me, key: string): void {
 }
 
 function watch(self: Me, target: string): void {
-  const on = stage()
+  const on = recorder()
   const ref = self.state.peers.get(target)
   const { watching } = self.state
   if (ref === undefined || watching.has(target)) return
@@ -215,7 +215,7 @@ function watch(self: Me, target: string): void {
 }
 
 function unwatch(self: Me): void {
-  const on = stage()
+  const on = recorder()
   for (const [target, number] of self.state.watching) {
     self.state.watching.delete(target)
     on.history.push({ type: 'unwatched', watch: number })
@@ -226,7 +226,7 @@ function unwatch(self: Me): void {
 }
 
 function down(self: Me, { path }: Ref, { cause }: Exit): void {
-  const on = stage()
+  const on = recorder()
   if (on.threadOf(cellOf(self)) < 0) return
   const number = self.state.watching.get(path)
   self.state.watching.delete(path)
@@ -242,7 +242,7 @@ const handlers = {
 
 export const mobile = defineActor('mobile', {
   state: (peers: readonly Ref[]): State => ({
-    life: stage().nextId(),
+    life: recorder().nextId(),
     peers: new Map(peers.map((peer) => [peer.path, peer])),
     aside: new Set(),
     watching: new Map(),
@@ -250,7 +250,7 @@ export const mobile = defineActor('mobile', {
   mailbox: { messagesMax: 100 },
   supervision: { intensity: 1_000 },
   started: (self) => {
-    if (stage().threadOf(cellOf(self)) >= 0) stage().history.push({ type: 'began', path: self.path })
+    if (recorder().threadOf(cellOf(self)) >= 0) recorder().history.push({ type: 'began', path: self.path })
   },
   on: handlers,
   behaviours: { night: handlers },

@@ -2,9 +2,9 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { moveSteps } from '../../../node/threads/mover.ts'
-import { judge } from './judge.ts'
+import { checkHistory } from './judge.ts'
 import { losing, moving } from './program.ts'
-import { Tour } from './tour.ts'
+import { ThreadSimulation } from './tour.ts'
 import type { Program } from './program.ts'
 
 /** Number of programs and the seed; change them to search further. */
@@ -16,10 +16,10 @@ async function tourAll(programs: fc.Arbitrary<Program>, numRuns: number): Promis
   const counts = new Map<string, number>()
   await fc.assert(
     fc.asyncProperty(programs, async (program) => {
-      const tour = new Tour(program)
-      await tour.run()
-      expect(await judge(tour)).toEqual([])
-      for (const [what, count] of tour.stage.counts) counts.set(what, (counts.get(what) ?? 0) + count)
+      const simulation = new ThreadSimulation(program)
+      await simulation.run()
+      expect(await checkHistory(simulation)).toEqual([])
+      for (const [what, count] of simulation.stage.counts) counts.set(what, (counts.get(what) ?? 0) + count)
     }),
     { numRuns, seed },
   )
@@ -44,10 +44,10 @@ test('a thread crash at any point leaves one instance of each actor, and other t
 
 test('the same program and seed produce an identical history', async () => {
   const courseOf = async (program: Program): Promise<unknown> => {
-    const tour = new Tour(program)
-    await tour.run()
-    await judge(tour)
-    return tour.stage.history
+    const simulation = new ThreadSimulation(program)
+    await simulation.run()
+    await checkHistory(simulation)
+    return simulation.stage.history
   }
   await fc.assert(
     fc.asyncProperty(losing, async (program) => {

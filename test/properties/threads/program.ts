@@ -18,7 +18,7 @@ export type Step =
   | { readonly act: 'doze'; readonly slot: number; readonly ms: number }
 
 /** Crashes the source thread, the target or both at one step of a move. */
-export interface Doom {
+export interface CrashPoint {
   readonly step: MoveStep
   readonly whom: 'source' | 'target' | 'both'
   /** Moves that pass the step before the crash. */
@@ -31,7 +31,7 @@ export interface Program {
   readonly delaysMs: readonly number[]
   readonly restarts: readonly ('permanent' | 'transient' | 'temporary')[]
   readonly slots: readonly number[]
-  readonly dooms: readonly Doom[]
+  readonly dooms: readonly CrashPoint[]
   readonly steps: readonly Step[]
 }
 
@@ -92,7 +92,7 @@ const violent: readonly { weight: number; arbitrary: fc.Arbitrary<Step> }[] = [
 
 function programsOf(
   steps: readonly { weight: number; arbitrary: fc.Arbitrary<Step> }[],
-  dooms: fc.Arbitrary<Doom[]>,
+  dooms: fc.Arbitrary<CrashPoint[]>,
 ): fc.Arbitrary<Program> {
   return fc.record({
     seed: fc.integer(),

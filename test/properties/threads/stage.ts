@@ -1,5 +1,5 @@
 // Records the history of all simulated threads and locates actors.
-import { absent, away, ended, settling } from '../../../runtime/cell-flags.ts'
+import { absent, detached, ended, settling } from '../../../runtime/cell-flags.ts'
 import type { TestNode } from 'troupe/testing'
 import type { Exit } from 'troupe'
 import type { Cell } from '../../../runtime/cell.ts'
@@ -27,7 +27,7 @@ export interface Timing {
   firedMs: number | undefined
 }
 
-export class Stage {
+export class Recorder {
   readonly history: HistoryEvent[] = []
   readonly sendings: Map<number, Sending> = new Map()
   readonly handled: Set<number> = new Set()
@@ -120,18 +120,18 @@ export class Stage {
 
 /** Whether a cell's actor can run. */
 export function canAct(cell: Cell): boolean {
-  return (cell.flags & (away | ended)) === 0
+  return (cell.flags & (detached | ended)) === 0
 }
 
-const current: { stage: Stage } = { stage: new Stage() }
+const current: { stage: Recorder } = { stage: new Recorder() }
 
 /** The current run's recorder, shared with the actor definitions. */
-export function stage(): Stage {
+export function recorder(): Recorder {
   return current.stage
 }
 
 /** A new run. */
-export function newStage(): Stage {
-  current.stage = new Stage()
+export function newRecorder(): Recorder {
+  current.stage = new Recorder()
   return current.stage
 }

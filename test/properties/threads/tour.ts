@@ -3,12 +3,12 @@ import { startTestNode } from 'troupe/testing'
 import { refAt } from '../../../runtime/ref.ts'
 import { mobile, send } from './mobile.ts'
 import { paths, roots } from './program.ts'
-import { newStage } from './stage.ts'
+import { newRecorder } from './stage.ts'
 import type { Exit, Fault, Ref } from 'troupe'
 import type { TestNode } from 'troupe/testing'
 import type { Send } from './mobile.ts'
-import type { Doom, Program, Step } from './program.ts'
-import type { Sending, Stage } from './stage.ts'
+import type { CrashPoint, Program, Step } from './program.ts'
+import type { Sending, Recorder } from './stage.ts'
 import { moveSteps } from '../../../node/threads/mover.ts'
 import type { MoveStep } from '../../../node/threads/mover.ts'
 
@@ -18,10 +18,10 @@ const threads = 2
 
 const file = new URL('mobile.ts', import.meta.url).href
 
-export class Tour {
-  readonly stage: Stage = newStage()
+export class ThreadSimulation {
+  readonly stage: Recorder = newRecorder()
   readonly #program: Program
-  readonly #dooms: (Doom & { left: number })[]
+  readonly #dooms: (CrashPoint & { left: number })[]
   readonly #refs = new Map<string, Ref>()
   #node: TestNode | undefined = undefined
   #delays = 0

@@ -1,6 +1,6 @@
 // Checks that cross-thread watches fire once, with a valid cause, and never because of a move.
 import type { HistoryEvent } from '../../../scenarios/testing/checkers/history.ts'
-import type { Stage } from './stage.ts'
+import type { Recorder } from './stage.ts'
 
 type Watched = HistoryEvent & { readonly type: 'watched' }
 
@@ -10,28 +10,28 @@ export interface Losses {
 }
 
 /** Watch violations at the end of a run. */
-export function watchFlaws(stage: Stage, losses: Losses): string[] {
+export function watchViolations(stage: Recorder, losses: Losses): string[] {
   const { history } = stage
-  const flaws: string[] = []
+  const violations: string[] = []
   const watches = history.flatMap((event, index) => (event.type === 'watched' ? [{ event, index }] : []))
   for (const { event, index } of watches) {
     const downs = history.flatMap((one, at) =>
       one.type === 'down' && one.watch === event.watch ? [{ one, at }] : [],
     )
     const [down, second] = downs
-    if (second !== undefined) flaws.push(`${nameOf(event)} heard twice`)
+    if (second !== undefined) violations.push(`${nameOf(event)} heard twice`)
     if (down === undefined) {
       if (isOpen(stage, event) && stage.living(event.target).length === 0)
-        flaws.push(`${nameOf(event)} heard nothing, and nobody lives there`)
+        violations.push(`${nameOf(event)} heard nothing, and nobody lives there`)
       continue
     }
     const between = { from: index, to: down.at }
     if (!isJustified(history, event, { cause: down.one.cause, ...between }, losses))
-      flaws.push(`${nameOf(event)} heard ${down.one.cause}, which was not so`)
+      violations.push(`${nameOf(event)} heard ${down.one.cause}, which was not so`)
     if (history.some((one, at) => one.type === 'unwatched' && one.watch === event.watch && at < down.at))
-      flaws.push(`${nameOf(event)} heard after it had stopped watching`)
+      violations.push(`${nameOf(event)} heard after it had stopped watching`)
   }
-  return flaws
+  return violations
 }
 
 function nameOf({ watch, watcher, target }: Watched): string {
@@ -39,7 +39,7 @@ function nameOf({ watch, watcher, target }: Watched): string {
 }
 
 /** Whether the watcher is alive and has not cancelled the watch. */
-function isOpen(stage: Stage, { watch, watcher, target }: Watched): boolean {
+function isOpen(stage: Recorder, { watch, watcher, target }: Watched): boolean {
   if (watcher.startsWith('outside')) return true
   return stage.living(watcher).some(([, { state }]) => {
     const { watching } = Object(state) as { readonly watching?: ReadonlyMap<string, number> }

@@ -43,7 +43,7 @@ test('a conflicting writer ends the incarnation even if the handler catches the 
   await ada.ask('deposit', 1)
   journal.failNext(new Fault('journal-conflict', 'Cannot keep it: by order', { hint: 'Go on.' }))
   expect(await ada.ask('careful', 2).catch((fault: Fault) => fault.code)).toBe('journal-conflict')
-  expect(node.runtime.cellAt('ada')?.rareIfAny?.restarts).toBe(1)
+  expect(node.runtime.cellAt('ada')?.extrasIfAny?.restarts).toBe(1)
   expect(await ada.ask('careful', 3)).toBe('kept')
   expect(await ada.ask('balance')).toBe(4)
 })

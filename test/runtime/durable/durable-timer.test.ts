@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { defineActor, Fault } from '../../../index.ts'
 import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
-import { afterBeat, afterSleep, catchUpBeatsMax } from '../../../runtime/durable/catch-up.ts'
+import { afterFiring, afterActivation, catchUpBeatsMax } from '../../../runtime/durable/catch-up.ts'
 import { durableDelayMsMax, durableTimersMax } from '../../../runtime/durable/durable-timer.ts'
 import { clockwork, trouble } from './clockwork.ts'
 import type { CatchUp } from '../../../runtime/commit.ts'
@@ -209,7 +209,7 @@ test('rejects an invalid time, message, policy or timer count', async () => {
 const timer = { key: 'k', name: 'n', payload: 0, dueMs: 1_000, periodMs: 10 }
 
 test('catchUp each is bounded and counts skipped firings', () => {
-  const { timer: next, skipped } = afterBeat(
+  const { timer: next, skipped } = afterFiring(
     { ...timer, catchUp: 'each' },
     1_000 + 10 * (catchUpBeatsMax + 5),
   )
@@ -218,9 +218,9 @@ test('catchUp each is bounded and counts skipped firings', () => {
 })
 
 test('a clock that was set back only delays', () => {
-  expect(afterBeat({ ...timer, catchUp: 'once' }, 500)).toEqual({
+  expect(afterFiring({ ...timer, catchUp: 'once' }, 500)).toEqual({
     timer: { ...timer, catchUp: 'once', dueMs: 1_010 },
     skipped: 0,
   })
-  expect(afterSleep({ ...timer, catchUp: 'skip' }, 500).skipped).toBe(0)
+  expect(afterActivation({ ...timer, catchUp: 'skip' }, 500).skipped).toBe(0)
 })

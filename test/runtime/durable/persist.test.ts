@@ -81,7 +81,7 @@ test('a rejected write has no effect and the actor continues', async () => {
   journal.failNext(full)
   expect(await ada.ask('careful', 1)).toBe('journal-full')
   expect(await ada.ask('deposit', 2)).toBe(2)
-  expect(node.runtime.cellAt('bank/ada')?.rareIfAny?.restarts ?? 0).toBe(0)
+  expect(node.runtime.cellAt('bank/ada')?.extrasIfAny?.restarts ?? 0).toBe(0)
 })
 
 test.each([true, false])('recovery resolves a commit with an unknown outcome: stored %s', async (isKept) => {

@@ -26,7 +26,7 @@ async function bank(journal = new MemoryJournal(new ManualClock())) {
   const ada = await node.spawn(teller, 'bank/ada')
   const bob = await node.spawn(teller, 'bank/bob')
   const owes = (path: string): number =>
-    node.runtime.cellAt(path)?.rareIfAny?.durable?.duties.lettersCount ?? -1
+    node.runtime.cellAt(path)?.extrasIfAny?.durable?.duties.unackedCount ?? -1
   return { node, journal, ada, bob, owes }
 }
 
@@ -273,7 +273,7 @@ test('a mark whose record was refused goes into the next one', async () => {
   await node.spawn(stubborn, 'odd')
   await node.advance(1_500)
   expect(await odd.ask('log')).toEqual(['a'])
-  const mark = node.runtime.cellAt('odd')?.rareIfAny?.durable?.duties.handled.get('bank/ada')
+  const mark = node.runtime.cellAt('odd')?.extrasIfAny?.durable?.duties.handled.get('bank/ada')
   expect(mark).toMatchObject({ upTo: 1 })
   await node.advance(100_000)
   expect(await odd.ask('log')).toEqual(['a'])
@@ -457,7 +457,7 @@ test('a full outbox rejects sends until it has capacity', async () => {
 
 test('a receiver at its sender limit rejects new senders', async () => {
   const { node, ada, bob } = await bank()
-  const { duties } = node.runtime.cellAt('bank/bob')!.rare.durable!
+  const { duties } = node.runtime.cellAt('bank/bob')!.extras.durable!
   duties.apply({ handled: Array.from({ length: sendersMax }, (_, i) => [`s${i}`, 's', 1] as const) })
   await ada.ask('notify', { to: bob, ids: ['a'] })
   await node.settle()

@@ -150,5 +150,5 @@ test('an actor restarts after both a kill and a failure in one handler', async (
   const ref = await node.spawn(hasty, 'h')
   ref.tell('both')
   expect(await ref.ask('value')).toBe(1)
-  expect(node.runtime.cellAt('h')?.rareIfAny?.restarts).toBe(2)
+  expect(node.runtime.cellAt('h')?.extrasIfAny?.restarts).toBe(2)
 })

@@ -95,7 +95,7 @@ test('no timer remains when the last actor terminates', async () => {
   await clock.settle()
   let left = -1
   const { guardian, host } = node.runtime
-  guardian.rare.whenEnded = [() => void (left = host.timers.count)]
+  guardian.extras.whenEnded = [() => void (left = host.timers.count)]
   expect(host.timers.count).toBe(1)
   await node.stop()
   expect(left).toBe(0)

@@ -161,7 +161,7 @@ test('a permanent failure clears timers, watches and the stash', async () => {
   await node.settle()
   expect(await asked).toBe('actor-failed')
   expect(node.runtime.host.timers.count).toBe(0)
-  expect(node.runtime.cellAt('other')?.rareIfAny?.watchers?.size).toBe(0)
+  expect(node.runtime.cellAt('other')?.extrasIfAny?.watchers?.size).toBe(0)
   expect(node.audit().differences).toEqual([])
 })
 

@@ -198,7 +198,7 @@ test('an error in a down hook is supervised like any failure', async () => {
   await node.settle()
   at(node, 'ada').stop()
   await node.settle()
-  expect(node.runtime.cellAt('l')?.rareIfAny).toMatchObject({
+  expect(node.runtime.cellAt('l')?.extrasIfAny).toMatchObject({
     restarts: 1,
     lastFault: { code: 'hook-failed' },
   })

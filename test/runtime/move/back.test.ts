@@ -1,19 +1,19 @@
 // Rejected and aborted moves.
 import { afterEach, describe, expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
-import { captureFlaw } from '../../../runtime/capture-flaw.ts'
+import { findCaptureFault } from '../../../runtime/capture-flaw.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
-import { killForGood } from '../../../runtime/ending.ts'
+import { killPermanently } from '../../../runtime/ending.ts'
 import { paused, suspended } from '../../../runtime/cell-flags.ts'
 import { actorsMax } from '../../../runtime/spawn.ts'
-import { Carrier } from './carrier.ts'
+import { MigrationHarness } from './carrier.ts'
 import type { Exit, Ref, Self } from 'troupe'
 
-let carrier = new Carrier()
+let carrier = new MigrationHarness()
 afterEach(async () => {
   carrier.books()
   await carrier.stop()
-  carrier = new Carrier()
+  carrier = new MigrationHarness()
 })
 
 interface Notes {
@@ -40,7 +40,7 @@ class Socket {}
 
 describe('refused before anything is paused', () => {
   test('names unserializable state, arguments, messages, stash and timers', async () => {
-    carrier = new Carrier(1, false)
+    carrier = new MigrationHarness(1, false)
     const holder = defineActor('holder', {
       state: (socket?: unknown) => ({ socket }),
       on: {
@@ -60,7 +60,7 @@ describe('refused before anything is paused', () => {
     const child = carrier.a.runtime.find('bank/ada/audit')
     const flaw = async (): Promise<string | undefined> => {
       await carrier.clock.settle()
-      const fault = captureFlaw(carrier.cell('bank/ada'))
+      const fault = findCaptureFault(carrier.cell('bank/ada'))
       expect([fault?.code ?? 'state-unmovable', audit.flags & paused]).toEqual(['state-unmovable', 0])
       return fault?.message
     }
@@ -78,7 +78,7 @@ describe('refused before anything is paused', () => {
     child?.tell('hold', undefined)
     child?.tell('aside', Symbol('s'))
     expect(await flaw()).toBe('Cannot move "bank/ada": $.stash[0].payload of "bank/ada/audit" is a symbol')
-    audit.rare.stash = undefined
+    audit.extras.stash = undefined
     audit.handled++
     audit.flags |= suspended
     child?.tell('hold', 1)
@@ -92,7 +92,7 @@ describe('refused before anything is paused', () => {
     const given = await carrier.spawn(holder, 'given', new Socket())
     given.tell('hold', undefined)
     await carrier.clock.settle()
-    expect(captureFlaw(carrier.cell('given'))?.message).toBe(
+    expect(findCaptureFault(carrier.cell('given'))?.message).toBe(
       'Cannot move "given": $.args[0] of "given" is an instance of Socket',
     )
   })
@@ -102,11 +102,11 @@ describe('refused before anything is paused', () => {
     const parent = defineActor('parent', { on: {}, started: (self) => void self.spawn(pinned, 'x') })
     await carrier.spawn(parent, 'p')
     await carrier.spawn(pinned, 'q')
-    expect(captureFlaw(carrier.cell('p'))).toMatchObject({
+    expect(findCaptureFault(carrier.cell('p'))).toMatchObject({
       code: 'move-refused',
       message: 'Cannot move "p": "p/x" below it is a "pinned", which does not move',
     })
-    expect(captureFlaw(carrier.cell('q'))?.message).toBe(
+    expect(findCaptureFault(carrier.cell('q'))?.message).toBe(
       'Cannot move "q": it is a "pinned", which does not move',
     )
   })
@@ -302,7 +302,7 @@ test('an actor killed on the target before activation is removed once', async ()
   await ref.ask('spawn', 'lid')
   const journey = await carrier.leave('box')
   const arrival = carrier.arrive(journey)
-  killForGood(arrival.root)
+  killPermanently(arrival.root)
   arrival.dispose()
   expect(carrier.b.audit()).toMatchObject({ actors: 0, differences: [] })
   journey.departure.discard()

@@ -5,21 +5,21 @@ import { ManualClock } from 'troupe/testing'
 import { capture } from '../../../runtime/capture.ts'
 import { Envelope } from '../../../runtime/envelope.ts'
 import { isRef, LocalRef } from '../../../runtime/ref.ts'
-import { payloadFlaw } from '../../../runtime/payload.ts'
+import { findPayloadProblem } from '../../../runtime/payload.ts'
 import { quiesce } from '../../../runtime/quiesce.ts'
 import { restore } from '../../../runtime/restore.ts'
-import { deliver, deliverToNobody } from '../../../runtime/router.ts'
+import { deliver, rejectUndeliverable } from '../../../runtime/router.ts'
 import { seededRandom } from '../../../runtime/random.ts'
-import { observe, hearFar, watcherOf } from '../../../runtime/watches.ts'
+import { observe, notifyRemoteExit, watcherOf } from '../../../runtime/watches.ts'
 import type { Definition, Exit, SpawnOptions } from 'troupe'
-import type { Arrival } from '../../../runtime/arrival.ts'
+import type { RestoredSubtree } from '../../../runtime/arrival.ts'
 import type { Audit } from '../../../runtime/accounting.ts'
 import type { CaptureContext } from '../../../runtime/capture.ts'
 import type { Captured } from '../../../runtime/captured.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
-import type { Departure } from '../../../runtime/departure.ts'
-import type { Elsewhere, Watcher } from '../../../runtime/elsewhere.ts'
+import type { CapturedSubtree } from '../../../runtime/departure.ts'
+import type { Remoting, Watcher } from '../../../runtime/elsewhere.ts'
 import type { Origin } from '../../../runtime/envelope.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { RestoreContext } from '../../../runtime/furnish.ts'
@@ -32,13 +32,13 @@ interface Brokered {
 
 /** A captured subtree in transit. */
 export interface Journey {
-  readonly departure: Departure
+  readonly departure: CapturedSubtree
   readonly data: Captured
   readonly from: Node
   readonly to: Node
 }
 
-export class Carrier {
+export class MigrationHarness {
   readonly clock: ManualClock
   readonly a: Node
   readonly b: Node
@@ -63,7 +63,7 @@ export class Carrier {
     }
     this.a = make('a')
     this.b = make('b')
-    for (const node of [this.a, this.b]) node.runtime.host.elsewhere = this.#elsewhere(node)
+    for (const node of [this.a, this.b]) node.runtime.host.remoting = this.#elsewhere(node)
   }
 
   async spawn(definition: unknown, options?: string | SpawnOptions, ...args: unknown[]): Promise<LocalRef> {
@@ -106,22 +106,22 @@ export class Carrier {
   leaveNow(root: Cell, from: Node): Journey {
     this.#tails.set(root.path, [])
     const departure = capture(root, this.#captureContext(from))
-    expect(payloadFlaw(departure.captured, isRef)).toBe(undefined)
+    expect(findPayloadProblem(departure.captured, isRef)).toBe(undefined)
     const to = this.other(from)
     return { departure, data: copied(departure.captured, to) as Captured, from, to }
   }
 
-  arrive({ data, to }: Journey): Arrival {
+  arrive({ data, to }: Journey): RestoredSubtree {
     return restore(to.runtime.host, to.runtime.guardian, data, this.#restoreContext(to))
   }
 
-  commit(journey: Journey, arrival: Arrival): void {
+  commit(journey: Journey, arrival: RestoredSubtree): void {
     arrival.activate()
     journey.departure.discard()
     this.#flush(journey.data.path, journey.to)
   }
 
-  abort({ departure, data, from }: Journey, arrival?: Arrival): void {
+  abort({ departure, data, from }: Journey, arrival?: RestoredSubtree): void {
     arrival?.dispose()
     departure.release()
     this.#flush(data.path, from)
@@ -169,7 +169,7 @@ export class Carrier {
   #deliver(node: Node, path: string, envelope: Envelope): void {
     const cell = node.runtime.cellAt(path) ?? this.other(node).runtime.cellAt(path)
     const { name, payload, from, origin } = envelope
-    if (cell === undefined) deliverToNobody(node.runtime.host, envelope)
+    if (cell === undefined) rejectUndeliverable(node.runtime.host, envelope)
     else deliver(cell, new Envelope(cell, name, payload, from, origin))
   }
 
@@ -223,7 +223,7 @@ export class Carrier {
     return this.#known.get(name)
   }
 
-  #elsewhere(node: Node): Elsewhere {
+  #elsewhere(node: Node): Remoting {
     return {
       tell: (to, envelope) => this.#route(node, to.path, envelope),
       send: (to, envelope) => this.#route(node, to.path, envelope),
@@ -267,7 +267,7 @@ export class Carrier {
     if (watcher.hear !== undefined) watcher.hear(exit)
     else {
       const cell = this.a.runtime.cellAt(watcher.path) ?? this.b.runtime.cellAt(watcher.path)
-      if (cell !== undefined) hearFar(cell, path, exit)
+      if (cell !== undefined) notifyRemoteExit(cell, path, exit)
     }
   }
 }

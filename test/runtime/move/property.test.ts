@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { Fault } from '../../../runtime/fault.ts'
 import { suspended } from '../../../runtime/cell-flags.ts'
-import { Carrier } from './carrier.ts'
+import { MigrationHarness } from './carrier.ts'
 import type { Ref, Self } from 'troupe'
 import type { LocalRef } from '../../../runtime/ref.ts'
 
@@ -30,7 +30,7 @@ interface Letter {
 /** Handled messages per actor, in order. Failed ones count; stashed ones count once unstashed. */
 interface Ledger {
   readonly heard: Map<string, string[]>
-  readonly clock: Carrier['clock']
+  readonly clock: MigrationHarness['clock']
 }
 
 const plans: fc.Arbitrary<readonly (readonly number[])[]> = fc.array(
@@ -139,7 +139,7 @@ function actor(ledger: Ledger) {
 }
 
 class World {
-  readonly carrier: Carrier
+  readonly carrier: MigrationHarness
   readonly ledger: Ledger
   readonly refs: LocalRef[] = []
   /** What was sent to each path, in order. */
@@ -149,7 +149,7 @@ class World {
   #id = 0
 
   constructor(seed: number) {
-    this.carrier = new Carrier(seed)
+    this.carrier = new MigrationHarness(seed)
     this.ledger = { heard: new Map(), clock: this.carrier.clock }
   }
 
@@ -232,10 +232,12 @@ class World {
     for (const count of this.endings.values()) expect(count).toBe(1)
     expect(carrier.books()).toMatchObject({ waiting: 0, refused: 0, actors: this.refs.length })
     const hosts = [carrier.a.runtime.host, carrier.b.runtime.host]
-    expect(hosts.map(({ asks, timers, pauses }) => [asks.waiting, timers.count, pauses])).toEqual([
-      [0, 0, undefined],
-      [0, 0, undefined],
-    ])
+    expect(hosts.map(({ asks, timers, quiescence: pauses }) => [asks.waiting, timers.count, pauses])).toEqual(
+      [
+        [0, 0, undefined],
+        [0, 0, undefined],
+      ],
+    )
     await carrier.stop()
   }
 

@@ -1,19 +1,19 @@
 // Quiescence of idle and busy subtrees, and its timeout.
 import { afterEach, describe, expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
-import { paused, restless } from '../../../runtime/cell-flags.ts'
+import { paused, quiescePending } from '../../../runtime/cell-flags.ts'
 import { quiesce, subtree } from '../../../runtime/quiesce.ts'
-import { Carrier } from './carrier.ts'
+import { MigrationHarness } from './carrier.ts'
 import type { Ref, Self } from 'troupe'
 import type { Cell } from '../../../runtime/cell.ts'
 
-let carrier = new Carrier()
+let carrier = new MigrationHarness()
 afterEach(async () => {
   const { host } = carrier.a.runtime
-  expect(host.pauses).toBe(undefined)
+  expect(host.quiescence).toBe(undefined)
   carrier.books()
   await carrier.stop()
-  carrier = new Carrier()
+  carrier = new MigrationHarness()
 })
 
 const gates = new Map<string, PromiseWithResolvers<void>>()
@@ -166,9 +166,9 @@ describe('a busy actor', () => {
     open('ask')
     await carrier.clock.settle()
     expect(heard).toEqual(['still'])
-    expect(subtree(carrier.cell('p')).every(({ flags }) => (flags & (paused | restless)) === paused)).toBe(
-      true,
-    )
+    expect(
+      subtree(carrier.cell('p')).every(({ flags }) => (flags & (paused | quiescePending)) === paused),
+    ).toBe(true)
     giveUp()
     expect(await ref.ask('done')).toEqual(['hello from p/x'])
   })
@@ -243,7 +243,7 @@ describe('a busy actor', () => {
     gate('w').reject(new Error('no'))
     gates.delete('w')
     await carrier.clock.settle()
-    expect([heard, carrier.cell('p/x').rare.restarts]).toEqual([['still'], 1])
+    expect([heard, carrier.cell('p/x').extras.restarts]).toEqual([['still'], 1])
     giveUp()
   })
 
@@ -262,8 +262,8 @@ describe('a busy actor', () => {
     const ref = await carrier.spawn(unlucky, 'p')
     ref.tell('crash')
     const cell = carrier.cell('p')
-    for (let i = 0; i < 50 && cell.rareIfAny?.nextStart === undefined; i++) await Promise.resolve()
-    expect(cell.rareIfAny?.nextStart?.heapIndex).toBe(-1)
+    for (let i = 0; i < 50 && cell.extrasIfAny?.nextStart === undefined; i++) await Promise.resolve()
+    expect(cell.extrasIfAny?.nextStart?.heapIndex).toBe(-1)
     const { heard, giveUp } = quiet('p')
     expect(heard).toEqual([])
     await carrier.clock.settle()
@@ -346,7 +346,7 @@ describe('a busy actor', () => {
     expect([heard, carrier.cell('p/y').self]).toEqual([['still'], undefined])
     giveUp()
     await carrier.clock.advance(200)
-    expect(carrier.cell('p/y').rare.restarts).toBe(1)
+    expect(carrier.cell('p/y').extras.restarts).toBe(1)
     gate('halt').resolve()
   })
 
@@ -395,7 +395,7 @@ describe('a busy actor', () => {
     await carrier.clock.settle()
     expect(second.heard).toEqual(['still'])
     second.giveUp()
-    expect(['p/x', 'p/y'].map((path) => carrier.cell(path).rare.restarts)).toEqual([1, 1])
+    expect(['p/x', 'p/y'].map((path) => carrier.cell(path).extras.restarts)).toEqual([1, 1])
   })
 })
 
@@ -415,7 +415,7 @@ describe('on timeout', () => {
       message: 'Cannot move "p": after 1000 ms "p/x" has handled "wait" for 1500 ms',
       details: { path: 'p/x', deadlineMs: 1_000, busyMs: 1_500 },
     })
-    expect(cells.some(({ flags }) => (flags & (paused | restless)) !== 0)).toBe(false)
+    expect(cells.some(({ flags }) => (flags & (paused | quiescePending)) !== 0)).toBe(false)
     expect(await ref.ask('done')).toEqual(['root'])
     open('w')
     await carrier.clock.settle()

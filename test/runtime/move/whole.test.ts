@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { paused, suspended } from '../../../runtime/cell-flags.ts'
-import { Carrier } from './carrier.ts'
+import { MigrationHarness } from './carrier.ts'
 import type { Exit, Ref, Self } from 'troupe'
 
 interface Notes {
@@ -43,11 +43,11 @@ const keeper = defineActor('keeper', {
   down: (self: Self<Notes>, ref: Ref, exit: Exit) => void self.state.seen.push(`${ref.path} ${exit.cause}`),
 })
 
-let carrier = new Carrier()
+let carrier = new MigrationHarness()
 afterEach(async () => {
   carrier.books()
   await carrier.stop()
-  carrier = new Carrier()
+  carrier = new MigrationHarness()
 })
 
 const where = (path: string): string => (carrier.a.runtime.cellAt(path) !== undefined ? 'a' : 'b')
@@ -112,7 +112,7 @@ describe('a move preserves', () => {
     await carrier.move('ada')
     expect(carrier.books()).toMatchObject({ stashed: 2 })
     const cell = carrier.cell('ada')
-    expect(cell.rareIfAny?.stash?.map(({ name, to }) => [name, to === cell])).toEqual([
+    expect(cell.extrasIfAny?.stash?.map(({ name, to }) => [name, to === cell])).toEqual([
       ['aside', true],
       ['aside', true],
     ])
@@ -169,7 +169,7 @@ describe('a move preserves', () => {
     const before = carrier.books()
     await carrier.move('ada')
     expect(carrier.books()).toEqual(before)
-    const { lastFault, restarts, dead } = carrier.cell('ada').rare
+    const { lastFault, restarts, dead } = carrier.cell('ada').extras
     expect([lastFault?.code, restarts, Object.fromEntries(dead)]).toEqual([
       'handler-failed',
       1,
@@ -208,7 +208,7 @@ describe('timers', () => {
     expect(await ref.ask('seen')).toEqual(['beat', 'beat', 'once'])
     await carrier.clock.advance(50)
     expect(((await ref.ask('seen')) as string[]).at(-1)).toBe('beat')
-    expect(carrier.cell('ada').rare.timers?.size).toBe(1)
+    expect(carrier.cell('ada').extras.timers?.size).toBe(1)
   })
 
   test('are paused in transit', async () => {
@@ -236,8 +236,8 @@ describe('timers', () => {
     await carrier.clock.advance(100)
     expect(carrier.cell('ada').waiting).toBe(2)
     const cell = carrier.cell('ada')
-    expect([...(cell.rare.timers?.keys() ?? [])]).toEqual(['pulse', 'bell'])
-    cell.rare.timers?.get('bell')?.cancel()
+    expect([...(cell.extras.timers?.keys() ?? [])]).toEqual(['pulse', 'bell'])
+    cell.extras.timers?.get('bell')?.cancel()
     carrier.b.operator.resume(cell)
     expect(await ref.ask('seen')).toEqual(['beat'])
     await carrier.clock.advance(100)
@@ -280,7 +280,7 @@ describe('watches', () => {
     ada.tell('watch', ben)
     await carrier.clock.settle()
     await carrier.move('ada')
-    expect(carrier.cell('ben').rare.watchers?.size).toBe(1)
+    expect(carrier.cell('ben').extras.watchers?.size).toBe(1)
     ben.stop()
     await carrier.clock.settle()
     expect(await ada.ask('seen')).toEqual(['ben stopped'])
@@ -356,7 +356,7 @@ describe('watches', () => {
     expect(carrier.brokered).toBe(1)
     ben.tell('watch', ada)
     await carrier.clock.settle()
-    expect(carrier.cell('ben').rare.watchingFar?.size).toBe(1)
+    expect(carrier.cell('ben').extras.watchingRemote?.size).toBe(1)
     ben.tell('crash')
     await carrier.clock.settle()
     expect(carrier.brokered).toBe(0)
@@ -454,8 +454,8 @@ describe('supervision', () => {
     await carrier.move('p')
     await carrier.clock.advance(500)
     await crash('p/x')
-    expect(carrier.b.runtime.cellAt('p')?.rareIfAny?.restarts ?? 0).toBe(0)
-    expect(carrier.b.operator.outlook(carrier.cell('p/x'))).toMatchObject({ left: 0 })
+    expect(carrier.b.runtime.cellAt('p')?.extrasIfAny?.restarts ?? 0).toBe(0)
+    expect(carrier.b.operator.supervisionStatus(carrier.cell('p/x'))).toMatchObject({ left: 0 })
     await crash('p/x')
     expect(carrier.b.runtime.cellAt('p')).toBe(undefined)
   })
@@ -467,15 +467,15 @@ describe('supervision', () => {
     const journey = await carrier.leave('p')
     const arrival = carrier.arrive(journey)
     carrier.abort(journey, arrival)
-    expect(carrier.b.operator.outlook(arrival.root)).toMatchObject({ spent: 0 })
-    expect(carrier.a.operator.outlook(old)).toMatchObject({ spent: 3 })
+    expect(carrier.b.operator.supervisionStatus(arrival.root)).toMatchObject({ spent: 0 })
+    expect(carrier.a.operator.supervisionStatus(old)).toMatchObject({ spent: 3 })
     await carrier.move('p')
-    expect(carrier.a.operator.outlook(old)).toMatchObject({ spent: 0 })
-    expect(carrier.b.operator.outlook(carrier.cell('p'))).toMatchObject({ spent: 3, left: 0 })
+    expect(carrier.a.operator.supervisionStatus(old)).toMatchObject({ spent: 0 })
+    expect(carrier.b.operator.supervisionStatus(carrier.cell('p'))).toMatchObject({ spent: 3, left: 0 })
     await crash('p')
     expect(carrier.b.runtime.cellAt('p')).toBe(undefined)
     await carrier.spawn(fragile, 'p')
-    expect(carrier.a.operator.outlook(carrier.cell('p'))).toMatchObject({ spent: 0 })
+    expect(carrier.a.operator.supervisionStatus(carrier.cell('p'))).toMatchObject({ spent: 0 })
   })
 
   test.each(['p', 'p/x'])('%s in backoff restarts on schedule on the target', async (path) => {
@@ -490,7 +490,7 @@ describe('supervision', () => {
     await carrier.clock.advance(40)
     await carrier.move('p')
     const cell = carrier.cell(path)
-    expect([cell.self, cell.rare.nextStartMs]).toEqual([undefined, 100])
+    expect([cell.self, cell.extras.nextStartMs]).toEqual([undefined, 100])
     await carrier.clock.advance(59)
     expect(cell.self).toBe(undefined)
     await carrier.clock.advance(1)
@@ -498,7 +498,7 @@ describe('supervision', () => {
     await carrier.clock.advance(30)
     cell.self?.ref.kill()
     await carrier.clock.settle()
-    expect(carrier.b.operator.outlook(cell)).toMatchObject({ attempt: 2 })
+    expect(carrier.b.operator.supervisionStatus(cell)).toMatchObject({ attempt: 2 })
     expect(carrier.a.runtime.host.timers.count).toBe(0)
   })
 
@@ -513,7 +513,7 @@ describe('supervision', () => {
     expect(cells.map(({ self }) => self)).toEqual([undefined, undefined])
     await carrier.clock.advance(1)
     expect(cells.map((cell) => cell.self === undefined)).toEqual([false, false])
-    expect(cells.map((cell) => cell.rare.restarts)).toEqual([1, 1])
+    expect(cells.map((cell) => cell.extras.restarts)).toEqual([1, 1])
   })
 
   test('a group resumes its backoff after an abort', async () => {

@@ -7,7 +7,7 @@ export async function inNamespaces(
   count: number,
   run: (cluster: ChaosCluster, net: Namespaces) => Promise<void>,
 ): Promise<void> {
-  const lack = await Namespaces.lack()
+  const lack = await Namespaces.unavailableReason()
   if (lack !== undefined) {
     console.error(`unavailable: ${lack}`)
     if (process.getuid?.() === 0) throw new Error(`unavailable: ${lack}`)

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { builtInPlans } from '../../../scenarios/chaos/plan/chaos-plan.ts'
 import { catalogue } from '../../../scenarios/chaos/faults/catalogue.ts'
-import { orderFrom } from '../../../scenarios/chaos/chaos-order.ts'
+import { resolveRunConfig } from '../../../scenarios/chaos/chaos-order.ts'
 import { planNamed, readPlan } from '../../../scenarios/chaos/plan/plan-reader.ts'
 import { schedule } from '../../../scenarios/chaos/plan/schedule.ts'
 import { seededRandom } from '../../../runtime/random.ts'
@@ -70,20 +70,20 @@ const input: ChaosInput = {
 const noDisk = {} as Disk
 
 test('reports and skips faults that are unavailable on loopback', async () => {
-  const { unavailable, steps, replay } = await orderFrom(input, '', noDisk)
+  const { unavailable, steps, replay } = await resolveRunConfig(input, '', noDisk)
   expect(unavailable).toContainEqual({ fault: 'isolate', why: 'the nodes use the loopback interface' })
   expect(new Set(steps.map(({ fault }) => fault))).toEqual(new Set(['kill', 'pause', 'stop']))
   expect(replay).toBe('troupe chaos run smoke --seed 7 --loopback')
 })
 
 test('--require fails if a fault is unavailable', async () => {
-  await expect(orderFrom({ ...input, require: true }, '', noDisk)).rejects.toMatchObject({
+  await expect(resolveRunConfig({ ...input, require: true }, '', noDisk)).rejects.toMatchObject({
     code: 'fault-unavailable',
   })
 })
 
 test('rejects an unknown fault name', async () => {
-  await expect(orderFrom({ ...input, fault: ['earthquake'] }, '', noDisk)).rejects.toMatchObject({
+  await expect(resolveRunConfig({ ...input, fault: ['earthquake'] }, '', noDisk)).rejects.toMatchObject({
     code: 'plan-invalid',
   })
 })

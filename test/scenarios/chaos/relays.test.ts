@@ -9,7 +9,7 @@ const settleMs = 20_000
 
 test('a relay crash loses and duplicates no messages between nodes behind NATs', async () => {
   await inNamespaces(5, async (cluster, net) => {
-    const { ear } = cluster
+    const { waiter: ear } = cluster
     await net.closeInbound(4)
     await net.closeInbound(5)
     await cluster.start('first', 1)
@@ -31,8 +31,8 @@ test('a relay crash loses and duplicates no messages between nodes behind NATs',
     expect(await ear.until(() => isRelayed(a, b), settleMs)).toBe(true)
     const next = relays.filter((relay) => relay !== used)
     expect([a.relayTo(b, next), b.relayTo(a, next)].some((relay) => relay !== undefined)).toBe(true)
-    await ear.pass(500)
-    await cluster.rest()
+    await ear.sleep(500)
+    await cluster.stopWorkload()
     const isWhole = await ear.until(() => lostBetween(cluster, ['a', 'b']).length === 0, settleMs)
     expect([isWhole, lostBetween(cluster, ['a', 'b'])]).toEqual([true, []])
   })
@@ -40,29 +40,29 @@ test('a relay crash loses and duplicates no messages between nodes behind NATs',
 
 test('upgrades a relayed connection once a direct one is possible', async () => {
   await inNamespaces(3, async (cluster, net) => {
-    const { ear } = cluster
+    const { waiter: ear } = cluster
     await net.closeInbound(3)
     const first = await cluster.start('first', 1)
     const relay = await cluster.start('relay', 2, { kind: 'proxy' })
     const a = await cluster.start('a', 3, { kind: 'local', relays: [cluster.addressOf(relay)] })
     await cluster.populate(1, ['a', 'first'])
     expect((await cluster.converge(machineMs(), settleMs)).lacks).toEqual([])
-    expect([a.wayTo(first), first.wayTo(a)]).toEqual(['direct', 'direct'])
+    expect([a.connectionTypeTo(first), first.connectionTypeTo(a)]).toEqual(['direct', 'direct'])
 
     await net.cut(1, 3)
     await net.reset(1)
     await net.reset(3)
-    expect(await ear.until(() => first.wayTo(a) === 'relayed', settleMs)).toBe(true)
+    expect(await ear.until(() => first.connectionTypeTo(a) === 'relayed', settleMs)).toBe(true)
     expect((await cluster.converge(machineMs(), settleMs)).lacks).toEqual([])
     await net.heal()
     await net.closeInbound(3)
-    expect(await ear.until(() => first.wayTo(a) === 'direct', settleMs)).toBe(true)
-    await cluster.rest()
+    expect(await ear.until(() => first.connectionTypeTo(a) === 'direct', settleMs)).toBe(true)
+    await cluster.stopWorkload()
     const isWhole = await ear.until(() => lostBetween(cluster, ['a', 'first']).length === 0, settleMs)
     expect([isWhole, lostBetween(cluster, ['a', 'first'])]).toEqual([true, []])
   })
 })
 
 function isRelayed(one: MemberProcess, other: MemberProcess): boolean {
-  return one.wayTo(other) === 'relayed' && other.wayTo(one) === 'relayed'
+  return one.connectionTypeTo(other) === 'relayed' && other.connectionTypeTo(one) === 'relayed'
 }

@@ -1,7 +1,7 @@
 // The smoke run: three nodes in three network namespaces, nine kinds of fault in half a minute, and every guarantee kept.
 import { expect, test } from 'vitest'
 import { Namespaces } from '../../../scenarios/chaos/ground/namespaces.ts'
-import { orderFrom } from '../../../scenarios/chaos/chaos-order.ts'
+import { resolveRunConfig } from '../../../scenarios/chaos/chaos-order.ts'
 import { runChaos } from '../../../scenarios/chaos/chaos-run.ts'
 import { SystemDisk } from '../../../node/system-disk.ts'
 
@@ -15,7 +15,11 @@ const input = {
 }
 
 test('three nodes keep all guarantees and recover under the smoke plan', async () => {
-  const { plan, seed, steps, unavailable } = await orderFrom({ ...input, seed: '1' }, '', new SystemDisk())
+  const { plan, seed, steps, unavailable } = await resolveRunConfig(
+    { ...input, seed: '1' },
+    '',
+    new SystemDisk(),
+  )
   // Only missing root privileges are excused; missing tools fail the test.
   if (process.getuid?.() !== 0) {
     expect(unavailable).not.toEqual([])

@@ -1,15 +1,15 @@
 // Tests network emulation, per packet and on an open connection.
 import { expect, test } from 'vitest'
 import { Namespaces } from '../../../scenarios/chaos/ground/namespaces.ts'
-import { lacksOf } from '../../../scenarios/chaos/ground/needs.ts'
-import { raiseWeather } from '../../../scenarios/chaos/ground/weather.ts'
+import { missingCapabilities } from '../../../scenarios/chaos/ground/needs.ts'
+import { startEmulation } from '../../../scenarios/chaos/ground/weather.ts'
 import { seededRandom } from '../../../runtime/random.ts'
-import { WeatherLink } from '../../../scenarios/chaos/ground/weather-link.ts'
-import type { Weather } from '../../../scenarios/chaos/ground/weather-link.ts'
+import { EmulatedLink } from '../../../scenarios/chaos/ground/weather-link.ts'
+import type { NetworkConditions } from '../../../scenarios/chaos/ground/weather-link.ts'
 
 /** Arrival times of 1,000 packets sent 1 ms apart. */
-function arrivals(weather: Weather): number[][] {
-  const link = new WeatherLink(weather, seededRandom('weather'))
+function arrivals(weather: NetworkConditions): number[][] {
+  const link = new EmulatedLink(weather, seededRandom('weather'))
   return Array.from({ length: 1_000 }, (_, atMs) => link.arrivals(atMs, 1_000).map((ms) => ms - atMs))
 }
 
@@ -42,7 +42,7 @@ test('jamMs releases packets in bursts', () => {
 })
 
 test('starting and stopping emulation affects an open connection', async () => {
-  const lack = (await lacksOf(['weather'])).get('weather')
+  const lack = (await missingCapabilities(['weather'])).get('weather')
   if (lack !== undefined) {
     // Only missing root privileges are excused; missing tools fail the test.
     expect(process.getuid?.()).not.toBe(0)
@@ -57,7 +57,7 @@ test('starting and stopping emulation affects an open connection', async () => {
     client.stdin.write('.')
     return Number(await heard(client.stdout))
   }
-  const calm = await raiseWeather(net, { delayMs: 300 }, 'seed')
+  const calm = await startEmulation(net, { delayMs: 300 }, 'seed')
   expect(await tripMs()).toBeGreaterThanOrEqual(600)
   await calm()
   expect(await tripMs()).toBeLessThan(600)

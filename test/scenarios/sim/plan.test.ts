@@ -1,17 +1,17 @@
 // Tests of plans, of their shrinking, and of the arguments of the simulator's program.
 import { expect, test } from 'vitest'
-import { drawPlan } from '../../../scenarios/sim/plan.ts'
-import { lossKinds, mishapKinds } from '../../../scenarios/sim/mishap.ts'
+import { generatePlan } from '../../../scenarios/sim/plan.ts'
+import { lossKinds, injectedFaultKinds } from '../../../scenarios/sim/mishap.ts'
 import { readArguments } from '../../../scenarios/sim/arguments.ts'
 import { shrinkPlan } from '../../../scenarios/sim/shrink.ts'
 
-const plans = Array.from({ length: 300 }, (_, seed) => drawPlan(seed))
+const plans = Array.from({ length: 300 }, (_, seed) => generatePlan(seed))
 
 test('plans include fault-free and single-kind runs and cover all kinds', () => {
   const kinds = plans.map(({ mishaps }) => new Set(mishaps.map(({ kind }) => kind)))
   expect(kinds.filter(({ size }) => size === 0).length).toBeGreaterThan(10)
   expect(kinds.filter(({ size }) => size === 1).length).toBeGreaterThan(10)
-  expect(new Set(kinds.flatMap((set) => [...set]))).toEqual(new Set([...mishapKinds, ...lossKinds]))
+  expect(new Set(kinds.flatMap((set) => [...set]))).toEqual(new Set([...injectedFaultKinds, ...lossKinds]))
 })
 
 test('thread faults require worker threads', () => {
@@ -21,7 +21,7 @@ test('thread faults require worker threads', () => {
 })
 
 test('shrinks a plan to the faults needed to fail', async () => {
-  const plan = drawPlan(7, { kinds: mishapKinds, threads: 1, troubleMs: 60_000 })
+  const plan = generatePlan(7, { kinds: injectedFaultKinds, threads: 1, troubleMs: 60_000 })
   const needed = [plan.mishaps[3], plan.mishaps[11]]
   const least = await shrinkPlan(plan, async ({ mishaps }) =>
     needed.every((one) => one !== undefined && mishaps.includes(one)),

@@ -1,7 +1,7 @@
 // Tests that simulations are deterministic and keep all guarantees.
 import { expect, test } from 'vitest'
-import { Crowd } from '../../../scenarios/sim/crowd.ts'
-import { drawPlan } from '../../../scenarios/sim/plan.ts'
+import { RandomWorkload } from '../../../scenarios/sim/crowd.ts'
+import { generatePlan } from '../../../scenarios/sim/plan.ts'
 import { runSimulation } from '../../../scenarios/sim/simulation.ts'
 
 /** The range of seeds to run. */
@@ -11,7 +11,9 @@ const from = Number(process.env['TROUPE_SEED'] ?? 1)
 test('the seed determines the history', async () => {
   const digests: string[] = []
   for (const seed of [1, 2, 3, 1, 2, 3])
-    digests.push((await runSimulation(drawPlan(seed, { troubleMs: 10_000 }), new Crowd())).digest)
+    digests.push(
+      (await runSimulation(generatePlan(seed, { troubleMs: 10_000 }), new RandomWorkload())).digest,
+    )
   expect(digests.slice(3)).toEqual(digests.slice(0, 3))
   expect(new Set(digests).size).toBe(3)
 })
@@ -20,7 +22,7 @@ test('the cluster keeps its guarantees and recovers from kills, freezes and part
   const flawed: string[] = []
   const held = new Map<string, boolean>()
   for (let seed = from; seed < from + runs; seed++) {
-    const { flaws, judgements } = await runSimulation(drawPlan(seed), new Crowd())
+    const { flaws, judgements } = await runSimulation(generatePlan(seed), new RandomWorkload())
     if (flaws.length > 0) flawed.push(`seed ${seed}: ${flaws.slice(0, 3).join('\n')}`)
     for (const { checker, verdict } of judgements)
       held.set(checker, held.get(checker) === true || verdict.holds === true)

@@ -2,12 +2,12 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { putUpTripwires } from '../../../scenarios/sim/tripwires.ts'
+import { installDeterminismGuard } from '../../../scenarios/sim/tripwires.ts'
 import { simulate } from '../../../scenarios/testing/index.ts'
-import { waysOut } from '../../../scenarios/sim/way-out.ts'
+import { nondeterministicApis } from '../../../scenarios/sim/way-out.ts'
 import type { Story } from '../../../scenarios/testing/index.ts'
 
-const ways = waysOut()
+const ways = nondeterministicApis()
 const functions = (): (() => unknown)[] =>
   ways.map(({ holder, member }) => Reflect.get(holder, member) as () => unknown)
 const open = functions()
@@ -17,7 +17,7 @@ const once = { from: 7, seeds: 1, troubleMs: 1_000, nodes: ['a', 'b', 'c'], thre
 
 test('blocks all listed APIs and restores them afterwards', () => {
   const names: string[] = []
-  const takeDown = putUpTripwires((what) => names.push(what.split(' was called')[0] ?? ''))
+  const takeDown = installDeterminismGuard((what) => names.push(what.split(' was called')[0] ?? ''))
   try {
     for (const ask of functions()) expect(() => ask()).toThrow(left)
   } finally {
@@ -48,7 +48,7 @@ test.each([
 })
 
 test('a saved function reference works after the guard is removed', () => {
-  const takeDown = putUpTripwires(() => undefined)
+  const takeDown = installDeterminismGuard(() => undefined)
   const { now } = Date
   expect(() => now()).toThrow(left)
   takeDown()

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { defineScenario } from 'troupe/testing'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { names } from '../../../scenarios/stage/repertoire.ts'
-import { runFurtherProgram } from '../../../node/console/further-program.ts'
+import { runExtensionProgram } from '../../../node/console/further-program.ts'
 import { scenarioTasks } from '../../../scenarios/stage/scenario-tasks.ts'
 import { tokensFrom } from '../../../node/console/tokens.ts'
 import { plainInput, Sheet } from '../../node/console/tty.ts'
@@ -19,7 +19,7 @@ async function run(
   const signal = new AbortController().signal
   const surroundings = { stdout, stderr, env: {}, clock: new ManualClock(), signal }
   const program = { name: 'scenario', tells: '', load: () => Promise.resolve(scenarioTasks) }
-  const code = await runFurtherProgram(program, options, surroundings)
+  const code = await runExtensionProgram(program, options, surroundings)
   return { code, out: stdout.text, err: stderr.text }
 }
 

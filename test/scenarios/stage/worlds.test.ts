@@ -1,15 +1,15 @@
 // Contract tests for scenario environments.
 import { describe, expect, test } from 'vitest'
-import { AttachedWorld } from '../../../scenarios/stage/attached-world.ts'
+import { AttachedEnvironment } from '../../../scenarios/stage/attached-world.ts'
 import { counter } from '../../../scenarios/hello/counter.ts'
-import { LocalWorld } from '../../../scenarios/stage/local-world.ts'
-import { SimWorld } from '../../../scenarios/stage/sim-world.ts'
+import { LocalEnvironment } from '../../../scenarios/stage/local-world.ts'
+import { SimEnvironment } from '../../../scenarios/stage/sim-world.ts'
 import { startLocalNodes } from '../../../node/cluster/local-nodes.ts'
 import { SystemClock } from '../../../node/system-clock.ts'
-import type { World, WorldOrder } from '../../../scenarios/stage/world.ts'
+import type { Environment, EnvironmentOptions } from '../../../scenarios/stage/world.ts'
 
 const load = [new URL('../../../scenarios/hello/counter.ts', import.meta.url).href]
-const order: WorldOrder = {
+const order: EnvironmentOptions = {
   count: 1,
   kinds: {},
   threads: 0,
@@ -20,12 +20,12 @@ const order: WorldOrder = {
 }
 
 /** An external cluster: one node, and keys for a second. */
-async function openAttached(): Promise<World> {
+async function openAttached(): Promise<Environment> {
   const clock = new SystemClock()
   const nodes = await startLocalNodes(1, { clock, words: () => ['--load', load[0] ?? ''] })
   try {
     const { folder, passphraseFile, seeds } = await nodes.admit('stage')
-    const world = await AttachedWorld.open({
+    const world = await AttachedEnvironment.open({
       ...order,
       cluster: folder,
       passphraseFile,
@@ -46,28 +46,31 @@ async function openAttached(): Promise<World> {
 }
 
 describe.each([
-  ['sim', () => SimWorld.open(order)],
-  ['local', () => LocalWorld.open(order)],
+  ['sim', () => SimEnvironment.open(order)],
+  ['local', () => LocalEnvironment.open(order)],
   ['attach', () => openAttached()],
-] satisfies readonly (readonly [string, () => Promise<World>])[])('the %s environment', (_mode, open) => {
-  test('provides nodes, remote messaging and a clock', { timeout: 180_000 }, async () => {
-    await using world = await open()
-    expect([world.node.name, world.names]).toEqual(['stage', ['n1']])
-    const script = async (): Promise<number> => {
-      const clicks = await world.node.spawn(counter, { name: 'clicks', place: { node: 'n1' } })
-      clicks.tell('increment', 4)
-      const startMs = world.clock.now()
-      await new Promise<void>((resolve) => void world.clock.alarm(startMs + 30, resolve))
-      expect(world.clock.now()).toBeGreaterThanOrEqual(startMs + 30)
-      return await clicks.ask('value')
-    }
-    expect(await world.through(script())).toBe(4)
-  })
-})
+] satisfies readonly (readonly [string, () => Promise<Environment>])[])(
+  'the %s environment',
+  (_mode, open) => {
+    test('provides nodes, remote messaging and a clock', { timeout: 180_000 }, async () => {
+      await using world = await open()
+      expect([world.node.name, world.names]).toEqual(['stage', ['n1']])
+      const script = async (): Promise<number> => {
+        const clicks = await world.node.spawn(counter, { name: 'clicks', place: { node: 'n1' } })
+        clicks.tell('increment', 4)
+        const startMs = world.clock.now()
+        await new Promise<void>((resolve) => void world.clock.alarm(startMs + 30, resolve))
+        expect(world.clock.now()).toBeGreaterThanOrEqual(startMs + 30)
+        return await clicks.ask('value')
+      }
+      expect(await world.through(script())).toBe(4)
+    })
+  },
+)
 
 test('cancellation stops the run and cleans up', async () => {
   const enough = new AbortController()
-  await using world = await SimWorld.open({ ...order, signal: enough.signal })
+  await using world = await SimEnvironment.open({ ...order, signal: enough.signal })
   const endless = world.through(new Promise<void>(() => undefined))
   enough.abort()
   await expect(endless).rejects.toMatchObject({ code: 'command-cancelled' })

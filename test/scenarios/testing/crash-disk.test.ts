@@ -6,7 +6,7 @@ import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { durableDiskContract, readAll, trouble } from '../../contracts/durable-disk.ts'
 import type { DiskFile } from '../../../runtime/disk.ts'
 import type { CrashDiskOptions } from '../../../scenarios/testing/crash-disk.ts'
-import type { DiskMishap, DiskOperation } from '../../../scenarios/testing/disk-gate.ts'
+import type { InjectedDiskFault, DiskOperation } from '../../../scenarios/testing/disk-gate.ts'
 
 const sector = 512
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
@@ -40,8 +40,8 @@ async function made(
 /** Injects the faults, in order, into operations of one kind. */
 function once(
   op: DiskOperation['op'],
-  ...mishaps: DiskMishap[]
-): (operation: DiskOperation) => DiskMishap | undefined {
+  ...mishaps: InjectedDiskFault[]
+): (operation: DiskOperation) => InjectedDiskFault | undefined {
   return (operation) => (operation.op === op ? mishaps.shift() : undefined)
 }
 

@@ -279,10 +279,10 @@ test('restart history is removed with the child', async () => {
   at(node, 'r').tell('fail', 'now')
   await node.settle()
   const cell = node.runtime.cellAt('r')!
-  expect(node.operator.outlook(cell)).toMatchObject({ attempt: 1 })
+  expect(node.operator.supervisionStatus(cell)).toMatchObject({ attempt: 1 })
   at(node, 'r').stop()
   await node.settle()
-  expect(node.operator.outlook(cell)).toMatchObject({ attempt: 0 })
+  expect(node.operator.supervisionStatus(cell)).toMatchObject({ attempt: 0 })
 })
 
 test('a partial backoff is completed, in a spawn, a definition and a list alike', async () => {

@@ -161,5 +161,5 @@ test('an escalation that the next level would resume is a restart there', async 
   await node.spawn(low, 'low')
   at(node, 'low/c').tell('throw', 'fault')
   await node.settle()
-  expect(node.runtime.cellAt('low')?.rareIfAny?.restarts).toBe(1)
+  expect(node.runtime.cellAt('low')?.extrasIfAny?.restarts).toBe(1)
 })

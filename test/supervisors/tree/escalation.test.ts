@@ -104,10 +104,10 @@ describe('the window', () => {
     })
     await node.spawn(parent, 'p')
     for (let i = 0; i < 2; i++) await fail(node, 'p/a')
-    expect(node.runtime.cellAt('p')?.rareIfAny?.restarts).toBe(1)
+    expect(node.runtime.cellAt('p')?.extrasIfAny?.restarts).toBe(1)
     await fail(node, 'p/a')
-    expect(node.runtime.cellAt('p')?.rareIfAny?.restarts).toBe(1)
-    expect(node.runtime.cellAt('p/a')?.rareIfAny?.restarts).toBe(1)
+    expect(node.runtime.cellAt('p')?.extrasIfAny?.restarts).toBe(1)
+    expect(node.runtime.cellAt('p/a')?.extrasIfAny?.restarts).toBe(1)
   })
 })
 
@@ -158,7 +158,7 @@ describe('an exhausted budget', () => {
     const middle = family.member({ ...one, starts: (self) => void self.spawn(low, 'low') })
     const other = await node.spawn(family.member(), 'other')
     await node.spawn(middle, 'middle')
-    const restarts = (path: string): number | undefined => node.runtime.cellAt(path)?.rareIfAny?.restarts
+    const restarts = (path: string): number | undefined => node.runtime.cellAt(path)?.extrasIfAny?.restarts
     await fail(node, 'middle/low/leaf')
     await fail(node, 'middle/low/leaf')
     expect([restarts('middle'), restarts('middle/low')]).toEqual([0, 1])

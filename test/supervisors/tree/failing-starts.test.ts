@@ -125,7 +125,7 @@ test('a manual restart replaces the pending attempt', async () => {
   const count = await spawnFlaky(node, { intensity: 100 }, { failures: 1 })
   const cell = node.runtime.cellAt('p/c')!
   at(node, 'p/c').kill()
-  expect(cell.rareIfAny?.nextStart).toBeDefined()
+  expect(cell.extrasIfAny?.nextStart).toBeDefined()
   node.operator.restart(cell)
   await node.settle()
   expect(count.lives).toBe(3)

@@ -57,7 +57,7 @@ test('a start failure after an escalation is not supervised again', async () => 
   const kinds = events.take().split(', ')
   expect(kinds.filter((line) => line === 'failed p/m')).toHaveLength(1)
   expect(kinds.filter((line) => line === 'failed-ending p/m')).toHaveLength(1)
-  expect(node.operator.outlook(node.runtime.cellAt('p/m')!)).toMatchObject({ spent: 2 })
+  expect(node.operator.supervisionStatus(node.runtime.cellAt('p/m')!)).toMatchObject({ spent: 2 })
   expect(await at(node, 'p/m/leaf').ask('value')).toBe(0)
 })
 

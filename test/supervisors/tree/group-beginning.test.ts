@@ -12,7 +12,7 @@ describe('while siblings start', () => {
     at(node, 'p/d').tell('fail', 'first')
     await node.settle()
     expect(newsOf(family)).toBe('-d! -c -b -a +a +b +c -b -a +a +b +c +d')
-    expect(node.operator.outlook(node.runtime.cellAt('p/a')!)).toMatchObject({ spent: 2 })
+    expect(node.operator.supervisionStatus(node.runtime.cellAt('p/a')!)).toMatchObject({ spent: 2 })
   })
 
   test('a synchronous start failure blocks later siblings until the supervisor decides', async () => {
@@ -112,7 +112,7 @@ test('a manual restart affects only one child', async () => {
   node.operator.restart(node.runtime.cellAt('p/b')!)
   await node.settle()
   expect(newsOf(family)).toBe('-b +b')
-  expect(node.operator.outlook(node.runtime.cellAt('p/b')!)).toMatchObject({ spent: 0 })
+  expect(node.operator.supervisionStatus(node.runtime.cellAt('p/b')!)).toMatchObject({ spent: 0 })
 })
 
 test('failures of all siblings at once are each decided once', async () => {
@@ -122,7 +122,7 @@ test('failures of all siblings at once are each decided once', async () => {
   for (const name of names) at(node, `p/${name}`).tell('fail', 'together')
   await node.settle()
   const kinds = events.take()
-  const spent = node.operator.outlook(node.runtime.cellAt('p/a')!)!.spent
+  const spent = node.operator.supervisionStatus(node.runtime.cellAt('p/a')!)!.spent
   expect(kinds.match(/failed p/g)).toHaveLength(spent)
   expect(await Promise.all(names.map((name) => at(node, `p/${name}`).ask('value')))).toEqual([0, 0, 0, 0])
   expect(newsOf(family).endsWith('+a +b +c +d')).toBe(true)

@@ -22,7 +22,7 @@ describe('while siblings are halted', () => {
     gate('halting-member').resolve()
     await node.settle()
     expect(newsOf(family)).toBe('-a! -b +a +b +c +d')
-    expect(node.operator.outlook(node.runtime.cellAt('p/a')!)).toMatchObject({ spent: 2 })
+    expect(node.operator.supervisionStatus(node.runtime.cellAt('p/a')!)).toMatchObject({ spent: 2 })
   })
 
   test('a failure outside the group widens the restart', async () => {

@@ -30,7 +30,7 @@ test('never exhausts the budget, whatever the restart type', async () => {
     await node.settle()
   }
   expect(await ref.ask('value')).toBe(0)
-  expect(node.runtime.cellAt('ada')?.rareIfAny?.restarts).toBe(50)
+  expect(node.runtime.cellAt('ada')?.extrasIfAny?.restarts).toBe(50)
 })
 
 test('runs after the current handler and before queued messages', async () => {
@@ -118,5 +118,5 @@ test('a failed start after a manual restart is supervised normally', async () =>
   restart(node, 'ada')
   await node.settle()
   expect(lives).toBe(3)
-  expect(node.operator.outlook(node.runtime.cellAt('ada')!)).toMatchObject({ spent: 1 })
+  expect(node.operator.supervisionStatus(node.runtime.cellAt('ada')!)).toMatchObject({ spent: 1 })
 })

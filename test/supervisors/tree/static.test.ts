@@ -60,7 +60,7 @@ describe('the start', () => {
     at(node, 'shop/a').tell('fail', 'now')
     await node.settle()
     expect(lives).toBe(3)
-    expect(node.runtime.cellAt('shop')?.rareIfAny?.restarts).toBe(2)
+    expect(node.runtime.cellAt('shop')?.extrasIfAny?.restarts).toBe(2)
     expect(await at(node, 'shop/b').ask('value')).toBe(0)
   })
 

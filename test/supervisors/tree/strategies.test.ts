@@ -221,5 +221,5 @@ test('events identify the halted siblings and count one restart against the budg
   at(node, 'p/b').tell('fail', 'now')
   await node.settle()
   expect(events.take()).toBe('failed p/b, halted p/c, restarted p/b, started p/b, restarted p/c, started p/c')
-  expect(node.operator.outlook(node.runtime.cellAt('p/a')!)).toMatchObject({ spent: 1 })
+  expect(node.operator.supervisionStatus(node.runtime.cellAt('p/a')!)).toMatchObject({ spent: 1 })
 })

@@ -9,11 +9,11 @@ import {
   shortText,
   tokens,
 } from '../../../transports/codec/tokens.ts'
-import { bookFramesMin } from '../../../transports/codec/shape-book.ts'
+import { shapeCacheFramesMin } from '../../../transports/codec/shape-book.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { payloadDepthMax } from '../../../runtime/payload.ts'
 import { seededRandom } from '../../../runtime/random.ts'
-import { admit, Lane, rawBody, send } from './round-trip.ts'
+import { admit, LaneCodec, rawBody, send } from './round-trip.ts'
 import type { Random } from '../../../runtime/random.ts'
 
 const malformed = expect.objectContaining({ code: 'frame-malformed' })
@@ -49,31 +49,31 @@ describe('rejects a body with', () => {
     ['too many levels', rawBody([...Array.from({ length: bodyDepthMax + 1 }, () => [list, 1]).flat(), 0])],
     ['more values than any', rawBody([longList, 1, 0, 0x40, 0, ...new Uint8Array(0x40_0001)])],
   ])('%s', (_, body) => {
-    expect(() => new Lane().reader.decode(body, [], 1)).toThrow(malformed)
+    expect(() => new LaneCodec().reader.decode(body, [], 1)).toThrow(malformed)
   })
 
   test('more shapes than a lane remembers', () => {
     const told = Array.from({ length: shapesMax + 1 }, () => [newShape, 0]).flat()
-    const { reader } = new Lane()
+    const { reader } = new LaneCodec()
     expect(reader.decode(rawBody(told.slice(2)), [], shapesMax)).toHaveLength(shapesMax)
-    expect(() => new Lane().reader.decode(rawBody(told), [], shapesMax + 1)).toThrow(malformed)
+    expect(() => new LaneCodec().reader.decode(rawBody(told), [], shapesMax + 1)).toThrow(malformed)
   })
 })
 
 test('accepts the deepest valid payload', () => {
   let value: unknown = new Fault('a-b', 'm', { hint: 'h', details: { a: [[[[1]]]] } })
   for (let level = 0; level < payloadDepthMax; level++) value = new Map([[1, value]])
-  expect(send(new Lane(), value)).toEqual([value])
+  expect(send(new LaneCodec(), value)).toEqual([value])
 })
 
 test('sends keys once, including those of nested records', () => {
-  const lane = new Lane()
+  const lane = new LaneCodec()
   const sizes = [1, 2, 3].map((amount) => lane.pack([{ user: 'ada', by: { desk: amount } }]).bytes.length)
   expect(sizes).toEqual([27, 12, 12])
 })
 
 test('preserves string boundaries for any length and alphabet', () => {
-  const lane = new Lane()
+  const lane = new LaneCodec()
   for (const letter of ['x', 'é', 'ж', '🙂']) {
     const texts = [0, 1, 31, 32, 255, 256, 1_023, 1_024, 1_025, 3_000, 5_000, 2, 4_096, 70_000, 3].map(
       (length) => letter.repeat(length),
@@ -83,7 +83,7 @@ test('preserves string boundaries for any length and alphabet', () => {
 })
 
 test('replaces lone surrogates', () => {
-  const { reader } = new Lane()
+  const { reader } = new LaneCodec()
   expect(reader.decode(rawBody([shortText + 1, shortText + 1], '=\u00D8B\u00DE', 2), [], 2)).toEqual([
     '\uFFFD',
     '\uFFFD',
@@ -93,7 +93,7 @@ test('replaces lone surrogates', () => {
 
 describe('the shapes of a lane', () => {
   test('are reset, with a flag, after an encoding failure', () => {
-    const lane = new Lane()
+    const lane = new LaneCodec()
     send(lane, { a: 1 })
     const changed: Record<string, unknown> = {}
     changed['self'] = changed
@@ -107,7 +107,7 @@ describe('the shapes of a lane', () => {
   })
 
   test('are unusable after a malformed frame until they are reset', () => {
-    const lane = new Lane()
+    const lane = new LaneCodec()
     send(lane, { a: 1 })
     expect(() => lane.unpack(rawBody([float]), [], 1)).toThrow(malformed)
     expect(() => lane.unpack(lane.pack([{ a: 2 }]).bytes, [], 1)).toThrow('an earlier body was malformed')
@@ -115,9 +115,9 @@ describe('the shapes of a lane', () => {
   })
 
   test('are reset when the cache is full, at a limited rate', () => {
-    const lane = new Lane()
+    const lane = new LaneCodec()
     let resets = 0
-    for (let frame = 0; frame < shapesMax + bookFramesMin * 4; frame++) {
+    for (let frame = 0; frame < shapesMax + shapeCacheFramesMin * 4; frame++) {
       const payload = { [`k${frame}`]: { [`n${frame}`]: frame } }
       const { bytes: body } = lane.pack([payload])
       resets += body[0] ?? 0
@@ -130,7 +130,7 @@ describe('the shapes of a lane', () => {
   test('stay consistent over thousands of random frames', () => {
     for (let seed = 0; seed < 20; seed++) {
       const random = seededRandom(seed)
-      const lane = new Lane()
+      const lane = new LaneCodec()
       for (let frame = 0; frame < 300; frame++) {
         const payloads = Array.from({ length: 1 + random.integer(8) }, () => valueOf(random, 3))
         const arrived = send(lane, ...payloads)
@@ -153,7 +153,7 @@ function valueOf(random: Random, depth: number): unknown {
 
 test('decodes or rejects 30,000 mutated frames without side effects', () => {
   const random = seededRandom('changed frames')
-  const lane = new Lane()
+  const lane = new LaneCodec()
   const payloads: unknown[] = [
     {
       user: 'ada',

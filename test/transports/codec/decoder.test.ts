@@ -5,12 +5,12 @@ import { Fault } from '../../../runtime/fault.ts'
 import { LocalRef } from '../../../runtime/ref.ts'
 import { BodyReader } from '../../../transports/codec/body-reader.ts'
 import { Decoder } from '../../../transports/codec/decoder.ts'
-import { admit, Lane, send, Shelf } from './round-trip.ts'
+import { admit, LaneCodec, send, StorageCodec } from './round-trip.ts'
 import type { Host } from '../../../runtime/cell.ts'
 
 const kinds = [
-  { kind: 'lane', Trip: Lane },
-  { kind: 'shelf', Trip: Shelf },
+  { kind: 'lane', Trip: LaneCodec },
+  { kind: 'shelf', Trip: StorageCodec },
 ]
 const mark = '\uFEFF'
 const manyKeys = Object.fromEntries(Array.from({ length: 5_000 }, (_, index) => [`k${index}`, index]))
@@ -172,13 +172,13 @@ test.each([
   ['a fault without a code', [0, 0x91, 0xd4, 0x54, 0, 0x92, 8, 0x80]],
   ['numbers out of their rows', [0, 0x91, 0xd4, 0x54, 0, 0x92, 22, 0xc4, 1, 0]],
 ])('the storage codec rejects %s as frame-malformed', (_, body) => {
-  expect(() => new Shelf().unpack(new Uint8Array(body), [])).toThrow(
+  expect(() => new StorageCodec().unpack(new Uint8Array(body), [])).toThrow(
     expect.objectContaining({ code: 'frame-malformed' }),
   )
 })
 
 test('two lanes in one thread are independent', () => {
-  const [first, second] = [new Lane(), new Lane()]
+  const [first, second] = [new LaneCodec(), new LaneCodec()]
   for (let frame = 0; frame < 50; frame++) {
     expect(send(first, { a: frame }, { b: { c: frame } })).toEqual([{ a: frame }, { b: { c: frame } }])
     expect(send(second, { b: { c: frame } }, { d: 1 })).toEqual([{ b: { c: frame } }, { d: 1 }])
@@ -186,7 +186,7 @@ test('two lanes in one thread are independent', () => {
 })
 
 test('preserves shared attachments and the offsets of transferred views', () => {
-  const lane = new Lane()
+  const lane = new LaneCodec()
   const buffer = new ArrayBuffer(16)
   new Uint8Array(buffer).set([1, 2, 3, 4])
   const payload = { whole: buffer, part: new Uint8Array(buffer, 1, 2), wide: new Uint16Array(buffer, 2, 1) }
@@ -201,9 +201,9 @@ test('preserves shared attachments and the offsets of transferred views', () => 
 test('decoding is reentrant from a ref lookup', () => {
   const ref = new LocalRef({} as Host, undefined, 'bank/ada')
   const found = new Map([[1, new Date(0)]])
-  const refAt = (): unknown => send(new Shelf(), found)[0]
+  const refAt = (): unknown => send(new StorageCodec(), found)[0]
   const row = [admit([ref, new Date(1), { a: 'text' }, ref])]
   const expected = [[found, new Date(1), { a: 'text' }, found]]
-  expect(new Decoder({ refAt }).decode(new Shelf().pack(row).bytes, [])).toEqual(expected)
-  expect(new BodyReader({ refAt }).decode(new Lane().pack(row).bytes, [], 1)).toEqual(expected)
+  expect(new Decoder({ refAt }).decode(new StorageCodec().pack(row).bytes, [])).toEqual(expected)
+  expect(new BodyReader({ refAt }).decode(new LaneCodec().pack(row).bytes, [], 1)).toEqual(expected)
 })

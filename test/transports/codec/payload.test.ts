@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
-import { payloadFlaw } from '../../../runtime/payload.ts'
-import { attempt, Lane, send, Shelf } from './round-trip.ts'
+import { findPayloadProblem } from '../../../runtime/payload.ts'
+import { attempt, LaneCodec, send, StorageCodec } from './round-trip.ts'
 
 const noRefs = (): boolean => false
 const key = fc
@@ -54,8 +54,8 @@ const anything = fc.anything({
 })
 
 describe.each([
-  { kind: 'a lane', trip: new Lane() },
-  { kind: 'a shelf', trip: new Shelf() },
+  { kind: 'a lane', trip: new LaneCodec() },
+  { kind: 'a shelf', trip: new StorageCodec() },
 ])('over $kind', ({ trip }) => {
   test('round-trips valid data, preserving types, signs and order', () => {
     fc.assert(
@@ -69,7 +69,7 @@ describe.each([
   test('round-trips any value or rejects it at the same path as strict mode', () => {
     fc.assert(
       fc.property(anything, (payload) => {
-        const flaw = payloadFlaw(payload, noRefs)
+        const flaw = findPayloadProblem(payload, noRefs)
         try {
           expect(send(trip, payload)).toEqual([payload])
           expect(flaw).toBeUndefined()

@@ -15,13 +15,13 @@ export interface Found {
 const refAt = (path: string): Found => ({ found: path })
 
 /** Packs, and unpacks what was packed. */
-export interface Trip {
+export interface RoundTrip {
   pack(admitted: readonly unknown[]): Encoded
   unpack(body: Uint8Array, attachments: readonly ArrayBuffer[], count: number): unknown[]
 }
 
 /** Both ends of a lane: each frame builds on those before. */
-export class Lane implements Trip {
+export class LaneCodec implements RoundTrip {
   readonly writer: BodyWriter = new BodyWriter()
   readonly reader: BodyReader = new BodyReader({ refAt })
 
@@ -35,7 +35,7 @@ export class Lane implements Trip {
 }
 
 /** Encodes self-contained bodies. */
-export class Shelf implements Trip {
+export class StorageCodec implements RoundTrip {
   readonly encoder: Encoder = new Encoder()
   readonly decoder: Decoder = new Decoder({ refAt })
 
@@ -54,7 +54,7 @@ export function admit(payload: unknown, transfer?: readonly ArrayBuffer[]): unkn
   return admitter.admit(payload, attempt, transfer)
 }
 
-export function send(trip: Trip, ...payloads: unknown[]): unknown[] {
+export function send(trip: RoundTrip, ...payloads: unknown[]): unknown[] {
   const { bytes, attachments } = trip.pack(payloads.map((payload) => admit(payload)))
   return trip.unpack(bytes, attachments, payloads.length)
 }

@@ -3,9 +3,9 @@ import { describe, expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import { bodyDepthMax } from '../../../transports/codec/tokens.ts'
-import { scan } from '../../../transports/codec/scan.ts'
+import { validateMsgpack } from '../../../transports/codec/scan.ts'
 import { payloadDepthMax } from '../../../runtime/payload.ts'
-import { admit, send, Shelf } from './round-trip.ts'
+import { admit, send, StorageCodec } from './round-trip.ts'
 
 const refused: [what: string, body: number[]][] = [
   ['a regular expression', [0xd4, 0x78, 0, 0x92, 0xa1, 0x61, 0xa0]],
@@ -49,19 +49,19 @@ const refused: [what: string, body: number[]][] = [
 
 describe('rejects a body with', () => {
   test.each(refused)('%s', (_, body) => {
-    expect(() => scan(new Uint8Array([0, ...body]))).toThrow(/^at byte \d+: /)
+    expect(() => validateMsgpack(new Uint8Array([0, ...body]))).toThrow(/^at byte \d+: /)
   })
 })
 
 test('accepts the deepest valid payload', () => {
   let value: unknown = new Fault('a-b', 'm', { hint: 'h', details: { a: [[[[1]]]] } })
   for (let level = 0; level < payloadDepthMax; level++) value = new Map([[1, value]])
-  expect(send(new Shelf(), value)).toEqual([value])
+  expect(send(new StorageCodec(), value)).toEqual([value])
 })
 
 test('decodes or rejects 100,000 mutated frames without side effects', () => {
   const random = seededRandom('mutated frames')
-  const shelf = new Shelf()
+  const shelf = new StorageCodec()
   const payloads: unknown[] = [
     {
       user: 'ada',

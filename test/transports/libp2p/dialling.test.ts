@@ -6,8 +6,8 @@ import { seededRandom } from '../../../runtime/random.ts'
 import { dialFailed } from '../../../transports/libp2p/dial-failure.ts'
 import { openLibp2pTransport } from '../../../transports/libp2p/libp2p-transport.ts'
 import { addressCharactersMax } from '../../../transports/libp2p/node-address.ts'
-import { StreamEar } from '../../contracts/stream-ear.ts'
-import { clock, never, TestCredentials, Town } from './town.ts'
+import { StreamRecorder } from '../../contracts/stream-ear.ts'
+import { clock, never, TestCredentials, LoopbackNetwork } from './town.ts'
 import type { AddressInfo } from 'node:net'
 
 test.each([
@@ -19,8 +19,8 @@ test.each([
   '/ip4/300.0.0.1/tcp/4001',
   `/ip4/127.0.0.1/tcp/4001/${'x'.repeat(addressCharactersMax)}`,
 ])('rejects %s as a listen address', async (address) => {
-  await using town = new Town()
-  await expect(town.node({ listen: [address] })).rejects.toMatchObject({ code: 'address-unusable' })
+  await using network = new LoopbackNetwork()
+  await expect(network.node({ listen: [address] })).rejects.toMatchObject({ code: 'address-unusable' })
 })
 
 test.each([
@@ -33,18 +33,18 @@ test.each([
     ),
   },
 ])('a node does not open with %j', async (options) => {
-  await using town = new Town()
-  await expect(town.node(options)).rejects.toMatchObject({ code: 'address-unusable' })
+  await using network = new LoopbackNetwork()
+  await expect(network.node(options)).rejects.toMatchObject({ code: 'address-unusable' })
 })
 
 test('reports a port in use with a hint', async () => {
-  await using town = new Town()
-  const one = await town.node()
+  await using network = new LoopbackNetwork()
+  const one = await network.node()
   const taken = one.address.split('/p2p/')[0]!
   const transport = await openLibp2pTransport({
     clock,
     random: seededRandom('taken'),
-    credentials: new TestCredentials(town.authority),
+    credentials: new TestCredentials(network.authority),
     listen: [taken],
   })
   const fault = await transport
@@ -57,22 +57,22 @@ test('reports a port in use with a hint', async () => {
 })
 
 test('a node without listen addresses can dial', async () => {
-  await using town = new Town()
-  const [silent, other] = [await town.node({ listen: [] }), await town.node()]
+  await using network = new LoopbackNetwork()
+  const [silent, other] = [await network.node({ listen: [] }), await network.node()]
   expect(silent.transport.addresses).toEqual([])
-  const [, taken] = await town.pair(silent, other)
+  const [, taken] = await network.pair(silent, other)
   expect(taken.peer).toBe(silent.transport.peer)
 })
 
 test('announced addresses replace listen addresses', async () => {
-  await using town = new Town()
-  const node = await town.node({ announce: ['/dns4/node.example/tcp/4001'] })
+  await using network = new LoopbackNetwork()
+  const node = await network.node({ announce: ['/dns4/node.example/tcp/4001'] })
   expect(node.transport.addresses).toEqual([`/dns4/node.example/tcp/4001/p2p/${node.transport.peer}`])
 })
 
 test('reports a closed port as peer-unreachable with connection refused', async () => {
-  await using town = new Town()
-  const [near, gone] = [await town.node(), await town.node()]
+  await using network = new LoopbackNetwork()
+  const [near, gone] = [await network.node(), await network.node()]
   const { peer, addresses } = gone.transport
   const target = { peer, addresses: [...addresses] }
   await gone.transport.close()
@@ -84,8 +84,8 @@ test('reports a closed port as peer-unreachable with connection refused', async 
 })
 
 test('cancels a dial to an unresponsive port', async () => {
-  await using town = new Town()
-  const near = await town.node()
+  await using network = new LoopbackNetwork()
+  const near = await network.node()
   const silent = createServer()
   await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve))
   const caller = new AbortController()
@@ -97,8 +97,8 @@ test('cancels a dial to an unresponsive port', async () => {
 })
 
 test('addresses are tried in their order until one answers', async () => {
-  await using town = new Town()
-  const [near, far, gone] = [await town.node(), await town.node(), await town.node()]
+  await using network = new LoopbackNetwork()
+  const [near, far, gone] = [await network.node(), await network.node(), await network.node()]
   const dead = gone.address.split('/p2p/')[0]!
   await gone.transport.close()
   const target = { peer: far.transport.peer, addresses: [dead, far.address] }
@@ -107,15 +107,15 @@ test('addresses are tried in their order until one answers', async () => {
 })
 
 test('a dial without a peer id reports the peer it reached', async () => {
-  await using town = new Town()
-  const [near, far] = [await town.node(), await town.node()]
+  await using network = new LoopbackNetwork()
+  const [near, far] = [await network.node(), await network.node()]
   const stream = await near.transport.dial({ addresses: [far.address.split('/p2p/')[0]!] }, 'main', never())
   expect(stream.peer).toBe(far.transport.peer)
 })
 
 test('reports an unexpected peer id as peer-refused', async () => {
-  await using town = new Town()
-  const [near, far, third] = [await town.node(), await town.node(), await town.node()]
+  await using network = new LoopbackNetwork()
+  const [near, far, third] = [await network.node(), await network.node(), await network.node()]
   const target = { peer: third.transport.peer, addresses: [far.address.split('/p2p/')[0]!] }
   await expect(near.transport.dial(target, 'main', never())).rejects.toMatchObject({ code: 'peer-refused' })
   const named = { peer: third.transport.peer, addresses: [far.address] }
@@ -125,8 +125,8 @@ test('reports an unexpected peer id as peer-refused', async () => {
 })
 
 test('a dial with no address, or of oneself, fails with a fault', async () => {
-  await using town = new Town()
-  const node = await town.node()
+  await using network = new LoopbackNetwork()
+  const node = await network.node()
   const nowhere = { peer: node.transport.peer, addresses: [] }
   await expect(node.transport.dial(nowhere, 'main', never())).rejects.toMatchObject({
     code: 'peer-unreachable',
@@ -136,8 +136,8 @@ test('a dial with no address, or of oneself, fails with a fault', async () => {
 })
 
 test('two nodes that dial each other at once have two streams, and both carry bytes', async () => {
-  await using town = new Town()
-  const [one, other] = [await town.node(), await town.node()]
+  await using network = new LoopbackNetwork()
+  const [one, other] = [await network.node(), await network.node()]
   const [fromOne, fromOther, atOther, atOne] = await Promise.all([
     one.dial(other),
     other.dial(one),
@@ -148,7 +148,7 @@ test('two nodes that dial each other at once have two streams, and both carry by
     [fromOne, atOther],
     [fromOther, atOne],
   ] as const) {
-    const [writer, reader] = [new StreamEar(from), new StreamEar(at)]
+    const [writer, reader] = [new StreamRecorder(from), new StreamRecorder(at)]
     await writer.write(Uint8Array.of(1, 2, 3))
     await reader.untilBytes(3)
     expect([...reader.bytes]).toEqual([1, 2, 3])
@@ -156,24 +156,24 @@ test('two nodes that dial each other at once have two streams, and both carry by
 })
 
 test('each stream has a connection of its own, which ends with it', async () => {
-  await using town = new Town()
-  const [near, far] = [await town.node(), await town.node()]
-  const [main, farMain] = await town.pair(near, far, 'main')
-  const [bulk, farBulk] = await town.pair(near, far, 'bulk')
+  await using network = new LoopbackNetwork()
+  const [near, far] = [await network.node(), await network.node()]
+  const [main, farMain] = await network.pair(near, far, 'main')
+  const [bulk, farBulk] = await network.pair(near, far, 'bulk')
   expect(farMain.address).not.toBe(farBulk.address)
-  const ears = [main, farMain].map((stream) => new StreamEar(stream))
+  const ears = [main, farMain].map((stream) => new StreamRecorder(stream))
   main.abort(new Error('gone'))
   await Promise.all(ears.map(async ({ closing }) => await closing))
-  const [writer, reader] = [new StreamEar(bulk), new StreamEar(farBulk)]
+  const [writer, reader] = [new StreamRecorder(bulk), new StreamRecorder(farBulk)]
   await writer.write(Uint8Array.of(9))
   await reader.untilBytes(1)
   expect(farBulk.purpose).toBe('bulk')
 })
 
 test('closing a transport closes its streams gracefully on both sides', async () => {
-  await using town = new Town()
-  const [near, far] = [await town.node(), await town.node()]
-  const ears = (await town.pair(near, far)).map((stream) => new StreamEar(stream))
+  await using network = new LoopbackNetwork()
+  const [near, far] = [await network.node(), await network.node()]
+  const ears = (await network.pair(near, far)).map((stream) => new StreamRecorder(stream))
   ears[0]!.stream.write(new Uint8Array(100_000))
   await near.transport.close()
   expect(await Promise.all(ears.map(async ({ closing }) => await closing))).toEqual([undefined, undefined])
@@ -181,10 +181,10 @@ test('closing a transport closes its streams gracefully on both sides', async ()
 })
 
 test('a stream whose process is gone ends with a fault', async () => {
-  await using town = new Town()
-  const [near, far] = [await town.node(), await town.node()]
-  const [stream] = await town.pair(near, far)
-  const ear = new StreamEar(stream)
+  await using network = new LoopbackNetwork()
+  const [near, far] = [await network.node(), await network.node()]
+  const [stream] = await network.pair(near, far)
+  const ear = new StreamRecorder(stream)
   far.credentials.banned.add(near.transport.peer)
   far.credentials.change()
   expect(await ear.closing).toMatchObject({ code: 'stream-broken' })

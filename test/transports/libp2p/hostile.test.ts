@@ -13,9 +13,9 @@ import { SecureContexts } from '../../../transports/libp2p/secure-contexts.ts'
 import { connectionStreamsMax } from '../../../transports/libp2p/stack.ts'
 import { handshakesPerAddressMax } from '../../../transports/libp2p/tls-door.ts'
 import { peerConnectionsMax, tlsTransport } from '../../../transports/libp2p/tls-transport.ts'
-import { Tenures } from '../../../transports/libp2p/tenures.ts'
-import { StreamEar } from '../../contracts/stream-ear.ts'
-import { clock, TestCredentials, Town } from './town.ts'
+import { ConnectionExpiry } from '../../../transports/libp2p/tenures.ts'
+import { StreamRecorder } from '../../contracts/stream-ear.ts'
+import { clock, TestCredentials, LoopbackNetwork } from './town.ts'
 import type { ComponentLogger, Libp2p, Stream } from '@libp2p/interface'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Refusal } from '../../../transports/libp2p/refusals.ts'
@@ -27,12 +27,12 @@ function portOf(node: TestNode): number {
 
 /** A node, with a helper that waits for rejections. */
 async function watched(
-  town: Town,
+  network: LoopbackNetwork,
   options: NodeOptions = {},
 ): Promise<{ node: TestNode; until(count: number): Promise<Refusal[]> }> {
   const refusals: Refusal[] = []
   let waiting: (() => void) | undefined
-  const node = await town.node({
+  const node = await network.node({
     ...options,
     refused: (refusal) => {
       refusals.push(refusal)
@@ -55,10 +55,10 @@ async function closing(socket: Socket): Promise<void> {
 }
 
 /** Asserts that the node still works. */
-async function isWell(town: Town, node: TestNode): Promise<boolean> {
-  const friend = await town.node({ listen: [] })
-  const [one, other] = await town.pair(friend, node)
-  const [writer, reader] = [new StreamEar(one), new StreamEar(other)]
+async function isWell(network: LoopbackNetwork, node: TestNode): Promise<boolean> {
+  const friend = await network.node({ listen: [] })
+  const [one, other] = await network.pair(friend, node)
+  const [writer, reader] = [new StreamRecorder(one), new StreamRecorder(other)]
   await writer.write(Uint8Array.of(1, 2, 3))
   await reader.untilBytes(3)
   await friend.transport.close()
@@ -66,8 +66,8 @@ async function isWell(town: Town, node: TestNode): Promise<boolean> {
 }
 
 /** A member with direct access to libp2p. */
-async function rogue(town: Town): Promise<Libp2p> {
-  const credentials = new TestCredentials(town.authority)
+async function rogue(network: LoopbackNetwork): Promise<Libp2p> {
+  const credentials = new TestCredentials(network.authority)
   const contexts = new SecureContexts({ source: credentials, clock, refused: () => {} })
   const refusals = new Refusals()
   const muxer = yamux({ maxOutboundStreams: 100_000, maxInboundStreams: 100_000 })()
@@ -80,8 +80,8 @@ async function rogue(town: Town): Promise<Libp2p> {
           clock,
           muxer,
           refusals,
-          tenures: new Tenures(contexts, clock, refusals),
-          foyer: undefined,
+          expiry: new ConnectionExpiry(contexts, clock, refusals),
+          joinEndpoint: undefined,
           log: inner.logger.forComponent('rogue'),
         }),
     ],
@@ -91,8 +91,8 @@ async function rogue(town: Town): Promise<Libp2p> {
 }
 
 test('garbage instead of TLS is refused and counted', async () => {
-  await using town = new Town()
-  const { node, until } = await watched(town)
+  await using network = new LoopbackNetwork()
+  const { node, until } = await watched(network)
   const garbage = [
     Buffer.from('GET / HTTP/1.1\r\n\r\n'),
     Buffer.alloc(100_000, 0xff),
@@ -105,13 +105,13 @@ test('garbage instead of TLS is refused and counted', async () => {
   }
   const refusals = await until(garbage.length)
   expect(new Set(refusals.map(({ reason }) => reason))).toEqual(new Set(['handshake-failed']))
-  expect(await isWell(town, node)).toBe(true)
+  expect(await isWell(network, node)).toBe(true)
 })
 
 test('counts and cleans up handshakes truncated at any early byte', async () => {
-  await using town = new Town()
-  const { node, until } = await watched(town)
-  const hello = await helloOf(town)
+  await using network = new LoopbackNetwork()
+  const { node, until } = await watched(network)
+  const hello = await helloOf(network)
   const cuts = [1, 5, 6, 50, 500, hello.length - 1, hello.length]
   for (const cut of cuts) {
     const socket = connect(portOf(node), '127.0.0.1')
@@ -120,12 +120,12 @@ test('counts and cleans up handshakes truncated at any early byte', async () => 
   }
   await until(cuts.length)
   expect([...node.transport.refusals]).toEqual([['handshake-failed', cuts.length]])
-  expect(await isWell(town, node)).toBe(true)
+  expect(await isWell(network, node)).toBe(true)
 })
 
 test('idle connections use up the limit of their address until they close', async () => {
-  await using town = new Town()
-  const { node, until } = await watched(town)
+  await using network = new LoopbackNetwork()
+  const { node, until } = await watched(network)
   const sockets = Array.from({ length: 1_000 }, () => connect(portOf(node), '127.0.0.1'))
   const ends = sockets.map(async (socket) => await closing(socket))
   const refusals = await until(1_000 - handshakesPerAddressMax)
@@ -133,21 +133,21 @@ test('idle connections use up the limit of their address until they close', asyn
   for (const socket of sockets) socket.destroy()
   await Promise.all(ends)
   await until(1_000)
-  expect(await isWell(town, node)).toBe(true)
+  expect(await isWell(network, node)).toBe(true)
 })
 
 test('closes an idle connection after the handshake timeout', async () => {
-  await using town = new Town()
-  const { node, until } = await watched(town)
+  await using network = new LoopbackNetwork()
+  const { node, until } = await watched(network)
   const socket = connect(portOf(node), '127.0.0.1')
   await closing(socket)
   expect((await until(1))[0]!.reason).toBe('handshake-failed')
 })
 
 test('limits connections per member', async () => {
-  await using town = new Town()
-  const { node } = await watched(town)
-  const { current } = new TestCredentials(town.authority)
+  await using network = new LoopbackNetwork()
+  const { node } = await watched(network)
+  const { current } = new TestCredentials(network.authority)
   const sockets: Socket[] = []
   const verdicts: number[] = []
   for (let count = 0; count < peerConnectionsMax + 3; count++) {
@@ -161,23 +161,23 @@ test('limits connections per member', async () => {
   expect(verdicts.filter((verdict) => verdict === 1)).toHaveLength(peerConnectionsMax)
   expect(node.transport.refusals.get('peer-connections-full')).toBe(3)
   for (const socket of sockets) socket.destroy()
-  expect(await isWell(town, node)).toBe(true)
+  expect(await isWell(network, node)).toBe(true)
 })
 
 test('a member that sends garbage after the handshake loses its connection', async () => {
-  await using town = new Town()
-  const { node } = await watched(town)
-  const { current } = new TestCredentials(town.authority)
+  await using network = new LoopbackNetwork()
+  const { node } = await watched(network)
+  const { current } = new TestCredentials(network.authority)
   const socket = connectTls({ host: '127.0.0.1', port: portOf(node), ...clientOptions(current) })
   socket.once('secureConnect', () => socket.write(Buffer.alloc(100_000, 0xfe)))
   await closing(socket)
-  expect(await isWell(town, node)).toBe(true)
+  expect(await isWell(network, node)).toBe(true)
 })
 
 test('resets streams over the limit when a member opens 10,000, without affecting other peers', async () => {
-  await using town = new Town()
-  const { node } = await watched(town)
-  const { current } = new TestCredentials(town.authority)
+  await using network = new LoopbackNetwork()
+  const { node } = await watched(network)
+  const { current } = new TestCredentials(network.authority)
   const socket = connectTls({ host: '127.0.0.1', port: portOf(node), ...clientOptions(current) })
   socket.on('error', () => {})
   const streams = 10_000
@@ -205,7 +205,7 @@ test('resets streams over the limit when a member opens 10,000, without affectin
   })
   await answered.promise
   expect(resets.size).toBe(streams - connectionStreamsMax)
-  expect(await isWell(town, node)).toBe(true)
+  expect(await isWell(network, node)).toBe(true)
   socket.destroy()
 })
 
@@ -214,9 +214,9 @@ test.each([
   ['ten kilobytes long', `/${'x'.repeat(10_240)}`],
   ['that of a relay, where there is none', '/libp2p/circuit/relay/0.2.0/hop'],
 ])('a stream for a protocol that is %s is refused, and the connection goes on', async (_, protocol) => {
-  await using town = new Town()
-  const { node } = await watched(town)
-  const member = await rogue(town)
+  await using network = new LoopbackNetwork()
+  const { node } = await watched(network)
+  const member = await rogue(network)
   const connection = await member.dial(multiaddr(node.address))
   await expect(connection.newStream(protocol)).rejects.toBeInstanceOf(Error)
   const stream = await connection.newStream('/troupe/main/1')
@@ -233,9 +233,9 @@ test.each([
   ['too many addresses', `main${'\n/ip4/127.0.0.1/tcp/1'.repeat(9)}`],
   ['too many bytes', `main\n${'x'.repeat(20_000)}`],
 ])('a connect-back with %s is not answered', async (_, question) => {
-  await using town = new Town()
-  const { node } = await watched(town)
-  const member = await rogue(town)
+  await using network = new LoopbackNetwork()
+  const { node } = await watched(network)
+  const member = await rogue(network)
   const connection = await member.dial(multiaddr(node.address))
   const stream = await connection.newStream('/troupe/connect-back/1')
   const closed = new Promise<Error | undefined>((resolve) =>
@@ -244,7 +244,7 @@ test.each([
   if (question !== '') stream.send(new TextEncoder().encode(question))
   await stream.close().catch(() => {})
   expect(await closed).toBeInstanceOf(Error)
-  expect(await isWell(town, node)).toBe(true)
+  expect(await isWell(network, node)).toBe(true)
   await member.stop()
 })
 
@@ -261,9 +261,9 @@ const hopless: readonly (readonly [what: string, bytes: readonly number[]])[] = 
 ]
 
 test('a relay rejects malformed messages and keeps working, even if the sender does not wait', async () => {
-  await using town = new Town()
-  const relay = await town.node({ isRelay: true })
-  const member = await rogue(town)
+  await using network = new LoopbackNetwork()
+  const relay = await network.node({ isRelay: true })
+  const member = await rogue(network)
   const connection = await member.dial(multiaddr(relay.address))
   const ask = async (bytes: readonly number[]): Promise<Stream> => {
     const stream = await connection.newStream('/libp2p/circuit/relay/0.2.0/hop')
@@ -285,15 +285,15 @@ test('a relay rejects malformed messages and keeps working, even if the sender d
   // A non-minimal length is accepted, so this reservation succeeds.
   const sloppy = await ask([0x82, 0x80, 0, 0x08, 0])
   await new Promise((resolve) => sloppy.addEventListener('message', resolve, { once: true }))
-  const local = await town.node({ listen: [], relays: [relay.address] })
-  const [dialled] = await town.pair(await town.node(), local)
+  const local = await network.node({ listen: [], relays: [relay.address] })
+  const [dialled] = await network.pair(await network.node(), local)
   expect(dialled.way).toBe('relayed')
   await member.stop()
 })
 
 test('cuts a circuit whose receiver does not read before it fills the relay', async () => {
-  await using town = new Town()
-  const { node: relay, until } = await watched(town, { isRelay: true })
+  await using network = new LoopbackNetwork()
+  const { node: relay, until } = await watched(network, { isRelay: true })
   const sockets: Socket[] = []
   const proxy = createServer((client) => {
     const server = connect(portOf(relay), '127.0.0.1')
@@ -302,11 +302,11 @@ test('cuts a circuit whose receiver does not read before it fills the relay', as
   })
   await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve))
   const { port } = proxy.address() as AddressInfo
-  const local = await town.node({
+  const local = await network.node({
     listen: [],
     relays: [`/ip4/127.0.0.1/tcp/${port}/p2p/${relay.transport.peer}`],
   })
-  const member = await rogue(town)
+  const member = await rogue(network)
   const connection = await member.dial(multiaddr(relay.address))
   const stream = await connection.newStream('/libp2p/circuit/relay/0.2.0/hop')
   const answered = new Promise((resolve) => stream.addEventListener('message', resolve, { once: true }))
@@ -328,13 +328,13 @@ test('cuts a circuit whose receiver does not read before it fills the relay', as
   expect((await until(1))[0]!.reason).toBe('relay-overrun')
   for (const socket of sockets) socket.destroy()
   proxy.close()
-  expect(await isWell(town, relay)).toBe(true)
+  expect(await isWell(network, relay)).toBe(true)
   await member.stop()
 })
 
 /** The first bytes of a member's handshake. */
-async function helloOf(town: Town): Promise<Buffer> {
-  const { current } = new TestCredentials(town.authority)
+async function helloOf(network: LoopbackNetwork): Promise<Buffer> {
+  const { current } = new TestCredentials(network.authority)
   const server = createServer()
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const bytes = new Promise<Buffer>((resolve) =>

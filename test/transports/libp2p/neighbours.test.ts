@@ -1,6 +1,6 @@
 // Tests mDNS discovery.
 import { expect, test } from 'vitest'
-import { never, TestAuthority, TestCredentials, Town } from './town.ts'
+import { never, TestAuthority, TestCredentials, LoopbackNetwork } from './town.ts'
 
 interface Found {
   readonly peer: string
@@ -8,14 +8,14 @@ interface Found {
 }
 
 test('discovers reachable addresses of nodes in the same cluster only', async () => {
-  await using town = new Town()
+  await using network = new LoopbackNetwork()
   const heard: Found[] = []
   const first = Promise.withResolvers<Found>()
   const other = new TestAuthority('other')
   const found = (): void => {}
-  await town.node({ found, credentials: new TestCredentials(other, { cluster: 'ponmlkjihgfedcba' }) })
-  const far = await town.node({ found })
-  const near = await town.node({
+  await network.node({ found, credentials: new TestCredentials(other, { cluster: 'ponmlkjihgfedcba' }) })
+  const far = await network.node({ found })
+  const near = await network.node({
     found: (peer, addresses) => {
       heard.push({ peer, addresses })
       if (peer === far.transport.peer) first.resolve({ peer, addresses })

@@ -1,16 +1,16 @@
 // Runs the PeerStream contract over direct and relayed libp2p connections.
 import { afterAll, beforeAll, describe } from 'vitest'
 import { peerStreamContract } from '../../contracts/peer-stream-contract.ts'
-import { Town } from './town.ts'
+import { LoopbackNetwork } from './town.ts'
 import type { TestNode } from './town.ts'
 
-let town: Town
+let town: LoopbackNetwork
 let near: TestNode
 let far: TestNode
 let local: TestNode
 
 beforeAll(async () => {
-  town = new Town()
+  town = new LoopbackNetwork()
   near = await town.node()
   far = await town.node()
   const relay = await town.node({ isRelay: true })

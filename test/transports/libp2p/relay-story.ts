@@ -1,6 +1,6 @@
 // Sends numbered messages over a stream with backpressure and verifies them. Used on loopback and in network
 // namespaces.
-import { StreamEar } from '../../contracts/stream-ear.ts'
+import { StreamRecorder } from '../../contracts/stream-ear.ts'
 import type { PeerStream } from '../../../runtime/transport.ts'
 
 const headBytes = 8
@@ -8,7 +8,7 @@ const queueBytesMax = 1_048_576
 
 /** Sends messages 0 to `count` - 1 of 16 to 116 bytes: length, number, and the number again as filling. */
 export async function sendMessages(stream: PeerStream, count: number): Promise<void> {
-  const ear = new StreamEar(stream)
+  const ear = new StreamRecorder(stream)
   let slab = new Uint8Array(65_536)
   let used = 0
   for (let index = 0; index < count; index++) {
@@ -29,13 +29,13 @@ export async function sendMessages(stream: PeerStream, count: number): Promise<v
   await ear.untilDrained()
 }
 
-export interface Heard {
+export interface MessageCounter {
   /** Resolves when that many messages have arrived. */
   until(count: number): Promise<{ readonly count: number; readonly bad: number }>
 }
 
 /** Checks each message as it comes. */
-export function countMessages(stream: PeerStream): Heard {
+export function countMessages(stream: PeerStream): MessageCounter {
   let rest: Buffer = Buffer.alloc(0)
   let count = 0
   let bad = 0

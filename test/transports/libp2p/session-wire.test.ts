@@ -1,24 +1,24 @@
 // Runs the Wire contract on a session over libp2p.
 import { afterAll, beforeAll, describe } from 'vitest'
-import { Reception } from '../../../transports/session/reception.ts'
+import { SessionAcceptor } from '../../../transports/session/reception.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import { Session } from '../../../transports/session/session.ts'
 import { SlabPool } from '../../../transports/session/slab-pool.ts'
 import { SystemClock } from '../../../node/system-clock.ts'
-import { Town } from './town.ts'
+import { LoopbackNetwork } from './town.ts'
 import { wireContract } from '../../contracts/wire.ts'
 import type { TestNode } from './town.ts'
 import type { Wire } from '../../../runtime/wire.ts'
 
 const clock = new SystemClock()
 const random = seededRandom('sessions')
-let town: Town
+let town: LoopbackNetwork
 let near: TestNode
 let far: TestNode
 let count = 0
 
 beforeAll(async () => {
-  town = new Town()
+  town = new LoopbackNetwork()
   near = await town.node()
   far = await town.node()
 })
@@ -44,7 +44,7 @@ function connect(): [Wire, Wire] {
     self: far.transport.peer,
     peer: near.transport.peer,
   })
-  const reception = new Reception({ clock, welcome: () => other })
+  const reception = new SessionAcceptor({ clock, welcome: () => other })
   void town.pair(near, far).then(([dialled, accepted]) => {
     reception.accept(accepted)
     one.join(dialled)

@@ -143,7 +143,7 @@ export class TestNode implements TransportListener {
 
 export type NodeOptions = Partial<Libp2pTransportOptions> & { readonly credentials?: TestCredentials }
 
-export class Town implements AsyncDisposable {
+export class LoopbackNetwork implements AsyncDisposable {
   readonly authority: TestAuthority = new TestAuthority()
   readonly #nodes: TestNode[] = []
 

@@ -5,8 +5,8 @@ import { connect as connectTls } from 'node:tls'
 import { describe, expect, test } from 'vitest'
 import { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts'
 import { clientOptions, peerProtocol } from '../../../transports/libp2p/identity/tls-options.ts'
-import { StreamEar } from '../../contracts/stream-ear.ts'
-import { never, TestAuthority, TestCredentials, Town } from './town.ts'
+import { StreamRecorder } from '../../contracts/stream-ear.ts'
+import { never, TestAuthority, TestCredentials, LoopbackNetwork } from './town.ts'
 import type { AddressInfo } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
 import type { TestNode } from './town.ts'
@@ -16,30 +16,34 @@ function portOf(node: TestNode): number {
 }
 
 describe.each(['direct', 'relayed'] as const)('%s', (way) => {
-  async function target(town: Town): Promise<TestNode> {
-    if (way === 'direct') return await town.node()
-    const relay = await town.node({ isRelay: true })
-    return await town.node({ listen: [], relays: [relay.address] })
+  async function target(network: LoopbackNetwork): Promise<TestNode> {
+    if (way === 'direct') return await network.node()
+    const relay = await network.node({ isRelay: true })
+    return await network.node({ listen: [], relays: [relay.address] })
   }
 
   test.each([
     [
       'of another authority',
-      (town: Town) => new TestCredentials(new TestAuthority(), { roots: [town.authority.root] }),
+      (network: LoopbackNetwork) =>
+        new TestCredentials(new TestAuthority(), { roots: [network.authority.root] }),
     ],
     [
       'of another cluster',
-      (town: Town) => new TestCredentials(town.authority, { cluster: 'ponmlkjihgfedcba' }),
+      (network: LoopbackNetwork) => new TestCredentials(network.authority, { cluster: 'ponmlkjihgfedcba' }),
     ],
-    ['that has ended', (town: Town) => new TestCredentials(town.authority, { endsMs: Date.now() - 60_000 })],
+    [
+      'that has ended',
+      (network: LoopbackNetwork) => new TestCredentials(network.authority, { endsMs: Date.now() - 60_000 }),
+    ],
     [
       'that names another node',
-      (town: Town) => new TestCredentials(town.authority, { peer: IdentityKey.make().peer }),
+      (network: LoopbackNetwork) => new TestCredentials(network.authority, { peer: IdentityKey.make().peer }),
     ],
   ])('rejects and notifies a node with a certificate %s', async (_, make) => {
-    await using town = new Town()
-    const node = await target(town)
-    const stranger = await town.node({ credentials: make(town) })
+    await using network = new LoopbackNetwork()
+    const node = await target(network)
+    const stranger = await network.node({ credentials: make(network) })
     await expect(stranger.dial(node)).rejects.toMatchObject({
       code: way === 'direct' ? 'peer-refused' : /^peer-/,
     })
@@ -47,10 +51,10 @@ describe.each(['direct', 'relayed'] as const)('%s', (way) => {
   })
 
   test('dialling an untrusted node fails with peer-refused', async () => {
-    await using town = new Town()
-    const node = await target(town)
-    const credentials = new TestCredentials(town.authority)
-    const near = await town.node({ credentials })
+    await using network = new LoopbackNetwork()
+    const node = await target(network)
+    const credentials = new TestCredentials(network.authority)
+    const near = await network.node({ credentials })
     credentials.banned.add(node.transport.peer)
     await expect(near.dial(node)).rejects.toMatchObject({ code: 'peer-refused' })
   })
@@ -64,10 +68,10 @@ test.each<[string, ConnectionOptions]>([
   ['no protocol', { ALPNProtocols: [] }],
   ['another protocol', { ALPNProtocols: ['h2'] }],
 ])('rejects a client that offers %s', async (_, offered) => {
-  await using town = new Town()
+  await using network = new LoopbackNetwork()
   const refused = Promise.withResolvers<string>()
-  const node = await town.node({ refused: ({ reason }) => refused.resolve(reason) })
-  const { current } = new TestCredentials(town.authority)
+  const node = await network.node({ refused: ({ reason }) => refused.resolve(reason) })
+  const { current } = new TestCredentials(network.authority)
   const socket = connectTls({ host: '127.0.0.1', port: portOf(node), ...clientOptions(current), ...offered })
   socket.on('error', () => {})
   socket.resume()
@@ -77,10 +81,10 @@ test.each<[string, ConnectionOptions]>([
 })
 
 test('rejects a client without a certificate as a member, even if joining is enabled', async () => {
-  await using town = new Town()
+  await using network = new LoopbackNetwork()
   for (const takesGuests of [false, true]) {
-    const node = await town.node({ takesGuests })
-    const { current } = new TestCredentials(town.authority)
+    const node = await network.node({ takesGuests })
+    const { current } = new TestCredentials(network.authority)
     const { key: _key, cert: _cert, ...bare } = clientOptions(current)
     const socket = connectTls({ host: '127.0.0.1', port: portOf(node), ...bare })
     socket.on('error', () => {})
@@ -92,8 +96,8 @@ test('rejects a client without a certificate as a member, even if joining is ena
 })
 
 test('the wire shows one group, one signature scheme, one cipher and no resumption', async () => {
-  await using town = new Town()
-  const [near, far] = [await town.node(), await town.node()]
+  await using network = new LoopbackNetwork()
+  const [near, far] = [await network.node(), await network.node()]
   const seen: Record<'client' | 'server', Uint8Array[]> = { client: [], server: [] }
   const proxy = createServer((client) => {
     const server = connect(portOf(far), '127.0.0.1')
@@ -108,7 +112,7 @@ test('the wire shows one group, one signature scheme, one cipher and no resumpti
     'main',
     never(),
   )
-  const ear = new StreamEar(stream)
+  const ear = new StreamRecorder(stream)
   stream.close()
   await ear.closing
   proxy.close()
@@ -124,14 +128,14 @@ test('the wire shows one group, one signature scheme, one cipher and no resumpti
 })
 
 test('certificates and authorities change under traffic, and no stream is dropped', async () => {
-  await using town = new Town()
-  const [near, far] = [await town.node(), await town.node()]
-  const [writer, reader] = (await town.pair(near, far)).map((stream) => new StreamEar(stream)) as [
-    StreamEar,
-    StreamEar,
+  await using network = new LoopbackNetwork()
+  const [near, far] = [await network.node(), await network.node()]
+  const [writer, reader] = (await network.pair(near, far)).map((stream) => new StreamRecorder(stream)) as [
+    StreamRecorder,
+    StreamRecorder,
   ]
   const next = new TestAuthority('next')
-  const roots = [town.authority.root, next.root]
+  const roots = [network.authority.root, next.root]
   let sent = 0
   const talk = async (): Promise<void> => {
     await writer.write(new Uint8Array(10_000).fill(++sent))
@@ -144,51 +148,51 @@ test('certificates and authorities change under traffic, and no stream is droppe
   for (const { credentials } of [near, far]) {
     credentials.change(next.certify(credentials.identity, { roots }))
     await talk()
-    const [, again] = await town.pair(near, far)
+    const [, again] = await network.pair(near, far)
     expect(again.peer).toBe(near.transport.peer)
   }
   for (const { credentials } of [near, far])
     credentials.change({ ...credentials.current, roots: [next.root] })
   await talk()
-  const late = await town.node()
+  const late = await network.node()
   await expect(late.dial(far)).rejects.toMatchObject({ code: 'peer-refused' })
-  const [, fresh] = await town.pair(far, near)
+  const [, fresh] = await network.pair(far, near)
   expect(fresh.peer).toBe(far.transport.peer)
   await talk()
   expect(reader.isOver).toBe(false)
 })
 
 test('reports unusable credentials and keeps the previous ones', async () => {
-  await using town = new Town()
+  await using network = new LoopbackNetwork()
   const told: Error[] = []
-  const near = await town.node({ untrusted: (error) => told.push(error) })
-  const far = await town.node()
+  const near = await network.node({ untrusted: (error) => told.push(error) })
+  const far = await network.node()
   near.credentials.change({ ...near.credentials.current, key: 'no key' })
   expect(told).toHaveLength(1)
-  const [, taken] = await town.pair(near, far)
-  const [, back] = await town.pair(far, near)
+  const [, taken] = await network.pair(near, far)
+  const [, back] = await network.pair(far, near)
   expect([taken.peer, back.peer]).toEqual([near.transport.peer, far.transport.peer])
 })
 
 test('closes a stream when the peer certificate expires', async () => {
-  await using town = new Town()
-  const far = await town.node()
+  await using network = new LoopbackNetwork()
+  const far = await network.node()
   const endsMs = Math.ceil(Date.now() / 1_000) * 1_000 + 2_000
-  const brief = await town.node({ credentials: new TestCredentials(town.authority, { endsMs }) })
-  const [, taken] = await town.pair(brief, far)
+  const brief = await network.node({ credentials: new TestCredentials(network.authority, { endsMs }) })
+  const [, taken] = await network.pair(brief, far)
   expect(far.transport.certificateEndsMs(taken)).toBe(endsMs)
-  expect(await new StreamEar(taken).closing).toMatchObject({ code: 'stream-broken' })
+  expect(await new StreamRecorder(taken).closing).toMatchObject({ code: 'stream-broken' })
   expect(Date.now()).toBeGreaterThanOrEqual(endsMs)
   expect(far.transport.refusals.get('certificate-dropped')).toBe(1)
 })
 
 test('revocation closes relayed streams', async () => {
-  await using town = new Town()
-  const relay = await town.node({ isRelay: true })
-  const local = await town.node({ listen: [], relays: [relay.address] })
-  const near = await town.node()
-  const [, taken] = await town.pair(near, local)
-  const ear = new StreamEar(taken)
+  await using network = new LoopbackNetwork()
+  const relay = await network.node({ isRelay: true })
+  const local = await network.node({ listen: [], relays: [relay.address] })
+  const near = await network.node()
+  const [, taken] = await network.pair(near, local)
+  const ear = new StreamRecorder(taken)
   local.credentials.banned.add(near.transport.peer)
   local.credentials.change()
   expect(await ear.closing).toMatchObject({ code: 'stream-broken' })
@@ -196,16 +200,16 @@ test('revocation closes relayed streams', async () => {
 })
 
 test('revocation closes connections immediately and blocks new ones', async () => {
-  await using town = new Town()
-  const [near, far, other] = [await town.node(), await town.node(), await town.node()]
-  const ears = (await town.pair(near, far)).map((stream) => new StreamEar(stream))
-  const [kept] = await town.pair(other, far)
+  await using network = new LoopbackNetwork()
+  const [near, far, other] = [await network.node(), await network.node(), await network.node()]
+  const ears = (await network.pair(near, far)).map((stream) => new StreamRecorder(stream))
+  const [kept] = await network.pair(other, far)
   far.credentials.banned.add(near.transport.peer)
   far.credentials.change()
   for (const { closing } of ears) expect(await closing).toBeInstanceOf(Error)
   expect(far.transport.refusals.get('certificate-dropped')).toBe(1)
   await expect(near.dial(far)).rejects.toMatchObject({ code: 'peer-refused' })
-  await new StreamEar(kept).write(Uint8Array.of(1))
+  await new StreamRecorder(kept).write(Uint8Array.of(1))
 })
 
 test('members use a dedicated ALPN protocol', () => {

@@ -5,8 +5,8 @@ import { expect, test } from 'vitest'
 import { handedBytesMax } from '../../../transports/libp2p/muxed-stream.ts'
 import { unreadBytesMax, windowBytesMax } from '../../../transports/libp2p/stack.ts'
 import { patternOf } from '../../contracts/peer-stream-contract.ts'
-import { StreamEar } from '../../contracts/stream-ear.ts'
-import { Town } from './town.ts'
+import { StreamRecorder } from '../../contracts/stream-ear.ts'
+import { LoopbackNetwork } from './town.ts'
 import type { SendResult } from '@libp2p/utils'
 import type { TestNode } from './town.ts'
 
@@ -32,9 +32,12 @@ class BareStream extends AbstractMessageStream {
   async close(): Promise<void> {}
 }
 
-async function mains(town: Town): Promise<[StreamEar, StreamEar]> {
-  const [near, far] = [await town.node(), await town.node()]
-  return (await town.pair(near, far)).map((stream) => new StreamEar(stream)) as [StreamEar, StreamEar]
+async function mains(network: LoopbackNetwork): Promise<[StreamRecorder, StreamRecorder]> {
+  const [near, far] = [await network.node(), await network.node()]
+  return (await network.pair(near, far)).map((stream) => new StreamRecorder(stream)) as [
+    StreamRecorder,
+    StreamRecorder,
+  ]
 }
 
 test('upstream: a stream whose sink takes a part of a million buffers throws', () => {
@@ -50,8 +53,8 @@ test('upstream: a stream whose sink takes a part of a million buffers throws', (
 })
 
 test('delivers 200,000 small buffers queued behind the window', async () => {
-  await using town = new Town()
-  const [near, far] = await mains(town)
+  await using network = new LoopbackNetwork()
+  const [near, far] = await mains(network)
   const count = 200_000
   for (let index = 0; index < count; index++)
     near.stream.write(Uint8Array.of(index & 255, (index >>> 8) & 255, 7))
@@ -85,8 +88,8 @@ test('upstream: onDrain reuses its promise, so a second wait returns immediately
 })
 
 test('a continuous writer gets every drain event and has a bounded queue', async () => {
-  await using town = new Town()
-  const [near, far] = await mains(town)
+  await using network = new LoopbackNetwork()
+  const [near, far] = await mains(network)
   far.keeps = false
   const slab = patternOf(65_536)
   let most = 0
@@ -100,16 +103,16 @@ test('a continuous writer gets every drain event and has a bounded queue', async
 })
 
 test('eight streams that write at once to one peer have bounded queues, whatever drains', async () => {
-  await using town = new Town()
-  const [near, far] = [await town.node(), await town.node()]
-  const pairs: [StreamEar, StreamEar][] = []
+  await using network = new LoopbackNetwork()
+  const [near, far] = [await network.node(), await network.node()]
+  const pairs: [StreamRecorder, StreamRecorder][] = []
   for (let count = 0; count < 8; count++) {
-    const [one, other] = await town.pair(near, far)
-    pairs.push([new StreamEar(one), new StreamEar(other)])
+    const [one, other] = await network.pair(near, far)
+    pairs.push([new StreamRecorder(one), new StreamRecorder(other)])
   }
   const slab = patternOf(65_536)
   let most = 0
-  const write = async ([writer, reader]: [StreamEar, StreamEar]): Promise<void> => {
+  const write = async ([writer, reader]: [StreamRecorder, StreamRecorder]): Promise<void> => {
     reader.keeps = false
     for (let count = 0; count < 128; count++) {
       writer.stream.write(slab)
@@ -123,17 +126,17 @@ test('eight streams that write at once to one peer have bounded queues, whatever
 })
 
 test('eight concurrent relayed streams share one relay connection and arrive intact', async () => {
-  await using town = new Town()
-  const relay = await town.node({ isRelay: true })
-  const local = await town.node({ listen: [], relays: [relay.address] })
-  const far: TestNode = await town.node()
-  const pairs: [StreamEar, StreamEar][] = []
+  await using network = new LoopbackNetwork()
+  const relay = await network.node({ isRelay: true })
+  const local = await network.node({ listen: [], relays: [relay.address] })
+  const far: TestNode = await network.node()
+  const pairs: [StreamRecorder, StreamRecorder][] = []
   for (let count = 0; count < 8; count++) {
-    const [one, other] = await town.pair(far, local)
-    pairs.push([new StreamEar(one), new StreamEar(other)])
+    const [one, other] = await network.pair(far, local)
+    pairs.push([new StreamRecorder(one), new StreamRecorder(other)])
   }
   const slab = patternOf(65_536)
-  const write = async ([writer, reader]: [StreamEar, StreamEar]): Promise<void> => {
+  const write = async ([writer, reader]: [StreamRecorder, StreamRecorder]): Promise<void> => {
     for (let count = 0; count < 24; count++) {
       writer.stream.write(slab)
       if (writer.stream.queuedBytes > 262_144) await writer.untilDrained()
@@ -148,10 +151,10 @@ test('eight concurrent relayed streams share one relay connection and arrive int
 })
 
 test('a stream without a listener faults at its read buffer limit', async () => {
-  await using town = new Town()
-  const [near, far] = [await town.node(), await town.node()]
-  const [writer, silent] = await town.pair(near, far)
-  const ear = new StreamEar(writer)
+  await using network = new LoopbackNetwork()
+  const [near, far] = [await network.node(), await network.node()]
+  const [writer, silent] = await network.pair(near, far)
+  const ear = new StreamRecorder(writer)
   const slab = patternOf(65_536)
   let written = 0
   while (!ear.isOver && written < 16 * unreadBytesMax) {
@@ -165,13 +168,13 @@ test('a stream without a listener faults at its read buffer limit', async () => 
 })
 
 test('a stream without a listener is not reset below its limit', async () => {
-  await using town = new Town()
-  const [near, far] = [await town.node(), await town.node()]
-  const [writer, silent] = await town.pair(near, far)
-  const ear = new StreamEar(writer)
+  await using network = new LoopbackNetwork()
+  const [near, far] = [await network.node(), await network.node()]
+  const [writer, silent] = await network.pair(near, far)
+  const ear = new StreamRecorder(writer)
   const bytes = unreadBytesMax - 65_536
   for (let at = 0; at < bytes; at += 65_536) await ear.write(patternOf(65_536))
-  const late = new StreamEar(silent)
+  const late = new StreamRecorder(silent)
   await late.untilBytes(bytes)
   await ear.write(patternOf(10))
   await late.untilBytes(bytes + 10)

@@ -1,10 +1,10 @@
 // Tests that thread ids are neither sent to nor accepted from other nodes.
 import { expect, test } from 'vitest'
-import { Border, crosses, isNode } from '../../../transports/link/border.ts'
-import { farChainMax } from '../../../transports/link/far-origin.ts'
+import { IdTranslator, crossesNodeBoundary, isNode } from '../../../transports/link/border.ts'
+import { remoteChainMax } from '../../../transports/link/far-origin.ts'
 
-function borderOf(member: number): Border {
-  const border = new Border()
+function borderOf(member: number): IdTranslator {
+  const border = new IdTranslator()
   border.member = member
   return border
 }
@@ -12,7 +12,12 @@ function borderOf(member: number): Border {
 const own = borderOf(4)
 
 test('only requests between a thread and another node cross the boundary', () => {
-  expect([crosses(0, 2), crosses(-1, -2), crosses(2, -1), crosses(-1, 0)]).toEqual([false, false, true, true])
+  expect([
+    crossesNodeBoundary(0, 2),
+    crossesNodeBoundary(-1, -2),
+    crossesNodeBoundary(2, -1),
+    crossesNodeBoundary(-1, 0),
+  ]).toEqual([false, false, true, true])
   expect([isNode(0), isNode(3), isNode(-3)]).toEqual([false, false, true])
 })
 
@@ -51,8 +56,8 @@ test.each([
 
 test('translates the runtime ids of a call chain but not its request ids', () => {
   const said = { replyTo: 3, chain: [2, 77, -9, 4], via: [0, -9] }
-  expect(own.besideOut(said, -2)).toEqual({ replyTo: -4, chain: [-4, 77, -9, 4], via: [-4, -9] })
-  expect(borderOf(9).besideIn({ replyTo: -4, chain: [-4, 77, -9, 4], via: [-4, -9] }, -4)).toEqual({
+  expect(own.extensionOut(said, -2)).toEqual({ replyTo: -4, chain: [-4, 77, -9, 4], via: [-4, -9] })
+  expect(borderOf(9).extensionIn({ replyTo: -4, chain: [-4, 77, -9, 4], via: [-4, -9] }, -4)).toEqual({
     replyTo: -4,
     chain: [-4, 77, 0, 4],
     via: [-4, 0],
@@ -60,7 +65,7 @@ test('translates the runtime ids of a call chain but not its request ids', () =>
 })
 
 test('replaces a thread id in replyTo with the sending node', () => {
-  expect(own.besideIn({ replyTo: 2, chain: [3, 1], via: [1] }, -8)).toEqual({
+  expect(own.extensionIn({ replyTo: 2, chain: [3, 1], via: [1] }, -8)).toEqual({
     replyTo: -8,
     chain: [-8, 1],
     via: [-8],
@@ -68,13 +73,13 @@ test('replaces a thread id in replyTo with the sending node', () => {
 })
 
 test('truncates an overlong remote chain', () => {
-  const chain = Array.from({ length: farChainMax * 4 }, () => -9)
-  const read = own.besideIn({ chain, via: chain }, -9)
-  expect([read.chain?.length, (read.via?.length ?? 0) <= farChainMax]).toEqual([farChainMax * 2, true])
+  const chain = Array.from({ length: remoteChainMax * 4 }, () => -9)
+  const read = own.extensionIn({ chain, via: chain }, -9)
+  expect([read.chain?.length, (read.via?.length ?? 0) <= remoteChainMax]).toEqual([remoteChainMax * 2, true])
 })
 
 test('keeps absent fields absent and drops the large message id', () => {
-  expect(own.besideOut({}, -2)).toEqual({})
-  expect(own.besideOut({ parcel: 5 }, -2)).toEqual({ parcel: 5 })
-  expect(own.besideIn({ parcel: 5 }, -2)).toEqual({})
+  expect(own.extensionOut({}, -2)).toEqual({})
+  expect(own.extensionOut({ parcel: 5 }, -2)).toEqual({ parcel: 5 })
+  expect(own.extensionIn({ parcel: 5 }, -2)).toEqual({})
 })

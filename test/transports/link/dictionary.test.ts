@@ -1,7 +1,7 @@
 // Tests string interning on a lane.
 import { expect, test } from 'vitest'
 import { Dictionary, dictionaryTextsMax } from '../../../transports/link/dictionary.ts'
-import { Far } from '../../../runtime/far.ts'
+import { RemoteAddress } from '../../../runtime/far.ts'
 
 type Told = readonly [number: number, text: string] | 'forget'
 
@@ -31,7 +31,7 @@ test('defines each string once, with sequential ids from 1', () => {
 
 test('a cached id is valid only for the dictionary that assigned it', () => {
   const [one, two] = [make(), make()]
-  const party = new Far('bank/ada')
+  const party = new RemoteAddress('bank/ada')
   two.dictionary.of('other')
   expect([one, two, one, two].map(({ dictionary }) => dictionary.ofParty(party))).toEqual([1, 2, 1, 2])
   expect(one.told).toEqual([[1, 'bank/ada']])
@@ -43,7 +43,9 @@ test('a cached id is valid only for the dictionary that assigned it', () => {
 
 test('equal names, paths and strings share one id', () => {
   const { dictionary } = make()
-  expect([dictionary.ofName('a'), dictionary.ofParty(new Far('a')), dictionary.of('a')]).toEqual([1, 1, 1])
+  expect([dictionary.ofName('a'), dictionary.ofParty(new RemoteAddress('a')), dictionary.of('a')]).toEqual([
+    1, 1, 1,
+  ])
 })
 
 test('does not reset while three ids remain', () => {
@@ -57,7 +59,7 @@ test('does not reset while three ids remain', () => {
 test('resets when ids run out and restarts at 1', () => {
   const made = make()
   const { dictionary, told } = made
-  const party = new Far('bank/ada')
+  const party = new RemoteAddress('bank/ada')
   dictionary.ofParty(party)
   dictionary.ofName('deposit')
   fill(made, dictionaryTextsMax - 4)

@@ -1,17 +1,17 @@
 // Tests of a doubt: where two runtimes each send a root's messages to the other, the guide is asked who is wrong.
 import { expect, test } from 'vitest'
 import { doubtTheWay } from '../../../transports/link/doubt.ts'
-import { Road } from '../../../transports/link/road.ts'
-import { Yard } from './yard.ts'
+import { Route } from '../../../transports/link/road.ts'
+import { RuntimeMesh } from './yard.ts'
 import type { Flushes } from '../../../transports/link/flushes.ts'
-import type { Guide } from '../../../transports/link/guide.ts'
+import type { Resolver } from '../../../transports/link/guide.ts'
 import type { Home } from '../../../transports/link/record.ts'
 import type { Link } from '../../../transports/link/link.ts'
 
 const homeAt = (thread: number): Home => ({ top: 'top', thread, epoch: 7 })
 
 interface Doubt {
-  readonly road: Road
+  readonly road: Route
   readonly heard: unknown[]
   /** Of a guide that has not answered yet. */
   readonly answer: (home: Home | undefined) => void
@@ -19,7 +19,7 @@ interface Doubt {
 
 /** This runtime is 1, and sends to 2. @param found what the guide answers at once, if it does */
 function doubt(found?: { readonly home: Home | undefined }): Doubt {
-  const road = new Road(homeAt(2))
+  const road = new Route(homeAt(2))
   // What is not given here is not used.
   road.open({ thread: 2 } as unknown as Link)
   const heard: unknown[] = []
@@ -27,9 +27,9 @@ function doubt(found?: { readonly home: Home | undefined }): Doubt {
   const guide = {
     resolve: (_: string, answer: (typeof answers)[0]) =>
       found === undefined ? answers.push(answer) : answer(found.home),
-  } as unknown as Guide
+  } as unknown as Resolver
   const flushes = {
-    begin: (one: Road) => {
+    begin: (one: Route) => {
       heard.push('held')
       one.hold()
       one.flushId = 1
@@ -69,7 +69,7 @@ test('a road that is over when the answer comes is left alone', () => {
 })
 
 /** Each of the first three thinks that the next one has the root, which lives in the fourth; asked again, the guide knows. */
-class Round extends Yard {
+class Round extends RuntimeMesh {
   readonly #asked = new Set<number>()
 
   override homeFor(thread: number, path: string): Home | undefined {
@@ -80,10 +80,10 @@ class Round extends Yard {
 }
 
 test('what comes back to where it was sent on has gone round, and finds its way', async () => {
-  const yard = new Round(4)
-  const log = await yard.root(3, 'r')
-  yard.ref(0, 'r').tell('note', 1)
-  yard.ref(0, 'r').tell('note', 2)
-  await yard.settle()
-  expect([log, yard.dead(0), yard.dead(1), yard.dead(2)]).toEqual([[1, 2], [], [], []])
+  const mesh = new Round(4)
+  const log = await mesh.root(3, 'r')
+  mesh.ref(0, 'r').tell('note', 1)
+  mesh.ref(0, 'r').tell('note', 2)
+  await mesh.settle()
+  expect([log, mesh.dead(0), mesh.dead(1), mesh.dead(2)]).toEqual([[1, 2], [], [], []])
 })

@@ -1,11 +1,11 @@
 // Tests ask chains across runtimes.
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
-import { chainOf, farChainMax, FarOrigin } from '../../../transports/link/far-origin.ts'
+import { chainOf, remoteChainMax, RemoteOrigin } from '../../../transports/link/far-origin.ts'
 import { Envelope } from '../../../runtime/envelope.ts'
-import { Far } from '../../../runtime/far.ts'
-import { Yard } from './yard.ts'
-import type { FarAnswers } from '../../../transports/link/far-origin.ts'
+import { RemoteAddress } from '../../../runtime/far.ts'
+import { RuntimeMesh } from './yard.ts'
+import type { ReplySender } from '../../../transports/link/far-origin.ts'
 import type { Ref } from 'troupe'
 
 /** Asks through a list of refs; the last one replies. */
@@ -23,19 +23,19 @@ const walker = defineActor('walker', {
 
 /** Spawns one actor per listed runtime and starts the chain at the first. */
 async function walk(homes: readonly number[], steps: string): Promise<unknown> {
-  const yard = new Yard(Math.max(...homes) + 1)
+  const mesh = new RuntimeMesh(Math.max(...homes) + 1)
   const names = [...'abcdefg'].slice(0, homes.length)
   for (const [index, name] of names.entries()) {
-    await yard.spawn(homes[index]!, name, walker)
+    await mesh.spawn(homes[index]!, name, walker)
   }
-  const [first, ...others] = [...steps].map((name) => yard.ref(0, name))
+  const [first, ...others] = [...steps].map((name) => mesh.ref(0, name))
   const end = first!.ask('walk', others, { timeoutMs: 2_000 }).then(
     () => 'arrived',
     (fault: { code: string }) => fault.code,
   )
-  await yard.settle()
-  await yard.clock.advance(5_000)
-  for (const station of yard.stations) expect(station.replies.count).toBe(0)
+  await mesh.settle()
+  await mesh.clock.advance(5_000)
+  for (const station of mesh.stations) expect(station.replies.count).toBe(0)
   return await end
 }
 
@@ -66,40 +66,40 @@ describe('allows chains without a cycle', () => {
 })
 
 test('a tell ends the chain', async () => {
-  const yard = new Yard(2)
-  await yard.spawn(1, 'a', walker)
-  await yard.spawn(0, 'b', walker)
-  await yard.ref(0, 'a').ask('hop', yard.ref(0, 'b'))
-  await yard.settle()
-  for (const thread of [0, 1]) expect(yard.dead(thread)).toEqual([])
+  const mesh = new RuntimeMesh(2)
+  await mesh.spawn(1, 'a', walker)
+  await mesh.spawn(0, 'b', walker)
+  await mesh.ref(0, 'a').ask('hop', mesh.ref(0, 'b'))
+  await mesh.settle()
+  for (const thread of [0, 1]) expect(mesh.dead(thread)).toEqual([])
 })
 
 test('lists the most recent ask first and limits the length', () => {
-  const answers: FarAnswers = {
+  const answers: ReplySender = {
     nowMs: () => 0,
     reply: () => undefined,
     refuse: () => undefined,
     causeOf: () => undefined,
   }
   const asked = (chain: readonly number[]): Envelope => {
-    const origin = new FarOrigin({ thread: 8, id: 9, dueMs: 10, chain }, answers)
-    return new Envelope(new Far('a'), 'get', undefined, undefined, origin)
+    const origin = new RemoteOrigin({ thread: 8, id: 9, dueMs: 10, chain }, answers)
+    return new Envelope(new RemoteAddress('a'), 'get', undefined, undefined, origin)
   }
   expect(chainOf(undefined)).toEqual([])
   expect(chainOf(asked([1, 2, 3, 4]))).toEqual([8, 9, 1, 2, 3, 4])
-  const long = Array.from({ length: farChainMax * 2 }, (_, index) => index)
+  const long = Array.from({ length: remoteChainMax * 2 }, (_, index) => index)
   expect(chainOf(asked(long))).toEqual([8, 9, ...long.slice(0, -2)])
 })
 
 test('a remote ask expires by the local clock', () => {
   let nowMs = 0
-  const answers: FarAnswers = {
+  const answers: ReplySender = {
     nowMs: () => nowMs,
     reply: () => undefined,
     refuse: () => undefined,
     causeOf: () => undefined,
   }
-  const origin = new FarOrigin({ thread: 1, id: 1, dueMs: 10, chain: [] }, answers)
+  const origin = new RemoteOrigin({ thread: 1, id: 1, dueMs: 10, chain: [] }, answers)
   expect(origin.wanted).toBe(true)
   nowMs = 10
   expect(origin.wanted).toBe(false)

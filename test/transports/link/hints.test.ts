@@ -4,7 +4,7 @@ import { Hints, hintsWaitingMax } from '../../../transports/link/hints.ts'
 import type { Deadline } from '../../../runtime/deadline.ts'
 import type { Home } from '../../../transports/link/record.ts'
 import type { Host } from '../../../runtime/cell.ts'
-import type { Roads } from '../../../transports/link/roads.ts'
+import type { RemoteRouter } from '../../../transports/link/roads.ts'
 
 /** A road to `top` at node 2; the guide says what the test says. */
 class Crossing {
@@ -34,7 +34,7 @@ class Crossing {
       moved: (home: Home) => this.moves.push(home),
       flushed: (id: number, home: Home | undefined) => this.flushes.push([id, home]),
     }
-    this.hints = new Hints(host as unknown as Host, roads as unknown as Roads)
+    this.hints = new Hints(host as unknown as Host, roads as unknown as RemoteRouter)
   }
 
   /** All that is due by then. */

@@ -2,13 +2,13 @@
 import { BodyReader } from '../../../transports/codec/body-reader.ts'
 import { BodyWriter } from '../../../transports/codec/body-writer.ts'
 import { Encoder } from '../../../transports/codec/encoder.ts'
-import { Far } from '../../../runtime/far.ts'
+import { RemoteAddress } from '../../../runtime/far.ts'
 import { LaneReader } from '../../../transports/link/lane-reader.ts'
 import { LaneWriter } from '../../../transports/link/lane-writer.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { memoryWires } from '../../../transports/memory/memory-wire.ts'
-import type { Arrival } from '../../../transports/link/lane-reader.ts'
-import type { Unsent } from '../../../transports/link/lane-writer.ts'
+import type { InboundRecord } from '../../../transports/link/lane-reader.ts'
+import type { UnsentRecord } from '../../../transports/link/lane-writer.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { Wire } from '../../../runtime/wire.ts'
 import type { MemoryWireOptions } from '../../../transports/memory/memory-direction.ts'
@@ -20,8 +20,8 @@ export class LanePair {
   readonly far: Wire
   /** Record count of each received frame. */
   readonly frames: number[] = []
-  readonly arrived: Arrival<Far>[] = []
-  readonly spoilt: { readonly unsent: Unsent; readonly fault: Fault }[] = []
+  readonly arrived: InboundRecord<RemoteAddress>[] = []
+  readonly spoilt: { readonly unsent: UnsentRecord; readonly fault: Fault }[] = []
   readonly #encoder = new Encoder()
 
   constructor(options: MemoryWireOptions = {}) {
@@ -34,16 +34,16 @@ export class LanePair {
       wire: near,
       clock,
       body: new BodyWriter(),
-      spoilt: (unsent, fault) => void this.spoilt.push({ unsent, fault }),
+      encodeFailed: (unsent, fault) => void this.spoilt.push({ unsent, fault }),
     })
     near.listen({ frame: () => undefined, room: () => this.writer.room(), closed: () => undefined })
   }
 
   /** Starts reading. Frames stay in flight until then. */
   read(): void {
-    const reader = new LaneReader<Far>({
+    const reader = new LaneReader<RemoteAddress>({
       body: new BodyReader({ refAt: (path) => path }),
-      partyAt: (path) => new Far(path),
+      partyAt: (path) => new RemoteAddress(path),
       arrived: (arrival) => void this.arrived.push({ ...arrival }),
     })
     this.far.listen({
@@ -56,10 +56,10 @@ export class LanePair {
     })
   }
 
-  tell(to: string | Far, payload: unknown, name = 'note'): void {
+  tell(to: string | RemoteAddress, payload: unknown, name = 'note'): void {
     const admitted = this.#encoder.admit(payload, 'tell')
-    this.writer.tell(typeof to === 'string' ? new Far(to) : to, name, admitted, undefined)
-    this.writer.grew(this.#encoder.admittedBytes)
+    this.writer.tell(typeof to === 'string' ? new RemoteAddress(to) : to, name, admitted, undefined)
+    this.writer.addBytes(this.#encoder.admittedBytes)
   }
 
   get payloads(): unknown[] {

@@ -3,21 +3,21 @@ import { describe, expect, test } from 'vitest'
 import { BodyReader } from '../../../transports/codec/body-reader.ts'
 import { BodyWriter } from '../../../transports/codec/body-writer.ts'
 import { dictionaryTextsMax } from '../../../transports/link/dictionary.ts'
-import { Far } from '../../../runtime/far.ts'
+import { RemoteAddress } from '../../../runtime/far.ts'
 import { LanePair } from './lane-pair.ts'
 import { LaneReader } from '../../../transports/link/lane-reader.ts'
 import { recordWords } from '../../../runtime/wire.ts'
 import * as record from '../../../transports/link/record.ts'
-import type { Arrival } from '../../../transports/link/lane-reader.ts'
+import type { InboundRecord } from '../../../transports/link/lane-reader.ts'
 
 test('reader and writer agree on 200,000 strings across dictionary resets', async () => {
   const pair = new LanePair()
   pair.read()
   const count = 200_000
-  const oft = new Far('oft')
-  const mine = new Far('mine')
+  const oft = new RemoteAddress('oft')
+  const mine = new RemoteAddress('mine')
   for (let index = 0; index < count; index++) {
-    const to = index % 3 === 0 ? oft : new Far(`actor ${index}`)
+    const to = index % 3 === 0 ? oft : new RemoteAddress(`actor ${index}`)
     pair.writer.tell(to, `name ${index % 5}`, index, index % 2 === 0 ? mine : undefined)
     if (index % 20_000 === 0) await pair.clock.settle()
   }
@@ -45,10 +45,17 @@ test('decodes hops, id, timeout and header extension', async () => {
   const pair = new LanePair()
   pair.read()
   const beside = { replyTo: 4, chain: [1, 2, 3, 4] }
-  pair.writer.beside(beside)
-  const route = { to: new Far('a'), name: 'get', from: new Far('b'), id: 9, timeoutMs: 70, hops: 16 }
+  pair.writer.addExtension(beside)
+  const route = {
+    to: new RemoteAddress('a'),
+    name: 'get',
+    from: new RemoteAddress('b'),
+    id: 9,
+    timeoutMs: 70,
+    hops: 16,
+  }
   pair.writer.add(record.offer, route, [1])
-  pair.writer.add(record.stop, { to: new Far('a') })
+  pair.writer.add(record.stop, { to: new RemoteAddress('a') })
   await pair.clock.settle()
   const { to, from, ...others } = route
   expect(pair.arrived).toMatchObject([
@@ -58,11 +65,11 @@ test('decodes hops, id, timeout and header extension', async () => {
 })
 
 describe('does not accept', () => {
-  const take = (words: readonly number[][], payloads: readonly unknown[]): Arrival<Far>[] => {
-    const arrived: Arrival<Far>[] = []
-    const reader = new LaneReader<Far>({
+  const take = (words: readonly number[][], payloads: readonly unknown[]): InboundRecord<RemoteAddress>[] => {
+    const arrived: InboundRecord<RemoteAddress>[] = []
+    const reader = new LaneReader<RemoteAddress>({
       body: new BodyReader({ refAt: (path) => path }),
-      partyAt: (path) => new Far(path),
+      partyAt: (path) => new RemoteAddress(path),
       arrived: (arrival) => void arrived.push({ ...arrival }),
     })
     const { bytes, attachments } = new BodyWriter().encode(payloads, payloads.length)

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { frameBytesMax, frameRecordsMax } from '../../../transports/link/lane-writer.ts'
 import { dictionaryTextsMax } from '../../../transports/link/dictionary.ts'
-import { Far } from '../../../runtime/far.ts'
+import { RemoteAddress } from '../../../runtime/far.ts'
 import { LanePair } from './lane-pair.ts'
 import * as record from '../../../transports/link/record.ts'
 
@@ -102,9 +102,9 @@ test('does not apply the header extension of a dropped message to the next', asy
   const pair = new LanePair()
   pair.read()
   const changed: unknown[] = []
-  pair.writer.beside({ replyTo: 7 })
-  pair.writer.add(record.ask, { to: new Far('a'), name: 'get', id: 1 }, changed)
-  pair.writer.add(record.ask, { to: new Far('a'), name: 'get', id: 2 }, 'mine')
+  pair.writer.addExtension({ replyTo: 7 })
+  pair.writer.add(record.ask, { to: new RemoteAddress('a'), name: 'get', id: 1 }, changed)
+  pair.writer.add(record.ask, { to: new RemoteAddress('a'), name: 'get', id: 2 }, 'mine')
   changed.push(changed)
   await pair.clock.settle()
   expect(pair.arrived).toMatchObject([{ id: 2, payload: 'mine', beside: undefined }])
@@ -116,7 +116,14 @@ test('returns unsent records in order', async () => {
   for (const number of upTo(100)) pair.tell('kept', number)
   pair.writer.add(
     record.ask,
-    { to: new Far('kept/child'), name: 'get', from: new Far('me'), id: 5, timeoutMs: 50, hops: 3 },
+    {
+      to: new RemoteAddress('kept/child'),
+      name: 'get',
+      from: new RemoteAddress('me'),
+      id: 5,
+      timeoutMs: 50,
+      hops: 3,
+    },
     'last',
   )
   const unsent = pair.writer.takeUnsent().filter(({ kind }) => kind >= record.tell)

@@ -1,6 +1,6 @@
 // Tests waiting for a link in the link registry.
 import { expect, test } from 'vitest'
-import { Links, linkWordsMax } from '../../../transports/link/links.ts'
+import { LinkRegistry, linkCallbacksMax } from '../../../transports/link/links.ts'
 import type { Link } from '../../../transports/link/link.ts'
 
 function link(thread: number): Link {
@@ -8,7 +8,7 @@ function link(thread: number): Link {
 }
 
 test('runs queued callbacks in order on connect, and later ones immediately', () => {
-  const links = new Links()
+  const links = new LinkRegistry()
   const heard: unknown[] = []
   const one = link(1)
   links.when(1, (found) => void heard.push(['first', found]))
@@ -21,7 +21,7 @@ test('runs queued callbacks in order on connect, and later ones immediately', ()
 })
 
 test('passes undefined to current and later callbacks for a lost thread', () => {
-  const links = new Links()
+  const links = new LinkRegistry()
   const heard: unknown[] = []
   links.when(1, (found) => void heard.push(found))
   links.lose(1)
@@ -30,7 +30,7 @@ test('passes undefined to current and later callbacks for a lost thread', () => 
 })
 
 test('reconnecting clears the lost state', () => {
-  const links = new Links()
+  const links = new LinkRegistry()
   const heard: unknown[] = []
   links.lose(-1)
   const again = link(-1)
@@ -40,13 +40,13 @@ test('reconnecting clears the lost state', () => {
 })
 
 test('limits queued callbacks and keeps the oldest', () => {
-  const links = new Links()
+  const links = new LinkRegistry()
   let early = 0
   let late = 0
-  for (let count = 0; count < linkWordsMax; count++)
+  for (let count = 0; count < linkCallbacksMax; count++)
     links.when(1, (found) => (found === undefined ? late++ : early++))
   links.when(1, (found) => (found === undefined ? late++ : early++))
   expect([early, late]).toEqual([0, 1])
   links.set(link(1))
-  expect([early, late]).toEqual([linkWordsMax, 1])
+  expect([early, late]).toEqual([linkCallbacksMax, 1])
 })

@@ -1,17 +1,17 @@
 // The tests of lost ways: what a lost node has sent on goes no further, and two runtimes that wait for each other's markers give way.
 import { describe, expect, test } from 'vitest'
 import { settling } from '../../../runtime/cell-flags.ts'
-import { Border } from '../../../transports/link/border.ts'
+import { IdTranslator } from '../../../transports/link/border.ts'
 import { Envelope } from '../../../runtime/envelope.ts'
-import { Far } from '../../../runtime/far.ts'
+import { RemoteAddress } from '../../../runtime/far.ts'
 import { LostWays, wasSentOnBy } from '../../../transports/link/lost-ways.ts'
 import { memoryWires } from '../../../transports/memory/memory-wire.ts'
-import { Yard } from './yard.ts'
+import { RuntimeMesh } from './yard.ts'
 import type { Home } from '../../../transports/link/record.ts'
-import type { Traveller } from '../../../transports/link/traveller.ts'
+import type { RoutedMessage } from '../../../transports/link/traveller.ts'
 
-function message(name: string, via: readonly number[] | undefined): Traveller {
-  const to = new Far('r')
+function message(name: string, via: readonly number[] | undefined): RoutedMessage {
+  const to = new RemoteAddress('r')
   return {
     type: 'message',
     to,
@@ -34,47 +34,47 @@ describe('what was sent on by a node', () => {
   })
 
   test('and waits here for its way is a dead letter once that node is lost; what is from the node itself waits on', async () => {
-    const yard = new Yard(1)
-    const { roads, runtime } = yard.station(0)
-    yard.holdAnswers()
+    const mesh = new RuntimeMesh(1)
+    const { roads, runtime } = mesh.station(0)
+    mesh.holdAnswers()
     roads.route(message('sent on', [-4, -3, 0]))
     roads.route(message('its own', [-3, 0]))
     new LostWays(roads, undefined).nodeLost(-3)
     expect(runtime.host.deadLetters.counts()).toEqual({ 'node-lost': 1 })
-    expect(yard.dead(0)).toEqual([{ reason: 'node-lost', name: 'sent on' }])
+    expect(mesh.dead(0)).toEqual([{ reason: 'node-lost', name: 'sent on' }])
     expect(roads.held).toBe(1)
   })
 
   test('and waits here is a dead letter as soon as the wire to that node closes: it may be long until the cluster says that it is lost', async () => {
-    const yard = new Yard(1)
-    const station = yard.station(0)
-    const [own, other] = memoryWires(yard.clock)
+    const mesh = new RuntimeMesh(1)
+    const station = mesh.station(0)
+    const [own, other] = memoryWires(mesh.clock)
     station.link(-3, own)
-    yard.holdAnswers()
+    mesh.holdAnswers()
     station.roads.route(message('sent on', [-4, -3, 0]))
     station.roads.route(message('its own', [-3, 0]))
     other.cut()
-    await yard.settle()
-    expect(yard.dead(0)).toEqual([{ reason: 'node-lost', name: 'sent on' }])
+    await mesh.settle()
+    expect(mesh.dead(0)).toEqual([{ reason: 'node-lost', name: 'sent on' }])
   })
 
   test('and waits on a road that is held is a dead letter too, and what waits behind it keeps its place', async () => {
-    const yard = new Yard(2)
-    const log = await yard.root(0, 'r')
-    yard.leave(0, 'r')
-    const { roads } = yard.station(0)
+    const mesh = new RuntimeMesh(2)
+    const log = await mesh.root(0, 'r')
+    mesh.leave(0, 'r')
+    const { roads } = mesh.station(0)
     roads.route(message('sent on', [-4, -3, 0]))
-    yard.ref(0, 'r').tell('note', 1)
-    yard.ref(0, 'r').tell('note', 2)
+    mesh.ref(0, 'r').tell('note', 1)
+    mesh.ref(0, 'r').tell('note', 2)
     new LostWays(roads, undefined).nodeLost(-3)
-    expect(yard.dead(0)).toEqual([{ reason: 'node-lost', name: 'sent on' }])
-    roads.local.left(await yard.come(1, 'r', log))
-    await yard.settle()
+    expect(mesh.dead(0)).toEqual([{ reason: 'node-lost', name: 'sent on' }])
+    roads.local.movedOut(await mesh.come(1, 'r', log))
+    await mesh.settle()
     expect(log).toEqual([1, 2])
   })
 
   test('that is lost already is not taken in any more, nor is what others bring from it; what waits in a thread is', () => {
-    const { roads } = new Yard(1).station(0)
+    const { roads } = new RuntimeMesh(1).station(0)
     const ways = new LostWays(roads, undefined)
     expect(ways.leadsTo([-4, -3], -3)).toBe(false)
     roads.links.lose(-3)
@@ -85,15 +85,15 @@ describe('what was sent on by a node', () => {
 })
 
 test('a node that was removed lets go of all that came from others, and takes in no more of it until it is a member again', () => {
-  const yard = new Yard(1)
-  const { roads } = yard.station(0)
-  const border = new Border()
+  const mesh = new RuntimeMesh(1)
+  const { roads } = mesh.station(0)
+  const border = new IdTranslator()
   const ways = new LostWays(roads, border)
-  yard.holdAnswers()
+  mesh.holdAnswers()
   roads.route(message('from another', [-4, 0]))
   roads.route(message('from here', undefined))
   ways.removed()
-  expect(yard.dead(0)).toEqual([{ reason: 'node-lost', name: 'from another' }])
+  expect(mesh.dead(0)).toEqual([{ reason: 'node-lost', name: 'from another' }])
   expect(roads.held).toBe(1)
   const ours = [ways.leadsTo([2, 0, 1], 0), ways.leadsTo(undefined, 1)]
   expect(ours).toEqual([false, false])
@@ -103,64 +103,64 @@ test('a node that was removed lets go of all that came from others, and takes in
 })
 
 test('what comes from the mailbox of one who has left is known by the way that it came there', () => {
-  const yard = new Yard(1)
-  const { roads, runtime } = yard.station(0)
-  yard.holdAnswers()
+  const mesh = new RuntimeMesh(1)
+  const { roads, runtime } = mesh.station(0)
+  mesh.holdAnswers()
   for (const via of [[-4], undefined]) {
-    const to = new Far('r')
+    const to = new RemoteAddress('r')
     const name = via === undefined ? 'from here' : 'from another'
-    runtime.host.elsewhere!.send(to, new Envelope(to, name, null, undefined, undefined, via))
+    runtime.host.remoting!.send(to, new Envelope(to, name, null, undefined, undefined, via))
   }
   new LostWays(roads, undefined).removed()
-  expect(yard.dead(0)).toEqual([{ reason: 'node-lost', name: 'from another' }])
+  expect(mesh.dead(0)).toEqual([{ reason: 'node-lost', name: 'from another' }])
   expect(roads.held).toBe(1)
 })
 
 /** Two that think of each other that they have a root, which lives in the third. */
-class Mistaken extends Yard {
+class Mistaken extends RuntimeMesh {
   override homeFor(thread: number, path: string): Home | undefined {
     return thread === 2 ? super.homeFor(thread, path) : { top: 'r', thread: 1 - thread, epoch: 1 }
   }
 }
 
 test('two that wait behind each other for their markers to come back let go what is the other one’s', async () => {
-  const yard = new Mistaken(3)
-  const log = await yard.root(2, 'r')
+  const mesh = new Mistaken(3)
+  const log = await mesh.root(2, 'r')
   const home = { top: 'r', thread: 2, epoch: 9 }
-  for (const thread of [0, 1]) yard.ref(thread, 'r').tell('note', `first of ${thread}`)
-  for (const thread of [0, 1]) yard.station(thread).roads.moved(home)
-  for (const thread of [0, 1]) yard.ref(thread, 'r').tell('note', `second of ${thread}`)
-  await yard.settle()
+  for (const thread of [0, 1]) mesh.ref(thread, 'r').tell('note', `first of ${thread}`)
+  for (const thread of [0, 1]) mesh.station(thread).roads.moved(home)
+  for (const thread of [0, 1]) mesh.ref(thread, 'r').tell('note', `second of ${thread}`)
+  await mesh.settle()
   expect(log).toEqual([])
-  await yard.clock.advance(1_000)
-  await yard.settle()
+  await mesh.clock.advance(1_000)
+  await mesh.settle()
   for (const thread of [0, 1])
     expect(log.filter((one) => String(one).endsWith(`of ${thread}`))).toEqual([
       `first of ${thread}`,
       `second of ${thread}`,
     ])
-  expect(yard.station(0).roads.flushing + yard.station(1).roads.flushing).toBe(0)
+  expect(mesh.station(0).roads.flushing + mesh.station(1).roads.flushing).toBe(0)
 })
 
 /** The second runtime is one of another node, as the first one sees it. */
-class Across extends Yard {
+class Across extends RuntimeMesh {
   override homeFor(thread: number, path: string): Home | undefined {
     return thread === 1 ? { top: 'r', thread: -9, epoch: 1 } : super.homeFor(thread, path)
   }
 }
 
 test('what another node has sent itself, and waits here for a root that is just coming, is known as from there', async () => {
-  const yard = new Across(2)
-  await yard.root(0, 'r')
-  const [here, there] = memoryWires(yard.clock)
-  const { roads, runtime } = yard.station(0)
-  yard.station(0).link(-4, here)
-  yard.station(1).link(-9, there)
+  const mesh = new Across(2)
+  await mesh.root(0, 'r')
+  const [here, there] = memoryWires(mesh.clock)
+  const { roads, runtime } = mesh.station(0)
+  mesh.station(0).link(-4, here)
+  mesh.station(1).link(-9, there)
   runtime.cellAt('r')!.flags |= settling
-  roads.local.leaving({ top: 'r', thread: 0, epoch: 1 })
-  yard.ref(1, 'r').tell('note', 'late')
-  await yard.settle()
+  roads.local.moveStarted({ top: 'r', thread: 0, epoch: 1 })
+  mesh.ref(1, 'r').tell('note', 'late')
+  await mesh.settle()
   expect(roads.held).toBe(1)
   new LostWays(roads, undefined).removed()
-  expect([roads.held, yard.dead(0)]).toEqual([0, [{ reason: 'node-lost', name: 'note' }]])
+  expect([roads.held, mesh.dead(0)]).toEqual([0, [{ reason: 'node-lost', name: 'note' }]])
 })

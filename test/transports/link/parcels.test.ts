@@ -4,37 +4,37 @@ import fc from 'fast-check'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { memoryWires } from '../../../transports/memory/memory-wire.ts'
 import { Envelope } from '../../../runtime/envelope.ts'
-import { Far } from '../../../runtime/far.ts'
+import { RemoteAddress } from '../../../runtime/far.ts'
 import { Link } from '../../../transports/link/link.ts'
-import { parcelBytesMin, Parcels } from '../../../transports/link/parcels.ts'
+import { largeMessageBytesMin, LargeMessageSequencer } from '../../../transports/link/parcels.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import * as record from '../../../transports/link/record.ts'
-import type { Arrival } from '../../../transports/link/lane-reader.ts'
+import type { InboundRecord } from '../../../transports/link/lane-reader.ts'
 
 interface To {
   readonly path: string
 }
 
-function arrival(kind: number, path: string, id: number, parcel?: number): Arrival<To> {
+function arrival(kind: number, path: string, id: number, parcel?: number): InboundRecord<To> {
   const beside = parcel === undefined ? undefined : { parcel }
   return { kind, hops: 0, to: { path }, name: 'm', from: undefined, id, timeoutMs: 0, payload: id, beside }
 }
 
 test('a placeholder blocks only messages to the same target', () => {
   const got: number[] = []
-  const parcels = new Parcels<To>(({ id }) => got.push(id))
+  const parcels = new LargeMessageSequencer<To>(({ id }) => got.push(id))
   parcels.take(arrival(record.parcel, 'a', 1))
   parcels.take(arrival(record.tell, 'a', 11))
   parcels.take(arrival(record.tell, 'b', 12))
   expect(got).toEqual([12])
-  parcels.came(arrival(record.tell, 'a', 10, 1))
+  parcels.takeLarge(arrival(record.tell, 'a', 10, 1))
   expect(got).toEqual([12, 10, 11])
 })
 
 test('a large message waits for its placeholder, and a missing one unblocks the queue', () => {
   const got: number[] = []
-  const parcels = new Parcels<To>(({ id }) => got.push(id))
-  parcels.came(arrival(record.tell, 'a', 10, 1))
+  const parcels = new LargeMessageSequencer<To>(({ id }) => got.push(id))
+  parcels.takeLarge(arrival(record.tell, 'a', 10, 1))
   expect(got).toEqual([])
   parcels.take(arrival(record.parcel, 'a', 1))
   parcels.take(arrival(record.parcel, 'a', 2))
@@ -45,11 +45,11 @@ test('a large message waits for its placeholder, and a missing one unblocks the 
 
 test('a barrier waits for all earlier large messages', () => {
   const got: number[] = []
-  const parcels = new Parcels<To>(({ id }) => got.push(id))
+  const parcels = new LargeMessageSequencer<To>(({ id }) => got.push(id))
   parcels.take(arrival(record.parcel, 'a', 1))
   parcels.take(arrival(record.echo, '', 99))
   expect(got).toEqual([])
-  parcels.came(arrival(record.tell, 'a', 10, 1))
+  parcels.takeLarge(arrival(record.tell, 'a', 10, 1))
   expect(got).toEqual([10, 99])
 })
 
@@ -64,25 +64,25 @@ test('delivers once and in order for any interleaving of the two wires', async (
       const main = memoryWires(clock, { delayMs })
       const bulk = memoryWires(clock, { delayMs })
       const got: Record<string, number[]> = { a: [], b: [], c: [] }
-      const listener = { closed: () => undefined, room: () => undefined, spoilt: () => undefined }
-      const parts = (end: 0 | 1): ConstructorParameters<typeof Link>[0] => ({
+      const listener = { closed: () => undefined, room: () => undefined, encodeFailed: () => undefined }
+      const deps = (end: 0 | 1): ConstructorParameters<typeof Link>[0] => ({
         thread: -1,
         wire: main[end],
         bulk: bulk[end],
         clock,
         refAt: () => undefined,
       })
-      const sender = new Link(parts(0), { ...listener, arrived: () => undefined })
-      const arrived = (_link: Link, { to, payload }: Arrival<Far>): void => {
+      const sender = new Link(deps(0), { ...listener, arrived: () => undefined })
+      const arrived = (_link: Link, { to, payload }: InboundRecord<RemoteAddress>): void => {
         got[to?.path ?? '']?.push((payload as { readonly id: number }).id)
       }
-      void new Link(parts(1), { ...listener, arrived })
+      void new Link(deps(1), { ...listener, arrived })
       const sent: Record<string, number[]> = { a: [], b: [], c: [] }
       for (const [id, { to, isLarge }] of messages.entries()) {
         sent[to]?.push(id)
-        const envelope = new Envelope(new Far(to), 'm', undefined, undefined, undefined)
+        const envelope = new Envelope(new RemoteAddress(to), 'm', undefined, undefined, undefined)
         // The link uses only the declared size.
-        sender.tell(envelope, { id }, 20, isLarge ? parcelBytesMin : 0)
+        sender.tell(envelope, { id }, 20, isLarge ? largeMessageBytesMin : 0)
         if (random.integer(3) === 0) await clock.advance(random.integer(10))
       }
       await clock.advance(1_000)

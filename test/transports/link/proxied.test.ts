@@ -1,11 +1,11 @@
 // Tests proxying of requests across the node boundary.
 import { expect, test } from 'vitest'
-import { FarOrigin, farChainMax } from '../../../transports/link/far-origin.ts'
-import { followed, Proxied, proxyAsk, proxyOffer } from '../../../transports/link/proxied.ts'
+import { RemoteOrigin, remoteChainMax } from '../../../transports/link/far-origin.ts'
+import { expandChain, ProxiedAsk, proxyAsk, proxyOffer } from '../../../transports/link/proxied.ts'
 import { offerGraceMsMax } from '../../../transports/link/far-offer.ts'
 import { ReplyTable, repliesOpenMax } from '../../../transports/link/reply-table.ts'
 import type { Link } from '../../../transports/link/link.ts'
-import type { FarOffer } from '../../../transports/link/traveller.ts'
+import type { RemoteOffer } from '../../../transports/link/traveller.ts'
 
 // Only the link's runtime id is used.
 const linkTo = (thread: number): Link => ({ thread }) as unknown as Link
@@ -14,8 +14,8 @@ class Asker {
   nowMs = 0
   readonly heard: unknown[] = []
 
-  origin(thread: number, chain: readonly number[] = []): FarOrigin {
-    return new FarOrigin(
+  origin(thread: number, chain: readonly number[] = []): RemoteOrigin {
+    return new RemoteOrigin(
       { thread, id: 5, dueMs: 100, chain },
       {
         nowMs: () => this.nowMs,
@@ -26,9 +26,9 @@ class Asker {
     )
   }
 
-  offer(replyTo: number): FarOffer {
+  offer(replyTo: number): RemoteOffer {
     const settle = (reply: unknown): void => void this.heard.push(reply)
-    return { replyTo, id: 6, dueMs: 100, settle, refuse: settle } as unknown as FarOffer
+    return { replyTo, id: 6, dueMs: 100, settle, refuse: settle } as unknown as RemoteOffer
   }
 }
 
@@ -83,14 +83,14 @@ test('registers nothing when the reply table is full', () => {
 
 test('expands proxies in a chain to the original asks', () => {
   const replies = new ReplyTable()
-  const id = replies.open(new Proxied(new Asker().origin(2, [1, 9])), -3)
+  const id = replies.open(new ProxiedAsk(new Asker().origin(2, [1, 9])), -3)
   const plain = replies.open({ settle: () => undefined, refuse: () => undefined }, -3)
-  expect(followed([-3, 8, 0, id, 0, plain], 0, replies)).toEqual([-3, 8, 2, 5, 1, 9, 0, plain])
+  expect(expandChain([-3, 8, 0, id, 0, plain], 0, replies)).toEqual([-3, 8, 2, 5, 1, 9, 0, plain])
 })
 
 test('limits the length of an expanded chain', () => {
   const replies = new ReplyTable()
-  const chain = Array.from({ length: farChainMax * 2 }, () => 1)
-  const id = replies.open(new Proxied(new Asker().origin(2, chain)), -3)
-  expect(followed([0, id, 0, id], 0, replies)).toHaveLength(farChainMax * 2)
+  const chain = Array.from({ length: remoteChainMax * 2 }, () => 1)
+  const id = replies.open(new ProxiedAsk(new Asker().origin(2, chain)), -3)
+  expect(expandChain([0, id, 0, id], 0, replies)).toHaveLength(remoteChainMax * 2)
 })

@@ -1,9 +1,9 @@
 // Tests the table of pending requests.
 import { expect, test } from 'vitest'
 import { repliesOpenMax, ReplyTable } from '../../../transports/link/reply-table.ts'
-import type { Waiting } from '../../../transports/link/reply-table.ts'
+import type { PendingRequest } from '../../../transports/link/reply-table.ts'
 
-function waiting(): Waiting {
+function waiting(): PendingRequest {
   return { settle: () => undefined, refuse: () => undefined }
 }
 

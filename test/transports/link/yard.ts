@@ -1,14 +1,14 @@
 // Fixture: fully connected runtimes with a directory that the test controls.
 import { defineActor } from 'troupe'
-import { away } from '../../../runtime/cell-flags.ts'
+import { detached } from '../../../runtime/cell-flags.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { memoryWires } from '../../../transports/memory/memory-wire.ts'
-import { upwards } from '../../../runtime/path.ts'
+import { findInAncestors } from '../../../runtime/path.ts'
 import { refAt } from '../../../runtime/ref.ts'
 import { Runtime } from '../../../runtime/runtime.ts'
 import { seededRandom } from '../../../runtime/random.ts'
-import { Station } from '../../../node/threads/station.ts'
-import { Tree } from '../../../supervisors/tree.ts'
+import { Endpoint } from '../../../node/threads/station.ts'
+import { SupervisionTree } from '../../../supervisors/tree.ts'
 import type { Home } from '../../../transports/link/record.ts'
 import type { LocalRef } from '../../../runtime/ref.ts'
 import type { MemoryWireOptions } from '../../../transports/memory/memory-direction.ts'
@@ -27,9 +27,9 @@ export const recorder: object = defineActor('recorder', {
   },
 })
 
-export class Yard {
+export class RuntimeMesh {
   readonly clock: ManualClock = new ManualClock()
-  readonly stations: Station[] = []
+  readonly stations: Endpoint[] = []
   /** The home of each root. */
   readonly homes: Map<string, Home> = new Map()
   /** Paths that were looked up. */
@@ -44,10 +44,10 @@ export class Yard {
 
   /** A runtime's view of a root's home; the same everywhere unless overridden. */
   homeFor(_thread: number, path: string): Home | undefined {
-    return upwards(path, (top) => this.homes.get(top))
+    return findInAncestors(path, (top) => this.homes.get(top))
   }
 
-  station(thread: number): Station {
+  station(thread: number): Endpoint {
     return this.stations[thread]!
   }
 
@@ -71,7 +71,7 @@ export class Yard {
     const home = { top: path, thread, epoch: (this.homes.get(path)?.epoch ?? 0) + 1 }
     this.homes.set(path, home)
     const ref = await this.station(thread).runtime.spawn({ definition, options: path, args })
-    this.station(thread).roads.local.came(home)
+    this.station(thread).roads.local.movedIn(home)
     return ref
   }
 
@@ -100,8 +100,8 @@ export class Yard {
   leave(from: number, path: string): void {
     const { runtime, roads } = this.station(from)
     const cell = runtime.cellAt(path)!
-    roads.local.leaving(this.homes.get(path)!)
-    cell.flags |= away
+    roads.local.moveStarted(this.homes.get(path)!)
+    cell.flags |= detached
     runtime.host.registry.delete(path)
     cell.parent!.unlink(cell)
   }
@@ -110,7 +110,7 @@ export class Yard {
   async come(to: number, path: string, log: unknown[]): Promise<Home> {
     await this.root(to, path, log)
     const home = this.homes.get(path)!
-    this.station(to).roads.local.came(home)
+    this.station(to).roads.local.movedIn(home)
     return home
   }
 
@@ -124,10 +124,10 @@ export class Yard {
       name: 'yard',
       clock: this.clock,
       random,
-      supervision: new Tree(),
+      supervision: new SupervisionTree(),
       thread,
     })
-    const station = new Station({
+    const station = new Endpoint({
       thread,
       runtime,
       guide: {

@@ -5,7 +5,7 @@ import { seededRandom } from '../../../runtime/random.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { MemoryNetwork } from '../../../transports/memory/memory-network.ts'
 import { peerStreamContract, patternOf } from '../../contracts/peer-stream-contract.ts'
-import { StreamEar } from '../../contracts/stream-ear.ts'
+import { StreamRecorder } from '../../contracts/stream-ear.ts'
 import type { Clock } from '../../../runtime/clock.ts'
 import type { PeerStream } from '../../../runtime/transport.ts'
 import type { MemoryNode } from '../../../transports/memory/memory-network-node.ts'
@@ -43,11 +43,11 @@ describe('with latency, jitter, bandwidth and small pieces', () => {
 
 const never = new AbortController().signal
 
-async function pairOn(network: MemoryNetwork, clock: ManualClock): Promise<[StreamEar, StreamEar]> {
+async function pairOn(network: MemoryNetwork, clock: ManualClock): Promise<[StreamRecorder, StreamRecorder]> {
   const connecting = connected(network)
   await clock.advance(1_000)
   const [near, far] = await connecting
-  return [new StreamEar(near), new StreamEar(far)]
+  return [new StreamRecorder(near), new StreamRecorder(far)]
 }
 
 test('bytes come after the latency, in pieces, and never overtake each other', async () => {

@@ -1,7 +1,7 @@
 // Lets a test act as the remote end of a session, byte by byte.
-import { helloBytes } from '../../../transports/session/hello.ts'
-import { acknowledge, kinds, padded, preamble, word } from '../../../transports/session/unit.ts'
-import { headOf, writeHead } from '../../../transports/session/frame-head.ts'
+import { encodeHello } from '../../../transports/session/hello.ts'
+import { acknowledge, kinds, padded, preamble, controlPacket } from '../../../transports/session/unit.ts'
+import { headerOf, writeHeader } from '../../../transports/session/frame-head.ts'
 import { recordWords } from '../../../runtime/wire.ts'
 import { sessionRoomDefault } from '../../../transports/session/session-options.ts'
 import type { PeerStream, StreamListener } from '../../../runtime/transport.ts'
@@ -65,7 +65,7 @@ export function helloWith(changes: Partial<Hello> = {}): Uint8Array {
     generation: 1,
     room: sessionRoomDefault,
   }
-  return helloBytes({ ...hello, greeting: new Uint8Array(0), ...changes })
+  return encodeHello({ ...hello, greeting: new Uint8Array(0), ...changes })
 }
 
 const none = { received: 0, records: 0, bytes: 0 }
@@ -82,7 +82,7 @@ export function opening(): Uint8Array {
 /** Head, words and body of a frame. */
 export function contentOf(frame: Frame): Uint8Array {
   const head = new Int32Array(5)
-  writeHead(headOf(frame), head, 0)
+  writeHeader(headerOf(frame), head, 0)
   const words = frame.words.slice(0, frame.count * recordWords)
   return Buffer.concat([new Uint8Array(head.buffer), new Uint8Array(words.buffer), frame.body])
 }
@@ -100,5 +100,5 @@ export function segment(number: number, content: Uint8Array, flags = 7): Uint8Ar
 }
 
 export function end(): Uint8Array {
-  return word(kinds.end)
+  return controlPacket(kinds.end)
 }

@@ -6,12 +6,12 @@ import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { redialMs } from '../../../transports/session/backoff.ts'
 import { replaces } from '../../../transports/session/stream-choice.ts'
 import { frameOf } from '../../contracts/wire.ts'
-import { Ear } from '../../contracts/wire-ear.ts'
+import { WireRecorder } from '../../contracts/wire-ear.ts'
 import { sessionPair } from './session-pair.ts'
-import type { Line } from '../../../transports/session/line.ts'
+import type { Reconnector } from '../../../transports/session/line.ts'
 
 /** Records session events. */
-function logOf(line: Line): string[] {
+function logOf(line: Reconnector): string[] {
   const log: string[] = []
   line.watch({
     attached: ({ way, isDialled }) => log.push(`attached ${way} ${isDialled ? 'dialled' : 'accepted'}`),
@@ -116,7 +116,7 @@ test('retryNow skips the backoff delay', async () => {
   heal()
   await clock.advance(1_000)
   expect(near.line.isAttached).toBe(false)
-  near.line.hurry()
+  near.line.retryNow()
   await clock.settle()
   expect(near.line.isAttached).toBe(true)
 })
@@ -124,7 +124,7 @@ test('retryNow skips the backoff delay', async () => {
 test('replaces a dropped stream immediately, even if it was only stalled', async () => {
   const clock = new ManualClock()
   const { network, near, far } = sessionPair({ clock, bothDial: false, dialMs: 100 })
-  const ear = new Ear(far.session)
+  const ear = new WireRecorder(far.session)
   await clock.settle()
   const log = logOf(near.line)
   const heal = network.partition({ from: ['a'], to: ['b'], flavour: 'drop' })
@@ -145,7 +145,7 @@ test('replaces a dropped stream immediately, even if it was only stalled', async
 test('a renewal replaces the stream without a pause', async () => {
   const clock = new ManualClock()
   const { network, near, far } = sessionPair({ clock, bothDial: false, shape: { latencyMs: 10 } })
-  const ear = new Ear(far.session)
+  const ear = new WireRecorder(far.session)
   await clock.advance(100)
   const log = logOf(near.line)
   const [old] = network.streams()
@@ -167,7 +167,7 @@ test('a renewal replaces the stream without a pause', async () => {
 test('a failed renewal keeps the current stream', async () => {
   const clock = new ManualClock()
   const { network, near, far } = sessionPair({ clock, bothDial: false })
-  const ear = new Ear(far.session)
+  const ear = new WireRecorder(far.session)
   await clock.settle()
   const log = logOf(near.line)
   far.node.readdress(['memory/elsewhere'])
@@ -223,7 +223,7 @@ test('both sides close gracefully even if the last packet is lost', async () => 
     for (const peer of ['a', 'b']) {
       const clock = new ManualClock()
       const { network, near, far } = sessionPair({ clock })
-      const ears = [new Ear(near.session), new Ear(far.session)]
+      const ears = [new WireRecorder(near.session), new WireRecorder(far.session)]
       await clock.settle()
       const [pair] = network.streams()
       pair!.breakAfter(peer, (peer === 'a' ? pair!.dialler : pair!.acceptor).pipe.arrivedBytes + bytes)

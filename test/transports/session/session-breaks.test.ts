@@ -5,7 +5,7 @@ import { recordWords } from '../../../runtime/wire.ts'
 import { seededRandom } from '../../../runtime/random.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { frameOf } from '../../contracts/wire.ts'
-import { Ear } from '../../contracts/wire-ear.ts'
+import { WireRecorder } from '../../contracts/wire-ear.ts'
 import { sessionPair } from './session-pair.ts'
 import type { Frame, Lane } from '../../../runtime/wire.ts'
 import type { Pair } from './session-pair.ts'
@@ -22,7 +22,7 @@ function writeAll({ near, far }: Pair): void {
   }
 }
 
-function expectAll(near: Ear, far: Ear): void {
+function expectAll(near: WireRecorder, far: WireRecorder): void {
   const marks = [...sizes.keys()]
   expect(far.marks('messages')).toEqual(marks)
   expect(far.frames('messages').map(({ body }) => body.byteLength)).toEqual(sizes)
@@ -45,7 +45,7 @@ async function runBreaking(peer: string, bytes: number, pieceBytesMax: number): 
       if (opened <= 2) stream.breakAfter(peer, bytes * opened)
     },
   })
-  const [near, far] = [new Ear(pair.near.session), new Ear(pair.far.session)]
+  const [near, far] = [new WireRecorder(pair.near.session), new WireRecorder(pair.far.session)]
   writeAll(pair)
   await clock.settle()
   pair.near.session.close()

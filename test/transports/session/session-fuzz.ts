@@ -1,9 +1,9 @@
 // Fuzzes a session with structural and byte-level mutations of valid streams.
 import { seededRandom } from '../../../runtime/random.ts'
 import { Session } from '../../../transports/session/session.ts'
-import { Reception } from '../../../transports/session/reception.ts'
+import { SessionAcceptor } from '../../../transports/session/reception.ts'
 import { SlabPool } from '../../../transports/session/slab-pool.ts'
-import { kinds, preamble, word } from '../../../transports/session/unit.ts'
+import { kinds, preamble, controlPacket } from '../../../transports/session/unit.ts'
 import { frameOf } from '../../contracts/wire.ts'
 import { heapBytes, StallWatch } from '../../hostile/fuzz-bounds.ts'
 import { HostileStream, ack, contentOf, end, helloWith, segment } from './hostile-stream.ts'
@@ -94,7 +94,7 @@ function newVictim(random: Random, pool: SlabPool, tally: Tally): Victim {
   const clock = new HandClock()
   const session = new Session({ clock, random, pool, id: 'a-b', self: 'b', peer: 'a' })
   const count = (reason: string): void => void (tally.reasons[reason] = (tally.reasons[reason] ?? 0) + 1)
-  const reception = new Reception({ clock, welcome: () => session, malformed: count })
+  const reception = new SessionAcceptor({ clock, welcome: () => session, malformed: count })
   session.watch({ malformed: count })
   const hears = random.next() < 0.8
   if (hears)
@@ -130,7 +130,7 @@ function validStream(random: Random): Uint8Array[] {
       parts.push(segment(next(), content.subarray(0, cut), lane | 2))
       parts.push(segment(next(), content.subarray(cut), lane | 4))
     } else parts.push(segment(next(), content, lane | 6))
-    if (random.next() < 0.1) parts.push(word(kinds.prompt))
+    if (random.next() < 0.1) parts.push(controlPacket(kinds.prompt))
   }
   if (random.next() < 0.1) parts.push(end())
   return parts

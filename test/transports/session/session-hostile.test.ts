@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../runtime/random.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
-import { Reception } from '../../../transports/session/reception.ts'
+import { SessionAcceptor } from '../../../transports/session/reception.ts'
 import { Session } from '../../../transports/session/session.ts'
 import { SlabPool } from '../../../transports/session/slab-pool.ts'
-import { kinds, preamble, refuse, word } from '../../../transports/session/unit.ts'
+import { kinds, preamble, refuse, controlPacket } from '../../../transports/session/unit.ts'
 import { frameOf } from '../../contracts/wire.ts'
 import { HostileStream, ack, contentOf, end, helloWith, opening, segment } from './hostile-stream.ts'
 import type { SessionOptions } from '../../../transports/session/session-options.ts'
@@ -22,7 +22,7 @@ function victimOf(options: Partial<SessionOptions> = {}) {
     ...options,
   })
   const log: string[] = []
-  const reception = new Reception({
+  const reception = new SessionAcceptor({
     clock,
     welcome: () => session,
     malformed: (reason) => log.push(reason),
@@ -69,8 +69,8 @@ const breaches: readonly (readonly [string, string, readonly Uint8Array[]])[] = 
   ['another magic', 'magic', [u8(0, 65)(opening())]],
   ['versions that are not spoken here', 'version', [u16(4, 2)(u16(6, 9)(opening()))]],
   ['a highest version below the lowest', 'version', [u16(4, 1)(u16(6, 0)(opening()))]],
-  ['an unknown kind', 'kind', [opening(), word(99)]],
-  ['kind zero', 'kind', [opening(), word(0)]],
+  ['an unknown kind', 'kind', [opening(), controlPacket(99)]],
+  ['kind zero', 'kind', [opening(), controlPacket(0)]],
   ['unknown flags', 'flags', [opening(), u8(1, 15)(good)]],
   ['a head of no bytes', 'head', [opening(), u16(2, 0)(good)]],
   ['a head that is too short for a segment', 'head', [opening(), u16(2, 8)(good)]],
@@ -80,22 +80,22 @@ const breaches: readonly (readonly [string, string, readonly Uint8Array[]])[] = 
   ['a segment of one byte', 'length', [opening(), segment(1, new Uint8Array(1))]],
   ['a segment one byte longer than any', 'length', [opening(), u32(4, 65_525)(good)]],
   ['a segment of 2^31 bytes', 'length', [opening(), u32(4, 2 ** 31)(good)]],
-  ['a word longer than any', 'length', [opening(), u32(4, 4_097)(word(kinds.prompt))]],
+  ['a word longer than any', 'length', [opening(), u32(4, 4_097)(controlPacket(kinds.prompt))]],
   [
     'an acknowledgement that is cut short',
     'length',
-    [opening(), word(kinds.acknowledge, new Uint8Array(23))],
+    [opening(), controlPacket(kinds.acknowledge, new Uint8Array(23))],
   ],
-  ['a hello without fields', 'hello', [preamble(), word(kinds.hello)]],
+  ['a hello without fields', 'hello', [preamble(), controlPacket(kinds.hello)]],
   [
     'a hello with a field that is cut short',
     'hello',
-    [preamble(), word(kinds.hello, Uint8Array.of(1, 0, 9, 0, 65))],
+    [preamble(), controlPacket(kinds.hello, Uint8Array.of(1, 0, 9, 0, 65))],
   ],
   [
     'a hello with a field twice',
     'hello',
-    [preamble(), word(kinds.hello, Uint8Array.of(9, 0, 0, 0, 9, 0, 0, 0))],
+    [preamble(), controlPacket(kinds.hello, Uint8Array.of(9, 0, 0, 0, 9, 0, 0, 0))],
   ],
   ['a second hello', 'hello', [opening(), helloWith()]],
   ['a session name longer than any', 'hello', [preamble(), helloWith({ session: 'x'.repeat(257) })]],
@@ -223,8 +223,8 @@ test('skips fields and packets of later versions', async () => {
   ])
   const longHead = Buffer.concat([content.subarray(0, 20), new Uint8Array(8).fill(7), content.subarray(20)])
   const later = u32(16, longHead.byteLength)(u32(0, 28)(longHead))
-  const longAck = word(kinds.acknowledge, new Uint8Array(40))
-  const unknown = word(200, new Uint8Array(5_001).fill(9))
+  const longAck = controlPacket(kinds.acknowledge, new Uint8Array(40))
+  const unknown = controlPacket(200, new Uint8Array(5_001).fill(9))
   const stream = meet(
     preamble(),
     helloWith(),
@@ -232,7 +232,7 @@ test('skips fields and packets of later versions', async () => {
     longer,
     unknown,
     segment(2, later),
-    word(255),
+    controlPacket(255),
     segment(3, content),
   )
   expect([stream.ended, marks]).toEqual([undefined, [5, 5, 5]])
@@ -251,7 +251,7 @@ test('accepts overlapping version ranges', () => {
 
 test('reports every fifth violation to the session owner', () => {
   const { log, meet } = victimOf()
-  for (let count = 0; count < 10; count++) meet(opening(), word(99))
+  for (let count = 0; count < 10; count++) meet(opening(), controlPacket(99))
   expect(log.filter((entry) => entry.startsWith('distrusted'))).toEqual(['distrusted 5', 'distrusted 10'])
 })
 
@@ -335,7 +335,7 @@ test('delivers nothing from the old stream after a final rejection on a new one'
 
 test('an invalid rejection code is a violation', () => {
   const { log, meet } = victimOf()
-  meet(opening(), word(kinds.refuse, new TextEncoder().encode('\u001b[31m')))
+  meet(opening(), controlPacket(kinds.refuse, new TextEncoder().encode('\u001b[31m')))
   expect(log).toEqual(['frame', 'stream-malformed'])
 })
 

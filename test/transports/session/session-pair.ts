@@ -1,19 +1,19 @@
 // Fixture: two sessions with reconnectors on an in-memory network.
 import { seededRandom } from '../../../runtime/random.ts'
 import { MemoryNetwork } from '../../../transports/memory/memory-network.ts'
-import { Line } from '../../../transports/session/line.ts'
-import { Reception } from '../../../transports/session/reception.ts'
+import { Reconnector } from '../../../transports/session/line.ts'
+import { SessionAcceptor } from '../../../transports/session/reception.ts'
 import { Session } from '../../../transports/session/session.ts'
 import { SlabPool } from '../../../transports/session/slab-pool.ts'
 import type { Clock } from '../../../runtime/clock.ts'
 import type { MemoryNode } from '../../../transports/memory/memory-network-node.ts'
 import type { MemoryNetworkOptions } from '../../../transports/memory/memory-network.ts'
-import type { LineOptions } from '../../../transports/session/line.ts'
+import type { ReconnectorOptions } from '../../../transports/session/line.ts'
 import type { SessionOptions } from '../../../transports/session/session-options.ts'
 
 export interface PairOptions extends Partial<Omit<MemoryNetworkOptions, 'clock'>> {
   readonly clock: Clock
-  readonly line?: Partial<LineOptions>
+  readonly line?: Partial<ReconnectorOptions>
   readonly session?: Partial<SessionOptions>
   /** Whether both sides dial; else only the one with the lower id. */
   readonly bothDial?: boolean
@@ -22,8 +22,8 @@ export interface PairOptions extends Partial<Omit<MemoryNetworkOptions, 'clock'>
 export interface Side {
   readonly node: MemoryNode
   readonly session: Session
-  readonly line: Line
-  readonly reception: Reception
+  readonly line: Reconnector
+  readonly reception: SessionAcceptor
 }
 
 export interface Pair {
@@ -47,7 +47,7 @@ export function sessionPair(options: PairOptions): Pair {
       peer,
       ...options.session,
     })
-    const line = new Line({
+    const line = new Reconnector({
       clock,
       random: random.fork(`line ${self}`),
       transport: node,
@@ -57,7 +57,7 @@ export function sessionPair(options: PairOptions): Pair {
       target: () => (dials ? { peer, addresses: [`memory/${peer}`] } : undefined),
       ...options.line,
     })
-    const reception = new Reception({ clock, welcome: () => line })
+    const reception = new SessionAcceptor({ clock, welcome: () => line })
     void node.listen({ opened: (stream) => reception.accept(stream), readdressed: () => undefined })
     return { node, session, line, reception }
   }

@@ -7,9 +7,9 @@ import { SlabPool } from '../../../transports/session/slab-pool.ts'
 import { ackMsMax, signalAckMsMax } from '../../../transports/session/traffic.ts'
 import { preamble } from '../../../transports/session/unit.ts'
 import { frameOf } from '../../contracts/wire.ts'
-import { Ear } from '../../contracts/wire-ear.ts'
+import { WireRecorder } from '../../contracts/wire-ear.ts'
 import { HostileStream, ack, contentOf, helloWith, segment } from './hostile-stream.ts'
-import { flawsOf, steady } from '../../hostile/fuzz-bounds.ts'
+import { violationsOf, retryOnStall } from '../../hostile/fuzz-bounds.ts'
 import { fuzzSession } from './session-fuzz.ts'
 import { sessionPair } from './session-pair.ts'
 import type { Frame } from '../../../runtime/wire.ts'
@@ -63,7 +63,7 @@ test('keeps unacknowledged data well below the libp2p window', async () => {
 test('a signal overtakes a large frame between its segments', async () => {
   const clock = new ManualClock()
   const { near, far } = sessionPair({ clock, bothDial: false, shape: { latencyMs: 5, bytesPerMs: 10_000 } })
-  const ear = new Ear(far.session)
+  const ear = new WireRecorder(far.session)
   await clock.advance(100)
   expect(near.session.write('messages', frameOf(1, 1, 20_000_000))).toBe(true)
   await clock.advance(500)
@@ -79,7 +79,7 @@ test('a signal overtakes a large frame between its segments', async () => {
 
 test('acknowledges messages promptly and signals lazily', async () => {
   const { clock, session, stream } = unanswered()
-  const ear = new Ear(session)
+  const ear = new WireRecorder(session)
   await clock.settle()
   const comes = (flags: number, number: number) => stream.bring(segment(number, contentOf(frameOf(1)), flags))
   const writesAfter = async (ms: number) => {
@@ -100,7 +100,7 @@ test('an idle session holds no slab', async () => {
   const clock = new ManualClock()
   const pool = new SlabPool()
   const { near, far } = sessionPair({ clock, session: { pool } })
-  const ears = [new Ear(near.session), new Ear(far.session)]
+  const ears = [new WireRecorder(near.session), new WireRecorder(far.session)]
   for (let mark = 0; mark < 20; mark++) {
     near.session.write('messages', frameOf(mark, 3, 40_000))
     far.session.write('signals', frameOf(mark))
@@ -180,8 +180,8 @@ test('delivers the greeting to the peer, which may reject it', async () => {
 })
 
 test('50,000 mutated packets only abort streams', async () => {
-  const report = await steady(() => fuzzSession(42, 50_000))
-  expect(flawsOf(report)).toEqual([])
+  const report = await retryOnStall(() => fuzzSession(42, 50_000))
+  expect(violationsOf(report)).toEqual([])
   expect(report.units).toBeGreaterThanOrEqual(50_000)
   expect(report.frames).toBeGreaterThan(5_000)
   const reasons = [

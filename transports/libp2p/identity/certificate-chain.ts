@@ -1,6 +1,6 @@
 // Finds the CA that signed a certificate and checks validity periods.
 import { certificateFromPem, readCertificate } from './certificate-reader.ts'
-import { outsideItsLife } from './handshake-fault.ts'
+import { certificateExpired } from './handshake-fault.ts'
 import { isSignedBy } from './keys.ts'
 import type { Certificate } from './certificate-reader.ts'
 
@@ -13,8 +13,8 @@ export function signerOf(leaf: Certificate, roots: readonly string[]): string | 
 }
 
 /** @param nowMs since 1970. @throws {Fault} `certificate-expired` */
-export function verifyLife({ startsMs, endsMs }: Certificate, nowMs: number): void {
+export function verifyValidityPeriod({ startsMs, endsMs }: Certificate, nowMs: number): void {
   if (nowMs >= startsMs && nowMs < endsMs) return
-  const life = `${new Date(startsMs).toISOString()} to ${new Date(endsMs).toISOString()}`
-  throw outsideItsLife(`it is valid from ${life}, but the time is ${new Date(nowMs).toISOString()}`)
+  const validity = `${new Date(startsMs).toISOString()} to ${new Date(endsMs).toISOString()}`
+  throw certificateExpired(`it is valid from ${validity}, but the time is ${new Date(nowMs).toISOString()}`)
 }

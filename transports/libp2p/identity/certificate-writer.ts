@@ -15,17 +15,17 @@ import { secretBytes, sha256 } from './keys.ts'
 import type { PrivateKey } from './keys.ts'
 
 /** The validity period in milliseconds since 1970, truncated to seconds. */
-export interface Life {
+export interface ValidityPeriod {
   readonly startsMs: number
   readonly endsMs: number
 }
 
-export interface AuthorityOrder extends Life {
+export interface AuthorityTemplate extends ValidityPeriod {
   /** The common name. OpenSSL uses it to find the issuer. */
   readonly name: string
 }
 
-export interface LeafOrder extends Life {
+export interface LeafTemplate extends ValidityPeriod {
   /** The common name, for display only. */
   readonly name: string
   /** The node's public key, ML-DSA-65, in DER. */
@@ -44,10 +44,10 @@ export interface Issuer {
 }
 
 /** Builds a self-signed CA certificate. @returns DER */
-export function writeAuthority(order: AuthorityOrder, key: PrivateKey): Uint8Array {
-  return write({ name: order.name, key }, order, {
+export function writeAuthority(template: AuthorityTemplate, key: PrivateKey): Uint8Array {
+  return write({ name: template.name, key }, template, {
     publicKey: key.publicKey,
-    serial: drawSerial(),
+    serial: randomSerial(),
     extensions: [
       // Path length 0: no intermediate CAs.
       extension(oids.basicConstraints, derSequence(derTrue(), derInteger(Uint8Array.of(0))), true),
@@ -58,11 +58,11 @@ export function writeAuthority(order: AuthorityOrder, key: PrivateKey): Uint8Arr
 }
 
 /** A node's certificate. @returns DER */
-export function writeLeaf(order: LeafOrder, issuer: Issuer): Uint8Array {
-  const { publicKey, uris, proof } = order
-  return write(issuer, order, {
+export function writeLeaf(template: LeafTemplate, issuer: Issuer): Uint8Array {
+  const { publicKey, uris, proof } = template
+  return write(issuer, template, {
     publicKey,
-    serial: order.serial ?? drawSerial(),
+    serial: template.serial ?? randomSerial(),
     extensions: [
       extension(oids.basicConstraints, derSequence(), true),
       extension(oids.keyUsage, derBits(Uint8Array.of(digitalSignature), 7), true),
@@ -79,7 +79,7 @@ export function writeLeaf(order: LeafOrder, issuer: Issuer): Uint8Array {
 }
 
 /** 16 random bytes, with the first adjusted so that the integer is positive and has no leading zero. */
-export function drawSerial(): Uint8Array {
+export function randomSerial(): Uint8Array {
   const bytes = secretBytes(16)
   bytes[0] = ((bytes[0] ?? 0) & 0x3f) | 0x40
   return bytes
@@ -95,15 +95,19 @@ interface Body {
   readonly extensions: readonly Uint8Array[]
 }
 
-function write(issuer: Issuer, order: AuthorityOrder, { publicKey, serial, extensions }: Body): Uint8Array {
+function write(
+  issuer: Issuer,
+  template: AuthorityTemplate,
+  { publicKey, serial, extensions }: Body,
+): Uint8Array {
   const algorithm = derSequence(derOid(oids.mlDsa65))
   const signed = derSequence(
     version3,
     derInteger(serial),
     algorithm,
     commonName(issuer.name),
-    derSequence(derTime(order.startsMs), derTime(order.endsMs)),
-    commonName(order.name),
+    derSequence(derTime(template.startsMs), derTime(template.endsMs)),
+    commonName(template.name),
     publicKey,
     der(0xa3, derSequence(...extensions)),
   )

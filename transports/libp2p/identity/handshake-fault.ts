@@ -16,12 +16,12 @@ export function handshakeFault(
   error: unknown,
   socket?: { readonly authorizationError?: Error | string | null },
 ): Fault {
-  const judged = reasonOf(socket?.authorizationError)
-  if (judged !== undefined) return refusedChain(judged)
+  const chainError = reasonOf(socket?.authorizationError)
+  if (chainError !== undefined) return refusedChain(chainError)
   const code = reasonOf(error) ?? 'no code'
-  if (lives.has(code) || chains.has(code) || code.includes('DID_NOT_RETURN_A_CERTIFICATE'))
+  if (validityCodes.has(code) || chainCodes.has(code) || code.includes('DID_NOT_RETURN_A_CERTIFICATE'))
     return refusedChain(code)
-  if (channels.some((part) => code.includes(part))) return classicalChannel(code)
+  if (channelCodes.some((part) => code.includes(part))) return classicalChannel(code)
   return new Fault('handshake-failed', `Cannot finish the TLS handshake: it ended with ${code}`, {
     hint: 'Check the fault on the peer, and that the address belongs to a Troupe node.',
     details: { code },
@@ -32,10 +32,10 @@ export function handshakeFault(
 /** The fault for a certificate chain that OpenSSL rejected. */
 export function refusedChain(reason: unknown): Fault {
   const code = reasonOf(reason) ?? 'no certificate was presented'
-  return lives.has(code) ? outsideItsLife(code) : malformed(`OpenSSL rejected its chain: ${code}`)
+  return validityCodes.has(code) ? certificateExpired(code) : malformed(`OpenSSL rejected its chain: ${code}`)
 }
 
-export function outsideItsLife(state: string): Fault {
+export function certificateExpired(state: string): Fault {
   return new Fault('certificate-expired', `Cannot verify the certificate: ${state}`, { hint: hints.expired })
 }
 
@@ -49,10 +49,10 @@ export function classicalChannel(state: string): Fault {
   )
 }
 
-const lives = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID'])
+const validityCodes = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID'])
 
 /** The codes of X509_verify_cert that Node.js names. */
-const chains = new Set([
+const chainCodes = new Set([
   'UNABLE_TO_GET_ISSUER_CERT',
   'UNABLE_TO_DECRYPT_CERT_SIGNATURE',
   'UNABLE_TO_DECODE_ISSUER_PUBLIC_KEY',
@@ -73,7 +73,7 @@ const chains = new Set([
 ])
 
 /** Substrings of the OpenSSL codes that mean no shared group, version or signature algorithm. */
-const channels = [
+const channelCodes = [
   'NO_SUITABLE_KEY_SHARE',
   'NO_SUITABLE_GROUPS',
   'UNSUPPORTED_PROTOCOL',

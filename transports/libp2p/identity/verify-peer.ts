@@ -2,7 +2,7 @@
 import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { toHex } from './byte-text.ts'
-import { signerOf, verifyLife } from './certificate-chain.ts'
+import { signerOf, verifyValidityPeriod } from './certificate-chain.ts'
 import { certificateFromPem, pemOf, readCertificate } from './certificate-reader.ts'
 import { classicalChannel, refusedChain } from './handshake-fault.ts'
 import { provenKey } from './identity-proof.ts'
@@ -38,7 +38,7 @@ export interface PeerCheck {
 }
 
 /** An authenticated peer. */
-export interface ProvenPeer {
+export interface VerifiedPeer {
   readonly peer: PeerId
   readonly kind: NodeKind
   /** The certificate's serial number, in lower-case hex. */
@@ -54,11 +54,11 @@ export interface ProvenPeer {
  * `certificate-expired` ·
  * `cluster-foreign` · `peer-unexpected` · `peer-revoked`
  */
-export function verifyPeer(socket: PeerSocket, check: PeerCheck): ProvenPeer {
+export function verifyPeer(socket: PeerSocket, check: PeerCheck): VerifiedPeer {
   verifyChannel(socket)
   const shown = socket.getPeerX509Certificate()
   if (!socket.authorized || shown === undefined) throw refusedChain(socket.authorizationError)
-  return provenPeer(readCertificate(shown.raw), check)
+  return verifyIdentity(readCertificate(shown.raw), check)
 }
 
 /** Inputs for verifying a certificate outside a handshake. */
@@ -74,13 +74,13 @@ export interface LeafCheck extends PeerCheck {
  * @throws {Fault} `certificate-invalid` · `certificate-expired` · `cluster-foreign` · `peer-unexpected` ·
  * `peer-revoked`
  */
-export function verifyLeaf(leaf: Uint8Array, check: LeafCheck): ProvenPeer {
+export function verifyLeaf(leaf: Uint8Array, check: LeafCheck): VerifiedPeer {
   const certificate = readCertificate(leaf)
   const root = signerOf(certificate, check.roots)
   if (root === undefined) throw refusedLeaf('it is not signed by an authority of this cluster')
-  verifyLife(readCertificate(certificateFromPem(root)), check.nowMs)
-  verifyLife(certificate, check.nowMs)
-  return provenPeer(certificate, check)
+  verifyValidityPeriod(readCertificate(certificateFromPem(root)), check.nowMs)
+  verifyValidityPeriod(certificate, check.nowMs)
+  return verifyIdentity(certificate, check)
 }
 
 export interface FingerprintCheck {
@@ -96,7 +96,7 @@ export interface FingerprintCheck {
  * includes the root in its chain; see `joinContextOptions`.
  * @throws {Fault} `authority-foreign` if the fingerprint differs · those of `verifyLeaf` · `group-classical`
  */
-export function verifyByFingerprint(socket: PeerSocket, check: FingerprintCheck): ProvenPeer {
+export function verifyByFingerprint(socket: PeerSocket, check: FingerprintCheck): VerifiedPeer {
   verifyChannel(socket)
   const leaf = socket.getPeerX509Certificate()
   const root = leaf?.issuerCertificate
@@ -137,7 +137,7 @@ function verifyChannel(socket: PeerSocket): void {
 }
 
 /** Checks what the chain does not: that this is a node certificate, for this cluster and peer, and not revoked. */
-function provenPeer(certificate: Certificate, check: PeerCheck): ProvenPeer {
+function verifyIdentity(certificate: Certificate, check: PeerCheck): VerifiedPeer {
   const { serial, endsMs, publicKey, uris, proof } = certificate
   if (certificate.isAuthority) throw refusedLeaf('it is a CA certificate, not a node certificate')
   if (kindOfPublicKey(publicKey) !== 'ml-dsa-65') throw refusedLeaf('its key is not ML-DSA-65')

@@ -15,7 +15,7 @@ interface Copy {
   readonly raft: Raft
 }
 
-export class CouncilJudge {
+export class CouncilChecker {
   readonly wrongs: string[] = []
   /** The committed command at each index. */
   readonly #decided = new Map<number, { readonly command: string; readonly hash: number }>()

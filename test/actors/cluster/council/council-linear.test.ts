@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { checkLinearizable } from '../../../../scenarios/testing/checkers/linearizability.ts'
 import { LinearLog } from '../../../../scenarios/testing/checkers/linearizability-log.ts'
-import { World } from './council-world.ts'
+import { CouncilSimulation } from './council-world.ts'
 import type { LinearModel } from '../../../../scenarios/testing/checkers/linearizability-model.ts'
 
 type Call = 'add' | 'look'
@@ -17,7 +17,12 @@ const counter: LinearModel<number, Call, number> = {
   nameOf: String,
 }
 
-async function call(world: World, log: LinearLog<Call, number>, member: number, what: Call): Promise<void> {
+async function call(
+  world: CouncilSimulation,
+  log: LinearLog<Call, number>,
+  member: number,
+  what: Call,
+): Promise<void> {
   const life = world.lives.get(member)
   if (life === undefined) return
   const open = log.invoke(`${member}`, 'counter', what)
@@ -38,7 +43,7 @@ async function call(world: World, log: LinearLog<Call, number>, member: number, 
 }
 
 async function history(seed: number): Promise<LinearLog<Call, number>> {
-  const world = new World(`linear ${seed}`, { driftOf1000: 40 })
+  const world = new CouncilSimulation(`linear ${seed}`, { driftOf1000: 40 })
   const log = new LinearLog<Call, number>()
   await world.start(1, { found: true })
   for (const member of [2, 3]) await world.start(member, { contacts: [1] })
@@ -59,7 +64,7 @@ async function history(seed: number): Promise<LinearLog<Call, number>> {
 }
 
 /** Drops the node's outbound messages only. */
-function mute(world: World, member: number): void {
+function mute(world: CouncilSimulation, member: number): void {
   for (const other of [1, 2, 3]) world.cut(member, other)
 }
 

@@ -1,6 +1,6 @@
 // Council safety and convergence under random faults.
 import { expect, test } from 'vitest'
-import { storm } from './council-storm.ts'
+import { fuzzCouncil } from './council-storm.ts'
 
 /** Raise for a longer search; a failure is reproducible from its seed. */
 const seeds = 60
@@ -8,7 +8,7 @@ const seeds = 60
 test('random faults never violate the safety properties', async () => {
   let decided = 0
   for (let seed = 1; seed <= seeds; seed++) {
-    const result = await storm(seed, 50)
+    const result = await fuzzCouncil(seed, 50)
     expect(result.wrongs, `seed ${seed}`).toEqual([])
     decided += result.decided
   }
@@ -16,5 +16,5 @@ test('random faults never violate the safety properties', async () => {
 })
 
 test('a seed reproduces the same run', async () => {
-  expect(await storm('again', 30)).toEqual(await storm('again', 30))
+  expect(await fuzzCouncil('again', 30)).toEqual(await fuzzCouncil('again', 30))
 })

@@ -1,8 +1,8 @@
 // Injects seeded random faults into a council, then heals them and checks convergence.
-import { World, fine } from './council-world.ts'
+import { CouncilSimulation, healthyNetwork } from './council-world.ts'
 import type { Random } from '../../../../runtime/random.ts'
 
-export interface StormResult {
+export interface FuzzResult {
   readonly wrongs: readonly string[]
   readonly decided: number
   readonly elections: number
@@ -25,8 +25,8 @@ interface Dangers {
 
 const stepMs = 50
 
-export async function storm(seed: string | number, steps = 80): Promise<StormResult> {
-  const world = new World(seed, { compactBytes: 3_000, driftOf1000: 40 })
+export async function fuzzCouncil(seed: string | number, steps = 80): Promise<FuzzResult> {
+  const world = new CouncilSimulation(seed, { compactBytes: 3_000, driftOf1000: 40 })
   const random = world.random.fork('storm')
   const dangers = draw(random)
   const members = [1, 2, 3, 4, 5].slice(0, 3 + random.integer(3))
@@ -81,13 +81,13 @@ function draw(random: Random): Dangers {
   }
 }
 
-async function grant(world: World, member: number): Promise<void> {
+async function grant(world: CouncilSimulation, member: number): Promise<void> {
   const change = world.leader?.council.changeVoters({ add: member }).catch(() => {})
   await world.run(60)
   await Promise.race([change, undefined])
 }
 
-function weather(world: World, random: Random, dangers: Dangers): void {
+function weather(world: CouncilSimulation, random: Random, dangers: Dangers): void {
   if (random.integer(10) > 0) return
   world.weather = {
     lossOf100: dangers.loss ? random.integer(30) : 0,
@@ -104,7 +104,7 @@ interface Scene {
   readonly members: readonly number[]
 }
 
-async function trouble(world: World, random: Random, { dangers, members }: Scene): Promise<void> {
+async function trouble(world: CouncilSimulation, random: Random, { dangers, members }: Scene): Promise<void> {
   const member = members[random.integer(members.length)]!
   const other = members[random.integer(members.length)]!
   const what = random.integer(24)
@@ -122,24 +122,24 @@ async function trouble(world: World, random: Random, { dangers, members }: Scene
   if (what === 17 && dangers.cut) isolate(world, members, world.leader?.council.self ?? member)
 }
 
-function cutOff(world: World, random: Random, members: readonly number[]): void {
+function cutOff(world: CouncilSimulation, random: Random, members: readonly number[]): void {
   const side = new Set(members.filter(() => random.integer(2) === 0))
   for (const a of members) for (const b of members) if (side.has(a) !== side.has(b)) world.cut(a, b)
 }
 
-function isolate(world: World, members: readonly number[], member: number): void {
+function isolate(world: CouncilSimulation, members: readonly number[], member: number): void {
   for (const other of members) {
     world.cut(member, other)
     world.cut(other, member)
   }
 }
 
-function stall(world: World, random: Random, member: number): void {
+function stall(world: CouncilSimulation, random: Random, member: number): void {
   const life = world.lives.get(member)
   if (life !== undefined) life.clock.stalledUntil = world.time.now + random.next() * 1_500
 }
 
-function change(world: World, random: Random, member: number): void {
+function change(world: CouncilSimulation, random: Random, member: number): void {
   const askers = [...world.lives.values()]
   const asker = askers[random.integer(Math.max(1, askers.length))]
   const isVoter = asker?.council.voters.includes(member) === true
@@ -147,8 +147,8 @@ function change(world: World, random: Random, member: number): void {
 }
 
 /** Heals all faults, then expects a leader, new commits and equal replicas. */
-async function rest(world: World, members: readonly number[]): Promise<void> {
-  world.weather = { ...fine }
+async function rest(world: CouncilSimulation, members: readonly number[]): Promise<void> {
+  world.weather = { ...healthyNetwork }
   world.cuts.clear()
   for (const member of members) if (!world.lives.has(member)) await world.start(member, { contacts: members })
   await world.run(6_000)

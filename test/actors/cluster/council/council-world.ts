@@ -4,14 +4,14 @@ import { RunningCouncil } from '../../../../actors/cluster/council/running-counc
 import { Fault } from '../../../../runtime/fault.ts'
 import { seededRandom } from '../../../../runtime/random.ts'
 import { CrashDisk } from '../../../../scenarios/testing/crash-disk.ts'
-import { CouncilJudge } from './council-judge.ts'
-import { Tally } from './tally.ts'
-import { NodeClock, WorldTime } from './world-time.ts'
+import { CouncilChecker } from './council-judge.ts'
+import { CounterMachine } from './tally.ts'
+import { NodeClock, SimulatedTime } from './world-time.ts'
 import type { DiskHook } from '../../../../scenarios/testing/disk-gate.ts'
 import type { Raft } from '../../../../actors/cluster/council/raft.ts'
 import type { Random } from '../../../../runtime/random.ts'
 
-export interface Weather {
+export interface NetworkConditions {
   lossOf100: number
   doubleOf100: number
   delayMs: number
@@ -21,7 +21,7 @@ export interface Weather {
   slowSyncOf1000: number
 }
 
-export const fine: Weather = {
+export const healthyNetwork: NetworkConditions = {
   lossOf100: 0,
   doubleOf100: 0,
   delayMs: 2,
@@ -30,23 +30,23 @@ export const fine: Weather = {
   slowSyncOf1000: 0,
 }
 
-export interface Life {
+export interface Incarnation {
   readonly council: RunningCouncil
   readonly raft: Raft
   readonly clock: NodeClock
-  readonly machine: Tally
+  readonly machine: CounterMachine
   disk: CrashDisk
 }
 
-export class World {
+export class CouncilSimulation {
   readonly random: Random
-  readonly time = new WorldTime()
-  readonly judge = new CouncilJudge()
-  readonly lives = new Map<number, Life>()
+  readonly time = new SimulatedTime()
+  readonly judge = new CouncilChecker()
+  readonly lives = new Map<number, Incarnation>()
   readonly disks = new Map<number, CrashDisk>()
   /** Directed links that are cut. */
   readonly cuts = new Set<string>()
-  weather: Weather = { ...fine }
+  weather: NetworkConditions = { ...healthyNetwork }
   readonly compactBytes: number
   readonly driftOf1000: number
   readonly #net: Random
@@ -62,13 +62,13 @@ export class World {
   async start(
     member: number,
     options: { found?: boolean; contacts?: readonly number[]; isDiskless?: boolean } = {},
-  ): Promise<Life> {
+  ): Promise<Incarnation> {
     const rate = 1 + (this.random.next() * 2 - 1) * (this.driftOf1000 / 1000)
     const clock = new NodeClock(this.time, rate)
-    const machine = new Tally((index, command, hash) => this.judge.applied(index, command, hash))
+    const machine = new CounterMachine((index, command, hash) => this.judge.applied(index, command, hash))
     const disk = this.disks.get(member) ?? new CrashDisk()
     this.disks.set(member, disk)
-    const parts = await openCouncil({
+    const deps = await openCouncil({
       self: member,
       machine,
       clock,
@@ -82,7 +82,7 @@ export class World {
       compactBytes: this.compactBytes,
     })
     disk.hook = this.#slow()
-    const council = new RunningCouncil(parts)
+    const council = new RunningCouncil(deps)
     council.wake()
     council.watch({
       stopped: (fault) => {
@@ -90,7 +90,7 @@ export class World {
           this.judge.wrong(`member ${member} has stopped: ${String(fault.cause)}`)
       },
     })
-    const life = { council, raft: parts.raft, clock, machine, disk }
+    const life = { council, raft: deps.raft, clock, machine, disk }
     this.lives.set(member, life)
     return life
   }
@@ -191,7 +191,7 @@ export class World {
     }
   }
 
-  get leader(): Life | undefined {
+  get leader(): Incarnation | undefined {
     const leaders = [...this.lives.values()].filter(({ raft }) => raft.role === 'leader')
     return leaders.toSorted((a, b) => b.raft.term - a.raft.term)[0]
   }

@@ -1,9 +1,9 @@
 // Council elections, commits, leader failover and voter changes.
 import { expect, test } from 'vitest'
-import { World } from './council-world.ts'
+import { CouncilSimulation } from './council-world.ts'
 
-async function three(seed: string): Promise<World> {
-  const world = new World(seed)
+async function three(seed: string): Promise<CouncilSimulation> {
+  const world = new CouncilSimulation(seed)
   await world.start(1, { found: true })
   for (const member of [2, 3]) await world.start(member, { contacts: [1] })
   await world.run(500)
@@ -16,7 +16,7 @@ async function three(seed: string): Promise<World> {
 }
 
 test('a single node commits', async () => {
-  const world = new World('alone')
+  const world = new CouncilSimulation('alone')
   const { council } = await world.start(1, { found: true })
   const decided = council.propose(Buffer.from('a'))
   await world.run(10)
@@ -49,7 +49,7 @@ test('elects a new leader within 800 ms of a leader crash', async () => {
 })
 
 test('rejects a command of invalid size with command-too-large', async () => {
-  const world = new World('large')
+  const world = new CouncilSimulation('large')
   const { council } = await world.start(1, { found: true })
   for (const bytes of [0, 262_145])
     await expect(council.propose(new Uint8Array(bytes))).rejects.toMatchObject({ code: 'command-too-large' })
@@ -82,7 +82,7 @@ test('commits a pending proposal once the quorum returns', async () => {
 })
 
 test('rejects excess proposals and reads with council-full without sending them', async () => {
-  const world = new World('full')
+  const world = new CouncilSimulation('full')
   const { council } = await world.start(1, { contacts: [9] })
   const first = Array.from({ length: 4_096 }, () => council.propose(Buffer.from('x'), { timeoutMs: 10 }))
   const ends = Promise.allSettled(first)
@@ -96,7 +96,7 @@ test('rejects excess proposals and reads with council-full without sending them'
 })
 
 test('a stopped council rejects pending and new requests', async () => {
-  const world = new World('stop')
+  const world = new CouncilSimulation('stop')
   const { council } = await world.start(1, { contacts: [9] })
   const told: unknown[] = []
   council.watch({ stopped: (fault) => told.push(fault) })
@@ -121,7 +121,7 @@ test('a disk failure stops only the local instance', async () => {
 })
 
 test('a state machine exception stops the local instance, not the process', async () => {
-  const world = new World('throws')
+  const world = new CouncilSimulation('throws')
   const { council, machine } = await world.start(1, { found: true })
   const stopped = new Promise((resolve) => council.watch({ stopped: resolve }))
   machine.apply = () => {
@@ -134,7 +134,7 @@ test('a state machine exception stops the local instance, not the process', asyn
 })
 
 test('rejects adding a non-follower or removing the last voter with voters-unchanged', async () => {
-  const world = new World('refused')
+  const world = new CouncilSimulation('refused')
   const { council } = await world.start(1, { found: true })
   await world.run(50)
   const whys = Promise.allSettled([council.changeVoters({ add: 7 }), council.changeVoters({ remove: 1 })])
@@ -181,7 +181,7 @@ test('a node returning from a partition does not depose the leader', async () =>
 })
 
 test('a late joiner receives a snapshot and the remaining entries', async () => {
-  const world = new World('late', { compactBytes: 2_000 })
+  const world = new CouncilSimulation('late', { compactBytes: 2_000 })
   const { council } = await world.start(1, { found: true })
   await world.run(50)
   for (let i = 0; i < 1_500; i++) void world.write(1, `command ${i}`)

@@ -3,15 +3,15 @@ import { crc32 } from 'node:zlib'
 import type { CouncilMachine } from '../../../../actors/cluster/council/council.ts'
 
 /** Observes the commands that each replica applies. */
-export type TallyJudge = (index: number, command: string, hash: number) => void
+export type ApplyObserver = (index: number, command: string, hash: number) => void
 
-export class Tally implements CouncilMachine {
-  readonly #judge: TallyJudge
+export class CounterMachine implements CouncilMachine {
+  readonly #judge: ApplyObserver
   seen: string[] = []
   hash = 0
   index = 0
 
-  constructor(judge: TallyJudge) {
+  constructor(judge: ApplyObserver) {
     this.#judge = judge
   }
 
@@ -29,7 +29,7 @@ export class Tally implements CouncilMachine {
   }
 
   restore(bytes: Uint8Array): void {
-    const { seen, hash, index } = JSON.parse(Buffer.from(bytes).toString()) as Tally
+    const { seen, hash, index } = JSON.parse(Buffer.from(bytes).toString()) as CounterMachine
     this.seen = [...seen]
     this.hash = hash
     this.index = index

@@ -10,7 +10,7 @@ interface Happening {
 
 const loop = new SystemClock()
 
-export class WorldTime {
+export class SimulatedTime {
   readonly #heap: Happening[] = []
   #order = 0
   now = 0
@@ -72,14 +72,14 @@ function turn(): Promise<void> {
 
 /** The clock of one node incarnation; it stops on a crash. */
 export class NodeClock implements Clock {
-  readonly #time: WorldTime
+  readonly #time: SimulatedTime
   readonly #rate: number
   readonly #start: number
   isDead = false
   /** The node is stalled until then. */
   stalledUntil = 0
 
-  constructor(time: WorldTime, rate: number) {
+  constructor(time: SimulatedTime, rate: number) {
     this.#time = time
     this.#rate = rate
     this.#start = 1_000 - time.now * rate

@@ -1,6 +1,10 @@
 // Heartbeat peer selection: symmetric, bounded and including all voters.
 import { expect, test } from 'vitest'
-import { companyOf, everybodyMax, neighboursMax } from '../../../../actors/cluster/failure/company-of.ts'
+import {
+  heartbeatPeersOf,
+  fullMeshMembersMax,
+  neighboursMax,
+} from '../../../../actors/cluster/failure/company-of.ts'
 import { SimulatedCluster } from './simulated-cluster.ts'
 
 const votersMax = 5
@@ -13,18 +17,18 @@ function clusterOf(count: number): { readonly member: number; readonly isVoter: 
   }))
 }
 
-test.each([1, 2, 5, everybodyMax])('a cluster of %i forms a full mesh', (count) => {
+test.each([1, 2, 5, fullMeshMembersMax])('a cluster of %i forms a full mesh', (count) => {
   const members = clusterOf(count)
-  for (const { member } of members) expect(companyOf(members, member).size).toBe(count - 1)
+  for (const { member } of members) expect(heartbeatPeersOf(members, member).size).toBe(count - 1)
 })
 
-test.each([everybodyMax + 1, 40, 100])(
+test.each([fullMeshMembersMax + 1, 40, 100])(
   'in a cluster of %i peers are symmetric, and bounded except for voters',
   (count) => {
     const members = clusterOf(count)
     for (const { member, isVoter } of members) {
-      const company = companyOf(members, member)
-      for (const other of company) expect(companyOf(members, other).has(member)).toBe(true)
+      const company = heartbeatPeersOf(members, member)
+      for (const other of company) expect(heartbeatPeersOf(members, other).has(member)).toBe(true)
       for (const one of members)
         if (one.isVoter && one.member !== member) expect(company.has(one.member)).toBe(true)
       expect(company.has(member)).toBe(false)

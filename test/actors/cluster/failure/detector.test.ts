@@ -1,8 +1,8 @@
 // Failure detector components: phi accrual, event loop lag, peer health, probes and message validation.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { BeatRhythm, phi } from '../../../../actors/cluster/failure/beat-rhythm.ts'
-import { OwnLag } from '../../../../actors/cluster/failure/own-lag.ts'
+import { PhiAccrual, phi } from '../../../../actors/cluster/failure/beat-rhythm.ts'
+import { EventLoopLag } from '../../../../actors/cluster/failure/own-lag.ts'
 import { PeerHealth } from '../../../../actors/cluster/failure/peer-health.ts'
 import { Probes, pingsMax } from '../../../../actors/cluster/failure/probes.ts'
 import { readFailureMessage } from '../../../../actors/cluster/failure/read-failure-message.ts'
@@ -24,7 +24,7 @@ test('phi is the negative log probability of a silence and increases with it', (
 })
 
 test('forgets intervals outside the window and discounts bursts', () => {
-  const rhythm = new BeatRhythm()
+  const rhythm = new PhiAccrual()
   expect([rhythm.meanMs, rhythm.deviationMs]).toEqual([200, 50])
   for (let count = 0; count < 500; count++) rhythm.record(count < 400 ? 900 : 300)
   expect(rhythm.meanMs).toBeCloseTo(300, 6)
@@ -33,8 +33,8 @@ test('forgets intervals outside the window and discounts bursts', () => {
 })
 
 test('observed jitter increases the tolerated silence', () => {
-  const calm = new BeatRhythm()
-  const wild = new BeatRhythm()
+  const calm = new PhiAccrual()
+  const wild = new PhiAccrual()
   for (let count = 0; count < 100; count++) {
     calm.record(200)
     wild.record(count % 2 === 0 ? 100 : 400)
@@ -44,7 +44,7 @@ test('observed jitter increases the tolerated silence', () => {
 })
 
 test('local stalls pause the awake clock, and the longest is reported for a second', () => {
-  const lag = new OwnLag()
+  const lag = new EventLoopLag()
   lag.fired(110, 100)
   expect([lag.awakeMs(110), lag.longestMs(110)]).toEqual([110, 0])
   lag.fired(800, 200)
@@ -64,20 +64,20 @@ describe('peer health', () => {
 
   test('suspects a silent peer and clears the suspicion on contact', () => {
     const peer = beating()
-    expect(peer.look(10_300)).toBe('unchanged')
-    expect(peer.look(11_000)).toBe('begun')
-    expect(peer.opinion(11_000)).toMatchObject({
+    expect(peer.check(10_300)).toBe('unchanged')
+    expect(peer.check(11_000)).toBe('begun')
+    expect(peer.suspicion(11_000)).toMatchObject({
       says: 'suspects',
       evidence: 'silence',
       silentMs: 1_000,
       flaps: 0,
     })
     peer.heard(11_100)
-    expect(peer.look(11_100)).toBe('lifted')
-    expect(peer.opinion(11_100)).toBeUndefined()
-    expect(peer.look(12_300)).toBe('begun')
-    expect(peer.opinion(12_300)).toMatchObject({ flaps: 1 })
-    expect(peer.opinion(80_000)).toMatchObject({ flaps: 0 })
+    expect(peer.check(11_100)).toBe('lifted')
+    expect(peer.suspicion(11_100)).toBeUndefined()
+    expect(peer.check(12_300)).toBe('begun')
+    expect(peer.suspicion(12_300)).toMatchObject({ flaps: 1 })
+    expect(peer.suspicion(80_000)).toMatchObject({ flaps: 0 })
   })
 
   test('suspects at once on a refused connection, but not on a dropped one', () => {
@@ -85,32 +85,32 @@ describe('peer health', () => {
     peer.redialFailed('unreachable')
     peer.redialFailed('refused')
     peer.redialFailed('unreachable')
-    expect(peer.look(10_050)).toBe('begun')
-    expect(peer.opinion(10_050)).toMatchObject({ evidence: 'refused', silentMs: 50, hadConnection: true })
+    expect(peer.check(10_050)).toBe('begun')
+    expect(peer.suspicion(10_050)).toMatchObject({ evidence: 'refused', silentMs: 50, hadConnection: true })
     peer.heard(10_060)
-    expect(peer.look(10_060)).toBe('lifted')
+    expect(peer.check(10_060)).toBe('lifted')
   })
 
   test('reports a broken link while probes succeed, and a suspicion once they fail', () => {
     const peer = beating()
-    peer.look(11_000)
+    peer.check(11_000)
     peer.aliveAt(3, 11_050)
-    expect(peer.opinion(11_100)).toMatchObject({ says: 'link-broken', heardBy: [3], forMs: 0 })
+    expect(peer.suspicion(11_100)).toMatchObject({ says: 'link-broken', heardBy: [3], forMs: 0 })
     peer.aliveAt(4, 11_900)
-    expect(peer.opinion(12_000)).toMatchObject({ says: 'link-broken', heardBy: [3, 4], forMs: 900 })
-    expect(peer.opinion(13_000)).toMatchObject({ says: 'link-broken', heardBy: [4], forMs: 1_900 })
+    expect(peer.suspicion(12_000)).toMatchObject({ says: 'link-broken', heardBy: [3, 4], forMs: 900 })
+    expect(peer.suspicion(13_000)).toMatchObject({ says: 'link-broken', heardBy: [4], forMs: 1_900 })
     peer.forget(4)
-    expect(peer.opinion(13_000)).toMatchObject({ says: 'suspects', heardBy: [], forMs: 2_000 })
+    expect(peer.suspicion(13_000)).toMatchObject({ says: 'suspects', heardBy: [], forMs: 2_000 })
   })
 
   test('gives a new peer a grace period and tolerates its reported lag', () => {
     const fresh = new PeerHealth(2, 0)
-    expect(fresh.look(joinGraceMs)).toBe('unchanged')
-    expect(fresh.look(joinGraceMs + 1_500)).toBe('begun')
-    expect(fresh.opinion(joinGraceMs + 1_500)).toMatchObject({ hadConnection: false })
+    expect(fresh.check(joinGraceMs)).toBe('unchanged')
+    expect(fresh.check(joinGraceMs + 1_500)).toBe('begun')
+    expect(fresh.suspicion(joinGraceMs + 1_500)).toMatchObject({ hadConnection: false })
     const busy = beating()
     busy.beat(51, 600, 10_200)
-    expect(busy.look(11_200)).toBe('unchanged')
+    expect(busy.check(11_200)).toBe('unchanged')
   })
 })
 
@@ -122,14 +122,15 @@ test('probes use at most three helpers, send one ping each, and bound pending re
   expect(new Set(sent.map(([to]) => to)).size).toBe(3)
   expect(sent.every(([to, { type }]) => to !== 2 && type === 'probe')).toBe(true)
   sent.length = 0
-  probes.asked(7, { type: 'probe', subject: 2, nonce: 99 })
+  probes.onProbe(7, { type: 'probe', subject: 2, nonce: 99 })
   const [, ping] = sent[0]!
   if (ping.type !== 'ping') expect.fail(ping.type)
-  probes.ponged(3, ping.nonce)
-  probes.ponged(2, ping.nonce)
-  probes.ponged(2, ping.nonce)
+  probes.onPong(3, ping.nonce)
+  probes.onPong(2, ping.nonce)
+  probes.onPong(2, ping.nonce)
   expect(sent.slice(1)).toEqual([[7, { type: 'alive', subject: 2, nonce: 99 }]])
-  for (let count = 0; count <= pingsMax; count++) probes.asked(7, { type: 'probe', subject: 2, nonce: count })
+  for (let count = 0; count <= pingsMax; count++)
+    probes.onProbe(7, { type: 'probe', subject: 2, nonce: count })
   expect(probes.dropped).toBe(1)
 })
 

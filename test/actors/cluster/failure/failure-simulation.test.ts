@@ -110,21 +110,21 @@ test('no member acts after its removal under partitions, pauses and crashes', ()
 test('a stalled node suspects no peer, and is suspected but not removed', () => {
   const { cluster, leader } = grown({ ...lan, count: 5, seed: 'stalled' })
   const member = (leader % 5) + 1
-  const { sentinel } = cluster.nodes.get(member)!
+  const { sentinel: monitor } = cluster.nodes.get(member)!
   cluster.stop(member, 1_500)
   cluster.run(1_400)
-  const others = [...cluster.nodes.values()].filter((one) => one.sentinel !== sentinel)
+  const others = [...cluster.nodes.values()].filter((one) => one.sentinel !== monitor)
   expect(others.map((one) => one.sentinel.opinions.map((said) => [said.member, said.says]))).toEqual(
     others.map(() => [[member, 'suspects']]),
   )
-  expect(sentinel.lease.isValid).toBe(false)
+  expect(monitor.lease.isValid).toBe(false)
   for (let step = 0; step < 100; step++) {
     cluster.run(5)
-    expect(sentinel.opinions).toEqual([])
+    expect(monitor.opinions).toEqual([])
   }
   cluster.run(1_000)
   expect(others.flatMap((one) => one.sentinel.opinions)).toEqual([])
-  expect(sentinel.lease.isValid).toBe(true)
+  expect(monitor.lease.isValid).toBe(true)
   expect(cluster.removals.size).toBe(0)
 })
 
@@ -181,12 +181,12 @@ test('a side without a quorum freezes and never removes a member', () => {
   }
   cluster.run(60_000)
   expect(cluster.removals.size).toBe(0)
-  expect([...cluster.nodes.values()].filter(({ sentinel }) => sentinel.lease.isValid)).toEqual([])
+  expect([...cluster.nodes.values()].filter(({ sentinel: monitor }) => monitor.lease.isValid)).toEqual([])
   cluster.heal()
   cluster.run(15_000)
   // Silence during the partition causes no removal after it heals.
   expect(cluster.removals.size).toBe(0)
-  expect([...cluster.nodes.values()].filter(({ sentinel }) => !sentinel.lease.isValid)).toEqual([])
+  expect([...cluster.nodes.values()].filter(({ sentinel: monitor }) => !monitor.lease.isValid)).toEqual([])
 })
 
 test('removes two simultaneously crashed members one at a time', () => {

@@ -1,14 +1,14 @@
 // The removal policy.
 import { describe, expect, test } from 'vitest'
 import { explain, explained } from '../../../../actors/cluster/failure/explain.ts'
-import { decide, firstRemoval, judge } from '../../../../actors/cluster/failure/judge.ts'
+import { decide, firstRemoval, evaluateRemoval } from '../../../../actors/cluster/failure/judge.ts'
 import { leaseTimingDefault } from '../../../../actors/cluster/failure/timing.ts'
-import type { Facts, MemberFacts, Report } from '../../../../actors/cluster/failure/decision.ts'
-import type { Opinion } from '../../../../actors/cluster/failure/opinion.ts'
+import type { RemovalFacts, MemberFacts, Report } from '../../../../actors/cluster/failure/decision.ts'
+import type { Suspicion } from '../../../../actors/cluster/failure/opinion.ts'
 
 const nowMs = 100_000
 
-const opinion = (member: number, over: Partial<Opinion> = {}): Opinion => ({
+const opinion = (member: number, over: Partial<Suspicion> = {}): Suspicion => ({
   member,
   says: 'suspects',
   evidence: 'silence',
@@ -20,11 +20,11 @@ const opinion = (member: number, over: Partial<Opinion> = {}): Opinion => ({
   heardBy: [],
   ...over,
 })
-const gone = (member: number): Opinion => opinion(member, { evidence: 'refused', silentMs: 400 })
-const broken = (member: number, over: Partial<Opinion> = {}): Opinion =>
+const gone = (member: number): Suspicion => opinion(member, { evidence: 'refused', silentMs: 400 })
+const broken = (member: number, over: Partial<Suspicion> = {}): Suspicion =>
   opinion(member, { says: 'link-broken', silentMs: 5_000, forMs: 11_000, heardBy: [1], ...over })
 
-const report = (opinions: readonly Opinion[], over: Partial<Report> = {}): Report => ({
+const report = (opinions: readonly Suspicion[], over: Partial<Report> = {}): Report => ({
   receivedMs: nowMs - 100,
   lagMs: 0,
   isActing: true,
@@ -34,7 +34,7 @@ const report = (opinions: readonly Opinion[], over: Partial<Report> = {}): Repor
 })
 const member = (
   number: number,
-  said?: readonly Opinion[] | Report,
+  said?: readonly Suspicion[] | Report,
   over: Partial<MemberFacts> = {},
 ): MemberFacts => ({
   member: number,
@@ -44,7 +44,7 @@ const member = (
   report: said === undefined ? undefined : 'opinions' in said ? said : report(said),
   ...over,
 })
-const facts = (members: readonly MemberFacts[], over: Partial<Facts> = {}): Facts => ({
+const facts = (members: readonly MemberFacts[], over: Partial<RemovalFacts> = {}): RemovalFacts => ({
   atMs: nowMs,
   view: 4,
   term: 2,
@@ -59,7 +59,12 @@ const facts = (members: readonly MemberFacts[], over: Partial<Facts> = {}): Fact
 const suspects3 = [opinion(3)]
 const lost3 = [member(1, suspects3), member(2, suspects3), member(3)]
 
-type Case = readonly [name: string, facts: Facts, subject: number, ...verdict: [act: string, why: string]]
+type Case = readonly [
+  name: string,
+  facts: RemovalFacts,
+  subject: number,
+  ...verdict: [act: string, why: string],
+]
 
 describe('the removal policy', () => {
   const table: readonly Case[] = [
@@ -282,7 +287,7 @@ describe('the removal policy', () => {
     ],
   ]
   test.each(table)('%s', (_, known, subject, ...[act, why]) => {
-    expect(judge(known, subject)).toMatchObject({ act, why })
+    expect(evaluateRemoval(known, subject)).toMatchObject({ act, why })
   })
 
   test('waits until the last possible lease has expired', () => {
@@ -291,7 +296,7 @@ describe('the removal policy', () => {
       member(2, [gone(3)]),
       member(3, undefined, { grantedMs: nowMs - 400 }),
     ])
-    const judgement = judge(known, 3)
+    const judgement = evaluateRemoval(known, 3)
     if (judgement.act !== 'wait') expect.fail(judgement.act)
     expect(judgement.untilMs - nowMs).toBeCloseTo(1_200 * (1.01 / 0.99) + 50 - 400, 6)
   })

@@ -1,7 +1,7 @@
 // Lease safety: no member acts after its removal commits, despite delays, stalls and clock drift.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Grants, leaseOverMs } from '../../../../actors/cluster/failure/grants.ts'
+import { LeaseGrants, leaseOverMs } from '../../../../actors/cluster/failure/grants.ts'
 import { Lease } from '../../../../actors/cluster/failure/lease.ts'
 import { leaseTimingDefault } from '../../../../actors/cluster/failure/timing.ts'
 import { seededRandom } from '../../../../runtime/random.ts'
@@ -12,13 +12,13 @@ import type { Random } from '../../../../runtime/random.ts'
 /** A leader with its own grant table; only a quorum can confirm its leadership. */
 class Leader {
   readonly process: SimulatedProcess
-  readonly grants: Grants
+  readonly grants: LeaseGrants
 
   constructor(loop: EventLoop, drift: number, grant: (sequence: number) => void) {
     this.process = new SimulatedProcess(loop, drift, 5_000)
     const grantsBeforeMs = this.process.now()
     const timing = leaseTimingDefault
-    this.grants = new Grants({ timing, grantsBeforeMs, grant: (_, sequence) => grant(sequence) })
+    this.grants = new LeaseGrants({ timing, grantsBeforeMs, grant: (_, sequence) => grant(sequence) })
   }
 }
 
@@ -182,7 +182,11 @@ test('a lease expires during system suspend although the monotonic clock stops',
 test('a heartbeat is acknowledged by a round that began after it came, once, and none while it is withheld', () => {
   const granted: number[] = []
   const timing = { leaseMs: 1_000, drift: 0, marginMs: 50 }
-  const grants = new Grants({ timing, grantsBeforeMs: 0, grant: (_, sequence) => granted.push(sequence) })
+  const grants = new LeaseGrants({
+    timing,
+    grantsBeforeMs: 0,
+    grant: (_, sequence) => granted.push(sequence),
+  })
   grants.heard(1, 7, 100)
   grants.heard(1, 8, 200)
   grants.confirmed(99)

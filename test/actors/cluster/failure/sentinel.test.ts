@@ -1,17 +1,17 @@
 // Step-by-step tests of the failure monitor: heartbeats, grants, removals and cleanup.
 import { expect, test } from 'vitest'
-import { Sentinel } from '../../../../actors/cluster/failure/sentinel.ts'
+import { FailureMonitor } from '../../../../actors/cluster/failure/sentinel.ts'
 import { seededRandom } from '../../../../runtime/random.ts'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
 import type { FailureDecision } from '../../../../actors/cluster/failure/decision.ts'
-import type { Beat, FailureMessage } from '../../../../actors/cluster/failure/failure-message.ts'
+import type { Heartbeat, FailureMessage } from '../../../../actors/cluster/failure/failure-message.ts'
 
 function stage(voters: readonly number[], members: readonly number[] = voters) {
   const clock = new ManualClock()
   const sent: (readonly [to: number, message: FailureMessage])[] = []
   const decisions: FailureDecision[] = []
   const lives: string[] = []
-  const sentinel = new Sentinel({
+  const monitor = new FailureMonitor({
     self: 1,
     clock,
     random: seededRandom('sentinel'),
@@ -21,16 +21,16 @@ function stage(voters: readonly number[], members: readonly number[] = voters) {
     onDecision: (decision) => decisions.push(decision),
   })
   const view = (number: number, living: readonly number[]): void =>
-    sentinel.view({
+    monitor.view({
       view: number,
       members: living.map((member) => ({ member, name: `n${member}`, isVoter: voters.includes(member) })),
     })
   view(1, members)
-  sentinel.start()
-  return { clock, sent, decisions, lives, sentinel, view }
+  monitor.start()
+  return { clock, sent, decisions, lives, sentinel: monitor, view }
 }
 
-const beat = (member: number, sequence: number, over: Partial<Beat> = {}): Beat => ({
+const beat = (member: number, sequence: number, over: Partial<Heartbeat> = {}): Heartbeat => ({
   type: 'beat',
   member,
   sequence,
@@ -44,60 +44,60 @@ const beat = (member: number, sequence: number, over: Partial<Beat> = {}): Beat 
 })
 
 test('a sole voter holds a lease for as long as it leads', async () => {
-  const { clock, lives, sentinel } = stage([1])
+  const { clock, lives, sentinel: monitor } = stage([1])
   await clock.advance(1_000)
-  expect(sentinel.lease.isValid).toBe(false)
-  sentinel.leads({ term: 1, grantsBeforeMs: clock.now() })
+  expect(monitor.lease.isValid).toBe(false)
+  monitor.leads({ term: 1, grantsBeforeMs: clock.now() })
   await clock.advance(10_000)
   expect(lives).toEqual(['thawed 1000'])
-  sentinel.follows(undefined)
+  monitor.follows(undefined)
   await clock.advance(2_000)
   expect(lives).toEqual(['thawed 1000', 'frozen 12200'])
-  sentinel.close()
+  monitor.close()
   expect(clock.pendingAlarms).toBe(0)
 })
 
 test('sends each peer a heartbeat every 200 ms with the last one received from it', async () => {
-  const { clock, sent, sentinel } = stage([1, 2, 3])
+  const { clock, sent, sentinel: monitor } = stage([1, 2, 3])
   await clock.advance(150)
-  sentinel.receive(2, beat(2, 41))
+  monitor.receive(2, beat(2, 41))
   await clock.advance(800)
   const beats = sent.filter(([, { type }]) => type === 'beat')
   expect(beats.map(([to]) => to)).toEqual([2, 3, 2, 3, 2, 3, 2, 3, 2, 3])
   expect(beats.at(-2)).toMatchObject([2, { sequence: 5, heard: 41, heardMs: 750, isActing: false, view: 1 }])
   expect(beats.at(-1)).toMatchObject([3, { sequence: 5, heard: 0 }])
-  sentinel.close()
+  monitor.close()
 })
 
 test('the leader grants heartbeats received before a confirmed round', async () => {
-  const { clock, sent, lives, sentinel } = stage([1, 2, 3])
-  sentinel.leads({ term: 1, grantsBeforeMs: 0 })
+  const { clock, sent, lives, sentinel: monitor } = stage([1, 2, 3])
+  monitor.leads({ term: 1, grantsBeforeMs: 0 })
   await clock.advance(100)
-  sentinel.receive(2, beat(2, 7))
-  sentinel.confirmed(50)
+  monitor.receive(2, beat(2, 7))
+  monitor.confirmed(50)
   expect(sent.filter(([, { type }]) => type === 'grant')).toEqual([])
   await clock.advance(50)
-  sentinel.receive(2, beat(2, 8, { heardMs: 800 }))
-  sentinel.receive(9, beat(9, 1))
-  sentinel.confirmed(120)
+  monitor.receive(2, beat(2, 8, { heardMs: 800 }))
+  monitor.receive(9, beat(9, 1))
+  monitor.confirmed(120)
   expect(sent.filter(([, { type }]) => type === 'grant')).toEqual([[2, { type: 'grant', sequence: 7 }]])
   expect(lives).toEqual(['thawed 100'])
   // A member that cannot hear the leader would miss the grant too.
-  sentinel.confirmed(150)
+  monitor.confirmed(150)
   expect(sent.filter(([, { type }]) => type === 'grant')).toHaveLength(1)
-  sentinel.close()
+  monitor.close()
 })
 
 test('a removal is decided once, and again only when it was refused or the member is gone', async () => {
-  const { clock, decisions, sentinel, view } = stage([1], [1, 2, 3])
-  sentinel.leads({ term: 1, grantsBeforeMs: 0 })
-  sentinel.connected(2)
-  sentinel.connected(3)
+  const { clock, decisions, sentinel: monitor, view } = stage([1], [1, 2, 3])
+  monitor.leads({ term: 1, grantsBeforeMs: 0 })
+  monitor.connected(2)
+  monitor.connected(3)
   await clock.advance(3_000)
   expect(decisions.map(({ subject, judgement }) => [subject, judgement])).toEqual([
     [2, { act: 'remove', why: 'silent' }],
   ])
-  sentinel.refused(2)
+  monitor.refused(2)
   await clock.advance(200)
   expect(decisions.map(({ subject }) => subject)).toEqual([2, 2])
   view(2, [1, 3])
@@ -107,39 +107,39 @@ test('a removal is decided once, and again only when it was refused or the membe
     [2, 1],
     [3, 2],
   ])
-  sentinel.close()
+  monitor.close()
   expect(clock.pendingAlarms).toBe(0)
 })
 
 test('the leader waits exactly until the lease of a crashed member expires', async () => {
-  const { clock, decisions, sentinel } = stage([1], [1, 2])
-  sentinel.leads({ term: 1, grantsBeforeMs: 0 })
+  const { clock, decisions, sentinel: monitor } = stage([1], [1, 2])
+  monitor.leads({ term: 1, grantsBeforeMs: 0 })
   await clock.advance(1_990)
-  sentinel.receive(2, beat(2, 9))
-  sentinel.confirmed(clock.now())
-  sentinel.redialFailed(2, 'refused')
+  monitor.receive(2, beat(2, 9))
+  monitor.confirmed(clock.now())
+  monitor.redialFailed(2, 'refused')
   await clock.advance(400)
-  expect(sentinel.decisions).toMatchObject([{ subject: 2, judgement: { act: 'wait', why: 'gone' } }])
-  const [waiting] = sentinel.decisions
+  expect(monitor.decisions).toMatchObject([{ subject: 2, judgement: { act: 'wait', why: 'gone' } }])
+  const [waiting] = monitor.decisions
   await clock.advance(waiting!.leaseOverMs - clock.now() - 1)
   expect(decisions).toEqual([])
   await clock.advance(2)
   expect(decisions).toMatchObject([{ subject: 2, judgement: { act: 'remove', why: 'gone' } }])
   expect(Math.floor(decisions[0]!.atMs - waiting!.leaseOverMs)).toBe(0)
-  sentinel.close()
+  monitor.close()
 })
 
 test('answers pings and ignores probes for non-members', () => {
-  const { sent, sentinel } = stage([1, 2, 3])
-  sentinel.receive(2, { type: 'ping', nonce: 5 })
-  sentinel.receive(2, { type: 'probe', subject: 3, nonce: 6 })
-  sentinel.receive(2, { type: 'probe', subject: 8, nonce: 7 })
-  sentinel.receive(8, { type: 'ping', nonce: 9 })
+  const { sent, sentinel: monitor } = stage([1, 2, 3])
+  monitor.receive(2, { type: 'ping', nonce: 5 })
+  monitor.receive(2, { type: 'probe', subject: 3, nonce: 6 })
+  monitor.receive(2, { type: 'probe', subject: 8, nonce: 7 })
+  monitor.receive(8, { type: 'ping', nonce: 9 })
   expect(sent).toEqual([
     [2, { type: 'pong', nonce: 5 }],
     [3, { type: 'ping', nonce: 1 }],
   ])
-  sentinel.receive(3, { type: 'pong', nonce: 1 })
+  monitor.receive(3, { type: 'pong', nonce: 1 })
   expect(sent.at(-1)).toEqual([2, { type: 'alive', subject: 3, nonce: 6 }])
-  sentinel.close()
+  monitor.close()
 })

@@ -1,5 +1,5 @@
 // Failure monitors on unreliable simulated links with a minimal council. Checks that removed members never act.
-import { Sentinel } from '../../../../actors/cluster/failure/sentinel.ts'
+import { FailureMonitor } from '../../../../actors/cluster/failure/sentinel.ts'
 import { seededRandom } from '../../../../runtime/random.ts'
 import { EventLoop, SimulatedProcess } from './event-loop.ts'
 import { SmallCouncil } from './small-council.ts'
@@ -7,7 +7,7 @@ import type { FailureDecision } from '../../../../actors/cluster/failure/decisio
 import type { FailureMessage } from '../../../../actors/cluster/failure/failure-message.ts'
 import type { LeaseTiming } from '../../../../actors/cluster/failure/timing.ts'
 import type { Random } from '../../../../runtime/random.ts'
-import type { CouncilMessage, Roll } from './small-council.ts'
+import type { CouncilMessage, MemberList } from './small-council.ts'
 
 export interface ClusterOptions {
   readonly count: number
@@ -29,7 +29,7 @@ const retransmitMs = 200
 
 interface Node {
   readonly process: SimulatedProcess
-  readonly sentinel: Sentinel
+  readonly sentinel: FailureMonitor
   readonly council: SmallCouncil
 }
 
@@ -52,10 +52,10 @@ export class SimulatedCluster {
     this.#random = seededRandom(options.seed)
     const members = Array.from({ length: options.count }, (_, index) => index + 1)
     const voters = members.slice(0, options.voters ?? options.count)
-    const roll: Roll = { view: 1, members, voters }
+    const roll: MemberList = { view: 1, members, voters }
     for (const member of members) this.#add(member, roll)
-    for (const { sentinel, council } of this.nodes.values()) {
-      sentinel.start()
+    for (const { sentinel: monitor, council } of this.nodes.values()) {
+      monitor.start()
       council.start()
     }
   }
@@ -80,11 +80,11 @@ export class SimulatedCluster {
 
   kill(member: number): void {
     this.nodes.get(member)!.process.kill()
-    for (const [other, { process, sentinel }] of this.nodes) {
+    for (const [other, { process, sentinel: monitor }] of this.nodes) {
       // The disconnect and the refused reconnect each add network delay.
       if (other === member || this.isCut(member, other) || this.isCut(other, member)) continue
       const atMs = this.loop.nowMs + this.#delayMs() + 2 * this.#delayMs()
-      this.loop.at(atMs, () => process.arrive(() => sentinel.redialFailed(member, 'refused')))
+      this.loop.at(atMs, () => process.arrive(() => monitor.redialFailed(member, 'refused')))
     }
   }
 
@@ -114,7 +114,7 @@ export class SimulatedCluster {
     return this.#cut.has(from * 1_000 + to)
   }
 
-  #add(member: number, roll: Roll): void {
+  #add(member: number, roll: MemberList): void {
     const { drift = 0, timing, roundMs = 100, electionMs = 500, seed } = this.#options
     const random = seededRandom(`${seed}/${member}`)
     const process = new SimulatedProcess(this.loop, drift * (2 * random.next() - 1), random.next() * 1e6)
@@ -126,12 +126,12 @@ export class SimulatedCluster {
       electionMs,
       roll,
       send: (to, message) => this.#carry(member, to, { council: message }),
-      leads: (leadership) => sentinel.leads(leadership),
-      follows: (leader) => sentinel.follows(leader),
-      confirmed: (beganMs) => sentinel.confirmed(beganMs),
+      leads: (leadership) => monitor.leads(leadership),
+      follows: (leader) => monitor.follows(leader),
+      confirmed: (beganMs) => monitor.confirmed(beganMs),
       applied: (applied) => this.#applied(member, applied),
     })
-    const sentinel: Sentinel = new Sentinel({
+    const monitor: FailureMonitor = new FailureMonitor({
       self: member,
       clock: process,
       random,
@@ -141,14 +141,14 @@ export class SimulatedCluster {
       onThawed: () => this.#inspect(member),
       onDecision: (decision) => {
         this.decisions.push(decision)
-        if (!council.remove(decision.subject)) sentinel.refused(decision.subject)
+        if (!council.remove(decision.subject)) monitor.refused(decision.subject)
       },
     })
-    this.nodes.set(member, { process, council, sentinel })
+    this.nodes.set(member, { process, council, sentinel: monitor })
     this.#applied(member, roll)
   }
 
-  #applied(member: number, { view, members, voters }: Roll): void {
+  #applied(member: number, { view, members, voters }: MemberList): void {
     for (const removed of this.nodes.keys()) {
       if (members.includes(removed) || this.removals.has(removed)) continue
       this.removals.set(removed, this.loop.nowMs)

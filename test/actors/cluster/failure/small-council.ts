@@ -4,7 +4,7 @@ import type { Leadership } from '../../../../actors/cluster/failure/court.ts'
 import type { Clock } from '../../../../runtime/clock.ts'
 import type { Random } from '../../../../runtime/random.ts'
 
-export interface Roll {
+export interface MemberList {
   readonly view: number
   readonly members: readonly number[]
   readonly voters: readonly number[]
@@ -15,7 +15,7 @@ export type CouncilMessage =
       readonly type: 'round'
       readonly term: number
       readonly began: number
-      readonly roll: Roll
+      readonly roll: MemberList
       readonly rollTerm: number
       readonly committed: number
     }
@@ -36,19 +36,19 @@ export interface SmallCouncilOptions {
   readonly roundMs: number
   /** The election timeout is between this and twice this. */
   readonly electionMs: number
-  readonly roll: Roll
+  readonly roll: MemberList
   readonly send: (to: number, message: CouncilMessage) => void
   readonly leads: (leadership: Leadership) => void
   readonly follows: (leader: number | undefined) => void
   readonly confirmed: (beganMs: number) => void
-  readonly applied: (roll: Roll) => void
+  readonly applied: (roll: MemberList) => void
 }
 
 export class SmallCouncil {
   readonly #options: SmallCouncilOptions
   term = 0
   #votedTerm = 0
-  #roll: Roll
+  #roll: MemberList
   #rollTerm = 0
   #committed = 1
   #applied = 1

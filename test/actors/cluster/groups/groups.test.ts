@@ -3,7 +3,7 @@ import { afterEach, expect, test } from 'vitest'
 import { Fault } from 'troupe'
 import { ManualClock } from 'troupe/testing'
 import { seededRandom } from '../../../../runtime/random.ts'
-import { Groups, gossipMs, heirMsMax } from '../../../../actors/cluster/groups/groups.ts'
+import { Groups, gossipMs, failoverGraceMsMax } from '../../../../actors/cluster/groups/groups.ts'
 import { groupWatchersMax } from '../../../../actors/cluster/groups/group-index.ts'
 import { encodeGroupMessage } from '../../../../actors/cluster/groups/group-message.ts'
 import { entriesMax } from '../../../../actors/cluster/groups/own-entries.ts'
@@ -77,7 +77,7 @@ test('a failed-over actor stays in its groups for a grace period, or longer if a
   ).toEqual(['taken', 'left'])
   expect(node(3).members('chat')).toEqual(['taken', 'left'])
   node(2).join('chat', 'taken')
-  await clock.advance(heirMsMax)
+  await clock.advance(failoverGraceMsMax)
   expect(node(3).members('chat')).toEqual(['taken'])
   expect(heard).toEqual(['+taken', '+left', '+dead', '-dead', '-left'])
 })

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { nextVoterChange, votersMax } from '../../../../actors/cluster/placement/next-voter-change.ts'
-import { shareShards } from '../../../../actors/cluster/placement/shard-shares.ts'
+import { allocateShards } from '../../../../actors/cluster/placement/shard-shares.ts'
 import { Spread } from '../../../../actors/cluster/placement/spread.ts'
 import { isTrusted } from '../../../../actors/cluster/state/member.ts'
 import type { VoterMember } from '../../../../actors/cluster/placement/next-voter-change.ts'
@@ -12,11 +12,11 @@ const numbers = fc.uniqueArray(fc.integer({ min: 1, max: 12 }), { maxLength: 8 }
 test('allocates shards evenly with the fewest moves', () => {
   fc.assert(
     fc.property(numbers, numbers, fc.integer({ min: 1, max: 64 }), (before, after, count) => {
-      const owners = shareShards(
+      const owners = allocateShards(
         Array.from({ length: count }, () => 0),
         before,
       )
-      const next = shareShards(owners, after)
+      const next = allocateShards(owners, after)
       const counts = after.map((member) => next.filter((owner) => owner === member).length)
       if (after.length === 0) {
         expect(new Set(next)).toEqual(new Set([0]))
@@ -26,7 +26,7 @@ test('allocates shards evenly with the fewest moves', () => {
       expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1)
       const moved = next.filter((owner, shard) => owner !== owners[shard]).length
       expect(moved).toBe(fewestMoves(owners, after))
-      expect(shareShards(next, after.toReversed())).toEqual(next)
+      expect(allocateShards(next, after.toReversed())).toEqual(next)
     }),
   )
 })
@@ -113,11 +113,11 @@ test('equalizes root counts across idle members from any starting point', () => 
       const spread = new Spread(members)
       const wanted = had.length * 20
       for (let given = had.reduce((sum, one) => sum + one, 0); given < wanted; given++) {
-        const number = spread.give(['x@1'])
+        const number = spread.assign(['x@1'])
         counts[(number ?? 0) - 1]!++
       }
       expect(counts).toEqual(had.map(() => 20))
-      expect(spread.give(['y@1'])).toBeUndefined()
+      expect(spread.assign(['y@1'])).toBeUndefined()
     }),
   )
 })

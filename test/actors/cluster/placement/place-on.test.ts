@@ -4,8 +4,12 @@ import { expect, test } from 'vitest'
 import { hosting } from '../../../../actors/cluster/placement/hosting.ts'
 import { placeOn, placeOnFacts } from '../../../../actors/cluster/placement/place-on.ts'
 import { shardCount, shardOf } from '../../../../actors/cluster/placement/shard-of.ts'
-import { Town } from '../state/town.ts'
-import type { ClusterWish, PlaceMember, PlaceOnFacts } from '../../../../actors/cluster/placement/place-on.ts'
+import { StateFixture } from '../state/town.ts'
+import type {
+  ClusterPlacement,
+  PlaceMember,
+  PlaceOnFacts,
+} from '../../../../actors/cluster/placement/place-on.ts'
 
 function member(number: number, name: string, more?: Partial<PlaceMember>): PlaceMember {
   const hosts = ['counter@1']
@@ -21,14 +25,14 @@ const members = [
   member(6, 'bare', { hosts: [], labels: ['gpu'] }),
 ]
 
-function decide(wish: ClusterWish, more?: Partial<PlaceOnFacts>): number | string {
+function decide(wish: ClusterPlacement, more?: Partial<PlaceOnFacts>): number | string {
   const placed = placeOn(wish, { path: 'r', definition: 'counter@1', members, kin: [], ...more })
   if (Fault.is(placed)) return placed.code
   expect(placed.why).not.toMatch(/\.$|\n/)
   return placed.member
 }
 
-test.each<[string, ClusterWish, Partial<PlaceOnFacts>, number | string]>([
+test.each<[string, ClusterPlacement, Partial<PlaceOnFacts>, number | string]>([
   ['anywhere, where there is most room', 'anywhere', {}, 2],
   ['anywhere, not where it is busy', 'anywhere', { members: [members[0]!, { ...members[1]!, load: 1 }] }, 1],
   ['anywhere, with nobody who is trusted', 'anywhere', { members: [members[2]!] }, 'node-unknown'],
@@ -76,9 +80,9 @@ test.each<[string, ClusterWish, Partial<PlaceOnFacts>, number | string]>([
 })
 
 test('the facts come from the state of the cluster', () => {
-  const town = new Town('a', 'b')
-  town.claim(1, 'r/s')
-  const facts = placeOnFacts(town.state, { path: 'r', definition: 'counter@1', near: 2 })
+  const fixture = new StateFixture('a', 'b')
+  fixture.claim(1, 'r/s')
+  const facts = placeOnFacts(fixture.state, { path: 'r', definition: 'counter@1', near: 2 })
   expect(facts.members.map(({ name, roots }) => `${name} ${roots}`)).toEqual(['a 1', 'b 0'])
   expect(placeOn('anywhere', facts)).toMatchObject({ member: 1 })
   expect(placeOn({ near: 'x' }, facts)).toMatchObject({ code: 'place-split' })

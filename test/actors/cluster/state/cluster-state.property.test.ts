@@ -4,14 +4,14 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ClusterState } from '../../../../actors/cluster/state/cluster-state.ts'
 import {
-  decodeAnswer,
+  decodeResult,
   decodeCommand,
-  encodeAnswer,
+  encodeResult,
   encodeCommand,
 } from '../../../../actors/cluster/state/command-codec.ts'
 import { restoreState, snapshotState } from '../../../../actors/cluster/state/state-snapshot.ts'
 import { commandOf, steps } from './story.ts'
-import { Witness } from './witness.ts'
+import { StateChecker } from './witness.ts'
 
 const runs = { numRuns: 400 }
 
@@ -19,7 +19,7 @@ test('change events are complete and invariants hold', () => {
   fc.assert(
     fc.property(steps, (story) => {
       const state = new ClusterState()
-      const witness = new Witness()
+      const witness = new StateChecker()
       for (const [index, step] of story.entries()) {
         const before = snapshotState(state)
         const applied = state.apply(commandOf(state, step, index))
@@ -48,7 +48,7 @@ test('replicas of the same log have identical snapshots, including a restored on
         const second = other.apply(decoded)
         // Computing a diff would take longer than shrinking.
         expect(isDeepStrictEqual(second, first)).toBe(true)
-        expect(decodeAnswer(encodeAnswer(first.answer))).toEqual(first.answer)
+        expect(decodeResult(encodeResult(first.answer))).toEqual(first.answer)
       }
       expect(Buffer.compare(snapshotState(one), snapshotState(other))).toBe(0)
     }),

@@ -7,25 +7,25 @@ import { commandBytesMax } from '../../../../actors/cluster/council/entry.ts'
 import { ClusterState } from '../../../../actors/cluster/state/cluster-state.ts'
 import {
   claimsThatFit,
-  decodeAnswer,
+  decodeResult,
   decodeCommand,
-  encodeAnswer,
+  encodeResult,
   encodeCommand,
   refusedCommand,
 } from '../../../../actors/cluster/state/command-codec.ts'
 import { batchMax } from '../../../../actors/cluster/state/command.ts'
 import { refusalCodes } from '../../../../actors/cluster/state/answer.ts'
-import { specBytesMax, topSegmentsMax } from '../../../../actors/cluster/state/home.ts'
+import { specBytesMax, rootSegmentsMax } from '../../../../actors/cluster/state/home.ts'
 import { restoreState, snapshotState } from '../../../../actors/cluster/state/state-snapshot.ts'
 import { commandOf, steps } from './story.ts'
-import { claimOf, decision, joinOf, Town } from './town.ts'
+import { claimOf, decision, joinOf, StateFixture } from './town.ts'
 import type { Command } from '../../../../actors/cluster/state/command.ts'
 
 const claim = (more: object): Command => ({ type: 'claim', member: 1, claims: [claimOf('r', 1, more)] })
 
 test.each<[string, Command]>([
   ['claims: top', claim({ top: '../r' })],
-  ['claims: top', claim({ top: Array.from({ length: topSegmentsMax + 1 }, () => 'a').join('/') })],
+  ['claims: top', claim({ top: Array.from({ length: rootSegmentsMax + 1 }, () => 'a').join('/') })],
   ['claims: definition', claim({ definition: 'counter' })],
   ['claims: spec', claim({ spec: new Uint8Array(specBytesMax + 1) })],
   ['claims: ticket', claim({ ticket: -1 })],
@@ -84,7 +84,7 @@ test('a mutated command, result or snapshot either decodes or is rejected cleanl
           const other = decodeCommand(spoilt)
           if (other !== undefined) expect(Buffer.compare(encodeCommand(other), spoilt)).toBe(0)
           const { answer } = state.apply(other ?? command)
-          faultOf(() => decodeAnswer(spoil(encodeAnswer(answer))), 'answer-malformed')
+          faultOf(() => decodeResult(spoil(encodeResult(answer))), 'answer-malformed')
         }
         const snapshot = spoil(snapshotState(state))
         faultOf(() => {
@@ -115,9 +115,9 @@ test('rejects overlong and oversized varints', () => {
 test('encodes every rejection code', () => {
   for (const code of refusalCodes) {
     const refusal = { type: 'refused', code, why: 'so' } as const
-    expect(decodeAnswer(encodeAnswer(refusal))).toEqual(refusal)
+    expect(decodeResult(encodeResult(refusal))).toEqual(refusal)
   }
-  expect(decodeAnswer(encodeAnswer(refusedCommand))).toEqual(refusedCommand)
+  expect(decodeResult(encodeResult(refusedCommand))).toEqual(refusedCommand)
 })
 
 test('batches as many claims as fit', () => {
@@ -135,15 +135,15 @@ test('batches as many claims as fit', () => {
 
 test('the largest result fits the size limit of the council', () => {
   const home = { top: 'x'.repeat(512), member: Number.MAX_SAFE_INTEGER, epoch: Number.MAX_SAFE_INTEGER }
-  const town = new Town('a', 'b')
+  const fixture = new StateFixture('a', 'b')
   const tops = Array.from({ length: batchMax }, (_, number) => `r${number}/`.padEnd(250, 'x'))
-  town.do({
+  fixture.do({
     type: 'claim',
     member: 1,
     claims: tops.map((top, ticket) => claimOf(`${top}/${'y'.repeat(261)}`, ticket)),
   })
-  expect(town.state.homeCount).toBe(batchMax)
-  const answer = town.do({
+  expect(fixture.state.homeCount).toBe(batchMax)
+  const answer = fixture.do({
     type: 'claim',
     member: 2,
     claims: tops.map((top, ticket) => claimOf(top, ticket)),
@@ -151,7 +151,7 @@ test('the largest result fits the size limit of the council', () => {
   if (answer.type !== 'claims') throw new Error('The claims were refused')
   const results = answer.results.map((result) => ({ ...result, home }))
   expect(results.every(({ type }) => type === 'refused')).toBe(true)
-  expect(encodeAnswer({ ...answer, results }).length).toBeLessThanOrEqual(answerBytesMax)
+  expect(encodeResult({ ...answer, results }).length).toBeLessThanOrEqual(answerBytesMax)
 })
 
 /** Runs a function that may throw only the expected fault. */

@@ -1,6 +1,6 @@
 // Generates random cluster commands, both valid and invalid for the current state.
 import fc from 'fast-check'
-import { languageKnown } from '../../../../actors/cluster/state/language.ts'
+import { supportedClusterVersion } from '../../../../actors/cluster/state/language.ts'
 import type { Claim, Command, HomeMark } from '../../../../actors/cluster/state/command.ts'
 import type { ClusterFacts } from '../../../../actors/cluster/state/cluster-facts.ts'
 import type { OnLoss } from '../../../../actors/cluster/state/home.ts'
@@ -131,7 +131,7 @@ function joinOf(facts: ClusterFacts, [a, b, c, d]: Step['pick'], index: number):
     hosts: definitions.filter((_, bit) => d % 4 === 0 || (d >> bit) % 2 === 1),
     atMs: index,
     // Most were upgraded.
-    ...(d % 5 === 0 ? {} : { speaks: languageKnown }),
+    ...(d % 5 === 0 ? {} : { speaks: supportedClusterVersion }),
   }
 }
 

@@ -1,10 +1,10 @@
 // A cluster state fixture with a few members and command helpers.
 import { ClusterState } from '../../../../actors/cluster/state/cluster-state.ts'
-import type { Answer, ClaimResult } from '../../../../actors/cluster/state/answer.ts'
+import type { CommandResult, ClaimResult } from '../../../../actors/cluster/state/answer.ts'
 import type { ClusterChange } from '../../../../actors/cluster/state/change.ts'
 import type { Claim, Command, Join } from '../../../../actors/cluster/state/command.ts'
 
-export class Town {
+export class StateFixture {
   readonly state: ClusterState = new ClusterState()
   /** Changes made by the last command. */
   changes: readonly ClusterChange[] = []
@@ -16,13 +16,13 @@ export class Town {
     for (const { number } of this.state.members()) this.do({ type: 'up', number })
   }
 
-  do(command: Command): Answer {
+  do(command: Command): CommandResult {
     const { answer, changes } = this.state.apply(command)
     this.changes = changes
     return answer
   }
 
-  join(name: string, more?: Partial<Join>): Answer {
+  join(name: string, more?: Partial<Join>): CommandResult {
     return this.do(joinOf(name, more))
   }
 
@@ -31,7 +31,7 @@ export class Town {
     return answer.type === 'claims' ? answer.results[0]! : (answer as ClaimResult)
   }
 
-  remove(number: number): Answer {
+  remove(number: number): CommandResult {
     return this.do({ type: 'remove', number, decision })
   }
 

@@ -7,7 +7,7 @@ import type { ClusterFacts } from '../../../../actors/cluster/state/cluster-fact
 import type { Home } from '../../../../actors/cluster/state/home.ts'
 import type { Member } from '../../../../actors/cluster/state/member.ts'
 
-export class Witness {
+export class StateChecker {
   readonly flaws: string[] = []
   readonly #members = new Map<number, Member>()
   readonly #homes = new Map<string, Home>()

@@ -1,9 +1,9 @@
 // Tests serialization and validation of captured subtrees.
 import { expect, test } from 'vitest'
-import { captureOf } from '../../../../node/cluster/moves/captured-shape.ts'
+import { validateCapture } from '../../../../node/cluster/moves/captured-shape.ts'
 import { captureContextOf, restoreContextOf } from '../../../../node/threads/move-context.ts'
 import { capture } from '../../../../runtime/capture.ts'
-import { packCrate, unpackCrate } from '../../../../node/cluster/moves/crate.ts'
+import { serializeSubtree, deserializeSubtree } from '../../../../node/cluster/moves/crate.ts'
 import { quiesce } from '../../../../runtime/quiesce.ts'
 import { restore } from '../../../../runtime/restore.ts'
 import { seededRandom } from '../../../../runtime/random.ts'
@@ -44,9 +44,9 @@ async function captured(node: TestNode): Promise<Captured> {
 test('round-trips a capture with attachments', async () => {
   await using node = await startTestNode({ threads: 1, load })
   const root = await captured(node)
-  const crate = packCrate(root)
+  const crate = serializeSubtree(root)
   expect(crate.attachments).toHaveLength(1)
-  const copy = captureOf(unpackCrate(crate, refAt), 'ada')
+  const copy = validateCapture(deserializeSubtree(crate, refAt), 'ada')
   expect(copy.cells.map(({ definition, key }) => [definition, key])).toEqual([
     ['traveller', 'ada'],
     ['kid', 'kid'],
@@ -56,38 +56,38 @@ test('round-trips a capture with attachments', async () => {
 
 test('accepts a capture from an older node with fewer counters', async () => {
   await using node = await startTestNode({ threads: 1, load })
-  const value = unpackCrate(packCrate(await captured(node)), refAt) as Captured
+  const value = deserializeSubtree(serializeSubtree(await captured(node)), refAt) as Captured
   for (const { counts } of value.cells)
     for (const name of ['faults', 'goodBelow', 'failedBelow'])
       expect(Reflect.deleteProperty(counts, name)).toBe(true)
   const { host, guardian } = node.runtime
   const context = restoreContextOf(node.fleet!.resident, () => ({}) as never)
   const { handled } = value.cells[0]!.counts
-  const arrival = restore(host, guardian, captureOf(value, 'ada'), context)
+  const arrival = restore(host, guardian, validateCapture(value, 'ada'), context)
   arrival.activate()
   expect(tallyOf(node.runtime.cellAt('ada')!)).toEqual({ good: handled, failed: 0 })
 })
 
 test('detects a flipped bit', async () => {
   await using node = await startTestNode({ threads: 1, load })
-  const crate = packCrate(await captured(node))
+  const crate = serializeSubtree(await captured(node))
   const body = crate.body.slice()
   body[body.length >> 1]! ^= 4
-  expect(() => unpackCrate({ ...crate, body }, refAt)).toThrow('their checksum differs')
+  expect(() => deserializeSubtree({ ...crate, body }, refAt)).toThrow('their checksum differs')
 })
 
 test('a mutated capture is either rejected or can be restored and disposed', async () => {
   await using node = await startTestNode({ threads: 1, load })
-  const crate = packCrate(await captured(node))
+  const crate = serializeSubtree(await captured(node))
   const { host, guardian } = node.runtime
   const context = restoreContextOf(node.fleet!.resident, () => ({}) as never)
   const random = seededRandom('crates')
   let restored = 0
   for (let round = 0; round < 3_000; round++) {
-    const value = unpackCrate(crate, refAt) as Record<string, unknown>
+    const value = deserializeSubtree(crate, refAt) as Record<string, unknown>
     spoil(value, random)
     try {
-      restore(host, guardian, captureOf(value, 'ada'), context).dispose()
+      restore(host, guardian, validateCapture(value, 'ada'), context).dispose()
       restored++
     } catch {
       // The rejection must be reportable to the sender.

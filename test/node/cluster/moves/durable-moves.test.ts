@@ -1,7 +1,7 @@
 // Tests moving durable actors and their journal records between nodes.
 import { expect, test } from 'vitest'
 import { account } from '../../mirrors/account.ts'
-import { bringStillMsMax } from '../../../../node/mirrors/bring-copies.ts'
+import { transferStallMsMax } from '../../../../node/mirrors/bring-copies.ts'
 import { hall } from '../../mirrors/hall.ts'
 import { refAt } from '../../../../runtime/ref.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
@@ -116,7 +116,7 @@ test('aborts moves while the target disk is full', async () => {
   const startMs = cluster.clock.now()
   const move = (): Promise<void> => cluster.through(a.node.move(ada, { node: target.name }))
   await expect(move()).rejects.toMatchObject({ code: 'copies-refused' })
-  expect(cluster.clock.now() - startMs).toBeLessThan(2 * bringStillMsMax)
+  expect(cluster.clock.now() - startMs).toBeLessThan(2 * transferStallMsMax)
   expect(await cluster.through(ada.ask('deposit', 1))).toBe(11)
   isFull = false
   await move()
@@ -150,7 +150,7 @@ test.each([
   deposit()
   const move = a.node.move(ada, { node: target.name, signal: recall.signal })
   await expect(cluster.through(move)).rejects.toMatchObject({ code })
-  expect(cluster.clock.now() - capturedMs).toBeLessThan(Math.min(recallMs, bringStillMsMax) + 500)
+  expect(cluster.clock.now() - capturedMs).toBeLessThan(Math.min(recallMs, transferStallMsMax) + 500)
   expect(await cluster.through(ada.ask('deposit', 1))).toBe(sum + 1)
 })
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { account } from '../../../../scenarios/hello/account.ts'
 import { aloneMsMax } from '../../../../node/cluster/membership.ts'
 import { counter } from '../../../../scenarios/hello/counter.ts'
-import { evacuate } from '../../../../node/cluster/moves/evacuation.ts'
+import { drainNode } from '../../../../node/cluster/moves/evacuation.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 
 const fileOf = (name: string): string =>
@@ -106,7 +106,7 @@ test('keeps and reports a root that no other node can host', async () => {
   const b = await cluster.start('b', { load: [counterFile] })
   await cluster.until(() => b.cluster.mayAct)
   await cluster.through(b.node.spawn(counter, 'clicks'))
-  const ends = evacuate(b.cluster, b.cluster.member)
+  const ends = drainNode(b.cluster, b.cluster.member)
   expect(await cluster.through(ends.next())).toMatchObject({
     value: { path: 'clicks', fault: { code: 'definition-unhosted' } },
   })

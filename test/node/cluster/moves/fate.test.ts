@@ -1,6 +1,6 @@
 // Tests the target's decision for each council state.
 import { expect, test } from 'vitest'
-import { fateOf } from '../../../../node/cluster/moves/fate.ts'
+import { inboundOutcome } from '../../../../node/cluster/moves/fate.ts'
 import type { Home } from '../../../../actors/cluster/state/home.ts'
 
 const self = 3
@@ -31,5 +31,5 @@ test.each([
   ['somebody else has it', home(4, 6), 5, true, 'goes'],
   ['nobody has it', home(0, 6, false), 5, false, 'goes'],
 ] as const)('%s', (...[, known, epoch, isSourceThere, fate]) => {
-  expect(fateOf(known, { self, epoch, isSourceThere })).toBe(fate)
+  expect(inboundOutcome(known, { self, epoch, isSourceThere })).toBe(fate)
 })

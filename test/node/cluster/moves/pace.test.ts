@@ -1,14 +1,19 @@
 // Tests throttling of bulk moves.
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
-import { nextStretch, Pace, paceLookMs, paceWorkMsBounds } from '../../../../node/cluster/moves/pace.ts'
+import {
+  nextCycle,
+  MoveThrottle,
+  throttleSampleMs,
+  throttleWorkMsBounds,
+} from '../../../../node/cluster/moves/pace.ts'
 
-const { min, max } = paceWorkMsBounds
+const { min, max } = throttleWorkMsBounds
 
 test('pauses longer under load and widens the window when idle', () => {
-  expect(nextStretch({ workMs: min }, 0)).toEqual({ restMs: 0, workMs: 2 * min })
-  expect(nextStretch({ workMs: max }, 0.1)).toEqual({ restMs: 0, workMs: max })
-  const rests = [0.4, 0.7, 1].map((busyShare) => nextStretch({ workMs: max }, busyShare))
+  expect(nextCycle({ workMs: min }, 0)).toEqual({ restMs: 0, workMs: 2 * min })
+  expect(nextCycle({ workMs: max }, 0.1)).toEqual({ restMs: 0, workMs: max })
+  const rests = [0.4, 0.7, 1].map((busyShare) => nextCycle({ workMs: max }, busyShare))
   expect(rests.map(({ workMs }) => workMs)).toEqual([min, min, min])
   expect(rests.map(({ restMs }) => restMs)).toEqual(
     rests.map(({ restMs }) => restMs).toSorted((a, b) => a - b),
@@ -23,7 +28,7 @@ async function movesInASecond(busyShare: number | undefined): Promise<number> {
     activeMs: clock.now() * (busyShare ?? 0),
     idleMs: clock.now() * (1 - (busyShare ?? 0)),
   })
-  const pace = new Pace({ clock, ...(busyShare !== undefined && { usage }) })
+  const pace = new MoveThrottle({ clock, ...(busyShare !== undefined && { usage }) })
   let moves = 0
   const goOn = async (): Promise<void> => {
     while (clock.now() < 1_000) {
@@ -45,7 +50,7 @@ test('uses under a third of a busy loop and nearly all of an idle one', async ()
 
 test('runs every queued move even if one fails', async () => {
   const clock = new ManualClock()
-  const pace = new Pace({ clock, usage: () => ({ idleMs: clock.now(), activeMs: 0 }) })
+  const pace = new MoveThrottle({ clock, usage: () => ({ idleMs: clock.now(), activeMs: 0 }) })
   const ends = Promise.allSettled(
     [1, 2, 3].map((number) =>
       pace.run(async () => {
@@ -54,6 +59,6 @@ test('runs every queued move even if one fails', async () => {
       }),
     ),
   )
-  await clock.advance(paceLookMs)
+  await clock.advance(throttleSampleMs)
   expect((await ends).map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled'])
 })

@@ -1,11 +1,11 @@
 // A move between real nodes: real keys, real sockets, real time.
 import { expect, test } from 'vitest'
 import { counter } from '../../../../scenarios/hello/counter.ts'
-import { found, SystemRoom } from '../system-room.ts'
+import { found, SystemClusterFixture } from '../system-room.ts'
 import type { Ref } from '../../../../runtime/actor.ts'
 
 test('loses no messages while a counter moves back and forth', async () => {
-  await using room = await SystemRoom.open()
+  await using room = await SystemClusterFixture.open()
   const [a, b] = await room.startAll(['a', 'b'])
   const here = (await a!.spawn(counter, 'clicks')) as unknown as Ref
   const there = await found(b!, 'clicks')

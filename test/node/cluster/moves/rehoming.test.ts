@@ -1,22 +1,22 @@
 // Tests committing a move when council responses are lost.
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
-import { rehome } from '../../../../node/cluster/moves/rehoming.ts'
-import type { Answer } from '../../../../actors/cluster/state/answer.ts'
+import { commitMove } from '../../../../node/cluster/moves/rehoming.ts'
+import type { CommandResult } from '../../../../actors/cluster/state/answer.ts'
 import type { ClusterFacts } from '../../../../actors/cluster/state/cluster-facts.ts'
-import type { Decided } from '../../../../node/cluster/moves/rehoming.ts'
+import type { CommitOutcome } from '../../../../node/cluster/moves/rehoming.ts'
 
-const refused: Answer = { type: 'refused', code: 'member-draining', why: 'it is draining' }
+const refused: CommandResult = { type: 'refused', code: 'member-draining', why: 'it is draining' }
 
 /** @param answers in order; `lost` and `taken` both drop the response, but `taken` applies the command */
 async function asked(
-  answers: readonly ('lost' | 'taken' | Answer)[],
+  answers: readonly ('lost' | 'taken' | CommandResult)[],
   closesAfter = Infinity,
-): Promise<{ readonly decided: Decided | undefined; readonly questions: number }> {
+): Promise<{ readonly decided: CommitOutcome | undefined; readonly questions: number }> {
   const clock = new ManualClock()
   let epoch = 5
   let questions = 0
-  const work = rehome(
+  const work = commitMove(
     {
       clock,
       facts: () => ({ home: () => ({ epoch }) }) as unknown as ClusterFacts,

@@ -4,7 +4,7 @@ import { CrashDisk } from '../../../../scenarios/testing/crash-disk.ts'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
 import { seededRandom } from '../../../../runtime/random.ts'
 import { keep, named, openLog, outcome, readAll, record } from './log-rig.ts'
-import type { DiskMishap } from '../../../../scenarios/testing/disk-gate.ts'
+import type { InjectedDiskFault } from '../../../../scenarios/testing/disk-gate.ts'
 import type { Random } from '../../../../runtime/random.ts'
 
 /** Attempted and acknowledged appends, in order. */
@@ -93,7 +93,7 @@ async function fallWhileOpening(disk: CrashDisk, history: History, random: Rando
   return states
 }
 
-type Hook = (operation: { readonly op: string; readonly index: number }) => DiskMishap | undefined
+type Hook = (operation: { readonly op: string; readonly index: number }) => InjectedDiskFault | undefined
 
 /**
  * Repeats a workload, crashing one operation later each time.

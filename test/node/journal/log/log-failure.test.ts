@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { CrashDisk } from '../../../../scenarios/testing/crash-disk.ts'
 import { folder, keep, keepEach, named, openLog, outcome, readAll, record } from './log-rig.ts'
-import type { DiskMishap, DiskOperation } from '../../../../scenarios/testing/disk-gate.ts'
+import type { InjectedDiskFault, DiskOperation } from '../../../../scenarios/testing/disk-gate.ts'
 
 test('continues after a short write', async () => {
   const disk = new CrashDisk()
@@ -128,7 +128,7 @@ test('a throwing callback does not block the others', async () => {
     }
   })()
   const { log } = await openLog(new CrashDisk(), { clock })
-  log.onSafe = () => {
+  log.onDurable = () => {
     throw new Error('listener')
   }
   log.append(record('a', 1), () => {
@@ -162,7 +162,10 @@ test('rotation succeeds even if the full segment cannot be closed', async () => 
   expect((await openLog(disk)).replayed).toHaveLength(6)
 })
 
-function once(op: string, mishap: DiskMishap): (operation: DiskOperation) => DiskMishap | undefined {
+function once(
+  op: string,
+  mishap: InjectedDiskFault,
+): (operation: DiskOperation) => InjectedDiskFault | undefined {
   let isOver = false
   return (operation) => {
     if (operation.op !== op || isOver) return undefined

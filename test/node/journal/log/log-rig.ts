@@ -4,7 +4,7 @@ import { Log } from '../../../../node/journal/log/log.ts'
 import type { Append } from '../../../../runtime/journal.ts'
 import type { DurableDisk } from '../../../../runtime/disk.ts'
 import type { Fault } from '../../../../runtime/fault.ts'
-import type { LogParts } from '../../../../node/journal/log/log.ts'
+import type { LogDeps } from '../../../../node/journal/log/log.ts'
 import type { StoredRecord } from '../../../../node/journal/log/stored-record.ts'
 
 export const identity = { cluster: 'ours', node: 'amsterdam' }
@@ -17,7 +17,7 @@ export interface Opened {
 
 export async function openLog(
   disk: DurableDisk,
-  options: Partial<LogParts> & { readonly after?: number } = {},
+  options: Partial<LogDeps> & { readonly after?: number } = {},
 ): Promise<Opened> {
   const replayed: StoredRecord[] = []
   const { after = 0, ...parts } = options

@@ -67,7 +67,7 @@ test('appends during a write form the next group', async () => {
   const disk = new CrashDisk()
   const { log } = await openLog(disk)
   const groups: [number, number][] = []
-  log.onSafe = (from, to) => groups.push([from, to])
+  log.onDurable = (from, to) => groups.push([from, to])
   let release = (): void => {}
   const delay = new Promise<void>((resolve) => (release = resolve))
   const reached = new Promise<void>((resolve) => {
@@ -92,7 +92,7 @@ test('appends during a write form the next group', async () => {
 test('done runs asynchronously, in call order and after onDurable, including rejections', async () => {
   const { log } = await openLog(new CrashDisk())
   const heard: string[] = []
-  log.onSafe = (from, to) => heard.push(`safe ${from}-${to}`)
+  log.onDurable = (from, to) => heard.push(`safe ${from}-${to}`)
   const ended = new Promise<void>((resolve) => {
     log.append(record('a', 1), (fault) => heard.push(`first ${fault?.code}`))
     const refused = log.append(record('a', 2, { body: new Uint8Array(16_777_217) }), (fault) =>
@@ -113,7 +113,7 @@ test('a record of the largest body is kept, alone in its group', async () => {
   const disk = new CrashDisk()
   const { log } = await openLog(disk)
   const groups: number[] = []
-  log.onSafe = (from) => groups.push(from)
+  log.onDurable = (from) => groups.push(from)
   const large = record('a', 2, { body: Buffer.alloc(16_777_216, 'x') })
   await Promise.all([keep(log, record('a', 1)), keep(log, large), keep(log, record('a', 3))])
   expect(groups).toEqual([1, 2, 3])

@@ -2,26 +2,26 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Fault } from 'troupe'
-import { mergeBooks, sumCounts } from '../../../../node/threads/books.ts'
-import { ratesOf, talkOf } from '../../../../node/threads/root-rates.ts'
+import { mergeCounters, sumCounts } from '../../../../node/threads/books.ts'
+import { ratesOf, trafficRatesOf } from '../../../../node/threads/root-rates.ts'
 import { mergeDead } from '../../../../node/verbs/dead.ts'
 import { mergeListed } from '../../../../node/verbs/ls.ts'
 import { placeFrom } from '../../../../node/verbs/spawn-place.ts'
 import { recordsOf } from '../../../../node/verbs/tail.ts'
 import { mergeFrames } from '../../../../node/verbs/top.ts'
-import { mergeGrown } from '../../../../node/verbs/tree.ts'
+import { mergeTrees } from '../../../../node/verbs/tree.ts'
 import { latest } from '../../../../node/verbs/why.ts'
-import type { Books } from '../../../../node/threads/books.ts'
-import type { Dead } from '../../../../node/verbs/dead.ts'
-import type { Happening } from '../../../../node/verbs/happening.ts'
-import type { Part } from '../../../../node/verbs/spot.ts'
+import type { ThreadCounters } from '../../../../node/threads/books.ts'
+import type { DeadLetterList } from '../../../../node/verbs/dead.ts'
+import type { EventView } from '../../../../node/verbs/happening.ts'
+import type { ThreadResult } from '../../../../node/verbs/spot.ts'
 import type { Frame } from '../../../../node/verbs/top.ts'
-import type { Branch, Grown } from '../../../../node/verbs/tree.ts'
-import type { Shares } from '../../../../node/threads/shares.ts'
+import type { Branch, TreeResult } from '../../../../node/verbs/tree.ts'
+import type { ThreadLoad } from '../../../../node/threads/shares.ts'
 import type { Why } from '../../../../node/verbs/why.ts'
 import type { Sample } from '../../../../node/sampler.ts'
 
-function parts<D>(...data: readonly D[]): Part<D>[] {
+function parts<D>(...data: readonly D[]): ThreadResult<D>[] {
   // The number of a thread is another one than that of its slot, once threads were lost.
   return data.map((one, slot) => ({ slot, id: slot === 0 ? 0 : slot + 10, data: one }))
 }
@@ -36,7 +36,7 @@ function branch(name: string, ...below: readonly Branch[]): Branch {
   return { path: name, name, below, left: 0 } as unknown as Branch
 }
 
-function grown(...branches: readonly Branch[]): Grown {
+function grown(...branches: readonly Branch[]): TreeResult {
   return { node: 'n', path: null, branches, left: 0, total: branches.length }
 }
 
@@ -57,7 +57,7 @@ test('concatenates lists up to the limit and sums the totals', () => {
 
 test('a tree keeps as many actors as were asked for and says where some are left out', () => {
   const trees = parts(grown(branch('a')), grown(branch('b', branch('x'), branch('y')), branch('c')))
-  const { branches, left } = mergeGrown(trees, 3)
+  const { branches, left } = mergeTrees(trees, 3)
   expect(branches.map(({ name, below, left: more, thread }) => [name, below.length, more, thread])).toEqual([
     ['a', 0, 0, 0],
     ['b', 1, 1, 1],
@@ -76,7 +76,7 @@ test('a tree of any threads holds its limit and loses no root from its count', (
   const threads = fc.array(fc.array(tree, { maxLength: 4 }), { minLength: 1, maxLength: 4 })
   fc.assert(
     fc.property(threads, fc.integer({ min: 1, max: 12 }), (roots, limit) => {
-      const merged = mergeGrown(parts(...roots.map((some) => grown(...some))), limit)
+      const merged = mergeTrees(parts(...roots.map((some) => grown(...some))), limit)
       const all = roots.flat()
       expect(countOf(merged.branches)).toBe(Math.min(limit, countOf(all)))
       expect(merged.branches.length + merged.left).toBe(all.length)
@@ -125,14 +125,14 @@ test.each(['mailbox', 'rate', 'restarts', 'wait', 'cpu'] as const)('rows are sor
 })
 
 test('dead letters are in the order of their times, with numbers that name their threads', () => {
-  const dead = (at: string, id: number): Dead =>
+  const dead = (at: string, id: number): DeadLetterList =>
     ({
       letters: [{ id, at }],
       kept: 1,
       total: 2,
       reasons: { 'actor-unknown': 2 },
       replayed: [id],
-    }) as unknown as Dead
+    }) as unknown as DeadLetterList
   const merged = mergeDead(parts(dead('2', 4), dead('1', 4)), 10)
   expect(merged.letters.map(({ id }) => id)).toEqual(['11.4', 4])
   expect(merged).toMatchObject({ kept: 2, total: 4, reasons: { 'actor-unknown': 4 }, replayed: [4, '11.4'] })
@@ -145,7 +145,7 @@ test('picks the newest diagnosis of a stopped actor', () => {
 })
 
 test('inserts a notice for dropped events', () => {
-  const event = { seq: 4, at: 't', kind: 'log', path: 'a', text: '', detail: null } as Happening
+  const event = { seq: 4, at: 't', kind: 'log', path: 'a', text: '', detail: null } as EventView
   const records = recordsOf({ slot: 2, id: 2, records: [event], dropped: 3 })
   expect(records).toMatchObject([
     { path: 'thread 2', detail: { dropped: 3 } },
@@ -154,7 +154,7 @@ test('inserts a notice for dropped events', () => {
   expect(recordsOf({ slot: 2, id: 2, records: [event], dropped: 0 })).toHaveLength(1)
 })
 
-function books(thread: number, links: Books['links'], held = 0): Books {
+function books(thread: number, links: ThreadCounters['links'], held = 0): ThreadCounters {
   const audit = {
     accepted: 2,
     handled: 1,
@@ -179,7 +179,7 @@ test('counts unread and held messages as in transit', () => {
     [0, { links: [{ thread: 1, sent: 5, read: 2 }], held: 2 }],
     [1, { links: [{ thread: 0, sent: 2, read: 3 }], held: 0 }],
   ])
-  expect(mergeBooks(first, later, facts)).toMatchObject({
+  expect(mergeCounters(first, later, facts)).toMatchObject({
     accepted: 4,
     refused: 2,
     actors: 6,
@@ -193,7 +193,7 @@ test('counts unread and held messages as in transit', () => {
 test('reports a mismatch when more was read than sent', () => {
   const first = [books(0, [{ thread: 1, sent: 4, read: 3 }]), books(1, [{ thread: 0, sent: 2, read: 1 }])]
   const later = new Map(first.map(({ thread, links, held }) => [thread, { links, held }]))
-  const { isBalanced, differences } = mergeBooks(first, later, facts)
+  const { isBalanced, differences } = mergeCounters(first, later, facts)
   expect(isBalanced).toBe(false)
   expect(differences).toEqual(['threads 1 and 0: 2 messages sent, 3 read'])
 })
@@ -214,7 +214,7 @@ test('a place is a word or the number of a thread', () => {
     expect(() => placeFrom(text)).toThrow(Fault)
 })
 
-function shares(nowMs: number, handled: number, sent: readonly (readonly [string, number])[]): Shares {
+function shares(nowMs: number, handled: number, sent: readonly (readonly [string, number])[]): ThreadLoad {
   return { nowMs, roots: [{ path: 'a', cpuMs: handled / 10, handled, moves: true }], sent }
 }
 
@@ -227,7 +227,7 @@ test('computes rates from two samples in the same thread', () => {
 test("attributes remaining traffic to the root's own thread", () => {
   const before = parts(shares(0, 0, []), { nowMs: 0, roots: [], sent: [] })
   const after = parts(shares(1_000, 100, []), { nowMs: 1_000, roots: [], sent: [['a', 30] as const] })
-  const talk = talkOf({ before, after, roots: ratesOf(before, after) })
+  const talk = trafficRatesOf({ before, after, roots: ratesOf(before, after) })
   expect(talk).toEqual([
     { a: 'thread 1', b: 'a', rate: 30 },
     { a: 'thread 0', b: 'a', rate: 70 },

@@ -9,7 +9,7 @@ import { castFiles } from '../../console/desk.ts'
 import type { Node } from 'troupe'
 import type { Answer } from '../../../../node/console/envelope.ts'
 
-export class RealDesk implements AsyncDisposable {
+export class ThreadedConsole implements AsyncDisposable {
   readonly node: Node
   readonly console: Console
   readonly #out: string[] = []
@@ -55,8 +55,8 @@ export class RealDesk implements AsyncDisposable {
 }
 
 /** Opens a console with two workers and the fixture actors. */
-export async function openRealDesk(...load: readonly string[]): Promise<RealDesk> {
-  return new RealDesk(
+export async function openThreadedConsole(...load: readonly string[]): Promise<ThreadedConsole> {
+  return new ThreadedConsole(
     await startNode({ name: 'real', threads: 2, strict: true, load: [...castFiles, ...load] }),
   )
 }

@@ -1,20 +1,25 @@
 // Commands return the same results with and without worker threads.
 import { expect, test } from 'vitest'
-import { openDesk } from '../../console/desk.ts'
-import type { Desk } from '../../console/desk.ts'
+import { openConsole } from '../../console/desk.ts'
+import type { TestConsole } from '../../console/desk.ts'
 import type { Answer } from '../../../../node/console/envelope.ts'
 
 /** The same actors on a node with and without threads: with threads all of them live in the second one. */
-async function openPair(): Promise<{ readonly alone: Desk; readonly apart: Desk }> {
-  const [alone, apart] = [await openDesk(), await openDesk({ threads: 2 })]
-  for (const [desk, place] of [
+async function openPair(): Promise<{ readonly alone: TestConsole; readonly apart: TestConsole }> {
+  const [alone, apart] = [await openConsole(), await openConsole({ threads: 2 })]
+  for (const [harness, place] of [
     [alone, ''],
     [apart, ' --place 2'],
   ] as const) {
-    await desk.run(`spawn counter clicks${place}`, 'tell clicks crash', 'tell clicks increment 2')
-    await desk.run(`spawn family f 2${place}`, `spawn keeper still${place}`, 'suspend still')
-    await desk.run('tell still keep {a: [1, 2]}', `spawn sleeper s${place}`, 'tell s forever', 'tell s wake')
-    await desk.run(`spawn account bank/ada 'Ada'${place}`)
+    await harness.run(`spawn counter clicks${place}`, 'tell clicks crash', 'tell clicks increment 2')
+    await harness.run(`spawn family f 2${place}`, `spawn keeper still${place}`, 'suspend still')
+    await harness.run(
+      'tell still keep {a: [1, 2]}',
+      `spawn sleeper s${place}`,
+      'tell s forever',
+      'tell s wake',
+    )
+    await harness.run(`spawn account bank/ada 'Ada'${place}`)
   }
   return { alone, apart }
 }
@@ -31,12 +36,12 @@ function bare(answers: readonly Answer[]): unknown {
   )
 }
 
-async function answersOf(desk: Desk, line: string, waitMs: number = 0): Promise<Answer[]> {
-  const from = desk.out.length
-  const { ended } = await desk.begin(`${line} --json`)
-  await desk.node.advance(waitMs)
+async function answersOf(harness: TestConsole, line: string, waitMs: number = 0): Promise<Answer[]> {
+  const from = harness.out.length
+  const { ended } = await harness.begin(`${line} --json`)
+  await harness.node.advance(waitMs)
   await ended
-  return desk.out
+  return harness.out
     .slice(from)
     .flatMap((text) => text.split('\n'))
     .map((text) => JSON.parse(text) as Answer)
@@ -130,27 +135,27 @@ test('diagnoses a stopped actor from its former thread', async () => {
 })
 
 test('replays a dead letter by its thread-qualified id', async () => {
-  await using desk = await openDesk({ threads: 2 })
-  await desk.run('spawn counter clicks --place 2', 'tell clicks crash')
-  const [dead] = await answersOf(desk, 'dead')
+  await using harness = await openConsole({ threads: 2 })
+  await harness.run('spawn counter clicks --place 2', 'tell clicks crash')
+  const [dead] = await answersOf(harness, 'dead')
   expect(dead?.data).toMatchObject({ letters: [{ id: '2.1', path: 'clicks' }] })
-  const [replayed] = await answersOf(desk, 'dead --replay 2.1')
+  const [replayed] = await answersOf(harness, 'dead --replay 2.1')
   expect(replayed?.data).toMatchObject({ replayed: ['2.1'] })
-  expect((await answersOf(desk, 'dead'))[0]?.data).toMatchObject({ letters: [{ id: '2.2' }] })
-  expect((await answersOf(desk, 'dead --replay 7.1'))[0]?.error).toMatchObject({ code: 'letter-unknown' })
+  expect((await answersOf(harness, 'dead'))[0]?.data).toMatchObject({ letters: [{ id: '2.2' }] })
+  expect((await answersOf(harness, 'dead --replay 7.1'))[0]?.error).toMatchObject({ code: 'letter-unknown' })
 })
 
 test('list, tree and detail output include the thread', async () => {
-  await using desk = await openDesk({ threads: 2 })
-  await desk.run('spawn counter a --place 1', 'spawn counter b --place 2', 'spawn counter c --place main')
-  expect((await desk.run('ls')).split('\n').map((line) => line.replaceAll(/ +/g, ' '))).toMatchObject([
+  await using harness = await openConsole({ threads: 2 })
+  await harness.run('spawn counter a --place 1', 'spawn counter b --place 2', 'spawn counter c --place main')
+  expect((await harness.run('ls')).split('\n').map((line) => line.replaceAll(/ +/g, ' '))).toMatchObject([
     expect.stringContaining('PATH THREAD DEFINITION'),
     expect.stringContaining('c 0 counter'),
     expect.stringContaining('a 1 counter'),
     expect.stringContaining('b 2 counter'),
   ])
-  expect(await desk.run('tree')).toMatch(/a {2}counter {2}● running {2}thread 1\n/)
-  expect(await desk.run('info b')).toMatch(/^thread +2$/m)
-  expect(await desk.run('why b')).toMatch(/^thread +2$/m)
-  expect(await desk.run('spawn counter d --place 1')).toBe('d  thread 1')
+  expect(await harness.run('tree')).toMatch(/a {2}counter {2}● running {2}thread 1\n/)
+  expect(await harness.run('info b')).toMatch(/^thread +2$/m)
+  expect(await harness.run('why b')).toMatch(/^thread +2$/m)
+  expect(await harness.run('spawn counter d --place 1')).toBe('d  thread 1')
 })

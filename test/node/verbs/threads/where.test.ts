@@ -1,6 +1,6 @@
 // The routing decision of each command.
 import { expect, test } from 'vitest'
-import { verbs } from '../../../../node/verbs/table.ts'
+import { adminCommands } from '../../../../node/verbs/table.ts'
 
 const actor = { actor: 'bank/ada' }
 const home = { in: 'home', path: 'bank/ada' }
@@ -81,9 +81,9 @@ const decisions: Readonly<Record<string, readonly (readonly [input: object, wher
 }
 
 test('covers every command', () => {
-  expect(Object.keys(decisions).toSorted()).toEqual(verbs.map(({ name }) => name).toSorted())
+  expect(Object.keys(decisions).toSorted()).toEqual(adminCommands.map(({ name }) => name).toSorted())
 })
 
-test.each(verbs.map((verb) => [verb.name, verb] as const))('routes %s', (name, verb) => {
+test.each(adminCommands.map((verb) => [verb.name, verb] as const))('routes %s', (name, verb) => {
   for (const [input, where] of decisions[name] ?? []) expect(verb.where(input as never)).toMatchObject(where)
 })

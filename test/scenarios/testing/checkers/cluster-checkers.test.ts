@@ -1,7 +1,7 @@
 // Tests the cluster checkers with valid and invalid histories.
 import { describe, expect, test } from 'vitest'
 import { checkAccuracy } from '../../../../scenarios/testing/checkers/check-accuracy.ts'
-import { checkEnds, watchReachMs } from '../../../../scenarios/testing/checkers/check-ends.ts'
+import { checkDownCauses, watchReachMs } from '../../../../scenarios/testing/checkers/check-ends.ts'
 import { checkSingle } from '../../../../scenarios/testing/checkers/check-single.ts'
 import { checkView } from '../../../../scenarios/testing/checkers/check-view.ts'
 import type { AccuracyEvent } from '../../../../scenarios/testing/checkers/check-accuracy.ts'
@@ -88,7 +88,7 @@ const replaced = [home('claimed', 'a'), begun, home('stopped'), home('claimed', 
 const thereAgain = [home('claimed', 'b'), begun, watchedAs(2)]
 const late = 2 * watchReachMs + 1
 
-cases('C-WATCH, of a cluster', checkEnds, [
+cases('C-WATCH, of a cluster', checkDownCauses, [
   ['nothing', [], 'unknown', 'there were no downs'],
   ['an end', [...there, exit('stopped'), down('stopped'), home('released')], true, 'over 1 downs'],
   [

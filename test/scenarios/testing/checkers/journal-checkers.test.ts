@@ -6,19 +6,19 @@ import { checkPrefix } from '../../../../scenarios/testing/checkers/check-prefix
 import type {
   Answered,
   JournalEvent,
-  JournalStory,
-  StoryRecord,
+  JournalHistory,
+  HistoryRecord,
 } from '../../../../scenarios/testing/checkers/journal-story.ts'
 import type { RecordKind } from '../../../../runtime/journal.ts'
 import type { Verdict } from '../../../../scenarios/testing/checkers/verdict.ts'
 
-const record = (seq: number, epoch = 1, mark = `${seq}`, kind: RecordKind = 'commit'): StoryRecord => ({
+const record = (seq: number, epoch = 1, mark = `${seq}`, kind: RecordKind = 'commit'): HistoryRecord => ({
   seq,
   epoch,
   kind,
   mark,
 })
-const wanted = (attempt: number, one: StoryRecord): JournalEvent => ({
+const wanted = (attempt: number, one: HistoryRecord): JournalEvent => ({
   type: 'attempted',
   attempt,
   id: 'ada',
@@ -33,7 +33,7 @@ const claiming = (claim: number): JournalEvent => ({ type: 'claiming', claim, id
 const claimed = (
   claim: number,
   seq: number,
-  records: readonly StoryRecord[],
+  records: readonly HistoryRecord[],
   epoch = claim,
 ): JournalEvent => ({
   type: 'claimed',
@@ -43,15 +43,15 @@ const claimed = (
   seq,
   records,
 })
-const claim = (epoch: number, ...records: readonly StoryRecord[]): JournalEvent[] => [
+const claim = (epoch: number, ...records: readonly HistoryRecord[]): JournalEvent[] => [
   claiming(epoch),
   claimed(epoch, records.at(-1)?.seq ?? 0, records),
 ]
-const kept = (attempt: number, one: StoryRecord): JournalEvent[] => [wanted(attempt, one), said(attempt)]
+const kept = (attempt: number, one: HistoryRecord): JournalEvent[] => [wanted(attempt, one), said(attempt)]
 
-type Case = readonly [name: string, story: JournalStory, holds: Verdict['holds'], reason?: string]
+type Case = readonly [name: string, story: JournalHistory, holds: Verdict['holds'], reason?: string]
 
-function cases(name: string, check: (story: JournalStory) => Verdict, table: readonly Case[]): void {
+function cases(name: string, check: (story: JournalHistory) => Verdict, table: readonly Case[]): void {
   describe(name, () => {
     for (const [what, story, holds, reason = ''] of table) {
       test(`${what}: ${String(holds)}`, () => {

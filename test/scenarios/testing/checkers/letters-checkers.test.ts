@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest'
 import { checkOnceEffect } from '../../../../scenarios/testing/checkers/check-once-effect.ts'
 import { checkQueue } from '../../../../scenarios/testing/checkers/check-queue.ts'
-import type { LettersStory } from '../../../../scenarios/testing/checkers/letters-story.ts'
+import type { DeliveryHistory } from '../../../../scenarios/testing/checkers/letters-story.ts'
 
 const letter = (id: number, from = 'a', to = 'b') => ({ id, from, to })
 const effect = (id: number, by = 'b') => ({ id, by })
-const sound: LettersStory = {
+const sound: DeliveryHistory = {
   accepted: [letter(1), letter(2), letter(3, 'c'), letter(4)],
   effects: [effect(3), effect(1), effect(4)],
   givenUp: [2],

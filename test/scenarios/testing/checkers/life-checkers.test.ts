@@ -3,18 +3,18 @@ import { describe, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { checkSupervision } from '../../../../scenarios/testing/checkers/check-supervision.ts'
 import { checkTree } from '../../../../scenarios/testing/checkers/check-tree.ts'
-import { LifeRecorder } from '../../../../scenarios/testing/checkers/life-recorder.ts'
+import { LifecycleRecorder } from '../../../../scenarios/testing/checkers/life-recorder.ts'
 import { childSpec, supervisionSpec } from '../../../../supervisors/supervision-spec.ts'
 import { at, Family } from '../../../supervisors/tree/family.ts'
 import type { ChildOptions, SupervisionSpec } from 'troupe'
-import type { Failed, LifeEvent, LifeStory } from '../../../../scenarios/testing/checkers/life.ts'
+import type { Failed, LifecycleEntry, LifecycleHistory } from '../../../../scenarios/testing/checkers/life.ts'
 import type { Verdict } from '../../../../scenarios/testing/checkers/verdict.ts'
 
 const spawned = (
   id: number,
   parent = 0,
   more: { readonly child?: ChildOptions; readonly supervision?: Partial<SupervisionSpec> } = {},
-): LifeEvent => ({
+): LifecycleEntry => ({
   type: 'spawned',
   id,
   parent,
@@ -23,7 +23,7 @@ const spawned = (
   supervision: supervisionSpec(more.supervision ?? {}),
   atMs: 0,
 })
-const failed = (id: number, atMs = 0, more: Partial<Failed> = {}): LifeEvent => ({
+const failed = (id: number, atMs = 0, more: Partial<Failed> = {}): LifecycleEntry => ({
   type: 'failed',
   id,
   atMs,
@@ -31,16 +31,16 @@ const failed = (id: number, atMs = 0, more: Partial<Failed> = {}): LifeEvent => 
   isLast: false,
   ...more,
 })
-const restarted = (id: number, atMs = 0): LifeEvent => ({ type: 'restarted', id, atMs })
-const ended = (id: number, atMs = 0): LifeEvent => ({ type: 'ended', id, atMs, cause: 'stopped' })
-const escalated = (id: number, atMs = 0): LifeEvent => ({
+const restarted = (id: number, atMs = 0): LifecycleEntry => ({ type: 'restarted', id, atMs })
+const ended = (id: number, atMs = 0): LifecycleEntry => ({ type: 'ended', id, atMs, cause: 'stopped' })
+const escalated = (id: number, atMs = 0): LifecycleEntry => ({
   type: 'escalated',
   id,
   atMs,
   code: 'restarts-exhausted',
 })
-const backoff = (id: number, attempt: number): LifeEvent => ({ type: 'backoff', id, atMs: 0, attempt })
-const halted = (id: number, by: 'itself' | 'sibling' | 'order' = 'sibling', atMs = 0): LifeEvent => ({
+const backoff = (id: number, attempt: number): LifecycleEntry => ({ type: 'backoff', id, atMs: 0, attempt })
+const halted = (id: number, by: 'itself' | 'sibling' | 'order' = 'sibling', atMs = 0): LifecycleEntry => ({
   type: 'halted',
   id,
   by,
@@ -48,9 +48,9 @@ const halted = (id: number, by: 'itself' | 'sibling' | 'order' = 'sibling', atMs
   atMs,
 })
 /** A failure and what is usually decided. */
-const hiccup = (id: number, atMs: number): LifeEvent[] => [failed(id, atMs), restarted(id, atMs)]
+const hiccup = (id: number, atMs: number): LifecycleEntry[] => [failed(id, atMs), restarted(id, atMs)]
 
-const group = (strategy: 'one-for-all' | 'rest-for-one'): LifeEvent[] => [
+const group = (strategy: 'one-for-all' | 'rest-for-one'): LifecycleEntry[] => [
   spawned(1, 0, { supervision: { strategy } }),
   ...[2, 3, 4].map((id) => spawned(id, 1)),
 ]
@@ -59,9 +59,9 @@ const rest = group('rest-for-one')
 const house = [spawned(1), spawned(2, 1), spawned(3, 1)]
 const ends = [ended(3), ended(2), ended(1)]
 
-type Case = readonly [name: string, story: LifeStory, holds: Verdict['holds'], reason?: string]
+type Case = readonly [name: string, story: LifecycleHistory, holds: Verdict['holds'], reason?: string]
 
-function cases(name: string, check: (story: LifeStory) => Verdict, table: readonly Case[]): void {
+function cases(name: string, check: (story: LifecycleHistory) => Verdict, table: readonly Case[]): void {
   describe(name, () => {
     for (const [what, story, holds, reason = ''] of table) {
       test(`${what}: ${String(holds)}`, () => {
@@ -173,7 +173,7 @@ cases('C-TREE', checkTree, [
   ],
 ])
 
-const judge = (story: LifeStory): Verdict => checkSupervision(story, true)
+const judge = (story: LifecycleHistory): Verdict => checkSupervision(story, true)
 
 cases('C-SUP', judge, [
   ['nothing', [], 'unknown'],
@@ -332,7 +332,7 @@ test('a missing decision in an incomplete history is inconclusive', () => {
 
 test('records a valid history from a running node', async () => {
   await using node = await startTestNode()
-  const recorder = new LifeRecorder(node.runtime)
+  const recorder = new LifecycleRecorder(node.runtime)
   const family = new Family()
   const parent = family.member({
     supervision: {
@@ -352,7 +352,7 @@ test('records a valid history from a running node', async () => {
   await node.settle()
   at(node, 'p').stop()
   await node.settle()
-  const { story } = recorder
+  const { history: story } = recorder
   expect(story.map(({ type, id }) => `${type} ${id}`).join(', ')).toBe(
     'spawned 1, spawned 2, started 2, spawned 3, started 3, started 1, ' +
       'halted 2, halted 3, restarted 2, started 2, restarted 3, started 3, ' +
@@ -365,7 +365,7 @@ test('records a valid history from a running node', async () => {
 
 test('ignores migrated actors and their descendants', async () => {
   await using node = await startTestNode({ threads: 1, load: ['test/node/threads/tenants.ts'] })
-  const recorder = new LifeRecorder(node.runtime)
+  const recorder = new LifecycleRecorder(node.runtime)
   const ref = await node.spawn(node.definitions.get('tenant'), { name: 'guest', place: { thread: 0 } })
   for (const thread of [1, 0]) {
     const moving = node.move(ref, { thread })
@@ -374,5 +374,5 @@ test('ignores migrated actors and their descendants', async () => {
   }
   ref.stop()
   await node.advance(100)
-  expect(recorder.story.map(({ type }) => type)).toEqual(['spawned'])
+  expect(recorder.history.map(({ type }) => type)).toEqual(['spawned'])
 })

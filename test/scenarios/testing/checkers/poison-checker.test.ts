@@ -1,14 +1,14 @@
 // Tests C-POISON and the extraction of failed deliveries.
 import { expect, test } from 'vitest'
 import { checkPoison } from '../../../../scenarios/testing/checkers/check-poison.ts'
-import { lettersOf, owedOf } from '../../../../scenarios/testing/letters-of.ts'
-import type { PoisonStory } from '../../../../scenarios/testing/checkers/check-poison.ts'
+import { deliveryHistoryOf, pendingDeliveries } from '../../../../scenarios/testing/letters-of.ts'
+import type { PoisonHistory } from '../../../../scenarios/testing/checkers/check-poison.ts'
 
 const stumbled = (id: string, place = 1) => ({ type: 'stumbled', id, node: 'a', place, stay: place }) as const
 const aside = (id: string, place = 1) => ({ type: 'quarantined', id, place }) as const
 const thrice = [stumbled('x'), stumbled('x'), stumbled('x')]
 
-test.each<readonly [what: string, story: PoisonStory, holds: boolean | 'unknown', reason: string]>([
+test.each<readonly [what: string, story: PoisonHistory, holds: boolean | 'unknown', reason: string]>([
   ['nothing', [], 'unknown', 'there were no quarantined messages'],
   ['three tries, then aside', [...thrice, aside('x')], true, 'over 1 quarantined'],
   ['tries that begin anew elsewhere', [stumbled('x', 0), ...thrice, aside('x')], true, 'over 1'],
@@ -44,16 +44,18 @@ const box = (taken: readonly string[]) => [
 ]
 
 test('a message out of retries is abandoned and its successors are pending', () => {
-  const letters = lettersOf(box([]), thrice)
+  const letters = deliveryHistoryOf(box([]), thrice)
   expect(letters.givenUp).toEqual(['x'])
-  expect(owedOf(letters).map(({ id }) => id)).toEqual(['y', 'z'])
+  expect(pendingDeliveries(letters).map(({ id }) => id)).toEqual(['y', 'z'])
 })
 
 test('excludes a message being retried and those queued behind it', () => {
-  expect(owedOf(lettersOf(box([]), [stumbled('x')]))).toEqual([])
-  expect(owedOf(lettersOf(box([]), [])).length).toBe(3)
+  expect(pendingDeliveries(deliveryHistoryOf(box([]), [stumbled('x')]))).toEqual([])
+  expect(pendingDeliveries(deliveryHistoryOf(box([]), [])).length).toBe(3)
 })
 
 test('a message overtaken during its retries counts as lost', () => {
-  expect(owedOf(lettersOf(box(['y', 'z']), [stumbled('x')])).map(({ id }) => id)).toEqual(['x'])
+  expect(pendingDeliveries(deliveryHistoryOf(box(['y', 'z']), [stumbled('x')])).map(({ id }) => id)).toEqual([
+    'x',
+  ])
 })

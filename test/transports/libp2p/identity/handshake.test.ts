@@ -20,12 +20,12 @@ import {
   serverOptions,
 } from '../../../../transports/libp2p/identity/tls-options.ts'
 import { verifyByFingerprint } from '../../../../transports/libp2p/identity/verify-peer.ts'
-import { meet } from './meeting.ts'
+import { runHandshake } from './meeting.ts'
 import { readClientHello, readServerHello } from './tls-hello.ts'
 import { check, TestCluster, testCluster } from './test-cluster.ts'
 import type { AddressInfo } from 'node:net'
 import type { TLSSocket } from 'node:tls'
-import type { Flaw, TestNode } from './test-cluster.ts'
+import type { CertificateOverrides, TestNode } from './test-cluster.ts'
 
 const nowMs = Date.now()
 const hourMs = 3_600_000
@@ -34,7 +34,7 @@ const server = cluster.node()
 const client = cluster.node()
 
 test('two nodes of a cluster authenticate each other', async () => {
-  const met = await meet({
+  const met = await runHandshake({
     server: serverOptions(server.credentials),
     client: clientOptions(client.credentials),
   })
@@ -43,7 +43,7 @@ test('two nodes of a cluster authenticate each other', async () => {
 })
 
 test('the wire shows one group, one version, one signature and one cipher on offer, and that group chosen', async () => {
-  const met = await meet({
+  const met = await runHandshake({
     server: serverOptions(server.credentials),
     client: clientOptions(client.credentials),
   })
@@ -66,29 +66,29 @@ test('the wire shows one group, one version, one signature and one cipher on off
 
 test('rejects a client or server that offers only X25519', async () => {
   const classical = { ...clientOptions(client.credentials), ecdhCurve: 'X25519' }
-  const dialled = await meet({ server: serverOptions(server.credentials), client: classical })
+  const dialled = await runHandshake({ server: serverOptions(server.credentials), client: classical })
   expect(dialled.server).toBe('group-classical')
   expect(dialled.channel).toBeUndefined()
   const listens = { ...serverOptions(server.credentials), ecdhCurve: 'X25519' }
-  const asked = await meet({ server: listens, client: clientOptions(client.credentials) })
+  const asked = await runHandshake({ server: listens, client: clientOptions(client.credentials) })
   expect(asked).toMatchObject({ client: expect.not.stringContaining('12D3'), server: 'group-classical' })
 })
 
 test('negotiates the hybrid group with a peer that prefers X25519', async () => {
   const both = { ...clientOptions(client.credentials), ecdhCurve: 'X25519:X25519MLKEM768' }
-  const met = await meet({ server: serverOptions(server.credentials), client: both })
+  const met = await runHandshake({ server: serverOptions(server.credentials), client: both })
   expect(readClientHello(met.sent).shares).toContain(0x1d)
   expect(met).toMatchObject({ client: server.peer, server: client.peer })
 })
 
 test('rejects a client or server that supports only TLS 1.2', async () => {
   const old = { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2', ciphers: 'DEFAULT' } as const
-  const dialled = await meet({
+  const dialled = await runHandshake({
     server: serverOptions(server.credentials),
     client: { ...clientOptions(client.credentials), ...old },
   })
   expect([dialled.server, dialled.channel]).toEqual([expect.not.stringContaining('12D3'), undefined])
-  const asked = await meet({
+  const asked = await runHandshake({
     server: { ...serverOptions(server.credentials), ...old },
     client: clientOptions(client.credentials),
   })
@@ -96,7 +96,7 @@ test('rejects a client or server that supports only TLS 1.2', async () => {
 })
 
 test('a channel over a classical group is refused also where both ends have agreed on it', async () => {
-  const met = await meet({
+  const met = await runHandshake({
     server: { ...serverOptions(server.credentials), ecdhCurve: 'X25519' },
     client: { ...clientOptions(client.credentials), ecdhCurve: 'X25519' },
   })
@@ -133,7 +133,7 @@ const bad: readonly (readonly [string, () => TestNode, string])[] = [
   ['without a libp2p key', () => flawed({ proof: undefined }), 'certificate-invalid'],
 ]
 
-function flawed(flaw: Flaw): TestNode {
+function flawed(flaw: CertificateOverrides): TestNode {
   return cluster.node(flaw)
 }
 
@@ -143,7 +143,7 @@ function credentialsOf(node: TestNode): TestNode['credentials'] {
 }
 
 test.each(bad)('a client with a certificate %s is refused by the server', async (_, make, code) => {
-  const met = await meet({
+  const met = await runHandshake({
     server: serverOptions(server.credentials),
     client: clientOptions(credentialsOf(make())),
   })
@@ -151,7 +151,7 @@ test.each(bad)('a client with a certificate %s is refused by the server', async 
 })
 
 test.each(bad)('a server with a certificate %s is refused by the client', async (_, make, code) => {
-  const met = await meet({
+  const met = await runHandshake({
     server: serverOptions(credentialsOf(make())),
     client: clientOptions(client.credentials),
   })
@@ -162,7 +162,7 @@ test.each(bad)(
   'a server that takes joiners refuses a client with a certificate %s all the same',
   async (_, make, code) => {
     const takes = serverOptions(server.credentials, { takesJoiners: true })
-    const met = await meet({ server: takes, client: clientOptions(credentialsOf(make())) })
+    const met = await runHandshake({ server: takes, client: clientOptions(credentialsOf(make())) })
     expect(met.server).toBe(code)
   },
 )
@@ -170,7 +170,10 @@ test.each(bad)(
 test('rejects a client without a certificate, whether or not joining is enabled', async () => {
   const { key: _key, cert: _cert, ...bare } = clientOptions(client.credentials)
   for (const takesJoiners of [true, false]) {
-    const met = await meet({ server: serverOptions(server.credentials, { takesJoiners }), client: bare })
+    const met = await runHandshake({
+      server: serverOptions(server.credentials, { takesJoiners }),
+      client: bare,
+    })
     expect(met.server).toBe('certificate-invalid')
   }
 })
@@ -181,7 +184,7 @@ test('a certificate with an Ed25519 key does not get through the handshake', asy
   const { credentials } = flawed({ publicKey, identity: stranger, proof: stranger.proof(publicKey) })
   const key = pemOf(Uint8Array.from(pair.privateKey.export({ type: 'pkcs8', format: 'der' })), 'PRIVATE KEY')
   const classical = { ...clientOptions({ ...credentials, key }), sigalgs: 'ed25519:mldsa65' }
-  const met = await meet({ server: serverOptions(server.credentials), client: classical })
+  const met = await runHandshake({ server: serverOptions(server.credentials), client: classical })
   // The client has no acceptable certificate, so it sends none.
   expect(met.server).toBe('certificate-invalid')
 })
@@ -196,7 +199,7 @@ test('the key of another node does not fit a stolen certificate', () => {
 test('rejects revoked and unexpected peers', async () => {
   const options = { server: serverOptions(server.credentials), client: clientOptions(client.credentials) }
   const admits = (peer: string): boolean => peer !== client.peer
-  const met = await meet({
+  const met = await runHandshake({
     ...options,
     serverCheck: check({ admits }),
     clientCheck: check({ expected: stranger.peer }),
@@ -206,8 +209,8 @@ test('rejects revoked and unexpected peers', async () => {
 
 test('no session is resumed: every connection proves its certificate', async () => {
   const options = { server: serverOptions(server.credentials), client: clientOptions(client.credentials) }
-  const first = await meet(options)
-  const second = await meet({
+  const first = await runHandshake(options)
+  const second = await runHandshake({
     ...options,
     client: { ...options.client, ...(first.session === undefined ? {} : { session: first.session }) },
   })
@@ -217,7 +220,7 @@ test('no session is resumed: every connection proves its certificate', async () 
 
 test('a joining node verifies the server by its CA fingerprint', async () => {
   const seen: unknown[] = []
-  const met = await meet({
+  const met = await runHandshake({
     server: serverOptions(server.credentials, { takesJoiners: true }),
     joinContext: joinContextOptions(server.credentials, cluster.root),
     client: joinClientOptions(),
@@ -246,7 +249,7 @@ const impostors: readonly (readonly [string, () => TestNode, () => string, strin
 
 test.each(impostors)('a joining node rejects a server %s', async (_, make, root, code) => {
   const { credentials } = make()
-  const met = await meet({
+  const met = await runHandshake({
     server: serverOptions(credentials, { takesJoiners: true }),
     // As an impostor would build it; OpenSSL sends what it is given.
     joinContext: { ...contextOptions(credentials), cert: `${credentials.certificate}${root()}` },
@@ -258,7 +261,7 @@ test.each(impostors)('a joining node rejects a server %s', async (_, make, root,
 })
 
 test('a joining node rejects a server that omits its CA certificate', async () => {
-  const met = await meet({
+  const met = await runHandshake({
     // OpenSSL would complete the chain from the trusted roots.
     server: serverOptions(
       { ...server.credentials, roots: [new TestCluster(nowMs, 'unrelated').root] },

@@ -14,7 +14,7 @@ import type { PeerCheck } from '../../../../transports/libp2p/identity/verify-pe
 /** The peer id or the code of a fault. */
 export type Outcome = string
 
-export interface Meeting {
+export interface HandshakeResult {
   readonly client: Outcome
   readonly server: Outcome
   /** The client's state after the handshake. */
@@ -38,7 +38,7 @@ export interface Sides {
   readonly joinContext?: TlsOptions
 }
 
-export async function meet(sides: Sides): Promise<Meeting> {
+export async function runHandshake(sides: Sides): Promise<HandshakeResult> {
   const server = createServer(sides.server)
   if (sides.joinContext !== undefined)
     server.addContext(joinServerName, createSecureContext(sides.joinContext))
@@ -60,7 +60,7 @@ export async function meet(sides: Sides): Promise<Meeting> {
   return { client, server: answer, channel, sent: tape.sent, received: tape.received, session }
 }
 
-function channelOf(socket: TLSSocket): Meeting['channel'] {
+function channelOf(socket: TLSSocket): HandshakeResult['channel'] {
   return {
     protocol: socket.getProtocol(),
     cipher: socket.getCipher().standardName,
@@ -72,7 +72,7 @@ function judgedByServer(server: ReturnType<typeof createServer>, peer: PeerCheck
   return new Promise((resolve) => {
     server.once('secureConnection', (socket) => {
       socket.on('error', () => {})
-      resolve(judge(() => verifyPeer(socket, peer).peer))
+      resolve(outcomeOf(() => verifyPeer(socket, peer).peer))
       socket.end()
     })
     server.once('tlsClientError', (error, socket) => resolve(handshakeFault(error, socket).code))
@@ -82,14 +82,14 @@ function judgedByServer(server: ReturnType<typeof createServer>, peer: PeerCheck
 function judgedByClient(socket: TLSSocket, { clientCheck = check(), look }: Sides): Promise<Outcome> {
   return new Promise((resolve) => {
     socket.once('secureConnect', () =>
-      resolve(judge(() => (look === undefined ? verifyPeer(socket, clientCheck).peer : look(socket)))),
+      resolve(outcomeOf(() => (look === undefined ? verifyPeer(socket, clientCheck).peer : look(socket)))),
     )
     socket.on('error', (error) => resolve(handshakeFault(error).code))
     socket.once('close', () => resolve('closed'))
   })
 }
 
-export function judge(act: () => string): Outcome {
+export function outcomeOf(act: () => string): Outcome {
   try {
     return act()
   } catch (error) {

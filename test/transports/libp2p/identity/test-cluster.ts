@@ -5,12 +5,12 @@ import { IdentityKey } from '../../../../transports/libp2p/identity/identity-key
 import { PrivateKey } from '../../../../transports/libp2p/identity/keys.ts'
 import { spiffeId } from '../../../../transports/libp2p/identity/node-name.ts'
 import { fingerprintOf } from '../../../../transports/libp2p/identity/verify-peer.ts'
-import type { LeafOrder } from '../../../../transports/libp2p/identity/certificate-writer.ts'
+import type { LeafTemplate } from '../../../../transports/libp2p/identity/certificate-writer.ts'
 import type { Credentials } from '../../../../transports/libp2p/credentials.ts'
 import type { PeerCheck } from '../../../../transports/libp2p/identity/verify-peer.ts'
 
 /** Overrides that make a certificate invalid. */
-export interface Flaw extends Partial<LeafOrder> {
+export interface CertificateOverrides extends Partial<LeafTemplate> {
   /** The trust domain in the SPIFFE id. */
   readonly cluster?: string
   /** The peer id in the SPIFFE id. */
@@ -45,7 +45,7 @@ export class TestCluster {
     this.fingerprint = fingerprintOf(this.root)
   }
 
-  node(flaw: Flaw = {}): TestNode {
+  node(flaw: CertificateOverrides = {}): TestNode {
     const { cluster = testCluster, identity = IdentityKey.make(), peer = identity.peer, ...order } = flaw
     const key = PrivateKey.make('ml-dsa-65')
     const certificate = writeLeaf(

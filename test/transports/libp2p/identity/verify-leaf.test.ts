@@ -7,7 +7,7 @@ import { readSpiffeId, spiffeId } from '../../../../transports/libp2p/identity/n
 import { PrivateKey } from '../../../../transports/libp2p/identity/keys.ts'
 import { verifyLeaf } from '../../../../transports/libp2p/identity/verify-peer.ts'
 import { check, TestCluster, testCluster } from './test-cluster.ts'
-import type { Flaw } from './test-cluster.ts'
+import type { CertificateOverrides } from './test-cluster.ts'
 import type { LeafCheck } from '../../../../transports/libp2p/identity/verify-peer.ts'
 
 const nowMs = Date.parse('2026-06-01T12:00:00Z')
@@ -30,7 +30,7 @@ test('returns the peer, kind, serial number and expiry of a valid certificate', 
 
 const stranger = IdentityKey.make()
 const anyKey = PrivateKey.make('ml-dsa-65')
-const refused: readonly (readonly [string, Flaw, string])[] = [
+const refused: readonly (readonly [string, CertificateOverrides, string])[] = [
   ['of another cluster', { cluster: 'strangers2345677' }, 'cluster-foreign'],
   ['that is over', { endsMs: nowMs }, 'certificate-expired'],
   ['that begins later', { startsMs: nowMs + 1_000 }, 'certificate-expired'],
