@@ -26,9 +26,9 @@ export type {
   TellOptions,
   TimerOptions,
 } from './runtime/actor.ts'
-export type { CatchUp } from './runtime/commit.ts'
-export type { Account, Audit } from './runtime/accounting.ts'
-export type { Exit } from './runtime/exit.ts'
+export type { CatchUp } from './runtime/contracts/commit.ts'
+export type { Account, Audit } from './runtime/diagnostics/accounting.ts'
+export type { Exit } from './runtime/lifecycle/exit.ts'
 export type { FaultRecord } from './runtime/fault.ts'
 export type { EntityOptions } from './node/entities/entity-options.ts'
 export type { NodeOptions, RootOptions } from './node/node-options.ts'
@@ -37,7 +37,7 @@ export type { EventOptions, EventStream } from './node/projections/event-stream.
 export type { Projection, ProjectionStatus } from './node/projections/projection.ts'
 export type { ProjectionHandler, ProjectionSpec } from './node/projections/projection-spec.ts'
 export type { RecordedEvent } from './node/projections/recorded-event.ts'
-export type { Place } from './node/threads/place.ts'
+export type { Place } from './node/threads/placement/place.ts'
 export type { SupervisorState, SupervisorTable } from './supervisors/define-supervisor.ts'
 export type {
   AutoShutdown,

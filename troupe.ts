@@ -2,7 +2,7 @@
 // Entry point of the `troupe` command.
 // Default import: on an old Node.js a missing named export would fail before the version check.
 import module from 'node:module'
-import type { ExtensionProgram } from './node/console/further-program.ts'
+import type { ExtensionProgram } from './node/console/cli/extension-program.ts'
 
 /** Subcommand groups, loaded on demand. */
 const programs: readonly ExtensionProgram[] = [

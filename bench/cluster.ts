@@ -1,5 +1,5 @@
 // The `cluster` suite: messaging, consensus and failover between mutually authenticated processes.
-import { netnsUnavailable } from './cluster/inside.ts'
+import { netnsUnavailable } from './cluster/netns.ts'
 import type { Peer } from './workload.ts'
 import type { Program, Suite } from './suite.ts'
 
@@ -11,7 +11,7 @@ const longRunsMax = 3
 /** Each failover repetition has ten rounds. */
 const lossRunsMax = 2
 
-/** docs/benchmarks.md explains the goals. */
+/** docs/reference/benchmarks.md explains the goals. */
 export const cluster: Suite = {
   name: 'cluster',
   peers: ['troupe', 'limit', 'tls'],
@@ -80,14 +80,14 @@ function consensus(): Program[] {
         { name: 'commit/p50', unit: 'ms', goal: { max: 5 } },
       ],
       warmUps: 1,
-      load: async () => (await import('./cluster/agree.ts')).commit,
+      load: async () => (await import('./cluster/consensus.ts')).commit,
       peers: troupeOnly,
     },
     {
       name: 'claim',
       figures: [{ name: 'claim/rate', unit: '/s', goal: {} }],
       warmUps: 1,
-      load: async () => (await import('./cluster/agree.ts')).claim,
+      load: async () => (await import('./cluster/consensus.ts')).claim,
       peers: troupeOnly,
     },
   ]
@@ -102,7 +102,7 @@ function failovers(): Program[] {
       { name: `${how}/serving-p95`, unit: 'ms', goal: { max: goals[how][1] } },
     ],
     warmUps: 0,
-    load: async () => (await import('./cluster/losses.ts'))[how],
+    load: async () => (await import('./cluster/failover.ts'))[how],
     peers: troupeOnly,
     runsMax: lossRunsMax,
     missing: how === 'cut' ? netnsUnavailable : undefined,
@@ -129,7 +129,7 @@ function scale(): Program[] {
         { name: 'hundred/rss', unit: 'B', goal: { max: 2 ** 30 } },
       ],
       warmUps: 0,
-      load: async () => (await import('./cluster/apart.ts')).hundred,
+      load: async () => (await import('./cluster/startup.ts')).hundred,
       peers: troupeOnly,
       runsMax: longRunsMax,
     },
@@ -140,7 +140,7 @@ function scale(): Program[] {
         { name: 'start/rss', unit: 'B', goal: { max: 160 * 2 ** 20 } },
       ],
       warmUps: 1,
-      load: async () => (await import('./cluster/apart.ts')).start,
+      load: async () => (await import('./cluster/startup.ts')).start,
     },
   ]
 }

@@ -1,12 +1,12 @@
 // The benchmark's entry: `npm run bench -- SUITE [WORKLOAD] [--json] [--runs N]`.
 import { readArguments } from './arguments.ts'
 import { figure } from './figure.ts'
-import { compare } from './race.ts'
+import { compare } from './compare.ts'
 import { programsFor, runsDefault, workloadNames } from './suite.ts'
 import { suites } from './suites.ts'
 import { tableFoot, tableHead, tableRow } from './table.ts'
 import type { RunRequest } from './arguments.ts'
-import type { Result } from './race.ts'
+import type { Result } from './compare.ts'
 
 const usage = [
   'usage: npm run bench -- SUITE [WORKLOAD] [--json] [--runs N]',

@@ -1,7 +1,7 @@
 // Formats results as a table, one row per figure.
 import { evaluateGoal, baselineOf } from './goal.ts'
 import { goalText, quantity } from './quantity.ts'
-import type { Result } from './race.ts'
+import type { Result } from './compare.ts'
 import type { Peer } from './workload.ts'
 
 /** Widths of the columns; text that is longer moves the rest of its row. */

@@ -1,20 +1,20 @@
 // CLI entry point: parses the arguments and runs a console session or a subcommand.
 import { Fault } from '../runtime/fault.ts'
-import { readArguments } from './console/arguments.ts'
-import { envelope, envelopeSchema } from './console/envelope.ts'
-import { faultText } from './console/fault-text.ts'
-import { program, programHelp } from './console/program.ts'
-import { Style } from './console/style.ts'
-import { tokensFrom } from './console/tokens.ts'
-import { inputOf } from './verbs/input.ts'
-import type { ExtensionProgram } from './console/further-program.ts'
-import type { ProgramInput } from './console/program.ts'
+import { readArguments } from './console/parser/arguments.ts'
+import { envelope, envelopeSchema } from './console/format/envelope.ts'
+import { faultText } from './console/format/fault-text.ts'
+import { program, programHelp } from './console/cli/program.ts'
+import { Style } from './console/format/style.ts'
+import { tokensFrom } from './console/parser/tokens.ts'
+import { inputOf } from './admin/input.ts'
+import type { ExtensionProgram } from './console/cli/extension-program.ts'
+import type { ProgramInput } from './console/cli/program.ts'
 import type { SessionOptions } from './console/session.ts'
 import type { AnyCommand } from './console/command.ts'
 import type { ClusterOptions } from './cluster/cluster-options.ts'
 import type { Node } from './node.ts'
 import type { NodeContracts } from './node-options.ts'
-import type { SystemClock } from './system-clock.ts'
+import type { SystemClock } from './platform/system-clock.ts'
 import type { SystemThreads } from './threads/system-threads.ts'
 
 /** Conventional exit codes for termination by a signal. */
@@ -85,10 +85,10 @@ async function runSession(
   moreCommands: readonly AnyCommand[] = [],
 ): Promise<number> {
   const { Session: SessionClass } = await import('./console/session.ts')
-  const { SystemClock: Clock } = await import('./system-clock.ts')
-  const { SystemDisk } = await import('./system-disk.ts')
-  const { SystemDurableDisk } = await import('./system-durable-disk.ts')
-  const { SystemRandom } = await import('./system-random.ts')
+  const { SystemClock: Clock } = await import('./platform/system-clock.ts')
+  const { SystemDisk } = await import('./platform/system-disk.ts')
+  const { SystemDurableDisk } = await import('./platform/system-durable-disk.ts')
+  const { SystemRandom } = await import('./platform/system-random.ts')
   const clock = new Clock()
   const { input } = options
   const contracts = {
@@ -135,11 +135,11 @@ async function runSession(
 
 /** Runs `troupe journal` on a stopped node's journal. */
 async function runJournalCommand(options: SessionOptions): Promise<number> {
-  const { runJournalProgram } = await import('./console/journal-program.ts')
-  const { openLevelTable } = await import('./journal/level-table.ts')
-  const { SystemClock: Clock } = await import('./system-clock.ts')
-  const { SystemDurableDisk } = await import('./system-durable-disk.ts')
-  const { SystemRandom } = await import('./system-random.ts')
+  const { runJournalProgram } = await import('./console/cli/journal-program.ts')
+  const { openLevelTable } = await import('./journal/index/level-table.ts')
+  const { SystemClock: Clock } = await import('./platform/system-clock.ts')
+  const { SystemDurableDisk } = await import('./platform/system-durable-disk.ts')
+  const { SystemRandom } = await import('./platform/system-random.ts')
   const clock = new Clock()
   const disk = new SystemDurableDisk()
   const offline = { clock, disk, table: openLevelTable, random: new SystemRandom() }
@@ -148,17 +148,17 @@ async function runJournalCommand(options: SessionOptions): Promise<number> {
 
 /** Runs `troupe cluster` (key management). The node must be stopped, except for tokens and revocations. */
 async function runClusterCommand(options: SessionOptions): Promise<number> {
-  const { runClusterProgram } = await import('./console/cluster-program.ts')
-  const { systemTrustContext: systemTrustDesk } = await import('./console/trust-desk.ts')
-  const { SystemClock: Clock } = await import('./system-clock.ts')
+  const { runClusterProgram } = await import('./console/cli/cluster-program.ts')
+  const { systemTrustContext: systemTrustDesk } = await import('./console/cli/trust-context.ts')
+  const { SystemClock: Clock } = await import('./platform/system-clock.ts')
   const desk = systemTrustDesk(new Clock(), { stdin, env })
   return await runClusterProgram(options, { stdout, stderr, env, desk, signal: shutdownSignal() })
 }
 
 /** Runs a subcommand supplied by a higher layer. */
 async function runSubcommand(called: ExtensionProgram, options: SessionOptions): Promise<number> {
-  const { runExtensionProgram: runFurtherProgram } = await import('./console/further-program.ts')
-  const { SystemClock: Clock } = await import('./system-clock.ts')
+  const { runExtensionProgram: runFurtherProgram } = await import('./console/cli/extension-program.ts')
+  const { SystemClock: Clock } = await import('./platform/system-clock.ts')
   return await runFurtherProgram(called, options, {
     stdout,
     stderr,
@@ -170,8 +170,8 @@ async function runSubcommand(called: ExtensionProgram, options: SessionOptions):
 
 /** Runs `troupe up`: starts a local cluster and a console node in it. */
 async function runLocalCluster(options: SessionOptions): Promise<number> {
-  const { readUp, runUp } = await import('./console/up.ts')
-  const { SystemClock: Clock } = await import('./system-clock.ts')
+  const { readUp, runUp } = await import('./console/cli/up.ts')
+  const { SystemClock: Clock } = await import('./platform/system-clock.ts')
   const style = new Style({ env, isTerminal: stdout.isTTY, columns: stdout.columns })
   const order = await readUp(options.words.slice(1), style)
   if (typeof order === 'string') {
@@ -223,8 +223,8 @@ async function journalOf(
 
 async function printVersion(isJson: boolean): Promise<void> {
   const { packageVersion } = await import('./version.ts')
-  const { SystemDisk } = await import('./system-disk.ts')
-  const { SystemClock } = await import('./system-clock.ts')
+  const { SystemDisk } = await import('./platform/system-disk.ts')
+  const { SystemClock } = await import('./platform/system-clock.ts')
   const version = await packageVersion(new SystemDisk())
   const data = { version, node: process.versions.node, envelope: envelopeSchema }
   stdout.write(
@@ -239,7 +239,7 @@ async function printFault(fault: Fault, isJson: boolean): Promise<void> {
     stderr.write(`${faultText(fault, new Style({ env, isTerminal: stderr.isTTY }))}\n`)
     return
   }
-  const { SystemClock } = await import('./system-clock.ts')
+  const { SystemClock } = await import('./platform/system-clock.ts')
   stdout.write(`${envelope('', new SystemClock().wall(), { error: fault })}\n`)
 }
 

@@ -2,10 +2,10 @@
 import { pathToFileURL } from 'node:url'
 import { resolve } from 'node:path'
 import { ActorDefinition, compiled } from '../runtime/definition.ts'
-import { remoteChildProxy } from '../runtime/envoy.ts'
+import { remoteChildProxy } from '../runtime/lifecycle/remote-child-proxy.ts'
 import { escapeText } from '../runtime/escape.ts'
 import { Fault } from '../runtime/fault.ts'
-import { suggestName } from '../runtime/nearest.ts'
+import { suggestName } from '../runtime/suggest-name.ts'
 import { describeThrown } from '../runtime/thrown.ts'
 import { resolveOwnName } from './module-hooks.ts'
 

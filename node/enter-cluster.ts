@@ -2,12 +2,12 @@
 import { join } from 'node:path'
 import { invariant } from '../runtime/invariant.ts'
 import { passphraseFrom } from './trust/passphrase.ts'
-import { SystemDisk } from './system-disk.ts'
-import { SystemDurableDisk } from './system-durable-disk.ts'
+import { SystemDisk } from './platform/system-disk.ts'
+import { SystemDurableDisk } from './platform/system-durable-disk.ts'
 import { SystemPathGuard } from './trust/path-guard.ts'
-import { SystemRandom } from './system-random.ts'
+import { SystemRandom } from './platform/system-random.ts'
 import { TrustFolder } from './trust/trust-folder.ts'
-import type { Clock } from '../runtime/clock.ts'
+import type { Clock } from '../runtime/contracts/clock.ts'
 import type { Cluster } from './cluster/cluster.ts'
 import type { ClusterOptions } from './cluster/cluster-options.ts'
 import type { Node } from './node.ts'
@@ -47,7 +47,7 @@ function serveCommandsOnDemand(node: Node, cluster: Cluster): void {
   const { errands } = cluster
   let serving: Promise<void> | undefined
   errands.onCommand = async (order, member) => {
-    serving ??= import('./verbs/node-verb-desk.ts').then(({ serveAdminCommands: serveVerbs }) =>
+    serving ??= import('./admin/dispatch/node-command-server.ts').then(({ serveAdminCommands: serveVerbs }) =>
       serveVerbs(node, cluster),
     )
     await serving

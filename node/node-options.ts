@@ -1,15 +1,15 @@
 // Options for starting a node and spawning roots, and the node's injectable dependencies.
 import type { ClusterPlace, SpawnOptions } from '../runtime/actor.ts'
-import type { Journal } from '../runtime/journal.ts'
-import type { JournalMaintenance } from './journal/upkeep.ts'
-import type { Clock } from '../runtime/clock.ts'
-import type { Random } from '../runtime/random.ts'
-import type { Threads } from '../runtime/threads.ts'
+import type { Journal } from '../runtime/contracts/journal.ts'
+import type { JournalMaintenance } from './journal/maintenance/maintenance.ts'
+import type { Clock } from '../runtime/contracts/clock.ts'
+import type { Random } from '../runtime/contracts/random.ts'
+import type { Threads } from '../runtime/contracts/threads.ts'
 import type { ClusterOptions } from './cluster/cluster-options.ts'
-import type { LossPolicy } from '../actors/cluster/state/home.ts'
-import type { QuarantinePolicy } from './threads/quarantine.ts'
-import type { MoveStep } from './threads/mover.ts'
-import type { Place } from './threads/place.ts'
+import type { LossPolicy } from '../runtime/cluster/state/home.ts'
+import type { QuarantinePolicy } from './threads/placement/quarantine-policy.ts'
+import type { MoveStep } from './migration/thread/mover.ts'
+import type { Place } from './threads/placement/place.ts'
 
 /** How to start a node. */
 export interface NodeOptions {

@@ -1,7 +1,7 @@
 // Converts any value to bounded, JSON-safe data without running user code.
 import { types } from 'node:util'
 import { Fault } from '../runtime/fault.ts'
-import { isRef } from '../runtime/ref.ts'
+import { isRef } from '../runtime/messaging/ref.ts'
 import { describeThrown } from '../runtime/thrown.ts'
 
 export interface PlainBounds {

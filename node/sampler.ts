@@ -1,8 +1,8 @@
 // Computes per-actor rates between successive samples. Has no overhead when unused.
 import { busy } from '../runtime/cell-flags.ts'
-import { describe } from '../runtime/inspect.ts'
+import { describe } from '../runtime/diagnostics/inspect.ts'
 import type { Cell } from '../runtime/cell.ts'
-import type { ActorView } from '../runtime/inspect.ts'
+import type { ActorView } from '../runtime/diagnostics/inspect.ts'
 
 /** Sort key, descending. */
 export type SampleOrder = 'mailbox' | 'rate' | 'restarts' | 'wait' | 'cpu'

@@ -1,11 +1,11 @@
 // Starts a production node: validates options and opens the journal, definitions, threads and cluster.
 import { Fault } from '../runtime/fault.ts'
 import { Node } from './node.ts'
-import { SystemClock } from './system-clock.ts'
-import { SystemRandom } from './system-random.ts'
-import type { Clock } from '../runtime/clock.ts'
+import { SystemClock } from './platform/system-clock.ts'
+import { SystemRandom } from './platform/system-random.ts'
+import type { Clock } from '../runtime/contracts/clock.ts'
 import type { NodeContracts, NodeOptions } from './node-options.ts'
-import type { Threads } from '../runtime/threads.ts'
+import type { Threads } from '../runtime/contracts/threads.ts'
 
 /**
  * Starts a node.

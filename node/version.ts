@@ -1,6 +1,6 @@
 // Reads the package version.
 import { fileURLToPath } from 'node:url'
-import type { Disk } from '../runtime/disk.ts'
+import type { Disk } from '../runtime/contracts/disk.ts'
 
 const bytesMax = 1_000_000
 

@@ -1,9 +1,9 @@
 // Public actor types: definitions, `self` and refs.
 import type { StandardSchemaV1 } from '@standard-schema/spec'
-import type { CatchUp } from './commit.ts'
-import type { Exit } from './exit.ts'
+import type { CatchUp } from './contracts/commit.ts'
+import type { Exit } from './lifecycle/exit.ts'
 import type { ChildOptions, SupervisionSpec } from './supervision.ts'
-import type { NodeKind } from './transport.ts'
+import type { NodeKind } from './contracts/transport.ts'
 
 /** Maps each message name to a function from its payload to its reply. */
 export type Protocol = Record<string, (...payload: never[]) => unknown>
@@ -173,7 +173,7 @@ export type ClusterPlace =
 export interface StartOptions extends SpawnOptions {
   /**
    * Defaults to the parent's location. A placed child is a root on the chosen node, so its name is a full path,
-   * unique in the cluster. It is supervised like any child, including on node loss; see docs/supervision.md.
+   * unique in the cluster. It is supervised like any child, including on node loss; see docs/guides/supervision.md.
    */
   readonly place?: ClusterPlace | undefined
 }

@@ -1,6 +1,6 @@
 // Tracks the current message across `await` with AsyncLocalStorage.
 import { AsyncLocalStorage } from 'node:async_hooks'
-import type { Envelope } from './envelope.ts'
+import type { Envelope } from './messaging/envelope.ts'
 
 const handled = new AsyncLocalStorage<Envelope>()
 const outside = AsyncLocalStorage.snapshot()

@@ -216,6 +216,6 @@ function checkRange(name: string, where: string, value: number | undefined, max:
 
 function refuse(name: string, why: string): never {
   throw new Fault('definition-invalid', `Cannot define "${escapeText(name, 64)}": ${why}`, {
-    hint: 'Fix the defineActor call; docs/architecture.md lists its options.',
+    hint: 'Fix the defineActor call; docs/internals/architecture.md lists its options.',
   })
 }

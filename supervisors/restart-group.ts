@@ -1,12 +1,12 @@
 // Restarts a group of siblings: halts them in reverse order, then starts them in order, one at a time.
-import { startIncarnation } from '../runtime/begin.ts'
+import { startIncarnation } from '../runtime/lifecycle/start.ts'
 import { down, ended, halting, stopOrdered } from '../runtime/cell-flags.ts'
-import { Deadline } from '../runtime/deadline.ts'
-import { finish, halt } from '../runtime/ending.ts'
-import { STOPPED } from '../runtime/exit.ts'
-import { withoutMessageContext } from '../runtime/hook.ts'
+import { Deadline } from '../runtime/scheduling/timer-queue.ts'
+import { finish, halt } from '../runtime/lifecycle/termination.ts'
+import { STOPPED } from '../runtime/lifecycle/exit.ts'
+import { withoutMessageContext } from '../runtime/lifecycle/hook.ts'
 import type { Cell, StartCallback } from '../runtime/cell.ts'
-import type { Exit } from '../runtime/exit.ts'
+import type { Exit } from '../runtime/lifecycle/exit.ts'
 
 /** An incarnation to halt, and the reason. */
 export interface Halting {

@@ -1,5 +1,5 @@
 // Decides which exits cause a restart.
-import type { Exit } from '../runtime/exit.ts'
+import type { Exit } from '../runtime/lifecycle/exit.ts'
 import type { RestartType } from '../runtime/supervision.ts'
 
 /** Every restart type, for validation and for the console's completion. */

@@ -1,7 +1,7 @@
 // Implements a runtime's supervision, creating a supervisor per parent on demand.
 import { down, ended, halting } from '../runtime/cell-flags.ts'
-import { finish } from '../runtime/ending.ts'
-import { failedExit } from '../runtime/exit.ts'
+import { finish } from '../runtime/lifecycle/termination.ts'
+import { failedExit } from '../runtime/lifecycle/exit.ts'
 import { directiveFor } from './directive.ts'
 import { shouldRestart, Supervisor } from './supervisor.ts'
 import {
@@ -14,7 +14,7 @@ import {
 import type { CapturedChild, CapturedSupervisor } from './supervisor.ts'
 import type { Cell, Supervision } from '../runtime/cell.ts'
 import type { ActorDefinition } from '../runtime/definition.ts'
-import type { Exit } from '../runtime/exit.ts'
+import type { Exit } from '../runtime/lifecycle/exit.ts'
 import type { Fault } from '../runtime/fault.ts'
 import type { ChildOptions, ChildSpec, Directive, SupervisionSpec } from '../runtime/supervision.ts'
 

@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest'
 import { readText, readTree } from './tidy/tree.ts'
 
-const page = readText('docs/limits.md')
+const page = readText('docs/reference/limits.md')
 const limit = /^(?:export )?const (\w+(?:Max|Min|Default|Bounds))\b/gm
 
-test('every limit of the sources stands in docs/limits.md', () => {
+test('every limit of the sources stands in docs/reference/limits.md', () => {
   const named = readTree()
     .filter(({ floor }) =>
       ['runtime', 'supervisors', 'transports', 'actors', 'node', 'scenarios'].includes(floor),

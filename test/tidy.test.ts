@@ -26,7 +26,7 @@ describe.each(houseRules)('$name', ({ rule, planted = rule, broken, kept }) => {
 
 test('no file is allowed more of the outside world than it touches', () => {
   expect(unusedAllowances(tree)).toEqual([])
-  expect(unusedAllowances([new SourceFile('node/system-disk.ts', 'open()')])).toEqual(oneViolation)
+  expect(unusedAllowances([new SourceFile('node/platform/system-disk.ts', 'open()')])).toEqual(oneViolation)
 })
 
 test('the tree has files on every floor, so that no rule is kept for want of anything to look at', () => {

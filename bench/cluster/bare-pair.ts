@@ -2,7 +2,7 @@
 import { BareAsker, BareSource, role } from '../threads/bare-roles.ts'
 import { dial } from '../limit/cluster/pipe.ts'
 import { makeIdentities } from '../limit/cluster/identity.ts'
-import { Subprocess } from './partner.ts'
+import { Subprocess } from './subprocess.ts'
 import { PipeLink } from '../limit/cluster/pipe-link.ts'
 import type { AskFigures } from '../threads/latencies.ts'
 import type { BareInput, BareJob } from './bare-entry.ts'

@@ -1,8 +1,8 @@
 // The `bulk` workload: signal latency between two nodes while large messages saturate the link.
 import { execFileSync } from 'node:child_process'
 import { BenchCluster } from './bench-cluster.ts'
-import { bulkSink } from './cargo.ts'
-import { inNetns } from './inside.ts'
+import { bulkSink } from './bulk-sink.ts'
+import { inNetns } from './netns.ts'
 import { quantile } from '../quantile.ts'
 import type { Sample, Workload } from '../workload.ts'
 

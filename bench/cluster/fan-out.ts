@@ -1,6 +1,6 @@
 // The `fan-out` workload: throughput from one node to ten others, and memory per peer.
 import { BenchCluster } from './bench-cluster.ts'
-import { Collector } from '../threads/clerk.ts'
+import { Collector } from '../threads/collector.ts'
 import { collect } from '../heap.ts'
 import { payloads, sumOf } from '../threads/payload.ts'
 import { perSecond } from '../workload.ts'

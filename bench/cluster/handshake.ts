@@ -1,7 +1,7 @@
 // The `handshake` workload: the rate of mutual TLS handshakes between two processes.
 import { dialTls, openTransport } from '../limit/cluster/pipe.ts'
 import { makeIdentities } from '../limit/cluster/identity.ts'
-import { Subprocess } from './partner.ts'
+import { Subprocess } from './subprocess.ts'
 import { perSecond } from '../workload.ts'
 import type { BareInput } from './bare-entry.ts'
 import type { BarePeer } from '../limit/cluster/pipe.ts'

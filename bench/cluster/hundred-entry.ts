@@ -1,13 +1,13 @@
 // Subprocess entry: measures convergence time and memory for 100 nodes on an in-memory network.
-import { AddressBook } from '../../node/cluster/address-book.ts'
+import { AddressBook } from '../../node/cluster/discovery/address-book.ts'
 import { Cluster } from '../../node/cluster/cluster.ts'
-import { CrashDisk } from '../../scenarios/testing/crash-disk.ts'
+import { CrashDisk } from '../../scenarios/testing/disk/crash-disk.ts'
 import { inputOf, tell } from './parent.ts'
-import { MemoryFiles } from '../../scenarios/testing/memory-files.ts'
+import { MemoryFiles } from '../../scenarios/testing/disk/memory-files.ts'
 import { MemoryNetwork } from '../../transports/memory/memory-network.ts'
 import { Node } from '../../node/node.ts'
-import { SystemClock } from '../../node/system-clock.ts'
-import { SystemRandom } from '../../node/system-random.ts'
+import { SystemClock } from '../../node/platform/system-clock.ts'
+import { SystemRandom } from '../../node/platform/system-random.ts'
 
 const count = 100
 const first = 'node-0'

@@ -1,7 +1,7 @@
 // The workloads `tell-16` to `tell-64k`: an actor in one process tells one in another as fast as credit allows.
 import { BarePair } from './bare-pair.ts'
 import { BenchCluster } from './bench-cluster.ts'
-import { Collector } from '../threads/clerk.ts'
+import { Collector } from '../threads/collector.ts'
 import { payloads, sumOf } from '../threads/payload.ts'
 import { perSecond } from '../workload.ts'
 import { sink as sinkDefinition, source as sourceDefinition } from '../threads/actors.ts'

@@ -1,6 +1,6 @@
 // The `recover-100k` workloads: time from node start until the first, and all, of 100,000 durable actors reply.
 import { startNode } from 'troupe'
-import { runConcurrently } from './places.ts'
+import { runConcurrently } from './concurrently.ts'
 import { notebook, timeoutMs } from './notebook.ts'
 import { Notes } from './note.ts'
 import { temporaryFolder } from './folder.ts'

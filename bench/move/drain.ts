@@ -1,7 +1,7 @@
 // The `drain` workload: throughput of other traffic while 10,000 actors move between two processes.
 import { asker as askerDefinition, echo as echoDefinition } from '../threads/actors.ts'
 import { pairOfNodes } from './pause.ts'
-import { statefulActor } from './porter.ts'
+import { statefulActor } from './stateful-actor.ts'
 import { stateBytes } from './moves.ts'
 import type { Repetition, Workload } from '../workload.ts'
 

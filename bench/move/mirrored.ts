@@ -1,6 +1,6 @@
 // The `mirrored` workload: the extra commit latency of replicating to another node's disk.
 import { BenchCluster } from '../cluster/bench-cluster.ts'
-import { durableActor } from './book.ts'
+import { durableActor } from './durable-actor.ts'
 import { appendTimed } from '../journal/writers.ts'
 import { Notes } from '../journal/note.ts'
 import { quantile } from '../quantile.ts'

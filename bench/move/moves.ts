@@ -1,7 +1,7 @@
 // The workload `moves`: many small actors go from one process to the other, some hundreds of them at a time.
 import { pairOfNodes } from './pause.ts'
 import { perSecond } from '../workload.ts'
-import { statefulActor } from './porter.ts'
+import { statefulActor } from './stateful-actor.ts'
 import type { Repetition, Workload } from '../workload.ts'
 
 const actors = 4_000

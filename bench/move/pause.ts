@@ -1,7 +1,7 @@
 // The `pause-1k` to `pause-16m` workloads: the pause a caller sees while an actor moves between two processes.
 import { BenchCluster } from '../cluster/bench-cluster.ts'
 import { Caller } from '../threads/caller.ts'
-import { statefulActor } from './porter.ts'
+import { statefulActor } from './stateful-actor.ts'
 import { quantile } from '../quantile.ts'
 import type { Repetition, Workload } from '../workload.ts'
 

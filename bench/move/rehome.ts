@@ -1,5 +1,5 @@
 // The `rehome` workload: kills a node with 1,000 durable actors and times their recovery with all acknowledged events.
-import { durableActor } from './book.ts'
+import { durableActor } from './durable-actor.ts'
 import { mirroredTrio } from './mirrored.ts'
 import { quantile } from '../quantile.ts'
 import type { BenchCluster } from '../cluster/bench-cluster.ts'

@@ -1,9 +1,9 @@
 // The workloads `load` and `seeds`: five simulated nodes under load while nothing goes wrong, and typical seeds of a minute each.
 import { availableParallelism } from 'node:os'
-import { RandomWorkload, defaultProfile } from '../../scenarios/sim/crowd.ts'
+import { RandomWorkload, defaultProfile } from '../../scenarios/sim/workloads/random-workload.ts'
 import { generatePlan } from '../../scenarios/sim/plan.ts'
 import { perSecond } from '../workload.ts'
-import { SeedPool } from '../../scenarios/sim/seed-crew.ts'
+import { SeedPool } from '../../scenarios/sim/seed-pool.ts'
 import { runSimulation } from '../../scenarios/sim/simulation.ts'
 import type { Outcome } from '../../scenarios/sim/simulation.ts'
 import type { Workload } from '../workload.ts'

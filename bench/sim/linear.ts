@@ -1,12 +1,12 @@
 // The `linear` workload: checks linearizability of 3,000 register operations by 20 concurrent clients.
-import { checkLinearizable } from '../../scenarios/testing/checkers/linearizability.ts'
-import { LinearLog } from '../../scenarios/testing/checkers/linearizability-log.ts'
-import { registerModel } from '../../scenarios/testing/checkers/linearizability-models.ts'
-import { seededRandom } from '../../runtime/random.ts'
-import type { OpenCall } from '../../scenarios/testing/checkers/linearizability-log.ts'
-import type { Operation } from '../../scenarios/testing/checkers/linearizability-model.ts'
-import type { Random } from '../../runtime/random.ts'
-import type { RegisterCall, RegisterReply } from '../../scenarios/testing/checkers/linearizability-models.ts'
+import { checkLinearizable } from '../../scenarios/testing/linearizability/check-linearizable.ts'
+import { LinearLog } from '../../scenarios/testing/linearizability/log.ts'
+import { registerModel } from '../../scenarios/testing/linearizability/built-in-models.ts'
+import { seededRandom } from '../../runtime/contracts/random.ts'
+import type { OpenCall } from '../../scenarios/testing/linearizability/log.ts'
+import type { Operation } from '../../scenarios/testing/linearizability/model.ts'
+import type { Random } from '../../runtime/contracts/random.ts'
+import type { RegisterCall, RegisterReply } from '../../scenarios/testing/linearizability/built-in-models.ts'
 import type { Workload } from '../workload.ts'
 
 const operationCount = 3_000

@@ -1,10 +1,10 @@
 // The actors of the suite `threads`; each thread of a node loads them from here.
 import { defineActor } from 'troupe'
-import { cpuWork } from './grind.ts'
+import { cpuWork } from './cpu-work.ts'
 import { measureAsks } from './latencies.ts'
 import { payloads } from './payload.ts'
 import type { Ref } from 'troupe'
-import type { Entry } from './ballast.ts'
+import type { Entry } from './sample-state.ts'
 import type { AskFigures } from './latencies.ts'
 import type { PayloadName } from './payload.ts'
 

@@ -1,7 +1,7 @@
 // The workload `fan-in`: an actor in each thread tells the same one in the main thread.
 import { BareSink, role } from './bare-roles.ts'
 import { BareThreads } from './bare-threads.ts'
-import { Collector } from './clerk.ts'
+import { Collector } from './collector.ts'
 import { openLink } from './bare-ends.ts'
 import { payloads, sumOf } from './payload.ts'
 import { sink as sinkDefinition, source as sourceDefinition } from './actors.ts'

@@ -1,5 +1,5 @@
 // The `move-1k` to `move-1m` workloads: the pause a caller sees while an actor moves between two threads.
-import { sampleState } from './ballast.ts'
+import { sampleState } from './sample-state.ts'
 import { Caller } from './caller.ts'
 import { quantile } from '../quantile.ts'
 import { startThreadedNode } from './troupe-node.ts'

@@ -1,5 +1,5 @@
 // The workloads `moves` and `moves-10k`: many small actors go from one thread to the other, a thousand of them at a time.
-import { sampleState } from './ballast.ts'
+import { sampleState } from './sample-state.ts'
 import { perSecond } from '../workload.ts'
 import { startThreadedNode } from './troupe-node.ts'
 import { movable } from './actors.ts'

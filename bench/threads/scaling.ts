@@ -1,8 +1,8 @@
 // The `scaling` workload: speedup of CPU-bound work on two threads over one.
 import { BareThreads } from './bare-threads.ts'
-import { Collector } from './clerk.ts'
+import { Collector } from './collector.ts'
 import { cpuWorker } from './actors.ts'
-import { cpuJobs } from './grind.ts'
+import { cpuJobs } from './cpu-work.ts'
 import { startThreadedNode } from './troupe-node.ts'
 import type { Repetition, Workload } from '../workload.ts'
 

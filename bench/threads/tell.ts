@@ -1,6 +1,6 @@
 // The workloads `tell-16` to `tell-64k`: an actor in one thread tells one in another as fast as credit allows.
 import { BareThreads } from './bare-threads.ts'
-import { Collector } from './clerk.ts'
+import { Collector } from './collector.ts'
 import { payloads, sumOf } from './payload.ts'
 import { sink as sinkDefinition, source as sourceDefinition } from './actors.ts'
 import { startThreadedNode } from './troupe-node.ts'

@@ -1,9 +1,9 @@
 // Console commands: an admin command or a built-in, paired with a view of its result.
-import { executeStream } from '../verbs/perform-stream.ts'
-import { execute } from '../verbs/perform.ts'
-import type { Disk, DurableDisk } from '../../runtime/disk.ts'
+import { executeStream } from '../admin/dispatch/execute-stream.ts'
+import { execute } from '../admin/dispatch/execute.ts'
+import type { Disk, DurableDisk } from '../../runtime/contracts/disk.ts'
 import type { Node } from '../node.ts'
-import type { Incomplete } from '../verbs/perform-here.ts'
+import type { Incomplete } from '../admin/dispatch/execute-on-node.ts'
 import type {
   AnySignature,
   MainThreadCommand,
@@ -11,10 +11,10 @@ import type {
   StreamingAdminCommand,
   AdminCommand,
   CommandContext,
-} from '../verbs/verb.ts'
-import type { Column } from './columns.ts'
-import type { Output } from './output.ts'
-import type { Style } from './style.ts'
+} from '../admin/command.ts'
+import type { Column } from './format/columns.ts'
+import type { Output } from './shell/output.ts'
+import type { Style } from './format/style.ts'
 
 /** What a command may use of the console that runs it. */
 export interface Shell {

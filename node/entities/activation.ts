@@ -1,7 +1,7 @@
 // An active entity, and the per-type LRU list that holds it.
 import { Children } from '../../runtime/children.ts'
 import type { Cell } from '../../runtime/cell.ts'
-import type { PassivationBlocker } from './may-sleep.ts'
+import type { PassivationBlocker } from './passivation-policy.ts'
 
 export class Activation {
   readonly cell: Cell

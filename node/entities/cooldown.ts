@@ -1,5 +1,5 @@
 // Backs off reactivation of a failed entity, so that a poison message cannot cause a tight loop.
-import type { Exit } from '../../runtime/exit.ts'
+import type { Exit } from '../../runtime/lifecycle/exit.ts'
 
 /** Initial cooldown; doubles with each failure. */
 export const cooldownMsMin = 1_000

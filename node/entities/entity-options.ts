@@ -1,8 +1,8 @@
 // Options of an entity type: activation limit, idle timeout and placement.
 import { Fault } from '../../runtime/fault.ts'
 import { escapeText } from '../../runtime/escape.ts'
-import { readPlace } from '../threads/place.ts'
-import type { Place, PlaceRequest } from '../threads/place.ts'
+import { readPlace } from '../threads/placement/place.ts'
+import type { Place, PlaceRequest } from '../threads/placement/place.ts'
 
 /** Default activation limit per type: about 100 MB with small states. */
 export const residentMaxDefault = 100_000
@@ -58,6 +58,6 @@ function checkRange(
 
 function refuse(name: string, problem: string): never {
   throw new Fault('entity-invalid', `Cannot register entities of "${escapeText(name, 64)}": ${problem}`, {
-    hint: 'See docs/entities.md for residentMax, idleMs and place.',
+    hint: 'See docs/guides/entities.md for residentMax, idleMs and place.',
   })
 }

@@ -1,7 +1,8 @@
 // Entity details and per-type statistics for admin commands.
-import { activationTableOf } from './residents.ts'
+import { activationTableOf } from './activation-table.ts'
 import type { Cell } from '../../runtime/cell.ts'
-import type { PassivationBlocker } from './may-sleep.ts'
+import type { PassivationBlocker } from './passivation-policy.ts'
+import type { ActivationLru } from './activation.ts'
 
 export interface EntityView {
   /** Idle time before passivation. */
@@ -14,4 +15,17 @@ export interface EntityView {
 export function entityView(cell: Cell): EntityView | null {
   const view = activationTableOf(cell.host)?.inspect(cell)
   return view === undefined ? null : { idleMs: view.idleMs, keptAwakeBy: view.reason ?? null }
+}
+
+export interface ActivationStats {
+  readonly name: string
+  readonly resident: number
+  readonly falling: number
+  readonly revived: number
+  /** Skipped passivations, by reason. */
+  readonly kept: Readonly<Record<string, number>>
+}
+
+export function activationStats({ name, list, falling, revived, kept }: ActivationLru): ActivationStats {
+  return { name, resident: list.count, falling, revived, kept: Object.fromEntries(kept) }
 }

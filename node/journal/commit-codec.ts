@@ -1,11 +1,17 @@
 // Encodes commits as record bodies and decodes untrusted bodies.
-import { parseCommit } from './commit-shape.ts'
+import { parseCommit } from './commit-schema.ts'
 import { Decoder } from '../../transports/codec/decoder.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { recordBytesMax } from '../../runtime/journal.ts'
+import { recordBytesMax } from '../../runtime/contracts/journal.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
-import type { Commit, CommitCodec, JournalEvent, ReliableMessage, TimerChange } from '../../runtime/commit.ts'
+import type {
+  Commit,
+  CommitCodec,
+  JournalEvent,
+  ReliableMessage,
+  TimerChange,
+} from '../../runtime/contracts/commit.ts'
 
 /**
  * A body is a positional array of the commit's fields in declaration order, with null for absent fields and no

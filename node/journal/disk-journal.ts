@@ -1,10 +1,10 @@
 // The on-disk `Journal`: a segmented log and an index that can be rebuilt from it.
 import { Fault } from '../../runtime/fault.ts'
-import { CompactionScheduler } from './compacting.ts'
-import { JournalReader } from './reading.ts'
+import { CompactionScheduler } from './maintenance/compaction-scheduler.ts'
+import { JournalReader } from './journal-reader.ts'
 import { Recovery } from './recovery.ts'
-import { StorageVerifier } from './verifier.ts'
-import { closed, fenced, describeRecord, tooLarge } from './refused-append.ts'
+import { StorageVerifier } from './maintenance/storage-verifier.ts'
+import { closed, fenced, describeRecord, tooLarge } from './append-faults.ts'
 import { tailBytesMax } from './tail.ts'
 import type {
   Append,
@@ -14,9 +14,9 @@ import type {
   Journal,
   JournalHead,
   JournalRecord,
-} from '../../runtime/journal.ts'
-import type { Checkpointer } from './checkpointing.ts'
-import type { Clock } from '../../runtime/clock.ts'
+} from '../../runtime/contracts/journal.ts'
+import type { Checkpointer } from './index/checkpointer.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
 import type {
   CompactReport,
   JournalFinding,
@@ -24,16 +24,16 @@ import type {
   JournalMaintenance,
   MaintenanceOptions,
   VerifyReport,
-} from './upkeep.ts'
-import type { DamageTracker } from './damage.ts'
-import type { DiskLock } from '../../runtime/disk.ts'
-import type { Findings } from './findings.ts'
-import type { IndexLock } from './gate.ts'
+} from './maintenance/maintenance.ts'
+import type { DamageTracker } from './damage-tracker.ts'
+import type { DiskLock } from '../../runtime/contracts/disk.ts'
+import type { Findings } from './maintenance/findings.ts'
+import type { IndexLock } from './index/index-lock.ts'
 import type { Log } from './log/log.ts'
 import type { Owner, Owners } from './owners.ts'
 import type { RecordIndex } from './index/record-index.ts'
-import type { IndexRepair } from './repair.ts'
-import type { CrashLoopGuard } from './trial.ts'
+import type { IndexRepair } from './maintenance/index-repair.ts'
+import type { CrashLoopGuard } from './crash-loop-guard.ts'
 import type { Tail, TailRecord } from './tail.ts'
 
 type Done = (fault: Fault | undefined) => void

@@ -1,9 +1,9 @@
 // An in-memory journal for tests and nodes that need no persistence.
 import { Fault } from '../../runtime/fault.ts'
-import { recordsAtOnceMax } from '../../runtime/journal.ts'
-import { MemoryRecords } from './shelf.ts'
-import { claimFenced, closed, fenced, describeRecord, tooLarge } from './refused-append.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import { recordsAtOnceMax } from '../../runtime/contracts/journal.ts'
+import { MemoryRecords } from './memory-records.ts'
+import { claimFenced, closed, fenced, describeRecord, tooLarge } from './append-faults.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
 import type {
   Append,
   Claim,
@@ -12,7 +12,7 @@ import type {
   Journal,
   JournalHead,
   JournalRecord,
-} from '../../runtime/journal.ts'
+} from '../../runtime/contracts/journal.ts'
 
 /** Default limit, applied separately to stored and pending bytes. */
 export const memoryJournalBytesMax = 134_217_728

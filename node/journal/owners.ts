@@ -1,9 +1,9 @@
 // Per-actor writer state: the claiming epoch, the last sequence number and unindexed records.
 import { invariant } from '../../runtime/invariant.ts'
-import { conflicting, fenced } from './refused-append.ts'
+import { conflicting, fenced } from './append-faults.ts'
 import { advance, newHead } from './index/head.ts'
 import type { Fault, FaultOutcome } from '../../runtime/fault.ts'
-import type { Append } from '../../runtime/journal.ts'
+import type { Append } from '../../runtime/contracts/journal.ts'
 import type { Head } from './index/head.ts'
 import type { TailRecord } from './tail.ts'
 

@@ -1,9 +1,9 @@
 // Opens a journal on the real file system with a LevelDB index.
 import { openJournal } from './open-journal.ts'
-import { openLevelTable } from './level-table.ts'
+import { openLevelTable } from './index/level-table.ts'
 import { resolve } from 'node:path'
-import { SystemDurableDisk } from '../system-durable-disk.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import { SystemDurableDisk } from '../platform/system-durable-disk.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { DiskJournal } from './disk-journal.ts'
 
 /** Cluster name stored by a standalone node. */

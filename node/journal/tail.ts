@@ -1,7 +1,7 @@
 // The tail: records that the index does not hold yet, in memory, with copies of their bodies.
 import { recordHeaderBytes } from './log/layout.ts'
 import { tagsLength } from './log/group.ts'
-import type { Append, JournalRecord, RecordKind } from '../../runtime/journal.ts'
+import type { Append, JournalRecord, RecordKind } from '../../runtime/contracts/journal.ts'
 import type { StoredRecord } from './log/stored-record.ts'
 
 /** Tail size at which appends are rejected until the index catches up. */

@@ -1,11 +1,11 @@
 // The primary's handle on one mirror: a node that the council assigned to store all its acknowledged records.
-import { Replicator } from './copier.ts'
-import { copyRetryMs } from './copy.ts'
+import { Replicator } from './replicator.ts'
+import { copyRetryMs } from './replica-progress.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { namesPerMessageMax, noEpoch } from './copy-letter.ts'
-import type { Append } from '../../runtime/journal.ts'
-import type { ReplicatorDeps, PendingAck } from './copier.ts'
-import type { Settle } from './copy.ts'
+import { namesPerMessageMax, noEpoch } from './replication-protocol.ts'
+import type { Append } from '../../runtime/contracts/journal.ts'
+import type { ReplicatorDeps, PendingAck } from './replicator.ts'
+import type { Settle } from './replica-progress.ts'
 
 /** Concurrent background syncs of roots. */
 export const rootsAtOnceMax = 64

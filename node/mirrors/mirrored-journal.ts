@@ -7,7 +7,7 @@ import type {
   Journal,
   JournalHead,
   JournalRecord,
-} from '../../runtime/journal.ts'
+} from '../../runtime/contracts/journal.ts'
 import type { Fault } from '../../runtime/fault.ts'
 
 type Done = (fault: Fault | undefined) => void

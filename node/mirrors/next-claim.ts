@@ -1,6 +1,6 @@
 // Claims an actor's records at its home's first epoch, or just above the actor's last known epoch.
-import { fenceIn } from './copy-desk.ts'
-import type { Claim, Journal, JournalRecord } from '../../runtime/journal.ts'
+import { fenceIn } from './replication-server.ts'
+import type { Claim, Journal, JournalRecord } from '../../runtime/contracts/journal.ts'
 
 export interface NextClaim {
   readonly id: string

@@ -1,13 +1,13 @@
 // Connects a node's mirrors to its journal, the council and its peers.
 import { Fault } from '../../runtime/fault.ts'
-import { mirrorsMax } from '../../actors/cluster/state/member.ts'
+import { mirrorsMax } from '../../runtime/cluster/state/member.ts'
 import { MirroredJournal } from './mirrored-journal.ts'
 import { Mirrors, mirrorsDefault } from './mirrors.ts'
-import type { CouncilClient } from '../cluster/agreement.ts'
-import type { ClusterDeps } from '../cluster/cluster-parts.ts'
-import type { NodeMoves } from '../cluster/moves/moves.ts'
+import type { CouncilClient } from '../cluster/consensus/council-client.ts'
+import type { ClusterDeps } from '../cluster/cluster-deps.ts'
+import type { NodeMoves } from '../migration/node/moves.ts'
 import type { MirrorsDeps } from './mirrors.ts'
-import type { PeerConnection } from '../cluster/peer-talk.ts'
+import type { PeerConnection } from '../cluster/peers/peer-connection.ts'
 
 /** The cluster services that mirrors need. */
 export interface MirrorContext {

@@ -1,11 +1,11 @@
 // Filters journal events by actor, tag and definition.
 import { Fault } from '../../runtime/fault.ts'
-import { recordTagsMax } from '../../runtime/journal.ts'
+import { recordTagsMax } from '../../runtime/contracts/journal.ts'
 import { pathBytesMax } from '../../runtime/path.ts'
 import { actorGlob } from './actor-glob.ts'
-import { describeValue } from './shown-value.ts'
+import { describeValue } from './describe-value.ts'
 import type { OldEvent } from '../../runtime/actor.ts'
-import type { JournalRecord } from '../../runtime/journal.ts'
+import type { JournalRecord } from '../../runtime/contracts/journal.ts'
 
 /** Path characters and `*`. */
 const globCharacters = /^[\w.:@+=,~$*/-]+$/

@@ -1,7 +1,7 @@
 // Reads journal records one page at a time, on demand, and waits for appends at the tip.
 import { invariant } from '../../runtime/invariant.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { FeedPage, Journal, JournalRecord } from '../../runtime/journal.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { FeedPage, Journal, JournalRecord } from '../../runtime/contracts/journal.ts'
 
 /** Maximum records per page. */
 export const projectionReadAheadMax = 256

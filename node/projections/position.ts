@@ -1,7 +1,7 @@
 // Validates and resolves journal start positions.
 import { Fault } from '../../runtime/fault.ts'
-import { describeValue } from './shown-value.ts'
-import type { Journal } from '../../runtime/journal.ts'
+import { describeValue } from './describe-value.ts'
+import type { Journal } from '../../runtime/contracts/journal.ts'
 
 /** The oldest retained record, the next new record, or a position from 1. */
 export type From = 'start' | 'now' | number

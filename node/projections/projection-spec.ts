@@ -1,7 +1,7 @@
 // The argument of `node.project` and its validation.
 import { checkName } from '../../runtime/path.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { describeValue } from './shown-value.ts'
+import { describeValue } from './describe-value.ts'
 import type { EventFilter } from './event-filter.ts'
 import type { From } from './position.ts'
 import type { RecordedEvent, Upcast } from './recorded-event.ts'

@@ -1,16 +1,16 @@
 // Tracks a node's projections and event streams, enforces their limits and closes them at shutdown.
-import { startProjection } from './begin-projection.ts'
+import { startProjection } from './start-projection.ts'
 import { checkSpec } from './projection-spec.ts'
 import { EventStream } from './event-stream.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { AnyProjectionSpec, ProjectionSpec } from './projection-spec.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { CommitCodec } from '../../runtime/commit.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { CommitCodec } from '../../runtime/contracts/commit.ts'
 import type { EventOptions } from './event-stream.ts'
-import type { Journal } from '../../runtime/journal.ts'
+import type { Journal } from '../../runtime/contracts/journal.ts'
 import type { JournalReader } from './journal-reader.ts'
 import type { Projection } from './projection.ts'
-import type { CheckpointContext } from './projection-record.ts'
+import type { CheckpointContext } from './checkpoint-store.ts'
 
 /** Maximum projections per node, including failed ones that are still listed. */
 export const projectionsMax = 64

@@ -2,8 +2,8 @@
 import { describeThrown } from '../../runtime/thrown.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { OldEvent } from '../../runtime/actor.ts'
-import type { CommitCodec, JournalEvent } from '../../runtime/commit.ts'
-import type { JournalRecord } from '../../runtime/journal.ts'
+import type { CommitCodec, JournalEvent } from '../../runtime/contracts/commit.ts'
+import type { JournalRecord } from '../../runtime/contracts/journal.ts'
 import type { FilterDefinition, UpcastEvent } from './event-filter.ts'
 
 /** The synthetic event that marks the deletion of an actor's history. */

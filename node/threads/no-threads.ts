@@ -1,6 +1,6 @@
 // The `Threads` implementation for a node without workers.
 import { Fault } from '../../runtime/fault.ts'
-import type { Threads } from '../../runtime/threads.ts'
+import type { Threads } from '../../runtime/contracts/threads.ts'
 
 export const noThreads: Threads = {
   cores: 1,

@@ -5,16 +5,22 @@ import { dirname } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import { invariant } from '../../runtime/invariant.ts'
 import { newThreadWire, openThreadWire } from '../../transports/thread/thread-wire-ends.ts'
-import { SystemClock } from '../system-clock.ts'
+import { SystemClock } from '../platform/system-clock.ts'
 import { spinMsDefault } from '../../transports/thread/thread-wire.ts'
-import { HeapMonitor, headroomMiB, usedMiB } from './heap-watch.ts'
-import { crashedFault, exitedFault, memoryFullFault, terminatedFault } from './lost-thread.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import { HeapMonitor, headroomMiB, usedMiB } from './heap-monitor.ts'
+import { crashedFault, exitedFault, memoryFullFault, terminatedFault } from './recovery/thread-faults.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Fault } from '../../runtime/fault.ts'
-import type { Thread, ThreadListener, ThreadRequest, Threads, ThreadUsage } from '../../runtime/threads.ts'
-import type { Wire } from '../../runtime/wire.ts'
+import type {
+  Thread,
+  ThreadListener,
+  ThreadRequest,
+  Threads,
+  ThreadUsage,
+} from '../../runtime/contracts/threads.ts'
+import type { Wire } from '../../runtime/contracts/wire.ts'
 import type { ThreadWireEnd } from '../../transports/thread/thread-wire-ends.ts'
-import type { MonitoredHeap } from './heap-watch.ts'
+import type { MonitoredHeap } from './heap-monitor.ts'
 import type { ThreadCollection, ThreadConnection, ThreadStart } from './thread-start.ts'
 
 /** Space for young objects in a thread's heap, in MiB. */

@@ -1,4 +1,4 @@
 // Entry point of a worker thread.
-import { bootstrapWorker } from './worker-inside.ts'
+import { bootstrapWorker } from './worker-bootstrap.ts'
 
 await bootstrapWorker()

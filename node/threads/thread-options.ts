@@ -1,7 +1,7 @@
 // Validates a node's thread options.
 import { Fault } from '../../runtime/fault.ts'
-import { threadStallMsMax, threadStallMsMin } from './stall.ts'
-import { threadsMax } from './crew.ts'
+import { threadStallMsMax, threadStallMsMin } from './stall-detector.ts'
+import { threadsMax } from './worker-pool.ts'
 
 /** Below it a thread could hardly hold its own code. */
 export const heapMiBMin = 64

@@ -1,5 +1,5 @@
 // A worker's startup data and its `postMessage` protocol.
-import type { ThreadRequest } from '../../runtime/threads.ts'
+import type { ThreadRequest } from '../../runtime/contracts/threads.ts'
 import type { ThreadWireEnd } from '../../transports/thread/thread-wire-ends.ts'
 
 /** Given to the worker at its start. */

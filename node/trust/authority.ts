@@ -16,10 +16,10 @@ import { spiffeId } from '../../transports/libp2p/identity/node-name.ts'
 import { fingerprintOf } from '../../transports/libp2p/identity/verify-peer.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { endorse } from './endorsement.ts'
-import { field, readFields, timeBytes, timeField, writeFields } from './fields.ts'
-import type { NodeKind, PeerId } from '../../runtime/transport.ts'
+import { field, readFields, timeBytes, timeField, writeFields } from './tlv.ts'
+import type { NodeKind, PeerId } from '../../runtime/contracts/transport.ts'
 import type { EndorsedRoots } from './endorsement.ts'
-import type { Fields } from './fields.ts'
+import type { Fields } from './tlv.ts'
 
 /** Lifetime of a node certificate. */
 export const leafLifeMsDefault = 86_400_000

@@ -4,8 +4,8 @@ import { isSignedBy, PrivateKey } from '../../transports/libp2p/identity/keys.ts
 import { verifyLeaf } from '../../transports/libp2p/identity/verify-peer.ts'
 import { certificateBytesMax } from '../../transports/libp2p/identity/der-reader.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { field, readFields, writeFields } from './fields.ts'
-import type { NodeKind, PeerId } from '../../runtime/transport.ts'
+import { field, readFields, writeFields } from './tlv.ts'
+import type { NodeKind, PeerId } from '../../runtime/contracts/transport.ts'
 import type { IdentityKey } from '../../transports/libp2p/identity/identity-key.ts'
 import type { Authority } from './authority.ts'
 

@@ -1,8 +1,8 @@
 // A node's current certificate, trusted roots and revocations, observable by its transports.
 import { pemOf } from '../../transports/libp2p/identity/certificate-reader.ts'
 import { makeLeaf } from './leaf.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { PeerId } from '../../runtime/transport.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { PeerId } from '../../runtime/contracts/transport.ts'
 import type { IdentityKey } from '../../transports/libp2p/identity/identity-key.ts'
 import type { Credentials, CredentialSource } from '../../transports/libp2p/credentials.ts'
 import type { Leaf } from './leaf.ts'

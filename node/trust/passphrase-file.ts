@@ -1,6 +1,6 @@
 // Writes a generated passphrase to an owner-only file.
 import { makePassphrase } from './passphrase.ts'
-import type { DurableDisk } from '../../runtime/disk.ts'
+import type { DurableDisk } from '../../runtime/contracts/disk.ts'
 
 /**
  * Generates a passphrase and durably writes it to a new file.

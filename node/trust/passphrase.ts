@@ -2,7 +2,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import { toBase64 } from '../../transports/libp2p/identity/byte-text.ts'
 import { secretBytes } from '../../transports/libp2p/identity/keys.ts'
-import type { Disk } from '../../runtime/disk.ts'
+import type { Disk } from '../../runtime/contracts/disk.ts'
 import type { PathGuard } from './path-guard.ts'
 
 /** Shorter passphrases are too easy to guess. */

@@ -2,7 +2,7 @@
 import { lstat, stat } from 'node:fs/promises'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { codeOf } from '../disk-trouble.ts'
+import { codeOf } from '../platform/disk-errors.ts'
 
 export interface PathGuard {
   /**

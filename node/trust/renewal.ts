@@ -1,6 +1,6 @@
 // Renews the certificate after two thirds of its lifetime, retrying with backoff.
 import { Fault } from '../../runtime/fault.ts'
-import type { Alarm, Clock } from '../../runtime/clock.ts'
+import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 import type { Leaf } from './leaf.ts'
 
 /** Bounds of the retry backoff. */

@@ -2,7 +2,7 @@
 import { fromHex } from '../../transports/libp2p/identity/byte-text.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { escapeText } from '../../runtime/escape.ts'
-import { readFields, textBytes, textField, timeBytes, timeField, writeFields } from './fields.ts'
+import { readFields, textBytes, textField, timeBytes, timeField, writeFields } from './tlv.ts'
 import type { TrustFolder } from './trust-folder.ts'
 
 /** A whole peer, or one certificate by serial number. */

@@ -1,15 +1,22 @@
 // The trust folder: a node's encrypted identity files, written atomically and durably.
 import { Fault } from '../../runtime/fault.ts'
-import { diskErrorKindOf } from '../../runtime/disk-fault.ts'
+import { diskErrorKindOf } from '../../runtime/contracts/disk-fault.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { secretBytes } from '../../transports/libp2p/identity/keys.ts'
 import { isClusterId } from './cluster-id.ts'
-import { field, readFields, textBytes, textField, writeFields } from './fields.ts'
-import { checkBytes, damaged, saltBytes, FileCipher, scryptPowerBounds, scryptPowerDefault } from './seal.ts'
+import { field, readFields, textBytes, textField, writeFields } from './tlv.ts'
+import {
+  checkBytes,
+  damaged,
+  saltBytes,
+  FileCipher,
+  scryptPowerBounds,
+  scryptPowerDefault,
+} from './file-cipher.ts'
 import { checkPassphrase } from './passphrase.ts'
-import type { DiskFile, DiskLock, DurableDisk } from '../../runtime/disk.ts'
+import type { DiskFile, DiskLock, DurableDisk } from '../../runtime/contracts/disk.ts'
 import type { PathGuard } from './path-guard.ts'
-import type { KeyDerivationParams } from './seal.ts'
+import type { KeyDerivationParams } from './file-cipher.ts'
 
 export interface TrustFolderOptions {
   readonly disk: DurableDisk

@@ -1,5 +1,5 @@
 // Pure functions that compute a durable timer's next firing under its catch-up policy.
-import type { DurableTimer } from './duties.ts'
+import type { DurableTimer } from './delivery-state.ts'
 
 /** Missed firings delivered under `each`; older ones are skipped. */
 export const catchUpBeatsMax = 1_000

@@ -1,16 +1,16 @@
 // Appends an incarnation's commits in order and applies each once it is durable.
 import { appliedTo } from './replay.ts'
-import { Reminders } from './beats.ts'
+import { Reminders } from './reminders.ts'
 import { committing, down, ended, halting, quiescePending } from '../cell-flags.ts'
 import { Fault } from '../fault.ts'
 import { Outbox } from './outbox.ts'
 import { RecordWriter } from './record-writer.ts'
 import { Staging } from './staging.ts'
 import type { Cell } from '../cell.ts'
-import type { CapturedDurable, Durability, DurableContext, Staged } from './durable-life.ts'
-import type { Commit, JournalEvent } from '../commit.ts'
-import type { DeliveryState } from './duties.ts'
-import type { RecordKind } from '../journal.ts'
+import type { CapturedDurable, Durability, DurableContext, Staged } from './durable-context.ts'
+import type { Commit, JournalEvent } from '../contracts/commit.ts'
+import type { DeliveryState } from './delivery-state.ts'
+import type { RecordKind } from '../contracts/journal.ts'
 import type { ReplayOf } from './replay.ts'
 
 /** An append in flight. */

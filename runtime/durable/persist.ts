@@ -1,10 +1,10 @@
 // Validates and performs `self.persist`, `self.save` and `self.forget`.
-import { checkPayload } from '../ref.ts'
+import { checkPayload } from '../messaging/ref.ts'
 import { escapeText } from '../escape.ts'
 import { Fault } from '../fault.ts'
 import type { Cell } from '../cell.ts'
-import type { DurableContext } from './durable-life.ts'
-import type { JournalEvent } from '../commit.ts'
+import type { DurableContext } from './durable-context.ts'
+import type { JournalEvent } from '../contracts/commit.ts'
 
 /** Events that one commit may hold. */
 export const eventsAtOnceMax = 10_000

@@ -1,9 +1,9 @@
 // Encodes an actor's commits and appends them under its journal claim.
 import type { Cell } from '../cell.ts'
-import type { Commit, JournalEvent } from '../commit.ts'
-import type { Durability } from './durable-life.ts'
+import type { Commit, JournalEvent } from '../contracts/commit.ts'
+import type { Durability } from './durable-context.ts'
 import type { Fault } from '../fault.ts'
-import type { RecordKind } from '../journal.ts'
+import type { RecordKind } from '../contracts/journal.ts'
 
 export interface Written {
   readonly kind: RecordKind

@@ -1,16 +1,16 @@
 // Recovers a durable actor from its journal or from a capture.
 import { Durable } from './durable.ts'
-import { DeliveryState } from './duties.ts'
+import { DeliveryState } from './delivery-state.ts'
 import { Fault } from '../fault.ts'
 import { inContextOf } from '../context.ts'
-import { Envelope } from '../envelope.ts'
+import { Envelope } from '../messaging/envelope.ts'
 import { isUsable, Replay } from './replay.ts'
-import { numberingSpan, recordsAtOnceMax } from '../journal.ts'
-import { runHook } from '../hook.ts'
+import { numberingSpan, recordsAtOnceMax } from '../contracts/journal.ts'
+import { runHook } from '../lifecycle/hook.ts'
 import type { Cell } from '../cell.ts'
-import type { CapturedDurable, Durability } from './durable-life.ts'
-import type { Commit } from '../commit.ts'
-import type { JournalRecord } from '../journal.ts'
+import type { CapturedDurable, Durability } from './durable-context.ts'
+import type { Commit } from '../contracts/commit.ts'
+import type { JournalRecord } from '../contracts/journal.ts'
 
 /**
  * Replays the journal, then runs the `recovered` and `started` hooks.

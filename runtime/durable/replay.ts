@@ -1,10 +1,10 @@
 // Rebuilds an actor's state and delivery state from its commits.
-import { DeliveryState } from './duties.ts'
+import { DeliveryState } from './delivery-state.ts'
 import { Fault } from '../fault.ts'
 import { escapeText } from '../escape.ts'
 import type { ActorDefinition } from '../definition.ts'
-import type { Commit, JournalEvent } from '../commit.ts'
-import type { RecordKind } from '../journal.ts'
+import type { Commit, JournalEvent } from '../contracts/commit.ts'
+import type { RecordKind } from '../contracts/journal.ts'
 
 /** The actor being replayed. */
 export interface ReplayOf {

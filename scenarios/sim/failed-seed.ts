@@ -1,8 +1,8 @@
 // A failing seed with its violations, minimized faults and replay call.
 import { inspect } from 'node:util'
-import { describeInjectedFault } from './mishap.ts'
+import { describeInjectedFault } from './injected-fault.ts'
 import { numbersOf } from './shrink.ts'
-import { runLogText } from '../testing/run-log.ts'
+import { runLogText } from '../testing/history/run-log.ts'
 import type { Outcome } from './simulation.ts'
 import type { Plan } from './plan.ts'
 

@@ -1,5 +1,5 @@
 // Checks that a simulated cluster has converged: members up, views equal, failovers complete, routes settled.
-import { voterIdOf } from '../../node/cluster/seat.ts'
+import { voterIdOf } from '../../node/cluster/consensus/voter-id.ts'
 import type { ClusterNode, TestCluster } from '../testing/test-cluster.ts'
 
 export function isHealthy(cluster: TestCluster, nodeCount: number): boolean {

@@ -1,7 +1,7 @@
 // Writes a simulation's log as NDJSON.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { runLogText } from '../testing/run-log.ts'
+import { runLogText } from '../testing/history/run-log.ts'
 import type { Outcome } from './simulation.ts'
 
 /** Overwrites any file for the same seed. @returns the path */

@@ -1,10 +1,10 @@
 // Generates a simulation's topology and fault schedule from a seed. The workload uses a separate random stream.
-import { driftMax } from '../../actors/cluster/failure/timing.ts'
-import { injectedFaultKinds } from './mishap.ts'
-import { seededRandom } from '../../runtime/random.ts'
-import type { InjectedFault, InjectedFaultKind } from './mishap.ts'
+import { driftMax } from '../../runtime/cluster/failure/timing.ts'
+import { injectedFaultKinds } from './injected-fault.ts'
+import { seededRandom } from '../../runtime/contracts/random.ts'
+import type { InjectedFault, InjectedFaultKind } from './injected-fault.ts'
 import type { PipeShape } from '../../transports/memory/memory-stream-pipe.ts'
-import type { Random } from '../../runtime/random.ts'
+import type { Random } from '../../runtime/contracts/random.ts'
 
 /** Maximum concurrent faults. */
 const atOnceMax = 2

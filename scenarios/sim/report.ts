@@ -1,6 +1,6 @@
 // Prints the progress, failures, replay commands and statistics of a seed search.
-import { describeInjectedFault } from './mishap.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import { describeInjectedFault } from './injected-fault.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { SeedResult } from './seed-run.ts'
 import type { SimRequest } from './arguments.ts'
 

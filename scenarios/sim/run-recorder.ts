@@ -1,15 +1,15 @@
 // Builds a simulation's run log from client, actor and node events.
 import { Cell } from '../../runtime/cell.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { JournalRecorder } from '../testing/checkers/journal-recorder.ts'
-import { LifecycleRecorder } from '../testing/checkers/life-recorder.ts'
+import { JournalRecorder } from '../testing/history/journal-recorder.ts'
+import { LifecycleRecorder } from '../testing/history/lifecycle-recorder.ts'
 import type { Cluster } from '../../node/cluster/cluster.ts'
-import type { Exit } from '../../runtime/exit.ts'
-import type { Home } from '../../actors/cluster/state/home.ts'
-import type { HomeCause } from '../../actors/cluster/state/change.ts'
-import type { Journal } from '../../runtime/journal.ts'
-import type { LifecycleEvent } from '../../runtime/event-log.ts'
-import type { RunLine, RunLog } from '../testing/run-log.ts'
+import type { Exit } from '../../runtime/lifecycle/exit.ts'
+import type { Home } from '../../runtime/cluster/state/home.ts'
+import type { HomeCause } from '../../runtime/cluster/state/change.ts'
+import type { Journal } from '../../runtime/contracts/journal.ts'
+import type { LifecycleEvent } from '../../runtime/diagnostics/event-log.ts'
+import type { RunLine, RunLog } from '../testing/history/run-log.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 
 /** A log line without its time and node. */

@@ -1,10 +1,10 @@
 // Runs one seed, saves its history if needed, and shrinks failures.
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { busyProfile, RandomWorkload, defaultProfile } from './crowd.ts'
+import { busyProfile, RandomWorkload, defaultProfile } from './workloads/random-workload.ts'
 import { generatePlan } from './plan.ts'
 import { numbersOf, selectFaults, shrinkRun } from './shrink.ts'
-import { runLineText } from '../testing/run-log.ts'
+import { runLineText } from '../testing/history/run-log.ts'
 import { runSimulation } from './simulation.ts'
 import { writeHistory } from './history-file.ts'
 import type { Outcome } from './simulation.ts'

@@ -3,11 +3,11 @@ import { generatePlan } from './plan.ts'
 import { FailedSeed } from './failed-seed.ts'
 import { selectFaults, shrinkRun } from './shrink.ts'
 import { runSimulation } from './simulation.ts'
-import { SystemClock } from '../../node/system-clock.ts'
+import { SystemClock } from '../../node/platform/system-clock.ts'
 import { writeHistory } from './history-file.ts'
 import type { Outcome } from './simulation.ts'
 import type { Plan, PlanOptions } from './plan.ts'
-import type { Story } from './story.ts'
+import type { Story } from './workloads/story.ts'
 
 /** Real-time budget for shrinking. */
 const shrinkMsDefault = 10_000

@@ -1,6 +1,6 @@
 // A scenario is a script with an expected result that runs on a simulated or real cluster.
 import { Fault } from '../../runtime/fault.ts'
-import type { Act, Kinds } from './world.ts'
+import type { Act, Kinds } from './environment.ts'
 import type { Stage } from './stage.ts'
 
 export interface ScenarioSpec {
@@ -60,7 +60,7 @@ export function defineScenario(spec: ScenarioSpec): Scenario {
           : undefined
   if (wrong === undefined) return new Scenario(spec)
   throw new Fault('scenario-invalid', `Cannot define a scenario: ${wrong}`, {
-    hint: 'Give summary, promise and play, as docs/scenarios.md shows.',
+    hint: 'Give summary, promise and play, as docs/operations/scenarios.md shows.',
   })
 }
 

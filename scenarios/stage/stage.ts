@@ -1,7 +1,7 @@
 // The API of a scenario script: nodes, node operations and time, identical in every mode.
 import { Fault } from '../../runtime/fault.ts'
-import { checkActs, checkKnown } from './world.ts'
-import type { Act, Mode, Environment } from './world.ts'
+import { checkActs, checkKnown } from './environment.ts'
+import type { Act, Mode, Environment } from './environment.ts'
 import type { Node } from '../../node/node.ts'
 
 /** Polling interval of `until`. */

@@ -1,5 +1,5 @@
 // The manual clock's alarms, ordered by time and then by insertion.
-import type { Alarm } from '../../runtime/clock.ts'
+import type { Alarm } from '../../runtime/contracts/clock.ts'
 
 interface Entry {
   readonly atMs: number

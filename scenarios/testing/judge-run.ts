@@ -1,26 +1,26 @@
 // Runs all applicable checkers over a run log.
-import { accuracyOf, aftermathMsMax } from './accuracy-of.ts'
+import { accuracyOf, aftermathMsMax } from './history/member-faults.ts'
 import { checkAccount } from './checkers/check-account.ts'
 import { checkAccuracy } from './checkers/check-accuracy.ts'
 import { checkAsk } from './checkers/check-ask.ts'
 import { checkBlackout } from './checkers/check-blackout.ts'
-import { checkDownCauses } from './checkers/check-ends.ts'
+import { checkDownCauses } from './checkers/check-down-causes.ts'
 import { checkFifo } from './checkers/check-fifo.ts'
-import { checkDownDelivery } from './checkers/check-heard.ts'
+import { checkDownDelivery } from './checkers/check-down-delivery.ts'
 import { checkOnce } from './checkers/check-once.ts'
 import { checkSingle } from './checkers/check-single.ts'
 import { checkView } from './checkers/check-view.ts'
-import { moveWaitsOf } from './move-waits.ts'
-import { judgeHistories } from './judge-stories.ts'
-import type { EndEvent } from './checkers/check-ends.ts'
-import type { History, HistoryEvent } from './checkers/history.ts'
+import { moveWaitsOf } from './history/move-waits.ts'
+import { judgeHistories } from './judge-histories.ts'
+import type { EndEvent } from './checkers/check-down-causes.ts'
+import type { History, HistoryEvent } from './history/history.ts'
 import type { ActiveInterval } from './checkers/check-single.ts'
-import type { OtherLine, RunLine, RunLog, LineHeader } from './run-log.ts'
+import type { OtherLine, RunLine, RunLog, LineHeader } from './history/run-log.ts'
 import type { Verdict } from './checkers/verdict.ts'
 import type { ViewInstalled } from './checkers/check-view.ts'
 
 export interface Judgement {
-  /** As in docs/guarantees.md. */
+  /** As in docs/reference/guarantees.md. */
   readonly guarantee: string
   readonly checker: string
   readonly title: string

@@ -1,9 +1,9 @@
 // A virtual clock that advances only when a test moves it.
-import { SystemClock } from '../../node/system-clock.ts'
+import { SystemClock } from '../../node/platform/system-clock.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { AlarmQueue } from './alarm-queue.ts'
-import type { Alarm, Clock } from '../../runtime/clock.ts'
+import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 
 /** Maximum clock reads, callbacks and alarms at one instant; more indicates a livelock. */
 export const clockStepsMax = 1_000_000

@@ -1,11 +1,11 @@
 // Simulated worker threads for tests and the simulator.
-import { crashedFault, terminatedFault } from '../../node/threads/lost-thread.ts'
+import { crashedFault, terminatedFault } from '../../node/threads/recovery/thread-faults.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { memoryWires } from '../../transports/memory/memory-wire.ts'
 import { ThreadClock } from './thread-clock.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Fault } from '../../runtime/fault.ts'
-import type { Random } from '../../runtime/random.ts'
+import type { Random } from '../../runtime/contracts/random.ts'
 import type {
   Thread,
   ThreadInside,
@@ -13,8 +13,8 @@ import type {
   ThreadRequest,
   Threads,
   ThreadUsage,
-} from '../../runtime/threads.ts'
-import type { Wire } from '../../runtime/wire.ts'
+} from '../../runtime/contracts/threads.ts'
+import type { Wire } from '../../runtime/contracts/wire.ts'
 import type { MemoryWireOptions } from '../../transports/memory/memory-direction.ts'
 
 /** A thread's entry point. */

@@ -1,6 +1,6 @@
 // Structural equality for payloads. Refs are compared by path.
 import { isDeepStrictEqual } from 'node:util'
-import { isRef } from '../../runtime/ref.ts'
+import { isRef } from '../../runtime/messaging/ref.ts'
 
 /** Deeply compares plain data, arrays, maps, sets and refs. Payloads must be acyclic. */
 export function isSamePayload(a: unknown, b: unknown): boolean {

@@ -1,8 +1,8 @@
 // A message consumed from a probe, with methods to answer it.
 import { Fault } from '../../runtime/fault.ts'
-import { deadLetterFault } from '../../runtime/router.ts'
+import { deadLetterFault } from '../../runtime/messaging/router.ts'
 import type { Host } from '../../runtime/cell.ts'
-import type { Envelope } from '../../runtime/envelope.ts'
+import type { Envelope } from '../../runtime/messaging/envelope.ts'
 
 /** A message received by a probe. An ask stays pending until `reply`, `fail` or its deadline. */
 export interface ProbeMessage<K extends string = string, V = unknown, R = unknown> {

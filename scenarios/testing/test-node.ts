@@ -2,18 +2,18 @@
 import { Node } from '../../node/node.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
-import { seededRandom } from '../../runtime/random.ts'
+import { seededRandom } from '../../runtime/contracts/random.ts'
 import { runThread } from '../../node/threads/thread.ts'
 import { MemoryJournal } from '../../node/journal/memory-journal.ts'
 import { ManualClock } from './manual-clock.ts'
 import { MemoryThreads } from './memory-threads.ts'
 import { Probe } from './probe.ts'
-import type { Journal } from '../../runtime/journal.ts'
+import type { Journal } from '../../runtime/contracts/journal.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import type { Definition, DefinitionProtocol } from '../../runtime/actor.ts'
 import type { NodeContracts, NodeOptions } from '../../node/node-options.ts'
-import type { RootHost } from '../../node/threads/resident.ts'
-import type { Lane } from '../../runtime/wire.ts'
+import type { RootHost } from '../../node/threads/root-host.ts'
+import type { Lane } from '../../runtime/contracts/wire.ts'
 
 /** Clock steps per instant; an ask, a timer or 32 messages take one. Detects livelocks within seconds. */
 const stepsMax = 300_000

@@ -1,5 +1,5 @@
 // A simulated thread's view of the shared clock. Callbacks pause while the thread is frozen and stop when it dies.
-import type { Alarm, Clock } from '../../runtime/clock.ts'
+import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 
 type ThreadState = 'running' | 'frozen' | 'dead'
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { figure } from '../../bench/figure.ts'
 import { goalText, quantity } from '../../bench/quantity.ts'
 import { tableFoot, tableHead, tableRow } from '../../bench/table.ts'
-import type { Result } from '../../bench/race.ts'
+import type { Result } from '../../bench/compare.ts'
 import type { Peer } from '../../bench/workload.ts'
 
 const two: readonly Peer[] = ['troupe', 'limit']

@@ -1,6 +1,6 @@
 // Contract tests for every `Clock` implementation.
 import { expect, test } from 'vitest'
-import type { Clock } from '../../runtime/clock.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
 
 /** Advances the clock by `ms` and runs due work. */
 export type Pass<C extends Clock> = (clock: C, ms: number) => Promise<void>

@@ -1,6 +1,6 @@
 // Contract tests for every `Disk` implementation.
 import { expect, test } from 'vitest'
-import type { Disk } from '../../runtime/disk.ts'
+import type { Disk } from '../../runtime/contracts/disk.ts'
 
 /** @param open returns a disk and a private empty folder */
 export function testDisk(open: () => Promise<{ readonly disk: Disk; readonly folder: string }>): void {

@@ -1,7 +1,7 @@
 // Contract tests for every `DurableDisk` implementation, excluding machine crashes.
 import { expect, test } from 'vitest'
-import { diskErrorKindOf } from '../../runtime/disk-fault.ts'
-import type { DiskFile, DiskErrorKind, DurableDisk } from '../../runtime/disk.ts'
+import { diskErrorKindOf } from '../../runtime/contracts/disk-fault.ts'
+import type { DiskFile, DiskErrorKind, DurableDisk } from '../../runtime/contracts/disk.ts'
 
 export interface DiskStage {
   readonly disk: DurableDisk

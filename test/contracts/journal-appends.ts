@@ -1,11 +1,11 @@
 // Journal contract: appends and their acknowledgements.
 import { expect } from 'vitest'
-import { recordBytesMax, recordTagsMax } from '../../runtime/journal.ts'
-import { code } from './journal-given.ts'
+import { recordBytesMax, recordTagsMax } from '../../runtime/contracts/journal.ts'
+import { code } from './journal-fixture.ts'
 import { appendOf, drain, keep, textOf, Writer } from './journal-writer.ts'
-import type { Append } from '../../runtime/journal.ts'
+import type { Append } from '../../runtime/contracts/journal.ts'
 import type { Fault } from '../../runtime/fault.ts'
-import type { Given } from './journal-given.ts'
+import type { Given } from './journal-fixture.ts'
 
 export function appends(given: Given): void {
   given('round-trip with their sequence number and tags', async (journal) => {

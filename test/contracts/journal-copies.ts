@@ -1,8 +1,8 @@
 // Journal contract: replicated records, fenced by the remote owner's epoch.
 import { expect } from 'vitest'
-import { code } from './journal-given.ts'
+import { code } from './journal-fixture.ts'
 import { appendOf, keep, told, Writer } from './journal-writer.ts'
-import type { Given } from './journal-given.ts'
+import type { Given } from './journal-fixture.ts'
 
 export function copies(given: Given): void {
   given('are accepted for their owner, keep their epochs and recover normally', async (journal) => {

@@ -1,5 +1,5 @@
 // A minimal synchronous reference model of a journal that never drops records.
-import type { Append, JournalRecord } from '../../runtime/journal.ts'
+import type { Append, JournalRecord } from '../../runtime/contracts/journal.ts'
 
 type Kept = Omit<JournalRecord, 'position'>
 

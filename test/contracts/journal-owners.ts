@@ -1,9 +1,9 @@
 // Journal contract: single-writer ownership and recovery.
 import { expect } from 'vitest'
-import { recordBytesMax } from '../../runtime/journal.ts'
-import { code } from './journal-given.ts'
+import { recordBytesMax } from '../../runtime/contracts/journal.ts'
+import { code } from './journal-fixture.ts'
 import { appendOf, drain, keep, textOf, told, Writer } from './journal-writer.ts'
-import type { Given } from './journal-given.ts'
+import type { Given } from './journal-fixture.ts'
 
 export function owners(given: Given): void {
   given('does not exist before a claim', async (journal) => {

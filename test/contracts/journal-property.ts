@@ -6,9 +6,9 @@ import { checkAcked } from '../../scenarios/testing/checkers/check-acked.ts'
 import { checkFence } from '../../scenarios/testing/checkers/check-fence.ts'
 import { checkPrefix } from '../../scenarios/testing/checkers/check-prefix.ts'
 import { JournalModel } from './journal-model.ts'
-import { JournalRecorder } from '../../scenarios/testing/checkers/journal-recorder.ts'
-import type { Append, Journal, RecordKind } from '../../runtime/journal.ts'
-import type { OpenJournal } from './journal-given.ts'
+import { JournalRecorder } from '../../scenarios/testing/history/journal-recorder.ts'
+import type { Append, Journal, RecordKind } from '../../runtime/contracts/journal.ts'
+import type { OpenJournal } from './journal-fixture.ts'
 
 const ids = ['a', 'b', 'a/b'] as const
 

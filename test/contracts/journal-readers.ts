@@ -1,10 +1,10 @@
 // Journal contract: reads, feeds and heads.
 import { expect } from 'vitest'
-import { recordsAtOnceMax } from '../../runtime/journal.ts'
-import { code } from './journal-given.ts'
+import { recordsAtOnceMax } from '../../runtime/contracts/journal.ts'
+import { code } from './journal-fixture.ts'
 import { appendOf, drain, keep, told, Writer } from './journal-writer.ts'
 import type { Fault } from '../../runtime/fault.ts'
-import type { Given } from './journal-given.ts'
+import type { Given } from './journal-fixture.ts'
 
 export function readers(given: Given): void {
   given(

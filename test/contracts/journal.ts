@@ -2,11 +2,11 @@
 import { describe } from 'vitest'
 import { answers, appends, written } from './journal-appends.ts'
 import { copies } from './journal-copies.ts'
-import { givenJournal } from './journal-given.ts'
+import { givenJournal } from './journal-fixture.ts'
 import { owners, recovery } from './journal-owners.ts'
 import { journalProperty } from './journal-property.ts'
 import { ends, feeds, heads, looks, readers, tips } from './journal-readers.ts'
-import type { OpenJournal } from './journal-given.ts'
+import type { OpenJournal } from './journal-fixture.ts'
 
 export interface JournalTestOptions {
   /** Number of random runs. Default 100. */

@@ -1,8 +1,8 @@
 // Contract tests for every peer stream implementation.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { StreamRecorder } from './stream-ear.ts'
-import type { PeerStream } from '../../runtime/transport.ts'
+import { StreamRecorder } from './stream-recorder.ts'
+import type { PeerStream } from '../../runtime/contracts/transport.ts'
 
 /** Bytes that differ from place to place, and from seed to seed. */
 export function patternOf(length: number, seed = 0): Uint8Array {

@@ -1,6 +1,6 @@
 // Contract tests for every `Random` implementation.
 import { describe, expect, test } from 'vitest'
-import type { Random } from '../../runtime/random.ts'
+import type { Random } from '../../runtime/contracts/random.ts'
 
 const draws = 10_000
 
@@ -41,7 +41,7 @@ export function randomContract(make: () => Random): void {
 
     for (const limit of [0, -1, 1.5, Number.NaN, Infinity, 2 ** 53]) {
       test(`integer below ${limit} is a bug`, () => {
-        expect(() => make().integer(limit)).toThrow('not 1 to 2^53 - 1')
+        expect(() => make().integer(limit)).toThrow('must be 1 to 2^53 - 1')
       })
     }
 

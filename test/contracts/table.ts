@@ -1,6 +1,6 @@
 // Contract tests for every `Table` implementation.
 import { expect, test } from 'vitest'
-import type { Table, TableEntry, TableRange } from '../../node/journal/table.ts'
+import type { Table, TableEntry, TableRange } from '../../node/journal/index/table.ts'
 
 export interface OpenTable {
   readonly table: Table

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { letter, throwWord } from '../node/threads/courier.ts'
 import { Inbox } from '../node/threads/inbox.ts'
 import type { Fault } from '../../runtime/fault.ts'
-import type { Thread, ThreadRequest, Threads } from '../../runtime/threads.ts'
+import type { Thread, ThreadRequest, Threads } from '../../runtime/contracts/threads.ts'
 
 /** These tests make no moves. */
 const decisions = new Int32Array(new SharedArrayBuffer(4))

@@ -1,9 +1,9 @@
 // Contract tests for every `Wire` implementation.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { recordWords } from '../../runtime/wire.ts'
-import { WireRecorder } from './wire-ear.ts'
-import type { Frame, Lane, Wire } from '../../runtime/wire.ts'
+import { recordWords } from '../../runtime/contracts/wire.ts'
+import { WireRecorder } from './wire-recorder.ts'
+import type { Frame, Lane, Wire } from '../../runtime/contracts/wire.ts'
 
 const lanes: readonly Lane[] = ['signals', 'messages']
 

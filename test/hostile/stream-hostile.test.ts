@@ -1,16 +1,16 @@
 // Tests that a node rejects slow, flooding or impersonating peers on raw streams and keeps running.
 import { expect, test } from 'vitest'
-import { acknowledge, preamble } from '../../transports/session/unit.ts'
-import { pendingJoinStreamsMax, connectionsPerPeerMax } from '../../node/cluster/peers.ts'
+import { acknowledge, preamble } from '../../transports/session/packet.ts'
+import { pendingJoinStreamsMax, connectionsPerPeerMax } from '../../node/cluster/peers/peers.ts'
 import { encodeHello } from '../../transports/session/hello.ts'
 import { helloMsMax } from '../../transports/session/session-stream.ts'
-import { sessionName } from '../../node/cluster/peer-talk.ts'
+import { sessionName } from '../../node/cluster/peers/peer-connection.ts'
 import { sessionRoomDefault } from '../../transports/session/session-options.ts'
-import { joinFrameBytesMax } from '../../node/cluster/letter.ts'
+import { joinFrameBytesMax } from '../../node/cluster/security/join-framing.ts'
 import { TestCluster } from '../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode } from '../../scenarios/testing/test-cluster.ts'
 import type { MemoryNode } from '../../transports/memory/memory-network-node.ts'
-import type { PeerStream, Purpose } from '../../runtime/transport.ts'
+import type { PeerStream, Purpose } from '../../runtime/contracts/transport.ts'
 
 interface Stage extends AsyncDisposable {
   readonly cluster: TestCluster

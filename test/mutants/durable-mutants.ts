@@ -15,11 +15,11 @@ const tests = {
   snapshot: ['test/runtime/durable/snapshot.test.ts'],
   timer: ['test/runtime/durable/durable-timer.test.ts'],
   reliable: ['test/runtime/durable/reliable.test.ts'],
-  once: ['test/runtime/durable/once.test.ts'],
-  far: ['test/node/threads/far-journal.test.ts'],
+  once: ['test/runtime/durable/idempotent-ask.test.ts'],
+  far: ['test/node/journal/proxy/journal-client.test.ts'],
   threads: ['test/node/threads/durable-threads.test.ts'],
-  bound: ['test/node/entities/bound.test.ts'],
-  sleeping: ['test/node/entities/sleeping.test.ts'],
+  bound: ['test/node/entities/eviction.test.ts'],
+  sleeping: ['test/node/entities/passivation.test.ts'],
 } as const satisfies Record<string, readonly string[]>
 
 const log: readonly Mutant[] = [
@@ -33,9 +33,9 @@ const log: readonly Mutant[] = [
   {
     name: 'a group is acknowledged before it is written',
     file: 'node/journal/log/group-commit.ts',
-    find: 'if (group.count > 0) await this.#tail.write(group, () => this.#tellWritten(group))',
+    find: 'if (group.count > 0) await this.#tail.write(group, () => this.#notifyWritten(group))',
     plant:
-      'for (const done of group.dones.splice(0)) done(undefined); await this.#tail.write(group, () => {})',
+      'for (const done of group.doneCallbacks.splice(0)) done(undefined); await this.#tail.write(group, () => {})',
     tests: tests.crash,
   },
   {
@@ -48,8 +48,8 @@ const log: readonly Mutant[] = [
   {
     name: 'a sync that failed is retried and trusted',
     file: 'node/journal/log/log-tail.ts',
-    find: 'throw await this.#leave(file, segment, error)',
-    plant: 'await file.sync().catch(() => this.#leave(file, segment, error))',
+    find: 'throw await this.#abandonSegment(file, segment, error)',
+    plant: 'await file.sync().catch(() => this.#abandonSegment(file, segment, error))',
     tests: tests.failure,
   },
   {
@@ -89,21 +89,21 @@ const log: readonly Mutant[] = [
   },
   {
     name: 'a torn tail stays in the file',
-    file: 'node/journal/log/opening.ts',
+    file: 'node/journal/log/log-opener.ts',
     find: 'if ((await file.size()) > last.bytes) await file.truncate(last.bytes)',
     plant: '',
     tests: tests.damage,
   },
   {
     name: 'recovered data is used before it is synced',
-    file: 'node/journal/log/opening.ts',
+    file: 'node/journal/log/log-opener.ts',
     find: 'await file.sync()',
     plant: '',
     tests: tests.crash,
   },
   {
     name: 'a hole in the log is not reported',
-    file: 'node/journal/log/hole-ledger.ts',
+    file: 'node/journal/log/gap-tracker.ts',
     find: 'if (!mayLeap || this.#open.length > 0) this.#settle(firstPosition)',
     plant: 'this.#open = []',
     tests: tests.damage,
@@ -134,7 +134,7 @@ const journals: readonly Mutant[] = [
   },
   {
     name: 'a lower epoch may append in memory',
-    file: 'node/journal/shelf.ts',
+    file: 'node/journal/memory-records.ts',
     find: '(owner ?? epoch) === this.owner &&',
     plant: 'this.owner !== undefined &&',
     tests: tests.memory,
@@ -177,23 +177,23 @@ const journals: readonly Mutant[] = [
   {
     name: 'a gap between two pages is not noticed',
     file: 'node/journal/recovery.ts',
-    find: 'if (record.seq > reading.next &&',
-    plant: 'if (record.seq < reading.next &&',
+    find: 'if (record.seq > cursor.next &&',
+    plant: 'if (record.seq < cursor.next &&',
     tests: tests.disk,
   },
   {
     name: 'the checkpoint is ahead of what the index holds',
-    file: 'node/journal/checkpointing.ts',
+    file: 'node/journal/index/checkpointer.ts',
     find: 'this.index(tip() - 1)',
     plant: 'this.index(tip())',
     tests: tests.journal,
   },
   {
     name: 'the index forgets the tail before it is written',
-    file: 'node/journal/checkpointing.ts',
-    find: 'this.droppableBytes = await index.apply(updates, this.#checkpoint(upTo))\n    this.position = upTo\n    this.#letGo(due, updates, upTo)',
+    file: 'node/journal/index/checkpointer.ts',
+    find: 'this.droppableBytes = await index.apply(updates, this.#checkpoint(upTo))\n    this.position = upTo\n    this.#trimTail(due, updates, upTo)',
     plant:
-      'this.position = upTo\n    this.#letGo(due, updates, upTo)\n    this.droppableBytes = await index.apply(updates, this.#checkpoint(upTo))',
+      'this.position = upTo\n    this.#trimTail(due, updates, upTo)\n    this.droppableBytes = await index.apply(updates, this.#checkpoint(upTo))',
     tests: tests.journal,
   },
   {
@@ -205,14 +205,14 @@ const journals: readonly Mutant[] = [
   },
   {
     name: 'an accepted loss is reported before it is durable',
-    file: 'node/journal/damage.ts',
+    file: 'node/journal/damage-tracker.ts',
     find: 'await file.sync()',
     plant: '',
     tests: tests.disk,
   },
   {
     name: 'an actor continues after possibly losing its last record',
-    file: 'node/journal/damage.ts',
+    file: 'node/journal/damage-tracker.ts',
     find: 'if (this.suspectUntil === 0 ||',
     plant: 'if (this.suspectUntil >= 0 ||',
     tests: tests.journal,
@@ -231,8 +231,8 @@ const actors: readonly Mutant[] = [
   {
     name: 'a handler is over before its commits are durable',
     file: 'runtime/durable/durable.ts',
-    find: 'if (this.#underWay > 0) await new Promise',
-    plant: 'if (this.#underWay < 0) await new Promise',
+    find: 'if (this.#inFlight > 0) await new Promise',
+    plant: 'if (this.#inFlight < 0) await new Promise',
     tests: tests.persist,
   },
   {
@@ -265,7 +265,7 @@ const actors: readonly Mutant[] = [
   },
   {
     name: 'the removal of a timer that has fired is not recorded',
-    file: 'runtime/durable/beats.ts',
+    file: 'runtime/durable/reminders.ts',
     find: ';(staged.timers ??= []).push(this.#next.timer ?? { key: this.#timer.key })',
     plant: 'if (this.#next.timer !== undefined) (staged.timers ??= []).push(this.#next.timer)',
     tests: tests.timer,
@@ -290,29 +290,29 @@ const letters: readonly Mutant[] = [
   {
     name: 'a reliable message is acknowledged before its commit',
     file: 'runtime/durable/inbox.ts',
-    find: 'const duty = new Duty(cell, new LetterMark(inbox, letter), inbox.tries)',
+    find: 'const receipt = new DeliveryReceipt(cell, new ReliableMark(inbox, message), inbox.tries)',
     plant:
-      'inbox.acknowledge(from, sender, { upTo: number, hasGap: false })\n  const duty = new Duty(cell, new LetterMark(inbox, letter), inbox.tries)',
+      'inbox.acknowledge(from, sender, { upTo: number, hasGap: false })\n  const receipt = new DeliveryReceipt(cell, new ReliableMark(inbox, message), inbox.tries)',
     tests: tests.reliable,
   },
   {
     name: 'reliable messages leave before their commit is durable',
     file: 'runtime/durable/outbox.ts',
-    find: 'letters: () => this.#durable.duties.letters.get(to) ?? none,',
+    find: 'unacked: () => this.#durable.duties.unacked.get(to) ?? none,',
     plant:
-      'letters: () => [...(this.#durable.duties.letters.get(to) ?? none), ...this.#durable.ahead.flatMap(({ sent = [] }) => sent.filter((one) => one.to === to))],',
+      'unacked: () => [...(this.#durable.duties.unacked.get(to) ?? none), ...this.#durable.ahead.flatMap(({ sent = [] }) => sent.filter((one) => one.to === to))],',
     tests: tests.reliable,
   },
   {
     name: 'a reply with a key is given before it is kept',
-    file: 'runtime/durable/once.ts',
+    file: 'runtime/durable/idempotent-ask.ts',
     find: 'await durable.settle(false)\n      return',
     plant: 'void durable.settle(false)\n      return',
     tests: tests.once,
   },
   {
     name: 'reliable messages that have not arrived are written down as arrived',
-    file: 'runtime/durable/duties.ts',
+    file: 'runtime/durable/delivery-state.ts',
     find: 'first === undefined ? last : first.number - 1',
     plant: 'first === undefined ? last : last',
     tests: tests.snapshot,
@@ -336,49 +336,49 @@ const letters: readonly Mutant[] = [
 const threads: readonly Mutant[] = [
   {
     name: 'a journal proxy acknowledges on send',
-    file: 'node/threads/far-journal.ts',
+    file: 'node/journal/proxy/journal-client.ts',
     find: 'const answered = (): void => {',
-    plant: 'parcel.answer(null)\n    this.#schedule()\n    const answered = (): void => {',
+    plant: 'batch.answer(null)\n    this.#schedule()\n    const answered = (): void => {',
     tests: tests.far,
   },
   {
     name: 'a claim from a thread overtakes what was appended before it',
-    file: 'node/threads/far-journal.ts',
-    find: 'this.#inTurn(() => void this.#parts.call(verb, input).then(resolve, reject))',
-    plant: 'void this.#parts.call(verb, input).then(resolve, reject)',
+    file: 'node/journal/proxy/journal-client.ts',
+    find: 'this.#enqueue(() => void this.#deps.call(method, input).then(resolve, reject))',
+    plant: 'void this.#deps.call(method, input).then(resolve, reject)',
     tests: tests.far,
   },
   {
     name: 'a lost thread keeps its claims',
-    file: 'node/threads/journal-desk.ts',
+    file: 'node/journal/proxy/journal-server.ts',
     find: 'if (this.#isAlive(thread)) this.#own(',
     plant: 'if (thread >= 0) this.#own(',
     tests: tests.far,
   },
   {
     name: 'an actor that moves gives up its claim',
-    file: 'runtime/departure.ts',
-    find: 'rare.durable = undefined',
-    plant: 'rare.durable?.release()\n  rare.durable = undefined',
+    file: 'runtime/migration/captured-subtree.ts',
+    find: 'extras.durable = undefined',
+    plant: 'extras.durable?.release()\n  extras.durable = undefined',
     tests: tests.threads,
   },
   {
     name: 'a moved actor loses its claim when its old thread dies',
-    file: 'node/threads/journal-desk.ts',
+    file: 'node/journal/proxy/journal-server.ts',
     find: 'owner.thread = homeOf(id) ?? thread',
     plant: 'void homeOf',
     tests: tests.threads,
   },
   {
     name: 'an entity passivates with queued messages',
-    file: 'node/entities/idle.ts',
+    file: 'node/entities/passivation-policy.ts',
     find: 'hasMail: !mailbox.isEmpty ||',
     plant: 'hasMail:',
     tests: tests.bound,
   },
   {
     name: 'an entity passivates despite a message arriving during its final write',
-    file: 'node/entities/slumber.ts',
+    file: 'node/entities/passivation.ts',
     find: "if (activation.isChanged || mark !== activation.mark) return 'mail'",
     plant: '',
     tests: tests.sleeping,

@@ -6,7 +6,7 @@ const tests = ['test/node/mirrors/mirrors.test.ts']
 export const mirrorMutants: readonly Mutant[] = [
   {
     name: 'a mirror answers before its own disk has synced',
-    file: 'node/mirrors/copy-desk.ts',
+    file: 'node/mirrors/replication-server.ts',
     find: 'if (--left === 0) resolve(refused)\n        })',
     plant: '})\n        if (--left === 0) resolve(refused)',
   },
@@ -18,33 +18,33 @@ export const mirrorMutants: readonly Mutant[] = [
   },
   {
     name: 'a former mirror takes over from a lost node',
-    file: 'node/mirrors/estate.ts',
-    find: 'if (!isMirror) this.#wards.delete(number)\n    else if',
+    file: 'node/mirrors/failover/promotion.ts',
+    find: 'if (!isMirror) this.#primaries.delete(number)\n    else if',
     plant: 'if',
   },
   {
     name: 'a mirror promotes an unconfirmed replica',
-    file: 'node/mirrors/estate.ts',
-    find: 'this.#late.tops.has(top) ? this.#parts.member() : this.#late.came.get(top)',
-    plant: 'this.#parts.member()',
+    file: 'node/mirrors/failover/promotion.ts',
+    find: 'this.#justEnded.tops.has(rootPath)\n      ? this.#deps.member()\n      : this.#justEnded.came.get(rootPath)',
+    plant: 'this.#deps.member()',
   },
   {
     name: 'stale replica data is reused',
-    file: 'node/mirrors/estate.ts',
-    find: 'ward.since !== since || ',
+    file: 'node/mirrors/failover/promotion.ts',
+    find: 'primary.since !== since || ',
     plant: '',
   },
   {
     name: 'a mirror trusts stale state after skipping changes',
-    file: 'node/mirrors/estate.ts',
+    file: 'node/mirrors/failover/promotion.ts',
     find: '!isMember || facts.member(number)?.mirrorsSince !== since',
     plant: '!isMember',
   },
   {
     name: 'a root counts as held before its records are there',
     file: 'node/mirrors/mirror.ts',
-    find: 'await this.copier.catchUp(id)',
-    plant: 'void this.copier.catchUp(id)',
+    find: 'await this.replicator.catchUp(id)',
+    plant: 'void this.replicator.catchUp(id)',
   },
   {
     name: 'a record is acknowledged while its mirror lacks others of its root',
@@ -55,12 +55,12 @@ export const mirrorMutants: readonly Mutant[] = [
   {
     name: 'pending writes are acknowledged without replacing a lost mirror',
     file: 'node/mirrors/mirrors.ts',
-    find: 'else to.keep(top, { id, seq }, { settle })',
+    find: 'else to.replicate(rootPath, { id, seq }, { settle })',
     plant: 'else settle(undefined)',
   },
   {
     name: 'copies are written with an epoch of the next home',
-    file: 'node/mirrors/copy.ts',
+    file: 'node/mirrors/replica-progress.ts',
     find: 'let owner = Math.max(inCluster, head.epoch)',
     plant: 'let owner = Math.max(inCluster, head.epoch) + 1',
   },

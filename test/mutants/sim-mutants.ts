@@ -5,37 +5,37 @@ import type { Mutant } from './mutant.ts'
 const council: readonly Mutant[] = [
   {
     name: 'a leader decides with one voter too few',
-    file: 'actors/cluster/council/leading.ts',
+    file: 'runtime/cluster/raft/leader.ts',
     find: 'matches[this.#state.quorum() - 1]',
     plant: 'matches[this.#state.quorum() - 2]',
   },
   {
     name: 'a voter votes for everybody',
-    file: 'actors/cluster/council/electing.ts',
+    file: 'runtime/cluster/raft/election.ts',
     find: '(vote === 0 || vote === from)',
     plant: 'vote >= 0',
   },
   {
     name: 'a candidate that lacks entries is elected',
-    file: 'actors/cluster/council/electing.ts',
+    file: 'runtime/cluster/raft/election.ts',
     find: 'lastTerm > log.lastTerm || (lastTerm === log.lastTerm && lastIndex >= log.lastIndex)',
     plant: 'lastTerm + lastIndex + log.lastIndex >= 0',
   },
   {
     name: 'a follower keeps entries that its leader does not have',
-    file: 'actors/cluster/council/following.ts',
+    file: 'runtime/cluster/raft/follower.ts',
     find: 'if (first !== undefined && first.index <= log.lastIndex) state.truncate(first.index)',
     plant: '',
   },
   {
     name: 'the epoch of a name does not rise',
-    file: 'actors/cluster/state/home-verbs.ts',
-    find: 'const epoch = ledger.homes.nextEpoch()',
+    file: 'runtime/cluster/commands/home-handlers.ts',
+    find: 'const epoch = tables.homes.nextEpoch()',
     plant: 'const { epoch } = home',
   },
   {
     name: 'a root that is taken over counts as running at once',
-    file: 'actors/cluster/state/home-verbs.ts',
+    file: 'runtime/cluster/commands/home-handlers.ts',
     find: "isSettled: cause === 'moved' }",
     plant: 'isSettled: true }',
   },
@@ -44,61 +44,61 @@ const council: readonly Mutant[] = [
 const standing: readonly Mutant[] = [
   {
     name: 'a lease lasts three times as long',
-    file: 'actors/cluster/failure/lease.ts',
+    file: 'runtime/cluster/failure/lease.ts',
     find: 'options.leaseMs ?? leaseMsDefault',
     plant: '3 * (options.leaseMs ?? leaseMsDefault)',
   },
   {
     name: 'a node without a lease goes on',
-    file: 'node/cluster/own-threads.ts',
+    file: 'node/cluster/thread-bridge.ts',
     find: 'fleet.mayActUntil(untilMs)',
     plant: 'fleet.mayActUntil(1e15)',
   },
   {
     name: 'a node that was removed keeps its actors',
-    file: 'node/cluster/own-threads.ts',
+    file: 'node/cluster/thread-bridge.ts',
     find: '    fleet.disown()\n    fleet.resident',
     plant: '    fleet.resident',
   },
   {
     name: 'watchers of a root on a lost node get never-existed',
-    file: 'node/cluster/cluster-guide.ts',
-    find: '#tookOver(question)))\n      this.#wait(this.#homeless, question)',
-    plant: '#tookOver(question)))\n      answer(undefined)',
+    file: 'node/cluster/roots/cluster-resolver.ts',
+    find: '#tookOver(lookup)))\n      this.#wait(this.#awaitingOwner, lookup)',
+    plant: '#tookOver(lookup)))\n      answer(undefined)',
   },
   {
     name: 'the program of a removed node hears that its roots were killed',
-    file: 'node/cluster/own-threads.ts',
+    file: 'node/cluster/thread-bridge.ts',
     find: '    fleet.handWatchesOn()\n',
     plant: '',
   },
   {
     name: 'roots of a lost node do not fail over',
-    file: 'node/cluster/reactions.ts',
+    file: 'node/cluster/change-handlers.ts',
     find: "if (cause === 'lost' || cause === 'found' || cause === 'taken')",
     plant: "if (cause === 'found' || cause === 'taken')",
   },
   {
     name: 'asks to a lost node wait for their deadline',
-    file: 'node/cluster/reactions.ts',
+    file: 'node/cluster/change-handlers.ts',
     find: "        bindings.end(member.number, change.end === 'left')\n",
     plant: '',
   },
   {
     name: 'a shard is given away while its entities are awake',
-    file: 'node/cluster/shards.ts',
-    find: 'const empty = due.filter(({ shard }) => !awake.has(shard))',
+    file: 'node/cluster/roots/shard-handoff.ts',
+    find: 'const empty = due.filter(({ shard }) => !active.has(shard))',
     plant: 'const empty = due',
   },
   {
     name: 'a group never asks for what it has missed',
-    file: 'actors/cluster/groups/groups.ts',
+    file: 'runtime/cluster/groups/groups.ts',
     find: 'if (want !== undefined) this.#send(to, want)',
     plant: '',
   },
   {
     name: 'a group remembers those of a lost node',
-    file: 'actors/cluster/groups/groups.ts',
+    file: 'runtime/cluster/groups/groups.ts',
     find: 'this.#putAll(number, entries, false)',
     plant: '',
   },
@@ -108,8 +108,8 @@ const wires: readonly Mutant[] = [
   {
     name: 'received data is redelivered after a reconnect',
     file: 'transports/session/incoming-lane.ts',
-    find: 'this.#isKnown = step < 0',
-    plant: 'this.#isKnown = false',
+    find: 'this.#isDuplicate = step < 0',
+    plant: 'this.#isDuplicate = false',
   },
   {
     name: 'unacknowledged data is not resent after a reconnect',
@@ -122,8 +122,8 @@ const wires: readonly Mutant[] = [
 const books: readonly Mutant[] = [
   {
     name: 'messages to unknown actors are dropped silently',
-    file: 'runtime/router.ts',
-    find: 'host.totals.refused++\n  bury(host, envelope, reason, fault)',
+    file: 'runtime/messaging/router.ts',
+    find: 'host.totals.refused++\n  recordDeadLetter(host, envelope, reason, fault)',
     plant: '',
   },
 ]
@@ -131,19 +131,19 @@ const books: readonly Mutant[] = [
 const moves: readonly Mutant[] = [
   {
     name: 'a move that was refused leaves the root at rest',
-    file: 'node/cluster/moves/outbound.ts',
-    find: 'if (uprooted !== undefined) this.#uprooting.plantBack(entry.home, uprooted.departure)',
+    file: 'node/migration/node/outbound.ts',
+    find: 'if (detached !== undefined) this.#detacher.abort(entry.home, detached.departure)',
     plant: '',
   },
   {
     name: 'a root wakes in its target before the move is decided',
-    file: 'node/cluster/moves/fate.ts',
+    file: 'node/migration/node/inbound-outcome.ts',
     find: "return isSourceThere ? 'waits' : 'goes'",
     plant: "return isSourceThere ? 'comes' : 'goes'",
   },
   {
     name: 'a move that brings no answer has not happened',
-    file: 'node/cluster/moves/rehoming.ts',
+    file: 'node/migration/node/commit.ts',
     find: "if (home?.epoch !== mark.epoch) return { type: 'gone', home }",
     plant: '',
   },
@@ -152,14 +152,14 @@ const moves: readonly Mutant[] = [
 const journals: readonly Mutant[] = [
   {
     name: 'a reliable message is forgotten once it was handled',
-    file: 'runtime/durable/duties.ts',
+    file: 'runtime/durable/delivery-state.ts',
     find: 'for (const mark of commit.handled ?? []) this.#mark(mark)',
     plant: '',
   },
   {
     name: 'a reliable message that is under way is forgotten',
-    file: 'runtime/durable/duties.ts',
-    find: 'for (const letter of commit.sent ?? []) this.#send(letter)',
+    file: 'runtime/durable/delivery-state.ts',
+    find: 'for (const message of commit.sent ?? []) this.#send(message)',
     plant: '',
   },
   {
@@ -170,7 +170,7 @@ const journals: readonly Mutant[] = [
   },
   {
     name: 'a reliable message that fails each time is tried for ever',
-    file: 'runtime/durable/duty.ts',
+    file: 'runtime/durable/delivery-receipt.ts',
     find: 'this.#isGivenUp = tries >= (',
     plant: 'this.#isGivenUp = tries >= 50 * (',
   },

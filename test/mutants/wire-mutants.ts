@@ -5,7 +5,7 @@ const codec: readonly Mutant[] = [
   {
     name: 'a rolled-back record leaves its shapes marked as sent',
     file: 'transports/codec/body-writer.ts',
-    find: 'if (this.#book.count > known) this.#book.untell(known)',
+    find: 'if (this.#shapes.count > known) this.#shapes.rollBack(known)',
     plant: '',
   },
   {
@@ -17,13 +17,13 @@ const codec: readonly Mutant[] = [
   {
     name: 'a failed frame leaves its shapes marked as sent',
     file: 'transports/codec/body-writer.ts',
-    find: 'this.#beginAnew()\n      this.#depth = 0',
+    find: 'this.#resetShapes()\n      this.#depth = 0',
     plant: 'this.#depth = 0',
   },
   {
     name: 'keys from a peer are not validated',
     file: 'transports/codec/body-reader.ts',
-    find: "typeof key !== 'string' || isRefusedKey(key)",
+    find: "typeof key !== 'string' || isForbiddenKey(key)",
     plant: "typeof key !== 'string'",
   },
   {
@@ -41,7 +41,7 @@ const codec: readonly Mutant[] = [
   {
     name: 'after a malformed body the next one is read',
     file: 'transports/codec/body-reader.ts',
-    find: 'this.#isLost = true',
+    find: 'this.#needsReset = true',
     plant: '',
   },
   {
@@ -63,30 +63,30 @@ export const wireMutants: readonly Mutant[] = [
   },
   {
     name: 'a node hears only those behind it',
-    file: 'actors/cluster/failure/company-of.ts',
+    file: 'runtime/cluster/failure/heartbeat-peers.ts',
     find: 'return Math.min(steps, ring.length - steps) <= neighboursMax',
     plant: 'return index > at && steps <= neighboursMax',
-    tests: ['test/actors/cluster/failure/company-of.test.ts'],
+    tests: ['test/runtime/cluster/failure/heartbeat-peers.test.ts'],
   },
   {
     name: 'signals pass those that came before the link',
-    file: 'node/cluster/peer-wire.ts',
+    file: 'node/cluster/peers/peer-wire.ts',
     find: "const held = lane === 'signals' ? this.#early : this.#held",
     plant: 'const held = this.#held',
-    tests: ['test/node/cluster/peer-wire.test.ts'],
+    tests: ['test/node/cluster/peers/peer-wire.test.ts'],
   },
   {
     name: 'new messages overtake held ones',
-    file: 'node/cluster/peer-wire.ts',
+    file: 'node/cluster/peers/peer-wire.ts',
     find: 'if (listener !== undefined && isFree)',
     plant: 'if (listener !== undefined)',
-    tests: ['test/node/cluster/peer-wire.test.ts'],
+    tests: ['test/node/cluster/peers/peer-wire.test.ts'],
   },
   {
     name: 'a routing loop continues until the hop limit',
-    file: 'transports/link/doubt.ts',
+    file: 'transports/routing/doubt.ts',
     find: 'if (home !== undefined) moved(home)',
     plant: '',
-    tests: ['test/transports/link/doubt.test.ts'],
+    tests: ['test/transports/routing/doubt.test.ts'],
   },
 ]

@@ -1,6 +1,6 @@
 // An in-memory `Disk` for tests.
 import { Fault } from '../../runtime/fault.ts'
-import type { Disk } from '../../runtime/disk.ts'
+import type { Disk } from '../../runtime/contracts/disk.ts'
 
 /** Stores files by path; folders are implicit. */
 export class MemoryDisk implements Disk {

@@ -7,7 +7,7 @@ import { checkFifo } from '../../scenarios/testing/checkers/check-fifo.ts'
 import { checkOnce } from '../../scenarios/testing/checkers/check-once.ts'
 import { checkWatch } from '../../scenarios/testing/checkers/check-watch.ts'
 import { programs, run } from './program.ts'
-import type { History } from '../../scenarios/testing/checkers/history.ts'
+import type { History } from '../../scenarios/testing/history/history.ts'
 import type { Verdict } from '../../scenarios/testing/checkers/verdict.ts'
 
 const checkers: Record<string, (history: History) => Verdict> = {

@@ -1,9 +1,9 @@
 // Generates and runs random programs against the workload actors.
 import fc from 'fast-check'
 import { startTestNode } from 'troupe/testing'
-import { Workload, paths, roots } from './crowd.ts'
-import type { WorkloadOptions, Job, Send } from './crowd.ts'
-import type { History } from '../../scenarios/testing/checkers/history.ts'
+import { Workload, paths, roots } from './workload.ts'
+import type { WorkloadOptions, Job, Send } from './workload.ts'
+import type { History } from '../../scenarios/testing/history/history.ts'
 
 export type Step =
   | Send

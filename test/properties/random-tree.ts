@@ -2,8 +2,8 @@
 import fc from 'fast-check'
 import { defineActor, Fault } from 'troupe'
 import type { ChildOptions, Self, SupervisionSpec } from 'troupe'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Random } from '../../runtime/random.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { Random } from '../../runtime/contracts/random.ts'
 
 /** How a hook behaves: at once, after a while, never, or by throwing. */
 export type HookBehaviour = 'none' | 'sync' | 'soon' | 'slow' | 'never' | 'throws'

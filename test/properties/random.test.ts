@@ -1,7 +1,7 @@
 // Properties of the seeded random generator.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { seededRandom } from '../../runtime/random.ts'
+import { seededRandom } from '../../runtime/contracts/random.ts'
 
 test('every integer lies from 0 up to its limit', () => {
   fc.assert(

@@ -1,11 +1,11 @@
 // Checks the timer queue against a sorted list model.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { seededRandom } from '../../runtime/random.ts'
-import { TimerQueue } from '../../runtime/timer-queue.ts'
+import { seededRandom } from '../../runtime/contracts/random.ts'
+import { TimerQueue } from '../../runtime/scheduling/timer-queue.ts'
 import { ManualClock } from '../../scenarios/testing/manual-clock.ts'
-import type { Random } from '../../runtime/random.ts'
-import type { TimerEntry } from '../../runtime/timer-queue.ts'
+import type { Random } from '../../runtime/contracts/random.ts'
+import type { TimerEntry } from '../../runtime/scheduling/timer-queue.ts'
 
 const actsEach = 10_000
 

@@ -1,7 +1,7 @@
 // Lookup of generated names.
 import { expect, test } from 'vitest'
 import { defineActor, Node } from 'troupe'
-import { seededRandom } from '../../runtime/random.ts'
+import { seededRandom } from '../../runtime/contracts/random.ts'
 import { ManualClock } from '../../scenarios/testing/manual-clock.ts'
 
 test('finds an anonymous actor, even under a root named after its node', async () => {

@@ -1,7 +1,7 @@
 // A backoff in place of the budget: its growing delay is what bounds the restarts.
 import { expect, test } from 'vitest'
 import { defineActor, Node } from 'troupe'
-import { seededRandom } from '../../runtime/random.ts'
+import { seededRandom } from '../../runtime/contracts/random.ts'
 import { ManualClock } from '../../scenarios/testing/manual-clock.ts'
 
 test('a child with a backoff is started again after failures that would have exhausted the budget', async () => {

@@ -1,7 +1,7 @@
 // On escalation, watchers see the child as failed and its siblings as stopped.
 import { expect, test } from 'vitest'
 import { defineActor, defineSupervisor, Node } from 'troupe'
-import { seededRandom } from '../../runtime/random.ts'
+import { seededRandom } from '../../runtime/contracts/random.ts'
 import { ManualClock } from '../../scenarios/testing/manual-clock.ts'
 import type { SupervisionSpec } from 'troupe'
 

@@ -1,15 +1,15 @@
-// The rule of fault codes: what a source can throw has a heading in docs/faults.md and a test that names it, and no heading outlives its code.
+// The rule of fault codes: what a source can throw has a heading in docs/reference/faults.md and a test that names it, and no heading outlives its code.
 import { CodeSearch } from './code-search.ts'
 import { quasiText, textOf } from './syntax.ts'
 import type { Rule, SourceFile } from './source-file.ts'
 import type { Syntax } from './syntax.ts'
 
-const page = 'docs/faults.md'
+const page = 'docs/reference/faults.md'
 
 /** Other headings have spaces or a capital letter. */
 const heading = /^## `?([a-z0-9]+(?:-[a-z0-9]+)+)`?\s*$/
 
-/** @param faultsPage the text of docs/faults.md */
+/** @param faultsPage the text of docs/reference/faults.md */
 export function faultCodes(faultsPage: string): Rule {
   return (files) => {
     const search = new CodeSearch(files.filter(({ floor }) => floor !== 'test' && floor !== 'bench'))

@@ -43,7 +43,7 @@ export const houseRules: readonly HouseRule[] = [
       { 'scenarios/hello/counter.ts': `import { Fault } from '../../runtime/fault.ts'` },
       { 'scenarios/hello/counter.ts': `import { clock } from '../../test/contracts/clock.ts'` },
       { 'bench/run.ts': `import { clock } from '../test/contracts/clock.ts'` },
-      { 'scenarios/stage/play.ts': `import { programs } from '../../troupe.ts'` },
+      { 'scenarios/stage/runner.ts': `import { programs } from '../../troupe.ts'` },
       { 'node/cli.ts': `const tasks = await import('../scenarios/chaos/tasks.ts')` },
       { 'runtime/cell.ts': `export * from './fault.ts'` },
       { 'runtime/cell.ts': `import { Fault } from './fault.ts'\nexport { Fault }` },
@@ -101,7 +101,7 @@ export const houseRules: readonly HouseRule[] = [
       { 'node/a.ts': `import { readFileSync } from 'fs'` },
       { 'node/a.ts': `const net = await import('node:net')` },
       { 'node/a.ts': `const id = crypto.randomUUID()` },
-      { 'node/system-clock.ts': `const chance = Math.random()` },
+      { 'node/platform/system-clock.ts': `const chance = Math.random()` },
       { 'scenarios/a.ts': `queueMicrotask(() => 1)` },
       { 'test/a.test.ts': `await new Promise((done) => setTimeout(done, 5))` },
       { 'test/a.test.ts': `import { setTimeout } from 'node:timers/promises'` },
@@ -111,8 +111,8 @@ export const houseRules: readonly HouseRule[] = [
     kept: {
       'runtime/a.ts': `const date = new Date(5)\nclock.setTimeout(1)\nconst clock2 = { setTimeout: 1 }\nlet timer: typeof setTimeout`,
       'runtime/b.ts': `import { types } from 'node:util'\nconst { max } = Math`,
-      'node/system-clock.ts': `setTimeout(() => Date.now(), performance.now())`,
-      'node/system-random.ts': `const chance = Math.random()`,
+      'node/platform/system-clock.ts': `setTimeout(() => Date.now(), performance.now())`,
+      'node/platform/system-random.ts': `const chance = Math.random()`,
       'test/a.test.ts': `import { readFileSync } from 'node:fs'`,
       'bench/run.ts': `const at = performance.now()`,
     },
@@ -189,7 +189,7 @@ export const houseRules: readonly HouseRule[] = [
   },
   {
     name: 'every fault code is literal, documented and reached by a test, and no documented one is gone',
-    rule: faultCodes(readText('docs/faults.md')),
+    rule: faultCodes(readText('docs/reference/faults.md')),
     planted: faultCodes('# Faults\n## `cell-full`\n## How to read\n'),
     broken: [
       { 'runtime/a.ts': `new Fault('cell-full', 'm', {})` },

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { ManualClock } from '../../scenarios/testing/manual-clock.ts'
 import { memoryWires } from '../../transports/memory/memory-wire.ts'
 import { frameOf, wireContract } from '../contracts/wire.ts'
-import { WireRecorder } from '../contracts/wire-ear.ts'
+import { WireRecorder } from '../contracts/wire-recorder.ts'
 
 describe('with default limits', () => {
   wireContract(() => memoryWires(new ManualClock()))

@@ -1,6 +1,6 @@
 // Tests that corrupt ring or port data cuts the wire.
 import { expect, test } from 'vitest'
-import { SystemClock } from '../../node/system-clock.ts'
+import { SystemClock } from '../../node/platform/system-clock.ts'
 import {
   frameHeadBytes,
   headAt,
@@ -10,7 +10,7 @@ import {
   wrapMark,
 } from '../../transports/thread/ring-layout.ts'
 import { newThreadWire, openThreadWire } from '../../transports/thread/thread-wire-ends.ts'
-import { WireRecorder } from '../contracts/wire-ear.ts'
+import { WireRecorder } from '../contracts/wire-recorder.ts'
 import type { ThreadWireEnd } from '../../transports/thread/thread-wire-ends.ts'
 
 const clock = new SystemClock()

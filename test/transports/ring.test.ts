@@ -4,7 +4,7 @@ import { newRing } from '../../transports/thread/ring-layout.ts'
 import { RingReader } from '../../transports/thread/ring-reader.ts'
 import { RingWriter } from '../../transports/thread/ring-writer.ts'
 import { frameOf } from '../contracts/wire.ts'
-import type { Lane } from '../../runtime/wire.ts'
+import type { Lane } from '../../runtime/contracts/wire.ts'
 
 /** A frame that takes up 1,024 bytes. */
 const kibibyte = frameOf(1, 1, 992)

@@ -2,12 +2,12 @@
 import { Worker } from 'node:worker_threads'
 import fc from 'fast-check'
 import { afterEach, describe, expect, test } from 'vitest'
-import { SystemClock } from '../../node/system-clock.ts'
+import { SystemClock } from '../../node/platform/system-clock.ts'
 import { newThreadWire, openThreadWire } from '../../transports/thread/thread-wire-ends.ts'
 import { drainRecordsMax, lookRecordsMax } from '../../transports/thread/thread-wire.ts'
 import { frameOf, wireContract } from '../contracts/wire.ts'
-import { WireRecorder } from '../contracts/wire-ear.ts'
-import type { Wire } from '../../runtime/wire.ts'
+import { WireRecorder } from '../contracts/wire-recorder.ts'
+import type { Wire } from '../../runtime/contracts/wire.ts'
 import type { WireWork } from './wire-worker.ts'
 
 const clock = new SystemClock()

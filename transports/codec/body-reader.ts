@@ -1,6 +1,6 @@
 // Decodes the output of `BodyWriter` in one pass, treating every byte as untrusted.
 import { malformed } from './decoder.ts'
-import { decodeTagged } from './revival.ts'
+import { decodeTagged } from './decode-tagged.ts'
 import { isForbiddenKey } from './tagged.ts'
 import {
   bodyDepthMax,
@@ -15,7 +15,7 @@ import {
   tokens,
   wideFlag,
 } from './tokens.ts'
-import type { DecodeContext } from './revival.ts'
+import type { DecodeContext } from './decode-tagged.ts'
 
 /** Characters decoded at once. Payload strings are slices of a block, so a retained string pins at most this many. */
 const blockMax = 4_096

@@ -1,7 +1,7 @@
 // Encodes the payloads of a lane's frames. Each object shape (list of keys) is sent once; later objects send only
 // values.
 import { Fault } from '../../runtime/fault.ts'
-import { ShapeCache } from './shape-book.ts'
+import { ShapeCache } from './shape-cache.ts'
 import { firstBytesTag, Tagged } from './tagged.ts'
 import {
   bodyDepthMax,
@@ -16,7 +16,7 @@ import {
   wideFlag,
 } from './tokens.ts'
 import type { Encoded } from './encoder.ts'
-import type { Shape } from './shape-book.ts'
+import type { Shape } from './shape-cache.ts'
 import type { Bytes } from './tagged.ts'
 
 /** Largest scratch buffer kept for the next frame, in bytes. */

@@ -3,7 +3,7 @@ import { Unpackr } from 'msgpackr'
 import { describeThrown } from '../../runtime/thrown.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { unpack } from './extension.ts'
-import { validateMsgpack } from './scan.ts'
+import { validateMsgpack } from './validate-msgpack.ts'
 
 /** Decoded values share no memory with the body. */
 export class Decoder {

@@ -1,9 +1,9 @@
 // Registers Troupe's msgpackr extension type and supplies its per-call context.
 import { addExtension, RESET_BUFFER_MODE } from 'msgpackr'
-import { decodeTagged } from './revival.ts'
+import { decodeTagged } from './decode-tagged.ts'
 import { firstBytesTag, Tagged } from './tagged.ts'
 import type { Packr, Unpackr } from 'msgpackr'
-import type { DecodeContext } from './revival.ts'
+import type { DecodeContext } from './decode-tagged.ts'
 import type { Bytes } from './tagged.ts'
 
 /**

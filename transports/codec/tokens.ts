@@ -1,4 +1,4 @@
-// The type byte that starts each value in a frame body. See docs/wire.md for the layout.
+// The type byte that starts each value in a frame body. See docs/internals/wire.md for the layout.
 
 /** Flags, then the offset of the text section. */
 export const bodyHeadBytes = 5

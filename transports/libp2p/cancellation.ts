@@ -1,6 +1,6 @@
 // Combines a caller's signal and a timeout on the injected clock into an AbortSignal for libp2p.
-import type { CancelSignal } from '../../runtime/cancel-signal.ts'
-import type { Alarm, Clock } from '../../runtime/clock.ts'
+import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
+import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 
 export interface CancellationOptions {
   readonly clock: Clock

@@ -1,5 +1,5 @@
 // A node's key, certificate and trusted roots. They can be rotated while connections are open.
-import type { PeerId } from '../../runtime/transport.ts'
+import type { PeerId } from '../../runtime/contracts/transport.ts'
 
 /** An immutable snapshot, replaced as a whole. */
 export interface Credentials {

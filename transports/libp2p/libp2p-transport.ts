@@ -1,16 +1,16 @@
 // The transport between nodes: js-libp2p streams, authenticated and encrypted with the cluster's certificates.
 import { invariant } from '../../runtime/invariant.ts'
 import { withTimeout } from './cancellation.ts'
-import { secureConnectionOf } from './carrier.ts'
+import { secureConnectionOf } from './secure-connection.ts'
 import {
   requestConnectBack,
   backMsMax,
   ConnectBackServer,
   connectBackProtocol,
   connectBacksMax,
-} from './connect-back.ts'
-import { Dialer } from './dialling.ts'
-import { JoinEndpoint } from './foyer.ts'
+} from './relay/connect-back.ts'
+import { Dialer } from './dialer.ts'
+import { JoinEndpoint } from './join-endpoint.ts'
 import { MuxedStream } from './muxed-stream.ts'
 import {
   announceAddress,
@@ -23,17 +23,17 @@ import {
 } from './node-address.ts'
 import { protocols, purposeStreamsMax } from './purpose-protocols.ts'
 import { Refusals } from './refusals.ts'
-import { RelayReservations } from './relay-seats.ts'
-import { relayBytesPerSecondDefault } from './relay-quota.ts'
-import { SecureContexts } from './secure-contexts.ts'
+import { RelayReservations } from './relay/relay-reservations.ts'
+import { relayBytesPerSecondDefault } from './relay/relay-quota.ts'
+import { SecureContexts } from './tls/secure-contexts.ts'
 import { makeStack } from './stack.ts'
-import { ConnectionExpiry } from './tenures.ts'
+import { ConnectionExpiry } from './tls/connection-expiry.ts'
 import { thrownError } from './thrown-error.ts'
 import type { Connection, Stream } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import type { CancelSignal } from '../../runtime/cancel-signal.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Random } from '../../runtime/random.ts'
+import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { Random } from '../../runtime/contracts/random.ts'
 import type {
   DialTarget,
   PeerId,
@@ -41,10 +41,10 @@ import type {
   Purpose,
   Transport,
   TransportListener,
-} from '../../runtime/transport.ts'
+} from '../../runtime/contracts/transport.ts'
 import type { CredentialSource } from './credentials.ts'
-import type { DiscoveryListener } from './neighbour-listener.ts'
-import type { MdnsDiscovery } from './neighbours.ts'
+import type { DiscoveryListener } from './discovery-listener.ts'
+import type { MdnsDiscovery } from './mdns-discovery.ts'
 import type { Refusal, RefusalReason } from './refusals.ts'
 import type { Stack } from './stack.ts'
 
@@ -198,7 +198,7 @@ class NodeTransport implements Libp2pTransport {
   async #startDiscovery(): Promise<void> {
     const { options, stack, contexts } = this.#deps
     if (options.found === undefined) return
-    const { MdnsDiscovery: Discovery } = await import('./neighbours.ts')
+    const { MdnsDiscovery: Discovery } = await import('./mdns-discovery.ts')
     if (this.#isClosed) return
     this.#discovery = new Discovery(stack.components, contexts.cluster, options.found)
     await this.#discovery.start()

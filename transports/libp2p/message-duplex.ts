@@ -2,7 +2,7 @@
 import { Duplex } from 'node:stream'
 import { thrownError } from './thrown-error.ts'
 import type { MessageStream } from '@libp2p/interface'
-import type { Clock } from '../../runtime/clock.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
 
 /** High-water mark of the underlying send queue. */
 export const duplexQueueBytesMax: number = 262_144

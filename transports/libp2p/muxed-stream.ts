@@ -3,9 +3,15 @@
 import { Fault } from '../../runtime/fault.ts'
 import { thrownError } from './thrown-error.ts'
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
-import type { Alarm, Clock } from '../../runtime/clock.ts'
-import type { NodeKind, PeerId, PeerStream, Purpose, StreamListener } from '../../runtime/transport.ts'
-import type { SecureConnection } from './carrier.ts'
+import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
+import type {
+  NodeKind,
+  PeerId,
+  PeerStream,
+  Purpose,
+  StreamListener,
+} from '../../runtime/contracts/transport.ts'
+import type { SecureConnection } from './secure-connection.ts'
 
 /** High-water mark of libp2p's queue. Further data is buffered here. */
 export const handedBytesMax: number = 262_144

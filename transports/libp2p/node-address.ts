@@ -2,7 +2,7 @@
 import { multiaddr } from '@multiformats/multiaddr'
 import { Fault } from '../../runtime/fault.ts'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import type { PeerId } from '../../runtime/transport.ts'
+import type { PeerId } from '../../runtime/contracts/transport.ts'
 
 /** The longest address, in characters: a host name, a relay and two peer ids. */
 export const addressCharactersMax: number = 512

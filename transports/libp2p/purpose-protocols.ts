@@ -1,5 +1,5 @@
 // The libp2p protocol id for each stream purpose.
-import type { Purpose } from '../../runtime/transport.ts'
+import type { Purpose } from '../../runtime/contracts/transport.ts'
 
 /** Streams of one purpose over one connection. */
 export const purposeStreamsMax: number = 1

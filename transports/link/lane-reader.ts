@@ -1,10 +1,10 @@
 // The inbound side of a lane: decodes frames into records and resolves their dictionary ids.
 import { Fault } from '../../runtime/fault.ts'
-import { recordWords } from '../../runtime/wire.ts'
+import { recordWords } from '../../runtime/contracts/wire.ts'
 import { dictionaryCharactersMax, dictionaryTextsMax } from './dictionary.ts'
 import * as record from './record.ts'
 import type { BodyReader } from '../codec/body-reader.ts'
-import type { Frame } from '../../runtime/wire.ts'
+import type { Frame } from '../../runtime/contracts/wire.ts'
 import type { HeaderExtension } from './record.ts'
 
 /** A received record, valid only during the callback. */

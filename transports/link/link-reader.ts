@@ -1,11 +1,11 @@
 // Decodes the frames of a link's wires into ordered records, and cuts a wire that delivers a malformed frame.
 import { BodyReader } from '../codec/body-reader.ts'
-import { RemoteAddress } from '../../runtime/far.ts'
+import { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { LaneReader } from './lane-reader.ts'
-import { LargeMessageSequencer } from './parcels.ts'
+import { LargeMessageSequencer } from './large-messages.ts'
 import * as record from './record.ts'
-import type { Frame, Lane, Wire } from '../../runtime/wire.ts'
+import type { Frame, Lane, Wire } from '../../runtime/contracts/wire.ts'
 import type { HeaderExtension } from './record.ts'
 import type { InboundRecord } from './lane-reader.ts'
 

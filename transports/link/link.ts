@@ -1,20 +1,20 @@
 // A connection between two runtimes, which carries records over a wire on a message lane and a signal lane.
 import { BodyWriter } from '../codec/body-writer.ts'
 import { Encoder } from '../codec/encoder.ts'
-import { RemoteAddress } from '../../runtime/far.ts'
+import { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import { LinkReader } from './link-reader.ts'
 import { LaneWriter } from './lane-writer.ts'
 import * as record from './record.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Envelope, Addressable } from '../../runtime/envelope.ts'
-import { largeMessageBytesMin } from './parcels.ts'
-import type { Frame, Lane, Wire } from '../../runtime/wire.ts'
-import type { IdTranslator } from './border.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { Envelope, Addressable } from '../../runtime/messaging/envelope.ts'
+import { largeMessageBytesMin } from './large-messages.ts'
+import type { Frame, Lane, Wire } from '../../runtime/contracts/wire.ts'
+import type { IdTranslator } from './id-translation.ts'
 import type { InboundRecord } from './lane-reader.ts'
 import type { UnsentRecord } from './lane-writer.ts'
 import type { HeaderExtension, Home } from './record.ts'
-import type { Trail } from './traveller.ts'
+import type { Trail } from '../routing/routed-message.ts'
 
 /** Messages queued per link, about one mailbox's capacity. Further messages become dead letters. */
 export const linkMessagesWaitingMax = 100_000

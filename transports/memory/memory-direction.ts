@@ -1,6 +1,6 @@
 // One direction of an in-memory wire, with flow control for its lanes.
 import { MemoryLane, bytesOf } from './memory-lane.ts'
-import type { Frame, Lane } from '../../runtime/wire.ts'
+import type { Frame, Lane } from '../../runtime/contracts/wire.ts'
 import type { FrameSize } from './memory-lane.ts'
 
 /** Message records in flight per direction. */

@@ -1,6 +1,6 @@
 // The frames in flight on one lane of an in-memory wire, and their counters.
-import { recordWords } from '../../runtime/wire.ts'
-import type { Frame, Lane, WireCounts } from '../../runtime/wire.ts'
+import { recordWords } from '../../runtime/contracts/wire.ts'
+import type { Frame, Lane, WireCounts } from '../../runtime/contracts/wire.ts'
 
 export interface FrameSize {
   readonly records: number

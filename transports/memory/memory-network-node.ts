@@ -1,8 +1,8 @@
 // The transport of one node in an in-memory network.
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
-import type { CancelSignal } from '../../runtime/cancel-signal.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
 import type {
   DialTarget,
   NodeKind,
@@ -11,7 +11,7 @@ import type {
   Purpose,
   Transport,
   TransportListener,
-} from '../../runtime/transport.ts'
+} from '../../runtime/contracts/transport.ts'
 import type { MemoryStreamPair, MemoryStreamDeps } from './memory-stream.ts'
 import type { PipeShape } from './memory-stream-pipe.ts'
 

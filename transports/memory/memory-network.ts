@@ -1,10 +1,10 @@
 // A deterministic in-process network with latency, partitions and resets, driven by a clock and a seed.
 import { MemoryNode } from './memory-network-node.ts'
 import { MemoryStreamPair } from './memory-stream.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Random } from '../../runtime/random.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { Random } from '../../runtime/contracts/random.ts'
 import type { MemoryNodeOptions, NetworkView } from './memory-network-node.ts'
-import type { PeerId } from '../../runtime/transport.ts'
+import type { PeerId } from '../../runtime/contracts/transport.ts'
 import type { MemoryStreamDeps } from './memory-stream.ts'
 import type { PipeShape } from './memory-stream-pipe.ts'
 

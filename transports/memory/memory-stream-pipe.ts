@@ -1,7 +1,7 @@
 // One direction of an in-memory stream, with latency, bandwidth and an optional break offset.
 import { PipeQueue } from './memory-stream-queue.ts'
-import type { Alarm, Clock } from '../../runtime/clock.ts'
-import type { Random } from '../../runtime/random.ts'
+import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
+import type { Random } from '../../runtime/contracts/random.ts'
 
 /** Bytes in flight. Models the socket buffers of both hosts. */
 export const pipeBytesMax = 1_048_576

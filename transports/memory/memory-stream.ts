@@ -2,9 +2,15 @@
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { MemoryPipe } from './memory-stream-pipe.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Random } from '../../runtime/random.ts'
-import type { NodeKind, PeerId, PeerStream, Purpose, StreamListener } from '../../runtime/transport.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { Random } from '../../runtime/contracts/random.ts'
+import type {
+  NodeKind,
+  PeerId,
+  PeerStream,
+  Purpose,
+  StreamListener,
+} from '../../runtime/contracts/transport.ts'
 import type { PipeShape } from './memory-stream-pipe.ts'
 
 export interface MemoryStreamDeps {

@@ -1,8 +1,8 @@
 // A deterministic wire within one JavaScript thread, used to simulate a multi-threaded node.
 import { invariant } from '../../runtime/invariant.ts'
 import { MemoryDirection } from './memory-direction.ts'
-import type { Alarm, Clock } from '../../runtime/clock.ts'
-import type { Frame, Lane, Wire, WireCounts, WireListener } from '../../runtime/wire.ts'
+import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
+import type { Frame, Lane, Wire, WireCounts, WireListener } from '../../runtime/contracts/wire.ts'
 import type { MemoryWireOptions } from './memory-direction.ts'
 import type { MemoryLane } from './memory-lane.ts'
 

@@ -1,5 +1,5 @@
 // Exponential backoff with jitter for reconnecting.
-import type { Random } from '../../runtime/random.ts'
+import type { Random } from '../../runtime/contracts/random.ts'
 
 /** Initial and maximum delay. */
 export const redialMsBounds = { min: 100, max: 15_000 } as const

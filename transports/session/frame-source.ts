@@ -1,9 +1,9 @@
 // Serializes a frame incrementally: header, words, body, then length-prefixed attachments.
-import { recordWords } from '../../runtime/wire.ts'
-import { writeHeader } from './frame-head.ts'
-import { frameHeadBytes } from './unit.ts'
-import type { Frame } from '../../runtime/wire.ts'
-import type { FrameHeader } from './frame-head.ts'
+import { recordWords } from '../../runtime/contracts/wire.ts'
+import { writeHeader } from './frame-header.ts'
+import { frameHeadBytes } from './packet.ts'
+import type { Frame } from '../../runtime/contracts/wire.ts'
+import type { FrameHeader } from './frame-header.ts'
 
 export class FrameSource {
   /** Bytes that have not been read. */

@@ -1,5 +1,5 @@
 // The first packet on a stream, which lets a session resume where its previous stream broke.
-import { kinds, controlPacket, controlPacketBytesMax } from './unit.ts'
+import { kinds, controlPacket, controlPacketBytesMax } from './packet.ts'
 
 /** Size limit of the application's greeting. */
 export const greetingBytesMax = 2_048

@@ -1,13 +1,13 @@
 // The receiving side of a session lane: deduplicates segments, reassembles frames and delivers them in order.
-import { recordWords } from '../../runtime/wire.ts'
-import { FrameReassembler } from './assembly.ts'
-import { readHeader } from './frame-head.ts'
-import { firstFlag, frameHeadBytes, lastFlag } from './unit.ts'
-import type { Frame, Lane } from '../../runtime/wire.ts'
-import type { FrameHeader } from './frame-head.ts'
+import { recordWords } from '../../runtime/contracts/wire.ts'
+import { FrameReassembler } from './reassembly.ts'
+import { readHeader } from './frame-header.ts'
+import { firstFlag, frameHeadBytes, lastFlag } from './packet.ts'
+import type { Frame, Lane } from '../../runtime/contracts/wire.ts'
+import type { FrameHeader } from './frame-header.ts'
 import type { LaneWindow } from './hello.ts'
 import type { SlabPool } from './slab-pool.ts'
-import type { LaneState, Malformed } from './unit.ts'
+import type { LaneState, Malformed } from './packet.ts'
 
 export interface IncomingDeps {
   readonly lane: Lane

@@ -1,8 +1,8 @@
 // The sending side of a session lane: splits frames into numbered segments, retains them until acknowledged, and tracks
 // credit.
 import { invariant } from '../../runtime/invariant.ts'
-import { recordWords } from '../../runtime/wire.ts'
-import { headerOf, writeHeader } from './frame-head.ts'
+import { recordWords } from '../../runtime/contracts/wire.ts'
+import { headerOf, writeHeader } from './frame-header.ts'
 import { FrameSource } from './frame-source.ts'
 import { slabBytesMax, smallSlabBytesMax } from './slab-pool.ts'
 import {
@@ -14,13 +14,13 @@ import {
   padded,
   segmentHeadBytes,
   sessionFrameBytesMax,
-} from './unit.ts'
-import type { Frame, Lane, WireCounts } from '../../runtime/wire.ts'
-import type { FrameHeader } from './frame-head.ts'
+} from './packet.ts'
+import type { Frame, Lane, WireCounts } from '../../runtime/contracts/wire.ts'
+import type { FrameHeader } from './frame-header.ts'
 import type { LaneWindow } from './hello.ts'
 import type { Slab } from './slab.ts'
 import type { SlabPool } from './slab-pool.ts'
-import type { LaneState, Malformed } from './unit.ts'
+import type { LaneState, Malformed } from './packet.ts'
 
 /** Minimum slabs in flight for a frame larger than the window. */
 export const longSlabsMin = 2

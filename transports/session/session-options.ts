@@ -1,12 +1,12 @@
 // Session options and event callbacks.
-import type { Clock } from '../../runtime/clock.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Fault } from '../../runtime/fault.ts'
-import type { Random } from '../../runtime/random.ts'
-import type { PeerId, PeerStream } from '../../runtime/transport.ts'
-import type { Lane } from '../../runtime/wire.ts'
+import type { Random } from '../../runtime/contracts/random.ts'
+import type { PeerId, PeerStream } from '../../runtime/contracts/transport.ts'
+import type { Lane } from '../../runtime/contracts/wire.ts'
 import type { LaneWindow } from './hello.ts'
 import type { SlabPool } from './slab-pool.ts'
-import type { Malformed } from './unit.ts'
+import type { Malformed } from './packet.ts'
 
 /** Flow-control windows per lane and direction. Their sum is well below a libp2p stream's 4 MiB window. */
 export const sessionRoomDefault: Readonly<Record<Lane, LaneWindow>> = {

@@ -1,13 +1,13 @@
 // Runs the session protocol on one stream: dispatches packets and enforces the hello and read timeouts.
 import { Fault } from '../../runtime/fault.ts'
 import { decodeHello } from './hello.ts'
-import { acknowledgementOf, codeOf, kinds, preamble, refuse } from './unit.ts'
-import { PacketReader } from './unit-reader.ts'
-import type { Alarm, Clock } from '../../runtime/clock.ts'
-import type { PeerStream } from '../../runtime/transport.ts'
+import { acknowledgementOf, codeOf, kinds, preamble, refuse } from './packet.ts'
+import { PacketReader } from './packet-reader.ts'
+import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
+import type { PeerStream } from '../../runtime/contracts/transport.ts'
 import type { Hello } from './hello.ts'
-import type { Acknowledgement, Malformed } from './unit.ts'
-import type { PacketListener } from './unit-reader.ts'
+import type { Acknowledgement, Malformed } from './packet.ts'
+import type { PacketListener } from './packet-reader.ts'
 
 /** Timeout for the hello. */
 export const helloMsMax = 5_000

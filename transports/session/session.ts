@@ -5,14 +5,14 @@ import { encodeHello } from './hello.ts'
 import { badStreamsMax, sessionRoomDefault } from './session-options.ts'
 import { SessionStream, replacedError } from './session-stream.ts'
 import { replaces } from './stream-choice.ts'
-import { LaneMultiplexer } from './traffic.ts'
-import type { PeerStream } from '../../runtime/transport.ts'
-import type { Frame, Lane, Wire, WireCounts, WireListener } from '../../runtime/wire.ts'
+import { LaneMultiplexer } from './lane-multiplexer.ts'
+import type { PeerStream } from '../../runtime/contracts/transport.ts'
+import type { Frame, Lane, Wire, WireCounts, WireListener } from '../../runtime/contracts/wire.ts'
 import type { Hello, LaneWindow } from './hello.ts'
 import type { SessionOptions, SessionWatcher } from './session-options.ts'
 import type { StreamOwner } from './session-stream.ts'
 import type { StreamRank } from './stream-choice.ts'
-import type { Malformed } from './unit.ts'
+import type { Malformed } from './packet.ts'
 
 /**
  * Frames may be written before a stream is attached, up to the available credit. A session ends only when one side

@@ -1,6 +1,6 @@
 // Writer-side flow control for one lane of a thread wire.
 import { portTakenAt, takenAt } from './ring-layout.ts'
-import type { Lane } from '../../runtime/wire.ts'
+import type { Lane } from '../../runtime/contracts/wire.ts'
 
 /** Undelivered message records per direction. */
 export const wireRecordsMax = 16_384

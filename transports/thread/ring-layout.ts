@@ -8,7 +8,7 @@
 // and `wants`, which one side sets and either clears with an exchange. Atomics are sequentially consistent, so if both
 // sides store and then load, at least one sees the other's store.
 import { invariant } from '../../runtime/invariant.ts'
-import { recordWords } from '../../runtime/wire.ts'
+import { recordWords } from '../../runtime/contracts/wire.ts'
 
 /** Ring size per direction. */
 export const ringBytesDefault = 262_144

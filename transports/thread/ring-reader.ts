@@ -1,5 +1,5 @@
 // The single consumer of a ring buffer.
-import { recordWords } from '../../runtime/wire.ts'
+import { recordWords } from '../../runtime/contracts/wire.ts'
 import {
   endingAt,
   frameBytes,
@@ -16,7 +16,7 @@ import {
   wantsAt,
   wrapMark,
 } from './ring-layout.ts'
-import type { Frame, Lane } from '../../runtime/wire.ts'
+import type { Frame, Lane } from '../../runtime/contracts/wire.ts'
 import type { RingViews } from './ring-layout.ts'
 
 /** `place` is a placeholder for a frame sent through the port; `garbage` means that the ring is corrupt. */

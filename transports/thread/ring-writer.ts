@@ -1,5 +1,5 @@
 // The single producer of a ring buffer. Writes frames while their lane has credit.
-import { recordWords } from '../../runtime/wire.ts'
+import { recordWords } from '../../runtime/contracts/wire.ts'
 import {
   endingAt,
   frameBytes,
@@ -15,7 +15,7 @@ import {
   wrapMark,
 } from './ring-layout.ts'
 import { LaneCredit } from './lane-credit.ts'
-import type { Frame, Lane, WireCounts } from '../../runtime/wire.ts'
+import type { Frame, Lane, WireCounts } from '../../runtime/contracts/wire.ts'
 import type { RingViews } from './ring-layout.ts'
 
 const fewWords = 16 * recordWords

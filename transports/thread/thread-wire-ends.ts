@@ -2,7 +2,7 @@
 import { newRing, ringBytesDefault } from './ring-layout.ts'
 import { ThreadWire } from './thread-wire.ts'
 import { newPorts } from './wire-port.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { RingPair, ThreadWireOptions } from './thread-wire.ts'
 import type { PortHandle } from './wire-port.ts'
 

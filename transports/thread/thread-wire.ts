@@ -1,11 +1,11 @@
 // A wire between two threads: a shared-memory ring per direction, and a MessagePort for wake-ups.
 import { invariant } from '../../runtime/invariant.ts'
-import { recordWords } from '../../runtime/wire.ts'
+import { recordWords } from '../../runtime/contracts/wire.ts'
 import { RingReader } from './ring-reader.ts'
 import { RingWriter } from './ring-writer.ts'
 import { WirePort } from './wire-port.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Frame, Lane, Wire, WireCounts, WireListener } from '../../runtime/wire.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { Frame, Lane, Wire, WireCounts, WireListener } from '../../runtime/contracts/wire.ts'
 import type { PortHandle } from './wire-port.ts'
 
 /** How long a reader polls before sleeping. A wake-up takes 30 to 80 µs; a polling reader reacts in 5. */

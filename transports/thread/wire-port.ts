@@ -1,8 +1,8 @@
 // A thread wire's MessagePort, which carries wake-ups, free-space notifications and frames too large for the ring.
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads'
-import { recordWords } from '../../runtime/wire.ts'
+import { recordWords } from '../../runtime/contracts/wire.ts'
 import type { MessagePort } from 'node:worker_threads'
-import type { Frame } from '../../runtime/wire.ts'
+import type { Frame } from '../../runtime/contracts/wire.ts'
 
 /** Must be in the transfer list when posted to another thread. */
 export type PortHandle = MessagePort

@@ -5,9 +5,9 @@ import { updateByteEstimates } from './droppable.ts'
 import { headKey, pageKey, pageSeq, tagKey, wakeKey, wholeKey, wholeKind, wholeSeq } from './keys.ts'
 import type { Head } from './head.ts'
 import type { WholeKind } from './keys.ts'
-import type { JournalRecord } from '../../../runtime/journal.ts'
+import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { StoredRecord } from '../log/stored-record.ts'
-import type { TableChange } from '../table.ts'
+import type { TableChange } from './table.ts'
 
 /** A stored page of this size is no longer extended. */
 const pageBytesMin = 2_048

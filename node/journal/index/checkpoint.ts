@@ -1,5 +1,5 @@
 // The index checkpoint: the last indexed log position and the damage known at that point.
-import { writeChecksum, checksumBytes, verifyChecksum } from './sealed.ts'
+import { writeChecksum, checksumBytes, verifyChecksum } from './checksum.ts'
 
 /** Incremented on incompatible changes. An index in another format is rebuilt from the log. */
 export const indexFormat = 3

@@ -1,7 +1,7 @@
 // Estimates an actor's obsolete log bytes, which determine when to compact.
 import { isSuperseded } from './head.ts'
 import type { Head } from './head.ts'
-import type { RecordKind } from '../../../runtime/journal.ts'
+import type { RecordKind } from '../../../runtime/contracts/journal.ts'
 
 export interface RecordSize {
   readonly seq: number

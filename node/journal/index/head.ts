@@ -1,6 +1,6 @@
 // The head: the index's summary of one actor's records. A "whole" is a sequenced record that holds the full state.
-import { writeChecksum, checksumBytes, verifyChecksum } from './sealed.ts'
-import type { JournalHead, RecordKind } from '../../../runtime/journal.ts'
+import { writeChecksum, checksumBytes, verifyChecksum } from './checksum.ts'
+import type { JournalHead, RecordKind } from '../../../runtime/contracts/journal.ts'
 import type { StoredRecord } from '../log/stored-record.ts'
 import type { WholeKind } from './keys.ts'
 

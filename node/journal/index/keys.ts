@@ -1,4 +1,4 @@
-// Key encoding of the index. See docs/journal-format.md.
+// Key encoding of the index. See docs/internals/journal-format.md.
 
 /** Numbers are big-endian, so byte order equals numeric order. */
 const numberBytes = 8

@@ -1,6 +1,6 @@
 // Encodes several records of one actor as a single table value.
-import { writeChecksum, checksumBytes, verifyChecksum } from './sealed.ts'
-import type { JournalRecord, RecordKind } from '../../../runtime/journal.ts'
+import { writeChecksum, checksumBytes, verifyChecksum } from './checksum.ts'
+import type { JournalRecord, RecordKind } from '../../../runtime/contracts/journal.ts'
 
 const kinds: readonly RecordKind[] = ['commit', 'whole', 'snapshot', 'end']
 const noTags: readonly string[] = []

@@ -16,11 +16,11 @@ import {
   wholeKey,
 } from './keys.ts'
 import { decodePage } from './page.ts'
-import type { JournalRecord } from '../../../runtime/journal.ts'
+import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { ActorUpdate } from './actor-changes.ts'
 import type { Checkpoint } from './checkpoint.ts'
 import type { Head } from './head.ts'
-import type { Table, TableChange, TableRange } from '../table.ts'
+import type { Table, TableChange, TableRange } from './table.ts'
 
 const seqMax = Number.MAX_SAFE_INTEGER
 

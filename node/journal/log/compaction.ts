@@ -4,12 +4,12 @@ import { readRecords } from './frame.ts'
 import { recordLength, tagsLength } from './group.ts'
 import { frameHeaderBytes, segmentHeaderBytes } from './layout.ts'
 import { SegmentScan } from './segment-scan.ts'
-import type { DurableDisk } from '../../../runtime/disk.ts'
+import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { Frame } from './frame.ts'
 import type { LogIdentity } from './segment-header.ts'
 import type { Segment } from './segment.ts'
 import type { StoredRecord } from './stored-record.ts'
-import type { Mutex } from './turns.ts'
+import type { Mutex } from './mutex.ts'
 
 export interface CompactionDeps {
   readonly disk: DurableDisk

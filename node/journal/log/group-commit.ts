@@ -1,11 +1,11 @@
 // Group commit: batches the appends that arrive during a sync into the next sync.
 import { Fault } from '../../../runtime/fault.ts'
-import { closed, describeRecord, tooLarge } from '../refused-append.ts'
+import { closed, describeRecord, tooLarge } from '../append-faults.ts'
 import { Group, recordLength, tagsLength } from './group.ts'
 import { idLengthMax, journalWaitingBytesMax, tagBytesMax } from './layout.ts'
 import { busy, failed } from './log-faults.ts'
-import type { Append } from '../../../runtime/journal.ts'
-import type { Clock } from '../../../runtime/clock.ts'
+import type { Append } from '../../../runtime/contracts/journal.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Done } from './group.ts'
 import type { LogTail } from './log-tail.ts'
 

@@ -11,7 +11,7 @@ import {
   kinds,
   recordHeaderBytes,
 } from './layout.ts'
-import type { Append } from '../../../runtime/journal.ts'
+import type { Append } from '../../../runtime/contracts/journal.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 
 export type Done = (fault: Fault | undefined) => void

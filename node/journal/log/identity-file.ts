@@ -3,7 +3,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { formatVersion } from './layout.ts'
 import { damaged, foreign, newer, troubleOf } from './log-faults.ts'
 import { writeAll } from './write-all.ts'
-import type { DurableDisk } from '../../../runtime/disk.ts'
+import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { LogIdentity } from './segment-header.ts'
 
 /** Bytes of the file. */

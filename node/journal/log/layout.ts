@@ -1,5 +1,5 @@
-// The layout of the log's files: sizes, magics and limits. docs/journal-format.md has it byte by byte.
-import { recordBytesMax } from '../../../runtime/journal.ts'
+// The layout of the log's files: sizes, magics and limits. docs/internals/journal-format.md has it byte by byte.
+import { recordBytesMax } from '../../../runtime/contracts/journal.ts'
 
 /** Incremented on incompatible changes. */
 export const formatVersion = 1

@@ -1,7 +1,7 @@
 // Faults for opening and writing the log.
 import { Fault } from '../../../runtime/fault.ts'
 import { journalWaitingBytesMax } from './layout.ts'
-import type { DiskErrorKind } from '../../../runtime/disk.ts'
+import type { DiskErrorKind } from '../../../runtime/contracts/disk.ts'
 import type { LogIdentity } from './segment-header.ts'
 
 export function newer(file: string, version: number, known: number): Fault {

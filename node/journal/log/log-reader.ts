@@ -1,12 +1,12 @@
 // Reads durable records by position.
 import { readRecords } from './frame.ts'
 import { SegmentScan } from './segment-scan.ts'
-import type { DiskFile, DurableDisk } from '../../../runtime/disk.ts'
+import type { DiskFile, DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { Frame } from './frame.ts'
 import type { Gap } from './segment-scan.ts'
 import type { LogHole, StoredRecord } from './stored-record.ts'
 import type { Segment } from './segment.ts'
-import type { Mutex } from './turns.ts'
+import type { Mutex } from './mutex.ts'
 
 export interface ReaderDeps {
   readonly disk: DurableDisk

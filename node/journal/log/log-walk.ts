@@ -1,11 +1,11 @@
 // A read-only scan of all segments that tracks unreadable ranges.
-import { GapTracker } from './hole-ledger.ts'
+import { GapTracker } from './gap-tracker.ts'
 import { isCompacted } from './segment-header.ts'
 import { segmentHeaderBytes } from './layout.ts'
 import { Segment } from './segment.ts'
 import { SegmentScan } from './segment-scan.ts'
-import type { DurableDisk } from '../../../runtime/disk.ts'
-import type { FoundSegment } from './survey.ts'
+import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
+import type { FoundSegment } from './list-segments.ts'
 import type { Frame } from './frame.ts'
 import type { Gap } from './segment-scan.ts'
 

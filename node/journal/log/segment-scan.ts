@@ -1,7 +1,7 @@
 // Iterates over a segment's frames and resynchronizes after corrupt bytes.
 import { frameHeaderBytes, frameMagic } from './layout.ts'
 import { checkFrame, frameHeadAt } from './frame.ts'
-import type { DiskFile } from '../../../runtime/disk.ts'
+import type { DiskFile } from '../../../runtime/contracts/disk.ts'
 import type { Frame } from './frame.ts'
 
 /** Read size, unless a frame is longer. */

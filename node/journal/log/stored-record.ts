@@ -1,5 +1,5 @@
 // Types for stored records and for damage found in the log.
-import type { JournalRecord } from '../../../runtime/journal.ts'
+import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
 
 /** The body is a view into a larger immutable buffer; copy it to avoid retaining that buffer. */
 export interface StoredRecord extends JournalRecord {

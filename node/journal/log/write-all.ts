@@ -1,6 +1,6 @@
 // Writes a whole buffer, continuing after short writes.
 import { invariant } from '../../../runtime/invariant.ts'
-import type { DiskFile } from '../../../runtime/disk.ts'
+import type { DiskFile } from '../../../runtime/contracts/disk.ts'
 
 export async function writeAll(file: DiskFile, bytes: Uint8Array, offset: number): Promise<void> {
   let done = 0

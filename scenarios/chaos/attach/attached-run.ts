@@ -2,16 +2,16 @@
 import { broken, kept } from '../../testing/checkers/verdict.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { guest } from './guest.ts'
-import { inOrder } from '../../testing/run-log.ts'
+import { inOrder } from '../../testing/history/run-log.ts'
 import { judgeRun } from '../../testing/judge-run.ts'
 import { machineMs } from '../members/machine-clock.ts'
-import type { Clock } from '../../../runtime/clock.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { DoneStep } from '../chaos-run.ts'
 import type { Judgement } from '../../testing/judge-run.ts'
 import type { Node } from '../../../node/node.ts'
-import type { Random } from '../../../runtime/random.ts'
+import type { Random } from '../../../runtime/contracts/random.ts'
 import type { RefOf } from '../../../runtime/actor.ts'
-import type { RunEvent, RunLine, RunLog } from '../../testing/run-log.ts'
+import type { RunEvent, RunLine, RunLog } from '../../testing/history/run-log.ts'
 
 /** Faults that an actor can inject from inside its process. */
 export const attachedFaults = ['die', 'stall', 'hog'] as const

@@ -3,7 +3,7 @@ import { loadFaults } from './load-faults.ts'
 import { machineFaults } from './machine-faults.ts'
 import { networkFaults } from './network-faults.ts'
 import { nodeFaults } from './node-faults.ts'
-import { emulationFaults } from './weather-faults.ts'
+import { emulationFaults } from './emulation-faults.ts'
 import type { ChaosFault } from './chaos-fault.ts'
 
 export const catalogue: readonly ChaosFault[] = [

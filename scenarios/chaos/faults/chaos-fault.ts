@@ -1,8 +1,8 @@
 // The interface of a chaos fault: its targets, duration and host requirements.
-import { Namespaces } from '../ground/namespaces.ts'
+import { Namespaces } from '../hosts/namespaces.ts'
 import type { ChaosCluster } from '../members/chaos-cluster.ts'
-import type { Capability } from '../ground/needs.ts'
-import type { Random } from '../../../runtime/random.ts'
+import type { Capability } from '../hosts/capabilities.ts'
+import type { Random } from '../../../runtime/contracts/random.ts'
 
 /** Faults in one lane never overlap, because reverting one would revert the other. */
 export type Lane = 'nodes' | 'network' | 'load'

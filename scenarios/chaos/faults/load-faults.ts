@@ -1,8 +1,8 @@
 // Load faults: message floods, misbehaving code and unauthenticated connections.
 import { nothingToUndo } from './chaos-fault.ts'
-import { programArgs } from '../members/program-words.ts'
+import { programArgs } from '../members/program-args.ts'
 import type { ChaosFault, Target, Undo } from './chaos-fault.ts'
-import type { LoadRequest, ThreadFaultKind } from '../members/misdeeds.ts'
+import type { LoadRequest, ThreadFaultKind } from '../members/load-injection.ts'
 
 const load = { lane: 'load', aims: ['leader', 'follower'], needs: [] } as const
 

@@ -1,5 +1,5 @@
 // Machine faults: CPU limits, frozen threads, file descriptor exhaustion and disk errors.
-import { ProcessControl } from '../ground/grip.ts'
+import { ProcessControl } from '../hosts/process-control.ts'
 import type { ChaosFault, Target, Undo } from './chaos-fault.ts'
 
 const machine = { lane: 'nodes', aims: ['leader', 'follower'] } as const

@@ -1,7 +1,7 @@
 // Network faults: partitions, packet loss, flapping links and connection resets.
 import { netOf, nothingToUndo } from './chaos-fault.ts'
 import type { ChaosFault, Target, Undo } from './chaos-fault.ts'
-import type { Namespaces } from '../ground/namespaces.ts'
+import type { Namespaces } from '../hosts/namespaces.ts'
 
 const one = ['leader', 'follower'] as const
 const network = { lane: 'network', aims: one, needs: ['namespaces'] } as const

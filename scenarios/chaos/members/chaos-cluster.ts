@@ -1,15 +1,15 @@
 // The cluster under test: one node process per host, each sending to all roots.
 import { join } from 'node:path'
-import { ConditionWaiter } from './ear.ts'
-import { inOrder } from '../../testing/run-log.ts'
+import { ConditionWaiter } from './condition-waiter.ts'
+import { inOrder } from '../../testing/history/run-log.ts'
 import { machineMs } from './machine-clock.ts'
 import { MemberProcess } from './member-process.ts'
 import type { ClusterOptions } from '../../../node/cluster/cluster-options.ts'
-import type { Testbed } from '../ground/ground.ts'
-import type { JoinKind } from '../../../node/trust/token-shelf.ts'
+import type { Testbed } from '../hosts/testbed.ts'
+import type { JoinKind } from '../../../node/trust/join/token-store.ts'
 import type { PaymentLog } from './ledger.ts'
 import type { MemberRequest, MemberPlan } from './member.ts'
-import type { RunEvent, RunLine, RunLog } from '../../testing/run-log.ts'
+import type { RunEvent, RunLine, RunLog } from '../../testing/history/run-log.ts'
 
 /** Allows for an overloaded machine. */
 const startMs = 90_000

@@ -1,7 +1,7 @@
 // An unauthenticated client that connects to a test node and sends garbage, a partial handshake, or nothing.
 import { connect } from 'node:net'
-import { seededRandom } from '../../../runtime/random.ts'
-import type { Random } from '../../../runtime/random.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
+import type { Random } from '../../../runtime/contracts/random.ts'
 
 const [host = '', port = '', seed = ''] = process.argv.slice(2)
 const socketsAtOnce = 40

@@ -1,5 +1,5 @@
 // The JSON lines that a member process writes to stdout.
-import type { RunLine, LineHeader } from '../../testing/run-log.ts'
+import type { RunLine, LineHeader } from '../../testing/history/run-log.ts'
 
 /** Periodic status; not part of the run log. */
 export interface Status extends LineHeader {

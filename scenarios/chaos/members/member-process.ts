@@ -1,10 +1,10 @@
 // The controller's handle on one node process.
-import { programArgs } from './program-words.ts'
+import { programArgs } from './program-args.ts'
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import type { MemberRequest, MemberPlan } from './member.ts'
-import type { Testbed } from '../ground/ground.ts'
+import type { Testbed } from '../hosts/testbed.ts'
 import type { MemberLine, Status } from './member-line.ts'
-import type { RunLine } from '../../testing/run-log.ts'
+import type { RunLine } from '../../testing/history/run-log.ts'
 
 /** Length of the retained stderr tail. */
 const stderrTailLength = 4_000

@@ -2,7 +2,7 @@
 import { stepsMax } from './chaos-plan.ts'
 import type { ChaosFault } from '../faults/chaos-fault.ts'
 import type { ChaosPlan, ChaosStep } from './chaos-plan.ts'
-import type { Random } from '../../../runtime/random.ts'
+import type { Random } from '../../../runtime/contracts/random.ts'
 
 /** Uses every fault once per round, reshuffling between rounds. @param faults the available faults */
 export function schedule(plan: ChaosPlan, faults: readonly ChaosFault[], random: Random): ChaosStep[] {

@@ -1,5 +1,5 @@
 // Finds the intervals in which a root under load handled no messages.
-import type { RunLog } from '../../testing/run-log.ts'
+import type { RunLog } from '../../testing/history/run-log.ts'
 
 export interface Blackout {
   readonly root: string

@@ -1,11 +1,11 @@
 // Renders a self-contained, accessible HTML report with light and dark themes.
 import { countsOf, holdsOf } from './chaos-report.ts'
 import { htmlStyle } from './html-style.ts'
-import { escapeMarkup } from './markup-text.ts'
+import { escapeMarkup } from './escape-markup.ts'
 import { timelineOf } from './timeline.ts'
 import type { ChaosReport } from './chaos-report.ts'
 import type { Judgement } from '../../testing/judge-run.ts'
-import type { RunLog } from '../../testing/run-log.ts'
+import type { RunLog } from '../../testing/history/run-log.ts'
 import type { Segment, Timeline } from './timeline.ts'
 
 const words = { true: 'kept', false: 'broken', unknown: 'unknown' } as const

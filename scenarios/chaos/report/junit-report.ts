@@ -1,5 +1,5 @@
 // Renders JUnit XML with one test case per guarantee.
-import { escapeMarkup } from './markup-text.ts'
+import { escapeMarkup } from './escape-markup.ts'
 import type { ChaosReport } from './chaos-report.ts'
 
 export function junitReport({ plan, seed, replay, judgements, lastedMs }: ChaosReport): string {

@@ -4,10 +4,10 @@ import { holdsOf } from './chaos-report.ts'
 import { htmlReport } from './html-report.ts'
 import { join, resolve } from 'node:path'
 import { junitReport } from './junit-report.ts'
-import { runLineText } from '../../testing/run-log.ts'
-import { SystemDisk } from '../../../node/system-disk.ts'
+import { runLineText } from '../../testing/history/run-log.ts'
+import { SystemDisk } from '../../../node/platform/system-disk.ts'
 import type { ChaosReport, RunSummary } from './chaos-report.ts'
-import type { RunLog } from '../../testing/run-log.ts'
+import type { RunLog } from '../../testing/history/run-log.ts'
 
 const reportFile = 'report.html'
 

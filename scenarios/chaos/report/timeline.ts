@@ -1,7 +1,7 @@
 // Converts a run log into rows of segments for rendering.
 import { blackoutsOf } from './blackouts.ts'
 import { catalogue } from '../faults/catalogue.ts'
-import type { RunLine, RunLog } from '../../testing/run-log.ts'
+import type { RunLine, RunLog } from '../../testing/history/run-log.ts'
 
 /** `off` and `frozen` apply to nodes, `silent` to roots; `view` is an instant. */
 export type SegmentKind = 'nodes' | 'network' | 'load' | 'off' | 'frozen' | 'silent' | 'view'

@@ -1,9 +1,9 @@
 // C-ACCOUNT: the message counters balance and every sent message is accounted for.
-import { isBalanced } from '../../../runtime/accounting.ts'
-import { isComplete } from './history.ts'
+import { isBalanced } from '../../../runtime/diagnostics/accounting.ts'
+import { isComplete } from '../history/history.ts'
 import { broken, kept, missing } from './verdict.ts'
-import type { Account } from '../../../runtime/accounting.ts'
-import type { History, Id, Sent } from './history.ts'
+import type { Account } from '../../../runtime/diagnostics/accounting.ts'
+import type { History, Id, Sent } from '../history/history.ts'
 import type { Verdict } from './verdict.ts'
 
 /** Guarantee D1, second half. Without counter snapshots, only the messages are checked. */

@@ -1,7 +1,13 @@
 // C-ACKED: acknowledged records are recovered, and rejected ones are not.
-import { isSame, describeRecord } from './journal-story.ts'
+import { isSame, describeRecord } from '../history/journal-history.ts'
 import { broken, kept } from './verdict.ts'
-import type { Answered, Attempted, Claimed, JournalHistory, HistoryRecord } from './journal-story.ts'
+import type {
+  Answered,
+  Attempted,
+  Claimed,
+  JournalHistory,
+  HistoryRecord,
+} from '../history/journal-history.ts'
 import type { Verdict } from './verdict.ts'
 
 /** Guarantee P1: acknowledged ⊆ recovered. Records before the recovery starting point or an end record are exempt. */

@@ -1,7 +1,7 @@
 // C-ASK: each ask ends exactly once, with its own reply, and at most one tick after its deadline.
-import { isComplete } from './history.ts'
+import { isComplete } from '../history/history.ts'
 import { broken, kept, missing } from './verdict.ts'
-import type { Answered, Asked, History, Id } from './history.ts'
+import type { Answered, Asked, History, Id } from '../history/history.ts'
 import type { Verdict } from './verdict.ts'
 
 /** Floating-point tolerance. */

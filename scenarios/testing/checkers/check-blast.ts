@@ -1,6 +1,6 @@
 // C-BLAST: the main thread stays responsive while a worker thread blocks or dies.
 import { broken, kept } from './verdict.ts'
-import type { RunLog } from '../run-log.ts'
+import type { RunLog } from '../history/run-log.ts'
 import type { Verdict } from './verdict.ts'
 
 /** Maximum gap between replies on the main thread during a worker fault, in milliseconds. */

@@ -1,7 +1,7 @@
 // C-FENCE: after an owner recovers, earlier owners cannot append, and each sequence number is used once.
-import { describeRecord } from './journal-story.ts'
+import { describeRecord } from '../history/journal-history.ts'
 import { broken, kept } from './verdict.ts'
-import type { Attempted, Claimed, JournalHistory } from './journal-story.ts'
+import type { Attempted, Claimed, JournalHistory } from '../history/journal-history.ts'
 import type { Verdict } from './verdict.ts'
 
 /** Guarantee P1: a lower epoch never writes. */

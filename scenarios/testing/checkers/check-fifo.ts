@@ -1,6 +1,6 @@
 // C-FIFO: messages from one sender reach one receiver in the order in which they were sent.
 import { broken, kept } from './verdict.ts'
-import type { History, Id, Sent } from './history.ts'
+import type { History, Id, Sent } from '../history/history.ts'
 import type { Verdict } from './verdict.ts'
 
 /**

@@ -1,7 +1,7 @@
 // C-ONCE-EFFECT: each accepted reliable message takes effect exactly once at its recipient, and no other message does.
 import { broken, kept, missing } from './verdict.ts'
-import { messagesById } from './letters-story.ts'
-import type { MessageId, DeliveryHistory } from './letters-story.ts'
+import { messagesById } from '../history/delivery-history.ts'
+import type { MessageId, DeliveryHistory } from '../history/delivery-history.ts'
 import type { Verdict } from './verdict.ts'
 
 /** Guarantee D3. */

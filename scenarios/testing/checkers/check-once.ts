@@ -1,6 +1,6 @@
 // C-ONCE: a message is handled at most once, by its recipient, and is never also a dead letter.
 import { broken, kept } from './verdict.ts'
-import type { Dead, Handled, History, Id, Sent } from './history.ts'
+import type { Dead, Handled, History, Id, Sent } from '../history/history.ts'
 import type { Verdict } from './verdict.ts'
 
 /** Guarantee D1, first half. Does not apply to definitions with retries (`triesMax`). */

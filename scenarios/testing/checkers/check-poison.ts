@@ -1,6 +1,6 @@
 // C-POISON: a reliable message that always fails is retried up to the limit, then quarantined for good.
 import { broken, kept } from './verdict.ts'
-import type { MessageId } from './letters-story.ts'
+import type { MessageId } from '../history/delivery-history.ts'
 import type { Verdict } from './verdict.ts'
 
 /** A handler failed on a reliable message. */

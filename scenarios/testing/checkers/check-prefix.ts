@@ -1,7 +1,7 @@
 // C-PREFIX: recovered records are a stable, gap-free prefix of the attempted appends.
-import { isSame, describeRecord } from './journal-story.ts'
+import { isSame, describeRecord } from '../history/journal-history.ts'
 import { broken, kept } from './verdict.ts'
-import type { Attempted, Claimed, JournalHistory, HistoryRecord } from './journal-story.ts'
+import type { Attempted, Claimed, JournalHistory, HistoryRecord } from '../history/journal-history.ts'
 import type { Verdict } from './verdict.ts'
 
 /** Guarantee P1: recovered ⊆ attempted, in order. */

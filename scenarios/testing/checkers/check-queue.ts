@@ -1,7 +1,7 @@
 // C-QUEUE: reliable messages of one sender take effect at one receiver in the order in which they were accepted, without a gap.
 import { broken, kept } from './verdict.ts'
-import { messagesById } from './letters-story.ts'
-import type { AcceptedMessage, DeliveryHistory } from './letters-story.ts'
+import { messagesById } from '../history/delivery-history.ts'
+import type { AcceptedMessage, DeliveryHistory } from '../history/delivery-history.ts'
 import type { Verdict } from './verdict.ts'
 
 /** Guarantee O1 of reliable messages. Those that were given up are left out. */

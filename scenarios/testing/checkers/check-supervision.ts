@@ -1,9 +1,15 @@
 // C-SUP: each failure has exactly one decision, that its restart type allows, and budgets hold in a sliding window.
 import { restarts } from '../../../supervisors/restart-type.ts'
-import { exhausted } from './life.ts'
+import { exhausted } from '../history/lifecycle-history.ts'
 import { broken, kept, missing } from './verdict.ts'
-import type { ActorId, Failed, LifecycleEntry, LifecycleHistory, Spawned } from './life.ts'
-import type { ExitCause } from '../../../runtime/exit.ts'
+import type {
+  ActorId,
+  Failed,
+  LifecycleEntry,
+  LifecycleHistory,
+  Spawned,
+} from '../history/lifecycle-history.ts'
+import type { ExitCause } from '../../../runtime/lifecycle/exit.ts'
 import type { Verdict } from './verdict.ts'
 
 /**

@@ -1,7 +1,7 @@
 // C-TREE: no child outlives its parent's incarnation; a group restart stops siblings in reverse order and starts them
 // in order.
 import { broken, kept } from './verdict.ts'
-import type { ActorId, LifecycleEntry, LifecycleHistory, Spawned } from './life.ts'
+import type { ActorId, LifecycleEntry, LifecycleHistory, Spawned } from '../history/lifecycle-history.ts'
 import type { Verdict } from './verdict.ts'
 
 /** Guarantee S1, second half. */

@@ -1,7 +1,7 @@
 // Tests the payloads and job scheduling of the `journal` suite.
 import { describe, expect, test } from 'vitest'
 import { gzipSync } from 'node:zlib'
-import { runConcurrently } from '../../../bench/journal/places.ts'
+import { runConcurrently } from '../../../bench/journal/concurrently.ts'
 import { Notes } from '../../../bench/journal/note.ts'
 
 describe('notes', () => {

@@ -1,6 +1,6 @@
 // Tests the payload and state sizes of the `threads` suite.
 import { describe, expect, test } from 'vitest'
-import { sampleState } from '../../../bench/threads/ballast.ts'
+import { sampleState } from '../../../bench/threads/sample-state.ts'
 import { payloads, sumOf } from '../../../bench/threads/payload.ts'
 
 const jsonBytes = (value: unknown) => Buffer.byteLength(JSON.stringify(value))

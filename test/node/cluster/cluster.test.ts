@@ -1,7 +1,7 @@
 // Tests discovery, membership, messaging and failover in an in-process cluster.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
-import { choosy, mood } from './choosy.ts'
+import { choosy, mood } from './fixtures/gated-start.ts'
 import { counter as fileCounter } from '../../../scenarios/hello/counter.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
@@ -113,7 +113,7 @@ test('a frozen node detects its removal on resuming, runs nothing stale, and rej
 
 test('keeps the name and retries when a takeover fails', async () => {
   await using cluster = new TestCluster()
-  const load = [new URL('./choosy.ts', import.meta.url).pathname]
+  const load = [new URL('./fixtures/gated-start.ts', import.meta.url).pathname]
   const nodes = await cluster.startAll(['a', 'b', 'c'], { load })
   await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct))
   const [a, , c] = nodes

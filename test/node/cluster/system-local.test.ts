@@ -1,9 +1,9 @@
 // Tests a local cluster of real processes.
 import { existsSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { startLocalNodes } from '../../../node/cluster/local-nodes.ts'
-import { SystemClock } from '../../../node/system-clock.ts'
-import type { LocalNodes } from '../../../node/cluster/local-nodes.ts'
+import { startLocalNodes } from '../../../node/cluster/local/local-nodes.ts'
+import { SystemClock } from '../../../node/platform/system-clock.ts'
+import type { LocalNodes } from '../../../node/cluster/local/local-nodes.ts'
 
 async function data(nodes: LocalNodes, name: string, line: string): Promise<Record<string, unknown>> {
   const { status, data: answer, error } = JSON.parse(await nodes.run(name, line)) as Record<string, unknown>

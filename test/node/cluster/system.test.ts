@@ -2,7 +2,14 @@
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { counter } from '../../../scenarios/hello/counter.ts'
-import { addressesOf, clusterOf, found, nextEvent, SystemClusterFixture, until } from './system-room.ts'
+import {
+  addressesOf,
+  clusterOf,
+  found,
+  nextEvent,
+  SystemClusterFixture,
+  until,
+} from './fixtures/system-cluster.ts'
 
 const echo = defineActor('echo', {
   state: () => ({}),

@@ -1,7 +1,7 @@
 // Tests cluster watches. Failover of a root is not a termination.
 import { expect, test } from 'vitest'
 import { counter } from '../../../scenarios/hello/counter.ts'
-import { refAt } from '../../../runtime/ref.ts'
+import { refAt } from '../../../runtime/messaging/ref.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode } from '../../../scenarios/testing/test-cluster.ts'
 

@@ -1,12 +1,12 @@
 // Invalid input produces a fault with a hint and leaves the node healthy.
 import { expect, test } from 'vitest'
-import { openConsole } from './desk.ts'
-import { hostileText } from './cast.ts'
-import { payloadDepthMax } from '../../../runtime/payload.ts'
-import { followersMax } from '../../../runtime/event-log.ts'
-import { jobsMax } from '../../../node/console/jobs.ts'
-import { lineCharactersMax } from '../../../node/console/tokens.ts'
-import { scannedActorsMax } from '../../../node/verbs/scan.ts'
+import { openConsole } from './fixtures/test-console.ts'
+import { hostileText } from './fixtures/actors.ts'
+import { payloadDepthMax } from '../../../runtime/messaging/payload.ts'
+import { followersMax } from '../../../runtime/diagnostics/event-log.ts'
+import { jobsMax } from '../../../node/console/shell/jobs.ts'
+import { lineCharactersMax } from '../../../node/console/parser/tokens.ts'
+import { scannedActorsMax } from '../../../node/admin/inspect/scan.ts'
 
 /** Lines on a node with a counter "clicks", an account "bank/ada" and a keeper "box", and the fault that each ends in. */
 const misunderstood: readonly (readonly [line: string, code: string, hint: string | RegExp])[] = [

@@ -3,11 +3,11 @@ import { Buffer } from 'node:buffer'
 import { crc32 } from 'node:zlib'
 import { expect, test } from 'vitest'
 import { Fault } from 'troupe'
-import { openConsole } from './desk.ts'
-import { write } from './ledger.ts'
-import type { TestConsole } from './desk.ts'
-import type { DurableDisk } from '../../../runtime/disk.ts'
-import type { JournalRecord } from '../../../runtime/journal.ts'
+import { openConsole } from './fixtures/test-console.ts'
+import { write } from './fixtures/ledger.ts'
+import type { TestConsole } from './fixtures/test-console.ts'
+import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
+import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
 
 const oddities: readonly unknown[] = [
   undefined,

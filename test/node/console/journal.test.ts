@@ -1,8 +1,8 @@
 // Journal commands on a running node.
 import { expect, test } from 'vitest'
-import { openConsole } from './desk.ts'
-import { giveUpkeep, ledgerFile, write } from './ledger.ts'
-import type { TestConsole } from './desk.ts'
+import { openConsole } from './fixtures/test-console.ts'
+import { giveUpkeep, ledgerFile, write } from './fixtures/ledger.ts'
+import type { TestConsole } from './fixtures/test-console.ts'
 
 async function openLedger(options: Parameters<typeof openConsole>[0] = {}): Promise<TestConsole> {
   const harness = await openConsole(options)

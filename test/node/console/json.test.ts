@@ -1,11 +1,11 @@
 // Every command's JSON output includes the data in its text output.
 import { expect, test } from 'vitest'
-import { commands } from '../../../node/console/table.ts'
-import { openConsole } from './desk.ts'
-import { giveUpkeep, ledgerFile, write } from './ledger.ts'
-import { depositOn, sums } from '../projections/stand.ts'
-import type { TestConsole } from './desk.ts'
-import type { Answer } from '../../../node/console/envelope.ts'
+import { commands } from '../../../node/console/registry.ts'
+import { openConsole } from './fixtures/test-console.ts'
+import { giveUpkeep, ledgerFile, write } from './fixtures/ledger.ts'
+import { depositOn, sums } from '../projections/journal-fixture.ts'
+import type { TestConsole } from './fixtures/test-console.ts'
+import type { Answer } from '../../../node/console/format/envelope.ts'
 
 /** One line for each command on a node where all have something to show, and what its data must hold. */
 const lines: Readonly<Record<string, readonly [line: string, data: object]>> = {

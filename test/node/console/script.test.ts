@@ -1,8 +1,8 @@
 // Tests of scripts: files of lines, run in order up to the first that fails.
 import { expect, test } from 'vitest'
-import { scriptDepthMax } from '../../../node/console/console.ts'
-import { scriptBytesMax } from '../../../node/console/run.ts'
-import { openConsole } from './desk.ts'
+import { scriptDepthMax } from '../../../node/console/shell/console.ts'
+import { scriptBytesMax } from '../../../node/console/shell/run.ts'
+import { openConsole } from './fixtures/test-console.ts'
 
 test.each(['\n', '\r\n', '\r'])('a script runs its lines in order, which may end in %j', async (end) => {
   await using harness = await openConsole()

@@ -1,5 +1,5 @@
 // Two versions: a cluster of a node with the first version of the baskets, and of one with another.
-import { ClusterDesks } from './cluster-desk.ts'
+import { ClusterDesks } from './fixtures/cluster-console.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 const versionOf = (name: string): string => new URL(`versions/${name}.ts`, import.meta.url).pathname

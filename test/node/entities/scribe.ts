@@ -1,9 +1,9 @@
 // A scripted entity for property tests that records into a shared history.
 import { defineActor } from 'troupe'
 import type { Ref, Self } from 'troupe'
-import type { LocalRef } from '../../../runtime/ref.ts'
+import type { LocalRef } from '../../../runtime/messaging/ref.ts'
 import type { Cell } from '../../../runtime/cell.ts'
-import type { HistoryEvent } from '../../../scenarios/testing/checkers/history.ts'
+import type { HistoryEvent } from '../../../scenarios/testing/history/history.ts'
 
 /** What a message makes its receiver do. */
 export type Job =

@@ -2,16 +2,16 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { SystemClock } from '../../../node/system-clock.ts'
-import { SystemDurableDisk } from '../../../node/system-durable-disk.ts'
+import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemDurableDisk } from '../../../node/platform/system-durable-disk.ts'
 import { openJournal } from '../../../node/journal/open-journal.ts'
-import { openLevelTable } from '../../../node/journal/level-table.ts'
-import { CrashDisk } from '../../../scenarios/testing/crash-disk.ts'
-import { MemoryTables } from '../../../scenarios/testing/memory-table.ts'
+import { openLevelTable } from '../../../node/journal/index/level-table.ts'
+import { CrashDisk } from '../../../scenarios/testing/disk/crash-disk.ts'
+import { MemoryTables } from '../../../scenarios/testing/disk/memory-table.ts'
 import { testJournal, testMainJournal } from '../../contracts/journal.ts'
 import type { OpenJournalOptions } from '../../../node/journal/open-journal.ts'
 import type { DiskJournal } from '../../../node/journal/disk-journal.ts'
-import type { OpenJournal } from '../../contracts/journal-given.ts'
+import type { OpenJournal } from '../../contracts/journal-fixture.ts'
 
 const identity = { cluster: 'c1', node: 'amsterdam' }
 const clock = new SystemClock()

@@ -1,13 +1,13 @@
 // Tests that a partly unreadable index is deleted on close and rebuilt on open.
 import { expect, test } from 'vitest'
-import { CrashDisk } from '../../../scenarios/testing/crash-disk.ts'
+import { CrashDisk } from '../../../scenarios/testing/disk/crash-disk.ts'
 import { indexDamaged } from '../../../node/journal/index/record-index.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
-import { MemoryTables } from '../../../scenarios/testing/memory-table.ts'
+import { MemoryTables } from '../../../scenarios/testing/disk/memory-table.ts'
 import { openJournal } from '../../../node/journal/open-journal.ts'
 import { Writer } from '../../contracts/journal-writer.ts'
 import type { DiskJournal } from '../../../node/journal/disk-journal.ts'
-import type { Table } from '../../../node/journal/table.ts'
+import type { Table } from '../../../node/journal/index/table.ts'
 
 const disk = new CrashDisk()
 const tables = new MemoryTables()

@@ -1,11 +1,11 @@
 // Tests a missing, stale or corrupt index, and holes in the log.
 import { describe, expect, test } from 'vitest'
-import { seededRandom } from '../../../runtime/random.ts'
-import { SystemClock } from '../../../node/system-clock.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
+import { SystemClock } from '../../../node/platform/system-clock.ts'
 import { openJournal } from '../../../node/journal/open-journal.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { Writer } from '../../contracts/journal-writer.ts'
-import { JournalPlace, recovered } from './journal-place.ts'
+import { JournalPlace, recovered } from './journal-environment.ts'
 import type { DiskJournal } from '../../../node/journal/disk-journal.ts'
 
 const adas = ['snapshot 3 three', 'commit 4 ada 4', 'commit 5 ada 5']

@@ -1,9 +1,9 @@
 // Tests failed appends, crashes after an accepted loss, and missing index pages.
 import { expect, test } from 'vitest'
-import { seededRandom } from '../../../runtime/random.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { Writer } from '../../contracts/journal-writer.ts'
-import { JournalPlace, recovered } from './journal-place.ts'
-import type { DiskHook } from '../../../scenarios/testing/disk-gate.ts'
+import { JournalPlace, recovered } from './journal-environment.ts'
+import type { DiskHook } from '../../../scenarios/testing/disk/fault-injector.ts'
 
 /** The next operation of one kind on the log fails. */
 function failNext(place: JournalPlace, op: 'write' | 'sync', fail: 'full' | 'other'): void {

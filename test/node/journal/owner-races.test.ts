@@ -1,8 +1,8 @@
 // Tests concurrent claims and sequence number reuse.
 import { expect, test } from 'vitest'
-import { JournalPlace, recovered } from './journal-place.ts'
+import { JournalPlace, recovered } from './journal-environment.ts'
 import { Writer } from '../../contracts/journal-writer.ts'
-import type { Table } from '../../../node/journal/table.ts'
+import type { Table } from '../../../node/journal/index/table.ts'
 
 test('a rejected sequence number is reusable before the callback runs', async () => {
   const place = new JournalPlace()

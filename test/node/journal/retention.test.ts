@@ -2,10 +2,10 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
-import { CrashDisk } from '../../../scenarios/testing/crash-disk.ts'
-import { seededRandom } from '../../../runtime/random.ts'
+import { CrashDisk } from '../../../scenarios/testing/disk/crash-disk.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { drain, told, Writer } from '../../contracts/journal-writer.ts'
-import { JournalPlace, recovered } from './journal-place.ts'
+import { JournalPlace, recovered } from './journal-environment.ts'
 import type { DiskJournal } from '../../../node/journal/disk-journal.ts'
 
 const segmentBytes = 1_200

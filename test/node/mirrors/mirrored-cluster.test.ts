@@ -1,7 +1,7 @@
 // Mirrors in a full cluster: acknowledged records survive node loss.
 import { expect, test } from 'vitest'
 import { account, branch, purse } from './account.ts'
-import { failoverGraceMsMax } from '../../../actors/cluster/groups/groups.ts'
+import { failoverGraceMsMax } from '../../../runtime/cluster/groups/groups.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode, ClusterNodeOptions } from '../../../scenarios/testing/test-cluster.ts'
 import type { Ref } from 'troupe'

@@ -1,10 +1,10 @@
 // Step-by-step tests of replication: acknowledgement, promotion and epochs.
 import { expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
-import { MirrorFixture } from './mirrored-town.ts'
-import { numberingSpan } from '../../../runtime/journal.ts'
-import { threadEpochs } from '../../../node/threads/beyond.ts'
-import type { Claim } from '../../../runtime/journal.ts'
+import { MirrorFixture } from './mirror-fixture.ts'
+import { numberingSpan } from '../../../runtime/contracts/journal.ts'
+import { threadEpochs } from '../../../node/threads/directory/cluster-directory.ts'
+import type { Claim } from '../../../runtime/contracts/journal.ts'
 
 const [a, b, c] = [1, 2, 3]
 const ada = 'bank/ada'

@@ -1,12 +1,12 @@
 // Tests resuming projections from an on-disk journal.
 import { expect, test } from 'vitest'
 import { BodyCodec } from '../../../node/journal/commit-codec.ts'
-import { CrashDisk } from '../../../scenarios/testing/crash-disk.ts'
-import { MemoryTables } from '../../../scenarios/testing/memory-table.ts'
+import { CrashDisk } from '../../../scenarios/testing/disk/crash-disk.ts'
+import { MemoryTables } from '../../../scenarios/testing/disk/memory-table.ts'
 import { openJournal } from '../../../node/journal/open-journal.ts'
 import { Projections } from '../../../node/projections/projections.ts'
-import { SystemClock } from '../../../node/system-clock.ts'
-import { all, sums } from './stand.ts'
+import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { all, sums } from './journal-fixture.ts'
 import type { DiskJournal } from '../../../node/journal/disk-journal.ts'
 
 const clock = new SystemClock()

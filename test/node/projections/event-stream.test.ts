@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { projectionReadAheadMax } from '../../../node/projections/journal-reader.ts'
 import { eventStreamsMax, Projections } from '../../../node/projections/projections.ts'
-import { all, counted, JournalFixture } from './stand.ts'
+import { all, counted, JournalFixture } from './journal-fixture.ts'
 
 test('yields events in position order, including several per record', async () => {
   const fixture = new JournalFixture()

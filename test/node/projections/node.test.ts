@@ -4,8 +4,8 @@ import { defineActor } from 'troupe'
 import { ManualClock, startTestNode } from 'troupe/testing'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { Node } from '../../../node/node.ts'
-import { seededRandom } from '../../../runtime/random.ts'
-import { all, sums } from './stand.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
+import { all, sums } from './journal-fixture.ts'
 
 const account = defineActor('account', {
   state: () => ({ balance: 0 }),

@@ -1,7 +1,7 @@
 // Runs the frame forwarder as a thread body.
 import { startCourier } from './courier.ts'
-import type { ThreadInside } from '../../../runtime/threads.ts'
-import type { Clock } from '../../../runtime/clock.ts'
+import type { ThreadInside } from '../../../runtime/contracts/threads.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
 
 /** Its wires keep the thread alive. */
 export async function runThread(inside: ThreadInside, { clock }: { readonly clock: Clock }): Promise<void> {

@@ -1,7 +1,7 @@
 // A test thread that forwards each frame to the thread named by its first word.
-import { recordWords } from '../../../runtime/wire.ts'
-import type { ThreadInside } from '../../../runtime/threads.ts'
-import type { Frame, Lane, Wire, WireListener } from '../../../runtime/wire.ts'
+import { recordWords } from '../../../runtime/contracts/wire.ts'
+import type { ThreadInside } from '../../../runtime/contracts/threads.ts'
+import type { Frame, Lane, Wire, WireListener } from '../../../runtime/contracts/wire.ts'
 
 /** A first word that triggers an uncaught exception in the next turn. */
 export const throwWord = -1

@@ -8,11 +8,11 @@ import { checkPrefix } from '../../../scenarios/testing/checkers/check-prefix.ts
 import { Fault } from '../../../runtime/fault.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { Node } from '../../../node/node.ts'
-import { seededRandom } from '../../../runtime/random.ts'
-import { SystemClock } from '../../../node/system-clock.ts'
-import { SystemRandom } from '../../../node/system-random.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
+import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemRandom } from '../../../node/platform/system-random.ts'
 import { SystemThreads } from '../../../node/threads/system-threads.ts'
-import { JournalRecorder } from '../../../scenarios/testing/checkers/journal-recorder.ts'
+import { JournalRecorder } from '../../../scenarios/testing/history/journal-recorder.ts'
 import type { RefOf } from 'troupe'
 
 const file = new URL('../../runtime/durable/account.ts', import.meta.url).href

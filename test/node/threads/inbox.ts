@@ -1,6 +1,6 @@
 // Queues a wire's frames for tests to await.
-import { recordWords } from '../../../runtime/wire.ts'
-import type { Frame, Wire } from '../../../runtime/wire.ts'
+import { recordWords } from '../../../runtime/contracts/wire.ts'
+import type { Frame, Wire } from '../../../runtime/contracts/wire.ts'
 
 export class Inbox {
   readonly #came: number[][] = []

@@ -1,12 +1,12 @@
 // A test thread that serves an in-memory journal.
-import { JournalServer } from '../../../node/threads/journal-desk.ts'
+import { JournalServer } from '../../../node/journal/proxy/journal-server.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { Runtime } from '../../../runtime/runtime.ts'
-import { Endpoint } from '../../../node/threads/station.ts'
+import { Endpoint } from '../../../node/threads/endpoint.ts'
 import { SupervisionTree } from '../../../supervisors/tree.ts'
-import type { ThreadNotifications } from '../../../node/threads/orders.ts'
+import type { ThreadNotifications } from '../../../node/rpc/thread-protocol.ts'
 import type { ThreadContracts } from '../../../node/threads/thread.ts'
-import type { ThreadInside } from '../../../runtime/threads.ts'
+import type { ThreadInside } from '../../../runtime/contracts/threads.ts'
 
 /** Handles journal methods and `journal-new`, which creates a new journal. */
 export async function runThread(inside: ThreadInside, { clock, random }: ThreadContracts): Promise<void> {

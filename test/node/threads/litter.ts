@@ -1,7 +1,7 @@
 // A test thread that allocates more garbage than its heap limit, then reports completion.
 import { letter } from './courier.ts'
-import type { Clock } from '../../../runtime/clock.ts'
-import type { ThreadInside } from '../../../runtime/threads.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
+import type { ThreadInside } from '../../../runtime/contracts/threads.ts'
 
 export async function runThread({ wire }: ThreadInside, { clock }: { readonly clock: Clock }): Promise<void> {
   for (let round = 0; round < 60; round++) {

@@ -2,7 +2,7 @@
 import { Fault } from 'troupe'
 import { Fault as Own } from '../../../runtime/fault.ts'
 import { letter } from './courier.ts'
-import type { ThreadInside } from '../../../runtime/threads.ts'
+import type { ThreadInside } from '../../../runtime/contracts/threads.ts'
 
 export async function runThread(inside: ThreadInside): Promise<void> {
   inside.wire.write('messages', letter(Fault === Own ? 1 : 0))

@@ -2,7 +2,7 @@
 import { beforeEach, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { listener, teller, tried } from '../../runtime/durable/bank.ts'
-import { clockwork } from '../../runtime/durable/clockwork.ts'
+import { clockwork } from '../../runtime/durable/timer-actor.ts'
 import type { TestNode } from 'troupe/testing'
 
 const load = ['bank', 'timer-actor'].map(

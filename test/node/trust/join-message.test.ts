@@ -2,20 +2,21 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
+import { field, fieldsMax, readFields, textField, timeField, writeFields } from '../../../node/trust/tlv.ts'
 import {
-  field,
-  fieldsMax,
-  readFields,
-  textField,
-  timeField,
-  writeFields,
-} from '../../../node/trust/fields.ts'
-import { joinAnswerBytesMax, readJoinResponse, writeJoinResponse } from '../../../node/trust/join-answer.ts'
-import { joinRequestBytesMax, readJoinRequest, writeJoinRequest } from '../../../node/trust/join-request.ts'
-import { readToken } from '../../../node/trust/join-token.ts'
+  joinAnswerBytesMax,
+  readJoinResponse,
+  writeJoinResponse,
+} from '../../../node/trust/join/join-response.ts'
+import {
+  joinRequestBytesMax,
+  readJoinRequest,
+  writeJoinRequest,
+} from '../../../node/trust/join/join-request.ts'
+import { readToken } from '../../../node/trust/join/join-token.ts'
 import { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts'
 import { PrivateKey, sha256 } from '../../../transports/libp2p/identity/keys.ts'
-import { askOf, binding, TrustFixture } from './trust-room.ts'
+import { askOf, binding, TrustFixture } from './trust-fixture.ts'
 
 const kind = 'test 1\n'
 const code = (name: string): unknown => expect.objectContaining({ code: name })

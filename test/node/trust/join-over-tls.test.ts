@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { connect, createSecureContext, createServer } from 'node:tls'
 import { afterEach, expect, test } from 'vitest'
-import { joinCluster } from '../../../node/trust/cluster-verbs.ts'
+import { joinCluster } from '../../../node/trust/trust-commands.ts'
 import {
   channelBindingBytes,
   channelBindingLabel,
@@ -15,11 +15,11 @@ import {
 } from '../../../transports/libp2p/identity/tls-options.ts'
 import { verifyByFingerprint, verifyPeer } from '../../../transports/libp2p/identity/verify-peer.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
-import { TrustFixture } from './trust-room.ts'
+import { TrustFixture } from './trust-fixture.ts'
 import type { AddressInfo } from 'node:net'
 import type { Server, TLSSocket } from 'node:tls'
-import type { JoinChannel } from '../../../node/trust/cluster-verbs.ts'
-import type { JoinToken } from '../../../node/trust/join-token.ts'
+import type { JoinChannel } from '../../../node/trust/trust-commands.ts'
+import type { JoinToken } from '../../../node/trust/join/join-token.ts'
 import type { Trust } from '../../../node/trust/trust.ts'
 
 const code = (name: string): unknown => expect.objectContaining({ code: name })

@@ -8,18 +8,18 @@ import {
   joinSourcesMax,
   joinTryWindowMsDefault,
   JoinRateLimiter,
-} from '../../../node/trust/try-gate.ts'
-import { joinCluster, makeToken } from '../../../node/trust/cluster-verbs.ts'
-import { joinsAtOnceMax } from '../../../node/trust/join-desk.ts'
+} from '../../../node/trust/join/rate-limiter.ts'
+import { joinCluster, makeToken } from '../../../node/trust/trust-commands.ts'
+import { joinsAtOnceMax } from '../../../node/trust/join/join-server.ts'
 import { Authority } from '../../../node/trust/authority.ts'
-import { readJoinRequest } from '../../../node/trust/join-request.ts'
-import { readJoinResponse, writeJoinResponse } from '../../../node/trust/join-answer.ts'
-import { readToken, writeToken } from '../../../node/trust/join-token.ts'
-import { requestJoin, requestRenewal } from '../../../node/trust/request-join.ts'
-import { tokenLifeMsDefault, tokensMax, TokenStore } from '../../../node/trust/token-shelf.ts'
-import { address, askOf, binding, TrustFixture } from './trust-room.ts'
+import { readJoinRequest } from '../../../node/trust/join/join-request.ts'
+import { readJoinResponse, writeJoinResponse } from '../../../node/trust/join/join-response.ts'
+import { readToken, writeToken } from '../../../node/trust/join/join-token.ts'
+import { requestJoin, requestRenewal } from '../../../node/trust/join/request-join.ts'
+import { tokenLifeMsDefault, tokensMax, TokenStore } from '../../../node/trust/join/token-store.ts'
+import { address, askOf, binding, TrustFixture } from './trust-fixture.ts'
 import type { Trust } from '../../../node/trust/trust.ts'
-import type { Founded } from '../../../node/trust/cluster-verbs.ts'
+import type { Founded } from '../../../node/trust/trust-commands.ts'
 
 const code = (name: string): unknown => expect.objectContaining({ code: name })
 /** The rejection as the client sees it. */

@@ -1,9 +1,9 @@
 // Authority rotation: both roots are trusted during the overlap, so no node is locked out.
 import { expect, test } from 'vitest'
 import { Authority, leafLifeMsDefault } from '../../../node/trust/authority.ts'
-import { rotateAuthority } from '../../../node/trust/cluster-verbs.ts'
+import { rotateAuthority } from '../../../node/trust/trust-commands.ts'
 import { verifyLeaf } from '../../../transports/libp2p/identity/verify-peer.ts'
-import { askOf, binding, TrustFixture } from './trust-room.ts'
+import { askOf, binding, TrustFixture } from './trust-fixture.ts'
 import type { Trust } from '../../../node/trust/trust.ts'
 
 const code = (name: string): unknown => expect.objectContaining({ code: name })

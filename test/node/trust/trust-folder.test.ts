@@ -3,16 +3,16 @@ import { chmod, mkdir, mkdtemp, readFile, rename, rm, stat, symlink, writeFile }
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { foundCluster, joinCluster, makeToken } from '../../../node/trust/cluster-verbs.ts'
+import { foundCluster, joinCluster, makeToken } from '../../../node/trust/trust-commands.ts'
 import { isClusterId, makeClusterId } from '../../../node/trust/cluster-id.ts'
 import { permissionProblem, openGuard, SystemPathGuard } from '../../../node/trust/path-guard.ts'
 import { makePassphrase, passphraseFrom } from '../../../node/trust/passphrase.ts'
 import { readIdentity, Trust } from '../../../node/trust/trust.ts'
 import { TrustFolder, trustFileBytesMax } from '../../../node/trust/trust-folder.ts'
-import { SystemClock } from '../../../node/system-clock.ts'
-import { SystemDisk } from '../../../node/system-disk.ts'
-import { SystemDurableDisk } from '../../../node/system-durable-disk.ts'
-import { passphrase, TrustFixture } from './trust-room.ts'
+import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemDisk } from '../../../node/platform/system-disk.ts'
+import { SystemDurableDisk } from '../../../node/platform/system-durable-disk.ts'
+import { passphrase, TrustFixture } from './trust-fixture.ts'
 
 const code = (name: string): unknown => expect.objectContaining({ code: name })
 const options = {

@@ -1,6 +1,6 @@
 // Injects seeded crashes, pauses and network faults, and heals them at the end.
-import { voterIdOf } from '../../../node/cluster/seat.ts'
-import type { Random } from '../../../runtime/random.ts'
+import { voterIdOf } from '../../../node/cluster/consensus/voter-id.ts'
+import type { Random } from '../../../runtime/contracts/random.ts'
 import type { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 /** Limit on concurrent faults. */

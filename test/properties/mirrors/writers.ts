@@ -1,12 +1,12 @@
 // Clients that write to durable actors from all nodes during faults, and record acknowledgements and reads.
 import { diary, digest } from './diary.ts'
 import { Nemesis } from '../cluster/nemesis.ts'
-import { refAt } from '../../../runtime/ref.ts'
-import { seededRandom } from '../../../runtime/random.ts'
+import { refAt } from '../../../runtime/messaging/ref.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode } from '../../../scenarios/testing/test-cluster.ts'
-import type { LocalRef } from '../../../runtime/ref.ts'
-import type { Random } from '../../../runtime/random.ts'
+import type { LocalRef } from '../../../runtime/messaging/ref.ts'
+import type { Random } from '../../../runtime/contracts/random.ts'
 import type { InjectedFault } from '../cluster/nemesis.ts'
 
 const load = [new URL('diary.ts', import.meta.url).pathname]

@@ -1,10 +1,10 @@
 // A scripted, movable actor that records its history.
 import { defineActor, Fault } from 'troupe'
 import { isThenable } from '../../../runtime/thenable.ts'
-import { recorder } from './stage.ts'
+import { recorder } from './recorder.ts'
 import type { Exit, Ref, Self } from 'troupe'
 import type { Cell } from '../../../runtime/cell.ts'
-import type { LocalRef } from '../../../runtime/ref.ts'
+import type { LocalRef } from '../../../runtime/messaging/ref.ts'
 
 /** What a message makes its receiver do. */
 export type Job =

@@ -1,10 +1,10 @@
 // Guarantees under random moves between threads and thread crashes.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { moveSteps } from '../../../node/threads/mover.ts'
-import { checkHistory } from './judge.ts'
+import { moveSteps } from '../../../node/migration/thread/mover.ts'
+import { checkHistory } from './checker.ts'
 import { losing, moving } from './program.ts'
-import { ThreadSimulation } from './tour.ts'
+import { ThreadSimulation } from './simulation.ts'
 import type { Program } from './program.ts'
 
 /** Number of programs and the seed; change them to search further. */

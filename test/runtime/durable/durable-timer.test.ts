@@ -5,8 +5,8 @@ import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { afterFiring, afterActivation, catchUpBeatsMax } from '../../../runtime/durable/catch-up.ts'
 import { durableDelayMsMax, durableTimersMax } from '../../../runtime/durable/durable-timer.ts'
-import { clockwork, trouble } from './clockwork.ts'
-import type { CatchUp } from '../../../runtime/commit.ts'
+import { clockwork, trouble } from './timer-actor.ts'
+import type { CatchUp } from '../../../runtime/contracts/commit.ts'
 
 async function started(catchUp: CatchUp, how: 'after' | 'every', ms: number): Promise<MemoryJournal> {
   trouble.failures = 0

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { defineActor } from '../../../index.ts'
 import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
-import type { JournalRecord } from '../../../runtime/journal.ts'
+import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { Ref } from '../../../index.ts'
 import type { SnapshotOptions } from '../../../runtime/actor.ts'
 

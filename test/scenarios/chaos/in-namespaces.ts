@@ -1,5 +1,5 @@
 // Runs a test in network namespaces, or reports why it cannot.
-import { Namespaces } from '../../../scenarios/chaos/ground/namespaces.ts'
+import { Namespaces } from '../../../scenarios/chaos/hosts/namespaces.ts'
 import { ChaosCluster } from '../../../scenarios/chaos/members/chaos-cluster.ts'
 
 /** Only missing root privileges are excused; missing tools fail the test. */

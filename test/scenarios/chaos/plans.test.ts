@@ -2,12 +2,12 @@
 import { expect, test } from 'vitest'
 import { builtInPlans } from '../../../scenarios/chaos/plan/chaos-plan.ts'
 import { catalogue } from '../../../scenarios/chaos/faults/catalogue.ts'
-import { resolveRunConfig } from '../../../scenarios/chaos/chaos-order.ts'
+import { resolveRunConfig } from '../../../scenarios/chaos/run-config.ts'
 import { planNamed, readPlan } from '../../../scenarios/chaos/plan/plan-reader.ts'
 import { schedule } from '../../../scenarios/chaos/plan/schedule.ts'
-import { seededRandom } from '../../../runtime/random.ts'
-import type { ChaosInput } from '../../../scenarios/chaos/chaos-order.ts'
-import type { Disk } from '../../../runtime/disk.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
+import type { ChaosInput } from '../../../scenarios/chaos/run-config.ts'
+import type { Disk } from '../../../runtime/contracts/disk.ts'
 
 const long = planNamed('long')!
 const draw = (seed: string) => schedule(long, catalogue, seededRandom(seed))

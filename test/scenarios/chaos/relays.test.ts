@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { inNamespaces } from './in-namespaces.ts'
 import { machineMs } from '../../../scenarios/chaos/members/machine-clock.ts'
-import { lostBetween } from './letters.ts'
+import { lostBetween } from './delivery-checks.ts'
 import type { MemberProcess } from '../../../scenarios/chaos/members/member-process.ts'
 
 const settleMs = 20_000

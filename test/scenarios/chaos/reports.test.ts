@@ -7,10 +7,10 @@ import { judgeRun } from '../../../scenarios/testing/judge-run.ts'
 import { junitReport } from '../../../scenarios/chaos/report/junit-report.ts'
 import { planNamed } from '../../../scenarios/chaos/plan/plan-reader.ts'
 import { runText } from '../../../scenarios/chaos/run-text.ts'
-import { Style } from '../../../node/console/style.ts'
+import { Style } from '../../../node/console/format/style.ts'
 import { timelineOf } from '../../../scenarios/chaos/report/timeline.ts'
 import type { ChaosReport } from '../../../scenarios/chaos/report/chaos-report.ts'
-import type { RunLog } from '../../../scenarios/testing/run-log.ts'
+import type { RunLog } from '../../../scenarios/testing/history/run-log.ts'
 
 const evil = `<script>alert("1")</script>\u0007`
 const handled = (atMs: number, node: string, id: number) =>

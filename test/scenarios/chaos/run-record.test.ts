@@ -2,8 +2,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { spawn } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { processOf } from '../../../node/process-life.ts'
-import { RunRecord } from '../../../scenarios/chaos/ground/run-record.ts'
+import { processOf } from '../../../node/platform/process-identity.ts'
+import { RunRecord } from '../../../scenarios/chaos/hosts/run-record.ts'
 
 const sleeper = async () => {
   const child = spawn('sleep', ['60'])

@@ -1,9 +1,9 @@
 // The smoke run: three nodes in three network namespaces, nine kinds of fault in half a minute, and every guarantee kept.
 import { expect, test } from 'vitest'
-import { Namespaces } from '../../../scenarios/chaos/ground/namespaces.ts'
-import { resolveRunConfig } from '../../../scenarios/chaos/chaos-order.ts'
+import { Namespaces } from '../../../scenarios/chaos/hosts/namespaces.ts'
+import { resolveRunConfig } from '../../../scenarios/chaos/run-config.ts'
 import { runChaos } from '../../../scenarios/chaos/chaos-run.ts'
-import { SystemDisk } from '../../../node/system-disk.ts'
+import { SystemDisk } from '../../../node/platform/system-disk.ts'
 
 const input = {
   plan: 'smoke',

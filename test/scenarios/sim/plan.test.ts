@@ -1,7 +1,7 @@
 // Tests of plans, of their shrinking, and of the arguments of the simulator's program.
 import { expect, test } from 'vitest'
 import { generatePlan } from '../../../scenarios/sim/plan.ts'
-import { lossKinds, injectedFaultKinds } from '../../../scenarios/sim/mishap.ts'
+import { lossKinds, injectedFaultKinds } from '../../../scenarios/sim/injected-fault.ts'
 import { readArguments } from '../../../scenarios/sim/arguments.ts'
 import { shrinkPlan } from '../../../scenarios/sim/shrink.ts'
 

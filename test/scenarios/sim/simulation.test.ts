@@ -1,6 +1,6 @@
 // Tests that simulations are deterministic and keep all guarantees.
 import { expect, test } from 'vitest'
-import { RandomWorkload } from '../../../scenarios/sim/crowd.ts'
+import { RandomWorkload } from '../../../scenarios/sim/workloads/random-workload.ts'
 import { generatePlan } from '../../../scenarios/sim/plan.ts'
 import { runSimulation } from '../../../scenarios/sim/simulation.ts'
 

@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { tmpdir } from 'node:os'
 import { defineScenario } from 'troupe/testing'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
-import { names } from '../../../scenarios/stage/repertoire.ts'
-import { runExtensionProgram } from '../../../node/console/further-program.ts'
+import { names } from '../../../scenarios/stage/catalogue.ts'
+import { runExtensionProgram } from '../../../node/console/cli/extension-program.ts'
 import { scenarioTasks } from '../../../scenarios/stage/scenario-tasks.ts'
-import { tokensFrom } from '../../../node/console/tokens.ts'
-import { plainInput, Sheet } from '../../node/console/tty.ts'
+import { tokensFrom } from '../../../node/console/parser/tokens.ts'
+import { plainInput, Sheet } from '../../node/console/fixtures/tty.ts'
 
 async function run(
   words: string,

@@ -1,8 +1,8 @@
 // Tests that `judgeRun` detects violations in a run log.
 import { expect, test } from 'vitest'
-import { inOrder, readRunLog, runLineText } from '../../../scenarios/testing/run-log.ts'
+import { inOrder, readRunLog, runLineText } from '../../../scenarios/testing/history/run-log.ts'
 import { judgeRun } from '../../../scenarios/testing/judge-run.ts'
-import type { RunLine } from '../../../scenarios/testing/run-log.ts'
+import type { RunLine } from '../../../scenarios/testing/history/run-log.ts'
 
 function sent(id: number, atMs: number): RunLine {
   return { type: 'sent', atMs, node: 'a.1', id, from: 'd', to: 'r', seq: id }

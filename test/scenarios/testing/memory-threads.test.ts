@@ -1,6 +1,6 @@
 // Tests the Threads contract and fault injection of MemoryThreads.
 import { describe, expect, test } from 'vitest'
-import { seededRandom } from '../../../runtime/random.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { MemoryThreads } from '../../../scenarios/testing/memory-threads.ts'
 import { startIn, threadsContract } from '../../contracts/threads.ts'

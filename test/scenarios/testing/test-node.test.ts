@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { defineActor, Node } from 'troupe'
 import { ManualClock, startTestNode } from 'troupe/testing'
-import { seededRandom } from '../../../runtime/random.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
 import type { Ref } from 'troupe'
 import type { TestNode } from 'troupe/testing'
 

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { backoff as completed } from '../../../supervisors/backoff.ts'
-import { at, endsOf, eventsOf, Family, gate } from './family.ts'
+import { at, endsOf, eventsOf, Family, gate } from './fixtures.ts'
 import type { Backoff } from 'troupe'
 import type { TestNode } from 'troupe/testing'
 

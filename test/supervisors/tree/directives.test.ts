@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
-import { at, endsOf, eventsOf, Family } from './family.ts'
+import { at, endsOf, eventsOf, Family } from './fixtures.ts'
 import type { DirectiveRule, Ref } from 'troupe'
 import type { TestNode } from 'troupe/testing'
 

@@ -1,7 +1,7 @@
 // Budgets in a running tree: a sliding window, one for all children or one for each, and what happens when it is exhausted.
 import { describe, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
-import { at, endsOf, eventsOf, Family } from './family.ts'
+import { at, endsOf, eventsOf, Family } from './fixtures.ts'
 import type { SupervisionSpec } from 'troupe'
 import type { TestNode } from 'troupe/testing'
 

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
-import { at, endsOf, eventsOf, Family, startPatientNode } from './family.ts'
+import { at, endsOf, eventsOf, Family, startPatientNode } from './fixtures.ts'
 import type { Node, Strategy, SupervisionSpec } from 'troupe'
 
 const many = 100_000

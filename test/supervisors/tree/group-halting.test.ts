@@ -1,9 +1,9 @@
 // Failures, kills, stops and manual restarts during a group's halt and backoff.
 import { describe, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
-import { at, endsOf, eventsOf, gate } from './family.ts'
+import { at, endsOf, eventsOf, gate } from './fixtures.ts'
 import { names, newsOf, onLife, spawnSiblings } from './siblings.ts'
-import type { MemberOptions } from './family.ts'
+import type { MemberOptions } from './fixtures.ts'
 
 describe('while siblings are halted', () => {
   const slowStop = (name: string): Record<string, MemberOptions> => ({

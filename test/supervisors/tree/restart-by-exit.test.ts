@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { restartTypes } from '../../../supervisors/restart-type.ts'
-import { at, endsOf, eventsOf, Family } from './family.ts'
+import { at, endsOf, eventsOf, Family } from './fixtures.ts'
 import type { Ref } from 'troupe'
 
 /** Exit causes and their labels. */

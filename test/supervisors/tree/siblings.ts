@@ -1,7 +1,7 @@
 // Four siblings with a compact lifecycle log, for group restart tests.
-import { Family } from './family.ts'
+import { Family } from './fixtures.ts'
 import type { Node, SupervisionSpec } from 'troupe'
-import type { MemberOptions } from './family.ts'
+import type { MemberOptions } from './fixtures.ts'
 
 export const names = ['a', 'b', 'c', 'd']
 

@@ -1,7 +1,7 @@
 // Auto-shutdown in a running tree.
 import { describe, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
-import { at, endsOf, Family, gate } from './family.ts'
+import { at, endsOf, Family, gate } from './fixtures.ts'
 import type { AutoShutdown, RestartType, Strategy } from 'troupe'
 import type { TestNode } from 'troupe/testing'
 

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { defineActor, defineSupervisor } from 'troupe'
 import { startTestNode } from 'troupe/testing'
-import { at, endsOf, eventsOf, Family, gate } from './family.ts'
+import { at, endsOf, eventsOf, Family, gate } from './fixtures.ts'
 import type { ListedChild, SupervisorSpec } from '../../../supervisors/define-supervisor.ts'
 
 const codeOf = (fault: { code: string }): string => fault.code

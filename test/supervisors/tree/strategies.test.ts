@@ -2,10 +2,10 @@
 import { describe, expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { strategies } from '../../../supervisors/strategy.ts'
-import { at, endsOf, eventsOf, Family, gate } from './family.ts'
+import { at, endsOf, eventsOf, Family, gate } from './fixtures.ts'
 import type { SpawnOptions, Strategy } from 'troupe'
 import type { TestNode } from 'troupe/testing'
-import type { MemberOptions } from './family.ts'
+import type { MemberOptions } from './fixtures.ts'
 
 const letters = ['a', 'b', 'c', 'd', 'e']
 

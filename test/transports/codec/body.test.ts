@@ -9,12 +9,12 @@ import {
   shortText,
   tokens,
 } from '../../../transports/codec/tokens.ts'
-import { shapeCacheFramesMin } from '../../../transports/codec/shape-book.ts'
+import { shapeCacheFramesMin } from '../../../transports/codec/shape-cache.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { payloadDepthMax } from '../../../runtime/payload.ts'
-import { seededRandom } from '../../../runtime/random.ts'
+import { payloadDepthMax } from '../../../runtime/messaging/payload.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { admit, LaneCodec, rawBody, send } from './round-trip.ts'
-import type { Random } from '../../../runtime/random.ts'
+import type { Random } from '../../../runtime/contracts/random.ts'
 
 const malformed = expect.objectContaining({ code: 'frame-malformed' })
 const endless = [0xff, 0xff, 0xff, 0xff]

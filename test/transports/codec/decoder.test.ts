@@ -2,7 +2,7 @@
 import { inspect, isDeepStrictEqual } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
-import { LocalRef } from '../../../runtime/ref.ts'
+import { LocalRef } from '../../../runtime/messaging/ref.ts'
 import { BodyReader } from '../../../transports/codec/body-reader.ts'
 import { Decoder } from '../../../transports/codec/decoder.ts'
 import { admit, LaneCodec, send, StorageCodec } from './round-trip.ts'

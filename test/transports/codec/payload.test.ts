@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Fault } from '../../../runtime/fault.ts'
-import { findPayloadProblem } from '../../../runtime/payload.ts'
+import { findPayloadProblem } from '../../../runtime/messaging/payload.ts'
 import { attempt, LaneCodec, send, StorageCodec } from './round-trip.ts'
 
 const noRefs = (): boolean => false

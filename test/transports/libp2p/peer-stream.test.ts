@@ -1,8 +1,8 @@
 // Runs the PeerStream contract over direct and relayed libp2p connections.
 import { afterAll, beforeAll, describe } from 'vitest'
 import { peerStreamContract } from '../../contracts/peer-stream-contract.ts'
-import { LoopbackNetwork } from './town.ts'
-import type { TestNode } from './town.ts'
+import { LoopbackNetwork } from './loopback-network.ts'
+import type { TestNode } from './loopback-network.ts'
 
 let town: LoopbackNetwork
 let near: TestNode

@@ -1,9 +1,9 @@
 // Tests relayed connections, relay failover and upgrades to direct connections.
 import { expect, test } from 'vitest'
-import { StreamRecorder } from '../../contracts/stream-ear.ts'
-import { LoopbackNetwork } from './town.ts'
-import { countMessages, sendMessages } from './relay-story.ts'
-import type { TestNode } from './town.ts'
+import { StreamRecorder } from '../../contracts/stream-recorder.ts'
+import { LoopbackNetwork } from './loopback-network.ts'
+import { countMessages, sendMessages } from './numbered-messages.ts'
+import type { TestNode } from './loopback-network.ts'
 
 async function behindRelays(
   network: LoopbackNetwork,

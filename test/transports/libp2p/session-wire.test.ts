@@ -1,14 +1,14 @@
 // Runs the Wire contract on a session over libp2p.
 import { afterAll, beforeAll, describe } from 'vitest'
-import { SessionAcceptor } from '../../../transports/session/reception.ts'
-import { seededRandom } from '../../../runtime/random.ts'
+import { SessionAcceptor } from '../../../transports/session/acceptor.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { Session } from '../../../transports/session/session.ts'
 import { SlabPool } from '../../../transports/session/slab-pool.ts'
-import { SystemClock } from '../../../node/system-clock.ts'
-import { LoopbackNetwork } from './town.ts'
+import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { LoopbackNetwork } from './loopback-network.ts'
 import { wireContract } from '../../contracts/wire.ts'
-import type { TestNode } from './town.ts'
-import type { Wire } from '../../../runtime/wire.ts'
+import type { TestNode } from './loopback-network.ts'
+import type { Wire } from '../../../runtime/contracts/wire.ts'
 
 const clock = new SystemClock()
 const random = seededRandom('sessions')

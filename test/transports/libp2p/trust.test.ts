@@ -5,11 +5,11 @@ import { connect as connectTls } from 'node:tls'
 import { describe, expect, test } from 'vitest'
 import { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts'
 import { clientOptions, peerProtocol } from '../../../transports/libp2p/identity/tls-options.ts'
-import { StreamRecorder } from '../../contracts/stream-ear.ts'
-import { never, TestAuthority, TestCredentials, LoopbackNetwork } from './town.ts'
+import { StreamRecorder } from '../../contracts/stream-recorder.ts'
+import { never, TestAuthority, TestCredentials, LoopbackNetwork } from './loopback-network.ts'
 import type { AddressInfo } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
-import type { TestNode } from './town.ts'
+import type { TestNode } from './loopback-network.ts'
 
 function portOf(node: TestNode): number {
   return Number(/\/tcp\/(\d+)/.exec(node.address)![1])

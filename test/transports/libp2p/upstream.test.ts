@@ -5,10 +5,10 @@ import { expect, test } from 'vitest'
 import { handedBytesMax } from '../../../transports/libp2p/muxed-stream.ts'
 import { unreadBytesMax, windowBytesMax } from '../../../transports/libp2p/stack.ts'
 import { patternOf } from '../../contracts/peer-stream-contract.ts'
-import { StreamRecorder } from '../../contracts/stream-ear.ts'
-import { LoopbackNetwork } from './town.ts'
+import { StreamRecorder } from '../../contracts/stream-recorder.ts'
+import { LoopbackNetwork } from './loopback-network.ts'
 import type { SendResult } from '@libp2p/utils'
-import type { TestNode } from './town.ts'
+import type { TestNode } from './loopback-network.ts'
 
 /** A stub on libp2p's stream base class that accepts a configurable number of bytes. */
 class BareStream extends AbstractMessageStream {

@@ -1,7 +1,7 @@
 // Tests string interning on a lane.
 import { expect, test } from 'vitest'
 import { Dictionary, dictionaryTextsMax } from '../../../transports/link/dictionary.ts'
-import { RemoteAddress } from '../../../runtime/far.ts'
+import { RemoteAddress } from '../../../runtime/contracts/remote-address.ts'
 
 type Told = readonly [number: number, text: string] | 'forget'
 

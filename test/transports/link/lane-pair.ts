@@ -2,7 +2,7 @@
 import { BodyReader } from '../../../transports/codec/body-reader.ts'
 import { BodyWriter } from '../../../transports/codec/body-writer.ts'
 import { Encoder } from '../../../transports/codec/encoder.ts'
-import { RemoteAddress } from '../../../runtime/far.ts'
+import { RemoteAddress } from '../../../runtime/contracts/remote-address.ts'
 import { LaneReader } from '../../../transports/link/lane-reader.ts'
 import { LaneWriter } from '../../../transports/link/lane-writer.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
@@ -10,7 +10,7 @@ import { memoryWires } from '../../../transports/memory/memory-wire.ts'
 import type { InboundRecord } from '../../../transports/link/lane-reader.ts'
 import type { UnsentRecord } from '../../../transports/link/lane-writer.ts'
 import type { Fault } from '../../../runtime/fault.ts'
-import type { Wire } from '../../../runtime/wire.ts'
+import type { Wire } from '../../../runtime/contracts/wire.ts'
 import type { MemoryWireOptions } from '../../../transports/memory/memory-direction.ts'
 
 export class LanePair {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { frameBytesMax, frameRecordsMax } from '../../../transports/link/lane-writer.ts'
 import { dictionaryTextsMax } from '../../../transports/link/dictionary.ts'
-import { RemoteAddress } from '../../../runtime/far.ts'
+import { RemoteAddress } from '../../../runtime/contracts/remote-address.ts'
 import { LanePair } from './lane-pair.ts'
 import * as record from '../../../transports/link/record.ts'
 

@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest'
 import { BodyWriter } from '../../../transports/codec/body-writer.ts'
 import { linkMessagesWaitingMax } from '../../../transports/link/link.ts'
-import { recordWords } from '../../../runtime/wire.ts'
-import { RuntimeMesh } from './yard.ts'
+import { recordWords } from '../../../runtime/contracts/wire.ts'
+import { RuntimeMesh } from '../routing/runtime-mesh.ts'
 import * as record from '../../../transports/link/record.ts'
 
 const upTo = (count: number): number[] => [...Array(count).keys()]

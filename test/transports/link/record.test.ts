@@ -1,10 +1,10 @@
-// Checks the record kinds against docs/wire.md.
+// Checks the record kinds against docs/internals/wire.md.
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import * as record from '../../../transports/link/record.ts'
 
-test('docs/wire.md has all kinds of records, with their numbers', () => {
-  const page = readFileSync(new URL('../../../docs/wire.md', import.meta.url), 'utf8')
+test('docs/internals/wire.md has all kinds of records, with their numbers', () => {
+  const page = readFileSync(new URL('../../../docs/internals/wire.md', import.meta.url), 'utf8')
   const [, table = ''] = page.split('| kind | name | lane | means |')
   const rows = table.split('\n\n', 1)[0]!.split('\n').slice(2)
   const told = rows.flatMap((row) => {

@@ -1,13 +1,13 @@
 // Tests the in-memory network's stream contract and fault injection.
 import { describe, expect, test } from 'vitest'
-import { SystemClock } from '../../../node/system-clock.ts'
-import { seededRandom } from '../../../runtime/random.ts'
+import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { MemoryNetwork } from '../../../transports/memory/memory-network.ts'
 import { peerStreamContract, patternOf } from '../../contracts/peer-stream-contract.ts'
-import { StreamRecorder } from '../../contracts/stream-ear.ts'
-import type { Clock } from '../../../runtime/clock.ts'
-import type { PeerStream } from '../../../runtime/transport.ts'
+import { StreamRecorder } from '../../contracts/stream-recorder.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
+import type { PeerStream } from '../../../runtime/contracts/transport.ts'
 import type { MemoryNode } from '../../../transports/memory/memory-network-node.ts'
 import type { PipeShape } from '../../../transports/memory/memory-stream-pipe.ts'
 

@@ -1,13 +1,13 @@
 // Lets a test act as the remote end of a session, byte by byte.
 import { encodeHello } from '../../../transports/session/hello.ts'
-import { acknowledge, kinds, padded, preamble, controlPacket } from '../../../transports/session/unit.ts'
-import { headerOf, writeHeader } from '../../../transports/session/frame-head.ts'
-import { recordWords } from '../../../runtime/wire.ts'
+import { acknowledge, kinds, padded, preamble, controlPacket } from '../../../transports/session/packet.ts'
+import { headerOf, writeHeader } from '../../../transports/session/frame-header.ts'
+import { recordWords } from '../../../runtime/contracts/wire.ts'
 import { sessionRoomDefault } from '../../../transports/session/session-options.ts'
-import type { PeerStream, StreamListener } from '../../../runtime/transport.ts'
-import type { Frame } from '../../../runtime/wire.ts'
+import type { PeerStream, StreamListener } from '../../../runtime/contracts/transport.ts'
+import type { Frame } from '../../../runtime/contracts/wire.ts'
 import type { Hello } from '../../../transports/session/hello.ts'
-import type { Acknowledgement } from '../../../transports/session/unit.ts'
+import type { Acknowledgement } from '../../../transports/session/packet.ts'
 
 /** A stream whose input the test supplies. */
 export class HostileStream implements PeerStream {

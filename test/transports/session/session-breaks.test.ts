@@ -1,13 +1,13 @@
 // Tests sessions over streams that break at every offset and at random times.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { recordWords } from '../../../runtime/wire.ts'
-import { seededRandom } from '../../../runtime/random.ts'
+import { recordWords } from '../../../runtime/contracts/wire.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { frameOf } from '../../contracts/wire.ts'
-import { WireRecorder } from '../../contracts/wire-ear.ts'
+import { WireRecorder } from '../../contracts/wire-recorder.ts'
 import { sessionPair } from './session-pair.ts'
-import type { Frame, Lane } from '../../../runtime/wire.ts'
+import type { Frame, Lane } from '../../../runtime/contracts/wire.ts'
 import type { Pair } from './session-pair.ts'
 
 const quickly = { redialMs: { min: 0, max: 0 } }

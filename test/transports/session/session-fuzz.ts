@@ -1,15 +1,15 @@
 // Fuzzes a session with structural and byte-level mutations of valid streams.
-import { seededRandom } from '../../../runtime/random.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { Session } from '../../../transports/session/session.ts'
-import { SessionAcceptor } from '../../../transports/session/reception.ts'
+import { SessionAcceptor } from '../../../transports/session/acceptor.ts'
 import { SlabPool } from '../../../transports/session/slab-pool.ts'
-import { kinds, preamble, controlPacket } from '../../../transports/session/unit.ts'
+import { kinds, preamble, controlPacket } from '../../../transports/session/packet.ts'
 import { frameOf } from '../../contracts/wire.ts'
 import { heapBytes, StallWatch } from '../../hostile/fuzz-bounds.ts'
 import { HostileStream, ack, contentOf, end, helloWith, segment } from './hostile-stream.ts'
-import type { Alarm, Clock } from '../../../runtime/clock.ts'
+import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { FuzzRun } from '../../hostile/fuzz-bounds.ts'
-import type { Random } from '../../../runtime/random.ts'
+import type { Random } from '../../../runtime/contracts/random.ts'
 
 export interface FuzzReport extends FuzzRun {
   readonly units: number

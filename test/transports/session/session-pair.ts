@@ -1,14 +1,14 @@
 // Fixture: two sessions with reconnectors on an in-memory network.
-import { seededRandom } from '../../../runtime/random.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { MemoryNetwork } from '../../../transports/memory/memory-network.ts'
-import { Reconnector } from '../../../transports/session/line.ts'
-import { SessionAcceptor } from '../../../transports/session/reception.ts'
+import { Reconnector } from '../../../transports/session/reconnector.ts'
+import { SessionAcceptor } from '../../../transports/session/acceptor.ts'
 import { Session } from '../../../transports/session/session.ts'
 import { SlabPool } from '../../../transports/session/slab-pool.ts'
-import type { Clock } from '../../../runtime/clock.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { MemoryNode } from '../../../transports/memory/memory-network-node.ts'
 import type { MemoryNetworkOptions } from '../../../transports/memory/memory-network.ts'
-import type { ReconnectorOptions } from '../../../transports/session/line.ts'
+import type { ReconnectorOptions } from '../../../transports/session/reconnector.ts'
 import type { SessionOptions } from '../../../transports/session/session-options.ts'
 
 export interface PairOptions extends Partial<Omit<MemoryNetworkOptions, 'clock'>> {

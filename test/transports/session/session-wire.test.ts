@@ -1,10 +1,10 @@
 // Runs the Wire contract on sessions over reliable, fragmenting and failing in-memory networks.
 import { describe } from 'vitest'
-import { seededRandom } from '../../../runtime/random.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { wireContract } from '../../contracts/wire.ts'
 import { sessionPair } from './session-pair.ts'
-import type { Wire } from '../../../runtime/wire.ts'
+import type { Wire } from '../../../runtime/contracts/wire.ts'
 import type { PairOptions } from './session-pair.ts'
 
 function wires(options: Omit<PairOptions, 'clock'> = {}): [Wire, Wire] {

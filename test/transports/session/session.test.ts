@@ -1,18 +1,18 @@
 // Tests session batching, acknowledgements, memory use and handling of mutated input.
 import { expect, test } from 'vitest'
-import { seededRandom } from '../../../runtime/random.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { Session } from '../../../transports/session/session.ts'
 import { SlabPool } from '../../../transports/session/slab-pool.ts'
-import { ackMsMax, signalAckMsMax } from '../../../transports/session/traffic.ts'
-import { preamble } from '../../../transports/session/unit.ts'
+import { ackMsMax, signalAckMsMax } from '../../../transports/session/lane-multiplexer.ts'
+import { preamble } from '../../../transports/session/packet.ts'
 import { frameOf } from '../../contracts/wire.ts'
-import { WireRecorder } from '../../contracts/wire-ear.ts'
+import { WireRecorder } from '../../contracts/wire-recorder.ts'
 import { HostileStream, ack, contentOf, helloWith, segment } from './hostile-stream.ts'
 import { violationsOf, retryOnStall } from '../../hostile/fuzz-bounds.ts'
 import { fuzzSession } from './session-fuzz.ts'
 import { sessionPair } from './session-pair.ts'
-import type { Frame } from '../../../runtime/wire.ts'
+import type { Frame } from '../../../runtime/contracts/wire.ts'
 
 /** Flags of a segment that is a whole frame. */
 const signal = 6

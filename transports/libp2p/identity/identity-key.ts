@@ -2,7 +2,7 @@
 import { PrivateKey } from './keys.ts'
 import { proofText, writeProof } from './identity-proof.ts'
 import { peerIdOf, privateProtobuf, readPrivateProtobuf } from './node-name.ts'
-import type { PeerId } from '../../../runtime/transport.ts'
+import type { PeerId } from '../../../runtime/contracts/transport.ts'
 
 /** Length of the DER prefix of an Ed25519 public key. */
 const headBytes = 12

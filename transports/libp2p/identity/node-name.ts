@@ -2,7 +2,7 @@
 import { publicKeyFromRaw } from '@libp2p/crypto/keys'
 import { peerIdFromPublicKey } from '@libp2p/peer-id'
 import { Fault } from '../../../runtime/fault.ts'
-import type { NodeKind, PeerId } from '../../../runtime/transport.ts'
+import type { NodeKind, PeerId } from '../../../runtime/contracts/transport.ts'
 
 /** libp2p's protobuf prefixes for an Ed25519 public key (32 bytes) and private key (64 bytes). */
 const publicHead = Uint8Array.of(0x08, 0x01, 0x12, 0x20)

@@ -9,7 +9,7 @@ import { provenKey } from './identity-proof.ts'
 import { kindOfPublicKey, sha256 } from './keys.ts'
 import { peerIdOf, readSpiffeId } from './node-name.ts'
 import { tlsGroup } from './tls-options.ts'
-import type { NodeKind, PeerId } from '../../../runtime/transport.ts'
+import type { NodeKind, PeerId } from '../../../runtime/contracts/transport.ts'
 import type { Certificate } from './certificate-reader.ts'
 
 /** The subset of tls.TLSSocket used after the handshake. */

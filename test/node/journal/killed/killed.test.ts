@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { killedRound, lossesBetween } from './killing.ts'
-import { seededRandom } from '../../../../runtime/random.ts'
+import { seededRandom } from '../../../../runtime/contracts/random.ts'
 import type { Round } from './killing.ts'
 
 const rounds = Number(process.env['TROUPE_KILLS'] ?? 10)

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import type { Random } from '../../../../runtime/random.ts'
+import type { Random } from '../../../../runtime/contracts/random.ts'
 
 /** The numbers that one process recovered and acknowledged. */
 export interface Round {

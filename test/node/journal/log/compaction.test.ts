@@ -1,8 +1,8 @@
 // Tests log compaction, including crashes and failures at every step.
 import { expect, test } from 'vitest'
-import { CrashDisk } from '../../../../scenarios/testing/crash-disk.ts'
+import { CrashDisk } from '../../../../scenarios/testing/disk/crash-disk.ts'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
-import { seededRandom } from '../../../../runtime/random.ts'
+import { seededRandom } from '../../../../runtime/contracts/random.ts'
 import { folder, keep, openLog, outcome, readAll, record } from './log-rig.ts'
 import type { Log } from '../../../../node/journal/log/log.ts'
 import type { StoredRecord } from '../../../../node/journal/log/stored-record.ts'

@@ -1,11 +1,11 @@
 // Tests that every disk state after a machine crash preserves acknowledged records in order.
 import { expect, test } from 'vitest'
-import { CrashDisk } from '../../../../scenarios/testing/crash-disk.ts'
+import { CrashDisk } from '../../../../scenarios/testing/disk/crash-disk.ts'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
-import { seededRandom } from '../../../../runtime/random.ts'
+import { seededRandom } from '../../../../runtime/contracts/random.ts'
 import { keep, named, openLog, outcome, readAll, record } from './log-rig.ts'
-import type { InjectedDiskFault } from '../../../../scenarios/testing/disk-gate.ts'
-import type { Random } from '../../../../runtime/random.ts'
+import type { InjectedDiskFault } from '../../../../scenarios/testing/disk/fault-injector.ts'
+import type { Random } from '../../../../runtime/contracts/random.ts'
 
 /** Attempted and acknowledged appends, in order. */
 interface History {

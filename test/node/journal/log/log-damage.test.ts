@@ -1,7 +1,7 @@
 // Tests logs with flipped bits, truncation, and missing, swapped, duplicated or foreign files.
 import { describe, expect, test } from 'vitest'
 import { crc32 } from 'node:zlib'
-import { CrashDisk } from '../../../../scenarios/testing/crash-disk.ts'
+import { CrashDisk } from '../../../../scenarios/testing/disk/crash-disk.ts'
 import { folder, identity, keep, keepEach, named, openLog, readAll, record } from './log-rig.ts'
 import type { LogHole } from '../../../../node/journal/log/stored-record.ts'
 

@@ -1,8 +1,8 @@
 // Tests the log with short writes, a full disk, failed syncs and failed rotation.
 import { expect, test } from 'vitest'
-import { CrashDisk } from '../../../../scenarios/testing/crash-disk.ts'
+import { CrashDisk } from '../../../../scenarios/testing/disk/crash-disk.ts'
 import { folder, keep, keepEach, named, openLog, outcome, readAll, record } from './log-rig.ts'
-import type { InjectedDiskFault, DiskOperation } from '../../../../scenarios/testing/disk-gate.ts'
+import type { InjectedDiskFault, DiskOperation } from '../../../../scenarios/testing/disk/fault-injector.ts'
 
 test('continues after a short write', async () => {
   const disk = new CrashDisk()
@@ -113,7 +113,7 @@ test('a disk that is full when a segment begins keeps the old one closed and tri
 })
 
 test('a throwing callback does not block the others', async () => {
-  const { SystemClock } = await import('../../../../node/system-clock.ts')
+  const { SystemClock } = await import('../../../../node/platform/system-clock.ts')
   const thrown: unknown[] = []
   const real = new SystemClock()
   const clock = new (class extends SystemClock {

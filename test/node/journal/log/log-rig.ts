@@ -1,8 +1,8 @@
 // Helpers that open in-memory logs, append self-describing records and read them back.
-import { SystemClock } from '../../../../node/system-clock.ts'
+import { SystemClock } from '../../../../node/platform/system-clock.ts'
 import { Log } from '../../../../node/journal/log/log.ts'
-import type { Append } from '../../../../runtime/journal.ts'
-import type { DurableDisk } from '../../../../runtime/disk.ts'
+import type { Append } from '../../../../runtime/contracts/journal.ts'
+import type { DurableDisk } from '../../../../runtime/contracts/disk.ts'
 import type { Fault } from '../../../../runtime/fault.ts'
 import type { LogDeps } from '../../../../node/journal/log/log.ts'
 import type { StoredRecord } from '../../../../node/journal/log/stored-record.ts'

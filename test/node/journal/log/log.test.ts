@@ -1,6 +1,6 @@
 // Tests the log's durability, ordering and limits.
 import { expect, test } from 'vitest'
-import { CrashDisk } from '../../../../scenarios/testing/crash-disk.ts'
+import { CrashDisk } from '../../../../scenarios/testing/disk/crash-disk.ts'
 import {
   folder,
   identity,
@@ -231,7 +231,7 @@ test('progress ends with all bytes', async () => {
   await log.close()
   const seen: [number, number][] = []
   const { Log } = await import('../../../../node/journal/log/log.ts')
-  const { SystemClock } = await import('../../../../node/system-clock.ts')
+  const { SystemClock } = await import('../../../../node/platform/system-clock.ts')
   await Log.open(
     { disk, folder, identity, clock: new SystemClock() },
     { after: 0, replay() {}, progress: (done, all) => seen.push([done, all]) },

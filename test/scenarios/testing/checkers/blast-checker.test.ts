@@ -1,7 +1,7 @@
 // Tests that C-BLAST detects a main thread stalled by a worker fault.
 import { expect, test } from 'vitest'
 import { checkBlast } from '../../../../scenarios/testing/checkers/check-blast.ts'
-import type { RunLine } from '../../../../scenarios/testing/run-log.ts'
+import type { RunLine } from '../../../../scenarios/testing/history/run-log.ts'
 
 const fault = (number: number, kind: string, [fromMs, untilMs]: readonly [number, number]): RunLine[] => {
   const line = { type: 'fault', node: 'run', number, fault: kind, on: ['n1'] } as const

@@ -5,7 +5,7 @@ import { checkAsk } from '../../../../scenarios/testing/checkers/check-ask.ts'
 import { checkFifo } from '../../../../scenarios/testing/checkers/check-fifo.ts'
 import { checkOnce } from '../../../../scenarios/testing/checkers/check-once.ts'
 import { checkWatch } from '../../../../scenarios/testing/checkers/check-watch.ts'
-import type { History, HistoryEvent } from '../../../../scenarios/testing/checkers/history.ts'
+import type { History, HistoryEvent } from '../../../../scenarios/testing/history/history.ts'
 import type { Verdict } from '../../../../scenarios/testing/checkers/verdict.ts'
 
 const sent = (id: number, from = 'a', to = 'b', seq = id): HistoryEvent => ({

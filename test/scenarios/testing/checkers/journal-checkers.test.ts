@@ -8,8 +8,8 @@ import type {
   JournalEvent,
   JournalHistory,
   HistoryRecord,
-} from '../../../../scenarios/testing/checkers/journal-story.ts'
-import type { RecordKind } from '../../../../runtime/journal.ts'
+} from '../../../../scenarios/testing/history/journal-history.ts'
+import type { RecordKind } from '../../../../runtime/contracts/journal.ts'
 import type { Verdict } from '../../../../scenarios/testing/checkers/verdict.ts'
 
 const record = (seq: number, epoch = 1, mark = `${seq}`, kind: RecordKind = 'commit'): HistoryRecord => ({

@@ -1,7 +1,10 @@
 // Tests C-POISON and the extraction of failed deliveries.
 import { expect, test } from 'vitest'
 import { checkPoison } from '../../../../scenarios/testing/checkers/check-poison.ts'
-import { deliveryHistoryOf, pendingDeliveries } from '../../../../scenarios/testing/letters-of.ts'
+import {
+  deliveryHistoryOf,
+  pendingDeliveries,
+} from '../../../../scenarios/testing/history/extract-deliveries.ts'
 import type { PoisonHistory } from '../../../../scenarios/testing/checkers/check-poison.ts'
 
 const stumbled = (id: string, place = 1) => ({ type: 'stumbled', id, node: 'a', place, stay: place }) as const

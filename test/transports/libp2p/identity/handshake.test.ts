@@ -20,7 +20,7 @@ import {
   serverOptions,
 } from '../../../../transports/libp2p/identity/tls-options.ts'
 import { verifyByFingerprint } from '../../../../transports/libp2p/identity/verify-peer.ts'
-import { runHandshake } from './meeting.ts'
+import { runHandshake } from './handshake-pair.ts'
 import { readClientHello, readServerHello } from './tls-hello.ts'
 import { check, TestCluster, testCluster } from './test-cluster.ts'
 import type { AddressInfo } from 'node:net'

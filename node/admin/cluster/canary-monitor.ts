@@ -1,0 +1,134 @@
+// Collects counters and exits of roots before and after an upgrade.
+import { expired, within } from '../timeout.ts'
+import { evaluateCanary } from './canary-policy.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { nodesMsMax } from '../dispatch/execute.ts'
+import { refAt } from '../../../runtime/messaging/ref.ts'
+import { runRemote } from '../dispatch/command-client.ts'
+import { tallies, talliedRootsMax, talliesOf } from '../probes/message-counts.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
+import type { Exit } from '../../../runtime/lifecycle/exit.ts'
+import type { Node } from '../../node.ts'
+import type { NodeMove } from '../../../runtime/cluster/placement/spread-plan.ts'
+import type { RootTally } from '../probes/message-counts.ts'
+import type { CanaryResult } from './canary-policy.ts'
+
+/** Maximum roots monitored. Each needs a watch, so larger plans are sampled evenly. */
+const monitoredRootsMax = 10_000
+/** Lookup attempts for a root that has just moved. */
+const attemptsMax = 3
+
+/** A root's node at planning time; the cluster does not track unnamed roots until they move. */
+type RootLocation = Pick<NodeMove, 'path' | 'from'>
+
+export class CanaryMonitor implements Disposable {
+  readonly #node: Node
+  readonly #cluster: Cluster
+  readonly #roots: readonly RootLocation[]
+  readonly #exits = new Map<string, Exit>()
+  readonly #unwatch: (() => void)[]
+  #before: ReadonlyMap<string, RootTally> = new Map()
+
+  /** Starts watching immediately. Watches follow roots across moves. */
+  constructor(node: Node, cluster: Cluster, plan: readonly NodeMove[]) {
+    this.#node = node
+    this.#cluster = cluster
+    const step = Math.max(1, Math.ceil(plan.length / monitoredRootsMax))
+    this.#roots = plan.filter((_, index) => index % step === 0)
+    this.#unwatch = this.#roots.map(({ path }) =>
+      refAt(node.runtime.host, path).watch((exit) => void this.#exits.set(path, exit)),
+    )
+  }
+
+  /**
+   * Records the baseline.
+   * @throws {Fault} `command-cancelled`
+   */
+  async begin(signal: AbortSignal): Promise<void> {
+    this.#before = await this.#count(this.#roots, signal)
+  }
+
+  /** Evaluates the moved roots. After cancellation only exits are considered. */
+  async end(moved: ReadonlySet<string>, signal: AbortSignal): Promise<CanaryResult> {
+    const roots = this.#roots.filter(({ path }) => moved.has(path))
+    const after = await this.#count(roots, signal).catch((fault: unknown) => {
+      if (!signal.aborted) throw fault
+      return undefined
+    })
+    const known = after === undefined ? roots.filter(({ path }) => this.#exits.has(path)) : roots
+    return evaluateCanary(
+      known.map(({ path }) => ({
+        path,
+        before: this.#before.get(path),
+        after: after?.get(path),
+        exit: this.#exits.get(path),
+      })),
+    )
+  }
+
+  [Symbol.dispose](): void {
+    for (const unwatch of this.#unwatch) unwatch()
+  }
+
+  async #count(roots: readonly RootLocation[], signal: AbortSignal): Promise<Map<string, RootTally>> {
+    const found = new Map<string, RootTally>()
+    for (let attemptsLeft = attemptsMax; attemptsLeft > 0; attemptsLeft--) {
+      const missing = roots.filter(({ path }) => !found.has(path) && !this.#exits.has(path))
+      if (missing.length === 0) break
+      // The root may just have moved: catch up with the council before retrying.
+      if (attemptsLeft < attemptsMax)
+        await new Promise((resolve) => this.#cluster.agreement.applied.catchUp(resolve))
+      const answers = await Promise.all([...this.#byMember(missing)].map((ask) => this.#ask(ask, signal)))
+      for (const tally of answers.flat()) found.set(tally.path, tally)
+    }
+    return found
+  }
+
+  #byMember(roots: readonly RootLocation[]): Map<number, string[]> {
+    const { facts } = this.#cluster
+    const byMember = new Map<number, string[]>()
+    for (const { path, from } of roots) {
+      const member = facts.under(path)?.member ?? facts.memberByName(from)?.number ?? 0
+      const paths = byMember.get(member)
+      if (paths === undefined) byMember.set(member, [path])
+      else paths.push(path)
+    }
+    return byMember
+  }
+
+  /** Returns partial results if the member times out or fails. */
+  async #ask(
+    [member, paths]: readonly [number, readonly string[]],
+    signal: AbortSignal,
+  ): Promise<RootTally[]> {
+    const { clock } = this.#node.runtime.host
+    const answers: RootTally[] = []
+    for (let at = 0; at < paths.length; at += talliedRootsMax) {
+      const rootPaths = paths.slice(at, at + talliedRootsMax)
+      try {
+        const answer = await within(
+          clock,
+          { ms: nodesMsMax, signal },
+          this.#askOne(member, rootPaths, signal),
+        )
+        if (answer === expired) break
+        answers.push(...answer)
+      } catch (fault) {
+        if (signal.aborted || !Fault.is(fault)) throw fault
+        break
+      }
+    }
+    return answers
+  }
+
+  async #askOne(member: number, rootPaths: readonly string[], signal: AbortSignal): Promise<RootTally[]> {
+    const { fleet } = this.#node
+    if (member === this.#cluster.member || fleet === undefined)
+      return await talliesOf(this.#node, rootPaths, signal)
+    // The remote node runs the same probe.
+    return (await runRemote(
+      { fleet, thread: -member, name: tallies.name, input: rootPaths },
+      signal,
+    )) as RootTally[]
+  }
+}

@@ -1,0 +1,89 @@
+// Scatter-gather over all threads of a node, with a timeout.
+import { Fault } from '../../../runtime/fault.ts'
+import { runRemote } from './command-client.ts'
+import { expired, within } from '../timeout.ts'
+import type { Node } from '../../node.ts'
+import type { ThreadCoordinator } from '../../threads/thread-coordinator.ts'
+import type { ThreadContext } from '../context.ts'
+import type { ThreadResult, ThreadLocation } from './location.ts'
+
+/** Default timeout; a blocked thread never responds. */
+export const gatherMsMax = 2_000
+
+/** A command or probe that can run in any thread. */
+export interface ThreadQuery<I, D> {
+  readonly name: string
+  run(local: ThreadContext, input: I, context: { readonly signal: AbortSignal }): D | Promise<D>
+}
+
+export interface Gathered<D> {
+  /** In the order of their slots, the main thread's first. */
+  readonly parts: readonly ThreadResult<D>[]
+  /** Slots of the threads that timed out or were lost. */
+  readonly silent: readonly number[]
+}
+
+/** Of a node without threads. */
+const onlyThread: ThreadLocation = { slot: 0, id: 0, isOnly: true }
+
+/** The main thread and all workers that serve; the spare one has no actors. */
+export function servingThreads({ crew }: ThreadCoordinator): ThreadLocation[] {
+  if (crew.serving.length === 0) return [onlyThread]
+  return [{ slot: 0, id: 0 }, ...crew.serving.map(({ slot, id }) => ({ slot, id }))]
+}
+
+/** Queries one thread. @throws {Fault} the query's faults, `thread-lost`, `command-cancelled` */
+export async function askThread<I, D>(
+  node: Node,
+  {
+    spot: location,
+    question,
+    input,
+  }: { readonly spot: ThreadLocation; readonly question: ThreadQuery<I, D>; readonly input: I },
+  signal: AbortSignal,
+): Promise<ThreadResult<D>> {
+  const { fleet } = node
+  const data =
+    location.id === 0 || fleet === undefined
+      ? await question.run(node, input, { signal })
+      : // The remote thread runs the same query, so the result has type D.
+        ((await runRemote({ fleet, thread: location.id, name: question.name, input }, signal)) as D)
+  return { ...location, data }
+}
+
+/**
+ * Asks all threads at once.
+ * @param ms how long they may take; default `gatherMsMax`
+ * @throws {Fault} the first one's fault where a thread refuses; `command-cancelled`
+ */
+export async function gather<I, D>(
+  node: Node,
+  question: ThreadQuery<I, D>,
+  {
+    input,
+    signal,
+    ms = gatherMsMax,
+  }: { readonly input: I; readonly signal: AbortSignal; readonly ms?: number },
+): Promise<Gathered<D>> {
+  const { fleet } = node
+  const { clock } = node.runtime.host
+  const locations = fleet === undefined ? [{ slot: 0, id: 0 }] : servingThreads(fleet)
+  const answers = await Promise.all(
+    locations.map(async (location) => {
+      try {
+        return await within(
+          clock,
+          { ms, signal },
+          askThread(node, { spot: location, question, input }, signal),
+        )
+      } catch (error) {
+        if (Fault.is(error) && error.code === 'thread-lost') return expired
+        throw error
+      }
+    }),
+  )
+  return {
+    parts: answers.filter((answer) => answer !== expired),
+    silent: locations.filter((_, index) => answers[index] === expired).map(({ slot }) => slot),
+  }
+}

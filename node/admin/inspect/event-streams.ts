@@ -1,0 +1,48 @@
+// Streams selected lifecycle events from all threads or nodes.
+import { interleaved } from '../dispatch/interleave.ts'
+import { eventsProbe } from '../probes/lifecycle-events.ts'
+import { NodeSources } from '../dispatch/node-sources.ts'
+import { openRemote } from '../dispatch/command-client.ts'
+import { openSource, ThreadSources } from '../dispatch/thread-sources.ts'
+import { byTime, recordsOf, recordsOfNode } from './tail.ts'
+import type { Node } from '../../node.ts'
+import type { EventView } from './event-view.ts'
+import type { EventsProbeInput } from '../probes/lifecycle-events.ts'
+
+/**
+ * Starts immediately and runs until aborted. The caller must iterate it.
+ * @throws {Fault} `followers-full`
+ */
+export function nodeEvents(
+  node: Node,
+  input: EventsProbeInput,
+  signal: AbortSignal,
+): AsyncIterable<EventView> {
+  if (node.fleet === undefined) return eventsProbe.run(node, input, { signal })
+  const sources = new ThreadSources<EventView>(node, (location) =>
+    openSource({ node, verb: eventsProbe, input, signal }, location),
+  )
+  return interleaved(sources, { recordsOf, compare: byTime, count: Infinity })
+}
+
+/** Streams from every node of the cluster. */
+export function clusterEvents(
+  node: Node,
+  input: EventsProbeInput,
+  signal: AbortSignal,
+): AsyncIterable<EventView> {
+  const { fleet, name, cluster, runtime } = node
+  if (cluster === undefined || fleet === undefined) return nodeEvents(node, input, signal)
+  const sources = new NodeSources<EventView>({
+    name,
+    clock: runtime.host.clock,
+    asked: () => ({
+      members: [...cluster.facts.members()].filter(({ number }) => number !== cluster.member),
+      isOwn: true,
+      isNamed: false,
+    }),
+    own: () => nodeEvents(node, input, signal),
+    far: ({ number }) => openRemote({ fleet, thread: -number, name: eventsProbe.name, input }, signal),
+  })
+  return interleaved(sources, { recordsOf: recordsOfNode, compare: byTime, count: Infinity })
+}

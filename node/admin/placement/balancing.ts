@@ -1,0 +1,133 @@
+// Measures root load and inter-thread traffic, then plans and executes moves between threads.
+import { Fault } from '../../../runtime/fault.ts'
+import { imbalance, planMoves } from '../../threads/placement/rebalance.ts'
+import { callerIn, ratesOf, trafficRatesOf } from '../../threads/placement/root-rates.ts'
+import { gather } from '../dispatch/gather.ts'
+import { rootLoadProbe } from '../probes/root-load.ts'
+import { unlessAborted, within } from '../timeout.ts'
+import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { Node } from '../../node.ts'
+import type { BalanceFacts, BalanceRoot, BalanceThread } from '../../threads/placement/load-model.ts'
+import type { ThreadCoordinator } from '../../threads/thread-coordinator.ts'
+import type { ThreadLoadSample } from '../../threads/placement/root-rates.ts'
+import type { Goal, PlannedMove } from '../../threads/placement/rebalance.ts'
+
+export interface BalanceInput {
+  readonly over: number
+  readonly limit: number
+  readonly dryRun: boolean
+}
+
+/** A planned move and its outcome. */
+export interface BalanceMove extends PlannedMove {
+  readonly outcome: 'planned' | 'moved' | 'refused'
+  readonly pausedMs: number | null
+  /** Why it was refused; null if it was not. */
+  readonly fault: FaultRecord | null
+}
+
+export interface BalanceResult {
+  readonly goal: Goal
+  /** Measurement period. */
+  readonly overMs: number
+  /** Utilization gap between the busiest and the idlest thread, from 0 to 1. */
+  readonly imbalanceBefore: number
+  readonly imbalanceAfter: number
+  /** Movable roots considered. */
+  readonly roots: number
+  readonly moves: readonly BalanceMove[]
+}
+
+/** @throws {Fault} `thread-unknown` the node has no threads */
+export async function balance(
+  node: Node,
+  goal: Goal,
+  { over, limit, dryRun }: BalanceInput,
+  signal: AbortSignal,
+): Promise<BalanceResult> {
+  const { fleet } = node
+  if (fleet === undefined) throw noThreads(goal)
+  const scanned = { input: null, signal }
+  const before = await gather(node, rootLoadProbe, scanned)
+  const { clock } = node.runtime.host
+  await within(clock, { ms: over, signal }, new Promise<never>(() => {}))
+  const after = await gather(node, rootLoadProbe, scanned)
+  const facts = factsOf(fleet, { before: before.parts, after: after.parts, nowMs: clock.now() })
+  const plan = planMoves(goal, facts, { movesMax: limit }).map(withReadableReason)
+  const moves: BalanceMove[] = []
+  for (const planned of plan) {
+    // Sequential: each move pauses a root, and the command may be cancelled between moves.
+    moves.push(dryRun ? { ...planned, ...untried } : await tryMove(fleet, planned, signal))
+  }
+  return {
+    goal,
+    overMs: over,
+    imbalanceBefore: imbalance(facts),
+    imbalanceAfter: imbalance(afterwards(facts, moves)),
+    roots: facts.roots.filter(({ moves: isFree }) => isFree).length,
+    moves,
+  }
+}
+
+/** Rewords the pseudo-root that represents a thread's senders, so it does not read as an actor path. */
+function withReadableReason(move: PlannedMove): PlannedMove {
+  return { ...move, why: move.why.replace(/"thread (\d+)" in thread \1/, 'senders in thread $1') }
+}
+
+const untried = { outcome: 'planned', pausedMs: null, fault: null } as const
+
+async function tryMove(
+  fleet: ThreadCoordinator,
+  planned: PlannedMove,
+  signal: AbortSignal,
+): Promise<BalanceMove> {
+  try {
+    const { pausedMs } = await unlessAborted(signal, fleet.move(planned.path, planned.to))
+    return { ...planned, outcome: 'moved', pausedMs: Math.round(pausedMs * 1_000) / 1_000, fault: null }
+  } catch (error) {
+    if (!Fault.is(error) || error.code === 'command-cancelled') throw error
+    return { ...planned, outcome: 'refused', pausedMs: null, fault: error.toJSON() }
+  }
+}
+
+/** The placement after the moves. */
+function afterwards(facts: BalanceFacts, moves: readonly BalanceMove[]): BalanceFacts {
+  const to = new Map(
+    moves.flatMap(({ path, to: slot, outcome }) => (outcome === 'refused' ? [] : [[path, slot] as const])),
+  )
+  return { ...facts, roots: facts.roots.map((root) => ({ ...root, slot: to.get(root.path) ?? root.slot })) }
+}
+
+interface Samples {
+  readonly before: readonly ThreadLoadSample[]
+  readonly after: readonly ThreadLoadSample[]
+  readonly nowMs: number
+}
+
+function factsOf(fleet: ThreadCoordinator, { before, after, nowMs }: Samples): BalanceFacts {
+  const { homes } = fleet.office
+  const roots = ratesOf(before, after).map((root) =>
+    Object.assign({ movedMs: homes.get(root.path)?.movedMs }, root),
+  )
+  const threads = fleet.crew.serving.map(({ slot, status }) => ({
+    slot,
+    status: status === 'spare' ? ('up' as const) : status,
+    otherShare: 0,
+  }))
+  return {
+    nowMs,
+    roots: [...roots, ...callersOf(threads)],
+    threads,
+    talk: trafficRatesOf({ before, after, roots }),
+  }
+}
+
+function callersOf(threads: readonly BalanceThread[]): BalanceRoot[] {
+  return threads.map(({ slot }) => ({ path: callerIn(slot), slot, cpuShare: 0, rate: 0, moves: false }))
+}
+
+function noThreads(goal: Goal): Fault {
+  return new Fault('thread-unknown', `Cannot ${goal} actors: the node has no threads`, {
+    hint: 'Start it with --threads 2.',
+  })
+}

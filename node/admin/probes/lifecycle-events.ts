@@ -1,0 +1,28 @@
+// Probe that streams selected lifecycle events from one thread.
+import { Feed } from '../dispatch/feed.ts'
+import { subscribeToEvents } from '../inspect/event-subscription.ts'
+import { eventView } from '../inspect/event-view.ts'
+import type { EventKind, LifecycleEvent } from '../../../runtime/diagnostics/event-log.ts'
+import type { EventView } from '../inspect/event-view.ts'
+import type { StreamQuery } from '../dispatch/thread-sources.ts'
+
+export interface EventsProbeInput {
+  readonly kinds: readonly EventKind[]
+}
+
+export const eventsProbe: StreamQuery<EventsProbeInput, EventView> = {
+  name: 'news',
+  run(local, { kinds }, { signal }) {
+    const feed = new Feed<EventView>(() => {
+      unfollow()
+      signal.removeEventListener('abort', end)
+    })
+    const end = (): void => feed.end()
+    const hear = (event: LifecycleEvent): void => {
+      if (kinds.includes(event.kind)) feed.push(eventView(local, event))
+    }
+    const unfollow = subscribeToEvents(local, 'follow the events', hear)
+    signal.addEventListener('abort', end, { once: true })
+    return feed
+  },
+}

@@ -1,0 +1,189 @@
+// Reacts to cluster state changes: updates links, routes and the address book, and starts takeovers.
+import { leaseBoundMs, leaseTimingDefault } from '../../runtime/cluster/failure/timing.ts'
+import type { AddressBook } from './discovery/address-book.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { MemberEnd } from '../../runtime/cluster/state/decision.ts'
+import type { MemberLinks } from './peers/member-links.ts'
+import type { ClusterChange, HomeCause } from '../../runtime/cluster/state/change.ts'
+import type { ClusterResolver } from './roots/cluster-resolver.ts'
+import type { StateReplica } from './consensus/state-replica.ts'
+import type { RouteInvalidation } from './roots/route-invalidation.ts'
+import type { EventKind } from '../../runtime/diagnostics/event-log.ts'
+import type { Home } from '../../runtime/cluster/state/home.ts'
+import type { Member } from '../../runtime/cluster/state/member.ts'
+import type { Peers } from './peers/peers.ts'
+import type { PeerId } from '../../runtime/contracts/transport.ts'
+import type { ShardHandoff } from './roots/shard-handoff.ts'
+import type { Takeovers } from './roots/takeovers.ts'
+
+export interface ChangeHandlersDeps {
+  readonly clock: Clock
+  readonly directory: StateReplica
+  readonly links: MemberLinks
+  readonly resolver: ClusterResolver
+  readonly takeovers: Takeovers
+  readonly shards: ShardHandoff
+  readonly routes: RouteInvalidation
+  readonly peers: Peers
+  readonly book: AddressBook
+  /** This node. */
+  readonly peer: PeerId
+  /** This node's member number, or 0 if it is not a member. */
+  member(): number
+  uid(): string
+  /** A claim by this node was applied. */
+  claimed(home: Home): void
+  /** This process was removed from the cluster. */
+  expelled(): void
+  /** The member list or a member record changed. */
+  membersChanged(): void
+  note(kind: EventKind, about: Member): void
+}
+
+export class ChangeHandlers {
+  readonly #deps: ChangeHandlersDeps
+  /** Whether a batched membership update is pending. */
+  #isUpdatePending = false
+
+  constructor(deps: ChangeHandlersDeps) {
+    this.#deps = deps
+    deps.directory.watch(
+      (change) => this.#changed(change),
+      () => this.#resync(),
+    )
+  }
+
+  /** Until this time, a replaced or revoked process may still hold a lease. */
+  #staleLeaseUntilMs = -Infinity
+
+  /**
+   * A removed member's lease has expired, and a leaving member stops its actors first. A replaced or revoked member
+   * may keep running until its last lease expires.
+   */
+  #ended(end: MemberEnd): void {
+    if (end === 'left' || end === 'removed') return
+    const { clock, resolver: guide } = this.#deps
+    const untilMs = clock.now() + leaseBoundMs(leaseTimingDefault)
+    this.#staleLeaseUntilMs = untilMs
+    clock.alarm(untilMs, () => {
+      if (this.#staleLeaseUntilMs === untilMs) guide.release()
+    })
+  }
+
+  #changed(change: ClusterChange): void {
+    const { resolver: guide, peers, shards } = this.#deps
+    switch (change.type) {
+      case 'member-joined':
+      case 'member-changed':
+      case 'member-ended':
+        this.#memberChanged(change)
+        return
+      case 'home-changed':
+        // The new owner must apply this change before it receives forwarded messages.
+        if (change.from === this.#deps.member()) this.#deps.links.requireIndex(this.#deps.directory.index)
+        if (change.to === this.#deps.member() && change.to !== 0) this.#gotHome(change.home, change.cause)
+        if (change.to !== 0) this.#deps.routes.rootMoved(change.top)
+        guide.changed()
+        return
+      case 'shard-changed':
+        if (change.to === this.#deps.member()) {
+          this.#deps.links.requireIndex(this.#deps.directory.index)
+          if (change.from === 0 && this.#deps.clock.now() < this.#staleLeaseUntilMs) guide.hold(change.shard)
+        }
+        if (change.from === 0) this.#deps.routes.shardMoved(change.shard)
+        guide.changed()
+        shards.changed()
+        return
+      case 'setting-changed':
+        // The setting may announce an entity type.
+        guide.changed()
+        return
+      case 'load-changed':
+      case 'home-settled':
+      case 'lease-changed':
+      case 'peer-pardoned':
+        return
+      case 'peer-revoked':
+        for (const connection of peers.connections) if (connection.peer === change.peer) connection.end()
+    }
+  }
+
+  #memberChanged(change: ClusterChange & { readonly member: Member }): void {
+    const { links: bindings, directory, note } = this.#deps
+    const { member } = change
+    if (change.type === 'member-ended') {
+      this.#ended(change.end)
+      const isOwn = member.number === this.#deps.member()
+      // After a graceful leave this node has no actors, but stays connected while peers still need it.
+      if (isOwn && change.end !== 'left') this.#deps.expelled()
+      else if (!isOwn) {
+        bindings.end(member.number, change.end === 'left')
+        note('node-lost', member)
+      }
+    } else if (this.#deps.member() !== 0) {
+      bindings.requireIndex(directory.index)
+      bindings.begin(member)
+      if (change.type === 'member-changed') this.#readdress(member)
+      else note('node-joined', member)
+    }
+    if (change.type === 'member-ended') this.#membersChanged()
+    else this.#membersChangedSoon()
+  }
+
+  #readdress({ peer, uid, addresses }: Member): void {
+    if (uid !== this.#deps.uid()) this.#deps.peers.connectTo({ peer, uid, addresses })
+  }
+
+  /** Resyncs everything after a snapshot skipped changes. */
+  #resync(): void {
+    const { links: bindings, directory, takeovers, expelled } = this.#deps
+    const own = this.#deps.member()
+    // How the previous owners ended is unknown, so wait out their leases.
+    const notBeforeMs = this.#deps.clock.now() + leaseBoundMs(leaseTimingDefault)
+    if (own !== 0 && directory.facts.member(own) === undefined) expelled()
+    bindings.requireIndex(directory.index)
+    bindings.sync()
+    if (own !== 0)
+      for (const { top: rootPath, isSettled } of directory.facts.homesOf(own))
+        if (!isSettled) takeovers.add(rootPath, notBeforeMs)
+    this.#deps.shards.changed()
+    this.#deps.routes.invalidateAll()
+    this.#membersChanged()
+  }
+
+  /** Batches updates to avoid quadratic work when many nodes join at once. */
+  #membersChangedSoon(): void {
+    if (this.#isUpdatePending) return
+    this.#isUpdatePending = true
+    this.#deps.clock.later(() => {
+      if (this.#isUpdatePending) this.#membersChanged()
+    })
+  }
+
+  #membersChanged(): void {
+    this.#isUpdatePending = false
+
+    this.#deps.resolver.changed()
+    this.#deps.membersChanged()
+    this.#saveAddressBook()
+  }
+
+  #gotHome(home: Home, cause: HomeCause): void {
+    const { links: bindings, directory, takeovers } = this.#deps
+    bindings.requireIndex(directory.index)
+    if (cause === 'lost' || cause === 'found' || cause === 'taken')
+      takeovers.add(home.top, this.#staleLeaseUntilMs)
+    else if (cause === 'claimed') this.#deps.claimed(home)
+  }
+
+  #saveAddressBook(): void {
+    const { directory, book } = this.#deps
+    const { facts } = directory
+    const others = [...facts.members()].filter(({ peer }) => peer !== this.#deps.peer)
+    // Keep former members at the end: they may return, and an operator may want to revoke them by name.
+    const former = book.entries.filter(
+      ({ peer }) => facts.memberByPeer(peer) === undefined && !facts.isRevoked(peer),
+    )
+    book.save([...others.map(({ peer, name, addresses }) => ({ peer, name, addresses })), ...former])
+  }
+}

@@ -1,0 +1,44 @@
+// The dependencies that a node supplies to `Cluster`.
+import type { AddressBook } from './discovery/address-book.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { CouncilStorage } from '../../runtime/cluster/council/council.ts'
+import type { Definitions } from '../definitions.ts'
+import type { DialTarget, NodeKind, PeerStream, Transport } from '../../runtime/contracts/transport.ts'
+import type { EntityManager } from '../entities/entity-manager.ts'
+import type { ThreadCoordinator } from '../threads/thread-coordinator.ts'
+import type { NodeUsage } from './membership/load-report.ts'
+import type { MoveStep } from '../migration/node/move-step.ts'
+import type { Random } from '../../runtime/contracts/random.ts'
+import type { Runtime } from '../../runtime/runtime.ts'
+
+export interface ClusterDeps {
+  readonly name: string
+  /** The cluster's id. */
+  readonly cluster: string
+  readonly kind: NodeKind
+  readonly labels: readonly string[]
+  readonly runtime: Runtime
+  readonly fleet: ThreadCoordinator
+  readonly definitions: Definitions
+  readonly clock: Clock
+  readonly random: Random
+  readonly transport: Transport
+  readonly storage: CouncilStorage
+  readonly book: AddressBook
+  readonly seeds: readonly DialTarget[]
+  /** Number of other nodes that replicate durable writes, 0 to 3; default 1. */
+  readonly mirrors?: number | undefined
+  /** Whether this node bootstraps the cluster on its first start. */
+  readonly founds: boolean
+  readonly keeper: EntityManager
+  /** Process utilization. If omitted, load is not reported. */
+  usage?(): NodeUsage
+  /** Test hook, called at each local step of a node move. */
+  failpoint?(step: MoveStep, rootPath: string): void
+  /** Handles a join request, possibly from a peer without a certificate. Returns undefined to reject it. */
+  guest?(stream: PeerStream, letter: Uint8Array): Promise<Uint8Array | undefined>
+  /** Rejection counts from the transport and the join server, by reason. */
+  refused?(): readonly ReadonlyMap<string, number>[]
+  /** Called once with the callback for discovered nodes. */
+  listening?(found: (target: DialTarget) => void): void
+}

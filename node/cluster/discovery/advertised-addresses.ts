@@ -1,0 +1,57 @@
+// Persists this node's advertised addresses, for join tokens and for reusing ports after a restart.
+import type { Cluster } from '../cluster.ts'
+import type { Disk } from '../../../runtime/contracts/disk.ts'
+import type { PeerId } from '../../../runtime/contracts/transport.ts'
+
+/** Maximum file size. */
+export const ownAddressesBytesMax = 65_536
+
+export class AdvertisedAddresses {
+  readonly #disk: Disk
+  readonly #file: string
+  #text = ''
+  #written: Promise<void> = Promise.resolve()
+
+  constructor(disk: Disk, file: string) {
+    this.#disk = disk
+    this.#file = file
+  }
+
+  /** Empty if the file is missing or unreadable. */
+  async read(): Promise<string[]> {
+    try {
+      const value: unknown = JSON.parse(await this.#disk.read(this.#file, ownAddressesBytesMax))
+      return Array.isArray(value) ? value.filter((one) => typeof one === 'string') : []
+    } catch {
+      return []
+    }
+  }
+
+  /** Saves the addresses whenever this node's member record changes. */
+  follow({ agreement }: Pick<Cluster, 'agreement'>, peer: PeerId): void {
+    const save = (): void => this.#save(agreement.facts.memberByPeer(peer)?.addresses ?? [])
+    agreement.directory.watch((change) => {
+      const isOwn = change.type === 'member-joined' || change.type === 'member-changed'
+      if (isOwn && change.member.peer === peer) this.#save(change.member.addresses)
+    }, save)
+    save()
+  }
+
+  /** Resolves when the latest write has completed or failed. */
+  settled(): Promise<void> {
+    return this.#written
+  }
+
+  #save(addresses: readonly string[]): void {
+    const text = JSON.stringify(addresses)
+    if (addresses.length === 0 || text === this.#text) return
+    this.#text = text
+    // Writes are serialized. A failure only affects tokens created without explicit addresses.
+    this.#written = this.#written.then(() => this.#disk.replace(this.#file, text)).catch(() => undefined)
+  }
+}
+
+/** Strips the trailing peer id from a multiaddr. */
+export function withoutPeerId(address: string): string {
+  return address.replace(/\/p2p\/[^/]+$/, '')
+}

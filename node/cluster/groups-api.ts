@@ -1,0 +1,144 @@
+// The public API for cluster groups. Stopped actors are removed; actors that outlive the node that added them stay.
+import { gossipMs, Groups } from '../../runtime/cluster/groups/groups.ts'
+import { refAt } from '../../runtime/messaging/ref.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { GroupEntry } from '../../runtime/cluster/groups/groups.ts'
+import type { GroupListener } from '../../runtime/cluster/groups/group-index.ts'
+import type { Host } from '../../runtime/cell.ts'
+import type { LocalRef } from '../../runtime/messaging/ref.ts'
+import type { Random } from '../../runtime/contracts/random.ts'
+
+export interface GroupsApiDeps {
+  readonly host: Host
+  readonly clock: Clock
+  readonly random: Random
+  /** Best-effort send to a member. */
+  send(member: number, bytes: Uint8Array): void
+  /** The member hosting an actor after a node loss: 0 if failover is pending, undefined if the actor stops. */
+  survivingOwnerOf(path: string): number | undefined
+  /** An inherited entry was dropped because this node is at its entry limit. */
+  overfull(): void
+}
+
+export class GroupsApi {
+  readonly #deps: GroupsApiDeps
+  #groups: Groups
+  /** Unwatch functions, by actor path. */
+  readonly #watched = new Map<string, () => void>()
+  readonly #listeners = new Set<{ readonly group: string; readonly hear: GroupListener; end: () => void }>()
+  #peers: readonly number[] = []
+  /** This node's member number, or 0 if it is not a member. */
+  #self = 0
+
+  constructor(deps: GroupsApiDeps) {
+    this.#deps = deps
+    this.#groups = this.#open(0)
+  }
+
+  /**
+   * Adds an actor to a group until this node removes it or it stops, even if it moves. If this node is lost, the
+   * actor's node inherits the entry.
+   * @param group a name like a path
+   * @throws {Fault} `name-invalid` `groups-full`
+   */
+  join(group: string, { path }: { readonly path: string }): void {
+    this.#groups.join(group, path)
+    if (this.#watched.has(path)) return
+    const end = refAt(this.#deps.host, path).watch(() => this.#ended(path))
+    this.#watched.set(path, end)
+  }
+
+  /** Removes an entry that this node added or inherited. */
+  leave(group: string, { path }: { readonly path: string }): void {
+    this.#groups.leave(group, path)
+    if (this.#groups.groupsOf(path).length > 0) return
+    this.#watched.get(path)?.()
+    this.#watched.delete(path)
+  }
+
+  /** Returns the group's members. The result is eventually consistent across nodes. */
+  members(group: string): LocalRef[] {
+    return this.#groups.members(group).map((path) => refAt(this.#deps.host, path))
+  }
+
+  /** Malformed or unauthorized gossip messages since this node last joined. */
+  get refused(): number {
+    return this.#groups.refused
+  }
+
+  /** Subscribes to joins and leaves. @returns an unsubscribe function @throws {Fault} `groups-full` */
+  watch(group: string, listener: GroupListener): () => void {
+    const own = { group, hear: listener, end: this.#groups.watch(group, listener) }
+    this.#listeners.add(own)
+    return () => {
+      this.#listeners.delete(own)
+      own.end()
+    }
+  }
+
+  /** Resets the groups for a new member number. Listeners see all previous entries leave. */
+  became(member: number): void {
+    this.#groups.close()
+    for (const end of this.#watched.values()) end()
+    this.#watched.clear()
+    const before = this.#groups
+    this.#groups = this.#open(member)
+    this.#self = member
+    this.#peers = []
+    for (const listener of this.#listeners) {
+      const { group, hear } = listener
+      for (const path of before.members(group)) hear({ path, isIn: false })
+      listener.end = this.#groups.watch(group, hear)
+    }
+  }
+
+  /** Updates the set of cluster members. */
+  renew(members: readonly number[]): void {
+    for (const one of this.#peers) if (!members.includes(one)) this.#inherit(one)
+    for (const one of members) this.#groups.addPeer(one)
+    this.#peers = members
+  }
+
+  receive(from: number, bytes: Uint8Array): void {
+    this.#groups.receive(from, bytes)
+  }
+
+  close(): void {
+    this.#groups.close()
+  }
+
+  #open(self: number): Groups {
+    const { clock, random, send: say } = this.#deps
+    return new Groups({ self, clock, random: random.fork(`groups ${self}`), send: say })
+  }
+
+  /** Inherits a lost node's entries for actors that this node now hosts. */
+  #inherit(from: number): void {
+    const { clock, survivingOwnerOf: heirOf } = this.#deps
+    const groups = this.#groups
+    const kept = groups.removePeer(from, (path) => heirOf(path) !== undefined)
+    const isOwn = ({ path }: GroupEntry): boolean => heirOf(path) === this.#self
+    const [own, open] = [kept.filter(isOwn), kept.filter(({ path }) => heirOf(path) === 0)]
+    // Takeovers are known only after all changes caused by the loss have been published.
+    clock.later(() => this.#joinAgain(groups, own))
+    // Durable roots are claimed later, by a node with their records. This leaves one gossip round to inform the others.
+    if (open.length > 0)
+      clock.alarm(clock.now() + gossipMs, () => this.#joinAgain(groups, open.filter(isOwn)))
+  }
+
+  #joinAgain(groups: Groups, entries: readonly GroupEntry[]): void {
+    if (groups.isClosed) return
+    for (const { group, path } of entries) {
+      try {
+        this.join(group, { path })
+      } catch {
+        this.#deps.overfull()
+      }
+    }
+  }
+
+  #ended(path: string): void {
+    this.#watched.delete(path)
+    this.#groups.leaveAll(path)
+  }
+}

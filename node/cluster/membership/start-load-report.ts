@@ -1,0 +1,31 @@
+// Starts load reporting for a cluster node.
+import { LoadReporter } from './load-report.ts'
+import type { CouncilClient } from '../consensus/council-client.ts'
+import type { ClusterDeps } from '../cluster-deps.ts'
+
+/** The subset of `Cluster` that load reporting needs. */
+export interface LoadReportContext {
+  readonly agreement: CouncilClient
+  /** This node's member number, or 0 if it is not a member. */
+  readonly member: number
+  onClosed(run: () => Promise<void>): void
+}
+
+/** Reports until the cluster closes. Does nothing without `usage`. */
+export function startLoadReport(
+  context: LoadReportContext,
+  { clock, fleet, usage }: Pick<ClusterDeps, 'clock' | 'fleet' | 'usage'>,
+  hosts: () => readonly string[],
+): void {
+  if (usage === undefined) return
+  const { agreement } = context
+  const report = new LoadReporter({
+    clock,
+    usage,
+    threadShares: () => fleet.crew.serving.map(({ loadShare }) => loadShare),
+    hosts,
+    member: () => agreement.facts.member(context.member),
+    propose: (command) => agreement.proposals.propose(command),
+  })
+  context.onClosed(async () => report.close())
+}

@@ -1,0 +1,199 @@
+// Validates, authorizes and dispatches RPCs and control messages from other nodes.
+import { Fault } from '../../runtime/fault.ts'
+import { isTrusted } from '../../runtime/cluster/state/member.ts'
+import type { FaultRecord } from '../../runtime/fault.ts'
+import type { ChildOptions } from '../../runtime/supervision.ts'
+import type { Exit } from '../../runtime/lifecycle/exit.ts'
+import type { Link } from '../../transports/link/link.ts'
+import type { LinkRpcHandler } from '../../transports/routing/control-handler.ts'
+import type { OnLoss } from '../../runtime/cluster/state/home.ts'
+import type { Member } from '../../runtime/cluster/state/member.ts'
+import type { NodeDirectory } from '../threads/directory/node-directory.ts'
+import type { CommandRequest } from '../admin/dispatch/protocol.ts'
+
+export interface RemoteSpawnRequest {
+  readonly definition: string
+  readonly version: number
+  readonly name: string | undefined
+  readonly args: readonly unknown[]
+  readonly options: ChildOptions
+  readonly onLoss: OnLoss
+  readonly isSingleton?: boolean | undefined
+  /** Path of a remote actor whose termination stops this root. */
+  readonly owner?: string | undefined
+}
+
+export interface PeerRpcHandlerDeps {
+  readonly office: NodeDirectory
+  /** The member on the other side of a link. */
+  member(node: number): Member | undefined
+  /** Whether a definition may run on, and be accepted from, untrusted nodes. */
+  goesAnywhere(definition: string): boolean
+  /** Starts a root here. @returns its path @throws {Fault} those of a spawn */
+  spawn(request: RemoteSpawnRequest): Promise<string>
+  /** Whether a node may report an actor's termination: it hosts the actor, or the home is unknown. */
+  mayTell(node: number, path: string): boolean
+  /**
+   * Runs an admin command on this node.
+   * @returns JSON text
+   */
+  verb(order: CommandRequest, member: number): Promise<string>
+  /** Handles a move RPC; undefined if it is unknown or malformed. */
+  moves(method: string, input: unknown, member: number): unknown
+  /** Reports an unknown, malformed or forbidden request. */
+  refused(node: number, method: string): void
+}
+
+export class PeerRpcHandler implements LinkRpcHandler {
+  readonly #deps: PeerRpcHandlerDeps
+
+  constructor(deps: PeerRpcHandlerDeps) {
+    this.#deps = deps
+  }
+
+  call(link: Link, method: string, input: unknown): unknown {
+    if (method === 'ping') return null
+    const { spawn, verb: run } = this.#deps
+    if (method === 'spawn') {
+      const request = this.#checked(link, method, parseSpawnRequest(input))
+      // As with moves, the definition decides whether an untrusted node may spawn it.
+      if (!this.#deps.goesAnywhere(request.definition)) this.#checkTrust(link, method)
+      return spawn(request)
+    }
+    if (method === 'verb') {
+      this.#checkTrust(link, method)
+      return run(this.#checked(link, method, parseCommandRequest(input)), -link.thread)
+    }
+    if (method.startsWith('move-')) {
+      if (trustedMoves.has(method)) this.#checkTrust(link, method)
+      const answer = this.#deps.moves(method, input, -link.thread)
+      return answer === undefined ? this.#checked(link, method, answer) : answer
+    }
+    this.#deps.refused(link.thread, method)
+    throw new Fault('call-unknown', 'Cannot handle a call from another node: the method is unknown', {
+      hint: 'Run the same version on all nodes of the cluster.',
+    })
+  }
+
+  control(link: Link, method: string, input: unknown): void {
+    if (!this.#handleControl(link.thread, method, input)) this.#deps.refused(link.thread, method)
+  }
+
+  #handleControl(node: number, method: string, input: unknown): boolean {
+    const { office, mayTell } = this.#deps
+    const { watcher, path, exit: how, id, claim: since } = Object(input) as Record<string, unknown>
+    const exit = parseExit(how)
+    const claim = typeof since === 'number' ? since : undefined
+    switch (method) {
+      case 'observe':
+        if (typeof path !== 'string' || typeof id !== 'number') return false
+        office.watches.watchFor(node, { path, id, claim })
+        return true
+      case 'unobserve':
+        if (typeof input === 'string') office.unwatch(input, { thread: node, id: 0 })
+        return typeof input === 'string'
+      case 'ended':
+        if (typeof path !== 'string' || typeof id !== 'number' || exit === undefined) return false
+        office.watches.reported(node, { path, exit, id, claim })
+        return true
+      case 'tell-end':
+        if (typeof watcher !== 'string' || typeof path !== 'string' || exit === undefined) return false
+        if (!mayTell(node, path)) return false
+        office.tellEnd(watcher, path, exit)
+        return true
+      default:
+        return false
+    }
+  }
+
+  #checked<T>(link: Link, method: string, input: T | undefined): T {
+    if (input !== undefined) return input
+    this.#deps.refused(link.thread, method)
+    throw new Fault('call-invalid', `Cannot do "${method}" for another node: what it sent is malformed`, {
+      hint: 'Run the same version on all nodes of the cluster.',
+    })
+  }
+
+  /**
+   * Untrusted nodes (`local`, `proxy`) may send messages and spawn unrestricted definitions, but not administer
+   * other nodes.
+   */
+  #checkTrust(link: Link, method: string): void {
+    const member = this.#deps.member(link.thread)
+    if (member !== undefined && isTrusted(member)) return
+    this.#deps.refused(link.thread, method)
+    throw new Fault(
+      'call-forbidden',
+      `Cannot do "${method}" for another node: it is of the kind "${member?.kind ?? 'unknown'}"`,
+      { hint: hints[method] ?? 'Use the console of an initial or trusted node.' },
+    )
+  }
+}
+
+const hints: Readonly<Record<string, string>> = {
+  spawn: "Spawn it on an initial or trusted node, or set moves: 'anywhere' in its definition.",
+}
+
+/** Methods that concern roots the caller does not own. */
+const trustedMoves: ReadonlySet<string> = new Set([
+  'move-root',
+  'move-plan',
+  'move-nameless',
+  'move-trace',
+  'move-bequeath',
+])
+
+const causes: ReadonlySet<unknown> = new Set<Exit['cause']>([
+  'stopped',
+  'failed',
+  'killed',
+  'node-lost',
+  'never-existed',
+  'superseded',
+])
+
+/** Returns a sanitized copy, or undefined if invalid. Watchers rely on the shape. */
+function parseExit(value: unknown): Exit | undefined {
+  const { cause, fault } = Object(value) as Record<string, unknown>
+  if (!isCause(cause)) return undefined
+  if (fault === undefined || fault === null) return cause === 'failed' ? undefined : { cause }
+  const { code, message, hint } = Object(fault) as Record<string, unknown>
+  const isFault = [code, message, hint].every((one) => typeof one === 'string')
+  // `Fault.from` drops any other invalid fields.
+  return isFault ? { cause, fault: Fault.from(fault as FaultRecord).toJSON() } : undefined
+}
+
+function isCause(value: unknown): value is Exit['cause'] {
+  return causes.has(value)
+}
+
+function textIn(value: unknown): string | undefined {
+  return typeof value === 'string' ? value : undefined
+}
+
+function parseSpawnRequest(input: unknown): RemoteSpawnRequest | undefined {
+  const { definition, version, name, args, options, onLoss, isSingleton, owner } = Object(input) as Record<
+    string,
+    unknown
+  >
+  if (typeof definition !== 'string' || typeof version !== 'number' || !Array.isArray(args)) return undefined
+  if ([name ?? '', owner ?? ''].some((path) => typeof path !== 'string')) return undefined
+  if (typeof options !== 'object' || options === null) return undefined
+  if (!losses.has(onLoss)) return undefined
+  // Their contents are validated at the point of use.
+  const rest = { name: textIn(name), owner: textIn(owner), isSingleton: isSingleton === true }
+  // `onLoss` was checked above.
+  return { definition, version, args, options, onLoss: onLoss as OnLoss, ...rest }
+}
+
+const losses: ReadonlySet<unknown> = new Set<OnLoss>(['rehome', 'wait', 'stop', 'follow'])
+
+const acts: ReadonlySet<unknown> = new Set<CommandRequest['act']>(['run', 'open', 'next', 'cancel'])
+
+function parseCommandRequest(input: unknown): CommandRequest | undefined {
+  const { act, id, name } = Object(input) as Record<string, unknown>
+  if (!acts.has(act) || typeof id !== 'number') return undefined
+  if ((act === 'run' || act === 'open') && typeof name !== 'string') return undefined
+  // The command validates the remaining fields, as it does for console input.
+  return input as CommandRequest
+}

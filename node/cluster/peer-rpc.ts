@@ -1,0 +1,78 @@
+// Wires up the RPC service that this node offers to its peers, and counts rejected requests.
+import { definitionName } from '../../runtime/cluster/placement/hosting.ts'
+import { Fault } from '../../runtime/fault.ts'
+import { SenderAuthorization } from './security/sender-authorization.ts'
+import { PeerRpcHandler } from './peer-rpc-handler.ts'
+import type { ClusterDeps } from './cluster-deps.ts'
+import type { SenderAuthorizationDeps } from './security/sender-authorization.ts'
+import type { PeerRpcHandlerDeps, RemoteSpawnRequest } from './peer-rpc-handler.ts'
+import type { CommandRequest } from '../admin/dispatch/protocol.ts'
+
+export interface PeerRpcDeps
+  extends
+    Pick<ClusterDeps, 'fleet' | 'definitions'>,
+    Pick<PeerRpcHandlerDeps, 'moves'>,
+    Omit<SenderAuthorizationDeps, 'refused' | 'goesAnywhere'> {}
+
+export class PeerRpc {
+  readonly #deps: PeerRpcDeps
+  /** Rejected calls and messages, by reason. */
+  readonly refused: Map<string, number> = new Map()
+
+  readonly authorization: SenderAuthorization
+
+  constructor(deps: PeerRpcDeps) {
+    this.#deps = deps
+    this.authorization = new SenderAuthorization({
+      ...deps,
+      goesAnywhere: (definition) => deps.definitions.allowsUntrustedNodes(definitionName(definition)),
+      refused: (reason) => this.count(reason),
+    })
+  }
+
+  /** Runs an admin command for another node. Installed by the admin layer. */
+  onCommand: (order: CommandRequest, member: number) => Promise<string> = (order) =>
+    Promise.reject(
+      new Fault(
+        'command-unknown',
+        `Cannot do "${order.act}" for another node: admin commands are not installed`,
+        {
+          hint: 'Start the node with `startNode`.',
+        },
+      ),
+    )
+
+  createHandler(): PeerRpcHandler {
+    const { fleet, facts, moves, definitions } = this.#deps
+    return new PeerRpcHandler({
+      office: fleet.office,
+      member: (node) => facts().member(-node),
+      mayTell: (node, path) => this.authorization.mayReportExit(node, path),
+      moves,
+      goesAnywhere: (definition) => definitions.allowsUntrustedNodes(definition),
+      spawn: (request) => this.#spawn(request),
+      verb: (order, member) => this.onCommand(order, member),
+      refused: () => this.count('call-refused'),
+    })
+  }
+
+  /** Counts a rejection or drop that has no caller to report to. */
+  count(reason: string): void {
+    this.refused.set(reason, (this.refused.get(reason) ?? 0) + 1)
+  }
+
+  async #spawn({ definition: of, version, name, ...rest }: RemoteSpawnRequest): Promise<string> {
+    const { definitions, fleet } = this.#deps
+    const definition = definitions.get(of)
+    if (definition.version !== version) throw versionMismatch(of, version, definition.version)
+    return (await fleet.spawn({ definition, name, wish: 'auto', ...rest })).path
+  }
+}
+
+function versionMismatch(definition: string, version: number, own: number): Fault {
+  return new Fault(
+    'definition-differs',
+    `Cannot spawn "${definition}" of version ${version}: this node has loaded version ${own}`,
+    { hint: 'Load the same files on both nodes.' },
+  )
+}

@@ -1,0 +1,135 @@
+// Maintains one actor-message link per other live member, keyed by member number.
+import type { Clock } from '../../../runtime/contracts/clock.ts'
+import type { Link } from '../../../transports/link/link.ts'
+import type { Member } from '../../../runtime/cluster/state/member.ts'
+import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
+import type { NodeDirectory } from '../../threads/directory/node-directory.ts'
+import type { Endpoint } from '../../threads/endpoint.ts'
+import type { PeerConnection } from './peer-connection.ts'
+
+/** Delay before replacing a session, to avoid a tight loop against a peer that rejects them all. */
+export const rebindMs = 250
+
+/** How long the connection to a departed member stays open, so that it receives the confirmation of its leave. */
+export const leaveLingerMs = 1_000
+
+/** How long a frozen node waits for remote replies. Most transient partitions are shorter. */
+export const frozenCallMsMax = 15_000
+
+export interface MemberLinksDeps {
+  readonly clock: Clock
+  readonly station: Endpoint
+  readonly office: NodeDirectory
+  facts(): ClusterFacts
+  /** This node's member number, or 0 if it is not a member. */
+  member(): number
+  /** Returns the connection to a member's process. */
+  connectTo(member: Member): PeerConnection
+}
+
+export class MemberLinks {
+  readonly #deps: MemberLinksDeps
+  readonly #links = new Map<number, { readonly link: Link; readonly connection: PeerConnection }>()
+
+  /** When this node last held a lease or last failed its pending calls. */
+  #actedMs = -Infinity
+  #isClosed = false
+
+  constructor(deps: MemberLinksDeps) {
+    this.#deps = deps
+  }
+
+  get members(): number[] {
+    return [...this.#links.keys()]
+  }
+
+  connection(member: number): PeerConnection | undefined {
+    return this.#links.get(member)?.connection
+  }
+
+  /** Marks subsequent messages as depending on the council log up to `index`. */
+  requireIndex(index: number): void {
+    for (const { connection } of this.#links.values()) connection.wire.requireIndex(index)
+  }
+
+  /** Opens links to new members and closes links to former ones. */
+  sync(): void {
+    const { facts, member } = this.#deps
+    if (member() === 0) return
+    const living = new Map([...facts().members()].map((one) => [one.number, one]))
+    for (const number of this.members) if (!living.has(number)) this.end(number)
+    // Removals were missed while this node was not a member.
+    const { roads } = this.#deps.station
+    const led = new Set([...roads.all()].map(({ home }) => -home.thread))
+    for (const number of led) if (number > 0 && number !== member() && !living.has(number)) this.end(number)
+    for (const one of living.values()) this.begin(one)
+  }
+
+  begin(member: Member): void {
+    const { station, connectTo: talkTo } = this.#deps
+    const own = this.#deps.member()
+    if (own === 0 || member.number === own || this.#links.has(member.number)) return
+    const connection = talkTo(member)
+    this.#links.set(member.number, {
+      link: station.link(-member.number, connection.wire.wire, connection.bulk),
+      connection,
+    })
+  }
+
+  /** Replaces a session that closed while both sides are alive (protocol violation or eviction). */
+  lost(connection: PeerConnection): void {
+    const { clock, facts, office } = this.#deps
+    const member = this.members.find((number) => this.#links.get(number)?.connection === connection)
+    if (member === undefined) return
+    // The old link stays registered until then, so a removal in the meantime is handled normally.
+    clock.alarm(clock.now() + rebindMs, () => {
+      const living = facts().member(member)
+      if (living === undefined || this.#isClosed || this.#links.get(member)?.connection !== connection) return
+      this.#links.delete(member)
+      this.begin(living)
+      // Termination notices may have been lost with the session.
+      office.watches.observeAgain(-member)
+    })
+  }
+
+  /** Stops reconnecting, for shutdown. */
+  close(): void {
+    this.#isClosed = true
+  }
+
+  /**
+   * Called periodically. Without a quorum no member is removed, so pending calls would never fail: time them out
+   * here.
+   */
+  expireCalls(mayAct: boolean): void {
+    const { clock, station } = this.#deps
+    if (!mayAct && clock.now() - this.#actedMs < frozenCallMsMax) return
+    this.#actedMs = clock.now()
+    if (!mayAct) for (const member of this.members) station.failPendingCalls(-member)
+  }
+
+  /** Drops all links after this node was removed: its member number is invalid and its view of the others is stale. */
+  dropAll(): void {
+    for (const [member, { connection }] of this.#links) {
+      this.#links.delete(member)
+      connection.end()
+      this.#deps.office.watches.parted(-member)
+    }
+  }
+
+  /**
+   * Handles the end of a member: unanswered calls to it fail with an unknown outcome, and watches on its actors are
+   * re-evaluated.
+   * @param hasLeft whether it left gracefully and is waiting for confirmation
+   */
+  end(member: number, hasLeft = false): void {
+    const { station, office, clock } = this.#deps
+    const connection = this.#links.get(member)?.connection
+    this.#links.delete(member)
+    if (hasLeft) connection?.wire.detachLink()
+    station.threadLost(-member)
+    if (hasLeft) clock.alarm(clock.now() + leaveLingerMs, () => connection?.end())
+    else connection?.end()
+    office.watches.nodeLost(-member)
+  }
+}

@@ -1,0 +1,118 @@
+// The peer handshake: two nodes exchange process identities on a dedicated stream.
+import { Fault } from '../../../runtime/fault.ts'
+import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
+import type { PeerStream } from '../../../runtime/contracts/transport.ts'
+
+export const peerHelloBytesMax = 2_048
+/** Timeout for the peer's hello. */
+export const peerHandshakeMsMax = 5_000
+/** Magic prefix and protocol version. */
+const magic = 'meet1'
+
+/** Identifies one process of a node. */
+export interface PeerHello {
+  /** Random for each process. */
+  readonly uid: string
+  /** The node's name. */
+  readonly name: string
+  /** The cluster id. */
+  readonly cluster: string
+}
+
+const uidPattern = /^[0-9a-f]{32}$/
+
+/** Whether the bytes received so far could be the start of a hello. */
+export function isHelloPrefix(bytes: Uint8Array): boolean {
+  return magic.startsWith(new TextDecoder('latin1').decode(bytes.subarray(0, magic.length)))
+}
+
+/**
+ * Sends this node's hello and waits for the peer's.
+ * @throws {Fault} `peer-unreachable` `peer-refused`
+ */
+export function initiateHandshake(stream: PeerStream, own: PeerHello, clock: Clock): Promise<PeerHello> {
+  return new Promise((resolve, reject) => {
+    let bytes = new Uint8Array(0)
+    const fail = (code: string, how: string): void => {
+      late.cancel()
+      const fault = new Fault(
+        code,
+        `Cannot complete the handshake with ${stream.peer} at ${stream.address}: ${how}`,
+        {
+          hint: 'Check that the node runs the same version and belongs to this cluster.',
+        },
+      )
+      // Reject first: aborting may call `closed` synchronously and mask the cause.
+      reject(fault)
+      stream.abort(fault)
+    }
+    const late: Alarm = clock.alarm(clock.now() + peerHandshakeMsMax, () =>
+      fail('peer-unreachable', `no answer within ${peerHandshakeMsMax} ms`),
+    )
+    stream.listen({
+      data: (chunk) => {
+        bytes = joined(bytes, chunk)
+        const hello = bytes.byteLength > peerHelloBytesMax ? 'long' : decodeHello(bytes)
+        if (hello === undefined) return
+        if (typeof hello === 'string') return fail('peer-refused', 'its hello is malformed')
+        late.cancel()
+        if (hello.cluster !== own.cluster)
+          return fail('peer-refused', `it belongs to the cluster "${hello.cluster}"`)
+        resolve(hello)
+        stream.close()
+      },
+      drained: () => undefined,
+      closed: () => fail('peer-unreachable', 'it closed the connection'),
+    })
+    stream.write(encodeHello(own))
+  })
+}
+
+/** Responds to an incoming handshake. */
+export function acceptHandshake(
+  stream: PeerStream,
+  first: Uint8Array,
+  own: PeerHello,
+): PeerHello | undefined {
+  const hello = decodeHello(first)
+  if (hello === undefined || typeof hello === 'string') {
+    const hint = 'Check that the node runs the same version.'
+    stream.abort(
+      new Fault('peer-refused', `Cannot complete the handshake with ${stream.peer}: its hello is malformed`, {
+        hint,
+      }),
+    )
+    return undefined
+  }
+  stream.write(encodeHello(own))
+  stream.close()
+  return hello.cluster === own.cluster ? hello : undefined
+}
+
+function encodeHello({ uid, name, cluster }: PeerHello): Uint8Array {
+  return new TextEncoder().encode(`${magic} ${JSON.stringify({ uid, name, cluster })}\n`)
+}
+
+/** Returns undefined if the hello is incomplete. */
+function decodeHello(bytes: Uint8Array): PeerHello | 'malformed' | undefined {
+  if (bytes.byteLength > peerHelloBytesMax) return 'malformed'
+  const end = bytes.indexOf(10)
+  if (end < 0) return undefined
+  const text = new TextDecoder().decode(bytes.subarray(0, end))
+  if (!text.startsWith(`${magic} `)) return 'malformed'
+  try {
+    const { uid, name, cluster } = Object(JSON.parse(text.slice(magic.length + 1))) as Record<string, unknown>
+    if (typeof uid !== 'string' || !uidPattern.test(uid)) return 'malformed'
+    if (typeof name !== 'string' || typeof cluster !== 'string') return 'malformed'
+    return { uid, name, cluster }
+  } catch {
+    return 'malformed'
+  }
+}
+
+function joined(one: Uint8Array, other: Uint8Array): Uint8Array<ArrayBuffer> {
+  const all = new Uint8Array(one.byteLength + other.byteLength)
+  all.set(one)
+  all.set(other, one.byteLength)
+  return all
+}

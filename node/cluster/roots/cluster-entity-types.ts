@@ -1,0 +1,70 @@
+// Announces entity types to the cluster. Every node that has loaded an announced definition hosts its entities.
+import { entityKey } from '../../../runtime/cluster/state/entity-setting.ts'
+import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
+import type { Command } from '../../../runtime/cluster/commands/command.ts'
+import type { Definitions } from '../../definitions.ts'
+import type { EntityManager } from '../../entities/entity-manager.ts'
+
+export interface ClusterEntityTypesDeps {
+  readonly keeper: EntityManager
+  readonly definitions: Definitions
+  facts(): ClusterFacts
+  propose(command: Command): Promise<unknown>
+  /** An announcement failed; the type is used anyway. */
+  announceFailed(): void
+}
+
+export class ClusterEntityTypes {
+  readonly #deps: ClusterEntityTypesDeps
+  /** Types whose announcement failed. */
+  readonly #unannounced = new Set<string>()
+
+  constructor(deps: ClusterEntityTypesDeps) {
+    this.#deps = deps
+  }
+
+  /** Starts announcing local entity types, once this node is a member. */
+  begin(): void {
+    const { keeper } = this.#deps
+    keeper.defined = (name) => void this.#announce(name)
+    for (const { definition } of keeper.register.kinds()) void this.#announce(definition.name)
+  }
+
+  /** Whether the path belongs to an entity type registered on any node. */
+  isEntity(path: string): boolean {
+    const { keeper, facts, definitions } = this.#deps
+    const [name = '', key, more] = path.split('/', 3)
+    if (key === undefined || more !== undefined || path.includes('$')) return false
+    if (keeper.register.has(name)) return true
+    const setting = entityKey(name)
+    if (setting === undefined || facts().setting(setting) === undefined) return false
+    const definition = definitions.find(name)
+    if (definition !== undefined) keeper.define(definition, undefined)
+    return true
+  }
+
+  /** Whether the announcement has completed or failed. Before that, peers would reject messages for the entity. */
+  isAnnounced(path: string): boolean {
+    const [name = ''] = path.split('/', 1)
+    const key = entityKey(name)
+    return key === undefined || this.#deps.facts().setting(key) !== undefined || this.#unannounced.has(name)
+  }
+
+  /** Whether this node can activate the entity. */
+  isServed(path: string): boolean {
+    return this.isEntity(path) && this.#deps.keeper.register.find(path) !== undefined
+  }
+
+  async #announce(name: string): Promise<void> {
+    const { facts, propose, announceFailed: gaveUp } = this.#deps
+    const key = entityKey(name)
+    if (key === undefined || facts().setting(key) !== undefined) return
+    try {
+      await propose({ type: 'set', key, value: 'yes' })
+    } catch {
+      // Every node that uses the type announces it at startup. Until one succeeds, shards are spread over all nodes.
+      this.#unannounced.add(name)
+      gaveUp()
+    }
+  }
+}

@@ -1,0 +1,173 @@
+// Chooses a node for a new root, including singletons, and starts the root there.
+import { Fault } from '../../../runtime/fault.ts'
+import { readPlace } from '../../threads/placement/place.ts'
+import { checkPath } from '../../../runtime/path.ts'
+import { isTrusted } from '../../../runtime/cluster/state/member.ts'
+import { placeOn, placeOnFacts } from '../../../runtime/cluster/placement/place-on.ts'
+import { readClusterPlace } from './cluster-place.ts'
+import { refAt } from '../../../runtime/messaging/ref.ts'
+import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { LocalRef } from '../../../runtime/messaging/ref.ts'
+import type { ChildOptions } from '../../../runtime/supervision.ts'
+import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
+import type { ClusterPlacement } from '../../../runtime/cluster/placement/place-on.ts'
+import type { LossPolicy, OnLoss } from '../../../runtime/cluster/state/home.ts'
+import type { Member } from '../../../runtime/cluster/state/member.ts'
+import type { ThreadCoordinator } from '../../threads/thread-coordinator.ts'
+import type { RemoteSpawnRequest } from '../peer-rpc-handler.ts'
+import type { Host } from '../../../runtime/cell.ts'
+
+export interface ClusterSpawnRequest {
+  readonly definition: ActorDefinition
+  /** Not yet validated. */
+  readonly place: unknown
+  readonly onNodeLoss: LossPolicy | undefined
+  /** Whether to return the existing instance if there is one. */
+  readonly isSingleton?: boolean | undefined
+  /** Path of a remote actor whose termination stops this root. */
+  readonly owner?: string | undefined
+  readonly options: ChildOptions & { readonly name?: string | undefined }
+  readonly args: readonly unknown[]
+}
+
+export interface ClusterSpawnDeps {
+  readonly fleet: ThreadCoordinator
+  facts(): ClusterFacts
+  member(): number
+  isDraining(): boolean
+  catchUp(run: () => void): void
+  /** Returns the number of the member hosting an actor, if any. */
+  ownerOf(path: string): number | undefined
+  /**
+   * Spawns a root on another node.
+   * @returns its path @throws {Fault} `node-lost` and those of a spawn
+   */
+  spawnAt(member: number, placement: RemoteSpawnRequest): Promise<string>
+}
+
+const losses: ReadonlySet<unknown> = new Set<LossPolicy>(['rehome', 'wait', 'stop'])
+
+/**
+ * Spawns a root on this or another node.
+ * @throws {Fault} those of `node.spawn`, and `place-invalid` `node-unknown` `node-draining` `definition-unhosted`
+ * `place-split` `node-lost`
+ */
+export async function spawnInCluster(
+  deps: ClusterSpawnDeps,
+  request: ClusterSpawnRequest,
+): Promise<LocalRef> {
+  const { name } = request.options
+  if (request.isSingleton !== true || name === undefined) return await spawnOne(deps, request)
+  const { host } = deps.fleet.resident.station.runtime
+  return await spawnSingleton(name, { ...deps, host, spawn: () => spawnOne(deps, request) })
+}
+
+async function spawnOne(deps: ClusterSpawnDeps, request: ClusterSpawnRequest): Promise<LocalRef> {
+  const { fleet } = deps
+  const { definition, place, options, args, isSingleton, owner } = request
+  const { name, ...rest } = options
+  if (name !== undefined) checkPath(name)
+  const placement = readClusterPlace(place)
+  const target = placement === undefined ? deps.member() : memberFor(deps, placement, request)
+  const onLoss = readOnLoss(request, deps.facts().member(target))
+  if (target !== deps.member()) {
+    const { name: of, version } = definition
+    const remoteRequest = { definition: of, version, name, args, options: rest, onLoss, isSingleton, owner }
+    return refAt(fleet.resident.station.runtime.host, await deps.spawnAt(target, remoteRequest))
+  }
+  if (deps.isDraining()) throw draining(name ?? definition.name)
+  const threads = placement === undefined ? readPlace(place) : 'auto'
+  return await fleet.spawn({
+    definition,
+    name,
+    wish: threads,
+    options: rest,
+    args,
+    onLoss,
+    isSingleton,
+    owner,
+  })
+}
+
+function memberFor(
+  deps: ClusterSpawnDeps,
+  placement: ClusterPlacement,
+  request: ClusterSpawnRequest,
+): number {
+  const { definition, options } = request
+  const facts = placeOnFacts(deps.facts(), {
+    path: options.name ?? definition.name,
+    definition: `${definition.name}@${definition.version}`,
+    near: typeof placement === 'object' && 'near' in placement ? deps.ownerOf(placement.near) : undefined,
+  })
+  const placed = placeOn(placement, facts)
+  if (Fault.is(placed)) throw placed
+  return placed.member
+}
+
+/**
+ * Returns the requested node-loss policy or a safe default. A root on an untrusted node stops with that node,
+ * unless its definition has `moves: 'anywhere'`.
+ */
+function readOnLoss(request: ClusterSpawnRequest, target: Member | undefined): OnLoss {
+  const { definition, onNodeLoss, options } = request
+  if (target !== undefined && !isTrusted(target) && definition.spec.moves !== 'anywhere') {
+    if (onNodeLoss === undefined || onNodeLoss === 'stop') return 'stop'
+    throw lossInvalid(
+      request,
+      `"${target.name}" is of the kind "${target.kind}", and the definition is restricted to trusted nodes`,
+      {
+        hint: "Omit onNodeLoss, or set moves: 'anywhere' in the definition.",
+      },
+    )
+  }
+  if (onNodeLoss === undefined && (options.restart ?? definition.spec.child?.restart) === 'temporary')
+    return 'stop'
+  if (onNodeLoss === undefined || onNodeLoss === 'rehome') {
+    if (!definition.isDurable) return 'rehome'
+    // Fail over to a node that has the records; any other would start with empty or stale state.
+    return definition.spec.durability === 'local' ? 'wait' : 'follow'
+  }
+  if (losses.has(onNodeLoss)) return onNodeLoss
+  throw lossInvalid(request, 'onNodeLoss is invalid', { hint: "Use 'rehome', 'wait' or 'stop'." })
+}
+
+function lossInvalid(
+  { definition, options }: ClusterSpawnRequest,
+  why: string,
+  how: { readonly hint: string },
+): Fault {
+  return new Fault('place-invalid', `Cannot spawn "${options.name ?? definition.name}": ${why}`, how)
+}
+
+function draining(what: string): Fault {
+  return new Fault('node-draining', `Cannot spawn "${what}" here: the node is draining`, {
+    hint: "Place it 'anywhere', or on another node.",
+  })
+}
+
+export interface SingletonDeps {
+  readonly host: Host
+  facts(): ClusterFacts
+  /** Read barrier; see `AppliedIndex.catchUp`. */
+  catchUp(run: () => void): void
+  /** @throws {Fault} `name-taken` and others */
+  spawn(): Promise<LocalRef>
+}
+
+/**
+ * Spawns a singleton or returns the existing instance. @throws {Fault} spawn faults; `name-taken` if a
+ * non-singleton has the name
+ */
+export async function spawnSingleton(path: string, deps: SingletonDeps): Promise<LocalRef> {
+  const { host, facts, catchUp, spawn } = deps
+  if (facts().home(path)?.isSingleton === true) return refAt(host, path)
+  try {
+    return await spawn()
+  } catch (fault) {
+    if (!Fault.is(fault) || fault.code !== 'name-taken') throw fault
+    await new Promise<void>((resolve) => catchUp(resolve))
+    if (facts().home(path)?.isSingleton !== true) throw fault
+    return refAt(host, path)
+  }
+}

@@ -1,0 +1,147 @@
+// Manages ownership of this node's root names: claim, release and takeover after a node loss.
+import { Fault } from '../../../runtime/fault.ts'
+import { decodeSpawnSpec, encodeSpawnSpec } from './spawn-spec.ts'
+import { refAt } from '../../../runtime/messaging/ref.ts'
+import { Registrar } from './registrar.ts'
+import { Takeovers } from './takeovers.ts'
+import { threadEpochs } from '../../threads/directory/cluster-directory.ts'
+import type { CouncilClient } from '../consensus/council-client.ts'
+import type { Claim } from '../../../runtime/cluster/commands/command.ts'
+import type { ClusterDeps } from '../cluster-deps.ts'
+import type { Home } from '../../../runtime/cluster/state/home.ts'
+import type { RejoinRecovery } from '../../mirrors/failover/rejoin-recovery.ts'
+import type { RootSpawnRequest } from '../../threads/directory/spawn-request.ts'
+
+/** Maximum abandoned claims tracked. They commit within seconds or never. */
+export const claimsGivenUpMax = 10_000
+
+export interface RootClaimDeps extends Pick<ClusterDeps, 'clock' | 'random' | 'runtime' | 'fleet'> {
+  readonly agreement: CouncilClient
+  /** This node's member number, or 0 if it is not a member. */
+  member(): number
+  /** While leaving, stopped roots keep their names. */
+  isLeaving(): boolean
+  readonly homecoming: Pick<RejoinRecovery, 'fetchMissing'>
+}
+
+export class RootClaims {
+  readonly takeovers: Takeovers
+  readonly #registrar: Registrar
+  readonly #deps: RootClaimDeps
+  /** Tickets of abandoned claims that may still commit. */
+  readonly #abandoned = new Set<number>()
+
+  constructor(deps: RootClaimDeps) {
+    this.#deps = deps
+    const { clock, fleet, member, agreement } = deps
+    this.#registrar = new Registrar({
+      clock,
+      member,
+      propose: (command) => agreement.proposals.propose(command),
+    })
+    this.takeovers = new Takeovers({
+      clock,
+      member,
+      home: (rootPath) => agreement.facts.home(rootPath),
+      start: async (home) => {
+        await deps.homecoming.fetchMissing(home)
+        // The root may have been reassigned, or this node removed, in the meantime.
+        const { epoch } = agreement.facts.home(home.top) ?? {}
+        if (epoch !== home.epoch || member() !== home.member) throw expelled(home.top)
+        return await fleet.takeOver(this.#orderOf(home))
+      },
+      settled: ({ top: rootPath, epoch }) => this.#registrar.settle({ top: rootPath, epoch }),
+      failed: (home, fault) => this.#takeoverFailed(home, fault),
+    })
+  }
+
+  /**
+   * Claims a root name for this node.
+   * @returns the home epoch, scaled to thread epochs
+   * @throws {Fault} those of `Registrar.claim` · `node-expelled` if this node was removed in the meantime
+   */
+  async claim(order: Omit<RootSpawnRequest, 'epoch'>): Promise<number> {
+    const { random, member } = this.#deps
+    const own = member()
+    const ticket = random.integer(2 ** 48)
+    const epoch = await this.#claim({
+      top: order.path,
+      onLoss: order.onLoss ?? 'rehome',
+      definition: `${order.definition}@${order.version}`,
+      spec: encodeSpawnSpec(order),
+      isSingleton: order.isSingleton === true,
+      ticket,
+    })
+    if (member() !== own) {
+      this.#disown({ top: order.path, ticket, epoch })
+      throw expelled(order.path)
+    }
+    return epoch * threadEpochs
+  }
+
+  /** Releases the name if its claim was abandoned. */
+  claimed({ top: rootPath, epoch, ticket }: Home): void {
+    if (this.#abandoned.delete(ticket)) this.#registrar.release({ top: rootPath, epoch })
+  }
+
+  /** If the outcome is unknown the root is never started, so the name must be released should the claim commit. */
+  async #claim(claim: Claim): Promise<number> {
+    try {
+      return await this.#registrar.claim(claim)
+    } catch (fault) {
+      if (Fault.is(fault) && fault.outcome === 'unknown') this.#abandon(claim)
+      throw fault
+    }
+  }
+
+  /** The claim may have committed under this node's new member number. Release it, since the root is not started. */
+  #disown({ top: rootPath, ticket, epoch }: Pick<Home, 'top' | 'ticket' | 'epoch'>): void {
+    const home = this.#deps.agreement.facts.home(rootPath)
+    if (home === undefined || home.epoch < epoch) this.#remember(ticket)
+    else if (home.epoch === epoch && home.member === this.#deps.member())
+      this.#registrar.release({ top: rootPath, epoch })
+  }
+
+  #abandon({ top: rootPath, ticket }: Claim): void {
+    const home = this.#deps.agreement.facts.home(rootPath)
+    if (home?.ticket === ticket) this.#registrar.release({ top: rootPath, epoch: home.epoch })
+    else this.#remember(ticket)
+  }
+
+  #remember(ticket: number): void {
+    this.#abandoned.add(ticket)
+    const [oldest] = this.#abandoned
+    if (this.#abandoned.size > claimsGivenUpMax && oldest !== undefined) this.#abandoned.delete(oldest)
+  }
+
+  /** Does nothing while leaving: all roots fail over, including those that could not start. */
+  release(rootPath: string, epoch: number): void {
+    if (!this.#deps.isLeaving()) this.#registrar.release({ top: rootPath, epoch })
+  }
+
+  close(): void {
+    this.takeovers.close()
+    this.#registrar.close()
+  }
+
+  #orderOf(home: Home): RootSpawnRequest {
+    const { host } = this.#deps.runtime
+    return decodeSpawnSpec(home, home.epoch * threadEpochs, (path) => refAt(host, path))
+  }
+
+  #takeoverFailed({ top: rootPath, epoch }: Home, fault: Fault): void {
+    this.#deps.runtime.host.events.emit('failed', { path: rootPath }, fault)
+    this.release(rootPath, epoch)
+  }
+}
+
+function expelled(rootPath: string): Fault {
+  return new Fault(
+    'node-expelled',
+    `Cannot spawn "${rootPath}": this node was removed from its cluster while it claimed the name`,
+    {
+      hint: 'Check the name\'s owner with "homes", and retry once the node is up.',
+      outcome: 'unknown',
+    },
+  )
+}

@@ -1,0 +1,58 @@
+// Serializes a root's spawn request, which the council stores with its home for failover.
+import { Decoder } from '../../../transports/codec/decoder.ts'
+import { Encoder } from '../../../transports/codec/encoder.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { specBytesMax } from '../../../runtime/cluster/state/home.ts'
+import type { RootSpawnRequest } from '../../threads/directory/spawn-request.ts'
+
+/** @throws {Fault} `payload-unencodable` `payload-too-large` */
+export function encodeSpawnSpec(request: Omit<RootSpawnRequest, 'epoch'>): Uint8Array {
+  const { path, definition, version, args, options, owner } = request
+  const encoder = new Encoder({ isWhole: true })
+  const admitted = encoder.admit([definition, version, args, options, owner ?? null], `spawn "${path}"`)
+  const { bytes } = encoder.encode([admitted], 1)
+  if (bytes.byteLength <= specBytesMax) return bytes.slice()
+  throw new Fault(
+    'payload-too-large',
+    `Cannot spawn "${path}": its arguments take ${bytes.byteLength} bytes, and the limit is ${specBytesMax}`,
+    { hint: 'Pass smaller arguments and send the rest as messages.' },
+  )
+}
+
+type Spec = [
+  definition: string,
+  version: number,
+  args: unknown[],
+  options: RootSpawnRequest['options'],
+  owner: string | null,
+]
+
+/**
+ * @param home its spec must match the definition for which the claim was authorized
+ * @param refAt resolves refs in the arguments
+ * @throws {Fault} `frame-malformed`
+ */
+export function decodeSpawnSpec(
+  home: { readonly top: string; readonly definition: string; readonly spec: Uint8Array },
+  epoch: number,
+  refAt: (path: string) => unknown,
+): RootSpawnRequest {
+  const [spec] = new Decoder({ refAt }).decode(home.spec, [])
+  const [definition, version, args, options, owner] = spec as Spec
+  if (`${definition}@${version}` !== home.definition) throw mismatched(home, `${definition}@${version}`)
+  const rest = { path: home.top, definition, version, args, options, epoch }
+  return owner === null ? rest : { ...rest, owner }
+}
+
+function mismatched(
+  { top: rootPath, definition }: { readonly top: string; readonly definition: string },
+  kept: string,
+): Fault {
+  return new Fault(
+    'frame-malformed',
+    `Cannot start "${rootPath}": it was claimed for ${definition}, but the stored spec is for ${kept}`,
+    {
+      hint: 'Find the claiming node with "homes": it sent an invalid claim.',
+    },
+  )
+}

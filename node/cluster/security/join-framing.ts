@@ -1,0 +1,61 @@
+// Framing for join requests and responses: a four-byte big-endian length followed by the payload.
+import { Fault } from '../../../runtime/fault.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
+import type { PeerStream } from '../../../runtime/contracts/transport.ts'
+
+export const joinFrameBytesMax = 65_536
+/** Response timeout. */
+export const joinResponseMsMax = 15_000
+
+export function encodeJoinFrame(bytes: Uint8Array): Uint8Array {
+  const frame = new Uint8Array(4 + bytes.byteLength)
+  new DataView(frame.buffer).setUint32(0, bytes.byteLength)
+  frame.set(bytes, 4)
+  return frame
+}
+
+/** Returns the payload, undefined if the frame is incomplete, or `malformed`. */
+export function decodeJoinFrame(bytes: Uint8Array): Uint8Array | 'malformed' | undefined {
+  if (bytes.byteLength < 4) return undefined
+  const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0)
+  if (length === 0 || length > joinFrameBytesMax || bytes.byteLength > 4 + length) return 'malformed'
+  return bytes.byteLength === 4 + length ? bytes.subarray(4) : undefined
+}
+
+/**
+ * Sends one request, waits for the response and closes the stream.
+ * @throws {Fault} `peer-unreachable` `peer-refused`
+ */
+export function sendJoinRequest(stream: PeerStream, request: Uint8Array, clock: Clock): Promise<Uint8Array> {
+  return new Promise((resolve, reject) => {
+    let bytes: Uint8Array = new Uint8Array(0)
+    const fail = (code: string, how: string): void => {
+      late.cancel()
+      const fault = new Fault(code, `Cannot ask the node at ${stream.address}: ${how}`, {
+        hint: "Retry, and check that node's log.",
+        outcome: 'unknown',
+      })
+      // Reject first: aborting may call `closed` synchronously and mask the cause.
+      reject(fault)
+      stream.abort(fault)
+    }
+    const late = clock.alarm(clock.now() + joinResponseMsMax, () =>
+      fail('peer-unreachable', `no answer within ${joinResponseMsMax} ms`),
+    )
+    stream.listen({
+      data: (chunk) => {
+        bytes = Uint8Array.from(Buffer.concat([bytes, chunk]))
+        const answer = decodeJoinFrame(bytes)
+        if (answer === 'malformed') fail('peer-refused', 'the response is malformed')
+        else if (answer !== undefined) {
+          late.cancel()
+          resolve(answer)
+          stream.close()
+        }
+      },
+      drained: () => undefined,
+      closed: () => fail('peer-unreachable', 'it closed the connection'),
+    })
+    stream.write(encodeJoinFrame(request))
+  })
+}

@@ -1,0 +1,58 @@
+// Connects this node's threads to the cluster services, and passes on membership and lease changes.
+import { RemoteChildren } from './roots/remote-children.ts'
+import type { ClusterResolver } from './roots/cluster-resolver.ts'
+import type { ClusterDeps } from './cluster-deps.ts'
+import type { PeerRpc } from './peer-rpc.ts'
+import type { RemoteChildrenDeps } from './roots/remote-children.ts'
+import type { MemberLifecycle } from './membership/member-lifecycle.ts'
+
+/** The cluster services that the threads use. */
+export interface ClusterServices extends Pick<RemoteChildrenDeps, 'facts' | 'catchUp' | 'spawn'> {
+  readonly errands: PeerRpc
+  readonly guide: ClusterResolver
+}
+
+export class ThreadBridge {
+  readonly #deps: ClusterDeps
+
+  constructor(deps: ClusterDeps) {
+    this.#deps = deps
+  }
+
+  open({ errands, guide, ...services }: ClusterServices): void {
+    const { fleet, runtime } = this.#deps
+    fleet.peerHandler = errands.createHandler()
+    fleet.office.beyond = guide
+    fleet.office.homes.ended = (entry) => guide.released(entry)
+    fleet.isSenderAuthorized = (...args) => errands.authorization.maySendAs(...args)
+    runtime.host.remoteSpawner = new RemoteChildren({ ...this.#deps, ...services, host: runtime.host })
+  }
+
+  /** Sets this process's member number. */
+  setMember(number: number): void {
+    this.#deps.fleet.border.member = number
+  }
+
+  /** Called when the lease is extended or expires, or the node starts leaving. */
+  leaseChanged({
+    untilMs,
+    mayAct,
+    isLeaving,
+  }: Pick<MemberLifecycle, 'untilMs' | 'mayAct' | 'isLeaving'>): void {
+    const { fleet, runtime } = this.#deps
+    fleet.mayActUntil(untilMs)
+    // A wall-clock jump can invalidate a lease without a notification.
+    if (mayAct) runtime.host.scheduler.thaw()
+    // Frozen actors are not scheduled, so a graceful stop could hang.
+    else if (isLeaving) fleet.disown()
+  }
+
+  /** Drops local actors after removal: they have been reassigned, and the member number is invalid. */
+  disown(): void {
+    const { fleet } = this.#deps
+    fleet.border.member = 0
+    fleet.handWatchesOn()
+    fleet.disown()
+    fleet.resident.station.arrivals.lostWays.removed()
+  }
+}

@@ -1,0 +1,28 @@
+// `troupe cluster`: creates and joins clusters and manages a node's keys.
+import { clusterTasks } from './cluster-tasks.ts'
+import { GroupProgram } from './group-program.ts'
+import type { ClusterTask } from './cluster-tasks.ts'
+import type { ExitCode } from '../shell/outcome.ts'
+import type { GroupProgramDeps } from './group-program.ts'
+import type { SessionOptions } from '../session.ts'
+import type { RenderContext } from '../shell/renderer.ts'
+import type { TrustContext } from './trust-context.ts'
+
+export interface ClusterProgramDeps extends Omit<GroupProgramDeps, 'clock'> {
+  readonly desk: TrustContext
+}
+
+export async function runClusterProgram(
+  options: SessionOptions,
+  { desk, ...deps }: ClusterProgramDeps,
+): Promise<ExitCode> {
+  const passphraseFile = options.input.passphraseFile ?? desk.passphraseFile
+  const group = {
+    name: 'cluster',
+    operands: 'DIR …',
+    tasks: clusterTasks,
+    perform: (task: ClusterTask, input: Readonly<Record<string, unknown>>, surface: RenderContext) =>
+      task.show({ ...desk, passphraseFile }, input, surface),
+  }
+  return await new GroupProgram(group, options, { ...deps, clock: desk.clock }).run()
+}

@@ -1,0 +1,67 @@
+// Subcommand groups from higher layers, such as `troupe scenario`, injected by the entry point.
+import { GroupProgram } from './group-program.ts'
+import { renderResult } from '../shell/renderer.ts'
+import type { ExitCode, Outcome } from '../shell/outcome.ts'
+import type { GroupProgramDeps, GroupTask } from './group-program.ts'
+import type { SessionOptions } from '../session.ts'
+import type { Signature, CommandContext } from '../../admin/command.ts'
+import type { Style } from '../format/style.ts'
+import type { RenderContext } from '../shell/renderer.ts'
+import type { View } from '../command.ts'
+
+export interface ExtensionProgram {
+  /** The first word of all its tasks. */
+  readonly name: string
+  /** What `troupe --help` says of it, after `"troupe NAME --help"`. */
+  readonly tells: string
+  /** Loads the tasks lazily. */
+  load(): Promise<readonly ExtensionTask[]>
+}
+
+export interface ExtensionTask extends GroupTask {
+  /** The input has gone through `inputOf` with the task's parameters. */
+  show(input: Readonly<Record<string, unknown>>, surface: RenderContext): Promise<Outcome>
+}
+
+/** A task definition. Its name omits `troupe`: `scenario run`. */
+export interface ExtensionCommand<I, D> extends Signature<I> {
+  run(input: I, context: CommandContext, surface: RenderContext): Promise<D>
+}
+
+/** Binds a task to its view. `--json` bypasses the view. */
+export function extensionTask<I, D>(verb: ExtensionCommand<I, D>, view: View<D>): ExtensionTask {
+  const { name, examples } = verb
+  return {
+    ...verb,
+    name: `troupe ${name}`,
+    command: name,
+    examples: examples.map((example) => `troupe ${example}`),
+    show: (input, surface) => {
+      // The casts are safe: `run` receives validated input, and the view receives the result of `run`.
+      const command = {
+        name,
+        print: (data: unknown, style: Style) => view.print(data as D, style),
+        isNo: (data: unknown) => view.isNo?.(data as D) ?? false,
+      }
+      const run = (context: CommandContext): Promise<D> => verb.run(input as I, context, surface)
+      // Wait for the task even after cancellation: it may have child processes to stop.
+      const patient = { ...surface, signal: new AbortController().signal }
+      return renderResult({ command, run: (context) => run({ ...context, signal: surface.signal }) }, patient)
+    },
+  }
+}
+
+export async function runExtensionProgram(
+  { name, load }: ExtensionProgram,
+  options: SessionOptions,
+  deps: GroupProgramDeps,
+): Promise<ExitCode> {
+  const group = {
+    name,
+    operands: '…',
+    tasks: await load(),
+    perform: (task: ExtensionTask, input: Readonly<Record<string, unknown>>, surface: RenderContext) =>
+      task.show(input, surface),
+  }
+  return await new GroupProgram(group, options, deps).run()
+}

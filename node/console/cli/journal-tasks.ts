@@ -1,0 +1,182 @@
+// The subcommands of `troupe journal`, for a journal whose node is stopped.
+import { compactJournal, journalCompact } from '../../admin/journal/compact.ts'
+import { exportJournal } from '../../journal/backup/journal-export.ts'
+import { file, option, text } from '../../admin/parameter.ts'
+import { exportHead, importJournal } from '../../journal/backup/journal-import.ts'
+import { findingText } from '../format/finding-text.ts'
+import { journalCompactView } from '../views/journal/compact.ts'
+import { journalExportSignature, journalExportView } from '../views/journal/export.ts'
+import { journalImportSignature, journalImportView } from '../views/journal/import.ts'
+import { journalLs, listJournalActors } from '../../admin/journal/ls.ts'
+import { journalLsView } from '../views/journal/ls.ts'
+import { journalShow, showRecords } from '../../admin/journal/show.ts'
+import { journalShowView } from '../views/journal/show.ts'
+import { journalVerify } from '../../admin/journal/verify.ts'
+import { journalVerifyView } from '../views/journal/verify.ts'
+import { noCluster } from '../../journal/system-journal.ts'
+import { renderResult, StreamRenderer } from '../shell/renderer.ts'
+import { verifyJournal } from '../../journal/maintenance/verify-journal.ts'
+import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
+import type { JournalFinding } from '../../journal/maintenance/maintenance.ts'
+import type { LogIdentity } from '../../journal/log/segment-header.ts'
+import type { OfflineJournal } from '../../journal/maintenance/offline-journal.ts'
+import type { AnySignature, Signature, CommandContext } from '../../admin/command.ts'
+import type { Parameters } from '../../admin/parameter.ts'
+import type { StreamView, View } from '../command.ts'
+import type { Outcome } from '../shell/outcome.ts'
+import type { RenderContext } from '../shell/renderer.ts'
+
+/** An open journal and the disk for import and export files. */
+export interface JournalTaskContext {
+  readonly archive: OfflineJournal
+  readonly disk: DurableDisk
+}
+
+export interface Task extends AnySignature {
+  /** As it is called in a console: `journal ls`. */
+  readonly command: string
+  /** The identity for a newly created journal; undefined if the task needs an existing one. */
+  makeFor(disk: DurableDisk, input: unknown): Promise<LogIdentity> | undefined
+  show(target: JournalTaskContext, input: unknown, surface: RenderContext): Promise<Outcome>
+}
+
+interface InFolder {
+  readonly folder: string
+}
+
+// These factories erase types. Safe because `inputOf` validates the input against the same signature.
+
+function answer<I, D>(
+  signature: Signature<I>,
+  run: (target: JournalTaskContext, input: I, context: CommandContext) => Promise<D>,
+  view: View<D>,
+): Task {
+  return {
+    ...inFolder(signature),
+    show: (target, input, surface) => {
+      const command = {
+        name: signature.name,
+        print: (data: unknown, style: RenderContext['style']) => view.print(data as D, style),
+        isNo: (data: unknown) => view.isNo?.(data as D) ?? false,
+        ...(view.counts === undefined ? {} : { counts: view.counts }),
+      }
+      return renderResult({ command, run: (context) => run(target, input as I, context) }, surface)
+    },
+  }
+}
+
+function stream<I, R>(
+  signature: Signature<I>,
+  run: (target: JournalTaskContext, input: I, context: CommandContext) => AsyncIterable<R>,
+  view: StreamView<I, R>,
+): Task {
+  return {
+    ...inFolder(signature),
+    show: (target, input, surface) => {
+      const command = {
+        name: signature.name,
+        head: () => '',
+        record: (record: unknown, style: RenderContext['style']) => view.record(record as R, style),
+        screen: undefined,
+        suit: (given: unknown) => given,
+      }
+      const begin = (given: unknown, context: CommandContext): AsyncIterable<R> =>
+        run(target, given as I, context)
+      return new StreamRenderer({ command, input, run: begin }, surface).follow()
+    },
+  }
+}
+
+function inFolder<I>(signature: Signature<I>): Omit<Task, 'show'> {
+  const { name, examples, parameters } = signature
+  const folder: Parameters<InFolder> = { folder: file('journal folder') }
+  return {
+    ...signature,
+    name: `troupe ${name}`,
+    command: name,
+    parameters: { ...folder, ...parameters },
+    examples: examples.map((example) => example.replace(name, `troupe ${name} ./data`)),
+    makeFor: () => undefined,
+  }
+}
+
+interface ImportInput {
+  readonly file: string
+  readonly node: string | undefined
+}
+
+const importTask: Task = {
+  ...answer<ImportInput, Awaited<ReturnType<typeof importJournal>>>(
+    {
+      ...journalImportSignature,
+      parameters: {
+        ...journalImportSignature.parameters,
+        node: option(text('node name for a newly created journal; default the name in the export')),
+      },
+    },
+    ({ archive, disk }, input, context) => importJournal(archive, disk, input.file, context),
+    journalImportView,
+  ),
+  makeFor: async (disk, input) => {
+    // Validated against this task's parameters.
+    const { file: path, node } = input as ImportInput
+    const head = await exportHead(disk, path)
+    return { node: node ?? head.node ?? 'local', cluster: head.cluster ?? noCluster }
+  },
+}
+
+interface Accepted {
+  readonly accepted: number
+  readonly findings: readonly JournalFinding[]
+}
+
+const acceptSignature: Signature<Readonly<Record<string, never>>> = {
+  name: 'journal accept',
+  summary: 'Accept journal damage as data loss, so that actors recover from the readable records.',
+  details: 'Back up the folder first: accepted losses are permanent.',
+  risk: 'high',
+  role: 'admin',
+  parameters: {},
+  examples: ['journal accept'],
+}
+
+const accept: Task = answer(
+  acceptSignature,
+  async ({ archive }): Promise<Accepted> => {
+    const findings = archive.upkeep.findings.filter(({ isDamage }) => isDamage)
+    await archive.upkeep.acceptLoss()
+    return { accepted: findings.length, findings }
+  },
+  {
+    print: ({ accepted, findings }, style) =>
+      [
+        accepted === 0
+          ? style.paint('faint', 'No damage found on opening; earlier damage markers were cleared.')
+          : style.paint('good', `${style.characters.ok} accepted as a loss:`),
+        ...findings.map((finding) => `  ${findingText(finding, style)}`),
+      ].join('\n'),
+  },
+)
+
+export const journalTasks: readonly Task[] = [
+  answer(
+    journalLs,
+    ({ archive }, input, context) => listJournalActors(archive, input, context),
+    journalLsView,
+  ),
+  stream(journalShow, ({ archive }, input, context) => showRecords(archive, input, context), journalShowView),
+  answer(journalVerify, ({ archive }, _input, context) => verifyJournal(archive, context), journalVerifyView),
+  answer(
+    journalExportSignature,
+    ({ archive, disk }, input, context) =>
+      exportJournal(archive, disk, { file: input.file, actors: input.actor }, context),
+    journalExportView,
+  ),
+  importTask,
+  answer(
+    journalCompact,
+    ({ archive }, _input, context) => compactJournal(archive, context),
+    journalCompactView,
+  ),
+  accept,
+]

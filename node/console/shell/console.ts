@@ -1,0 +1,231 @@
+// Executes command lines sequentially on a node and prints their results.
+import { escapeText } from '../../../runtime/escape.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { cancelledFault } from '../../admin/timeout.ts'
+import { faultText } from '../format/fault-text.ts'
+import { Jobs } from './jobs.ts'
+import { faultOf, parseInvocation } from '../parser/invocation.ts'
+import { OK } from './outcome.ts'
+import { envelopeOf, renderResult, StreamRenderer } from './renderer.ts'
+import { tokensOf } from '../parser/tokens.ts'
+import type { Disk, DurableDisk } from '../../../runtime/contracts/disk.ts'
+import type { Node } from '../../node.ts'
+import type { CommandContext } from '../../admin/command.ts'
+import type { AnyCommand, Shell } from '../command.ts'
+import type { Invocation } from '../parser/invocation.ts'
+import type { ExitCode, Outcome } from './outcome.ts'
+import type { Output } from './output.ts'
+import type { Style } from '../format/style.ts'
+import type { Token } from '../parser/tokens.ts'
+
+/** Maximum script nesting depth. */
+export const scriptDepthMax = 16
+
+export interface ConsoleDeps {
+  readonly node: Node
+  readonly disk: Disk
+  readonly durableDisk: DurableDisk
+  readonly commands: readonly AnyCommand[]
+  readonly style: Style
+  readonly output: Output
+  /** Print every result as a JSON envelope. */
+  readonly isJson?: boolean
+}
+
+/** Runs one line at a time; callers must await each line. */
+export class Console implements Shell {
+  readonly node: Node
+  readonly disk: Disk
+  readonly durableDisk: DurableDisk
+  readonly commands: readonly AnyCommand[]
+  readonly style: Style
+  readonly #output: Output
+  readonly #isJson: boolean
+  readonly #jobs = new Jobs()
+  #running: AbortController | undefined = undefined
+  #scriptDepth = 0
+  /** Whether the current line prints JSON. Script lines inherit this. */
+  #isJsonNow = false
+  #isLeaving = false
+
+  constructor({ node, disk, durableDisk, commands, style, output, isJson }: ConsoleDeps) {
+    this.node = node
+    this.disk = disk
+    this.durableDisk = durableDisk
+    this.commands = commands
+    this.style = style
+    this.#output = output
+    this.#isJson = isJson ?? false
+  }
+
+  /** Whether `exit` was run: no further line is wanted. */
+  get isLeaving(): boolean {
+    return this.#isLeaving
+  }
+
+  leave(): void {
+    this.#isLeaving = true
+  }
+
+  get confirm(): Output['confirm'] {
+    const output = this.#output
+    const isScript = this.#scriptDepth > 0
+    return this.#isJsonNow || isScript ? undefined : output.confirm?.bind(output)
+  }
+
+  /**
+   * Cancels the foreground command, or else the background jobs, and returns whether there were any. Nothing is
+   * undone.
+   */
+  cancel(): boolean {
+    if (this.#running === undefined) return this.#jobs.cancel()
+    this.#running.abort()
+    return true
+  }
+
+  /** Stops the background jobs. */
+  close(): Promise<void> {
+    return this.#jobs.close()
+  }
+
+  /** Runs a line or a list of tokens and prints the result or fault. Never throws. */
+  async execute(line: string | readonly Token[]): Promise<Outcome> {
+    const controller = new AbortController()
+    this.#running = controller
+    this.#isJsonNow = this.#isJson
+    try {
+      const outcome = await this.#perform(line, controller.signal)
+      if (outcome.fault !== undefined) this.#showFault(outcome.fault, line)
+      return outcome
+    } finally {
+      this.#running = undefined
+    }
+  }
+
+  /**
+   * Runs a script and returns the number of commands executed.
+   * @throws {ScriptFailed} at the first line that fails
+   */
+  async runScript(file: string, lines: readonly string[], signal: AbortSignal): Promise<number> {
+    if (this.#scriptDepth >= scriptDepthMax) {
+      throw new Fault(
+        'script-too-deep',
+        `Cannot run "${escapeText(file, 300)}": scripts are nested more than ${scriptDepthMax} deep`,
+        {
+          hint: 'Check for scripts that run each other recursively.',
+        },
+      )
+    }
+    this.#scriptDepth++
+    try {
+      return await this.#runLines(file, lines, signal)
+    } finally {
+      this.#scriptDepth--
+    }
+  }
+
+  async #runLines(file: string, lines: readonly string[], signal: AbortSignal): Promise<number> {
+    const isJson = this.#isJsonNow
+    let count = 0
+    for (const [index, line] of lines.entries()) {
+      if (this.#isLeaving || signal.aborted) break
+      if (/^\s*(?:#|$)/.test(line)) continue
+      this.#isJsonNow = isJson
+      const outcome = await this.#perform(line, signal)
+      count++
+      if (outcome.code !== 0) throw new ScriptFailed(`${escapeText(file, 300)}:${index + 1}`, outcome)
+    }
+    return count
+  }
+
+  /** Runs a line and shows its answer, not its fault. */
+  async #perform(line: string | readonly Token[], signal: AbortSignal): Promise<Outcome> {
+    let isParsed = false
+    try {
+      const order = await parseInvocation(this.commands, typeof line === 'string' ? tokensOf(line) : line)
+      if (order === undefined) return OK
+      isParsed = true
+      return await this.#show(order, signal)
+    } catch (error) {
+      if (error instanceof ScriptFailed) return error.outcome
+      const fault = faultOf(error, firstWord(line))
+      return { code: exitCodeOf(fault, isParsed), fault }
+    }
+  }
+
+  #show({ command, input, isJson, isBackground }: Invocation, signal: AbortSignal): Promise<Outcome> {
+    // Script lines inherit `--json` from the enclosing `run`.
+    this.#isJsonNow ||= isJson
+    const stage = {
+      clock: this.node.runtime.host.clock,
+      style: this.style,
+      output: this.#output,
+      isJson: this.#isJsonNow,
+      isBackground,
+    }
+    if (command.answers === 'once') {
+      const run = (context: CommandContext): unknown => command.run(this, input, context)
+      return renderResult({ command, run }, { ...stage, signal })
+    }
+    const call = {
+      command,
+      input,
+      run: (suited: unknown, context: CommandContext) => command.run(this, suited, context),
+    }
+    if (!isBackground) return new StreamRenderer(call, { ...stage, signal }).follow()
+    this.#jobs.start((ended) => {
+      const showing = new StreamRenderer(call, { ...stage, signal: ended })
+      return showing.follow().then(
+        () => {
+          if (this.style.isTerminal)
+            this.#output.notice(this.style.paint('faint', `${command.name} has ended`))
+        },
+        (error: unknown) => this.#showFault(faultOf(error, command.name), command.name),
+      )
+    })
+    return Promise.resolve(OK)
+  }
+
+  #showFault(fault: Fault, line: string | readonly Token[]): void {
+    if (fault.code === 'command-cancelled' && !this.#isJson) {
+      this.#output.notice(this.style.paint('faint', 'cancelled'))
+    } else if (this.#isJson || isJsonLine(line)) {
+      this.#output.write(envelopeOf(this.node.runtime.host, firstWord(line), { error: fault }))
+    } else this.#output.notice(faultText(fault, this.style))
+  }
+}
+
+/** Thrown through the command `run`: the outcome of the line that failed, with its place. */
+class ScriptFailed extends Error {
+  readonly outcome: Outcome
+
+  constructor(place: string, { code, fault }: Outcome) {
+    super(`${place} failed`)
+    const { message, ...rest } = (fault ?? (code === 130 ? cancelledFault() : answerNo())).toJSON()
+    this.outcome = { code, fault: Fault.from({ ...rest, message: `${place}: ${message}` }) }
+  }
+}
+
+function answerNo(): Fault {
+  return new Fault('answer-no', 'Cannot continue: the command reported a failure', {
+    hint: 'See its output above.',
+  })
+}
+
+function exitCodeOf(fault: Fault, isParsed: boolean): ExitCode {
+  if (!isParsed) return 2
+  return fault.code === 'command-cancelled' ? 130 : 1
+}
+
+function firstWord(line: string | readonly Token[]): string {
+  const word =
+    typeof line === 'string' ? (/\S+/.exec(line.slice(0, 1_000))?.[0] ?? '') : (line[0]?.text ?? '')
+  return escapeText(word, 60)
+}
+
+/** Honours `--json` even if the line does not parse. */
+function isJsonLine(line: string | readonly Token[]): boolean {
+  return typeof line === 'string'
+    ? /(?:^|\s)--json(?:\s|$)/.test(line)
+    : line.some(({ text }) => text === '--json')
+}

@@ -1,0 +1,73 @@
+// The `help` built-in.
+import { optional, text } from '../../admin/parameter.ts'
+import { parametersOf, usageOf } from '../../admin/usage.ts'
+import { builtin } from '../command.ts'
+import { subcommandsOf, commandNamed } from '../parser/command-group.ts'
+import { commandLines, helpPage } from '../format/help-page.ts'
+import type { AnyParameter } from '../../admin/parameter.ts'
+import type { AnySignature, CommandMetadata } from '../../admin/command.ts'
+import type { AnyCommand } from '../command.ts'
+
+interface HelpInput {
+  readonly command: string | undefined
+  readonly act: string | undefined
+}
+
+interface Described extends CommandMetadata {
+  readonly usage: string
+  readonly parameters: Readonly<Record<string, AnyParameter>>
+}
+
+interface Helped {
+  readonly commands: readonly Described[]
+  /** Whether one was asked for. */
+  readonly isOne: boolean
+}
+
+export const help: AnyCommand = builtin<HelpInput, Helped>(
+  {
+    name: 'help',
+    summary: "List commands, or show one command's usage.",
+    risk: 'low',
+    role: 'view',
+    parameters: {
+      command: optional(text('command name')),
+      act: optional(text('subcommand name')),
+    },
+    examples: ['help', 'help ask', 'help journal', 'help journal ls'],
+    run({ commands }, { command, act }) {
+      if (command === undefined) return { commands: commands.map(describe), isOne: false }
+      const name = act === undefined ? command : `${command} ${act}`
+      const group = subcommandsOf(commands, name).map((one) => commandNamed(commands, `${name} ${one}`))
+      // A word may be a command of its own and begin others, as "cluster" does.
+      const isOne = commands.some((one) => one.name === name)
+      if (group.length > 0 && !isOne) return { commands: group.map(describe), isOne: false }
+      return { commands: [describe(commandNamed(commands, name))], isOne: true }
+    },
+  },
+  {
+    print({ commands, isOne }, style) {
+      const [first] = commands
+      if (isOne && first !== undefined) return helpPage(first, style)
+      return [
+        ...commandLines(commands, style),
+        '',
+        style.paint('faint', '"help COMMAND" shows details; Tab completes; Ctrl-C cancels; "exit" quits.'),
+      ].join('\n')
+    },
+  },
+)
+
+function describe(signature: AnySignature): Described {
+  const { name, summary, details, risk, role, examples, parameters } = signature
+  return {
+    name,
+    summary,
+    ...(details === undefined ? {} : { details }),
+    risk,
+    role,
+    examples,
+    usage: usageOf(signature),
+    parameters: Object.fromEntries(parametersOf({ parameters })),
+  }
+}

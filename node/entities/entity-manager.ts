@@ -1,0 +1,59 @@
+// Owns a node's entity types and sets up activation on the main thread.
+import { compiled } from '../../runtime/definition.ts'
+import { Cooldowns } from './cooldown.ts'
+import { EntityTypeRegistry, entityPath } from './entity-types.ts'
+import { LocalActivator } from './local-activator.ts'
+import { ActivationTable } from './activation-table.ts'
+import { ActivationQueue } from './activation-queue.ts'
+import type { Runtime } from '../../runtime/runtime.ts'
+import type { EntityOptions } from './entity-options.ts'
+
+export class EntityManager {
+  readonly register: EntityTypeRegistry
+  readonly cooldowns: Cooldowns = new Cooldowns()
+  readonly waiting: ActivationQueue
+  /** Activations on the main thread. */
+  readonly residents: ActivationTable
+  readonly #runtime: Runtime
+  #isThreaded = false
+  /** Called when a new entity type is registered. */
+  defined: (name: string) => void = () => undefined
+
+  /** @param residentMax the limit across all entity types */
+  constructor(runtime: Runtime, residentMax: number | undefined) {
+    this.#runtime = runtime
+    this.register = new EntityTypeRegistry(residentMax)
+    this.waiting = new ActivationQueue(runtime.host)
+    this.residents = new ActivationTable(runtime.host)
+  }
+
+  /** Delegates activation to the thread coordinator. */
+  useThreads(): void {
+    this.#isThreaded = true
+    this.#runtime.host.activator = undefined
+  }
+
+  /** @throws {Fault} `definition-invalid` `entity-invalid` `entity-taken` `place-invalid` */
+  define(definition: unknown, options: EntityOptions | undefined): void {
+    const { name } = compiled(definition)
+    const isNew = !this.register.has(name)
+    this.register.define(compiled(definition), options)
+    if (isNew) this.defined(name)
+    if (!this.#isThreaded) this.#runtime.host.activator ??= this.#createLocalActivator()
+  }
+
+  /**
+   * Registers the entity type and returns the entity's path.
+   * @throws {Fault} `name-invalid` and those of `define`
+   */
+  pathOf(definition: unknown, key: unknown, options: EntityOptions | undefined): string {
+    const path = entityPath(compiled(definition), key)
+    this.define(definition, options)
+    return path
+  }
+
+  #createLocalActivator(): LocalActivator {
+    const { register, residents, cooldowns, waiting } = this
+    return new LocalActivator({ runtime: this.#runtime, register, residents, cooldowns, waiting })
+  }
+}

@@ -1,0 +1,173 @@
+// A node's entity types, with their options, counters and activation limits.
+import { Fault } from '../../runtime/fault.ts'
+import { checkName, checkPath } from '../../runtime/path.ts'
+import { checkResidentMax, readEntityOptions } from './entity-options.ts'
+import type { ActorDefinition } from '../../runtime/definition.ts'
+import type { Exit } from '../../runtime/lifecycle/exit.ts'
+import type { EntityOptions, EntityRules } from './entity-options.ts'
+
+/** Default for the node option `residentMax`, across all types: about 1 GB. */
+export const nodeResidentMaxDefault = 1_000_000
+export const entityKindsMax = 10_000
+
+/** Counters for one entity type. */
+export interface EntityCounters {
+  activated: number
+  passivated: number
+  /** Passivations made to free capacity. */
+  evicted: number
+  /** Entities that failed permanently. */
+  failed: number
+  /** Activations rejected at the limit. */
+  refusedFull: number
+  /** Activations rejected during a cooldown. */
+  refusedCooling: number
+}
+
+export class EntityType {
+  readonly definition: ActorDefinition
+  rules: EntityRules
+  /** Active or activating entities, in all threads. */
+  resident = 0
+  readonly tally: EntityCounters = {
+    activated: 0,
+    passivated: 0,
+    evicted: 0,
+    failed: 0,
+    refusedFull: 0,
+    refusedCooling: 0,
+  }
+
+  constructor(definition: ActorDefinition, rules: EntityRules) {
+    this.definition = definition
+    this.rules = rules
+  }
+}
+
+export class EntityTypeRegistry {
+  readonly residentMax: number
+  readonly #kinds = new Map<string, EntityType>()
+  #resident = 0
+
+  /** @throws {Fault} `entity-invalid` */
+  constructor(residentMax: number = nodeResidentMaxDefault) {
+    this.residentMax = checkResidentMax('all definitions', residentMax)
+  }
+
+  kinds(): IterableIterator<EntityType> {
+    return this.#kinds.values()
+  }
+
+  /** Active or activating entities of all types. */
+  get resident(): number {
+    return this.#resident
+  }
+
+  has(definition: string): boolean {
+    return this.#kinds.has(definition)
+  }
+
+  /**
+   * Registers an entity type. Any options given replace the previous ones.
+   * @throws {Fault} `entity-invalid` `entity-taken`
+   */
+  define(definition: ActorDefinition, options: EntityOptions | undefined): EntityType {
+    const { name } = definition
+    const known = this.#kinds.get(name)
+    if (known !== undefined && known.definition !== definition) throw taken(name)
+    if (known === undefined) {
+      if (this.#kinds.size >= entityKindsMax) throw kindsFull(name, this.#kinds.size)
+      const kind = new EntityType(definition, readEntityOptions(name, options ?? {}))
+      this.#kinds.set(name, kind)
+      return kind
+    }
+    if (options !== undefined) known.rules = readEntityOptions(name, options)
+    return known
+  }
+
+  /** Returns the entity type of a path, if any. */
+  find(path: string): EntityType | undefined {
+    const cut = path.indexOf('/')
+    const kind = cut < 0 ? undefined : this.#kinds.get(path.slice(0, cut))
+    if (kind === undefined || path.includes('/', cut + 1) || path.includes('$')) return undefined
+    try {
+      checkPath(path)
+      return kind
+    } catch {
+      return undefined
+    }
+  }
+
+  get(name: string): EntityType | undefined {
+    return this.#kinds.get(name)
+  }
+
+  /** @param falling passivations in progress, for this type and in total */
+  checkCapacity(
+    kind: EntityType,
+    falling: { readonly ofKind: number; readonly ofAll: number } = { ofKind: 0, ofAll: 0 },
+  ): ReturnType<typeof checkCapacity> {
+    return checkCapacity({
+      resident: kind.resident - falling.ofKind,
+      residentMax: kind.rules.residentMax,
+      nodeResident: this.#resident - falling.ofAll,
+      nodeResidentMax: this.residentMax,
+    })
+  }
+
+  /** Adjusts the activation counts. */
+  add(kind: EntityType, by: 1 | -1): void {
+    kind.resident += by
+    this.#resident += by
+  }
+
+  /** Counts an exit by cause. */
+  ended({ tally }: EntityType, exit: Exit): void {
+    if (exit.cause === 'superseded') tally.passivated++
+    else if (exit.cause === 'failed') tally.failed++
+  }
+}
+
+/** The path of an entity. @throws {Fault} `name-invalid` */
+export function entityPath(definition: ActorDefinition, key: unknown): string {
+  checkName(key)
+  const path = `${definition.name}/${key}`
+  checkPath(path)
+  return path
+}
+
+/** The entity key, which is passed to the state factory. */
+export function keyOf(path: string): string {
+  return path.slice(path.indexOf('/') + 1)
+}
+
+function taken(name: string): Fault {
+  return new Fault(
+    'entity-taken',
+    `Cannot register entities of "${name}": another definition of that name is already registered`,
+    { hint: 'Give one of the two definitions another name.' },
+  )
+}
+
+function kindsFull(name: string, count: number): Fault {
+  return new Fault(
+    'entity-invalid',
+    `Cannot register entities of "${name}": the node has ${count} of ${entityKindsMax} entity definitions`,
+    { hint: 'Use one definition for many keys.' },
+  )
+}
+
+export interface CapacityInput {
+  /** Active or activating entities of this type. */
+  readonly resident: number
+  readonly residentMax: number
+  /** The same across all types. */
+  readonly nodeResident: number
+  readonly nodeResidentMax: number
+}
+
+/** `kind-full` requires evicting an entity of the same type, `node-full` one of any type. */
+export function checkCapacity(facts: CapacityInput): 'room' | 'kind-full' | 'node-full' {
+  if (facts.resident >= facts.residentMax) return 'kind-full'
+  return facts.nodeResident >= facts.nodeResidentMax ? 'node-full' : 'room'
+}

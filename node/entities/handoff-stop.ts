@@ -1,0 +1,44 @@
+// Stops a busy entity between two messages for a shard handoff, and forwards its mailbox to the new owner.
+import { detached, ended, halting, paused, quiescePending } from '../../runtime/cell-flags.ts'
+import { drop, forwardToRemote } from '../../runtime/messaging/router.ts'
+import { quiesce, subtree, unpause } from '../../runtime/migration/quiesce.ts'
+import { finish, halt, requestStop } from '../../runtime/lifecycle/termination.ts'
+import { STOPPED } from '../../runtime/lifecycle/exit.ts'
+import type { Cell } from '../../runtime/cell.ts'
+import type { Envelope } from '../../runtime/messaging/envelope.ts'
+
+/** How long to wait for the running handler. After that the mailbox closes and the entity stops when it can. */
+export const handoffStopMsMax = 1_000
+
+export function stopForHandoff(cell: Cell): void {
+  // Already stopping or moving to another thread.
+  if ((cell.flags & (ended | halting | paused | quiescePending | detached)) !== 0) return
+  quiesce(cell, { deadlineMs: handoffStopMsMax }, (result) => {
+    if (result !== 'still') {
+      requestStop(cell)
+      return
+    }
+    unpause(subtree(cell))
+    // The mailbox accepts messages until the entity halts, so drain it only then, stashed messages first.
+    halt(cell, STOPPED, (exit) => {
+      const mail = takeMail(cell)
+      finish(cell, exit)
+      // Newer messages also miss locally and queue behind these.
+      for (const envelope of mail) forwardToRemote(cell, envelope)
+    })
+  })
+}
+
+/** Drops messages that will be redelivered anyway or are no longer wanted, such as ticks of cancelled timers. */
+function takeMail(cell: Cell): Envelope[] {
+  const mail: Envelope[] = []
+  for (let next = cell.mailbox.shift(); next !== undefined; next = cell.mailbox.shift()) {
+    if (next.origin?.receipt?.willBeRedelivered === true) drop(cell, next, 'actor-stopped')
+    else if (next.origin?.wanted === false) drop(cell, next, 'message-unwanted')
+    else {
+      cell.accepted--
+      mail.push(next)
+    }
+  }
+  return mail
+}

@@ -1,0 +1,115 @@
+// Tracks which actors may have lost records, and how much loss an operator has accepted.
+import { Fault } from '../../runtime/fault.ts'
+import { checksumBytes, writeChecksum, verifyChecksum } from './index/checksum.ts'
+import { troubleOf } from './log/log-faults.ts'
+import { writeAll } from './log/write-all.ts'
+import type { Head } from './index/head.ts'
+import type { DurableDisk } from '../../runtime/contracts/disk.ts'
+
+/** The file below the journal's folder that says which loss was accepted. */
+const acceptedFile = 'accepted-loss'
+const acceptedBytes = checksumBytes + 8
+
+export class DamageTracker {
+  readonly #disk: DurableDisk
+  readonly #folder: string
+  /** Loss up to this position is accepted. */
+  acceptedUntil: number
+  /** Actors whose last record is at or before this position may have lost later ones. */
+  suspectUntil = 0
+  /** Description of the damaged location. */
+  where = ''
+
+  static async open(disk: DurableDisk, folder: string): Promise<DamageTracker> {
+    return new DamageTracker(disk, folder, await readAccepted(disk, `${folder}/${acceptedFile}`))
+  }
+
+  private constructor(disk: DurableDisk, folder: string, acceptedUntil: number) {
+    this.#disk = disk
+    this.#folder = folder
+    this.acceptedUntil = acceptedUntil
+  }
+
+  /** Records that any actor may have lost records up to a position. */
+  suspect(until: number, where: string): void {
+    if (until <= this.acceptedUntil || until <= this.suspectUntil) return
+    this.suspectUntil = until
+    this.where = where
+  }
+
+  /** Called when every missing record has been attributed to a specific actor. */
+  clearSuspicion(): void {
+    this.suspectUntil = 0
+  }
+
+  /** Whether the gap in this actor's sequence has been accepted. */
+  isAccepted(head: Head): boolean {
+    return head.brokenSeq > 0 && head.brokenPosition <= this.acceptedUntil
+  }
+
+  /** The fault that prevents an actor's recovery, if any. */
+  fault(id: string, head: Head): Fault | undefined {
+    if (head.brokenSeq > 0 && !this.isAccepted(head)) {
+      return damaged(
+        id,
+        head.brokenSeq - 1,
+        `record ${head.brokenSeq - 1} is missing${this.where === '' ? '' : `, ${this.where} is damaged`}`,
+      )
+    }
+    if (this.suspectUntil === 0 || head.position > this.suspectUntil) return undefined
+    return damaged(
+      id,
+      head.seq + 1,
+      `records from ${head.seq + 1} on may be missing, ${this.where} is damaged`,
+    )
+  }
+
+  /** Durably accepts all loss up to a position. */
+  async accept(until: number): Promise<void> {
+    const temporaryPath = `${this.#folder}/${acceptedFile}.new`
+    const value = Buffer.alloc(acceptedBytes)
+    value.writeDoubleBE(until, checksumBytes)
+    await this.#disk.remove(temporaryPath).catch(ignoreMissing)
+    const file = await this.#disk.open(temporaryPath, 'create')
+    try {
+      await writeAll(file, writeChecksum(value), 0)
+      await file.sync()
+    } finally {
+      await file.close()
+    }
+    await this.#disk.rename(temporaryPath, `${this.#folder}/${acceptedFile}`)
+    await this.#disk.syncFolder(this.#folder)
+    this.acceptedUntil = Math.max(this.acceptedUntil, until)
+    if (this.suspectUntil <= this.acceptedUntil) this.clearSuspicion()
+  }
+}
+
+/** @param seq the first missing or unreadable sequence number */
+export function damaged(id: string, seq: number, how: string, cause?: unknown): Fault {
+  return new Fault('journal-damaged', `Cannot recover "${id}": ${how}`, {
+    hint: 'Restore the file from a backup, or accept the loss to recover from the remaining records.',
+    details: { id, seq },
+    ...(cause === undefined ? {} : { cause }),
+  })
+}
+
+export function ignoreMissing(error: unknown): void {
+  if (troubleOf(error) !== 'missing') throw error
+}
+
+/** A missing or corrupt file means that no loss was accepted. */
+async function readAccepted(disk: DurableDisk, path: string): Promise<number> {
+  try {
+    const file = await disk.open(path, 'read')
+    try {
+      const value = Buffer.alloc(acceptedBytes)
+      const bytes = await file.read(value, 0)
+      return bytes === acceptedBytes ? (verifyChecksum(value)?.readDoubleBE(checksumBytes) ?? 0) : 0
+    } finally {
+      await file.close()
+    }
+  } catch (error) {
+    ignoreMissing(error)
+    return 0
+  }
+}

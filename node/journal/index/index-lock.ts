@@ -1,0 +1,26 @@
+// A FIFO lock that serializes access to the index.
+import { Fault } from '../../../runtime/fault.ts'
+
+export class IndexLock {
+  /** A task failed on index damage that was not repaired. */
+  hasFoundDamage = false
+  #last: Promise<unknown> = Promise.resolve()
+  #refusal: (() => Error) | undefined = undefined
+
+  /** Runs a task after all earlier ones have settled. */
+  run<T>(task: () => Promise<T>): Promise<T> {
+    if (this.#refusal !== undefined) return Promise.reject(this.#refusal())
+    const result = this.#last.then(task, task)
+    this.#last = result.catch((error: unknown) => {
+      if (Fault.is(error) && error.code === 'index-damaged') this.hasFoundDamage = true
+    })
+    return result
+  }
+
+  /** Runs a final task and rejects later ones. */
+  close(task: () => Promise<void>, refusal: () => Error): Promise<void> {
+    const result = this.run(task)
+    this.#refusal = refusal
+    return result
+  }
+}

@@ -1,0 +1,303 @@
+// The target side of a node move: reserves capacity, restores the root paused, then activates or discards it as the
+// council log decides.
+import { validateCapture } from './validate-capture.ts'
+import { actorsMax } from '../../../runtime/lifecycle/spawn.ts'
+import { capturedPaths } from '../../../runtime/migration/captured.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { inboundOutcome } from './inbound-outcome.ts'
+import { isTrusted } from '../../../runtime/cluster/state/member.ts'
+import { journalMissing } from '../../../runtime/durable/recovery.ts'
+import { definitionName, hosting } from '../../../runtime/cluster/placement/hosting.ts'
+import { refAt } from '../../../runtime/messaging/ref.ts'
+import { restore } from '../../../runtime/migration/restore.ts'
+import { restoreContextOf } from '../move-context.ts'
+import { threadEpochs } from '../../threads/directory/cluster-directory.ts'
+import { deserializeSubtree } from './serialized-subtree.ts'
+import type { RestoredSubtree } from '../../../runtime/migration/restored-subtree.ts'
+import type { ReserveRequest, TransferRequest } from './move-protocol.ts'
+import type { Cell } from '../../../runtime/cell.ts'
+import type { CarriedAsk } from './carried-asks.ts'
+import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
+import type { Definitions } from '../../definitions.ts'
+import type { ThreadCoordinator } from '../../threads/thread-coordinator.ts'
+import type { HomeEntry } from '../../threads/directory/home-table.ts'
+import type { Home } from '../../../runtime/cluster/state/home.ts'
+import type { MoveStep } from './move-step.ts'
+import type { Origin } from '../../../runtime/messaging/envelope.ts'
+
+export const moveReservationsMax = 4_096
+
+export interface InboundMovesDeps {
+  readonly fleet: ThreadCoordinator
+  readonly definitions: Definitions
+  facts(): ClusterFacts
+  /** This node's member number. */
+  member(): number
+  isLeaving(): boolean
+  failpoint?(step: MoveStep, rootPath: string): void
+  /** The root is active on the main thread and may need handing off to a worker. */
+  landed(entry: HomeEntry, root: Cell, thread: number | null): void
+}
+
+/** Held until the source cancels or the council log decides the owner. */
+interface Reservation {
+  readonly source: number
+  readonly booking: ReserveRequest
+  /** The restored, paused subtree. */
+  cargo:
+    | { readonly epoch: number; readonly arrival: RestoredSubtree; readonly ownAsks: readonly number[] }
+    | undefined
+}
+
+export class InboundMoves {
+  readonly #deps: InboundMovesDeps
+  readonly #reservations = new Map<string, Reservation>()
+  /** Reservations with a restored subtree, by root path. */
+  readonly #restored = new Map<string, Reservation>()
+  #actors = 0
+
+  constructor(deps: InboundMovesDeps) {
+    this.#deps = deps
+  }
+
+  get count(): number {
+    return this.#reservations.size
+  }
+
+  /**
+   * Reserves capacity for a root.
+   * @throws {Fault} why the root cannot come: `node-draining` `definition-unhosted` `actors-full` `moves-full`
+   * `journal-missing`
+   */
+  reserve(source: number, booking: ReserveRequest): void {
+    const fault = this.#validate(booking) ?? this.#checkTrust(source, booking.order.path, booking.definitions)
+    if (fault !== undefined) throw fault
+    this.#reservations.set(keyOf(source, booking.id), { source, booking, cargo: undefined })
+    this.#actors += booking.actors
+  }
+
+  /**
+   * Restores a reserved root, releasing the reservation on failure. @throws {Fault} `move-given-up`, those of
+   * `restore` and `deserializeSubtree`
+   */
+  load(source: number, { id, epoch, ...serialized }: TransferRequest): void {
+    const reservation = this.#reservations.get(keyOf(source, id))
+    if (reservation === undefined || reservation.cargo !== undefined) throw cancelled()
+    const { path: rootPath } = reservation.booking.order
+    try {
+      // A new transfer implies that any earlier move of this root was aborted.
+      this.#free(this.#restored.get(rootPath))
+      this.#restore(reservation, { epoch, crate: serialized })
+      this.#restored.set(rootPath, reservation)
+      this.#deps.failpoint?.('restored', rootPath)
+    } catch (error) {
+      this.#free(reservation)
+      throw Fault.wrap(error, 'frame-malformed', `Cannot restore "${rootPath}"`)
+    }
+    this.#recheck(reservation)
+  }
+
+  /** The source aborted the move. */
+  cancel(source: number, id: number): void {
+    this.#free(this.#reservations.get(keyOf(source, id)))
+  }
+
+  homeChanged(rootPath: string): void {
+    const reservation = this.#restored.get(rootPath)
+    if (reservation !== undefined) this.#recheck(reservation)
+  }
+
+  /** Rechecks all reservations after a member ends or a snapshot is installed. */
+  recheckAll(): void {
+    for (const reservation of this.#reservations.values()) this.#recheck(reservation)
+  }
+
+  /** Discards all reservations when this node's membership ends. */
+  clear(): void {
+    for (const reservation of this.#reservations.values()) this.#free(reservation)
+  }
+
+  /** Applies the outcome according to the current council state. */
+  #recheck(reservation: Reservation): void {
+    const { facts, member } = this.#deps
+    const { source, booking, cargo } = reservation
+    const home = facts().home(booking.order.path)
+    const isSourceThere = facts().member(source) !== undefined
+    const outcome = inboundOutcome(home, { self: member(), epoch: cargo?.epoch ?? 0, isSourceThere })
+    if (outcome === 'goes') this.#free(reservation)
+    else if (outcome === 'comes' && home !== undefined && cargo !== undefined)
+      this.#activate(reservation, cargo, home)
+  }
+
+  #activate(
+    reservation: Reservation,
+    { arrival, ownAsks }: NonNullable<Reservation['cargo']>,
+    home: Home,
+  ): void {
+    const { fleet, definitions, failpoint, landed } = this.#deps
+    const { resident, office } = fleet
+    const { order, thread } = reservation.booking
+    this.#remove(reservation)
+    const epoch = home.epoch * threadEpochs
+    // Respawns use the locally loaded version.
+    const { version } = definitions.get(order.definition)
+    const entry = office.homes.claim({ ...order, version, epoch }, 0)
+    entry.restart = order.options.restart ?? entry.restart
+    entry.hasStarted = true
+    for (const id of ownAsks) resident.station.replies.sentTo(id, 0)
+    const begin = (): void => {
+      // This also delivers local messages that were waiting for a route.
+      arrival.show()
+      resident.adopt(arrival.root, entry.home)
+      arrival.activate()
+      entry.settle()
+      for (const path of capturedPaths(arrival.captured)) office.watches.reobserve(path)
+      failpoint?.('activated', home.top)
+      landed(entry, arrival.root, thread)
+    }
+    if (arrival.isDurable) void this.#takeRecordsOver(entry, arrival, begin)
+    else begin()
+  }
+
+  /** Lookups wait until the journal is claimed. If the claim fails, the root is respawned from the local records. */
+  async #takeRecordsOver(entry: HomeEntry, arrival: RestoredSubtree, begin: () => void): Promise<void> {
+    const { office, resident } = this.#deps.fleet
+    const isOurs = (): boolean => office.homes.get(entry.top) === entry
+    try {
+      await arrival.claimJournals()
+      // This node may have been removed meanwhile.
+      if (isOurs()) begin()
+      else arrival.dispose()
+    } catch {
+      arrival.dispose()
+      if (!isOurs()) return
+      try {
+        await resident.spawn({ ...entry.order, epoch: entry.epoch })
+      } catch (error) {
+        const fault = Fault.wrap(error, 'start-failed', `Cannot restore "${entry.top}"`)
+        office.abandon(entry, { cause: 'failed', fault: fault.toJSON() })
+      }
+    }
+  }
+
+  #restore(
+    reservation: Reservation,
+    { epoch, crate: serialized }: { epoch: number; crate: Omit<TransferRequest, 'id' | 'epoch'> },
+  ): void {
+    const { resident } = this.#deps.fleet
+    const { host, guardian } = resident.station.runtime
+    const { path } = reservation.booking.order
+    const captured = validateCapture(
+      deserializeSubtree(serialized, (at) => refAt(host, at)),
+      path,
+    )
+    const trustFault = this.#checkTrust(
+      reservation.source,
+      path,
+      captured.cells.map(({ definition, version }) => `${definition}@${version}`),
+    )
+    if (trustFault !== undefined) throw trustFault
+    // A durable child may have been spawned since the reservation.
+    if (host.durability === undefined && captured.cells.some(({ durable }) => durable !== undefined))
+      throw journalMissing(path)
+    const ownAsks: number[] = []
+    const context = restoreContextOf(resident, (data) => this.#originOf(data, reservation.source, ownAsks))
+    const arrival = restore(host, guardian, captured, context)
+    arrival.hide()
+    reservation.cargo = { epoch, arrival, ownAsks }
+  }
+
+  #originOf(data: unknown, source: number, ownAsks: number[]): Origin {
+    const { fleet } = this.#deps
+    const { station } = fleet.resident
+    // Produced by `CarriedAsks` and checked by `validateCapture`.
+    const { id, remainingMs, ...beside } = data as CarriedAsk
+    const { replyTo = -source, chain = [] } = fleet.border.extensionIn(beside, -source)
+    if (replyTo === station.thread) ownAsks.push(id)
+    const dueMs = station.runtime.host.clock.now() + remainingMs
+    return station.askers.originOf({ thread: replyTo, id, dueMs, chain })
+  }
+
+  #validate({ order: { path }, actors, definitions }: ReserveRequest): Fault | undefined {
+    const { facts, member, isLeaving, definitions: loaded, fleet } = this.#deps
+    const own = facts().member(member())
+    const attempt = `Cannot move "${path}" to node "${own?.name ?? ''}"`
+    if (own?.status !== 'up' || isLeaving())
+      return new Fault('node-draining', `${attempt}: it takes no new roots`, {
+        hint: 'Choose a node that is up; see "nodes".',
+      })
+    if (this.#reservations.size >= moveReservationsMax)
+      return new Fault(
+        'moves-full',
+        `${attempt}: ${moveReservationsMax} moves to it are already in progress`,
+        {
+          hint: 'Wait for some to finish.',
+        },
+      )
+    const { totals } = fleet.resident.station.runtime.host
+    if (totals.actors + this.#actors + actors > actorsMax)
+      return new Fault('actors-full', `${attempt}: ${totals.actors} of ${actorsMax} actors live there`, {
+        hint: 'Move it to another node.',
+      })
+    const hosts = loaded.list().map(({ definition: one }) => `${one.name}@${one.version}`)
+    const missing = definitions.find((one) => !isHosted(one, hosts, loaded))
+    if (missing !== undefined) return unhosted(attempt, missing)
+    const isDurable = definitions.some((one) => loaded.find(definitionName(one))?.isDurable === true)
+    return isDurable && fleet.resident.station.runtime.host.durability === undefined
+      ? journalMissing(path)
+      : undefined
+  }
+
+  /** Accepts actors from an untrusted node only if their definitions allow it. */
+  #checkTrust(source: number, path: string, definitions: readonly string[]): Fault | undefined {
+    const { facts, definitions: loaded } = this.#deps
+    const from = facts().member(source)
+    if (from !== undefined && isTrusted(from)) return undefined
+    const pinned = definitions.find((one) => !loaded.allowsUntrustedNodes(definitionName(one)))
+    if (pinned === undefined) return undefined
+    return new Fault(
+      'move-refused',
+      `Cannot accept "${path}": it comes from a node that is not trusted, and ${pinned} is restricted to trusted nodes`,
+      { hint: "Set moves: 'anywhere' in that definition, on this node too." },
+    )
+  }
+
+  #free(reservation: Reservation | undefined): void {
+    if (reservation === undefined) return
+    this.#remove(reservation)
+    reservation.cargo?.arrival.dispose()
+  }
+
+  #remove({ source, booking }: Reservation): void {
+    const key = keyOf(source, booking.id)
+    const reservation = this.#reservations.get(key)
+    if (!this.#reservations.delete(key)) return
+    this.#actors -= booking.actors
+    if (this.#restored.get(booking.order.path) === reservation) this.#restored.delete(booking.order.path)
+  }
+}
+
+function keyOf(source: number, id: number): string {
+  return `${source}:${id}`
+}
+
+/** A newer version needs an `upgrade` function to accept older state. */
+function isHosted(wanted: string, hosts: readonly string[], loaded: Definitions): boolean {
+  const kind = hosting(hosts, wanted)
+  return (
+    kind === 'same' || (kind === 'newer' && loaded.find(definitionName(wanted))?.spec.upgrade !== undefined)
+  )
+}
+
+function unhosted(attempt: string, definition: string): Fault {
+  return new Fault('definition-unhosted', `${attempt}: it does not host ${definition}`, {
+    hint: 'Load the same version there, or a newer one with an upgrade.',
+    details: { definition },
+  })
+}
+
+function cancelled(): Fault {
+  return new Fault('move-given-up', 'Cannot restore a root: its move was cancelled', {
+    hint: 'Retry the move.',
+  })
+}

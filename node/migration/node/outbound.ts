@@ -1,0 +1,308 @@
+// The source side of a node move: reserve, capture, transfer, commit, and forward the remaining messages.
+import { captureContextOf } from '../move-context.ts'
+import { capturedPaths } from '../../../runtime/migration/captured.ts'
+import { CarriedAsks } from './carried-asks.ts'
+import { withTargetVersions, lowerVersions } from './downgrade-check.ts'
+import { findUnmovableFault } from '../../../runtime/migration/capture-validation.ts'
+import { downgraded } from '../../../runtime/migration/downgrade.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { explainEncodingFault, isSubtreeIdle } from '../thread/mover.ts'
+import { keepsJournal } from '../../../runtime/cluster/state/member.ts'
+import { serializeSubtree, sizeOf, deserializeSubtree } from './serialized-subtree.ts'
+import { refAt } from '../../../runtime/messaging/ref.ts'
+import { commitMove } from './commit.ts'
+import { rootAt, RootDetacher } from '../root-detacher.ts'
+import { threadEpochs } from '../../threads/directory/cluster-directory.ts'
+import { subtree, unpause } from '../../../runtime/migration/quiesce.ts'
+import { withTimeout } from '../../threads/timeout.ts'
+import type { Captured } from '../../../runtime/migration/captured.ts'
+import type { Cell } from '../../../runtime/cell.ts'
+import type { MoveTracker } from './progress.ts'
+import type { SerializedSubtree } from './serialized-subtree.ts'
+import type { CommitMoveDeps } from './commit.ts'
+import type { Definitions } from '../../definitions.ts'
+import type { LowerVersions } from './downgrade-check.ts'
+import type { CapturedSubtree } from '../../../runtime/migration/captured-subtree.ts'
+import type { ThreadCoordinator } from '../../threads/thread-coordinator.ts'
+import type { JournalTransfer } from './journal-transfer.ts'
+import type { Home } from '../../../runtime/cluster/state/home.ts'
+import type { HomeEntry } from '../../threads/directory/home-table.ts'
+import type { MoveStep } from './move-step.ts'
+import type { PreflightReport } from '../preflight.ts'
+
+/** Base timeout for the transfer and restore, extended per MiB. */
+export const loadMsMax = 10_000
+const loadMsPerMiB = 1_000
+
+export interface OutboundMovesDeps extends CommitMoveDeps {
+  readonly fleet: ThreadCoordinator
+  readonly definitions: Definitions
+  freight(): JournalTransfer | undefined
+  /** Registers an anonymous root with the council. @returns its home epoch */
+  claim(entry: HomeEntry): Promise<number>
+  failpoint?(step: MoveStep, rootPath: string): void
+}
+
+export interface OutboundMove {
+  readonly entry: HomeEntry
+  readonly target: number
+  readonly thread: number | null
+  readonly deadlineMs: number
+  readonly survey: PreflightReport
+  readonly course: MoveTracker
+}
+
+export interface MoveStats {
+  readonly actors: number
+  readonly bytes: number
+  /** Time from the capture until the commit was applied here. */
+  readonly pausedMs: number
+}
+
+/** A quiesced and captured root. */
+interface DetachedRoot {
+  readonly root: Cell
+  readonly departure: CapturedSubtree
+  readonly asks: CarriedAsks
+  readonly epoch: number
+  readonly startMs: number
+  readonly bytes: number
+}
+
+/** The serialized subtree and its home epoch. */
+interface Transfer {
+  readonly crate: SerializedSubtree
+  readonly epoch: number
+  readonly bytes: number
+}
+
+export class OutboundMoves {
+  readonly #deps: OutboundMovesDeps
+  readonly #detacher: RootDetacher
+  #last = 0
+
+  constructor(deps: OutboundMovesDeps) {
+    this.#deps = deps
+    this.#detacher = new RootDetacher(deps.fleet.resident, (step, rootPath) =>
+      deps.failpoint?.(step, rootPath),
+    )
+  }
+
+  /** Moves a root to another node. @throws {Fault} on any failure before the commit, which leaves the root here */
+  async send(move: OutboundMove): Promise<MoveStats> {
+    const { entry, target, thread, survey, course: tracker } = move
+    const { failpoint } = this.#deps
+    const id = ++this.#last
+    tracker.check()
+    const { number: _, epoch: _epoch, ...order } = entry.order
+    const { actors } = survey
+    const definitions = withTargetVersions(survey.definitions, this.#lowerOf(move))
+    await this.#call(target, 'move-book', { id, order, actors, definitions, thread })
+    failpoint?.('booked', entry.top)
+    try {
+      await this.#transferRecords(move)
+      return await this.#moveViaMainThread(id, move)
+    } catch (fault) {
+      // The cancel is ordered after the transfer, so nothing is restored later; it can only fail if the target is gone.
+      // Skip it at shutdown: the council may still commit the move, so the target must wait for the log.
+      if (!this.#deps.isClosed()) this.#call(target, 'move-cancel', id).catch(() => undefined)
+      throw fault
+    }
+  }
+
+  /**
+   * Transfers all records below the root. The durable actors cannot be listed in advance: some are spawned during
+   * the move, and stopped ones may restart on the target.
+   */
+  async #transferRecords({ entry, target, course: tracker }: OutboundMove): Promise<void> {
+    const { facts, freight } = this.#deps
+    const member = facts().member(target)
+    // Such a target cannot host durable actors.
+    if (member === undefined || !keepsJournal(member)) return
+    await tracker.unlessCancelled(Promise.resolve(freight()?.bring(entry.top, target)))
+  }
+
+  /** Only the main thread talks to other nodes, so the root first moves there, paused. */
+  async #moveViaMainThread(id: number, move: OutboundMove): Promise<MoveStats> {
+    const { fleet } = this.#deps
+    const { top: rootPath, thread } = move.entry
+    const slot = fleet.slotOf(thread)
+    if (slot === 0) return await this.#transferAndCommit(id, move)
+    // On failure, return it to its worker, or else leave it on the main thread.
+    const goBack = (): Promise<unknown> => fleet.move(rootPath, slot).catch(() => undefined)
+    const passing = fleet.journeys.move(rootPath, 0, { deadlineMs: move.deadlineMs, isPassing: true })
+    try {
+      await move.course.unlessCancelled(passing)
+    } catch (fault) {
+      // The thread move may still be in flight.
+      void passing.then(goBack, () => undefined)
+      throw fault
+    }
+    try {
+      return await this.#transferAndCommit(id, move)
+    } catch (fault) {
+      await goBack()
+      throw fault
+    }
+  }
+
+  async #transferAndCommit(id: number, move: OutboundMove): Promise<MoveStats> {
+    const { entry, target } = move
+    if (this.#deps.fleet.journeys.movable(entry.top) !== entry) throw ended(entry.top)
+    entry.state = 'moving'
+    const detached = await this.#captureAndTransfer(id, move)
+    const decided = await commitMove(this.#deps, { top: entry.top, epoch: detached.epoch }, target)
+    this.#deps.failpoint?.('decided', entry.top)
+    if (decided?.type === 'gone') return this.#complete(move, detached, decided.home)
+    // This node is shutting down with the outcome unknown, so the root must not resume here.
+    if (decided === undefined) throw undecided(entry.top)
+    this.#abort(entry, detached)
+    throw decided.fault
+  }
+
+  /** Captures the root and restores it on the target. On failure it resumes here. */
+  async #captureAndTransfer(id: number, move: OutboundMove): Promise<DetachedRoot> {
+    let detached: DetachedRoot | undefined
+    try {
+      const epoch = await this.#epochOf(move.entry)
+      detached = await this.#detach(move, epoch)
+      const serialized = this.#downgrade(move, pack(detached))
+      const bytes = sizeOf(serialized)
+      await this.#transfer(id, move, { crate: serialized, epoch, bytes })
+      return { ...detached, bytes }
+    } catch (fault) {
+      this.#abort(move.entry, detached)
+      throw fault
+    }
+  }
+
+  /** Definitions for which the target has an older version. */
+  #lowerOf({ target, survey }: OutboundMove): LowerVersions {
+    return lowerVersions(survey.definitions, this.#deps.facts().member(target)?.hosts ?? [])
+  }
+
+  /** Downgrades a copy, so that the original is intact if the move aborts. */
+  #downgrade(move: OutboundMove, serialized: SerializedSubtree): SerializedSubtree {
+    const lower = this.#lowerOf(move)
+    if (lower.size === 0) return serialized
+    const { fleet, definitions } = this.#deps
+    const { host } = fleet.resident.station.runtime
+    // Serialized locally, so no validation is needed.
+    const copy = deserializeSubtree(serialized, (path) => refAt(host, path)) as Captured
+    return serializeSubtree(downgraded(host, copy, { lower, definitionOf: (name) => definitions.find(name) }))
+  }
+
+  async #epochOf(entry: HomeEntry): Promise<number> {
+    const home = this.#deps.facts().home(entry.top)
+    return home?.epoch ?? (await this.#deps.claim(entry))
+  }
+
+  async #detach(
+    { entry, target, deadlineMs, course: tracker }: OutboundMove,
+    epoch: number,
+  ): Promise<DetachedRoot> {
+    const { fleet, clock } = this.#deps
+    const { resident, border } = fleet
+    const order = { home: entry.home, deadlineMs, signal: tracker.signal }
+    await this.#detacher.settled(order)
+    const root = rootAt(resident.station, order.home)
+    const problem = isSubtreeIdle(root) ? undefined : findUnmovableFault(root)
+    if (problem !== undefined) throw problem
+    const asks = new CarriedAsks(resident.station, border, -target)
+    const context = captureContextOf(resident, (origin) => asks.take(origin))
+    const startMs = clock.now()
+    // The target registers the root's watches itself.
+    const departure = await this.#detacher.detach(root, order, { ...context, watches: () => undefined })
+    return { root, departure, asks, epoch, startMs, bytes: 0 }
+  }
+
+  async #transfer(
+    id: number,
+    move: OutboundMove,
+    { crate: serialized, epoch, bytes }: Transfer,
+  ): Promise<void> {
+    const { fleet, failpoint } = this.#deps
+    const { entry, target, course: tracker } = move
+    tracker.check()
+    const { station } = fleet.resident
+    const { host } = station.runtime
+    await this.#transferRecords(move)
+    // The attachments are copies, so their ownership can be transferred.
+    const loaded = this.#call(target, 'move-load', { id, epoch, ...serialized }, serialized.attachments)
+    failpoint?.('sent', entry.top)
+    const msMax = loadMsMax + (bytes / 2 ** 20) * loadMsPerMiB
+    const left = (): number => station.roads.links.get(-target)?.bulk?.counts('messages').bytesLeft ?? 0
+    tracker.startTransfer(bytes, left)
+    await tracker.unlessCancelled(withTimeout(host, msMax, loaded))
+    failpoint?.('loaded', entry.top)
+    // Last chance to cancel before the commit.
+    tracker.check()
+  }
+
+  /** After the commit: forwards buffered messages and turns local watches into remote ones. */
+  #complete({ entry, target }: OutboundMove, detached: DetachedRoot, home: Home | undefined): MoveStats {
+    const { departure, startMs, bytes } = detached
+    const { fleet, clock, failpoint } = this.#deps
+    const { office, resident } = fleet
+    const { durability } = resident.station.runtime.host
+    const { top: rootPath } = entry
+    const { captured } = departure
+    const owner = home?.member ?? 0
+    const thread = owner === 0 ? -target : -owner
+    this.#detacher.commit({ top: rootPath, thread, epoch: (home?.epoch ?? 0) * threadEpochs }, departure)
+    office.movedAway(entry, captured)
+    for (const [index, path] of capturedPaths(captured).entries()) {
+      const durable = captured.cells[index]?.durable
+      if (durable !== undefined) durability?.journal.release(path, durable.epoch)
+    }
+    resident.station.flush(thread)
+    failpoint?.('left', rootPath)
+    return { actors: captured.cells.length, bytes, pausedMs: clock.now() - startMs }
+  }
+
+  #abort(entry: HomeEntry, detached: DetachedRoot | undefined): void {
+    const { office, resident } = this.#deps.fleet
+    const { homes } = office
+    const root = resident.station.runtime.cellAt(entry.top)
+    detached?.asks.rollBack()
+    if (detached !== undefined) this.#detacher.abort(entry.home, detached.departure)
+    // It was paused in transit from a worker.
+    else if (root !== undefined) unpause(subtree(root))
+    if (homes.get(entry.top) === entry) entry.settle()
+  }
+
+  #call(target: number, verb: string, input: unknown, transfer?: readonly ArrayBuffer[]): Promise<unknown> {
+    return this.#deps.fleet.resident.station.callInBulk(-target, verb, input, transfer)
+  }
+}
+
+/** @throws {Fault} `state-unmovable` */
+function pack({ root, departure: { captured } }: DetachedRoot): SerializedSubtree {
+  const [first, ...others] = captured.cells
+  try {
+    // On the target, a generated name is treated as an ordinary one.
+    return serializeSubtree({
+      ...captured,
+      cells: first === undefined ? [] : [{ ...first, key: captured.path }, ...others],
+    })
+  } catch (fault) {
+    throw explainEncodingFault(root, fault as Fault)
+  }
+}
+
+function undecided(rootPath: string): Fault {
+  return new Fault(
+    'move-given-up',
+    `Cannot confirm the move of "${rootPath}": this node stopped before the council decided`,
+    {
+      hint: 'See "homes" on another node.',
+      outcome: 'unknown',
+    },
+  )
+}
+
+function ended(rootPath: string): Fault {
+  return new Fault('actor-unknown', `Cannot move "${rootPath}": it has ended`, {
+    hint: 'List the running actors with "tree".',
+  })
+}

@@ -1,0 +1,283 @@
+// Tracks one actor's replica on a peer and sends its missing records in order.
+import { resumePoint } from './resume-point.ts'
+import { Fault } from '../../runtime/fault.ts'
+import type { Append, Journal, JournalHead, JournalRecord } from '../../runtime/contracts/journal.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { ReplicationClient } from './replication-client.ts'
+import type { ReplicaStatus } from './replication-protocol.ts'
+
+/** Records of one actor that are read from the disk at once. */
+export const copyPageRecordsMax = 256
+/** Retry delay after a rejection. */
+export const copyRetryMs = 100
+
+/** Called once a record is durable on the peer, or with a fault if the outcome is unknown. */
+export type Settle = (fault: Fault | undefined) => void
+
+export interface ReplicaProgressDeps {
+  readonly clock: Clock
+  readonly journal: Journal
+  readonly client: ReplicationClient<Sent>
+  /** The highest epoch of the actor's current home; undefined if this node no longer owns it. */
+  ownerOf(id: string): number | undefined
+  /** Called before the replica is reset. */
+  onReset?(id: string): void
+  /** Called once when replication of the actor ends. */
+  ended(id: string): void
+}
+
+/** An in-flight record. Its acknowledgement is ignored if the replica was reopened since. */
+export interface Sent {
+  readonly copy: ReplicaProgress
+  readonly opening: number
+  /** 0 for snapshots. */
+  readonly seq: number
+}
+
+export interface ReplicateOptions {
+  /** The record, if still in memory; otherwise it is read from disk. */
+  readonly append?: Append | undefined
+  readonly settle: Settle
+  /** Whether the wait is bound to this peer and cannot pass to a replacement mirror. */
+  readonly isBound?: boolean
+}
+
+interface Waiting {
+  readonly seq: number
+  readonly settle: Settle
+  readonly isBound: boolean
+}
+
+/** The per-actor state of `Replicator`, which documents the methods. Sequence numbers are the primary's. */
+export class ReplicaProgress {
+  readonly id: string
+  readonly #deps: ReplicaProgressDeps
+  /** The epoch with which it was opened; 0 if it is not open. */
+  #owner = 0
+  /** The cluster's owner epoch when opened. If it changes, another node may have written to the replica. */
+  #inCluster = 0
+  /** How often it was opened. */
+  #opening = 0
+  /** Offset from primary to replica sequence numbers. */
+  #shift = 0
+  /** The last sequence numbers sent, acknowledged and required. */
+  #sent = 0
+  ackedSeq = 0
+  #wanted = 0
+  /** Whether catch-up is complete, so that the next record can be sent from memory. */
+  #isLive = false
+  #isCatchingUp = false
+  #isOver = false
+  readonly #waiting: Waiting[] = []
+
+  constructor(id: string, deps: ReplicaProgressDeps) {
+    this.id = id
+    this.#deps = deps
+  }
+
+  /** Whether required records are unacknowledged. */
+  get isBehind(): boolean {
+    return this.ackedSeq < this.#wanted
+  }
+
+  get isIdle(): boolean {
+    return this.#waiting.length === 0 && !this.#isCatchingUp
+  }
+
+  announce(append: Append): void {
+    const isNext = append.kind !== 'snapshot' && this.#isNext(append.seq)
+    if (isNext && this.#inCluster === this.#deps.ownerOf(this.id)) this.#send(append)
+  }
+
+  replicate(seq: number, { append, settle, isBound = false }: ReplicateOptions): void {
+    if (this.#owner !== 0 && this.#inCluster !== this.#deps.ownerOf(this.id)) this.reset()
+    if (this.ackedSeq >= seq && this.#owner !== 0) {
+      settle(undefined)
+      return
+    }
+    this.#waiting.push({ seq, settle, isBound })
+    this.#wanted = Math.max(this.#wanted, seq)
+    if (append !== undefined && this.#isNext(seq)) this.#send(append)
+    else if (this.#owner === 0 || this.#sent < this.#wanted) this.#scheduleCatchUp()
+  }
+
+  replicateSnapshot(append: Append): void {
+    if (this.#isLive && append.seq <= this.#sent && !this.#deps.client.isFull) this.#send(append)
+  }
+
+  /** Discards the known progress. */
+  reset(): void {
+    this.#owner = this.#sent = this.ackedSeq = 0
+    this.#isLive = false
+  }
+
+  /** Whether acknowledgements from that opening are still valid. */
+  isOpenSince(opening: number): boolean {
+    return this.#opening === opening && this.#owner !== 0
+  }
+
+  /** All records after a rejected one fail too, so reopen the replica. */
+  refused(): void {
+    this.#owner = 0
+    this.#scheduleCatchUp(copyRetryMs)
+  }
+
+  /** All records up to `seq` are durable on the peer. */
+  acknowledge(seq: number): void {
+    this.ackedSeq = seq
+    while ((this.#waiting[0]?.seq ?? Infinity) <= seq) this.#waiting.shift()?.settle(undefined)
+  }
+
+  /** Fails the waiters that are bound to this peer. @returns false if there are none */
+  abandon(fault: Fault): boolean {
+    const { bound = [], others = [] } = Object.groupBy(this.#waiting, ({ isBound }) =>
+      isBound ? 'bound' : 'others',
+    )
+    if (bound.length === 0) return false
+    this.#waiting.splice(0, Infinity, ...others)
+    if (others.length === 0) this.end()
+    for (const { settle } of bound) settle(fault)
+    return true
+  }
+
+  /**
+   * Stops sending, so as not to interfere with a successor for the same actor.
+   * @returns the remaining waiters
+   */
+  end(): readonly Waiting[] {
+    if (!this.#isOver) this.#deps.ended(this.id)
+    this.#isOver = true
+    return this.#waiting.splice(0)
+  }
+
+  /** Whether a record can be sent from memory. */
+  #isNext(seq: number): boolean {
+    return this.#isLive && seq === this.#sent + 1 && !this.#deps.client.isFull
+  }
+
+  #send(append: Append): void {
+    const isNumbered = append.kind !== 'snapshot'
+    const { seq, keepFrom } = append
+    if (isNumbered) this.#sent = seq
+    this.#deps.client.add(
+      {
+        ...append,
+        owner: this.#owner,
+        seq: seq + this.#shift,
+        keepFrom: keepFrom === undefined ? undefined : keepFrom + this.#shift,
+      },
+      { copy: this, opening: this.#opening, seq: isNumbered ? seq : 0 },
+    )
+  }
+
+  #scheduleCatchUp(delayMs: number = 0): void {
+    this.#isLive = false
+    if (this.#isCatchingUp || this.#isOver) return
+    this.#isCatchingUp = true
+    const { clock } = this.#deps
+    const begin = (): void => void this.#catchUp()
+    if (delayMs === 0) clock.soon(begin)
+    else clock.alarm(clock.now() + delayMs, begin)
+  }
+
+  /** Catches up from disk. */
+  async #catchUp(): Promise<void> {
+    if (this.#isOver) return
+    try {
+      if (this.#owner === 0) await this.#open()
+      while (this.#owner !== 0 && this.#sent < this.#wanted && !this.#isOver) await this.#sendPage()
+      this.#isLive = this.#owner !== 0
+      this.#isCatchingUp = false
+      if (!this.#isLive && this.#waiting.length > 0) this.#scheduleCatchUp(copyRetryMs)
+    } catch (error) {
+      this.#isCatchingUp = false
+      this.#owner = 0
+      if (this.#deps.ownerOf(this.id) === undefined) this.#giveUp(error)
+      else this.#scheduleCatchUp(copyRetryMs)
+    }
+  }
+
+  /** Opens the replica and determines where to resume. */
+  async #open(): Promise<void> {
+    const { id } = this
+    const { journal } = this.#deps
+    const head = await journal.head(id)
+    const inCluster = this.#deps.ownerOf(id)
+    if (head === undefined || inCluster === undefined) throw this.#lost()
+    let owner = Math.max(inCluster, head.epoch)
+    let found = await this.#ask(owner)
+    // The fence is from a previous cluster. The peer has verified current ownership, so adopt that epoch.
+    if (!found.isOpen && found.fence > owner) {
+      owner = found.fence
+      found = await this.#ask(owner)
+    }
+    if (!found.isOpen) return
+    const epochAt = async (seq: number): Promise<number | undefined> => {
+      const [record] = await journal.read(id, seq, 1)
+      return record?.seq === seq && record.kind !== 'snapshot' ? record.epoch : undefined
+    }
+    const start = await resumePoint(found, { ...head, epochAt })
+    if (this.#isOver) return
+    this.#owner = owner
+    this.#inCluster = inCluster
+    this.#opening++
+    this.#shift = start.shift
+    this.#sent = this.ackedSeq = start.sent
+    if (start.isAnew) await this.#resetReplica(head)
+    this.acknowledge(this.ackedSeq)
+  }
+
+  /** Reports the replica as closed if replication ended meanwhile. */
+  async #ask(epoch: number): Promise<ReplicaStatus> {
+    const [found] = this.#isOver ? [] : await this.#deps.client.open([{ id: this.id, epoch }])
+    return found !== undefined && !this.#isOver ? found : { isOpen: false, seq: 0, epoch: 0, fence: 0 }
+  }
+
+  /** Resets the replica. If early records were compacted locally, it starts from a snapshot. */
+  async #resetReplica(head: JournalHead): Promise<void> {
+    const from = head.firstSeq <= 1 ? head.firstSeq : Math.max(head.firstSeq, head.snapshotSeq)
+    const records = await this.#deps.journal.read(this.id, from, copyPageRecordsMax)
+    if (this.#isOver) return
+    const isBase = ({ kind }: JournalRecord): boolean => head.firstSeq <= 1 || kind !== 'commit'
+    const base = records.find(isBase)
+    if (base === undefined) throw this.#lost()
+    const first = appendOf(base)
+    this.#deps.onReset?.(this.id)
+    this.#send({ ...first, seq: first.seq - 1, kind: 'end', body: new Uint8Array(0), tags: [] })
+    this.#send({ ...first, kind: first.kind === 'snapshot' ? 'whole' : first.kind })
+  }
+
+  async #sendPage(): Promise<void> {
+    const { journal, client: post } = this.#deps
+    await post.room()
+    const page = await journal.read(this.id, this.#sent + 1, copyPageRecordsMax)
+    const head = await journal.head(this.id)
+    if (this.#owner === 0 || this.#isOver) return
+    if (page.length === 0) throw this.#lost()
+    for (const record of page) {
+      if (record.kind !== 'snapshot' && record.seq !== this.#sent + 1) throw this.#lost()
+      // Records read from disk lack the wake time, so attach it to the last one.
+      const wakeMs = record === page.at(-1) ? head?.wakeMs : undefined
+      if (record.kind !== 'snapshot' || record.seq <= this.#sent) this.#send({ ...appendOf(record), wakeMs })
+    }
+  }
+
+  #giveUp(error: unknown): void {
+    const fault = Fault.wrap(error, 'node-lost', `Cannot copy the records of "${this.id}"`)
+    for (const { settle } of this.end()) settle(fault)
+  }
+
+  #lost(): Fault {
+    const { id } = this
+    return new Fault(
+      'journal-fenced',
+      `Cannot copy the records of "${id}" after number ${this.#sent}: they are missing or no longer owned by this node`,
+      { hint: 'Let this actor stop: it continues at its new home.', outcome: 'unknown', details: { id } },
+    )
+  }
+}
+
+function appendOf(record: JournalRecord): Append {
+  const { position: _, isCopy: __, ...append } = record
+  return append
+}

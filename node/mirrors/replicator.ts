@@ -1,0 +1,149 @@
+// Replicates this node's records to one peer, in order per actor.
+import { ReplicaProgress } from './replica-progress.ts'
+import { ReplicationClient } from './replication-client.ts'
+import { Fault } from '../../runtime/fault.ts'
+import type { Append } from '../../runtime/contracts/journal.ts'
+import type { ReplicationResponse } from './replication-protocol.ts'
+import type { ReplicaProgressDeps, ReplicateOptions, Sent, Settle } from './replica-progress.ts'
+import type { ReplicationClientDeps } from './replication-client.ts'
+
+export interface ReplicatorDeps
+  extends ReplicationClientDeps, Omit<ReplicaProgressDeps, 'client' | 'ended'> {}
+
+/** A pending acknowledgement. */
+export interface PendingAck {
+  readonly id: string
+  readonly seq: number
+  readonly settle: Settle
+}
+
+export class Replicator {
+  readonly client: ReplicationClient<Sent>
+  readonly #deps: ReplicaProgressDeps
+  readonly #copies = new Map<string, ReplicaProgress>()
+  #refusedSinceMs = Infinity
+  #isClosed = false
+
+  constructor(deps: ReplicatorDeps) {
+    this.client = new ReplicationClient(deps, (sent, refused) => this.#answered(sent, refused))
+    this.#deps = { ...deps, client: this.client, ended: (id) => this.#copies.delete(id) }
+  }
+
+  /** Time of the oldest unanswered request or unresolved rejection, or Infinity. */
+  get laggingSinceMs(): number {
+    return Math.min(this.#refusedSinceMs, this.client.waitingSinceMs ?? Infinity)
+  }
+
+  /** Number of actors whose replicas lag. */
+  get behind(): number {
+    let count = 0
+    for (const { isBehind } of this.#copies.values()) if (isBehind) count++
+    return count
+  }
+
+  /**
+   * Sends a record during its local sync, so both disks work in parallel. A record that cannot be sent yet is sent
+   * by the later call to `copy`.
+   */
+  announce(append: Append): void {
+    this.#copies.get(append.id)?.announce(append)
+  }
+
+  /** An announced record may have failed locally: reopen the replica and discard any divergent records. */
+  recall(id: string): void {
+    this.#copies.get(id)?.reset()
+  }
+
+  /** Sends a locally durable record and settles once it and all earlier ones are durable on the peer. */
+  copy({ id, seq }: Pick<Append, 'id' | 'seq'>, how: ReplicateOptions): void {
+    if (this.#isClosed) {
+      how.settle(nodeGone(id))
+      return
+    }
+    let copy = this.#copies.get(id)
+    if (copy === undefined) {
+      copy = new ReplicaProgress(id, this.#deps)
+      this.#copies.set(id, copy)
+    }
+    copy.replicate(seq, how)
+  }
+
+  /** Sends a snapshot, best effort; skipped if the replica is not ready. */
+  copySnapshot(append: Append): void {
+    this.#copies.get(append.id)?.replicateSnapshot(append)
+  }
+
+  /** Whether all records up to `seq` are durable on the peer. */
+  has(id: string, seq: number): boolean {
+    return this.ackedSeqOf(id) >= seq
+  }
+
+  /** Resolves once all locally durable records are durable on the peer. @throws {Fault} if the outcome is unknown */
+  async catchUp(id: string): Promise<void> {
+    const head = await this.#deps.journal.head(id)
+    if (head === undefined) return
+    await new Promise<void>((resolve, reject) => {
+      const settle: Settle = (fault) => (fault === undefined ? resolve() : reject(fault))
+      this.copy(head, { settle, isBound: true })
+    })
+  }
+
+  /** The actor's last acknowledged sequence number, or 0. */
+  ackedSeqOf(id: string): number {
+    return this.#copies.get(id)?.ackedSeq ?? 0
+  }
+
+  /** Fails the actor's waiters that are bound to this peer. @returns false if there are none */
+  abandon(id: string, fault: Fault): boolean {
+    return this.#copies.get(id)?.abandon(fault) === true
+  }
+
+  /** Drops an idle actor's progress; its next record reopens the replica. */
+  forget(id: string): void {
+    const copy = this.#copies.get(id)
+    if (copy?.isIdle === true) copy.end()
+  }
+
+  take(answer: ReplicationResponse): void {
+    this.client.take(answer)
+  }
+
+  /** @returns the pending acknowledgements, for a replacement mirror */
+  close(): PendingAck[] {
+    this.#isClosed = true
+    this.client.close()
+    const left: PendingAck[] = []
+    for (const copy of this.#copies.values())
+      for (const { seq, settle, isBound } of copy.end()) {
+        if (isBound) settle(nodeGone(copy.id))
+        else left.push({ id: copy.id, seq, settle })
+      }
+    return left
+  }
+
+  #answered(sent: readonly Sent[], refused: readonly number[] | undefined): void {
+    if (this.#isClosed) return
+    const isRefused = new Set(refused)
+    for (const [place, { copy, opening, seq }] of sent.entries()) {
+      if (!copy.isOpenSince(opening)) continue
+      if (refused === undefined || isRefused.has(place)) {
+        this.#refusedSinceMs = Math.min(this.#refusedSinceMs, this.#deps.clock.now())
+        copy.refused()
+      } else if (seq > copy.ackedSeq) {
+        this.#refusedSinceMs = Infinity
+        copy.acknowledge(seq)
+      }
+    }
+  }
+}
+
+export function nodeGone(id: string): Fault {
+  return new Fault(
+    'node-lost',
+    `Cannot copy the records of "${id}": the target node is gone or no longer a mirror`,
+    {
+      hint: 'Try again with a node that is up.',
+      outcome: 'unknown',
+    },
+  )
+}

@@ -1,0 +1,39 @@
+// Transfers an actor's records to another node, with a timeout on lack of progress.
+import { Fault } from '../../runtime/fault.ts'
+import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
+import type { Replicator } from './replicator.ts'
+
+/** How long a transfer may make no progress, as on a full disk. A moving root may be paused meanwhile. */
+export const transferStallMsMax = 5_000
+
+/**
+ * Resolves once all locally durable records are durable on the target.
+ * @throws {Fault} `copies-refused` no progress for `transferStallMsMax` · `node-lost` and other replicator faults
+ */
+export async function transferRecords(replicator: Replicator, id: string, clock: Clock): Promise<void> {
+  let kept = replicator.ackedSeqOf(id)
+  const scheduleCheck = (): Alarm =>
+    clock.alarm(clock.now() + transferStallMsMax, () => {
+      const now = replicator.ackedSeqOf(id)
+      const isStalled = now <= kept
+      kept = now
+      if (!isStalled || !replicator.abandon(id, refusing(id))) alarm = scheduleCheck()
+    })
+  let alarm = scheduleCheck()
+  try {
+    await replicator.catchUp(id)
+  } finally {
+    alarm.cancel()
+  }
+}
+
+function refusing(id: string): Fault {
+  return new Fault(
+    'copies-refused',
+    `Cannot transfer the records of "${id}" to another node: no progress for ${transferStallMsMax} ms`,
+    {
+      hint: 'Check the target\'s free space and run "journal verify" on both nodes, or choose another node.',
+      details: { id },
+    },
+  )
+}

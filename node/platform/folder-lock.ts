@@ -1,0 +1,78 @@
+// An exclusive folder lock on the real file system.
+import { constants } from 'node:fs'
+import { link, readdir, readFile, rename, unlink, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { folderLocked } from '../../runtime/contracts/disk-fault.ts'
+import { codeOf } from './disk-errors.ts'
+import { LockProtocol } from './lock-protocol.ts'
+import { isRunning, thisProcess } from './process-identity.ts'
+import type { DiskLock } from '../../runtime/contracts/disk.ts'
+import type { LockFiles } from './lock-protocol.ts'
+
+/**
+ * Locks a folder until `release` or process exit. Needs hard links, but no fsync, because a machine crash also
+ * kills the holder.
+ * @throws {Fault} `folder-locked`; system errors are passed through
+ */
+export async function lockFolder(folder: string): Promise<DiskLock> {
+  const me = { ...(await thisProcess()), token: crypto.randomUUID() }
+  const claim = new LockProtocol(new SystemLockFiles(folder), me, isRunning)
+  const result = await claim.acquire()
+  if (result.kind !== 'mine') throw folderLocked(folder, result.kind === 'held' ? result.pid : undefined)
+  let released: Promise<void> | undefined
+  return { release: () => (released ??= claim.release()) }
+}
+
+class SystemLockFiles implements LockFiles {
+  readonly #folder: string
+
+  constructor(folder: string) {
+    this.#folder = folder
+  }
+
+  make(name: string, text: string): Promise<void> {
+    return writeFile(this.#at(name), text, { flag: 'wx', mode: 0o600 })
+  }
+
+  /** Does not block on a FIFO or follow symlinks. */
+  read(name: string): Promise<string | undefined> {
+    const flag = constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOFOLLOW
+    return unless('ENOENT', undefined, () => readFile(this.#at(name), { encoding: 'utf8', flag }))
+  }
+
+  link(from: string, to: string): Promise<boolean> {
+    const linked = unless('ENOENT', false, async () => {
+      await link(this.#at(from), this.#at(to))
+      return true
+    })
+    return unless('EEXIST', false, () => linked)
+  }
+
+  rename(from: string, to: string): Promise<boolean> {
+    return unless('ENOENT', false, async () => {
+      await rename(this.#at(from), this.#at(to))
+      return true
+    })
+  }
+
+  unlink(name: string): Promise<void> {
+    return unless('ENOENT', undefined, () => unlink(this.#at(name)))
+  }
+
+  names(): Promise<string[]> {
+    return readdir(this.#folder)
+  }
+
+  #at(name: string): string {
+    return join(this.#folder, name)
+  }
+}
+
+async function unless<T, E>(code: string, instead: E, act: () => Promise<T>): Promise<T | E> {
+  try {
+    return await act()
+  } catch (error) {
+    if (codeOf(error) === code) return instead
+    throw error
+  }
+}

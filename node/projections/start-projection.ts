@@ -1,0 +1,41 @@
+// Starts a projection: claims its name, then resumes from its checkpoint or starts from scratch.
+import { beyondTip, isTruncated, positionOf } from './position.ts'
+import { Fold } from './fold.ts'
+import { Projection } from './projection.ts'
+import { CheckpointStore } from './checkpoint-store.ts'
+import { compileFilter } from './event-filter.ts'
+import { upcastOf } from './recorded-event.ts'
+import type { AnyProjectionSpec } from './projection-spec.ts'
+import type { Progress, CheckpointContext } from './checkpoint-store.ts'
+
+/**
+ * Claims and loads the checkpoint, or writes the first one.
+ * @throws {Fault} `position-invalid` `filter-invalid` `projection-outdated`, and those of the journal
+ */
+export async function startProjection<S>(
+  context: CheckpointContext,
+  spec: AnyProjectionSpec,
+): Promise<Projection<S>> {
+  const attempt = `start the projection "${spec.name}"`
+  const filter = compileFilter(spec, attempt)
+  const upcast = spec.upcast ?? upcastOf(spec.definition)
+  const first = positionOf(spec.from ?? 'start', context.journal.tip, attempt)
+  const record = new CheckpointStore(context, spec.name, spec.version ?? 1)
+  const options = { context, record, handlers: spec.on, filter, upcast }
+  try {
+    const known = await record.claim()
+    const { tip } = context.journal
+    if (known !== undefined && known.next > tip) throw beyondTip(known.next, tip, attempt)
+    const fold = new Fold(options, known ?? newProgress(first, spec))
+    if (known === undefined) await record.write(fold.pack())
+    const truncated = await isTruncated(context.journal, fold.progress.next)
+    return new Projection<S>(options, spec, { fold, truncated })
+  } catch (fault) {
+    record.release()
+    throw fault
+  }
+}
+
+function newProgress(next: number, spec: AnyProjectionSpec): Progress {
+  return { next, index: 0, state: spec.state(), applied: 0, skipped: 0 }
+}

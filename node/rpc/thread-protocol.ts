@@ -1,0 +1,158 @@
+// The RPC protocol between the threads of a node.
+import type { Exit } from '../../runtime/lifecycle/exit.ts'
+import type { RemoteChild } from '../../runtime/contracts/remote-spawner.ts'
+import type { Fault, FaultRecord } from '../../runtime/fault.ts'
+import type { Claim, JournalHead } from '../../runtime/contracts/journal.ts'
+import type { Captured } from '../../runtime/migration/captured.ts'
+import type { Home } from '../../transports/link/record.ts'
+import type { CommandRequest } from '../admin/dispatch/protocol.ts'
+import type { DeadReason } from '../../runtime/messaging/dead-letters.ts'
+import type { ActivationStats } from '../entities/entity-view.ts'
+import type { ThreadCounters } from '../threads/message-counters.ts'
+import type { RecordBatch } from '../journal/proxy/record-batch.ts'
+import type { ThreadLoad } from '../threads/placement/root-load.ts'
+import type { RootSpawnRequest } from '../threads/directory/spawn-request.ts'
+import type { PreflightReport } from '../migration/preflight.ts'
+import type { RemoteWatcher } from '../watches/watch-broker.ts'
+
+export interface ThreadMoveRequest {
+  /** The source home. */
+  readonly home: Home
+  readonly target: number
+  /** Index of the commit flag. */
+  readonly slot: number
+  readonly number: number
+  /** How long to wait for running handlers before aborting. */
+  readonly deadlineMs: number
+  /** The target is an intermediate stop: the root stays paused there. */
+  readonly isPassing?: boolean | undefined
+  /** Entities only: idle time before passivation. */
+  readonly idleMs?: number | undefined
+}
+
+/** The result of a move, measured at the source. */
+export interface MoveOutcome {
+  readonly actors: number
+  /** From the start of quiescing until the target's acknowledgement. */
+  readonly pausedMs: number
+}
+
+/** Request and response types by method. */
+export interface ThreadCalls extends JournalCalls {
+  /** Spawns a root; responds when its start has finished. */
+  spawn: { readonly input: RootSpawnRequest; readonly answer: null }
+  /** Moves a root away; responds on commit or abort. */
+  leave: { readonly input: ThreadMoveRequest; readonly answer: MoveOutcome }
+  /** Runs the preflight check for a move. */
+  survey: {
+    readonly input: { readonly path: string; readonly isWeighed: boolean }
+    readonly answer: PreflightReport
+  }
+  /** Restores a moved root; success means that the move committed. */
+  arrive: {
+    readonly input: { readonly order: ThreadMoveRequest; readonly captured: Captured }
+    readonly answer: null
+  }
+  /** Imports a module. */
+  load: { readonly input: string; readonly answer: string[] }
+  /** Ends all actors. */
+  stop: { readonly input: null; readonly answer: null }
+  /** Liveness probe. */
+  ping: { readonly input: null; readonly answer: null }
+  /** Main thread only: spawns a root on another node. */
+  'start-far': {
+    readonly input: { readonly child: RemoteChild; readonly owner: string }
+    readonly answer: null
+  }
+  /** Main thread only: resolves a path. */
+  resolve: { readonly input: string; readonly answer: Home | null }
+  /** Main thread only: activates an entity. */
+  awaken: {
+    readonly input: { readonly path: string; readonly waitMs: number }
+    readonly answer: Home | DeadReason | null
+  }
+  /** Passivates idle entities of one or any definition; returns the count. */
+  evict: { readonly input: { readonly name: string | null; readonly count: number }; readonly answer: number }
+  /** Passivates the eligible entities of these shards. */
+  lull: { readonly input: readonly number[]; readonly answer: null }
+  /** Reports active entities by type. */
+  wards: { readonly input: null; readonly answer: readonly ActivationStats[] }
+  /** Runs an admin command on this thread; returns JSON text. */
+  verb: { readonly input: CommandRequest; readonly answer: string }
+  /** Returns the message counters. */
+  books: { readonly input: null; readonly answer: ThreadCounters }
+  /** Returns the load per root. */
+  shares: { readonly input: null; readonly answer: ThreadLoad }
+}
+
+/** Methods served by `JournalServer`; see `Journal`. */
+interface JournalCalls {
+  /** Appends in order. Returns a fault or null per record, or null if all are durable. */
+  'journal-append': { readonly input: RecordBatch; readonly answer: readonly (Fault | null)[] | null }
+  /** Returns the claim and the first page. */
+  'journal-recover': {
+    readonly input: { readonly id: string; readonly epoch: number | null }
+    readonly answer: { readonly claim: Claim; readonly page: RecordBatch; readonly isAll: boolean }
+  }
+  /** Reads one page from `fromSeq`, omitting the first `skip` records. */
+  'journal-read': {
+    readonly input: {
+      readonly id: string
+      readonly fromSeq: number
+      readonly skip: number
+      readonly countMax: number
+    }
+    readonly answer: RecordBatch
+  }
+  'journal-feed': {
+    readonly input: {
+      readonly from: number
+      readonly countMax: number
+      readonly tags: readonly string[] | null
+    }
+    readonly answer: { readonly page: RecordBatch; readonly next: number }
+  }
+  'journal-heads': {
+    readonly input: { readonly after: string | null; readonly countMax: number }
+    readonly answer: readonly JournalHead[]
+  }
+  'journal-wakes': {
+    readonly input: { readonly untilMs: number; readonly countMax: number }
+    readonly answer: readonly { readonly id: string; readonly wakeMs: number }[]
+  }
+}
+
+/** One-way messages by method. */
+export interface ThreadNotifications {
+  /** The worker's startup result. */
+  ready: { readonly fault: FaultRecord | null }
+  /** A root can receive messages. */
+  placed: string
+  /** A root has ended. */
+  gone: { readonly home: Home; readonly exit: Exit }
+  watch: { readonly path: string; readonly watcher: RemoteWatcher }
+  unwatch: { readonly path: string; readonly watcher: RemoteWatcher }
+  /** Requests an exit report. Between nodes, `id` identifies the request and `claim` the incarnation. */
+  observe: { readonly path: string; readonly id: number; readonly claim?: number | undefined }
+  /** The entity has no remote watchers left and may passivate. */
+  unobserve: string
+  /** An observed actor has ended. Echoes the request's `id`; does not apply to later claims of the name. */
+  ended: {
+    readonly path: string
+    readonly exit: Exit
+    readonly id?: number
+    readonly claim?: number | undefined
+  }
+  /** Delivers an exit to a watching actor. */
+  hear: { readonly watcher: string; readonly path: string; readonly exit: Exit }
+  /** Asks the main thread to route an exit to a watching actor. */
+  'tell-end': { readonly watcher: string; readonly path: string; readonly exit: Exit }
+  /** Delivers an exit to a watch callback. */
+  heard: { readonly id: number; readonly exit: Exit }
+  /** Stops an entity between messages and forwards its mailbox. */
+  oust: string
+  /** A thread was lost. */
+  lost: number
+  /** Main thread only: releases a journal claim. */
+  'journal-release': { readonly id: string; readonly epoch: number }
+}

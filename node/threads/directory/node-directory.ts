@@ -1,0 +1,253 @@
+// The main thread's directory of the node's roots. Serves lookups, activation and watches for all threads.
+import { capturedPaths } from '../../../runtime/migration/captured.ts'
+import { threadEpochs } from './cluster-directory.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { PendingClaims } from './pending-claims.ts'
+import { CommitFlags } from '../../migration/thread/commit-flags.ts'
+import { HomeTable } from './home-table.ts'
+import { LastExits } from '../../watches/last-exits.ts'
+import { watchOwner } from '../../watches/owner-watch.ts'
+import { NODE_LOST } from '../../../runtime/lifecycle/exit.ts'
+import { NodeWatches } from '../../watches/node-watches.ts'
+import type { WatchMethod } from '../../watches/node-watches.ts'
+import type { Captured } from '../../../runtime/migration/captured.ts'
+import type { DeadReason } from '../../../runtime/messaging/dead-letters.ts'
+import type { Exit } from '../../../runtime/lifecycle/exit.ts'
+import type { Home } from '../../../transports/link/record.ts'
+import type { ThreadedActivator } from '../../entities/threaded-activator.ts'
+import type { ClusterDirectory } from './cluster-directory.ts'
+import type { HomeEntry } from './home-table.ts'
+import type { DirectoryClient } from './directory-client.ts'
+import type { ThreadNotifications } from '../../rpc/thread-protocol.ts'
+import type { RootHost } from '../root-host.ts'
+import type { RemoteWatcher } from '../../watches/watch-broker.ts'
+
+export class NodeDirectory implements DirectoryClient {
+  readonly homes: HomeTable = new HomeTable()
+  readonly comings: PendingClaims = new PendingClaims()
+  readonly decisions: CommitFlags = new CommitFlags()
+  /** The entity activator, if any. */
+  sleepers: ThreadedActivator<Home> | undefined = undefined
+  /** The cluster directory; undefined on a standalone node. */
+  beyond: ClusterDirectory | undefined = undefined
+  readonly #rootHost: () => RootHost
+  #activations = 0
+  readonly watches: NodeWatches
+  readonly lastExits: LastExits = new LastExits()
+
+  /** @param rootHost returns the main thread's root host, which is constructed later */
+  constructor(rootHost: () => RootHost) {
+    this.#rootHost = rootHost
+    this.watches = new NodeWatches({
+      homes: this.homes,
+      comings: this.comings,
+      beyond: () => this.beyond,
+      sleepers: () => this.sleepers,
+      endOf: (rootPath) => this.lastExits.at(rootPath),
+      lastExitAt: (path) => this.lastExits.at(path) ?? rootHost().lastExitAt(path),
+      tellEnd: (watcher, path, exit) => this.tellEnd(watcher, path, exit),
+      order: (thread, method, input) => this.#send(thread, method, input),
+    })
+    this.homes.begun = (entry) => {
+      this.lastExits.forget(entry.top)
+      watchOwner(rootHost().station.runtime.host, entry)
+      this.watches.began(entry)
+    }
+  }
+
+  resolve(path: string, answer: (home: Home | undefined) => void): void {
+    if (this.beyond === undefined) this.homes.resolve(path, answer)
+    // The root may move to another node before the lookup completes.
+    else if (this.homes.under(path) !== undefined)
+      this.homes.resolve(path, (home) => {
+        if (home === undefined) this.#resolveInCluster(path, answer)
+        else answer(home)
+      })
+    else this.#resolveInCluster(path, answer)
+  }
+
+  #resolveInCluster(path: string, answer: (home: Home | undefined) => void): void {
+    this.beyond?.resolve(path, (home) => {
+      // The root may have moved here during the lookup.
+      if (home === undefined) this.homes.resolve(path, answer)
+      else answer(home)
+    })
+  }
+
+  awaken(path: string, waitMs: number, answer: (found: Home | DeadReason | undefined) => void): void {
+    if (this.#canActivate(path))
+      this.sleepers?.activate(path, waitMs, (found) => {
+        // The shard may have moved while the activation waited for capacity.
+        if (found === undefined && this.beyond?.keeps(path) === false) this.awaken(path, waitMs, answer)
+        else answer(found)
+      })
+    else if (this.beyond?.lacks(path) === true) answer('entity-unhosted')
+    else
+      this.resolve(path, (home) => {
+        // This node may have acquired the shard, or learned of the entity type, during the lookup.
+        if (home === undefined && this.#canActivate(path)) this.awaken(path, waitMs, answer)
+        else answer(home)
+      })
+  }
+
+  /** True for a locally owned entity path that is not below another root. */
+  #canActivate(path: string): boolean {
+    const isHere = this.beyond?.keeps(path) !== false
+    return isHere && this.sleepers?.owns(path) === true && (this.homes.under(path)?.top ?? path) === path
+  }
+
+  /**
+   * The epoch of an entity's next home. In a cluster it derives from the shard's epoch, so it supersedes cached
+   * routes to previous nodes.
+   */
+  epochFor(path: string): number {
+    const { beyond, homes } = this
+    return beyond === undefined
+      ? homes.nextEpoch
+      : beyond.epochOf(path) + (++this.#activations % threadEpochs)
+  }
+
+  watch(path: string, watcher: RemoteWatcher): void {
+    this.watches.watch(path, watcher)
+  }
+
+  unwatch(path: string, watcher: RemoteWatcher): void {
+    this.watches.unwatch(path, watcher)
+  }
+
+  ended(path: string, exit: Exit): void {
+    // During a respawn, only the spawn response tells an exit from a failed start: see `finishRespawn`.
+    if (this.homes.get(path)?.respawnAttempt === undefined) this.watches.ended(path, exit)
+  }
+
+  tellEnd(watcher: string, path: string, exit: Exit): void {
+    const entry = this.homes.under(watcher)
+    if (entry === undefined) this.beyond?.tellEnd(watcher, path, exit)
+    // Wait for any move of the watcher, or the notification could reach its old home.
+    entry?.whenSettled(() => {
+      if (this.homes.under(watcher) === entry) this.#send(entry.thread, 'hear', { watcher, path, exit })
+      else this.tellEnd(watcher, path, exit)
+    })
+  }
+
+  /**
+   * Records that a root has moved to another node. Watches on its subtree continue through this node; the target
+   * re-creates the watches that the subtree holds.
+   */
+  movedAway(entry: HomeEntry, captured: Captured): void {
+    this.homes.release(entry)
+    for (const [index, path] of capturedPaths(captured).entries()) {
+      const cell = captured.cells[index]
+      for (const target of cell?.watches ?? []) this.unwatch(target, { path })
+      if (cell?.isWatched === true) this.watches.reobserve(path)
+    }
+  }
+
+  placed(rootPath: string): void {
+    const entry = this.homes.get(rootPath)
+    if (entry === undefined || entry.state === 'moving') return
+    const { roads } = this.#rootHost().station
+    // Replace any cached route to a previous root of this name, because other threads follow it.
+    roads.moved(entry.home)
+    entry.settle()
+    // Release messages that wait for a cluster lookup: they may include a flush marker that the root needs before it
+    // can move. Entities skip this, because the activator responds directly and the scan would be quadratic.
+    if (!entry.isEntity) roads.placed(rootPath)
+  }
+
+  gone({ top: rootPath, thread, epoch }: Home, exit: Exit): void {
+    const entry = this.homes.get(rootPath)
+    if (entry === undefined) return
+    // An exit reported by the move's target implies that the move committed.
+    if (thread === entry.move?.target && epoch === entry.epoch + 1)
+      this.homes.change(entry, entry.epoch, thread)
+    if (entry.epoch !== epoch || entry.thread !== thread) return
+    if (entry.respawnAttempt === undefined) this.#leave(entry, exit)
+    else {
+      entry.respawnAttempt.exit = exit
+      entry.state = 'returning'
+    }
+  }
+
+  /** Finishes a respawn attempt: the root is running, has ended since, or was released for another node to try. */
+  finishRespawn(entry: HomeEntry): void {
+    const { top: rootPath, respawnAttempt: trial } = entry
+    const isHere = this.homes.get(rootPath) === entry
+    entry.respawnAttempt = undefined
+    if (trial?.exit !== undefined && isHere) {
+      this.ended(rootPath, trial.exit)
+      this.#leave(entry, trial.exit)
+      return
+    }
+    // This is the final exit unless a later attempt succeeds.
+    if (trial?.exit !== undefined) this.lastExits.record(rootPath, trial.exit)
+    this.watches.reobserve(rootPath)
+  }
+
+  handleNotification(method: string, input: unknown): void {
+    switch (method) {
+      case 'watch': {
+        const { path, watcher } = input as ThreadNotifications['watch']
+        this.watch(path, watcher)
+        return
+      }
+      case 'unwatch': {
+        const { path, watcher } = input as ThreadNotifications['unwatch']
+        this.unwatch(path, watcher)
+        return
+      }
+      case 'ended': {
+        const { path, exit } = input as ThreadNotifications['ended']
+        this.ended(path, exit)
+        return
+      }
+      case 'tell-end': {
+        const { watcher, path, exit } = input as ThreadNotifications['tell-end']
+        this.tellEnd(watcher, path, exit)
+        return
+      }
+      case 'placed':
+        this.placed(input as ThreadNotifications['placed'])
+        return
+      case 'gone':
+        this.gone((input as ThreadNotifications['gone']).home, (input as ThreadNotifications['gone']).exit)
+    }
+  }
+
+  /** Ends a root without respawning it. Emits the failure here, since its thread is gone. */
+  abandon(entry: HomeEntry, exit: Exit): void {
+    const { events } = this.#rootHost().station.runtime.host
+    const { cause, fault } = exit
+    if (cause === 'failed' && fault !== undefined)
+      events.emit('failed', { path: entry.top }, Fault.from(fault))
+    const isBelow = (path: string): boolean => path !== entry.top && this.homes.under(path) === entry
+    const below = this.watches.watched(isBelow)
+    // Threads may have cached its home before the start failed.
+    const wasSeen = entry.respawnAttempt !== undefined
+    entry.respawnAttempt = undefined
+    // Notify before releasing the home; afterwards its descendants would resolve as never-existed.
+    this.ended(entry.top, exit)
+    for (const path of below) this.ended(path, NODE_LOST)
+    if (wasSeen) this.#leave(entry, exit)
+    else this.#release(entry, exit)
+  }
+
+  #leave(entry: HomeEntry, exit: Exit): void {
+    const { home } = entry
+    this.#release(entry, exit)
+    this.#rootHost().station.roads.endedAt(home)
+  }
+
+  #release(entry: HomeEntry, exit: Exit): void {
+    // Entities have no last exit: watching one reactivates it.
+    if (!entry.isEntity) this.lastExits.record(entry.top, exit)
+    this.homes.release(entry, exit)
+  }
+
+  /** Sends a notification to a worker or to the main thread. */
+  #send<V extends WatchMethod>(thread: number, method: V, input: ThreadNotifications[V]): void {
+    const rootHost = this.#rootHost()
+    if (thread === 0) rootHost.handleNotification(method, input)
+    else rootHost.station.control(thread, method, input)
+  }
+}

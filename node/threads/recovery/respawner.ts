@@ -1,0 +1,119 @@
+// Respawns or ends the roots of a lost thread, as the loss policy decides.
+import { decideAfterLoss } from './loss-policy.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { pause } from '../timeout.ts'
+import type { LossDecision } from './loss-policy.ts'
+import type { WorkerPool, PoolWorker } from '../worker-pool.ts'
+import type { Host } from '../../../runtime/cell.ts'
+import type { NodeDirectory } from '../directory/node-directory.ts'
+import type { HomeEntry } from '../directory/home-table.ts'
+import type { RootSpawnRequest } from '../directory/spawn-request.ts'
+
+/** Start attempts before a root is ended, for example while the disk is full. */
+export const returnTriesMax = 6
+/** Initial retry delay; doubles with each attempt. */
+export const returnRetryMs = 250
+
+export interface RespawnerDeps {
+  readonly host: Host
+  readonly crew: WorkerPool
+  readonly office: NodeDirectory
+  spawn(thread: number, order: RootSpawnRequest): Promise<unknown>
+  /** Whether that fault of a spawn says that the thread itself was lost. */
+  wasLost(thread: number, fault: unknown): boolean
+}
+
+export class Respawner {
+  readonly #deps: RespawnerDeps
+
+  constructor(deps: RespawnerDeps) {
+    this.#deps = deps
+  }
+
+  /** Resolves when each root has respawned or ended. */
+  async recover(
+    entries: readonly HomeEntry[],
+    lost: Pick<PoolWorker, 'kind' | 'slot'>,
+    why: Fault,
+  ): Promise<void> {
+    const roots = entries.map(({ top: rootPath, restart, losses }) => ({
+      path: rootPath,
+      restart,
+      isEnding: false,
+      wasRunning: undefined,
+      home: lost.kind,
+      record: losses,
+    }))
+    const decided = decideAfterLoss(roots, {
+      nowMs: this.#deps.host.clock.now(),
+      isBlameless: why.code === 'thread-terminated',
+      hasQuarantine: true,
+    })
+    const acts = decided.flatMap((decision, index) => {
+      const entry = entries[index]
+      return entry === undefined ? [] : [this.#act(entry, decision, { slot: lost.slot, why })]
+    })
+    await Promise.all(acts)
+  }
+
+  async #act(
+    entry: HomeEntry,
+    decision: LossDecision,
+    { slot, why }: { readonly slot: number; readonly why: Fault },
+  ): Promise<void> {
+    entry.losses = decision.record
+    if (decision.act === 'end') {
+      this.#deps.office.abandon(entry, decision.exit)
+      return
+    }
+    const member = decision.act === 'quarantine' ? this.#quarantine() : this.#successor(slot)
+    if (member === undefined) this.#deps.office.abandon(entry, { cause: 'node-lost', fault: why.toJSON() })
+    else await this.#respawn(entry, member)
+  }
+
+  /** The lost thread's replacement, or else any shared thread. */
+  #successor(slot: number): PoolWorker | undefined {
+    const { crew } = this.#deps
+    const successor = slot === 0 ? undefined : crew.inSlot(slot)
+    return successor ?? crew.serving.find(({ kind, isLost }) => kind === 'shared' && !isLost)
+  }
+
+  /** The quarantine thread, or a shared thread if the pool is full. */
+  #quarantine(): PoolWorker | undefined {
+    const { crew } = this.#deps
+    const known = crew.serving.find(({ kind, isLost }) => kind === 'quarantine' && !isLost)
+    if (known !== undefined) return known
+    try {
+      return crew.add('quarantine')
+    } catch (fault) {
+      if (!Fault.is(fault)) throw fault
+      return this.#successor(0)
+    }
+  }
+
+  async #respawn(entry: HomeEntry, member: PoolWorker): Promise<void> {
+    const { host, office, spawn, wasLost } = this.#deps
+    office.homes.rehome(entry, member.id)
+    const { epoch, top: rootPath } = entry
+    const isOurs = (): boolean => office.homes.get(rootPath) === entry && entry.epoch === epoch
+    for (let tries = 1; isOurs(); tries++) {
+      entry.state = 'returning'
+      entry.respawnAttempt = { exit: undefined }
+      const fault = await spawn(member.id, { ...entry.order, epoch }).then(
+        () => undefined,
+        (error: unknown) => Fault.wrap(error, 'start-failed', `Cannot start "${rootPath}" again`),
+      )
+      // If this thread was lost too, the handling of that loss takes over.
+      if (!isOurs() || wasLost(member.id, fault)) return
+      // If the root was stopped meanwhile, its supervisor decides whether it restarts.
+      if (fault === undefined || fault.code === 'start-abandoned') {
+        office.finishRespawn(entry)
+        return
+      }
+      // The thread may have reported it as placed before the start failed.
+      entry.state = 'returning'
+      if (tries === returnTriesMax) office.abandon(entry, { cause: 'failed', fault: fault.toJSON() })
+      else await pause(host, returnRetryMs * 2 ** (tries - 1))
+    }
+  }
+}

@@ -1,0 +1,306 @@
+// Hosts roots on one thread: spawns them, reports their exits and delivers remote watch notifications.
+import { detached, ended as endedFlag, settling } from '../../runtime/cell-flags.ts'
+import { NEVER_EXISTED } from '../../runtime/lifecycle/exit.ts'
+import { Fault } from '../../runtime/fault.ts'
+import { killPermanently } from '../../runtime/lifecycle/termination.ts'
+import { subtree } from '../../runtime/migration/quiesce.ts'
+import {
+  notifyRemoteExit,
+  lastExit,
+  observe,
+  unobserve,
+  watcherOf,
+  whenEnded,
+} from '../../runtime/lifecycle/watches.ts'
+import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
+import { activate } from '../../runtime/lifecycle/spawn.ts'
+import { stopForHandoff } from '../entities/handoff-stop.ts'
+import { ActivationTable } from '../entities/activation-table.ts'
+import { Endpoint } from './endpoint.ts'
+import type { ActorDefinition } from '../../runtime/definition.ts'
+import type { Cell } from '../../runtime/cell.ts'
+import type { Watcher } from '../../runtime/contracts/remoting.ts'
+import type { EventKind } from '../../runtime/diagnostics/event-log.ts'
+import type { CapturedSubtree } from '../../runtime/migration/captured-subtree.ts'
+import type { Exit } from '../../runtime/lifecycle/exit.ts'
+import type { Runtime } from '../../runtime/runtime.ts'
+import type { LinkRpcHandler } from '../../transports/routing/control-handler.ts'
+import type { IdTranslator } from '../../transports/link/id-translation.ts'
+import type { Home } from '../../transports/link/record.ts'
+import type { Definitions } from '../definitions.ts'
+import type { DirectoryClient } from './directory/directory-client.ts'
+import type { ThreadNotifications } from '../rpc/thread-protocol.ts'
+import type { RootSpawnRequest } from './directory/spawn-request.ts'
+import type { RemoteWatcher } from '../watches/watch-broker.ts'
+
+export interface RootHostDeps {
+  readonly thread: number
+  readonly runtime: Runtime
+  readonly definitions: Definitions
+  readonly office: DirectoryClient
+  readonly desk: LinkRpcHandler
+  readonly border?: IdTranslator | undefined
+  isSenderAuthorized?(node: number, sender: string, sentOnBy: number, to: string): boolean
+  lost?(thread: number): void
+}
+
+/** Events after which a path has no active actor. */
+const endKinds: ReadonlySet<EventKind> = new Set(['stopped', 'killed', 'passivated'])
+
+/** Watch token that the node uses on behalf of remote watchers. */
+const report = {}
+
+export class RootHost {
+  readonly station: Endpoint
+  readonly definitions: Definitions
+  /** The active entities on this thread. */
+  readonly residents: ActivationTable
+  /** Captured roots whose move is undecided. */
+  readonly uprooted: Set<CapturedSubtree> = new Set()
+  readonly #directory: DirectoryClient
+  /** Local callbacks that watch remote actors. */
+  readonly #watchCallbacks = new Map<number, (exit: Exit) => void>()
+  #lastCallbackId = 0
+  /** Events before this sequence number predate `disown`; their exits are stale. */
+  #disownedAt = 0
+
+  constructor(deps: RootHostDeps) {
+    const { thread, runtime, definitions, office, desk } = deps
+    this.definitions = definitions
+    this.residents = new ActivationTable(runtime.host)
+    this.#directory = office
+    this.station = new Endpoint({
+      thread,
+      runtime,
+      desk,
+      guide: {
+        resolve: (path, answer) => office.resolve(path, answer),
+        awaken: (path, waitMs, answer) => office.awaken(path, waitMs, answer),
+        watch: (path, watcher) => this.watch(path, watcher),
+        ended: (path, exit) => office.ended(path, exit),
+      },
+      border: deps.border,
+      isSenderAuthorized: (...said) => deps.isSenderAuthorized?.(...said) !== false,
+      lost: (other) => deps.lost?.(other),
+    })
+  }
+
+  /**
+   * Starts a root and waits until its start has ended.
+   * @param given its definition, where that is at hand; else the loaded one of that name
+   * @throws {Fault} those of `node.spawn`, `definition-differs`
+   */
+  async spawn(order: RootSpawnRequest, given?: ActorDefinition): Promise<void> {
+    const { runtime } = this.station
+    const definition = given ?? this.definitions.get(order.definition)
+    if (definition.version !== order.version) throw differs(order, definition.version)
+    if (order.idleMs !== undefined) {
+      this.#activate(order, order.idleMs, definition)
+      return
+    }
+    const name = order.number === undefined ? { name: order.path } : {}
+    const started = runtime.spawn({
+      definition,
+      options: { ...order.options, ...name },
+      args: order.args,
+      number: order.number,
+      isNamedByNode: isNamedByNode(order),
+    })
+    const cell = runtime.cellAt(order.path)
+    const home = { top: order.path, thread: this.station.thread, epoch: order.epoch }
+    if (cell === undefined) this.#directory.gone(home, this.lastExitAt(order.path))
+    else {
+      this.adopt(cell, home)
+      this.#directory.placed(order.path)
+    }
+    await started
+  }
+
+  /** Activates an entity without waiting; its supervisor handles start failures. */
+  #activate({ path, epoch, args }: RootSpawnRequest, idleMs: number, definition: ActorDefinition): void {
+    const { runtime, thread } = this.station
+    const cell = activate(runtime.guardian, { definition, options: path, args })
+    const home = { top: path, thread, epoch }
+    if ((cell.flags & endedFlag) !== 0) {
+      this.#directory.gone(home, lastExit(cell))
+      return
+    }
+    this.adopt(cell, home, idleMs)
+    this.#directory.placed(path)
+  }
+
+  /** Passivates idle entities of one or any definition and resolves with the count. */
+  async evict(name: string | undefined, count: number): Promise<number> {
+    const { now, later } = this.residents.evict(name, count)
+    const slept = await Promise.all(later)
+    return now + slept.filter((sleeps) => sleeps).length
+  }
+
+  /**
+   * Prepares for `disown`: reroutes watch callbacks through the main thread and clears local watchers, so the local
+   * kills are not reported. Watching actors are killed too.
+   */
+  handWatchesOn(): void {
+    const cells = this.#cells()
+    for (const { path, extrasIfAny } of cells)
+      for (const [token, hear] of extrasIfAny?.watchers ?? [])
+        if (token !== report && watcherOf(token) === undefined) this.watch(path, { hear })
+    for (const cell of cells) if (cell.extrasIfAny !== undefined) cell.extras.watchers = undefined
+  }
+
+  /** Kills all roots, including captured ones, because other nodes now own them. */
+  disown(): void {
+    const cells = this.#cells()
+    for (const root of this.station.runtime.guardian.children()) killPermanently(root)
+    // Make existing refs resolve remotely.
+    for (const cell of cells) if ((cell.flags & endedFlag) !== 0) cell.flags |= detached
+    for (const departure of this.uprooted) departure.discard()
+    this.uprooted.clear()
+    this.#disownedAt = this.station.runtime.host.events.count
+  }
+
+  #cells(): Cell[] {
+    return this.station.runtime.guardian.children().flatMap((root) => subtree(root))
+  }
+
+  /** Passivates the eligible entities of these shards. */
+  async passivateShards(shards: readonly number[]): Promise<null> {
+    await this.residents.passivateMatching((path) => shards.includes(shardOf(path)))
+    return null
+  }
+
+  /**
+   * Registers a root as local and reports its eventual exit.
+   * @param idleMs entities only: idle time before passivation
+   */
+  adopt(root: Cell, home: Home, idleMs?: number): void {
+    const { roads } = this.station
+    if (idleMs !== undefined) this.residents.admit(root, idleMs)
+    // Messages sent from here to its previous home may still be in flight.
+    if (roads.local.movedIn(home)) for (const cell of subtree(root)) cell.flags |= settling
+    whenEnded(root, (exit) => {
+      if (roads.local.epochOf(home.top) === home.epoch) roads.local.stopped(home.top)
+      this.#directory.gone(home, exit)
+    })
+    roads.placed(home.top)
+  }
+
+  /** Returns false for an unknown method. */
+  handleNotification(method: string, input: unknown): boolean {
+    switch (method) {
+      case 'observe':
+        this.observe((input as ThreadNotifications['observe']).path)
+        return true
+      case 'unobserve': {
+        const cell = this.station.runtime.cellAt(input as ThreadNotifications['unobserve'])
+        if (cell !== undefined) unobserve(cell, report)
+        return true
+      }
+      case 'hear': {
+        const { watcher, path, exit } = input as ThreadNotifications['hear']
+        this.notifyActor(watcher, path, exit)
+        return true
+      }
+      case 'heard': {
+        const { id, exit } = input as ThreadNotifications['heard']
+        this.notifyCallback(id, exit)
+        return true
+      }
+      case 'oust': {
+        const cell = this.station.runtime.cellAt(input as ThreadNotifications['oust'])
+        if (cell !== undefined) stopForHandoff(cell)
+        return true
+      }
+      case 'lost':
+        this.station.threadLost(input as ThreadNotifications['lost'])
+        return true
+      default:
+        return false
+    }
+  }
+
+  /** Reports an actor's exit, immediately if it has already ended. */
+  observe(path: string): void {
+    const cell = this.station.runtime.cellAt(path)
+    if (cell === undefined || (cell.flags & endedFlag) !== 0)
+      this.#directory.ended(path, this.lastExitAt(path))
+    else this.report(cell)
+  }
+
+  report(cell: Cell): void {
+    observe(cell, report, (exit) => this.#directory.ended(cell.path, exit))
+  }
+
+  /** Delivers a remote exit to a local actor. */
+  notifyActor(watcher: string, path: string, exit: Exit): void {
+    const cell = this.station.runtime.cellAt(watcher)
+    if (cell !== undefined) notifyRemoteExit(cell, path, exit)
+  }
+
+  /** Delivers a remote exit to a local callback. */
+  notifyCallback(id: number, exit: Exit): void {
+    const hear = this.#watchCallbacks.get(id)
+    this.#watchCallbacks.delete(id)
+    hear?.(exit)
+  }
+
+  /** Watches a remote actor and returns the unwatch function. */
+  watch(path: string, watcher: Watcher): () => void {
+    const { hear } = watcher
+    if (hear === undefined) return this.#watchAs(path, { path: watcher.path })
+    const id = ++this.#lastCallbackId
+    this.#watchCallbacks.set(id, hear)
+    const unwatch = this.#watchAs(path, { thread: this.station.thread, id })
+    return () => {
+      this.#watchCallbacks.delete(id)
+      unwatch()
+    }
+  }
+
+  /** Transfers a watch to the main thread when the watched actor moves away. */
+  handWatchOver(cell: Cell, token: object, hear: (exit: Exit) => void): () => void {
+    if (token === report) return () => undefined
+    const watcher = watcherOf(token)
+    return this.watch(cell.path, watcher === undefined ? { hear } : { path: watcher.path })
+  }
+
+  /** Preserves a departing actor's watch on a local one. */
+  watchFor(watcher: string, target: Cell): void {
+    this.#watchAs(target.path, { path: watcher })
+  }
+
+  /** Forwards an exit to a watcher that has moved away. */
+  tellEnd(watcher: string, path: string, exit: Exit): void {
+    this.#directory.tellEnd(watcher, path, exit)
+  }
+
+  #watchAs(path: string, watcher: RemoteWatcher): () => void {
+    this.#directory.watch(path, watcher)
+    return () => this.#directory.unwatch(path, watcher)
+  }
+
+  /** The latest exit at a path that is still in the event log. */
+  lastExitAt(path: string): Exit {
+    const { events } = this.station.runtime.host
+    const last = events
+      .recent()
+      .findLast(
+        ({ seq, kind, subject }) => seq >= this.#disownedAt && endKinds.has(kind) && subject.path === path,
+      )
+    // Passivation is not an exit. The other kinds carry the exit as their detail.
+    return last === undefined || last.kind === 'passivated' ? NEVER_EXISTED : (last.detail as Exit)
+  }
+}
+
+/** An anonymous root keeps its generated name across nodes. */
+function isNamedByNode({ number, path }: RootSpawnRequest): boolean {
+  return number === undefined && path.includes('$')
+}
+
+function differs(order: RootSpawnRequest, version: number): Fault {
+  return new Fault(
+    'definition-differs',
+    `Cannot spawn "${order.path}": it is "${order.definition}" of version ${order.version}, and version ${version} is loaded in its thread`,
+    { hint: 'Start the node again: all threads must load the same files.' },
+  )
+}

@@ -1,0 +1,298 @@
+// Coordinates a node's threads: spawns roots, moves them, and respawns them after a thread is lost.
+import { IdTranslator, isNode } from '../../transports/link/id-translation.ts'
+import { auditOf } from './node-audit.ts'
+import { WorkerPool } from './worker-pool.ts'
+import { Fault } from '../../runtime/fault.ts'
+import { NodeDirectory } from './directory/node-directory.ts'
+import { MainThreadHandler } from '../rpc/main-thread-handler.ts'
+import { invariant } from '../../runtime/invariant.ts'
+import { ThreadMoves, moveDeadlineMsDefault } from '../migration/thread/thread-moves.ts'
+import { JournalServer } from '../journal/proxy/journal-server.ts'
+import { SharedLease } from './shared-lease.ts'
+import { ModuleLoader } from './module-loader.ts'
+import { ThreadLossHandler } from './recovery/loss-handler.ts'
+import { Mover } from '../migration/thread/mover.ts'
+import { RootHost } from './root-host.ts'
+import { Respawner } from './recovery/respawner.ts'
+import { ThreadRpcHandler } from '../rpc/thread-handler.ts'
+import { RootSpawner } from './directory/root-spawner.ts'
+import { createActivator } from './directory/entity-activation.ts'
+import type { LocalRef } from '../../runtime/messaging/ref.ts'
+import type { LinkRpcHandler } from '../../transports/routing/control-handler.ts'
+import type { ThreadCoordinatorDeps, RootRequest } from './coordinator-types.ts'
+import type { Link } from '../../transports/link/link.ts'
+import type { RootSpawnRequest } from './directory/spawn-request.ts'
+import type { Home } from '../../transports/link/record.ts'
+import type { EntityManager } from '../entities/entity-manager.ts'
+import type { ThreadedActivator } from '../entities/threaded-activator.ts'
+import type { ThreadCounters, NodeAudit } from './message-counters.ts'
+import type { ThreadCalls, MoveOutcome, ThreadNotifications } from '../rpc/thread-protocol.ts'
+
+export class ThreadCoordinator {
+  /** Translates thread ids for other nodes. */
+  readonly border: IdTranslator = new IdTranslator()
+  /** Whether a peer may send on behalf of a sender. Allows everything on a standalone node. */
+  isSenderAuthorized: (node: number, sender: string, sentOnBy: number, to: string) => boolean = () => true
+  /** Handles RPCs from other nodes. */
+  peerHandler: LinkRpcHandler | undefined = undefined
+  readonly office: NodeDirectory
+  readonly resident: RootHost
+  readonly crew: WorkerPool
+  readonly #deps: ThreadCoordinatorDeps
+  readonly #handler: ThreadRpcHandler
+  readonly journeys: ThreadMoves
+  readonly #losses: ThreadLossHandler
+  /** Undefined on a node without a journal. */
+  readonly #journal: JournalServer | undefined
+  readonly #loader: ModuleLoader
+  readonly #spawner: RootSpawner
+  #lease = new SharedLease()
+  #isStopping = false
+
+  constructor(deps: ThreadCoordinatorDeps) {
+    const { runtime, definitions, failpoint } = deps
+    this.#deps = deps
+    this.#journal = this.#createJournalServer()
+    this.office = new NodeDirectory(() => this.resident)
+    this.office.homes.isRunning = (thread) => thread === 0 || this.crew.member(thread) !== undefined
+    this.office.homes.emptied = (thread) => this.#emptied(thread)
+    this.office.sleepers = this.#createActivator(deps.entities)
+    const { office, border } = this
+    const inquiries = new MainThreadHandler({ office, border, host: runtime.host, journal: this.#journal })
+    this.#handler = new ThreadRpcHandler(() => ({
+      resident: this.resident,
+      mover,
+      otherCall: ({ thread }, method, input) => inquiries.handle(thread, method, input),
+      otherNote: (link, method, input) => this.#handleNotification(link.thread, method, input),
+    }))
+    this.resident = this.#createRootHost(deps)
+    const mover = new Mover(
+      this.resident,
+      this.office.decisions,
+      failpoint === undefined ? undefined : (step, rootPath) => failpoint(0, step, rootPath),
+    )
+    this.crew = this.#createPool(deps)
+    const { crew, resident: rootHost } = this
+    const shared = {
+      host: runtime.host,
+      office,
+      crew,
+      resident: rootHost,
+      journal: this.#journal,
+      spawn: (thread: number, order: RootSpawnRequest) => this.call(thread, 'spawn', order),
+      wasLost: (thread: number, fault: unknown) => rootHost.station.wasLost(thread, fault),
+    }
+    this.#loader = new ModuleLoader({
+      definitions,
+      crew,
+      load: (thread, url) => this.call(thread, 'load', url),
+    })
+    this.#spawner = new RootSpawner({ ...shared, loading: this.#loader })
+    const returns = new Respawner(shared)
+    this.journeys = new ThreadMoves({
+      ...shared,
+      returns,
+      nowMs: () => runtime.host.clock.now(),
+      isHosted: (definition) => this.#loader.isHosted(definition),
+      leave: (thread, order) => this.call(thread, 'leave', order),
+    })
+    this.#losses = new ThreadLossHandler({ ...shared, returns, isStopping: () => this.#isStopping })
+  }
+
+  #createPool(deps: ThreadCoordinatorDeps): WorkerPool {
+    const options = {
+      name: deps.name,
+      strict: deps.strict,
+      journal: this.#journal !== undefined,
+      threadStallMs: deps.threadStallMs,
+      heapMiBMax: deps.threadHeapMiBMax,
+      decisions: this.office.decisions.words,
+      lease: () => (deps.isLeased === true ? this.#lease.words : undefined),
+      load: () => deps.definitions.sources(),
+    }
+    return new WorkerPool(deps.threads, deps.runtime.host, options, {
+      started: (thread) => void this.resident.station.link(thread.id, thread.wire),
+      lost: (member, why) => void this.#losses.handle(member, why),
+      ping: (thread) => this.call(thread, 'ping', null),
+    })
+  }
+
+  #createRootHost({ runtime, definitions }: ThreadCoordinatorDeps): RootHost {
+    return new RootHost({
+      thread: 0,
+      runtime,
+      definitions,
+      office: this.office,
+      desk: {
+        call: (link, method, input) => this.#handlerFor(link).call(link, method, input),
+        control: (link, method, input) => this.#handlerFor(link).control(link, method, input),
+      },
+      border: this.border,
+      isSenderAuthorized: (...said) => this.isSenderAuthorized(...said),
+      lost: (thread) => this.#losses.expect(thread),
+    })
+  }
+
+  /** Peers get a separate handler, so that they cannot call thread-internal methods. */
+  #handlerFor({ thread }: Link): LinkRpcHandler {
+    if (!isNode(thread)) return this.#handler
+    invariant(this.peerHandler !== undefined, 'A peer was linked to a standalone node')
+    return this.peerHandler
+  }
+
+  /** Switches entity activation to multi-threaded mode. */
+  #createActivator(keeper: EntityManager): ThreadedActivator<Home> {
+    keeper.useThreads()
+    return createActivator({
+      host: this.#deps.runtime.host,
+      homes: this.office.homes,
+      keeper,
+      threads: () => this.crew.serving.map(({ id }) => id),
+      isStopping: () => this.#isStopping,
+      epochFor: (path) => this.office.epochFor(path),
+      keeps: (path) => this.office.beyond?.keeps(path) !== false,
+      placeFor: (path, request) => this.placeFor(path, request),
+      spawn: (thread, order, definition) =>
+        thread === 0 ? this.resident.spawn(order, definition) : this.call(thread, 'spawn', order),
+      evict: (thread, input) => this.call(thread, 'evict', input),
+    })
+  }
+
+  #createJournalServer(): JournalServer | undefined {
+    const { durability } = this.#deps.runtime.host
+    const isAlive = (thread: number): boolean => this.crew.member(thread)?.isLost === false
+    return durability === undefined ? undefined : new JournalServer(durability.journal, isAlive)
+  }
+
+  /**
+   * Starts the workers and waits for all but the spare.
+   * @throws {Fault} the startup failure of a worker
+   */
+  async open(count: number): Promise<void> {
+    await this.crew.open(count)
+  }
+
+  /** Imports a module here and in every thread. @throws {Fault} those of `Definitions.load`, here or in one of them */
+  load(file: string): Promise<string[]> {
+    return this.#loader.load(file)
+  }
+
+  /** Calls a method on a worker, or on the main thread (0). */
+  async call<V extends keyof ThreadCalls>(
+    thread: number,
+    method: V,
+    input: ThreadCalls[V]['input'],
+  ): Promise<ThreadCalls[V]['answer']> {
+    // Both ends run this package, so the response matches `ThreadCalls`.
+    const answer =
+      thread === 0 ? this.#handler.handle(method, input) : this.resident.station.call(thread, method, input)
+    return (await answer) as ThreadCalls[V]['answer']
+  }
+
+  /**
+   * Spawns a root on the requested or least loaded thread.
+   * @throws {Fault} those of `node.spawn`
+   */
+  spawn(request: RootRequest): Promise<LocalRef> {
+    return this.#spawner.spawn(request)
+  }
+
+  /**
+   * Starts a root that the cluster has failed over to this node.
+   * @throws {Fault} those of a spawn
+   */
+  takeOver(order: RootSpawnRequest): Promise<LocalRef> {
+    return this.#spawner.takeOver(order)
+  }
+
+  /**
+   * Moves a root and its descendants to another thread.
+   * @throws {Fault} those of `ThreadMoves.move`
+   */
+  move(path: string, slot: number, deadlineMs: number = moveDeadlineMsDefault): Promise<MoveOutcome> {
+    return this.journeys.move(path, slot, { deadlineMs })
+  }
+
+  /** Audits the message counters of all threads. */
+  books(): Promise<NodeAudit> {
+    const books = (thread: number): Promise<ThreadCounters> => this.call(thread, 'books', null)
+    const slotOf = (thread: number): number => this.slotOf(thread)
+    return auditOf({ runtime: this.#deps.runtime, crew: this.crew, slotOf, books })
+  }
+
+  /** Passivates the eligible entities of these shards on all threads. */
+  async passivateShards(shards: readonly number[]): Promise<void> {
+    const threads = [0, ...this.crew.members.map(({ id }) => id)]
+    // A lost thread has no active entities.
+    await Promise.all(threads.map((thread) => this.call(thread, 'lull', shards).catch(() => null)))
+  }
+
+  /** Stops an entity between messages and forwards its mailbox to its new node. */
+  handOffEntity(path: string): void {
+    const thread = this.office.homes.get(path)?.thread
+    if (thread === 0) this.resident.handleNotification('oust', path)
+    else if (thread !== undefined) this.resident.station.control(thread, 'oust', path)
+  }
+
+  /** Extends the workers' lease, on the main thread's clock; -Infinity revokes it. The main thread enforces its own. */
+  mayActUntil(untilMs: number): void {
+    this.#lease.extend(untilMs)
+  }
+
+  /** Converts watches of local actors into remote watches. Call before `disown` if the process keeps running. */
+  handWatchesOn(): void {
+    this.resident.handWatchesOn()
+    this.office.watches.handedOn()
+  }
+
+  /** Kills all roots silently, because other nodes now own them, and replaces the workers. */
+  disown(): void {
+    this.#lease.extend(-Infinity)
+    // Use a new lease, so that old workers cannot resume before they terminate.
+    this.#lease = new SharedLease()
+    for (const entry of this.office.homes.entries()) this.office.homes.release(entry)
+    this.resident.disown()
+    this.office.lastExits.clear()
+    this.office.watches.disowned()
+    for (const { thread } of this.crew.members) void thread.terminate()
+  }
+
+  /** Ends all actors in all threads, and then the threads. */
+  async stop(): Promise<void> {
+    this.#isStopping = true
+    const members = this.crew.members
+    const ends = members.map(({ id }) => this.call(id, 'stop', null).catch(() => null))
+    await Promise.all(ends)
+    await this.#deps.runtime.stop()
+    await this.crew.close()
+  }
+
+  /**
+   * Chooses the thread for a root.
+   * @throws {Fault} those of `place`
+   */
+  placeFor(path: string, request: Pick<RootRequest, 'definition' | 'wish'>): number {
+    return this.#spawner.placeFor(path, request)
+  }
+
+  slotOf(thread: number): number {
+    return this.crew.slotOf(thread)
+  }
+
+  /** Retires a dedicated thread once it is empty. */
+  #emptied(thread: number): void {
+    const member = this.crew.member(thread)
+    if (member?.kind === 'dedicated' && !member.isLost) this.crew.retire(member)
+  }
+
+  #handleNotification(thread: number, method: string, input: unknown): void {
+    if (method !== 'ready') {
+      if (method === 'journal-release')
+        this.#journal?.release(input as ThreadNotifications['journal-release'])
+      else this.office.handleNotification(method, input)
+      return
+    }
+    const { fault } = input as ThreadNotifications['ready']
+    this.crew.ready(thread, fault === null ? undefined : Fault.from(fault))
+  }
+}

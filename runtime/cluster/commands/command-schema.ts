@@ -1,0 +1,87 @@
+// Binary schema of commands in the council's log. Never change the meaning of an existing tag or field.
+import { batchMax } from './command.ts'
+import * as field from '../state/field-schemas.ts'
+import { constant, flag, list, optional, record, variants, uint } from '../../bytes/schema.ts'
+import { shardCount } from '../placement/shard-of.ts'
+import type * as commands from './command.ts'
+import type { BinarySchema } from '../../bytes/schema.ts'
+
+const claim = record<commands.Claim>({
+  top: field.top,
+  onLoss: field.onLoss,
+  definition: field.definition,
+  spec: field.spec,
+  isSingleton: flag,
+  ticket: uint(),
+})
+const homes = list(record<commands.HomeMark>({ top: field.top, epoch: uint() }), batchMax)
+const shards = list(record<commands.ShardMark>({ shard: uint(shardCount - 1), epoch: uint() }), shardCount)
+
+export const commandSchema: BinarySchema<commands.Command> = variants<commands.Command>({
+  join: [
+    1,
+    record<commands.Join>({
+      type: constant('join'),
+      peer: field.peer,
+      uid: field.uid,
+      name: field.nodeName,
+      kind: field.kind,
+      addresses: field.addresses,
+      labels: field.labels,
+      hosts: field.hosts,
+      atMs: field.wallMs,
+      speaks: optional(uint()),
+    }),
+  ],
+  update: [
+    2,
+    record<commands.Update>({
+      type: constant('update'),
+      number: uint(),
+      addresses: optional(field.addresses),
+      labels: optional(field.labels),
+      hosts: optional(field.hosts),
+      load: optional(field.load),
+      door: optional(field.door),
+    }),
+  ],
+  up: [3, record<commands.Up>({ type: constant('up'), number: uint() })],
+  drain: [4, record<commands.Drain>({ type: constant('drain'), number: uint() })],
+  leave: [5, record<commands.Leave>({ type: constant('leave'), number: uint(), atMs: field.wallMs })],
+  remove: [
+    6,
+    record<commands.Remove>({ type: constant('remove'), number: uint(), decision: field.decision }),
+  ],
+  revoke: [
+    7,
+    record<commands.Revoke>({ type: constant('revoke'), peer: field.peer, decision: field.decision }),
+  ],
+  pardon: [8, record<commands.Unrevoke>({ type: constant('pardon'), peer: field.peer })],
+  claim: [
+    9,
+    record<commands.ClaimHomes>({ type: constant('claim'), member: uint(), claims: list(claim, batchMax) }),
+  ],
+  release: [10, record<commands.ReleaseHomes>({ type: constant('release'), member: uint(), homes })],
+  rehome: [11, record<commands.RehomeHomes>({ type: constant('rehome'), homes, to: uint() })],
+  settle: [12, record<commands.SettleHomes>({ type: constant('settle'), member: uint(), homes })],
+  shed: [13, record<commands.Shed>({ type: constant('shed'), member: uint(), shards })],
+  lease: [14, record<commands.TakeLease>({ type: constant('lease'), name: field.path, member: uint() })],
+  unlease: [
+    15,
+    record<commands.EndLease>({
+      type: constant('unlease'),
+      name: field.path,
+      member: uint(),
+      epoch: uint(),
+    }),
+  ],
+  set: [
+    16,
+    record<commands.SetSetting>({
+      type: constant('set'),
+      key: field.nodeName,
+      value: field.maybeSetting,
+    }),
+  ],
+  mirror: [17, record<commands.Mirror>({ type: constant('mirror'), number: uint(), mirrors: field.mirrors })],
+})

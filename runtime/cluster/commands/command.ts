@@ -1,0 +1,174 @@
+// Commands that change the cluster state through the council's log. The proposer supplies all timestamps.
+import type { NodeKind, PeerId } from '../../contracts/transport.ts'
+import type { Decision } from '../state/decision.ts'
+import type { OnLoss } from '../state/home.ts'
+import type { Member } from '../state/member.ts'
+
+/** Claims, releases or moves in one command; also as many as fit, see `claimsThatFit`. */
+export const batchMax = 96
+
+/** A request for a root name. */
+export interface Claim {
+  readonly top: string
+  readonly onLoss: OnLoss
+  /** `name@version`. */
+  readonly definition: string
+  readonly spec: Uint8Array
+  readonly isSingleton: boolean
+  /** Idempotency key chosen by the claimer: a retried claim gets the same result. */
+  readonly ticket: number
+}
+
+/** A root and its expected epoch. */
+export interface HomeMark {
+  readonly top: string
+  readonly epoch: number
+}
+
+/** A shard and its expected epoch. */
+export interface ShardMark {
+  readonly shard: number
+  readonly epoch: number
+}
+
+/** Adds a member; idempotent per `uid`. A new `uid` of the same peer atomically ends its previous member. */
+export interface Join {
+  readonly type: 'join'
+  readonly peer: PeerId
+  readonly uid: string
+  readonly name: string
+  readonly kind: NodeKind
+  readonly addresses: readonly string[]
+  readonly labels: readonly string[]
+  readonly hosts: readonly string[]
+  readonly atMs: number
+  /** The highest cluster version it supports; default 1. */
+  readonly speaks?: number
+}
+
+/** Updates member metadata; omitted fields are unchanged. */
+export interface Update extends Partial<Pick<Member, 'addresses' | 'labels' | 'hosts' | 'load' | 'door'>> {
+  readonly type: 'update'
+  readonly number: number
+}
+
+/** Marks a member ready for roots; also cancels a drain. */
+export interface Up {
+  readonly type: 'up'
+  readonly number: number
+}
+
+/** Stops placing roots on a member and reassigns its shards. */
+export interface Drain {
+  readonly type: 'drain'
+  readonly number: number
+}
+
+/** Sets the mirrors that must store a member's records before they are acknowledged. */
+export interface Mirror {
+  readonly type: 'mirror'
+  readonly number: number
+  readonly mirrors: readonly number[]
+}
+
+/** Graceful departure. Remaining roots are treated as in a removal. */
+export interface Leave {
+  readonly type: 'leave'
+  readonly number: number
+  readonly atMs: number
+}
+
+/** Removes a failed member. */
+export interface Remove {
+  readonly type: 'remove'
+  readonly number: number
+  readonly decision: Decision
+}
+
+/** Bans a peer's keys and removes its current member. */
+export interface Revoke {
+  readonly type: 'revoke'
+  readonly peer: PeerId
+  readonly decision: Decision
+}
+
+/** Lifts a revocation. */
+export interface Unrevoke {
+  readonly type: 'pardon'
+  readonly peer: PeerId
+}
+
+/** Each claim succeeds or fails independently. */
+export interface ClaimHomes {
+  readonly type: 'claim'
+  readonly member: number
+  readonly claims: readonly Claim[]
+}
+
+/** Releases each root that `member` still owns at that epoch. Operators use member 0 for unassigned roots. */
+export interface ReleaseHomes {
+  readonly type: 'release'
+  readonly member: number
+  readonly homes: readonly HomeMark[]
+}
+
+/** Atomic compare-and-swap: moves all roots to `to` if every epoch matches. Must include colocated roots. */
+export interface RehomeHomes {
+  readonly type: 'rehome'
+  readonly homes: readonly HomeMark[]
+  readonly to: number
+}
+
+/** Confirms that failed-over roots are running on `member`. */
+export interface SettleHomes {
+  readonly type: 'settle'
+  readonly member: number
+  readonly homes: readonly HomeMark[]
+}
+
+/** Completes the handoff of shards, so that their new owners may start. */
+export interface Shed {
+  readonly type: 'shed'
+  readonly member: number
+  readonly shards: readonly ShardMark[]
+}
+
+/** Acquires a named lease until it is released or its holder ends. Idempotent for the holder. */
+export interface TakeLease {
+  readonly type: 'lease'
+  readonly name: string
+  readonly member: number
+}
+
+export interface EndLease {
+  readonly type: 'unlease'
+  readonly name: string
+  readonly member: number
+  readonly epoch: number
+}
+
+/** A setting of the whole cluster; without a value it is deleted. */
+export interface SetSetting {
+  readonly type: 'set'
+  readonly key: string
+  readonly value?: string
+}
+
+export type Command =
+  | Join
+  | Update
+  | Up
+  | Drain
+  | Mirror
+  | Leave
+  | Remove
+  | Revoke
+  | Unrevoke
+  | ClaimHomes
+  | ReleaseHomes
+  | RehomeHomes
+  | SettleHomes
+  | Shed
+  | TakeLease
+  | EndLease
+  | SetSetting

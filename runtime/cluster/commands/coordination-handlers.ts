@@ -1,0 +1,53 @@
+// Command handlers for named leases, settings and shard handoff.
+import { entityNameIn } from '../state/entity-setting.ts'
+import { noteShards, rebalanceShards } from './member-end.ts'
+import { memberUnknown, refused } from './result.ts'
+import type { CommandResult } from './result.ts'
+import type { EndLease, SetSetting, Shed, TakeLease } from './command.ts'
+import type { StateTables } from '../state/state-tables.ts'
+
+/** Limit on named leases, which are meant for cluster-wide singletons. */
+export const leasesMax = 1_024
+/** Settings of a cluster. */
+export const settingsMax = 1_024
+
+export function takeLease(tables: StateTables, { name, member }: TakeLease): CommandResult {
+  const { members, leases, homes } = tables
+  if (members.get(member) === undefined) return memberUnknown(member)
+  const held = leases.get(name)
+  if (held?.member === member) return { type: 'leased', epoch: held.epoch }
+  if (held !== undefined)
+    return refused('lease-taken', `member ${held.member} has "${name}" since epoch ${held.epoch}`)
+  if (leases.size >= leasesMax) return refused('leases-full', `${leases.size} of ${leasesMax} are taken`)
+  const epoch = homes.nextEpoch()
+  leases.set(name, { name, member, epoch })
+  tables.emit({ type: 'lease-changed', name, from: 0, to: member, epoch })
+  return { type: 'leased', epoch }
+}
+
+export function endLease(tables: StateTables, { name, member, epoch }: EndLease): CommandResult {
+  const held = tables.leases.get(name)
+  if (held?.member !== member || held.epoch !== epoch) return { type: 'counted', count: 0 }
+  tables.leases.delete(name)
+  tables.emit({ type: 'lease-changed', name, from: member, to: 0, epoch })
+  return { type: 'counted', count: 1 }
+}
+
+export function setSetting(tables: StateTables, { key, value }: SetSetting): CommandResult {
+  const { settings, members } = tables
+  const answer: CommandResult = { type: 'done', view: members.view }
+  if (settings.get(key) === value) return answer
+  if (value === undefined) settings.delete(key)
+  else if (settings.has(key) || settings.size < settingsMax) settings.set(key, value)
+  else return refused('settings-full', `there are ${settings.size} of ${settingsMax} settings`)
+  tables.emit({ type: 'setting-changed', key, value })
+  if (entityNameIn(key) !== undefined) rebalanceShards(tables)
+  return answer
+}
+
+export function shed(tables: StateTables, { member, shards }: Shed): CommandResult {
+  if (tables.members.get(member) === undefined) return memberUnknown(member)
+  const changed = tables.shards.shed(member, shards)
+  noteShards(tables, changed)
+  return { type: 'counted', count: changed.length }
+}

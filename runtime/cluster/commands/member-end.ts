@@ -1,0 +1,90 @@
+// Atomically removes a member and reassigns or releases its roots, leases and shards.
+import { isOpen } from '../state/member.ts'
+import { hosting } from '../placement/hosting.ts'
+import { Spread } from '../placement/spread.ts'
+import { decisionsMax } from '../state/decision.ts'
+import { assignHome, releaseHome } from './home-handlers.ts'
+import { planFailover, planAssignments } from '../state/failover-plan.ts'
+import { shardOwners } from '../state/entity-setting.ts'
+import type { Shard } from '../state/cluster-facts.ts'
+import type { Decision, Ended, MemberEnd } from '../state/decision.ts'
+import type { StateTables } from '../state/state-tables.ts'
+import type { Member } from '../state/member.ts'
+
+export function endMember(
+  tables: StateTables,
+  member: Member,
+  how: { end: MemberEnd; decision: Decision },
+): Ended {
+  const { members, homes } = tables
+  const { number, name, peer, uid } = member
+  members.remove(member)
+  const fates = planFailover(homes.of(number), spreadOf(tables))
+  const count = (isSo: (to: number | 'stopped') => boolean): number =>
+    fates.filter(({ to }) => isSo(to)).length
+  const ended: Ended = {
+    number,
+    name,
+    peer,
+    uid,
+    end: how.end,
+    view: members.view,
+    decision: how.decision,
+    rehomed: count((to) => to !== 'stopped' && to !== 0),
+    waiting: count((to) => to === 0),
+    stopped: count((to) => to === 'stopped'),
+  }
+  tables.ended = [...tables.ended, ended].slice(-decisionsMax)
+  tables.emit({ type: 'member-ended', member, end: how.end, view: members.view, ended })
+  for (const { home, to } of fates) {
+    if (to === 'stopped') releaseHome(tables, home, 'stopped')
+    else assignHome(tables, home, { to: members.get(to), cause: 'lost' })
+  }
+  endLeases(tables, number)
+  const successor = member.mirrors.find((one) => members.get(one)?.status === 'up')
+  // The mirror has the records; shards are rebalanced from there.
+  if (successor !== undefined) noteShards(tables, tables.shards.failOver(number, successor))
+  rebalanceShards(tables)
+  return ended
+}
+
+/** Assigns unassigned roots that now have an eligible member. */
+export function assignWaitingRoots(tables: StateTables): void {
+  const { members, homes } = tables
+  const named = (node: string, definitions: readonly string[]): number | undefined => {
+    const member = members.byName(node)
+    if (member?.status !== 'up') return undefined
+    return definitions.every((one) => hosting(member.hosts, one) !== 'none') ? member.number : undefined
+  }
+  const found = planAssignments(homes.of(0), { spread: spreadOf(tables), named })
+  for (const { home, to } of found) assignHome(tables, home, { to: members.get(to), cause: 'found' })
+}
+
+/** Rebalances shards across eligible members. */
+export function rebalanceShards(tables: StateTables): void {
+  const { members, shards, settings } = tables
+  const owners = shardOwners(members.all(), settings.keys())
+  const changed = shards.rebalance(owners, (number) => members.get(number) !== undefined)
+  noteShards(tables, changed)
+}
+
+export function noteShards(tables: StateTables, changed: readonly Shard[]): void {
+  for (const { shard, owner, from, epoch } of changed)
+    tables.emit({ type: 'shard-changed', shard, from, to: owner, epoch })
+}
+
+function endLeases(tables: StateTables, number: number): void {
+  for (const { name, member, epoch } of tables.leases.values()) {
+    if (member !== number) continue
+    tables.leases.delete(name)
+    tables.emit({ type: 'lease-changed', name, from: number, to: 0, epoch })
+  }
+}
+
+/** An allocator over the members eligible for automatic placement. */
+function spreadOf({ members, homes }: StateTables): Spread {
+  const open = [...members.all()].filter(isOpen)
+  return new Spread(
+    open.map(({ number, hosts, load }) => ({ number, hosts, load, roots: homes.countOf(number) })),
+  )
+}

@@ -1,0 +1,57 @@
+// Indirect probing: asks peers to ping a suspected member, and serves their probes.
+import { probeHelpersMax } from './timing.ts'
+import type { Random } from '../../contracts/random.ts'
+import type { Alive, FailureMessage, Probe } from './failure-message.ts'
+import type { MemberNumber } from './suspicion.ts'
+
+/** Pending probes on behalf of peers; the oldest is dropped, and its sender retries. */
+export const pingsMax = 256
+
+interface PendingProbe {
+  readonly asker: MemberNumber
+  readonly subject: MemberNumber
+  readonly nonce: number
+}
+
+export class Probes {
+  readonly #random: Random
+  readonly #send: (to: MemberNumber, message: FailureMessage) => void
+  /** Pings that were sent for others, by the nonce of the ping. */
+  readonly #asked = new Map<number, PendingProbe>()
+  #nonce = 0
+  /** Probes dropped at the limit. */
+  dropped = 0
+
+  constructor(random: Random, send: (to: MemberNumber, message: FailureMessage) => void) {
+    this.#random = random
+    this.#send = send
+  }
+
+  /** Probes through random helpers; the choice must not depend on the subject. */
+  ask(subject: MemberNumber, helpers: readonly MemberNumber[]): void {
+    const left = helpers.filter((helper) => helper !== subject)
+    for (let count = 0; count < probeHelpersMax && left.length > 0; count++) {
+      const [helper] = left.splice(this.#random.integer(left.length), 1)
+      if (helper !== undefined) this.#send(helper, { type: 'probe', subject, nonce: ++this.#nonce })
+    }
+  }
+
+  onProbe(asker: MemberNumber, { subject, nonce }: Probe): void {
+    if (this.#asked.size >= pingsMax) {
+      const [oldest] = this.#asked.keys()
+      if (oldest !== undefined) this.#asked.delete(oldest)
+      this.dropped++
+    }
+    const own = ++this.#nonce
+    this.#asked.set(own, { asker, subject, nonce })
+    this.#send(subject, { type: 'ping', nonce: own })
+  }
+
+  onPong(from: MemberNumber, nonce: number): void {
+    const asked = this.#asked.get(nonce)
+    if (asked === undefined || asked.subject !== from) return
+    this.#asked.delete(nonce)
+    const alive: Alive = { type: 'alive', subject: from, nonce: asked.nonce }
+    this.#send(asked.asker, alive)
+  }
+}

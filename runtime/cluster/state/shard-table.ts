@@ -1,0 +1,67 @@
+// Shard ownership and pending handoffs.
+import { shardCount } from '../placement/shard-of.ts'
+import { allocateShards } from '../placement/shard-allocation.ts'
+import type { Shard } from './cluster-facts.ts'
+import type { ShardMark } from '../commands/command.ts'
+
+export class ShardTable {
+  #shards: readonly Shard[] = Array.from({ length: shardCount }, (_, shard) => ({
+    shard,
+    owner: 0,
+    epoch: 0,
+    from: 0,
+  }))
+
+  all(): readonly Shard[] {
+    return this.#shards
+  }
+
+  /**
+   * Rebalances the shards.
+   * @param members eligible owners
+   * @param isLiving whether a member could still hold its shards
+   * @returns the changed shards
+   */
+  rebalance(members: readonly number[], isLiving: (member: number) => boolean): Shard[] {
+    const owners = allocateShards(
+      this.#shards.map(({ owner }) => owner),
+      members,
+    )
+    return this.#replace((shard) => {
+      const owner = owners[shard.shard] ?? 0
+      // A member holds a shard until it hands it off, even across reassignments.
+      const holder = shard.from === 0 ? shard.owner : shard.from
+      const isOwn = holder === owner || !isLiving(holder)
+      const from = owner === shard.owner && isLiving(shard.from) ? shard.from : isOwn ? 0 : holder
+      if (owner === shard.owner && from === shard.from) return shard
+      return { ...shard, owner, from, epoch: owner === shard.owner ? shard.epoch : shard.epoch + 1 }
+    })
+  }
+
+  /** Gives a lost member's shards to the mirror that has their records. @returns the changed shards */
+  failOver(member: number, successor: number): Shard[] {
+    return this.#replace((shard) => {
+      const holder = shard.from === 0 ? shard.owner : shard.from
+      return holder === member ? { ...shard, owner: successor, from: 0, epoch: shard.epoch + 1 } : shard
+    })
+  }
+
+  /** Completes handoffs, so that the new owners may start. @returns the changed shards */
+  shed(member: number, marks: readonly ShardMark[]): Shard[] {
+    const epochs = new Map(marks.map(({ shard, epoch }) => [shard, epoch]))
+    return this.#replace((shard) =>
+      shard.from === member && epochs.get(shard.shard) === shard.epoch ? { ...shard, from: 0 } : shard,
+    )
+  }
+
+  /** @param shards all of them, by number */
+  restore(shards: readonly Shard[]): void {
+    this.#shards = shards
+  }
+
+  #replace(next: (shard: Shard) => Shard): Shard[] {
+    const before = this.#shards
+    this.#shards = before.map(next)
+    return this.#shards.filter((shard, index) => shard !== before[index])
+  }
+}

@@ -1,0 +1,33 @@
+// The mutable tables of the cluster state, and the changes made by the current command.
+import { HomeTable } from './home-table.ts'
+import { MemberTable } from './member-table.ts'
+import { ShardTable } from './shard-table.ts'
+import type { ClusterChange } from './change.ts'
+import type { Lease } from './cluster-facts.ts'
+import type { Ended } from './decision.ts'
+
+export class StateTables {
+  readonly members: MemberTable = new MemberTable()
+  readonly homes: HomeTable = new HomeTable()
+  readonly shards: ShardTable = new ShardTable()
+  readonly leases: Map<string, Lease> = new Map()
+  readonly settings: Map<string, string> = new Map()
+  readonly revoked: Set<string> = new Set()
+  /** The cluster version; see `supportedClusterVersion`. */
+  language = 1
+  /** The last members that have ended, the oldest first. */
+  ended: readonly Ended[] = []
+  #changes: ClusterChange[] = []
+
+  /** Records a change event. */
+  emit(change: ClusterChange): void {
+    this.#changes.push(change)
+  }
+
+  /** Returns and clears the recorded changes. */
+  takeChanges(): readonly ClusterChange[] {
+    const changes = this.#changes
+    this.#changes = []
+    return changes
+  }
+}

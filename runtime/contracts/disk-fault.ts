@@ -1,0 +1,76 @@
+// Builds and classifies disk faults.
+import { escapeText } from '../escape.ts'
+import { Fault } from '../fault.ts'
+import type { DiskErrorKind } from './disk.ts'
+import type { FaultOutcome } from '../fault.ts'
+
+export interface DiskFaultOptions {
+  /** Overrides the default text for the error kind. */
+  readonly reason?: string
+  /** More values behind the message. */
+  readonly details?: Readonly<Record<string, unknown>>
+  readonly cause?: unknown
+  /** Default `known`. */
+  readonly outcome?: FaultOutcome
+}
+
+const reasons: Readonly<Record<DiskErrorKind, string>> = {
+  missing: 'it does not exist',
+  exists: 'it already exists',
+  forbidden: 'permission denied',
+  full: 'the disk is full or the quota is exceeded',
+  'read-only': 'the file system is read-only',
+  'not-a-file': 'it is not a regular file',
+  other: 'the disk failed',
+}
+
+const hints: Readonly<Record<DiskErrorKind, string>> = {
+  missing: 'Check the path.',
+  exists: 'Move it away, or choose another path.',
+  forbidden: 'Check its owner and permissions.',
+  full: 'Free disk space, or raise the quota or the file size limit.',
+  'read-only': 'Find out why the file system is read-only, then remount it read-write.',
+  'not-a-file': 'Put a regular file in its place, or choose another path.',
+  other: 'Check the error code in the details, and the system log for disk errors.',
+}
+
+/** @param attempted the verb of the message: `write` */
+export function diskFault(
+  attempted: string,
+  path: string,
+  trouble: DiskErrorKind,
+  options: DiskFaultOptions = {},
+): Fault {
+  const { reason = reasons[trouble], details, outcome } = options
+  return new Fault('disk-failed', `Cannot ${attempted} "${escapeText(path, 300)}": ${reason}`, {
+    hint: hints[trouble],
+    details: { ...details, trouble, path },
+    outcome,
+    ...('cause' in options ? { cause: options.cause } : {}),
+  })
+}
+
+/** The error kind of a `disk-failed` fault; otherwise undefined. */
+export function diskErrorKindOf(error: unknown): DiskErrorKind | undefined {
+  if (!Fault.is(error) || error.code !== 'disk-failed') return undefined
+  const trouble = error.details?.['trouble']
+  return isDiskErrorKind(trouble) ? trouble : undefined
+}
+
+/** @param pid the lock holder; undefined if several processes are racing for the lock */
+export function folderLocked(folder: string, pid: number | undefined): Fault {
+  const shown = escapeText(folder, 300)
+  const holder =
+    pid === undefined ? 'other processes are acquiring the lock' : `process ${pid} holds the lock`
+  return new Fault('folder-locked', `Cannot lock "${shown}": ${holder}`, {
+    hint:
+      pid === undefined
+        ? 'Try again, and start one process only.'
+        : `Stop process ${pid}, or choose another folder; if it is not a Troupe process, remove the file "lock".`,
+    details: pid === undefined ? { folder } : { folder, pid },
+  })
+}
+
+function isDiskErrorKind(value: unknown): value is DiskErrorKind {
+  return typeof value === 'string' && Object.hasOwn(reasons, value)
+}

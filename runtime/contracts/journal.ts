@@ -1,0 +1,168 @@
+// Interface for durable storage of actor records; implemented in node/journal.
+import type { Fault } from '../fault.ts'
+
+/** Maximum record body size, in bytes. */
+export const recordBytesMax = 16_777_216
+/** Maximum tags per record. */
+export const recordTagsMax = 16
+/** Maximum records per `read` or `feed`. */
+export const recordsAtOnceMax = 10_000
+
+/**
+ * A replica's sequence numbers equal the owner's modulo this span. A replica with unacknowledged, divergent records
+ * restarts after the next multiple, so no mapping table is needed.
+ */
+export const numberingSpan = 100_000_000_000
+
+/**
+ * `commit`: a change. `whole`: the full state, replacing earlier records. `snapshot`: an optional summary up to its
+ * sequence number. `end`: a tombstone for all earlier records.
+ */
+export type RecordKind = 'commit' | 'whole' | 'snapshot' | 'end'
+
+export interface Append {
+  /** The actor's path. */
+  readonly id: string
+  /** The owner's epoch; rejected if below the latest claim. */
+  readonly epoch: number
+  /** The previous sequence number plus one. A snapshot uses that of the last record it covers, which may be older. */
+  readonly seq: number
+  readonly kind: RecordKind
+  /** Milliseconds since 1970. */
+  readonly atMs: number
+  /** Read until `append` returns, never after. */
+  readonly body: Uint8Array
+  /** Tags for projection filters. */
+  readonly tags: readonly string[]
+  /** Records before this number are not needed any more and may be dropped. */
+  readonly keepFrom?: number | undefined
+  /** Unix time at which to reactivate the actor: 0 for now, Infinity for never, undefined for no change. */
+  readonly wakeMs?: number | undefined
+  /**
+   * For a replicated record, the remote owner's epoch (see `follow`). `epoch` is then the record's own and may be
+   * lower, and an `end` may skip sequence numbers.
+   */
+  readonly owner?: number | undefined
+}
+
+export interface JournalRecord {
+  /** Journal-wide position: increasing, with gaps where records were deleted. */
+  readonly position: number
+  readonly id: string
+  readonly seq: number
+  readonly epoch: number
+  readonly kind: RecordKind
+  readonly atMs: number
+  readonly tags: readonly string[]
+  readonly body: Uint8Array
+  /** Whether it was replicated from another node. Not set by `read` or `recover`. */
+  readonly isCopy?: boolean | undefined
+}
+
+/** Write ownership of an actor's records. */
+export interface Claim {
+  readonly epoch: number
+  /** Number of the last record; 0 if there is none. */
+  readonly seq: number
+}
+
+/** Metadata about an actor's records. */
+export interface JournalHead {
+  readonly id: string
+  /** Number of the first record that is kept, and of the last. */
+  readonly firstSeq: number
+  readonly seq: number
+  readonly epoch: number
+  /** When the last one was appended. */
+  readonly atMs: number
+  /** Number of the newest snapshot or whole record; 0 if there is none. */
+  readonly snapshotSeq: number
+  readonly isEnded: boolean
+  /** The last stored wake time; Infinity for never. */
+  readonly wakeMs: number
+}
+
+export interface Journal {
+  /**
+   * Claims an actor's records and reads the newest snapshot or `whole` record, then the later commits in order.
+   * Includes all earlier appends.
+   * @param epoch must exceed all previous epochs; assigned if undefined
+   * @param take receives batches; throwing aborts the read
+   * @throws {Fault} `journal-damaged` records are corrupt · `journal-fenced` the epoch is not higher
+   * @throws {Fault} `journal-failed` `journal-closed`
+   */
+  recover(
+    id: string,
+    epoch: number | undefined,
+    take: (records: readonly JournalRecord[]) => void,
+  ): Promise<Claim>
+
+  /**
+   * Makes an actor's records a replica of another node's, fencing any local owner.
+   * @param epoch the remote owner's; at least as high as any before
+   * @returns the last local sequence number, or 0
+   * @throws {Fault} `journal-fenced` claimed at a higher epoch · `journal-damaged` the replica must be rebuilt
+   * @throws {Fault} `journal-failed` `journal-closed`
+   */
+  follow(id: string, epoch: number): Promise<number>
+
+  /**
+   * Appends a record. `done` is called once, asynchronously and in call order per actor; no fault means durable.
+   * After a fault with a known outcome nothing was stored. After an unknown one the claim rejects appends, and only
+   * `recover` shows the result.
+   * Faults: `journal-fenced` another owner · `journal-conflict` wrong sequence number · `record-too-large`
+   * `journal-full` `journal-busy` nothing stored · `journal-failed` `journal-closed`
+   * @param written called at most once, before `done`, when only the sync remains; a later failure has an unknown
+   * outcome
+   */
+  append(append: Append, done: (fault: Fault | undefined) => void, written?: () => void): void
+
+  /** Releases a claim; its epoch can no longer append. */
+  release(id: string, epoch: number): void
+
+  /** Reads an actor's records in sequence order. A snapshot follows the commit it covers. */
+  read(id: string, fromSeq: number, countMax: number): Promise<readonly JournalRecord[]>
+
+  /**
+   * Reads all actors' records in position order, optionally filtered by tag. Continue from `next`, which follows
+   * the last scanned record.
+   * @param from positions from this on, 1 for all
+   */
+  feed(from: number, options: FeedOptions): Promise<FeedPage>
+
+  /** The position after the last durable record. */
+  readonly tip: number
+  /**
+   * Whether durable records may be missing, through corruption or through tail damage that looks like a torn write.
+   * Omitted if unknown.
+   */
+  readonly mayLack?: boolean
+  /** Subscribes to batched advances of `tip`. Returns an unsubscribe function. */
+  onTip(listener: () => void): () => void
+
+  /** Undefined if the actor has no records. */
+  head(id: string): Promise<JournalHead | undefined>
+
+  /** Lists heads in id order, starting after `after`. */
+  heads(after: string | undefined, countMax: number): Promise<readonly JournalHead[]>
+
+  /** Actors due for activation by `untilMs`, earliest first. */
+  wakes(
+    untilMs: number,
+    countMax: number,
+  ): Promise<readonly { readonly id: string; readonly wakeMs: number }[]>
+
+  /** Flushes pending appends and rejects further calls. */
+  close(): Promise<void>
+}
+
+export interface FeedOptions {
+  readonly countMax: number
+  /** Matches records with any of these tags; undefined matches all. */
+  readonly tags?: readonly string[] | undefined
+}
+
+export interface FeedPage {
+  readonly records: readonly JournalRecord[]
+  readonly next: number
+}

@@ -1,0 +1,70 @@
+// Interface for worker threads. node/ has the real ones and the test kit simulates them on one thread.
+import type { Fault } from '../fault.ts'
+import type { Wire } from './wire.ts'
+
+/** Serializable startup options of a thread. */
+export interface ThreadRequest {
+  /** Never reused within a node run; the main thread is 0. */
+  readonly id: number
+  /** The node's name. */
+  readonly name: string
+  /** Modules whose definitions it hosts, as file URLs. */
+  readonly load: readonly string[]
+  readonly strict: boolean
+  /** Whether the main thread hosts a journal. */
+  readonly journal: boolean
+  /** Shared memory holding the commit flags of moves. */
+  readonly decisions: Int32Array
+  /** Shared memory holding the lease expiry; absent if no lease applies. */
+  readonly lease?: Int32Array
+  /** Limit on live heap plus buffers. Exceeding it terminates the thread. */
+  readonly heapMiBMax: number
+}
+
+/** How busy a thread has been since its start, readable while it is blocked. */
+export interface ThreadUsage {
+  /** Event-loop idle time. */
+  readonly idleMs: number
+  /** Event-loop active time. */
+  readonly activeMs: number
+  /** Rises with each turn of its event loop that did something; wraps at 2^31. */
+  readonly turns: number
+}
+
+/** Callbacks must not throw. */
+export interface ThreadListener {
+  /** The final callback: `thread-crashed`, `thread-exited`, `thread-memory-full` or `thread-terminated`. */
+  lost(why: Fault): void
+}
+
+/** A thread as seen from the main thread. */
+export interface Thread {
+  readonly id: number
+  /** Between the main thread and this one. */
+  readonly wire: Wire
+  /** Connects two workers with a wire. */
+  connect(other: Thread): void
+  usage(): ThreadUsage
+  /** Terminates the thread and resolves when it has exited; `lost` reports `thread-terminated`. */
+  terminate(): Promise<void>
+}
+
+export interface Threads {
+  /** Cores that threads may use, at least 1. */
+  readonly cores: number
+  /** Starts a thread. Messages are buffered until it is ready. */
+  start(request: ThreadRequest, listener: ThreadListener): Thread
+}
+
+/** A worker's view of its own thread. */
+export interface ThreadInside {
+  readonly request: ThreadRequest
+  /** To the main thread. */
+  readonly wire: Wire
+  /** How far the main thread's clock is ahead of this thread's, in milliseconds. */
+  readonly aheadMs: number
+  /** Called for each existing and future wire to another thread. */
+  onConnect(connected: (id: number, wire: Wire) => void): void
+  /** Increments `turns` as a heartbeat. Cheap, but not meant for every message. */
+  turn(): void
+}

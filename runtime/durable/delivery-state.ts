@@ -1,0 +1,164 @@
+// Delivery state rebuilt from commits: durable timers, unacknowledged messages, deduplication marks and cached replies.
+import type { Commit, ReliableMessage, TimerChange } from '../contracts/commit.ts'
+
+/** Idempotency keys retained per actor; the oldest is evicted first. */
+export const repliesMax = 1_000
+
+/** An active durable timer. */
+export type DurableTimer = Extract<TimerChange, { readonly name: string }>
+
+/** A sender's highest handled sequence number. `sender` distinguishes successive actors at one path. */
+export interface Handled {
+  readonly sender: string
+  readonly upTo: number
+}
+
+export class DeliveryState {
+  /** This actor's sender id, chosen at its first reliable send. */
+  sender: string | undefined = undefined
+  // Allocated lazily: most actors need none, and five empty maps would dominate their memory.
+  #timers: Map<string, DurableTimer> | undefined = undefined
+  #unacked: Map<string, ReliableMessage[]> | undefined = undefined
+  #lastNumbers: Map<string, number> | undefined = undefined
+  #handled: Map<string, Handled> | undefined = undefined
+  #replies: Map<string, { readonly reply?: unknown }> | undefined = undefined
+  #unackedCount = 0
+
+  get timers(): ReadonlyMap<string, DurableTimer> {
+    return this.#timers ?? nothing
+  }
+
+  /** Unacknowledged messages by receiver, in sequence order. */
+  get unacked(): ReadonlyMap<string, readonly ReliableMessage[]> {
+    return this.#unacked ?? nothing
+  }
+
+  /** The last sequence number per receiver. */
+  get lastNumbers(): ReadonlyMap<string, number> {
+    return this.#lastNumbers ?? nothing
+  }
+
+  get handled(): ReadonlyMap<string, Handled> {
+    return this.#handled ?? nothing
+  }
+
+  /** In insertion order. `reply` is absent if it was not cached. */
+  get replies(): ReadonlyMap<string, { readonly reply?: unknown }> {
+    return this.#replies ?? nothing
+  }
+
+  get isEmpty(): boolean {
+    return (
+      this.sender === undefined &&
+      this.timers.size === 0 &&
+      this.lastNumbers.size === 0 &&
+      this.handled.size === 0 &&
+      this.replies.size === 0
+    )
+  }
+
+  copy(): DeliveryState {
+    const copy = new DeliveryState()
+    copy.apply(this.capture())
+    return copy
+  }
+
+  clear(): void {
+    this.sender = undefined
+    this.#timers = this.#unacked = this.#lastNumbers = this.#handled = this.#replies = undefined
+    this.#unackedCount = 0
+  }
+
+  /** Unix time at which the actor must be active after these commits: 0 for now, Infinity for never. */
+  wakeMsAfter(commits: readonly Commit[]): number {
+    if (commits.length === 0 && this.timers.size === 0 && this.unacked.size === 0) return Infinity
+    if (commits.some(({ sent }) => sent !== undefined && sent.length > 0)) return 0
+    if (this.unacked.size > 0) {
+      const arrived = new Map(commits.flatMap((commit) => commit.arrived ?? []))
+      for (const [to, messages] of this.unacked)
+        if ((messages.at(-1)?.number ?? 0) > (arrived.get(to) ?? 0)) return 0
+    }
+    const changes = commits.flatMap((commit) => commit.timers ?? [])
+    if (this.timers.size === 0 && changes.length === 0) return Infinity
+    const timers = new Map(this.timers)
+    for (const timer of changes) {
+      if (timer.name === undefined) timers.delete(timer.key)
+      else timers.set(timer.key, timer)
+    }
+    let wakeMs = Infinity
+    for (const { dueMs } of timers.values()) wakeMs = Math.min(wakeMs, dueMs)
+    return wakeMs
+  }
+
+  get unackedCount(): number {
+    return this.#unackedCount
+  }
+
+  apply(commit: Commit): void {
+    for (const timer of commit.timers ?? []) {
+      if (timer.name === undefined) this.#timers?.delete(timer.key)
+      else (this.#timers ??= new Map()).set(timer.key, timer)
+    }
+    if (commit.sender !== undefined) this.sender = commit.sender
+    for (const message of commit.sent ?? []) this.#send(message)
+    for (const [to, upTo] of commit.arrived ?? []) this.#arrived(to, upTo)
+    for (const mark of commit.handled ?? []) this.#mark(mark)
+    for (const reply of commit.replies ?? []) this.#reply(reply)
+  }
+
+  /** Returns one commit that rebuilds this state from empty. */
+  capture(): Commit {
+    if (this.isEmpty) return {}
+    return {
+      ...(this.sender === undefined ? {} : { sender: this.sender }),
+      timers: [...this.timers.values()],
+      sent: [...this.unacked.values()].flat(),
+      arrived: this.#arrivals(),
+      handled: [...this.handled].map(([from, { sender, upTo }]) => [from, sender, upTo] as const),
+      replies: [...this.replies].map(([key, kept]) =>
+        'reply' in kept ? ([key, kept.reply] as const) : ([key] as const),
+      ),
+    }
+  }
+
+  #mark([from, sender, upTo]: NonNullable<Commit['handled']>[number]): void {
+    ;(this.#handled ??= new Map()).set(from, { sender, upTo })
+  }
+
+  #reply([key, ...reply]: NonNullable<Commit['replies']>[number]): void {
+    const replies = (this.#replies ??= new Map<string, { readonly reply?: unknown }>())
+    // Reinsert so that the oldest key is evicted first.
+    replies.delete(key)
+    replies.set(key, reply.length === 0 ? {} : { reply: reply[0] })
+    const [oldest] = replies.keys()
+    if (replies.size > repliesMax && oldest !== undefined) replies.delete(oldest)
+  }
+
+  #send(message: ReliableMessage): void {
+    const all = (this.#unacked ??= new Map<string, ReliableMessage[]>())
+    const messages = all.get(message.to)
+    if (messages === undefined) all.set(message.to, [message])
+    else messages.push(message)
+    this.#unackedCount++
+    ;(this.#lastNumbers ??= new Map()).set(message.to, message.number)
+  }
+
+  #arrived(to: string, upTo: number): void {
+    const waiting = this.unacked.get(to) ?? []
+    const left = waiting.filter(({ number }) => number > upTo)
+    this.#unackedCount -= waiting.length - left.length
+    if (left.length > 0) this.#unacked?.set(to, left)
+    else this.#unacked?.delete(to)
+    if ((this.lastNumbers.get(to) ?? 0) < upTo) (this.#lastNumbers ??= new Map()).set(to, upTo)
+  }
+
+  /** Highest acknowledged number per receiver, so numbering continues when nothing is outstanding. */
+  #arrivals(): (readonly [string, number])[] {
+    return [...this.lastNumbers].map(([to, last]) => {
+      const first = this.unacked.get(to)?.[0]
+      return [to, first === undefined ? last : first.number - 1] as const
+    })
+  }
+}
+
+const nothing: ReadonlyMap<string, never> = new Map<string, never>()

@@ -1,0 +1,108 @@
+// The kernel's interface to an incarnation's persistence.
+import type { Claim, Journal } from '../contracts/journal.ts'
+import type { Commit, CommitCodec, JournalEvent } from '../contracts/commit.ts'
+import type { DeliveryState } from './delivery-state.ts'
+import type { Envelope } from '../messaging/envelope.ts'
+import type { Fault } from '../fault.ts'
+
+/** Minimum records since the last snapshot for passivation to write a new one. */
+export const snapshotOnSleepMin = 10
+
+export interface Durability {
+  readonly journal: Journal
+  readonly codec: CommitCodec
+}
+
+/** The durable part of an actor as plain data, for a move. */
+export interface CapturedDurable extends Claim {
+  readonly snapshotSeq: number
+  readonly wakeMs: number
+  readonly duties: Commit
+  /** The state was downgraded, but the journal still holds records of the newer version. */
+  readonly isReshaped?: boolean
+}
+
+/** Changes to include in the next commit. */
+export type Staged = {
+  -readonly [K in 'timers' | 'sent' | 'arrived' | 'handled' | 'replies']?: NonNullable<Commit[K]>[number][]
+} & { sender?: string }
+
+/** A sender's highest handled sequence number. */
+export type HandledMark = NonNullable<Commit['handled']>[number]
+
+/** Receiver state for reliable messages; survives restarts. */
+export interface ReliableInbox {
+  /** No acknowledgements are pending. */
+  readonly isQuiet: boolean
+  /** Captures a non-durable actor's deduplication marks for a move. */
+  capture(): readonly HandledMark[]
+}
+
+/** Sender state for reliable messages. */
+export interface ReliableOutbox {
+  /** Unacknowledged messages, including uncommitted ones. */
+  readonly count: number
+  /**
+   * Stages a message, which is sent once its commit is durable.
+   * @throws {Fault} `outbox-full` `payload-unencodable` `payload-too-large`
+   */
+  send(to: string, name: string, payload: unknown): void
+  /** Processes an acknowledgement; false if malformed. */
+  take(payload: unknown): boolean
+  /** Stages the received acknowledgements. */
+  write(): void
+}
+
+/** The durable timers of an actor. */
+export interface ReminderHandler {
+  /** Handles a firing; see `dispatchSystemMessage`. */
+  take(outer: Envelope): Envelope | 'taken' | 'dropped'
+}
+
+export interface DurableContext {
+  readonly outbox: ReliableOutbox
+  readonly reminders: ReminderHandler
+  /** No reliable messages or timer firings are pending. */
+  readonly isQuiet: boolean
+  /** The running handler needs a final commit, regardless of earlier ones. */
+  isHeld: boolean
+  /** Sequence number of the last durable, applied record. */
+  readonly seq: number
+  readonly epoch: number
+  readonly duties: DeliveryState
+  /** Set if the actor must restart: a commit has an unknown outcome or cannot be applied. */
+  readonly fatalFault: Fault | undefined
+  /** Returns the mutable changes for the next commit. */
+  stage(): Staged
+  readonly staged: Staged | undefined
+  /** Delivery-state changes in flight to the journal, in order. */
+  readonly ahead: readonly Staged[]
+  /** Resends unacknowledged messages and schedules timers. */
+  start(): void
+  /** Appends events, with what is staged. Resolves once they are applied. */
+  persist(events: readonly JournalEvent[]): Promise<void>
+  /** Appends the state as it is now, with what is staged. */
+  save(): Promise<void>
+  /** Deletes all appended records; staged changes are written afterwards. */
+  forget(): Promise<void>
+  /**
+   * Completes a handler or hook: appends its staged changes, or drops them if it failed, and awaits all writes.
+   * @throws {Fault} the fatal fault, or the reason the staged changes were rejected
+   */
+  settle(hasFailed: boolean): Promise<void>
+  /** Snapshots the durable state in the background if at least `recordsMin` (default 1) records are new. */
+  snapshot(recordsMin?: number): void
+  /** Releases the claim. Writes in flight may still become durable and be recovered. */
+  release(): void
+  capture(): CapturedDurable
+}
+
+export function releaseDurableContext({
+  extrasIfAny,
+}: {
+  readonly extrasIfAny: { durable: DurableContext | undefined } | undefined
+}): void {
+  if (extrasIfAny?.durable === undefined) return
+  extrasIfAny.durable.release()
+  extrasIfAny.durable = undefined
+}

@@ -1,0 +1,132 @@
+// The sliding window and retransmission timer for one reliable sender and receiver.
+import { detached, ended } from '../cell-flags.ts'
+import { refAt } from '../messaging/ref.ts'
+import type { Cell } from '../cell.ts'
+import type { ReliableMessage } from '../contracts/commit.ts'
+import type { LocalRef } from '../messaging/ref.ts'
+import type { TimerEntry } from '../scheduling/timer-queue.ts'
+
+/** Reliable messages in flight per receiver; the rest wait at the sender. */
+export const lettersUnderWayMax = 64
+/** Bounds of the retransmission timeout, which doubles per attempt. */
+export const letterRetryMsBounds = { min: 1_000, max: 30_000 } as const
+
+export interface SendWindowDeps {
+  /** Consecutively numbered messages without a committed acknowledgement. */
+  unacked(): readonly ReliableMessage[]
+  isOver(): boolean
+  send(ref: LocalRef, message: ReliableMessage, settled: number): void
+}
+
+/**
+ * Go-Back-N: the receiver accepts only in order, so everything after a lost message is resent. While it does not
+ * respond, only the first message is retried, to avoid flooding an absent receiver.
+ */
+export class SendWindow implements TimerEntry {
+  dueMs = 0
+  seq = 0
+  heapIndex = -1
+  readonly to: string
+  /** Highest cumulative acknowledgement. */
+  acked = 0
+  readonly #cell: Cell
+  readonly #deps: SendWindowDeps
+  readonly #ref: LocalRef
+  #sent: number
+  #attempt = 0
+  /** The last reported gap that triggered a retransmission. */
+  #gapAt = -1
+  #sinceMs: number
+  #waitMs: number = letterRetryMsBounds.min
+
+  constructor(cell: Cell, to: string, deps: SendWindowDeps) {
+    this.#cell = cell
+    this.to = to
+    this.#deps = deps
+    this.#ref = refAt(cell.host, to)
+    this.acked = this.#written
+    this.#sent = this.acked
+    this.#sinceMs = cell.host.clock.now()
+  }
+
+  /** Acknowledgements not yet committed. */
+  get unwritten(): number {
+    return Math.max(0, this.acked - this.#written)
+  }
+
+  /** Sends as many messages as the window allows. */
+  push(): void {
+    const messages = this.#deps.unacked()
+    const last = Math.min(messages.at(-1)?.number ?? 0, this.acked + lettersUnderWayMax)
+    if (this.#isAway || last <= this.acked) return
+    if (this.#sent <= this.acked) this.#sinceMs = this.#cell.host.clock.now()
+    while (this.#sent < last) this.#send(++this.#sent)
+    if (this.heapIndex < 0) this.#arm()
+  }
+
+  acknowledge(upTo: number, hasGap: boolean): void {
+    const { timers, clock } = this.#cell.host
+    // An acknowledgement beyond the last message is meant for another sender.
+    if (upTo > (this.#deps.unacked().at(-1)?.number ?? 0)) return
+    if (upTo > this.acked) {
+      const nowMs = clock.now()
+      // Only the retried message was acknowledged, so the rest of its window was lost: resend it now.
+      const isAlone = this.#attempt > 0 && upTo === this.acked + 1
+      this.acked = upTo
+      this.#sent = isAlone ? upTo : Math.max(this.#sent, upTo)
+      this.#attempt = 0
+      this.#waitMs = bounded(2 * (nowMs - this.#sinceMs))
+      this.#sinceMs = nowMs
+      timers.remove(this)
+    } else if (upTo < this.acked) return
+    if (hasGap && this.#gapAt !== upTo) {
+      this.#gapAt = upTo
+      this.#sent = upTo
+    }
+    if (this.#sent > this.acked && this.heapIndex < 0) this.#arm()
+    this.push()
+  }
+
+  /** Retransmits the first unacknowledged message on timeout. */
+  due(): void {
+    if (this.#isAway || this.#deps.isOver() || this.#deps.unacked().length <= this.unwritten) return
+    this.#attempt++
+    this.#gapAt = -1
+    this.#send(this.acked + 1)
+    // The whole window may be lost; resend it once this message is acknowledged.
+    if (this.#attempt > 1) this.#sent = this.acked + 1
+    this.#arm()
+  }
+
+  stop(): void {
+    this.#cell.host.timers.remove(this)
+  }
+
+  get #written(): number {
+    const [first] = this.#deps.unacked()
+    return first === undefined ? this.acked : first.number - 1
+  }
+
+  get #isAway(): boolean {
+    return (this.#cell.flags & (detached | ended)) !== 0
+  }
+
+  #send(number: number): void {
+    const messages = this.#deps.unacked()
+    const [first] = messages
+    const message = first === undefined ? undefined : messages[number - first.number]
+    if (message !== undefined) this.#deps.send(this.#ref, message, this.acked)
+  }
+
+  #arm(): void {
+    const { timers, clock, random } = this.#cell.host
+    timers.remove(this)
+    const waitMs = bounded(this.#waitMs * 2 ** Math.min(this.#attempt, 16))
+    // Jitter spreads out senders that retry the same receiver.
+    timers.add(this, clock.now() + waitMs * (1 + random.next() / 4))
+  }
+}
+
+function bounded(ms: number): number {
+  return Math.min(letterRetryMsBounds.max, Math.max(letterRetryMsBounds.min, ms))
+}

@@ -1,0 +1,29 @@
+// Dispatches system messages: reliable messages, idempotent asks, acknowledgements and reminders.
+import { ackName, arrivedName, reminderName, reliableName, onceName } from './system-messages.ts'
+import { drop } from '../messaging/router.ts'
+import { receiveReliable } from './inbox.ts'
+import { receiveIdempotentAsk } from './idempotent-ask.ts'
+import type { Cell } from '../cell.ts'
+import type { Envelope } from '../messaging/envelope.ts'
+
+/** Returns the unwrapped user message, `taken` if it was handled here, or `dropped` for a dead letter. */
+export function dispatchSystemMessage(cell: Cell, envelope: Envelope): Envelope | 'taken' | 'dropped' {
+  const durable = cell.extrasIfAny?.durable
+  switch (envelope.name) {
+    case reliableName:
+      return receiveReliable(cell, envelope)
+    case onceName:
+      return receiveIdempotentAsk(cell, envelope)
+    case reminderName:
+      return durable === undefined ? 'taken' : durable.reminders.take(envelope)
+    case ackName:
+      // A non-durable successor at this path has nothing outstanding.
+      if (durable === undefined || durable.outbox.take(envelope.payload)) return 'taken'
+      break
+    case arrivedName:
+      durable?.outbox.write()
+      return 'taken'
+  }
+  drop(cell, envelope, 'message-unknown')
+  return 'dropped'
+}

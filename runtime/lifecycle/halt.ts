@@ -1,0 +1,176 @@
+// Ends an incarnation within its shutdown timeout: awaits the handler, stops the children, then runs the hook.
+import { busy, down, ended, halting, starting, stashing } from '../cell-flags.ts'
+import { releaseDurableContext } from '../durable/durable-context.ts'
+import { Deadline } from '../scheduling/timer-queue.ts'
+import { Fault } from '../fault.ts'
+import { runHook } from './hook.ts'
+import { drop } from '../messaging/router.ts'
+import { addToStash, unstashAll } from '../messaging/stash.ts'
+import { isThenable, whenSettled } from '../thenable.ts'
+import { cancelAllTimers } from '../scheduling/actor-timer.ts'
+import { unwatchAll, whenEnded } from './watches.ts'
+import { KILLED } from './exit.ts'
+import type { Cell } from '../cell.ts'
+import type { Exit } from './exit.ts'
+
+/** Callbacks supplied by termination.ts. */
+export interface HaltSteps {
+  /** Stops a child gracefully and permanently; synchronous if it is idle. */
+  stopChild(child: Cell): void
+  /** Kills a child permanently. */
+  killChild(child: Cell): void
+  /** State, timers and watches are cleared; the mailbox is preserved. */
+  done(exit: Exit): void
+}
+
+/** The asynchronous path of `halt`. One shutdown timeout covers all steps and starts at the first wait. */
+export class Halt {
+  readonly #cell: Cell
+  readonly #steps: HaltSteps
+  readonly #deadline: Deadline
+  #listeners: (() => void)[] | undefined = undefined
+  #exit: Exit
+  #isCut = false
+  #isOver = false
+
+  constructor(cell: Cell, exit: Exit, steps: HaltSteps) {
+    this.#cell = cell
+    this.#exit = exit
+    this.#steps = steps
+    this.#deadline = new Deadline(() => this.cut())
+  }
+
+  run(): void {
+    const cell = this.#cell
+    cell.flags |= down | halting
+    cell.extras.halt = this
+    // A start may be waiting for its children, so stop them first.
+    if ((cell.flags & (busy | starting)) === busy) this.#whenIdle(() => this.#endChildren())
+    else this.#endChildren()
+  }
+
+  /** Forces completion: abandons running code and kills the children. */
+  cut(): void {
+    if (this.#isCut || this.#isOver) return
+    this.#isCut = true
+    this.#exit = KILLED
+    abandon(this.#cell)
+    for (const child of this.#cell.children().toReversed()) this.#steps.killChild(child)
+    this.#complete()
+  }
+
+  /** Calls `listener` on completion, after `done`. */
+  after(listener: () => void): void {
+    this.#listeners ??= []
+    this.#listeners.push(listener)
+  }
+
+  #startDeadline(): void {
+    const { host, spec } = this.#cell
+    if (this.#deadline.heapIndex >= 0 || spec.shutdownMs === Infinity) return
+    host.timers.add(this.#deadline, host.clock.now() + spec.shutdownMs)
+  }
+
+  #whenIdle(next: () => void): void {
+    this.#startDeadline()
+    this.#cell.extras.whenIdle = next
+  }
+
+  /** Stops children in reverse start order, iteratively to bound the stack depth. */
+  #endChildren(): void {
+    for (let child = this.#cell.lastChild; child !== undefined; child = this.#cell.lastChild) {
+      if (this.#isCut) return
+      this.#steps.stopChild(child)
+      if ((child.flags & ended) === 0) {
+        whenEnded(child, () => this.#endChildren())
+        this.#startDeadline()
+        return
+      }
+    }
+    if ((this.#cell.flags & busy) === 0) this.#runHook()
+    else this.#whenIdle(() => this.#runHook())
+  }
+
+  #runHook(): void {
+    const cell = this.#cell
+    const hook = cell.definition.spec.stopping
+    if (this.#isCut) return
+    if (hook === undefined || cell.self === undefined || this.#exit.cause === 'killed') {
+      this.#complete()
+      return
+    }
+    const { self } = cell
+    try {
+      const result: unknown = runHook(cell.host, () => hook.call(cell.definition.spec, self, this.#exit))
+      if (isThenable(result)) {
+        this.#startDeadline()
+        whenSettled(
+          result,
+          () => this.#complete(),
+          (error) => this.#hookFailed(error),
+        )
+        return
+      }
+    } catch (error) {
+      this.#hookFailed(error)
+      return
+    }
+    this.#complete()
+  }
+
+  #hookFailed(error: unknown): void {
+    const cell = this.#cell
+    if (!this.#isOver) {
+      const fault = Fault.wrap(error, 'hook-failed', `Cannot run the stopping hook of "${cell.path}"`)
+      cell.host.events.emit('hook-failed', cell, fault)
+    }
+    this.#complete()
+  }
+
+  #complete(): void {
+    if (this.#isOver) return
+    this.#isOver = true
+    const cell = this.#cell
+    cell.host.timers.remove(this.#deadline)
+    clearIncarnation(cell)
+    cell.extras.halt = undefined
+    cell.flags &= ~halting
+    this.#steps.done(this.#exit)
+    for (const listener of this.#listeners ?? []) listener()
+    cell.wake()
+  }
+}
+
+/** Releases an incarnation's resources. The mailbox is preserved, with stashed messages in front. */
+export function clearIncarnation(cell: Cell): void {
+  cell.incarnation++
+  cell.signals = undefined
+  const extras = cell.extrasIfAny
+  if (extras !== undefined) {
+    cancelAllTimers(cell)
+    unwatchAll(cell)
+    unstashAll(cell)
+    // The next incarnation gets a fresh restart budget.
+    extras.supervisor = undefined
+    releaseDurableContext(cell)
+  }
+  cell.state = undefined
+  cell.self?.expire()
+  cell.self = undefined
+}
+
+/** Abandons the running async handler or hook: its result is ignored and its message becomes a dead letter. */
+export function abandon(cell: Cell): void {
+  if ((cell.flags & busy) === 0) return
+  const { current, extras } = cell
+  const { onStarted } = extras
+  const isStashed = (cell.flags & stashing) !== 0
+  cell.incarnation++
+  cell.current = undefined
+  extras.whenIdle = undefined
+  extras.onStarted = undefined
+  cell.flags &= ~(busy | starting | stashing)
+  if (current !== undefined && isStashed) addToStash(cell, current)
+  else if (current !== undefined) drop(cell, current, 'handler-abandoned')
+  onStarted?.('abandoned')
+}

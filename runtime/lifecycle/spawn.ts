@@ -1,0 +1,195 @@
+// Creates, registers and starts actors.
+import { startIncarnation } from './start.ts'
+import { Cell } from '../cell.ts'
+import { detached, closed, down, ended, halting, paused, quiescePending } from '../cell-flags.ts'
+import { outsideOfActors } from '../context.ts'
+import { compiled } from '../definition.ts'
+import { finish, halt } from './termination.ts'
+import { failedExit } from './exit.ts'
+import { Fault } from '../fault.ts'
+import { withoutMessageContext } from './hook.ts'
+import { checkName, checkPath, pathBytesMax } from '../path.ts'
+import { journalMissing } from '../durable/recovery.ts'
+import { refOf } from '../messaging/ref.ts'
+import type { EventKind } from '../diagnostics/event-log.ts'
+import type { ActorDefinition } from '../definition.ts'
+import type { LocalRef } from '../messaging/ref.ts'
+import type { SpawnOptions } from '../actor.ts'
+
+/** Maximum actors per runtime. */
+export const actorsMax = 10_000_000
+/** Maximum depth of a supervision tree. */
+export const treeDepthMax = 256
+
+/** Sharing the empty array saves 32 bytes per actor. */
+const noArgs: readonly unknown[] = Object.freeze([])
+
+export interface SpawnRequest {
+  readonly definition: unknown
+  readonly options: string | SpawnOptions | undefined
+  readonly args: readonly unknown[]
+  /** Node-assigned number for a root's generated name. */
+  readonly number?: number | undefined
+  /** A node generated the name, so it may contain reserved characters. */
+  readonly isNamedByNode?: boolean
+}
+
+/**
+ * Spawns without waiting. A synchronous start failure removes the child and throws; a later one goes to its
+ * supervisor.
+ */
+export function spawnNow(parent: Cell, request: SpawnRequest): LocalRef {
+  const cell = createCell(parent, request)
+  const fault = cell.definition.spec.started === undefined ? startWithoutHook(cell) : startWithHook(cell)
+  if (fault === undefined) return refOf(cell)
+  halt(cell, failedExit(fault), (exit) => finish(cell, exit))
+  throw fault
+}
+
+const handledByCaller = (): boolean => true
+
+/** Fast path that avoids two closures. */
+function startWithoutHook(cell: Cell): Fault | undefined {
+  startIncarnation(cell, handledByCaller)
+  return (cell.flags & down) === 0 ? undefined : cell.extras.lastFault
+}
+
+function startWithHook(cell: Cell): Fault | undefined {
+  let isNow = true
+  let thrown: Fault | undefined
+  withoutMessageContext(cell.host, () =>
+    startIncarnation(cell, (result) => {
+      if (isNow && typeof result !== 'string') thrown = result
+      return isNow
+    }),
+  )
+  isNow = false
+  return thrown
+}
+
+/** Starts a child and waits until its `started` hook has ended; a failed start leaves nothing behind. */
+export function spawnAndWait(parent: Cell, request: SpawnRequest): Promise<LocalRef> {
+  const cell = createCell(parent, request)
+  return new Promise((resolve, reject) => {
+    startIncarnation(cell, (result) => {
+      if (result === 'begun') resolve(refOf(cell))
+      else if (result === 'abandoned') reject(abandonedFault(cell))
+      else {
+        // Report a start that was stopped meanwhile as abandoned, so the caller does not retry.
+        const fault = (cell.flags & closed) === 0 ? result : abandonedFault(cell, result)
+        halt(cell, failedExit(result), (exit) => {
+          finish(cell, exit)
+          reject(fault)
+        })
+      }
+      return true
+    })
+  })
+}
+
+function abandonedFault(cell: Cell, cause?: Fault): Fault {
+  return new Fault('start-abandoned', `Cannot start "${cell.path}": it was terminated during startup`, {
+    hint: 'Find the cause with "why", and spawn it again if needed.',
+    ...(cause === undefined ? {} : { cause }),
+  })
+}
+
+/**
+ * Activates an entity; its supervisor handles start failures. Inside a hook the start is deferred, so chained
+ * activations cannot overflow the stack.
+ * @throws {Fault} `actor-stopped` `actors-full` `name-invalid` `name-taken`; nothing is left behind
+ */
+export function activate(parent: Cell, request: SpawnRequest): Cell {
+  const cell = createCell(parent, request, 'activated')
+  const { host } = cell
+  const { incarnation } = cell
+  const start = (): void => {
+    if (cell.incarnation === incarnation && (cell.flags & (ended | halting)) === 0) startIncarnation(cell)
+  }
+  if (host.hooks > 0) host.clock.soon(outsideOfActors(start))
+  else withoutMessageContext(host, start)
+  return cell
+}
+
+/** Creates and links a cell without starting it. */
+function createCell(parent: Cell, request: SpawnRequest, kind: EventKind = 'spawned'): Cell {
+  const { host } = parent
+  const definition = compiled(request.definition)
+  const { options } = request
+  const name = typeof options === 'string' ? options : options?.name
+  checkCapacity(parent, name ?? definition.name)
+  const spec = host.supervision.childSpec(
+    definition,
+    typeof options === 'object' ? options : undefined,
+    parent,
+  )
+  if (definition.isDurable) checkDurable(parent, name, definition)
+  const key = name ?? (request.number === undefined ? ++host.totals.spawned : request.number - host.keyBase)
+  const args = request.args.length === 0 ? noArgs : request.args
+  const cell = new Cell({ host, parent, key }, definition, { spec, args })
+  if (name !== undefined) {
+    claimName(cell, name, request.isNamedByNode === true)
+    host.totals.spawned++
+  } else if (cell.hasName) host.registry.set(cell.path, cell)
+  parent.link(cell)
+  host.totals.actors++
+  if ((parent.flags & (paused | quiescePending)) !== 0) host.quiescence?.spawned(cell)
+  host.events.emit(kind, cell)
+  return cell
+}
+
+function claimName(cell: Cell, name: string, isChecked: boolean): void {
+  const isRoot = cell.parent?.parent === undefined
+  if (isRoot && !isChecked) checkPath(name)
+  else if (!isRoot) checkName(name)
+  const { registry } = cell.host
+  const { path } = cell
+  // An ancestor may have a generated name, so check only the total length.
+  if (path.length > pathBytesMax) checkPath(path)
+  if (registry.has(path)) {
+    throw new Fault('name-taken', `Cannot spawn "${path}": an actor already exists at that path`, {
+      hint: 'Choose another name, or stop the existing actor and wait for it to terminate.',
+    })
+  }
+  registry.set(path, cell)
+}
+
+/** The path is the journal key, so it must be stable across runs. */
+function checkDurable(parent: Cell, name: string | undefined, { name: definition }: ActorDefinition): void {
+  const { host } = parent
+  if (host.durability === undefined) throw journalMissing(name ?? definition)
+  let above: Cell | undefined = parent
+  while (above?.parent !== undefined && typeof above.key === 'string') above = above.parent
+  if (name !== undefined && above?.parent === undefined) return
+  throw new Fault(
+    'durable-unnamed',
+    `Cannot spawn "${name ?? definition}" under "${parent.path}": it is durable, and its path would not be the same after a restart`,
+    { hint: 'Name the actor and all its ancestors.' },
+  )
+}
+
+function checkCapacity(parent: Cell, name: string): void {
+  const { actors } = parent.host.totals
+  if ((parent.flags & (ended | down | halting | closed | detached)) !== 0) {
+    const where = parent.parent === undefined ? `on node "${parent.host.name}"` : `under "${parent.path}"`
+    throw new Fault('actor-stopped', `Cannot spawn "${name}" ${where}: it is stopping`, {
+      hint: 'Spawn children before the actor is told to stop.',
+    })
+  }
+  if (actors >= actorsMax) {
+    throw new Fault('actors-full', `Cannot spawn "${name}": ${actors} of ${actorsMax} actors live`, {
+      hint: 'Stop actors that are not needed, or spread them over more nodes.',
+    })
+  }
+  let depth = 0
+  for (let above = parent.parent; above !== undefined; above = above.parent) depth++
+  if (depth >= treeDepthMax) {
+    throw new Fault(
+      'tree-too-deep',
+      `Cannot spawn "${name}": its parent is ${depth} of ${treeDepthMax} levels deep`,
+      {
+        hint: 'Spawn it from an actor further up.',
+      },
+    )
+  }
+}

@@ -1,0 +1,105 @@
+// Starts an incarnation: state factory, `started` hook, then message processing.
+import { busy, closed, committing, down, halting, starting } from '../cell-flags.ts'
+import { Fault } from '../fault.ts'
+import { releaseDurableContext } from '../durable/durable-context.ts'
+import { recoverActor } from '../durable/recovery.ts'
+import { isThenable, whenSettled } from '../thenable.ts'
+import type { Cell, StartCallback } from '../cell.ts'
+import type { Directive } from '../supervision.ts'
+
+/** A failed start goes to the supervisor like any failure, unless `onStarted` handles it. */
+export function startIncarnation(cell: Cell, onStarted?: StartCallback): void {
+  const { host } = cell
+  const { spec } = cell.definition
+  cell.incarnation++
+  cell.behaviour = cell.definition.on
+  cell.flags &= ~(down | closed | committing)
+  if (cell.definition.isDurable) {
+    awaitStart(cell, recoverActor(cell), onStarted)
+    return
+  }
+  let result: unknown
+  let isAsync = false
+  host.hooks++
+  try {
+    cell.state = spec.state?.(...cell.args)
+    cell.self = host.makeSelf(cell)
+    result = spec.started?.(cell.self)
+    isAsync = isThenable(result)
+  } catch (error) {
+    host.hooks--
+    startFailed(cell, error, onStarted)
+    return
+  }
+  host.hooks--
+  // Checked by `isThenable`.
+  if (isAsync) awaitStart(cell, result as PromiseLike<unknown>, onStarted)
+  else startSucceeded(cell, onStarted)
+}
+
+function awaitStart(cell: Cell, result: PromiseLike<unknown>, onStarted: StartCallback | undefined): void {
+  cell.flags |= busy | starting
+  cell.busySinceMs = cell.host.scheduler.recordMs
+  const { incarnation } = cell
+  cell.extras.onStarted = onStarted
+  const settle = (): boolean => {
+    if (cell.incarnation !== incarnation) return false
+    cell.flags &= ~(busy | starting)
+    cell.extras.onStarted = undefined
+    return true
+  }
+  whenSettled(
+    result,
+    () => {
+      if (!settle()) return
+      startSucceeded(cell, onStarted)
+      runIdleCallback(cell)
+    },
+    (error) => {
+      if (settle()) startFailed(cell, error, onStarted)
+    },
+  )
+}
+
+function startSucceeded(cell: Cell, onStarted: StartCallback | undefined): void {
+  if (cell.definition.spec.started !== undefined) cell.host.events.emit('started', cell)
+  cell.wake()
+  onStarted?.('begun')
+}
+
+function startFailed(cell: Cell, error: unknown, onStarted: StartCallback | undefined): void {
+  const { host } = cell
+  const fault = Fault.wrap(error, 'start-failed', `Cannot start "${cell.path}"`)
+  // A failed start skips the `stopping` hook.
+  cell.self?.expire()
+  cell.self = undefined
+  releaseDurableContext(cell)
+  cell.extras.lastFault = fault
+  if ((cell.flags & (down | halting)) !== 0) {
+    // The actor is already terminating, so no supervision decision is needed.
+    host.events.emit('failed-ending', cell, fault)
+    runIdleCallback(cell)
+    onStarted?.('abandoned')
+    return
+  }
+  cell.flags |= down
+  host.events.emit('failed', cell, fault)
+  if (onStarted?.(fault) === true) return
+  host.supervision.failed(cell, fault, afterFailedStart(cell, error, fault))
+}
+
+/** A failed start cannot be resumed, and a restart cannot repair a damaged journal. */
+function afterFailedStart(cell: Cell, error: unknown, fault: Fault): Directive {
+  if (fault.code === 'journal-damaged') return 'stop'
+  const directive = cell.host.supervision.directive(cell, error)
+  return directive === 'resume' ? 'restart' : directive
+}
+
+/** Continues a halt that was waiting for the running handler or hook. Returns whether there was one. */
+export function runIdleCallback(cell: Cell): boolean {
+  const waiting = cell.extrasIfAny?.whenIdle
+  if (waiting === undefined) return false
+  cell.extras.whenIdle = undefined
+  waiting()
+  return true
+}

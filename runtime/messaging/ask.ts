@@ -1,0 +1,127 @@
+// Pending request/response state and its timeout.
+import { Fault } from '../fault.ts'
+import type { Envelope, Origin, Addressable } from './envelope.ts'
+import type { TimerEntry, TimerQueue } from '../scheduling/timer-queue.ts'
+
+/** Default timeout of an ask or offer, in milliseconds. */
+export const timeoutMsDefault = 5_000
+/** Maximum timeout: 2^31 - 1 ms, about 24.8 days. */
+export const timeoutMsMax = 2_147_483_647
+
+/** Ask outcomes: `opened` = replied + faulted + expired + waiting. */
+export class AskCounters {
+  opened = 0
+  replied = 0
+  faulted = 0
+  expired = 0
+  /** Results dropped because the ask had already settled. */
+  late = 0
+
+  get waiting(): number {
+    return this.opened - this.replied - this.faulted - this.expired
+  }
+}
+
+/** Settles once, with a reply, a fault or a timeout. Later results are counted and dropped. */
+export class Ask implements Origin, TimerEntry {
+  dueMs = 0
+  seq = 0
+  heapIndex = -1
+  readonly isAsk = true
+  readonly cause: Envelope | undefined
+  readonly promise: Promise<unknown>
+  readonly #to: Addressable
+  readonly #name: string
+  readonly #timers: TimerQueue
+  readonly #counters: AskCounters
+  /** The correlation table of a pending remote ask. */
+  table: { delete(id: number): void } | undefined = undefined
+  id = 0
+  #timeoutMs = 0
+  #isOpen = true
+  #resolve: ((reply: unknown) => void) | undefined = undefined
+  #reject: ((fault: Fault) => void) | undefined = undefined
+
+  constructor(
+    message: { readonly to: Addressable; readonly name: string; readonly cause: Envelope | undefined },
+    timers: TimerQueue,
+    counters: AskCounters,
+  ) {
+    this.#to = message.to
+    this.#name = message.name
+    this.cause = message.cause
+    this.#timers = timers
+    this.#counters = counters
+    counters.opened++
+    this.promise = new Promise((resolve, reject) => {
+      this.#resolve = resolve
+      this.#reject = reject
+    })
+  }
+
+  /** Starts the deadline. */
+  expireAt(nowMs: number, timeoutMs: number): void {
+    this.#timeoutMs = timeoutMs
+    this.#timers.add(this, nowMs + timeoutMs)
+  }
+
+  get wanted(): boolean {
+    return this.#isOpen
+  }
+
+  settle(reply: unknown): void {
+    if (!this.#close()) return
+    this.#counters.replied++
+    this.#resolve?.(reply)
+  }
+
+  refuse(fault: Fault): void {
+    if (!this.#close()) return
+    this.#counters.faulted++
+    this.#reject?.(fault)
+  }
+
+  /** Called by the timer queue on timeout. */
+  due(): void {
+    if (!this.#isOpen) return
+    this.#isOpen = false
+    this.table?.delete(this.id)
+    this.#counters.expired++
+    const attempt = `Cannot ask "${this.#to.path}" for "${this.#name}"`
+    this.#reject?.(
+      new Fault('ask-expired', `${attempt}: no reply within ${this.#timeoutMs} ms, the outcome is unknown`, {
+        hint: 'Inspect the actor with "why"; retry only if the message is idempotent.',
+        outcome: 'unknown',
+        details: { timeoutMs: this.#timeoutMs },
+      }),
+    )
+  }
+
+  #close(): boolean {
+    if (!this.#isOpen) {
+      this.#counters.late++
+      return false
+    }
+    this.#isOpen = false
+    this.table?.delete(this.id)
+    this.#timers.remove(this)
+    return true
+  }
+}
+
+/**
+ * Returns the validated timeout or the default.
+ * @throws {Fault} `timeout-invalid`
+ */
+export function timeoutOf(options: { readonly timeoutMs?: number } | undefined): number {
+  const timeoutMs = options?.timeoutMs
+  if (timeoutMs === undefined) return timeoutMsDefault
+  if (Number.isFinite(timeoutMs) && timeoutMs >= 1 && timeoutMs <= timeoutMsMax) return timeoutMs
+  throw new Fault(
+    'timeout-invalid',
+    `Cannot wait for ${String(timeoutMs)} ms: the timeout must be 1 to ${timeoutMsMax} ms`,
+    {
+      hint: 'Give timeoutMs in milliseconds, or leave it out for 5,000.',
+    },
+  )
+}

@@ -1,0 +1,107 @@
+// Counts unhandled messages by reason and retains the newest for replay.
+import type { Fault } from '../fault.ts'
+import type { Envelope } from './envelope.ts'
+
+/** Dead letters retained for inspection and replay; older ones are only counted. */
+export const deadLettersKeptMax = 1_000
+/** Quarantined messages retained separately, so other dead letters cannot evict them. */
+export const quarantineKeptMax = 100
+
+/** Why a message was not handled. */
+export type DeadReason =
+  | 'actor-unknown'
+  | 'actor-stopped'
+  | 'actor-failed'
+  | 'actor-killed'
+  | 'mailbox-full'
+  | 'message-dropped'
+  | 'message-unknown'
+  | 'message-unwanted'
+  | 'handler-failed'
+  | 'message-poisoned'
+  | 'handler-abandoned'
+  | 'wire-full'
+  | 'payload-unencodable'
+  | 'thread-lost'
+  | 'node-lost'
+  | 'entities-full'
+  | 'entity-cooling'
+  | 'entity-unhosted'
+  | 'senders-full'
+  | 'sender-elsewhere'
+
+export interface DeadLetter {
+  readonly id: number
+  readonly reason: DeadReason
+  readonly atMs: number
+  readonly envelope: Envelope
+  readonly fault: Fault | undefined
+}
+
+/** Counts each dead letter; keeps the newest. */
+export class DeadLetters {
+  readonly #kept = new DeadLetterRing(deadLettersKeptMax)
+  readonly #quarantine = new DeadLetterRing(quarantineKeptMax)
+  readonly #counts = new Map<DeadReason, number>()
+  readonly #nowMs: () => number
+  #total = 0
+
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs
+  }
+
+  get total(): number {
+    return this.#total
+  }
+
+  /** Counts by reason. */
+  counts(): Record<string, number> {
+    return Object.fromEntries(this.#counts)
+  }
+
+  add(reason: DeadReason, envelope: Envelope, fault: Fault | undefined): void {
+    const id = ++this.#total
+    this.#counts.set(reason, (this.#counts.get(reason) ?? 0) + 1)
+    const ring = reason === 'message-poisoned' ? this.#quarantine : this.#kept
+    ring.add({ id, reason, atMs: this.#nowMs(), envelope, fault })
+  }
+
+  /** Retained dead letters, oldest first. */
+  list(): DeadLetter[] {
+    return [...this.#kept.letters(), ...this.#quarantine.letters()].toSorted((a, b) => a.id - b.id)
+  }
+
+  /** Removes a dead letter for replay. */
+  take(id: number): DeadLetter | undefined {
+    return this.#kept.take(id) ?? this.#quarantine.take(id)
+  }
+}
+
+/**
+ * A ring buffer. A Map with constant eviction rehashes regularly, and its old tables keep evicted entries from
+ * being collected.
+ */
+class DeadLetterRing {
+  readonly #slots: (DeadLetter | undefined)[] = []
+  readonly #max: number
+  #added = 0
+
+  constructor(max: number) {
+    this.#max = max
+  }
+
+  add(letter: DeadLetter): void {
+    this.#slots[this.#added++ % this.#max] = letter
+  }
+
+  letters(): DeadLetter[] {
+    return this.#slots.filter((letter) => letter !== undefined)
+  }
+
+  take(id: number): DeadLetter | undefined {
+    const index = this.#slots.findIndex((letter) => letter?.id === id)
+    const letter = this.#slots[index]
+    if (letter !== undefined) this.#slots[index] = undefined
+    return letter
+  }
+}

@@ -1,0 +1,70 @@
+// A message with its receiver, sender and origin.
+import type { Directive } from '../supervision.ts'
+import type { Fault } from '../fault.ts'
+
+/** A sender or receiver. The path is computed lazily, off the message path. */
+export interface Addressable {
+  readonly path: string
+}
+
+/** The ask or timer that tracks a message's outcome. */
+export interface Origin {
+  /** Whether a caller awaits the reply. */
+  readonly isAsk: boolean
+  /** False once the ask has expired or the timer is cancelled. */
+  readonly wanted: boolean
+  /** The message whose handler sent this one; these links form the ask chain. */
+  readonly cause: Envelope | undefined
+  /** Set if handling the message must be recorded. */
+  readonly receipt?: Receipt
+  /** The handler has ended with this reply. */
+  settle(reply: unknown): void
+  /** The message was not handled, or its handler has failed. */
+  refuse(fault: Fault): void
+}
+
+/** A handler's result. */
+export type Outcome = { readonly reply: unknown } | { readonly error: unknown }
+
+/** Records a message as handled when its handler completes. */
+export interface Receipt {
+  /** If true, a failed delivery is not a dead letter. */
+  readonly willBeRedelivered: boolean
+  /** Every attempt failed, so there is no redelivery. */
+  readonly isPoisoned: boolean
+  /** Adds the handled mark to the next commit. */
+  stage(): void
+  /** Settles with the handler's outcome once its effects are durable. */
+  complete(outcome: Outcome): Promise<unknown>
+  /** The handler of an actor without a journal has failed. */
+  failed(error: unknown, directive: Directive): void
+}
+
+/** One shape for all messages, so that the paths that touch it stay monomorphic. */
+export class Envelope {
+  readonly to: Addressable
+  readonly name: string
+  readonly payload: unknown
+  readonly from: Addressable | undefined
+  readonly origin: Origin | undefined
+  /** The runtimes it passed through, origin first; undefined for a local send. */
+  readonly via: readonly number[] | undefined
+
+  // Positional parameters avoid an extra allocation per message.
+  // oxlint-disable-next-line max-params
+  constructor(
+    to: Addressable,
+    name: string,
+    payload: unknown,
+    from: Addressable | undefined,
+    origin: Origin | undefined,
+    via?: readonly number[],
+  ) {
+    this.to = to
+    this.name = name
+    this.payload = payload
+    this.from = from
+    this.origin = origin
+    this.via = via
+  }
+}

@@ -1,0 +1,290 @@
+// Implements refs, caching the local cell or the remote route.
+import { Ask, timeoutOf } from './ask.ts'
+import { tryActivate, activateAndDeliver, activateAndOffer } from './activation.ts'
+import { checkAskCycle } from './ask-chain.ts'
+import { Cell } from '../cell.ts'
+import { absent, closed, ended } from '../cell-flags.ts'
+import { contextMessage, outsideOfActors } from '../context.ts'
+import { kill, requestStop } from '../lifecycle/termination.ts'
+import { Envelope } from './envelope.ts'
+import { Fault } from '../fault.ts'
+import { NEVER_EXISTED } from '../lifecycle/exit.ts'
+import { RemoteAddress } from '../contracts/remote-address.ts'
+import { makeOffer } from './offer.ts'
+import { freezeDeep } from './payload.ts'
+import { isKey, keyCharactersMax, onceName } from '../durable/system-messages.ts'
+import { deadLetterFault, deliver } from './router.ts'
+import { lastExit, observe, withLastKnownExit } from '../lifecycle/watches.ts'
+import type { AskOptions, DeadlineOptions, Ref, TellOptions } from '../actor.ts'
+import type { Host } from '../cell.ts'
+import type { Addressable } from './envelope.ts'
+import type { Exit } from '../lifecycle/exit.ts'
+
+/** Resolves its path again when the cached cell is gone, so it reaches a successor of the same name. */
+export class LocalRef implements Ref {
+  readonly #host: Host
+  #cell: Cell | undefined
+  #remoteAddress: RemoteAddress | undefined
+
+  constructor(host: Host, cell: Cell | undefined, path?: string) {
+    this.#host = host
+    this.#cell = cell
+    this.#remoteAddress = path === undefined ? undefined : new RemoteAddress(path)
+  }
+
+  get path(): string {
+    return this.#remoteAddress?.path ?? this.#cell?.path ?? ''
+  }
+
+  /** Allocated lazily to keep local refs small. */
+  get remoteAddress(): RemoteAddress {
+    this.#remoteAddress ??= new RemoteAddress(this.path)
+    return this.#remoteAddress
+  }
+
+  /** The local cell at this path, if any. */
+  get cell(): Cell | undefined {
+    const cell = this.#cell
+    if (cell !== undefined && (cell.flags & absent) === 0) return cell
+    const host = this.#host
+    // An anonymous actor has no successor, but with remoting it can move back. Only then is the slow lookup needed.
+    const successor =
+      host.remoting === undefined
+        ? host.registry.get(this.remoteAddress.path)
+        : host.cellAt(this.remoteAddress.path)
+    if (successor === undefined || (successor.flags & absent) !== 0) return undefined
+    this.#cell = successor
+    return successor
+  }
+
+  /** The current cell, or else the last known one. */
+  get cellOrLast(): Cell | undefined {
+    return this.cell ?? this.#cell
+  }
+
+  tell(name: string, payload?: unknown, options?: TellOptions): void {
+    const host = this.#host
+    if (host.isStrict) checkPayload(host, `tell "${this.path}" "${name}"`, payload)
+    const sender = (host.current ?? contextMessage())?.to
+    if (options?.reliable === true) {
+      this.#tellReliably(name, payload, sender)
+      return
+    }
+    const cell = this.#cell
+    if (cell !== undefined && (cell.flags & absent) === 0)
+      deliver(cell, new Envelope(cell, name, payload, sender, undefined))
+    else this.#tellSlowPath(name, payload, sender, options)
+  }
+
+  /** Sends with an explicit sender, outside a handler. Never throws. */
+  tellFrom(sender: Cell, name: string, payload: unknown): void {
+    const cell = this.#localCell
+    if (cell !== undefined) deliver(cell, new Envelope(cell, name, payload, sender, undefined))
+    else this.#send(new Envelope(this.remoteAddress, name, payload, addressOf(sender), undefined))
+  }
+
+  ask(name: string, payload?: unknown, options?: AskOptions): Promise<never> {
+    const host = this.#host
+    const cause = host.current ?? contextMessage()
+    const cell = this.#localCell
+    let ask: Ask
+    try {
+      const timeoutMs = timeoutOf(options)
+      if (host.isStrict) checkPayload(host, `ask "${this.path}" for "${name}"`, payload)
+      if (options?.idempotencyKey !== undefined) return this.#askIdempotent(name, payload, options)
+      if (cause !== undefined && cell !== undefined) checkAskCycle(cell, name, cause)
+      ask = new Ask({ to: cell ?? this.remoteAddress, name, cause }, host.timers, host.asks)
+      ask.expireAt(host.clock.now(), timeoutMs)
+    } catch (fault) {
+      return rejected(fault)
+    }
+    if (cell !== undefined) deliver(cell, new Envelope(cell, name, payload, cause?.to, ask))
+    else this.#send(new Envelope(this.remoteAddress, name, payload, addressOf(cause?.to), ask))
+    // The caller's typed ref determines the reply type.
+    return ask.promise as Promise<never>
+  }
+
+  async offer(name: string, payload?: unknown, options?: DeadlineOptions): Promise<void> {
+    const host = this.#host
+    const timeoutMs = timeoutOf(options)
+    if (host.isStrict) checkPayload(host, `offer "${this.path}" "${name}"`, payload)
+    const sender = (host.current ?? contextMessage())?.to
+    const { cell } = this
+    if (cell === undefined) {
+      const envelope = new Envelope(this.remoteAddress, name, payload, addressOf(sender), undefined)
+      if (host.remoting === undefined) await activateAndOffer(host, this.remoteAddress, envelope, timeoutMs)
+      else await host.remoting.offer(this.remoteAddress, envelope, timeoutMs)
+      return
+    }
+    if ((cell.flags & closed) !== 0) throw deadLetterFault({ to: this, name }, 'actor-stopped')
+    await makeOffer(cell, new Envelope(cell, name, payload, sender, undefined), timeoutMs)
+  }
+
+  watch(observer: (exit: Exit) => void): () => void {
+    const token = {}
+    const { clock, remoting } = this.#host
+    let isWatching = true
+    // Observers run outside actor context, so their exceptions do not fail an actor.
+    const onExit = (exit: Exit): void => {
+      clock.soon(
+        outsideOfActors(() => {
+          if (isWatching) observer(exit)
+        }),
+      )
+    }
+    // Watching an entity activates it.
+    const cell = this.cell ?? tryActivate(this.#host, this.path)
+    let end: (() => void) | undefined
+    if (cell !== undefined) observe(cell, token, onExit)
+    else if (remoting !== undefined) {
+      const last = this.#hasEndedHere && this.#cell !== undefined ? lastExit(this.#cell) : undefined
+      // An actor that terminated here may have a remote successor.
+      end = remoting.watch(this.path, { hear: (exit) => onExit(withLastKnownExit(exit, last)) })
+    } else onExit(this.#cell === undefined ? NEVER_EXISTED : lastExit(this.#cell))
+    return () => {
+      isWatching = false
+      end?.()
+      cell?.extrasIfAny?.watchers?.delete(token)
+    }
+  }
+
+  stop(): void {
+    const { cell } = this
+    if (cell !== undefined) requestStop(cell)
+    else this.#host.remoting?.stop(this.remoteAddress)
+  }
+
+  kill(): void {
+    const { cell } = this
+    if (cell !== undefined) kill(cell)
+    else this.#host.remoting?.kill(this.remoteAddress)
+  }
+
+  /** The cached cell terminated here rather than moving. */
+  get #hasEndedHere(): boolean {
+    return this.#cell !== undefined && (this.#cell.flags & absent) === ended
+  }
+
+  /** @throws {Fault} `key-invalid` */
+  #askIdempotent(
+    name: string,
+    payload: unknown,
+    { idempotencyKey: key, ...options }: AskOptions,
+  ): Promise<never> {
+    if (!isKey(key)) {
+      throw new Fault(
+        'key-invalid',
+        `Cannot ask "${this.path}" for "${name}": its idempotencyKey is not 1 to ${keyCharactersMax} printable ASCII characters`,
+        { hint: 'Use a string that identifies the operation, such as an order id.' },
+      )
+    }
+    return this.ask(onceName, { key, name, payload }, options)
+  }
+
+  /** Skips the registry lookup while a remote route is cached. */
+  get #localCell(): Cell | undefined {
+    return this.#remoteAddress?.route === undefined ? this.cell : undefined
+  }
+
+  #tellSlowPath(
+    name: string,
+    payload: unknown,
+    sender: Addressable | undefined,
+    options: TellOptions | undefined,
+  ): void {
+    const { remoting } = this.#host
+    const { remoteAddress } = this
+    const cell = this.#localCell
+    if (cell !== undefined) deliver(cell, new Envelope(cell, name, payload, sender, undefined))
+    else {
+      const envelope = new Envelope(remoteAddress, name, payload, addressOf(sender), undefined)
+      if (remoting === undefined) activateAndDeliver(this.#host, envelope)
+      else remoting.tell(remoteAddress, envelope, options?.transfer)
+    }
+  }
+
+  /** @throws {Fault} `sender-volatile` and those of `ReliableOutbox.send` */
+  #tellReliably(name: string, payload: unknown, sender: Addressable | undefined): void {
+    const durable = sender instanceof Cell ? sender.extrasIfAny?.durable : undefined
+    if (durable === undefined) {
+      const who = sender === undefined ? 'outside an actor' : `"${sender.path}", which is not durable`
+      throw new Fault(
+        'sender-volatile',
+        `Cannot tell "${this.path}" "${name}" reliably: it comes from ${who}`,
+        { hint: 'Send it in a handler of a durable actor, or ask with an idempotencyKey.' },
+      )
+    }
+    durable.outbox.send(this.path, name, payload)
+  }
+
+  #send(envelope: Envelope): void {
+    const { remoting } = this.#host
+    if (remoting === undefined) activateAndDeliver(this.#host, envelope)
+    else remoting.send(this.remoteAddress, envelope)
+  }
+
+  equals(other: { readonly path: string }): boolean {
+    return other.path === this.path
+  }
+
+  toString(): string {
+    return this.path
+  }
+
+  toJSON(): { ref: string } {
+    return { ref: this.path }
+  }
+
+  /** Shown by `console.log`. */
+  get [Symbol.toStringTag](): string {
+    return this.path
+  }
+}
+
+/** Returns a cell's ref, creating it on first use. */
+export function refOf(cell: Cell): LocalRef {
+  if (cell.ref instanceof LocalRef) return cell.ref
+  const ref = new LocalRef(cell.host, cell)
+  cell.ref = ref
+  return ref
+}
+
+/** Returns a ref for any local or remote path. */
+export function refAt(host: Host, path: string): LocalRef {
+  const cell = host.registry.get(path)
+  return cell === undefined ? new LocalRef(host, undefined, path) : refOf(cell)
+}
+
+/** Converts a local sender to its remote address. */
+export function addressOf(sender: Addressable | undefined): Addressable | undefined {
+  return sender instanceof Cell ? refOf(sender).remoteAddress : sender
+}
+
+/** Narrows what a caller gave as a ref. @throws {Fault} `ref-invalid` */
+export function localRef(value: unknown): LocalRef {
+  if (value instanceof LocalRef) return value
+  throw new Fault('ref-invalid', `Cannot use a ${typeof value} as a ref: it was not given out by a node`, {
+    hint: 'Pass a ref returned by spawn or find.',
+  })
+}
+
+/** Whether a value is a ref of this package. */
+export function isRef(value: unknown): value is LocalRef {
+  return value instanceof LocalRef
+}
+
+/** An ask that failed before it was sent. */
+async function rejected(fault: unknown): Promise<never> {
+  throw fault
+}
+
+/** Validates and freezes a payload in strict mode. */
+export function checkPayload(host: Host, attempt: string, payload: unknown): void {
+  const problem = host.findPayloadProblem(payload)
+  if (problem !== undefined) {
+    throw new Fault('payload-unencodable', `Cannot ${attempt}: ${problem.path} is ${problem.what}`, {
+      hint: 'Send plain data, Map, Set, Date, bytes, refs or Faults; functions and class instances cannot be serialized.',
+    })
+  }
+  freezeDeep(payload, isRef)
+}

@@ -1,0 +1,171 @@
+// Delivers envelopes to local mailboxes or to dead letters.
+import { detached, blocked, closed, ended, paused, traced } from '../cell-flags.ts'
+import { Envelope } from './envelope.ts'
+import { RemoteAddress } from '../contracts/remote-address.ts'
+import { Fault } from '../fault.ts'
+import { notQueued } from '../scheduling/scheduler.ts'
+import type { Cell, Host } from '../cell.ts'
+import type { DeadReason } from './dead-letters.ts'
+import type { Addressable } from './envelope.ts'
+
+/** Puts a message into a mailbox, or refuses it. Never throws and never runs an actor's code. */
+export function deliver(cell: Cell, envelope: Envelope): void {
+  if ((cell.flags & (closed | ended | traced | paused | detached)) !== 0 && !isOpen(cell, envelope)) return
+  if (cell.mailbox.count >= cell.definition.messagesMax && !makeRoom(cell, envelope)) return
+  cell.accepted++
+  cell.mailbox.push(envelope)
+  if (cell.readyMs === notQueued && (cell.flags & blocked) === 0) cell.host.scheduler.ready(cell)
+}
+
+/** Records a dead letter for a message with no receiver or route. */
+export function rejectUndeliverable(
+  host: Host,
+  envelope: Envelope,
+  reason: DeadReason = 'actor-unknown',
+  fault?: Fault,
+): void {
+  host.totals.refused++
+  recordDeadLetter(host, envelope, reason, fault)
+}
+
+/** Drops a message that the cell has already accepted. */
+export function drop(cell: Cell, envelope: Envelope, reason: DeadReason, fault?: Fault): void {
+  if (envelope.origin?.receipt?.willBeRedelivered === true) {
+    // It will be redelivered, so count this attempt as handled.
+    cell.handled++
+    envelope.origin.refuse(fault ?? deadLetterFault(envelope, reason))
+    return
+  }
+  const dead = cell.extras.dead
+  dead.set(reason, (dead.get(reason) ?? 0) + 1)
+  if ((cell.flags & traced) !== 0) cell.host.traces.handled(cell, envelope, reason)
+  recordDeadLetter(cell.host, envelope, reason, fault)
+}
+
+/** Replays a dead letter as a tell, since any ask has already settled. */
+export function resend(letter: Envelope, cell: Cell): void {
+  deliver(cell, new Envelope(cell, letter.name, letter.payload, letter.from, undefined))
+}
+
+function isOpen(cell: Cell, envelope: Envelope): boolean {
+  if ((cell.flags & detached) !== 0) {
+    forwardToRemote(cell, envelope)
+    return false
+  }
+  if ((cell.flags & traced) !== 0) cell.host.traces.sent(cell, envelope)
+  if ((cell.flags & (closed | ended)) === 0) {
+    if ((cell.flags & paused) !== 0) cell.host.quiescence?.arrived(cell, envelope)
+    return true
+  }
+  refuse(cell, envelope, cell.extrasIfAny?.exit?.cause === 'killed' ? 'actor-killed' : 'actor-stopped')
+  return false
+}
+
+/** Forwards a message for a cell that is moving or has moved. */
+export function forwardToRemote(cell: Cell, envelope: Envelope): void {
+  const { name, payload, from, origin, via } = envelope
+  const remoteAddress = new RemoteAddress(cell.path)
+  cell.host.remoting?.send(remoteAddress, new Envelope(remoteAddress, name, payload, from, origin, via))
+}
+
+function makeRoom(cell: Cell, envelope: Envelope): boolean {
+  const overflow = cell.definition.overflow
+  if (overflow === 'drop-oldest') {
+    const oldest = cell.mailbox.shift()
+    if (oldest !== undefined) drop(cell, oldest, 'message-dropped')
+    return true
+  }
+  refuse(cell, envelope, overflow === 'reject' ? 'mailbox-full' : 'message-dropped')
+  return false
+}
+
+function refuse(cell: Cell, envelope: Envelope, reason: DeadReason): void {
+  cell.host.totals.refused++
+  const refused = cell.extras.refused
+  refused.set(reason, (refused.get(reason) ?? 0) + 1)
+  recordDeadLetter(cell.host, envelope, reason)
+}
+
+function recordDeadLetter(host: Host, envelope: Envelope, reason: DeadReason, fault?: Fault): void {
+  host.deadLetters.add(reason, envelope, fault)
+  envelope.origin?.refuse(fault ?? deadLetterFault(envelope, reason))
+}
+
+const causes: Record<DeadReason, readonly [how: string, hint: string]> = {
+  'actor-unknown': ['no such actor', 'Spawn it first, or look for its path with "ls".'],
+  'actor-stopped': ['the actor is stopping or has stopped', 'Watch the ref to learn when an actor ends.'],
+  'actor-failed': [
+    'the actor has failed permanently',
+    'Find the failure with "why", fix it and spawn the actor again.',
+  ],
+  'actor-killed': [
+    'the actor was killed',
+    'Spawn it again, or let a supervisor do so with restart "permanent".',
+  ],
+  'mailbox-full': ['its mailbox is full', 'Use offer, which waits for room, or raise mailbox.messagesMax.'],
+  'message-dropped': [
+    'its mailbox was full and the overflow policy dropped the message',
+    'Use offer, which waits for room, or raise mailbox.messagesMax.',
+  ],
+  'message-unknown': ['its behaviour has no such message', 'List its messages with "info".'],
+  'message-unwanted': [
+    'it expired or was cancelled',
+    'Increase the timeout, or find out why the actor is slow.',
+  ],
+  'handler-failed': ['its handler failed', 'Find the failure with "why" and fix the handler.'],
+  'message-poisoned': [
+    'its handler failed on every attempt',
+    'Inspect it with "dead", fix the handler and replay it.',
+  ],
+  'wire-full': [
+    'the send queue to its thread is full',
+    'Use offer for backpressure, or inspect the slow thread with "threads".',
+  ],
+  'payload-unencodable': [
+    'its payload cannot be serialized',
+    'Send plain data, Map, Set, Date, bytes, refs or Faults.',
+  ],
+  'thread-lost': [
+    'its thread was lost',
+    'Treat the outcome as unknown; retry only if the message is idempotent.',
+  ],
+  'node-lost': [
+    'a node on its route was lost',
+    'Treat the outcome as unknown; retry only if the message is idempotent.',
+  ],
+  'entities-full': [
+    'the limit of active entities is reached, and none is idle',
+    'Use offer, which waits for room, or raise residentMax.',
+  ],
+  'entity-cooling': [
+    'the entity failed and cannot be reactivated until its cooldown ends',
+    'Find the failure with "why", fix it and retry later.',
+  ],
+  'entity-unhosted': [
+    'the node that has its shard has not loaded its definition',
+    'Load its file on that node, or on all trusted nodes; see "nodes".',
+  ],
+  'senders-full': [
+    'it has reached its limit of reliable senders',
+    'Send through fewer actors, or give each sender another receiver.',
+  ],
+  'sender-elsewhere': [
+    'the source node does not host its sender',
+    'Retry if the message is idempotent; if this recurs, check actor locations with "homes".',
+  ],
+  'handler-abandoned': ['the actor terminated while handling it', 'Treat the outcome as unknown.'],
+}
+
+const unknowns: ReadonlySet<DeadReason> = new Set(['handler-abandoned', 'thread-lost', 'node-lost'])
+
+/** Builds the fault reported to the sender of a dead letter. */
+export function deadLetterFault(
+  envelope: { readonly to: Addressable; readonly name: string },
+  reason: DeadReason,
+): Fault {
+  const [how, hint] = causes[reason]
+  return new Fault(reason, `Cannot deliver "${envelope.name}" to "${envelope.to.path}": ${how}`, {
+    hint,
+    ...(unknowns.has(reason) ? { outcome: 'unknown' as const } : {}),
+  })
+}

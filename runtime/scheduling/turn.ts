@@ -1,0 +1,234 @@
+// Runs one actor turn: signals first, then messages, each to completion.
+import { runIdleCallback } from '../lifecycle/start.ts'
+import {
+  blocked,
+  busy,
+  closed,
+  committing,
+  down,
+  halting,
+  quiescePending,
+  stashing,
+  traced,
+} from '../cell-flags.ts'
+import { inContextOf } from '../context.ts'
+import { endIncarnation } from '../lifecycle/termination.ts'
+import { Fault } from '../fault.ts'
+import { admitOffers } from '../messaging/offer.ts'
+import { deadLetterFault, drop } from '../messaging/router.ts'
+import { processSignals } from '../messaging/signals.ts'
+import { addToStash } from '../messaging/stash.ts'
+import { dispatchSystemMessage } from '../durable/system-dispatch.ts'
+import { isThenable, whenSettled } from '../thenable.ts'
+import type { Cell } from '../cell.ts'
+import type { Envelope, Origin, Outcome } from '../messaging/envelope.ts'
+
+/** Processes up to `budget` signals and messages and returns the count. */
+export function takeTurn(cell: Cell, budget: number): number {
+  let count = 0
+  for (;;) {
+    if (cell.signals !== undefined) count += processSignals(cell, budget - count)
+    if ((cell.flags & blocked) !== 0) break
+    const envelope = count < budget ? cell.mailbox.shift() : undefined
+    if (envelope === undefined) {
+      // Stop even if the budget is spent, rather than queueing another turn just to terminate.
+      if ((cell.flags & (closed | halting)) === closed && cell.mailbox.isEmpty) endIncarnation(cell)
+      break
+    }
+    count++
+    handle(cell, envelope)
+  }
+  if (cell.extrasIfAny?.offers !== undefined) admitOffers(cell)
+  if ((cell.flags & quiescePending) !== 0) cell.host.quiescence?.stateChanged(cell)
+  return count
+}
+
+function handle(cell: Cell, envelope: Envelope): void {
+  const { host, self } = cell
+  const { origin } = envelope
+  if (origin !== undefined && !origin.wanted) {
+    drop(cell, envelope, 'message-unwanted')
+    return
+  }
+  const handler = cell.behaviour.find(envelope.name)
+  if (handler === undefined || self === undefined) {
+    handleUnknown(cell, envelope)
+    return
+  }
+  let result: unknown
+  host.current = envelope
+  try {
+    // Call without a receiver, so `this` is unset and stack traces show the handler's own name.
+    const { run } = handler
+    result = handler.isAsync ? inContextOf(envelope, run, self) : run(self, envelope.payload)
+    if ((typeof result === 'object' || typeof result === 'function') && isThenable(result)) {
+      host.current = undefined
+      awaitHandler(cell, envelope, result)
+      return
+    }
+  } catch (error) {
+    host.current = undefined
+    if ((cell.flags & committing) === 0) failed(cell, envelope, error)
+    else awaitHandler(cell, envelope, settled(cell, envelope, { error }))
+    return
+  }
+  host.current = undefined
+  if ((cell.flags & (stashing | traced | committing)) !== 0) {
+    if ((cell.flags & committing) !== 0) {
+      awaitHandler(cell, envelope, settled(cell, envelope, { reply: result }))
+      return
+    }
+    if (applyStashAndTrace(cell, envelope)) return
+  }
+  cell.handled++
+  if (origin !== undefined) settle(cell, envelope, origin, result)
+}
+
+/** A message without a handler may be a system message. */
+function handleUnknown(cell: Cell, envelope: Envelope): void {
+  if (cell.self !== undefined && envelope.origin?.receipt !== undefined) {
+    const error = deadLetterFault(envelope, 'message-unknown')
+    awaitHandler(cell, envelope, settled(cell, envelope, { error }))
+    return
+  }
+  if (cell.self === undefined || !envelope.name.startsWith('$')) {
+    drop(cell, envelope, 'message-unknown')
+    return
+  }
+  const taken = dispatchSystemMessage(cell, envelope)
+  if (taken === 'dropped') return
+  if (taken !== 'taken') handle(cell, taken)
+  else if ((cell.flags & committing) !== 0)
+    awaitHandler(cell, envelope, settled(cell, envelope, { reply: undefined }))
+  else cell.handled++
+}
+
+function awaitHandler(cell: Cell, envelope: Envelope, result: PromiseLike<unknown>): void {
+  cell.flags |= busy
+  cell.busySinceMs = cell.host.scheduler.recordMs
+  cell.current = envelope
+  const { incarnation } = cell
+  whenSettled(
+    result,
+    (reply) => {
+      if (cell.incarnation !== incarnation) return
+      if ((cell.flags & committing) === 0) resume(cell, envelope, reply)
+      else awaitHandler(cell, envelope, settled(cell, envelope, { reply }))
+    },
+    (error) => {
+      if (cell.incarnation !== incarnation) return
+      if (isUnsettled(cell)) {
+        awaitHandler(cell, envelope, settled(cell, envelope, { error }))
+        return
+      }
+      cell.flags &= ~busy
+      cell.current = undefined
+      failed(cell, envelope, error)
+      if (!runIdleCallback(cell)) cell.wake()
+    },
+  )
+}
+
+/** A handler completes only when its writes are durable. */
+async function settled(cell: Cell, envelope: Envelope, outcome: Outcome): Promise<unknown> {
+  const receipt = envelope.origin?.receipt
+  if (receipt !== undefined) return await receipt.complete(outcome)
+  const hasFailed = 'error' in outcome
+  await cell.extrasIfAny?.durable?.settle(hasFailed)
+  if (hasFailed) throw outcome.error
+  return outcome.reply
+}
+
+/** After a fatal persistence fault there is nothing left to wait for. */
+function isUnsettled(cell: Cell): boolean {
+  return (cell.flags & committing) !== 0 && cell.extrasIfAny?.durable?.fatalFault === undefined
+}
+
+function resume(cell: Cell, envelope: Envelope, reply: unknown): void {
+  cell.flags &= ~busy
+  cell.current = undefined
+  if ((cell.flags & (stashing | traced)) === 0 || !applyStashAndTrace(cell, envelope)) {
+    cell.handled++
+    if (envelope.origin !== undefined) settle(cell, envelope, envelope.origin, reply)
+  }
+  if (!runIdleCallback(cell)) cell.wake()
+}
+
+function applyStashAndTrace(cell: Cell, envelope: Envelope): boolean {
+  const isStashed = (cell.flags & stashing) !== 0
+  cell.flags &= ~stashing
+  if (isStashed) addToStash(cell, envelope)
+  if ((cell.flags & traced) !== 0) cell.host.traces.handled(cell, envelope, isStashed ? 'stashed' : 'handled')
+  return isStashed
+}
+
+function settle(cell: Cell, envelope: Envelope, origin: Origin, reply: unknown): void {
+  const problem = cell.host.isStrict && origin.isAsk ? cell.host.findPayloadProblem(reply) : undefined
+  if (problem === undefined) origin.settle(reply)
+  else {
+    origin.refuse(
+      new Fault(
+        'payload-unencodable',
+        `Cannot answer "${envelope.name}" from "${cell.path}": ${problem.path} is ${problem.what}`,
+        {
+          hint: 'Reply with plain data, refs, or a Fault.',
+        },
+      ),
+    )
+  }
+}
+
+/** Reports a handler's exception to the caller and the supervisor. */
+function failed(cell: Cell, envelope: Envelope, error: unknown): void {
+  const { host } = cell
+  cell.flags &= ~stashing
+  const hasFatalFault = cell.extrasIfAny?.durable?.fatalFault !== undefined
+  const directive = hasFatalFault ? 'restart' : host.supervision.directive(cell, error)
+  const fault = Fault.wrap(error, 'handler-failed', `Cannot handle "${envelope.name}" in "${cell.path}"`)
+  envelope.origin?.receipt?.failed(error, directive)
+  if (directive === 'resume' && envelope.origin?.isAsk === true) {
+    // An expected failure counts as a reply.
+    cell.handled++
+    cell.extras.faults++
+    if ((cell.flags & traced) !== 0) host.traces.handled(cell, envelope, fault.code)
+    envelope.origin.refuse(fault)
+    return
+  }
+  if (directive === 'resume') {
+    drop(cell, envelope, 'handler-failed', fault)
+    return
+  }
+  // An escalation from a child may already have started the halt.
+  const isEnding = (cell.flags & (down | halting)) !== 0
+  cell.extras.lastFault = fault
+  host.events.emit(isEnding ? 'failed-ending' : 'failed', cell, fault)
+  retryOrDrop(cell, envelope, fault)
+  if (isEnding) return
+  cell.flags |= down
+  host.supervision.failed(cell, fault, directive)
+}
+
+/** Requeues a failed message for the next incarnation up to `triesMax` attempts, then quarantines it. */
+function retryOrDrop(cell: Cell, envelope: Envelope, fault: Fault): void {
+  const { triesMax } = cell.definition
+  const receipt = envelope.origin?.receipt
+  if (receipt?.isPoisoned === true) {
+    cell.host.events.emit('quarantined', cell, { message: envelope.name })
+    drop(cell, envelope, 'message-poisoned', fault)
+    return
+  }
+  if (triesMax === 1 || receipt !== undefined) {
+    drop(cell, envelope, 'handler-failed', fault)
+    return
+  }
+  const { extras } = cell
+  const tries = extras.failing?.envelope === envelope ? extras.failing.tries + 1 : 1
+  if (tries < triesMax) {
+    extras.failing = { envelope, tries }
+    cell.mailbox.unshift(envelope)
+    return
+  }
+  extras.failing = undefined
+  cell.host.events.emit('quarantined', cell, { message: envelope.name, tries })
+  drop(cell, envelope, 'message-poisoned', fault)
+}

@@ -1,0 +1,190 @@
+// Hosts as Linux network namespaces on one bridge, with partitions and packet loss.
+import { execFile, spawn } from 'node:child_process'
+import { promisify } from 'node:util'
+import { RunRecord } from './run-record.ts'
+import type { ChildProcessWithoutNullStreams } from 'node:child_process'
+import type { Testbed } from './testbed.ts'
+
+const command = promisify(execFile)
+/** Not routable from outside the namespaces, so concurrent runs can use the same subnet. */
+const subnet = '10.91.0'
+const port = 4_001
+
+/**
+ * Requires only root and iproute2. Packets are dropped by redirecting them (`tc`, clsact) to an unread device on
+ * the bridge side, so the sender sees no error.
+ */
+export class Namespaces implements Testbed {
+  readonly count: number
+  readonly record: RunRecord
+  #rules = 0
+
+  private constructor(count: number, record: RunRecord) {
+    this.count = count
+    this.record = record
+  }
+
+  /** Creates and removes a trial network. Returns why that failed, or undefined. */
+  static async unavailableReason(): Promise<string | undefined> {
+    if (process.getuid?.() !== 0) return 'network namespaces need root'
+    try {
+      await using net = await Namespaces.open(1)
+      await net.lose(1, 0.5)
+      await net.heal()
+      return undefined
+    } catch (error) {
+      return `ip and tc cannot set up the network: ${error instanceof Error ? error.message.trim() : String(error)}`
+    }
+  }
+
+  /** Creates hosts 1 to `count`, after cleaning up crashed runs. */
+  static async open(count: number): Promise<Namespaces> {
+    await RunRecord.reap()
+    const net = new Namespaces(count, await RunRecord.begin())
+    try {
+      await net.#make()
+      return net
+    } catch (error) {
+      await net[Symbol.asyncDispose]()
+      throw error
+    }
+  }
+
+  address(host: number): string {
+    return `${subnet}.${host}`
+  }
+
+  /** All hosts use the same port. */
+  port(): number {
+    return port
+  }
+
+  run(host: number, args: readonly string[]): ChildProcessWithoutNullStreams {
+    const { PATH = '', HOME = '' } = process.env
+    const program = ['netns', 'exec', this.hostName(host), process.execPath, ...args]
+    return spawn('ip', program, { env: { PATH, HOME, LANG: 'C.UTF-8' } })
+  }
+
+  /** Drops packets in one direction. */
+  async cutOneWay(from: number, to: number): Promise<void> {
+    await this.#addDropFilter(from, 'ingress', `u32 match ip dst ${this.address(to)}/32`)
+  }
+
+  /** Drops packets in both directions. */
+  async cut(one: number, other: number): Promise<void> {
+    await this.cutOneWay(one, other)
+    await this.cutOneWay(other, one)
+  }
+
+  async isolate(host: number): Promise<void> {
+    for (let other = 1; other <= this.count; other++) if (other !== host) await this.cut(host, other)
+  }
+
+  /** Drops a fraction of a host's outbound packets. */
+  async lose(host: number, part: number): Promise<void> {
+    const most = Math.round(2 ** 32 * part)
+    // Classic BPF, which needs no compiler: load a random number and match if it is below the threshold.
+    const code = `4,32 0 0 4294963256,53 1 0 ${most},6 0 0 4294967295,6 0 0 0`
+    await this.#addDropFilter(host, 'ingress', `bpf bytecode ${code}`)
+  }
+
+  /** Blocks inbound TCP connections like a NAT; outbound connections still work. */
+  async closeInbound(host: number): Promise<void> {
+    await this.#addDropFilter(host, 'egress', 'u32 match ip protocol 6 0xff match u8 0x02 0x12 at 33')
+  }
+
+  /** Resets all TCP connections of a host once. */
+  async reset(host: number): Promise<void> {
+    await command('ip', [
+      'netns',
+      'exec',
+      this.hostName(host),
+      'ss',
+      '--tcp',
+      '--kill',
+      'state',
+      'established',
+    ])
+  }
+
+  /** Removes all filters. Links that are down stay down. */
+  async heal(): Promise<void> {
+    for (let host = 1; host <= this.count; host++) {
+      for (const direction of ['ingress', 'egress'])
+        await command('tc', ['filter', 'del', 'dev', this.#linkName(host), direction])
+    }
+  }
+
+  /** Takes the link down, which the host can detect. */
+  async unplug(host: number): Promise<void> {
+    await command('ip', ['link', 'set', this.#linkName(host), 'down'])
+  }
+
+  async plug(host: number): Promise<void> {
+    await command('ip', ['link', 'set', this.#linkName(host), 'up'])
+  }
+
+  /** Removes the network and kills the processes in it. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.record.clear()
+  }
+
+  /** The name of a host's network namespace. */
+  hostName(host: number): string {
+    return `${this.record.prefix}h${host}`
+  }
+
+  /** The bridge side of a host's veth pair. */
+  #linkName(host: number): string {
+    return `${this.record.prefix}v${host}`
+  }
+
+  get #bridge(): string {
+    return `${this.record.prefix}b`
+  }
+
+  /** The device that receives dropped packets. */
+  get #sink(): string {
+    return `${this.record.prefix}x`
+  }
+
+  async #addDropFilter(host: number, direction: 'ingress' | 'egress', match: string): Promise<void> {
+    const args = `filter add dev ${this.#linkName(host)} ${direction} protocol ip prio ${++this.#rules}`
+    const redirect = `action mirred egress redirect dev ${this.#sink}`
+    const [kind = '', ...rest] = match.split(' ')
+    const code = kind === 'bpf' ? ['bpf', 'bytecode', rest.slice(1).join(' ')] : [kind, ...rest]
+    await command('tc', [...args.split(' '), ...code, ...redirect.split(' ')])
+  }
+
+  async #make(): Promise<void> {
+    const [bridge, sink] = [this.#bridge, this.#sink]
+    const hosts = Array.from({ length: this.count }, (_, index) => this.hostName(index + 1))
+    await this.record.note(
+      { made: 'device', name: bridge },
+      { made: 'device', name: sink },
+      ...hosts.map((name) => ({ made: 'namespace', name }) as const),
+    )
+    // Disable snooping so that multicast reaches all hosts.
+    await ip(`link add ${bridge} type bridge mcast_snooping 0`)
+    await ip(`link set ${bridge} up`)
+    await ip(`link add ${sink} type veth peer name ${sink}y`)
+    for (const end of [sink, `${sink}y`]) await ip(`link set ${end} up`)
+    for (let host = 1; host <= this.count; host++) await this.#makeHost(host)
+  }
+
+  async #makeHost(host: number): Promise<void> {
+    const name = this.hostName(host)
+    const link = this.#linkName(host)
+    await ip(`netns add ${name}`)
+    await ip(`link add ${link} type veth peer name eth0 netns ${name}`)
+    await ip(`link set ${link} master ${this.#bridge} up`)
+    await ip(`-n ${name} addr add ${this.address(host)}/24 dev eth0`)
+    for (const device of ['lo', 'eth0']) await ip(`-n ${name} link set ${device} up`)
+    await ip(`-n ${name} route add 224.0.0.0/4 dev eth0`)
+    await command('tc', ['qdisc', 'add', 'dev', link, 'clsact'])
+  }
+}
+
+async function ip(args: string): Promise<void> {
+  await command('ip', args.split(' '))
+}

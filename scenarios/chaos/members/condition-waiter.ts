@@ -1,0 +1,33 @@
+// Waits for conditions that depend on the output of other processes.
+import { SystemClock } from '../../../node/platform/system-clock.ts'
+
+export class ConditionWaiter {
+  readonly #waits = new Set<() => void>()
+  readonly #clock = new SystemClock()
+
+  /** Re-evaluates all pending conditions. */
+  readonly notify = (): void => {
+    for (const check of this.#waits) check()
+  }
+
+  /** @returns false on timeout */
+  async until(condition: () => boolean, ms: number): Promise<boolean> {
+    if (condition()) return true
+    return await new Promise((resolve) => {
+      const done = (is: boolean): void => {
+        alarm.cancel()
+        this.#waits.delete(check)
+        resolve(is)
+      }
+      const check = (): void => {
+        if (condition()) done(true)
+      }
+      const alarm = this.#clock.alarm(this.#clock.now() + ms, () => done(condition()))
+      this.#waits.add(check)
+    })
+  }
+
+  async sleep(ms: number): Promise<void> {
+    await this.until(() => false, ms)
+  }
+}

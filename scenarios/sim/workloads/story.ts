@@ -1,0 +1,41 @@
+// A story is a simulation workload together with its final checks.
+import type { ClusterNode, TestCluster } from '../../testing/test-cluster.ts'
+import type { LocalRef } from '../../../runtime/messaging/ref.ts'
+import type { Plan } from '../plan.ts'
+import type { Random } from '../../../runtime/contracts/random.ts'
+import type { RunRecorder } from '../run-recorder.ts'
+
+/** The context passed to a story. */
+export interface Arena {
+  readonly plan: Plan
+  readonly cluster: TestCluster
+  readonly recorder: RunRecorder
+  /** The story's own seeded random source. */
+  readonly random: Random
+  /** Nodes that are running and not frozen. */
+  readonly able: readonly ClusterNode[]
+  /** True once fault injection has ended; `play` should then return. */
+  readonly isCalm: boolean
+  sleep(ms: number): Promise<void>
+  /** A ref obtained from a random active node. @throws {Fault} `node-lost` if no node is running */
+  ref(path: string): LocalRef
+  /** Reports a violation. */
+  flaw(what: string): void
+}
+
+export interface Story {
+  /** Actor modules. */
+  readonly load: readonly string[]
+  /** Modules for nodes upgraded during the run. Default: `load`. */
+  readonly newer?: readonly string[]
+  /** Extra milliseconds allowed for an ask to a moving actor, for busy workloads. Default 0. */
+  readonly patienceMs?: number
+  /** Called on each node start and restart. */
+  prepare?(node: ClusterNode): void
+  /** Runs before fault injection. */
+  begin?(arena: Arena): Promise<void>
+  /** Runs during fault injection. */
+  play(arena: Arena): Promise<void>
+  /** Runs after recovery. An exception counts as a violation. */
+  check?(arena: Arena): Promise<void>
+}

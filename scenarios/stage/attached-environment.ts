@@ -1,0 +1,126 @@
+// Runs a scenario on an existing cluster, from a temporary node in this process.
+import { Fault } from '../../runtime/fault.ts'
+import { ScratchFolder } from './scratch-folder.ts'
+import { startNode } from '../../node/start-node.ts'
+import { SystemClock } from '../../node/platform/system-clock.ts'
+import { unlessAborted } from '../../node/admin/timeout.ts'
+import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { Node } from '../../node/node.ts'
+import type { NodeOptions } from '../../node/node-options.ts'
+import type { Environment, EnvironmentOptions } from './environment.ts'
+
+/** Timeout for stopping the scenario's actors. */
+const clearMsMax = 5_000
+
+export class AttachedEnvironment implements Environment {
+  readonly clock: Clock = new SystemClock()
+  readonly node: Node
+
+  readonly #signal: CancelSignal
+  /** Holds the journal of the script's node. */
+  readonly #folder: ScratchFolder
+  /** Named roots that existed before the scenario. */
+  readonly #others: ReadonlySet<string>
+
+  private constructor(node: Node, folder: ScratchFolder, signal: CancelSignal) {
+    this.node = node
+    this.#folder = folder
+    this.#signal = signal
+    this.#others = new Set(rootPathsOf(node))
+  }
+
+  /** @throws {Fault} `cluster-missing` `nodes-missing`, and those of `startNode` */
+  static async open(options: EnvironmentOptions): Promise<AttachedEnvironment> {
+    const { cluster, count, kinds, signal } = options
+    if (cluster === undefined) throw unnamed()
+    const [requiredKind] = Object.entries(kinds)
+    if (requiredKind !== undefined)
+      throw missing(`${requiredKind[0]} has to be of the kind ${requiredKind[1]}`)
+    const folder = await ScratchFolder.open()
+    try {
+      const node = await startNode(ownOptions(options, cluster, folder.path))
+      const environment = new AttachedEnvironment(node, folder, signal)
+      if (environment.names.length >= count) return environment
+      await node.stop()
+      throw missing(`the cluster has ${environment.names.length} nodes of ${count}`)
+    } catch (fault) {
+      await folder[Symbol.asyncDispose]()
+      throw fault
+    }
+  }
+
+  get names(): readonly string[] {
+    const { cluster } = this.node
+    const members = [...(cluster?.facts.members() ?? [])]
+    return members.filter(({ number }) => number !== cluster?.member).map(({ name }) => name)
+  }
+
+  through<T>(work: Promise<T>): Promise<T> {
+    return unlessAborted(this.#signal, work)
+  }
+
+  // Unreachable: the stage rejects node operations in attach mode.
+  kill = nothing
+  stop = nothing
+  start = nothing
+  freeze = nothing
+  thaw = nothing
+  cut = nothing
+  heal = nothing
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#clear()
+    await this.node.stop()
+    await this.#folder[Symbol.asyncDispose]()
+  }
+
+  /** Stops the named roots that the script spawned, on all nodes. */
+  async #clear(): Promise<void> {
+    const lastMs = this.clock.now() + clearMsMax
+    const own = (): string[] => rootPathsOf(this.node).filter((top) => !this.#others.has(top))
+    for (const top of own()) this.node.find(top)?.stop()
+    while (own().length > 0 && this.clock.now() < lastMs)
+      await new Promise<void>((resolve) => void this.clock.alarm(this.clock.now() + 20, resolve))
+  }
+}
+
+function ownOptions(options: EnvironmentOptions, cluster: string, scratch: string): NodeOptions {
+  const { passphraseFile, address = [], load, threads, isDurable } = options
+  return {
+    name: 'stage',
+    load,
+    threads,
+    ...(isDurable ? { journal: `${scratch}/journal` } : {}),
+    cluster: {
+      folder: cluster,
+      seeds: address,
+      // Replicas would outlive the run and leak state into the next one.
+      mirrors: 0,
+      ...(passphraseFile === undefined ? {} : { passphraseFile }),
+    },
+  }
+}
+
+/** The named roots of the definitions that the script's node knows. */
+function rootPathsOf({ cluster, definitions }: Node): string[] {
+  const known = new Set(definitions.list().map(({ definition: { name, version } }) => `${name}@${version}`))
+  if (cluster === undefined) return []
+  const { facts } = cluster
+  const homes = [...facts.members()].flatMap(({ number }) => Array.from(facts.homesOf(number)))
+  return homes.filter(({ definition }) => known.has(definition)).map(({ top }) => top)
+}
+
+const nothing = (): Promise<void> => Promise.resolve()
+
+function missing(what: string): Fault {
+  return new Fault('nodes-missing', `Cannot run the scenario: ${what}`, {
+    hint: 'Start more nodes, or use --mode local.',
+  })
+}
+
+function unnamed(): Fault {
+  return new Fault('cluster-missing', 'Cannot attach: no cluster is named', {
+    hint: 'Pass --cluster with a folder created by "troupe cluster join".',
+  })
+}

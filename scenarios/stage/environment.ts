@@ -1,0 +1,86 @@
+// The environment that a scenario runs in: nodes, time and node operations. Each mode implements it.
+import { Fault } from '../../runtime/fault.ts'
+import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
+import type { NodeKind } from '../../runtime/contracts/transport.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { Node } from '../../node/node.ts'
+
+/** `sim`: simulated time and network. `local`: local processes. `attach`: an existing cluster. */
+export type Mode = 'sim' | 'local' | 'attach'
+
+export const modes = ['sim', 'local', 'attach'] as const satisfies readonly Mode[]
+
+/** Node operations: `kill` (kill -9), `stop` (graceful), `freeze` (SIGSTOP), `cut` (partition). */
+export type Act = 'kill' | 'stop' | 'freeze' | 'cut'
+
+/** Node kinds by name. */
+export type Kinds = Readonly<Record<string, Exclude<NodeKind, 'initial'>>>
+
+export interface EnvironmentOptions {
+  /** Nodes besides the script's own. */
+  readonly count: number
+  readonly kinds: Kinds
+  readonly threads: number
+  readonly isDurable: boolean
+  /** File URLs of the modules that every node loads. */
+  readonly load: readonly string[]
+  /** The simulator's random seed. */
+  readonly seed: number
+  /** The key folder and passphrase file for attach mode. */
+  readonly cluster?: string | undefined
+  readonly passphraseFile?: string | undefined
+  /** Additional seed addresses. */
+  readonly address?: readonly string[]
+  readonly signal: CancelSignal
+}
+
+export interface Environment extends AsyncDisposable {
+  /** The script's node, named `stage`. It is never a fault target. */
+  readonly node: Node
+  /** The names of the others. */
+  readonly names: readonly string[]
+  readonly clock: Clock
+  /** Lets time pass until the work is over. */
+  through<T>(work: Promise<T>): Promise<T>
+  kill(name: string): Promise<void>
+  stop(name: string): Promise<void>
+  /** Starts a node that was killed or stopped, and waits until it is up. */
+  start(name: string): Promise<void>
+  freeze(name: string): Promise<void>
+  thaw(name: string): Promise<void>
+  cut(names: readonly string[]): Promise<void>
+  heal(): Promise<void>
+}
+
+/** The unsupported operations of each mode, with reasons. */
+export const unsupportedActs: Readonly<Record<Mode, Partial<Readonly<Record<Act, string>>>>> = {
+  sim: {},
+  local: { cut: 'local processes share the loopback interface' },
+  attach: {
+    kill: 'the nodes are managed externally',
+    stop: 'the nodes are managed externally',
+    freeze: 'the nodes are managed externally',
+    cut: 'the nodes are managed externally',
+  },
+}
+
+/** @throws {Fault} `act-impossible` if a mode cannot do one of these */
+export function checkActs(mode: Mode, acts: readonly Act[]): void {
+  const act = acts.find((one) => unsupportedActs[mode][one] !== undefined)
+  if (act === undefined) return
+  throw new Fault(
+    'act-impossible',
+    `Cannot ${act} a node in the mode ${mode}: ${unsupportedActs[mode][act]}`,
+    {
+      hint: 'Run it with --mode sim.',
+      details: { mode, act },
+    },
+  )
+}
+
+/** @throws {Fault} `node-unknown` */
+export function checkKnown(name: string, names: readonly string[]): void {
+  if (names.includes(name)) return
+  const all = names.length === 0 ? 'there are none besides the stage' : `there are ${names.join(', ')}`
+  throw new Fault('node-unknown', `Cannot find the node "${name}": ${all}`, { hint: 'Name one of these.' })
+}

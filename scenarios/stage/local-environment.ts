@@ -1,0 +1,124 @@
+// Runs a scenario on a cluster of local processes. The script's node runs in this process.
+import { ScratchFolder } from './scratch-folder.ts'
+import { startLocalNodes } from '../../node/cluster/local/local-nodes.ts'
+import { startNode } from '../../node/start-node.ts'
+import { SystemClock } from '../../node/platform/system-clock.ts'
+import { unlessAborted } from '../../node/admin/timeout.ts'
+import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { LocalNodes } from '../../node/cluster/local/local-nodes.ts'
+import type { Node } from '../../node/node.ts'
+import type { NodeOptions } from '../../node/node-options.ts'
+import type { Environment, EnvironmentOptions } from './environment.ts'
+
+export class LocalEnvironment implements Environment {
+  readonly node: Node
+  readonly clock: Clock
+  readonly #nodes: LocalNodes | undefined
+  readonly #folder: ScratchFolder
+  readonly #signal: CancelSignal
+
+  private constructor(parts: {
+    node: Node
+    clock: Clock
+    nodes: LocalNodes | undefined
+    folder: ScratchFolder
+    signal: CancelSignal
+  }) {
+    this.node = parts.node
+    this.clock = parts.clock
+    this.#nodes = parts.nodes
+    this.#folder = parts.folder
+    this.#signal = parts.signal
+  }
+
+  static async open(options: EnvironmentOptions): Promise<LocalEnvironment> {
+    const clock = new SystemClock()
+    const folder = await ScratchFolder.open()
+    let nodes: LocalNodes | undefined
+    try {
+      if (options.count > 0) nodes = await openNodes(options, folder.path, clock)
+      const node = await startNode({ ...ownOptions(options, folder.path), ...(await entry(nodes)) })
+      return new LocalEnvironment({ node, clock, nodes, folder, signal: options.signal })
+    } catch (fault) {
+      await close(nodes, folder)
+      throw fault
+    }
+  }
+
+  get names(): readonly string[] {
+    return this.#nodes?.nodes.map(({ name }) => name) ?? []
+  }
+
+  through<T>(work: Promise<T>): Promise<T> {
+    return unlessAborted(this.#signal, work)
+  }
+
+  async kill(name: string): Promise<void> {
+    await this.#nodes?.kill(name)
+  }
+
+  async stop(name: string): Promise<void> {
+    await this.#nodes?.end(name)
+  }
+
+  async start(name: string): Promise<void> {
+    await this.#nodes?.start(name)
+  }
+
+  freeze(name: string): Promise<void> {
+    this.#send(name, 'SIGSTOP')
+    return Promise.resolve()
+  }
+
+  thaw(name: string): Promise<void> {
+    this.#send(name, 'SIGCONT')
+    return Promise.resolve()
+  }
+
+  cut(): Promise<void> {
+    return Promise.resolve()
+  }
+
+  heal(): Promise<void> {
+    return Promise.resolve()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const name of this.names) this.#send(name, 'SIGCONT')
+    await this.node.stop()
+    await close(this.#nodes, this.#folder)
+  }
+
+  #send(name: string, signal: NodeJS.Signals): void {
+    const pid = this.#nodes?.nodes.find((node) => node.name === name)?.pid
+    if (pid !== undefined) process.kill(pid, signal)
+  }
+}
+
+function ownOptions({ threads, load, isDurable }: EnvironmentOptions, folder: string): NodeOptions {
+  return { name: 'stage', threads, load, strict: true, ...(isDurable ? { journal: `${folder}/stage` } : {}) }
+}
+
+async function openNodes(options: EnvironmentOptions, folder: string, clock: Clock): Promise<LocalNodes> {
+  const { count, kinds, threads, load, isDurable, signal } = options
+  const words = [...load.flatMap((file) => ['--load', file]), '--threads', String(threads)]
+  return await startLocalNodes(count, {
+    clock,
+    signal,
+    kinds,
+    words: (name) => (isDurable ? [...words, '--journal', `${folder}/${name}`] : words),
+  })
+}
+
+/** The options that the script's node needs to join the cluster. */
+async function entry(nodes: LocalNodes | undefined): Promise<Pick<NodeOptions, 'cluster'>> {
+  if (nodes === undefined) return {}
+  const { folder, passphraseFile, seeds } = await nodes.admit('stage')
+  return { cluster: { folder, passphraseFile, seeds } }
+}
+
+async function close(nodes: LocalNodes | undefined, folder: ScratchFolder): Promise<void> {
+  await nodes?.stop()
+  await folder[Symbol.asyncDispose]()
+}

@@ -1,0 +1,97 @@
+// Runs a scenario in one mode and compares its result with the expected line.
+import { checkActs } from './environment.ts'
+import { Fault } from '../../runtime/fault.ts'
+import { findScenario } from './catalogue.ts'
+import { Stage } from './stage.ts'
+import type { Mode, Environment, EnvironmentOptions } from './environment.ts'
+import type { LoadedScenario } from './catalogue.ts'
+import type { SaidLine } from './stage.ts'
+
+export interface PlayOrder extends Pick<
+  EnvironmentOptions,
+  'seed' | 'cluster' | 'passphraseFile' | 'address' | 'signal'
+> {
+  readonly mode: Mode
+  /** Overrides the node count; must be at least the scenario's own. */
+  readonly nodes?: number | undefined
+  /** Called for each output line. */
+  said?(line: SaidLine): void
+}
+
+export interface Played {
+  readonly scenario: string
+  readonly mode: Mode
+  /** The simulator seed; null in other modes. */
+  readonly seed: number | null
+  readonly nodes: number
+  /** By the clock of the nodes. */
+  readonly tookMs: number
+  readonly lines: readonly SaidLine[]
+  readonly last: string
+  readonly promise: string
+  readonly isKept: boolean
+}
+
+/**
+ * Runs a scenario by name or file path, in the simulator by default.
+ * @throws {Fault} `scenario-unknown` `file-unloadable` `scenario-invalid` `act-impossible` `argument-invalid`, or a
+ * fault from the script
+ * @example
+ * const { isKept, last } = await playScenario('./scenarios/checkout.ts', { seed: 7 })
+ */
+export async function playScenario(name: string, options: Partial<PlayOrder> = {}): Promise<Played> {
+  const { signal } = new AbortController()
+  return await runScenario(await findScenario(name), { mode: 'sim', seed: 1, signal, ...options })
+}
+
+/** @throws {Fault} `act-impossible` `argument-invalid` before any node starts, or a fault from the script */
+export async function runScenario(loaded: LoadedScenario, options: PlayOrder): Promise<Played> {
+  const { mode, seed } = options
+  checkActs(mode, loaded.acts ?? [])
+  const count = countOf(loaded, options.nodes)
+  const { threads = 0, isDurable = false, kinds = {}, load } = loaded
+  await using environment = await openEnvironment(mode, {
+    ...options,
+    count,
+    kinds,
+    threads,
+    isDurable,
+    load,
+  })
+  const stage = new Stage(environment, {
+    mode,
+    acts: loaded.acts ?? [],
+    said: (line) => options.said?.(line),
+  })
+  const last = await environment.through(loaded.play(stage))
+  return {
+    scenario: loaded.name,
+    mode,
+    seed: mode === 'sim' ? seed : null,
+    nodes: environment.names.length + 1,
+    tookMs: stage.nowMs,
+    lines: stage.lines,
+    last,
+    promise: loaded.promise,
+    isKept: loaded.scenario.isKeptBy(last),
+  }
+}
+
+function countOf({ name, nodes = 0 }: LoadedScenario, asked: number = nodes): number {
+  if (asked >= nodes) return asked
+  throw new Fault('argument-invalid', `Cannot run "${name}" with ${asked} nodes: it needs ${nodes}`, {
+    hint: `Give ${nodes} or more, or leave it out.`,
+  })
+}
+
+/** Modes are loaded lazily. */
+async function openEnvironment(mode: Mode, options: EnvironmentOptions): Promise<Environment> {
+  switch (mode) {
+    case 'sim':
+      return await (await import('./sim-environment.ts')).SimEnvironment.open(options)
+    case 'local':
+      return await (await import('./local-environment.ts')).LocalEnvironment.open(options)
+    case 'attach':
+      return await (await import('./attached-environment.ts')).AttachedEnvironment.open(options)
+  }
+}

@@ -1,0 +1,107 @@
+// Runs a scenario in one process, with a virtual clock, an in-memory network and a seed.
+import { cancelledFault } from '../../node/admin/timeout.ts'
+import { Fault } from '../../runtime/fault.ts'
+import { TestCluster } from '../testing/test-cluster.ts'
+import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
+import type { ClusterNode, ClusterNodeOptions } from '../testing/test-cluster.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { Node } from '../../node/node.ts'
+import type { Kinds, Environment, EnvironmentOptions } from './environment.ts'
+
+export class SimEnvironment implements Environment {
+  readonly names: readonly string[]
+  readonly #cluster: TestCluster
+  readonly #options: ClusterNodeOptions
+  readonly #kinds: Kinds
+  readonly #signal: CancelSignal
+  #own: ClusterNode | undefined
+  #heal: () => void = () => undefined
+
+  private constructor({ seed, count, kinds, threads, load, signal }: EnvironmentOptions) {
+    this.#cluster = new TestCluster({ seed })
+    this.#options = { load, threads }
+    this.#kinds = kinds
+    this.#signal = signal
+    this.names = Array.from({ length: count }, (_, index) => `n${index + 1}`)
+  }
+
+  static async open(options: EnvironmentOptions): Promise<SimEnvironment> {
+    const environment = new SimEnvironment(options)
+    await environment.#open()
+    return environment
+  }
+
+  async #open(): Promise<void> {
+    const cluster = this.#cluster
+    this.#own = await cluster.start('stage', this.#options)
+    for (const name of this.names) await cluster.start(name, this.#optionsOf(name))
+    await cluster.until(() => cluster.running.every(({ cluster: own }) => own.mayAct))
+  }
+
+  get node(): Node {
+    return (this.#own ?? this.#cluster.node('stage')).node
+  }
+
+  get clock(): Clock {
+    return this.#cluster.clock
+  }
+
+  /** Advances the clock from alarm to alarm until the work completes. */
+  async through<T>(work: Promise<T>): Promise<T> {
+    const { clock } = this.#cluster
+    let isOver = false
+    const over = work.finally(() => (isOver = true))
+    over.catch(() => undefined)
+    await clock.settle()
+    while (!isOver && !this.#signal.aborted) await clock.advance(Math.max(0, clock.nextAlarmMs - clock.now()))
+    if (!isOver) throw cancelledFault()
+    const [thrown] = this.#cluster.thrown
+    if (thrown !== undefined)
+      throw Fault.wrap(thrown, 'command-failed', 'Cannot continue the scenario: uncaught exception on a node')
+    return await over
+  }
+
+  kill(name: string): Promise<void> {
+    this.#cluster.kill(name)
+    return Promise.resolve()
+  }
+
+  async stop(name: string): Promise<void> {
+    await this.#cluster.node(name).node.stop()
+    this.#cluster.kill(name)
+  }
+
+  async start(name: string): Promise<void> {
+    await this.#cluster.begin(name, this.#optionsOf(name))
+  }
+
+  #optionsOf(name: string): ClusterNodeOptions {
+    return { ...this.#options, kind: this.#kinds[name] ?? 'trusted' }
+  }
+
+  freeze(name: string): Promise<void> {
+    this.#cluster.freeze(name)
+    return Promise.resolve()
+  }
+
+  thaw(name: string): Promise<void> {
+    this.#cluster.thaw(name)
+    return Promise.resolve()
+  }
+
+  async cut(names: readonly string[]): Promise<void> {
+    await this.heal()
+    this.#heal = this.#cluster.cutOff(names)
+  }
+
+  heal(): Promise<void> {
+    this.#heal()
+    this.#heal = () => undefined
+    return Promise.resolve()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.heal()
+    await this.#cluster[Symbol.asyncDispose]()
+  }
+}

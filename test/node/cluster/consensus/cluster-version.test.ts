@@ -1,0 +1,94 @@
+// Tests cluster version negotiation, which keeps replicas from diverging during upgrades.
+import { expect, test } from 'vitest'
+import { decodeResult, encodeCommand } from '../../../../runtime/cluster/commands/command-codec.ts'
+import { StateReplica } from '../../../../node/cluster/consensus/state-replica.ts'
+import {
+  supportedClusterVersion,
+  requiredVersionOf,
+} from '../../../../runtime/cluster/state/cluster-version.ts'
+import { restoreState, snapshotState } from '../../../../runtime/cluster/state/state-snapshot.ts'
+import { ClusterState } from '../../../../runtime/cluster/state/cluster-state.ts'
+import type { CommandResult } from '../../../../runtime/cluster/commands/result.ts'
+import type { Command } from '../../../../runtime/cluster/commands/command.ts'
+
+const newer = supportedClusterVersion + 1
+
+function join(name: string, speaks?: number): Command {
+  const uid = Buffer.from(name).toString('hex').padEnd(32, '0')
+  const rest = { addresses: [], labels: [], hosts: [], atMs: 1 }
+  return {
+    type: 'join',
+    peer: name,
+    uid,
+    name,
+    kind: 'trusted',
+    ...rest,
+    ...(speaks === undefined ? {} : { speaks }),
+  }
+}
+
+/** A command encoded by a newer version. */
+function later(command: Command): Uint8Array {
+  const bytes = encodeCommand(command)
+  expect(bytes[0]).toBe(requiredVersionOf(command))
+  bytes[0] = newer
+  return bytes
+}
+
+class Log {
+  readonly directory = new StateReplica()
+  #index = 0
+
+  take(bytes: Uint8Array | Command): CommandResult {
+    const said = bytes instanceof Uint8Array ? bytes : encodeCommand(bytes)
+    return decodeResult(this.directory.apply(++this.#index, said))
+  }
+}
+
+test('raises the version once all members support it, then rejects older nodes', () => {
+  const state = new ClusterState()
+  const language = (): number => state.language
+  state.apply(join('a', newer))
+  expect(language()).toBe(newer)
+  expect(state.apply(join('b')).answer).toMatchObject({ type: 'refused', code: 'member-outdated' })
+  const mixed = new ClusterState()
+  mixed.apply(join('a'))
+  mixed.apply(join('b', newer))
+  expect(mixed.language).toBe(1)
+  // The same node starts again, upgraded.
+  mixed.apply({ ...join('a', newer + 1), uid: 'anew' } as Command)
+  expect(mixed.language).toBe(newer)
+  expect(restoreState(snapshotState(mixed)).language).toBe(newer)
+})
+
+test('lets a crashed node rejoin with its old version during an upgrade', () => {
+  const state = new ClusterState()
+  for (const [name, speaks] of [
+    ['a', 1],
+    ['b', newer],
+    ['c', newer],
+  ] as const)
+    state.apply(join(name, speaks))
+  const decision = { why: 'gone', atMs: 1, by: 2, facts: [] }
+  state.apply({ type: 'remove', number: 1, decision })
+  expect(state.language).toBe(1)
+  expect(state.apply({ ...join('a', 1), uid: 'anew' } as Command).answer.type).toBe('joined')
+  expect(state.apply({ ...join('a', 1), uid: 'again' } as Command).answer.type).toBe('joined')
+  expect(state.language).toBe(1)
+})
+
+test('all replicas reject a command above the cluster version', () => {
+  const log = new Log()
+  log.take(join('a'))
+  expect(log.take(later({ type: 'set', key: 'colour', value: 'red' }))).toMatchObject({
+    code: 'command-malformed',
+  })
+  expect(log.directory.facts.setting('colour')).toBeUndefined()
+})
+
+test('stops a replica that does not support the cluster version', () => {
+  const log = new Log()
+  log.take(join('a', newer))
+  const said = later({ type: 'set', key: 'colour', value: 'red' })
+  expect(() => log.take(said)).toThrow(expect.objectContaining({ code: 'council-outdated' }))
+})

@@ -1,0 +1,13 @@
+// A process that locks a folder, prints the result, and runs until killed or stdin closes.
+import { SystemDurableDisk } from '../../../node/platform/system-durable-disk.ts'
+import { Fault } from '../../../runtime/fault.ts'
+
+const [folder = ''] = process.argv.slice(2)
+
+try {
+  await new SystemDurableDisk().lock(folder)
+  console.log('locked')
+} catch (error) {
+  console.log(Fault.is(error) ? error.code : String(error))
+}
+process.stdin.resume()

@@ -1,0 +1,53 @@
+// Tests that workers enforce the shared lease on their own.
+import { expect, test } from 'vitest'
+import { SharedLease, leasePollMs, enforceLease } from '../../../node/threads/shared-lease.ts'
+import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
+import { notQueued, Scheduler } from '../../../runtime/scheduling/scheduler.ts'
+import type { Runnable } from '../../../runtime/scheduling/scheduler.ts'
+
+test('the lease is invalid before it is granted and after it ends', () => {
+  const word = new SharedLease()
+  expect(word.holds(0)).toBe(false)
+  word.extend(100)
+  expect([word.holds(99), word.holds(99.5), word.holds(100)]).toEqual([true, false, false])
+  word.extend(-Infinity)
+  expect(word.holds(0)).toBe(false)
+})
+
+test('another thread sees the same lease', () => {
+  const word = new SharedLease()
+  word.extend(5_000)
+  expect(new SharedLease(word.words).holds(4_000)).toBe(true)
+})
+
+test('handles 32-bit wraparound', () => {
+  const word = new SharedLease()
+  const farMs = 2 ** 40
+  word.extend(farMs + 10)
+  expect([word.holds(farMs), word.holds(farMs + 11)]).toEqual([true, false])
+})
+
+test('a thread freezes on expiry and resumes within one poll of renewal', async () => {
+  const clock = new ManualClock()
+  const turns: number[] = []
+  const scheduler = new Scheduler<Runnable>(clock, {
+    turn: () => {
+      turns.push(clock.now())
+      return 1
+    },
+    wants: () => false,
+  })
+  const word = new SharedLease()
+  word.extend(50)
+  enforceLease(word, scheduler, clock, 0)
+  const runnable = (): Runnable => ({ runNext: undefined, readyMs: notQueued, cpu: 0 })
+  scheduler.ready(runnable())
+  await clock.settle()
+  await clock.advance(60)
+  scheduler.ready(runnable())
+  await clock.advance(100)
+  expect(turns).toEqual([0])
+  word.extend(1_000)
+  await clock.advance(leasePollMs)
+  expect(turns).toHaveLength(2)
+})

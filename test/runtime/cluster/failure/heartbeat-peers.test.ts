@@ -1,0 +1,58 @@
+// Heartbeat peer selection: symmetric, bounded and including all voters.
+import { expect, test } from 'vitest'
+import {
+  heartbeatPeersOf,
+  fullMeshMembersMax,
+  neighboursMax,
+} from '../../../../runtime/cluster/failure/heartbeat-peers.ts'
+import { SimulatedCluster } from './simulated-cluster.ts'
+
+const votersMax = 5
+
+/** Unordered member numbers with gaps; the first five vote. */
+function clusterOf(count: number): { readonly member: number; readonly isVoter: boolean }[] {
+  return Array.from({ length: count }, (_, index) => ({
+    member: ((index * 7) % count) * 3 + 1,
+    isVoter: index < votersMax,
+  }))
+}
+
+test.each([1, 2, 5, fullMeshMembersMax])('a cluster of %i forms a full mesh', (count) => {
+  const members = clusterOf(count)
+  for (const { member } of members) expect(heartbeatPeersOf(members, member).size).toBe(count - 1)
+})
+
+test.each([fullMeshMembersMax + 1, 40, 100])(
+  'in a cluster of %i peers are symmetric, and bounded except for voters',
+  (count) => {
+    const members = clusterOf(count)
+    for (const { member, isVoter } of members) {
+      const company = heartbeatPeersOf(members, member)
+      for (const other of company) expect(heartbeatPeersOf(members, other).has(member)).toBe(true)
+      for (const one of members)
+        if (one.isVoter && one.member !== member) expect(company.has(one.member)).toBe(true)
+      expect(company.has(member)).toBe(false)
+      if (isVoter) expect(company.size).toBe(count - 1)
+      else expect(company.size).toBeLessThanOrEqual(votersMax + neighboursMax * 2)
+      expect(company.size).toBeGreaterThanOrEqual(neighboursMax * 2)
+    }
+  },
+)
+
+test.each([
+  ['one that only follows', (leader: number) => (leader === 20 ? 21 : 20)],
+  ['one that votes', (leader: number) => (leader === 2 ? 3 : 2)],
+  ['the one that leads', (leader: number) => leader],
+])('a cluster of forty detects the crash of %s as fast as a small one', (_, pick) => {
+  const cluster = new SimulatedCluster({ count: 40, voters: votersMax, seed: 'forty' })
+  cluster.run(8_000)
+  const dead = pick(cluster.leader!)
+  cluster.kill(dead)
+  expect(cluster.untilRemoved(dead)).toBeLessThan(1_500)
+  const stopped = pick(cluster.leader!) + 5
+  cluster.stop(stopped, Infinity)
+  expect(cluster.untilRemoved(stopped)).toBeLessThan(3_000)
+  cluster.run(5_000)
+  expect([...cluster.removals.keys()]).toEqual([dead, stopped])
+  expect(cluster.trespasses).toEqual([])
+})

@@ -1,0 +1,28 @@
+// Runs the built-in scenarios in the simulator, and some on real processes.
+import { expect, test } from 'vitest'
+import { names } from '../../scenarios/stage/catalogue.ts'
+import { playScenario } from 'troupe/testing'
+
+/** Takes 30 CPU seconds; `.ci/simulate` runs it. */
+const large = 'hundred'
+
+test.each(names.filter((name) => name !== large))('%s passes in the simulator', async (name) => {
+  expect(await playScenario(name)).toMatchObject({ isKept: true, mode: 'sim', seed: 1 })
+})
+
+test('a seed gives the same run again, to the millisecond', async () => {
+  const [one, again] = [await playScenario('bank', { seed: 5 }), await playScenario('bank', { seed: 5 })]
+  expect(again).toEqual(one)
+})
+
+test.each(['heal', 'threads', 'bank', 'journey'])(
+  '%s passes on real processes',
+  { timeout: 180_000 },
+  async (name) => {
+    expect(await playScenario(name, { mode: 'local' })).toMatchObject({
+      isKept: true,
+      mode: 'local',
+      seed: null,
+    })
+  },
+)

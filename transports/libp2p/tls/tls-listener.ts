@@ -1,0 +1,163 @@
+// A listening TLS port. Limits handshakes, and passes members to libp2p and joining nodes to the join endpoint.
+import { createServer } from 'node:tls'
+import { joinProtocol, joinServerName, peerProtocol } from '../identity/tls-options.ts'
+import { verifyPeer } from '../identity/verify-peer.ts'
+import { keepAliveMsDefault } from './tls-handshake.ts'
+import { sendHandshakeStatus } from './handshake-status.ts'
+import type { Socket } from 'node:net'
+import type { Server, TLSSocket } from 'node:tls'
+import type { HostPort } from '../node-address.ts'
+import type { Refusals } from '../refusals.ts'
+import type { SecureContexts } from './secure-contexts.ts'
+import type { VerifiedPeer } from '../identity/verify-peer.ts'
+
+/** Maximum concurrent handshakes. */
+export const handshakesMax: number = 1_024
+/** Nodes behind one NAT share this limit. */
+export const handshakesPerAddressMax: number = 256
+/** Connections per listener, authenticated or not. */
+export const listenerConnectionsMax: number = 10_000
+/** Connections that wait for the process to accept them. */
+export const backlogMax: number = 511
+
+export interface TlsListenerInit {
+  readonly contexts: SecureContexts
+  readonly refusals: Refusals
+  /** Accepts a joining node, or returns false if full. Undefined if joining is disabled. */
+  readonly receive: ((socket: TLSSocket, address: string) => boolean) | undefined
+  /** Accepts a member and calls `welcome`, or returns false if full. */
+  admit(socket: TLSSocket, proven: VerifiedPeer, welcome: () => void): boolean
+}
+
+export class TlsListener {
+  readonly #init: TlsListenerInit
+  readonly #server: Server
+  readonly #sockets = new Set<Socket>()
+  /** The remote address of each pending handshake, keyed by address and port. */
+  readonly #pending = new Map<string, string>()
+  /** Pending handshake count by address. */
+  readonly #handshakes = new Map<string, number>()
+  readonly #stopWatching: () => void
+
+  constructor(init: TlsListenerInit) {
+    this.#init = init
+    const { contexts } = init
+    const takesJoiners = init.receive !== undefined
+    this.#server = createServer({
+      ...contexts.server({ takesJoiners }),
+      // OpenSSL would reject without giving the client a reason. `verifyPeer` rejects the same clients, with a status.
+      rejectUnauthorized: false,
+      noDelay: true,
+      keepAlive: true,
+      keepAliveInitialDelay: keepAliveMsDefault,
+    })
+    this.#server.maxConnections = listenerConnectionsMax
+    const renew = (): void => {
+      this.#server.setSecureContext(contexts.server({ takesJoiners }))
+      if (takesJoiners) this.#server.addContext(joinServerName, contexts.forJoiners())
+    }
+    if (takesJoiners) renew()
+    this.#stopWatching = contexts.watch(renew)
+    // Run the TLS server's own listener after the limit check, so that rejected connections cost no TLS work.
+    const tlsHandlers = this.#server.listeners('connection')
+    this.#server.removeAllListeners('connection')
+    this.#server.on('connection', (socket: Socket) => {
+      if (this.#beginHandshake(socket))
+        for (const handshake of tlsHandlers) handshake.call(this.#server, socket)
+    })
+    this.#server.on('secureConnection', (socket) => this.#onSecureConnection(socket))
+    this.#server.on('tlsClientError', (error, socket) => {
+      init.refusals.add('handshake-failed', socket.remoteAddress ?? 'unknown', error)
+      socket.destroy()
+    })
+    this.#server.on('drop', (from) => init.refusals.add('handshakes-full', from?.remoteAddress ?? 'unknown'))
+  }
+
+  /** The bound port, or 0 if not listening. */
+  get port(): number {
+    const at = this.#server.address()
+    return typeof at === 'object' && at !== null ? at.port : 0
+  }
+
+  async listen({ host, port }: HostPort): Promise<void> {
+    await new Promise<void>((resolve, reject) => {
+      this.#server.once('error', reject)
+      this.#server.listen({ host, port, backlog: backlogMax }, () => {
+        this.#server.off('error', reject)
+        resolve()
+      })
+    })
+  }
+
+  async close(): Promise<void> {
+    this.#stopWatching()
+    for (const socket of this.#sockets) socket.destroy()
+    if (!this.#server.listening) return
+    await new Promise((resolve) => this.#server.close(resolve))
+  }
+
+  /** Checks the handshake limits before any byte is read. */
+  #beginHandshake(socket: Socket): boolean {
+    const address = socket.remoteAddress ?? 'unknown'
+    const count = this.#handshakes.get(address) ?? 0
+    if (this.#pending.size >= handshakesMax || count >= handshakesPerAddressMax) {
+      this.#init.refusals.add('handshakes-full', address)
+      socket.destroy()
+      return false
+    }
+    const key = `${address} ${socket.remotePort}`
+    this.#handshakes.set(address, count + 1)
+    this.#pending.set(key, address)
+    this.#sockets.add(socket)
+    socket.once('close', () => {
+      this.#endHandshake(key)
+      this.#sockets.delete(socket)
+    })
+    return true
+  }
+
+  /** Releases the slot of a completed or failed handshake. */
+  #endHandshake(key: string): void {
+    const address = this.#pending.get(key)
+    if (address === undefined) return
+    this.#pending.delete(key)
+    const count = (this.#handshakes.get(address) ?? 1) - 1
+    if (count === 0) this.#handshakes.delete(address)
+    else this.#handshakes.set(address, count)
+  }
+
+  #onSecureConnection(socket: TLSSocket): void {
+    const address = socket.remoteAddress ?? 'unknown'
+    this.#endHandshake(`${address} ${socket.remotePort}`)
+    this.#sockets.add(socket)
+    socket.once('close', () => this.#sockets.delete(socket))
+    socket.on('error', ignored)
+    if (socket.alpnProtocol === joinProtocol && this.#init.receive !== undefined) {
+      if (this.#init.receive(socket, address)) return
+      this.#init.refusals.add('foyer-full', address)
+      socket.destroy()
+      return
+    }
+    if (socket.alpnProtocol !== peerProtocol) {
+      this.#init.refusals.add('protocol-unknown', address)
+      socket.destroy()
+      return
+    }
+    this.#admit(socket, address)
+  }
+
+  #admit(socket: TLSSocket, address: string): void {
+    const { contexts, refusals } = this.#init
+    try {
+      const proven = verifyPeer(socket, contexts.check(undefined))
+      if (this.#init.admit(socket, proven, () => sendHandshakeStatus(socket, 'welcome'))) return
+      refusals.add('peer-connections-full', address)
+      sendHandshakeStatus(socket, 'full')
+    } catch (error) {
+      refusals.add('peer-refused', address, error instanceof Error ? error : undefined)
+      sendHandshakeStatus(socket, 'refused')
+    }
+  }
+}
+
+function ignored(): void {}

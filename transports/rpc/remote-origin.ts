@@ -1,0 +1,65 @@
+// The reply target of an ask whose caller is in another runtime.
+import { Ask } from '../../runtime/messaging/ask.ts'
+import type { Envelope, Origin } from '../../runtime/messaging/envelope.ts'
+import type { Fault } from '../../runtime/fault.ts'
+
+/** Identifies a remote ask and its deadline. */
+export interface RemoteAsk {
+  readonly thread: number
+  readonly id: number
+  /** On this runtime's clock. */
+  readonly dueMs: number
+  /** The remote asks that led to this one, most recent first, as flattened (runtime, id) pairs. */
+  readonly chain: readonly number[]
+}
+
+/** The runtime services that a remote origin uses. */
+export interface ReplySender {
+  nowMs(): number
+  reply(ask: RemoteAsk, reply: unknown): void
+  refuse(ask: RemoteAsk, fault: Fault): void
+  /** If this runtime sent an ask in the chain, returns the message that was being handled at the time. */
+  causeOf(chain: readonly number[]): Envelope | undefined
+}
+
+export class RemoteOrigin implements Origin {
+  readonly isAsk = true
+  readonly ask: RemoteAsk
+  readonly #replies: ReplySender
+
+  constructor(ask: RemoteAsk, replies: ReplySender) {
+    this.ask = ask
+    this.#replies = replies
+  }
+
+  /** Evaluated when the receiver makes a nested ask. A chain through this runtime continues along local envelopes. */
+  get cause(): Envelope | undefined {
+    return this.#replies.causeOf(this.ask.chain)
+  }
+
+  get wanted(): boolean {
+    return this.#replies.nowMs() < this.ask.dueMs
+  }
+
+  settle(reply: unknown): void {
+    this.#replies.reply(this.ask, reply)
+  }
+
+  refuse(fault: Fault): void {
+    this.#replies.refuse(this.ask, fault)
+  }
+}
+
+/** Longest call chain in a record. Longer chains are truncated, so a cycle in them ends by timeout. */
+export const remoteChainMax = 64
+
+/** The remote asks that led to a message, most recent first. */
+export function chainOf(cause: Envelope | undefined): readonly number[] {
+  let step = cause
+  while (step?.origin instanceof Ask) step = step.origin.cause
+  if (!(step?.origin instanceof RemoteOrigin)) return none
+  const { thread, id, chain } = step.origin.ask
+  return [thread, id, ...chain].slice(0, remoteChainMax * 2)
+}
+
+const none: readonly number[] = Object.freeze([])

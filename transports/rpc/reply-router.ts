@@ -1,0 +1,89 @@
+// Routes replies to the local or remote caller that awaits them.
+import { Ask } from '../../runtime/messaging/ask.ts'
+import { RemoteOrigin } from './remote-origin.ts'
+import { Fault } from '../../runtime/fault.ts'
+import type { Envelope } from '../../runtime/messaging/envelope.ts'
+import type { Host } from '../../runtime/cell.ts'
+import type { ReplySender, RemoteAsk } from './remote-origin.ts'
+import type { LinkRegistry } from '../link/links.ts'
+import type { ReplyTable, PendingRequest } from './reply-table.ts'
+import type { RemoteOffer } from '../routing/routed-message.ts'
+
+export interface ReplyRouterDeps {
+  readonly host: Host
+  /** This runtime's id. */
+  readonly thread: number
+  readonly replies: ReplyTable
+}
+
+export class ReplyRouter implements ReplySender {
+  readonly #host: Host
+  readonly #thread: number
+  readonly #replies: ReplyTable
+  readonly #links: LinkRegistry
+
+  constructor({ host, thread, replies }: ReplyRouterDeps, links: LinkRegistry) {
+    this.#host = host
+    this.#thread = thread
+    this.#replies = replies
+    this.#links = links
+  }
+
+  /** The scheduler's cached time in whole milliseconds. At worst, an ask that has just expired is still handled. */
+  nowMs(): number {
+    return this.#host.scheduler.recordMs
+  }
+
+  /** The reply target of a received ask: a remote origin, or the local ask if the message came back. */
+  originOf(ask: RemoteAsk): RemoteOrigin | Ask {
+    return (ask.thread === this.#thread ? this.ownAsk(ask.id) : undefined) ?? new RemoteOrigin(ask, this)
+  }
+
+  /** A local ask, or undefined if it is no longer pending. */
+  ownAsk(id: number): Ask | undefined {
+    const asked = this.#replies.peek(id)
+    return asked instanceof Ask ? asked : undefined
+  }
+
+  /** Builds an offer that reports its outcome to its local or remote sender. */
+  offerOf(offer: Omit<RemoteOffer, 'settle' | 'refuse'>): RemoteOffer {
+    const ask = { thread: offer.replyTo, id: offer.id, dueMs: offer.dueMs, chain: [] }
+    return {
+      ...offer,
+      settle: () => this.reply(ask, null),
+      refuse: (fault) => this.refuse(ask, fault),
+    }
+  }
+
+  /** Removes a pending request, and counts the reply as late if there is none. @param from the replying runtime */
+  take(id: number, from: number = this.#thread): PendingRequest | undefined {
+    const waiting = this.#replies.take(id, from)
+    if (waiting === undefined) this.#host.asks.late++
+    return waiting
+  }
+
+  causeOf(chain: readonly number[]): Envelope | undefined {
+    for (let step = 0; step + 1 < chain.length; step += 2)
+      if (chain[step] === this.#thread) return this.ownAsk(chain[step + 1] ?? 0)?.cause
+    return undefined
+  }
+
+  reply({ thread, id }: RemoteAsk, reply: unknown): void {
+    if (thread === this.#thread) {
+      this.take(id)?.settle(reply)
+      return
+    }
+    this.#links.when(thread, (link) => {
+      try {
+        link?.reply(id, reply)
+      } catch (fault) {
+        link?.refuse(id, Fault.wrap(fault, 'payload-unencodable', 'Cannot send a reply'))
+      }
+    })
+  }
+
+  refuse({ thread, id }: RemoteAsk, fault: Fault): void {
+    if (thread === this.#thread) this.take(id)?.refuse(fault)
+    else this.#links.when(thread, (link) => link?.refuse(id, fault))
+  }
+}

@@ -1,0 +1,95 @@
+// A runtime's pending requests, by request id.
+import { isNode } from '../link/id-translation.ts'
+
+/** Maximum pending requests per runtime. */
+export const repliesOpenMax = 1_000_000
+/** Ids wrap here to fit in one header word. */
+const numberMax = 0x7fff_ffff
+/** Table size that triggers the first sweep for expired proxies. */
+const sweepFrom = 1_024
+
+/** A pending request. The first outcome wins. */
+export interface PendingRequest {
+  settle(reply: unknown): void
+  refuse(fault: unknown): void
+  /** For a proxied request: whether the original caller has stopped waiting. */
+  isOver?(): boolean
+}
+
+interface Entry {
+  readonly waiting: PendingRequest
+  /** The runtime that the request was last sent to. */
+  thread: number
+}
+
+export class ReplyTable {
+  readonly #open = new Map<number, Entry>()
+  #last: number
+  #sweepAt = sweepFrom
+
+  /** @param last ids start after this value */
+  constructor(last: number = 0) {
+    this.#last = last
+  }
+
+  get count(): number {
+    return this.#open.size
+  }
+
+  get isFull(): boolean {
+    return this.#open.size >= repliesOpenMax
+  }
+
+  /** Whether any proxied request still awaits its reply. */
+  get hasPendingProxies(): boolean {
+    return this.#open.values().some(({ waiting }) => waiting.isOver?.() === false)
+  }
+
+  /** Registers a request and returns its id, which can be reused after removal. */
+  open(waiting: PendingRequest, thread: number): number {
+    do this.#last = this.#last === numberMax ? 1 : this.#last + 1
+    while (this.#open.has(this.#last))
+    if (this.#open.size >= this.#sweepAt) this.#sweep()
+    this.#open.set(this.#last, { waiting, thread })
+    return this.#last
+  }
+
+  /** Records that the request was resent to another runtime. */
+  sentTo(id: number, thread: number): void {
+    const open = this.#open.get(id)
+    if (open !== undefined) open.thread = thread
+  }
+
+  /** @param from the replying runtime. Ids are guessable, so another node matches only requests sent to it. */
+  peek(id: number, from: number = 0): PendingRequest | undefined {
+    const open = this.#open.get(id)
+    return open !== undefined && isNode(from) && open.thread !== from ? undefined : open?.waiting
+  }
+
+  /**
+   * Removes and returns a pending request.
+   * @param from as for `peek`
+   */
+  take(id: number, from: number = 0): PendingRequest | undefined {
+    const waiting = this.peek(id, from)
+    if (waiting !== undefined) this.#open.delete(id)
+    return waiting
+  }
+
+  delete(id: number): void {
+    this.#open.delete(id)
+  }
+
+  /** Removes all requests sent to a runtime, except the ids in `kept`. */
+  takeAll(thread: number, kept: ReadonlySet<number>): PendingRequest[] {
+    const found = [...this.#open].filter(([id, open]) => open.thread === thread && !kept.has(id))
+    for (const [id] of found) this.#open.delete(id)
+    return found.map(([, open]) => open.waiting)
+  }
+
+  /** Removes expired proxies. Runs each time the table doubles, for amortized constant cost. */
+  #sweep(): void {
+    for (const [id, { waiting }] of this.#open) if (waiting.isOver?.() === true) this.#open.delete(id)
+    this.#sweepAt = Math.max(sweepFrom, this.#open.size * 2)
+  }
+}
