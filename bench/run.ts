@@ -3,6 +3,7 @@ import { readArguments } from './arguments.ts'
 import { figure } from './figure.ts'
 import { compare } from './compare.ts'
 import { programsFor, runsDefault, workloadNames } from './suite.ts'
+import { runStandalone, standaloneSuites } from './standalone.ts'
 import { suites } from './suites.ts'
 import { tableFoot, tableHead, tableRow } from './table.ts'
 import type { RunRequest } from './arguments.ts'
@@ -12,6 +13,7 @@ const usage = [
   'usage: npm run bench -- SUITE [WORKLOAD] [--json] [--runs N]',
   '',
   ...Object.values(suites).map((suite) => `  ${suite.name}: ${workloadNames(suite).join(' ')}`),
+  ...standaloneSuites.map((name) => `  ${name}`),
   '',
   '  --json    one line of JSON for each figure',
   `  --runs N  repetitions that count, for the median; default ${runsDefault}`,
@@ -24,6 +26,8 @@ process.stdout.on('error', () => process.exit(0))
 process.exitCode = await main()
 
 async function main(): Promise<number> {
+  const [name = '', ...rest] = process.argv.slice(2)
+  if (standaloneSuites.includes(name)) return await runStandalone(name, rest)
   const request = readArguments(process.argv.slice(2), suites)
   switch (request.type) {
     case 'help':

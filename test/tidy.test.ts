@@ -1,53 +1,31 @@
-// Tests of the house rules: the tree keeps each of them, and each of them can be broken.
-import { describe, expect, test } from 'vitest'
-import { unusedAllowances } from './tidy/banned.ts'
-import { houseRules } from './tidy/house-rules.ts'
-import { loopholes } from './tidy/loopholes.ts'
-import { SourceFile } from './tidy/source-file.ts'
-import { readTree } from './tidy/tree.ts'
-import type { Tree } from './tidy/house-rules.ts'
+// Checks the source against the architecture rules, and that each rule detects a violation.
+import { expect, test } from 'vitest'
+import { readSources, SourceFile } from '../scripts/source-tree.ts'
+import { cycles, determinism, layers } from './tidy/rules.ts'
 
-const tree = readTree()
-const oneViolation = [expect.stringMatching(/^[\w./-]+:\d+: ./)]
+const sources = readSources()
+const rules = { layers, cycles, determinism }
 
-describe.each(houseRules)('$name', ({ rule, planted = rule, broken, kept }) => {
-  test('in the tree as it stands', () => {
-    expect(rule(tree)).toEqual([])
-  })
-
-  test.each(broken.map((files) => [shown(files), files] as const))('but not with %s', (_, files) => {
-    expect(planted(sourceFiles(files))).toEqual(oneViolation)
-  })
-
-  test('and what only looks like a breach is none', () => {
-    expect(planted(sourceFiles(kept))).toEqual([])
-  })
+test.each(Object.entries(rules))('the source keeps the rule: %s', (_, rule) => {
+  expect(sources.length).toBeGreaterThan(500)
+  expect(rule(sources)).toEqual([])
 })
 
-test('no file is allowed more of the outside world than it touches', () => {
-  expect(unusedAllowances(tree)).toEqual([])
-  expect(unusedAllowances([new SourceFile('node/platform/system-disk.ts', 'open()')])).toEqual(oneViolation)
+test.each([
+  ['layers', 'runtime/a.ts', `import type { Node } from '../node/node.ts'`],
+  ['layers', 'runtime/a.ts', `await import('./cluster/b.ts')`],
+  ['layers', 'supervisors/a.ts', `import '../transports/b.ts'`],
+  ['layers', 'node/a.ts', `import 'troupe'`],
+  ['layers', 'node/a.ts', `import '../test/b.ts'`],
+  ['layers', 'node/journal/a.ts', `import '../console/b.ts'`],
+  ['layers', 'actors/graph/a.ts', `import '../../runtime/fault.ts'`],
+  ['layers', 'scenarios/hello/a.ts', `import '../../runtime/fault.ts'`],
+  ['cycles', 'runtime/a.ts', `import './a.ts'`],
+  ['determinism', 'runtime/a.ts', `Date.now()`],
+  ['determinism', 'runtime/a.ts', `new Date()`],
+  ['determinism', 'runtime/a.ts', `const random = Math.random`],
+  ['determinism', 'node/cluster/a.ts', `globalThis.setTimeout(run, 5)`],
+  ['determinism', 'node/journal/a.ts', `import { readFile } from 'node:fs/promises'`],
+] as const)('%s rejects %s with %s', (rule, path, text) => {
+  expect(rules[rule]([new SourceFile(path, text)])).toEqual([expect.stringContaining(`${path}:1: `)])
 })
-
-test('the tree has files on every floor, so that no rule is kept for want of anything to look at', () => {
-  const seen = [...new Set(tree.map(({ floor }) => floor))]
-  expect(seen).toEqual(
-    expect.arrayContaining(['index.ts', 'node', 'runtime', 'scenarios', 'supervisors', 'test', 'transports']),
-  )
-  expect(tree.length).toBeGreaterThan(50)
-})
-
-test('a violation says where it is', () => {
-  const file = new SourceFile('runtime/a.ts', `// A file: one.\n\nexport const a: any = 1\n`)
-  expect(loopholes([file])).toEqual(['runtime/a.ts:3: `any` says nothing; use `unknown` and narrow it'])
-})
-
-function sourceFiles(files: Tree): SourceFile[] {
-  return Object.entries(files).map(([path, text]) => new SourceFile(path, text))
-}
-
-/** A planted tree in the name of its test. */
-function shown(files: Tree): string {
-  const text = Object.entries(files).map(([path, code]) => `${path} ${code}`)
-  return text.join(' | ').replaceAll(/\s+/g, ' ').slice(0, 90)
-}

@@ -4,13 +4,14 @@ import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { suggestName } from '../../runtime/suggest-name.ts'
 import { pathToFileURL } from 'node:url'
-import { resolve } from 'node:path'
+import { globSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
 import { resolveOwnName } from '../../node/module-hooks.ts'
 import { Scenario } from './scenario.ts'
 import type { ScenarioSpec } from './scenario.ts'
 
-/** Folders of `scenarios/` that contain a `runner.ts`, in suggested reading order. */
-export const names = [
+/** The scenarios that show the runtime itself, in suggested reading order. */
+export const runtimeScenarios = [
   'hello',
   'counter',
   'heal',
@@ -36,6 +37,13 @@ export interface LoadedScenario extends ScenarioSpec {
 
 const extension = import.meta.url.endsWith('.ts') ? '.ts' : '.js'
 
+const scripts = globSync(`*/play${extension}`, { cwd: new URL('..', import.meta.url) })
+
+/** Every folder of `scenarios/` that has a `play.ts`. */
+export const names: readonly string[] = [
+  ...new Set([...runtimeScenarios, ...scripts.map(dirname).toSorted()]),
+]
+
 export async function builtInScenarios(): Promise<LoadedScenario[]> {
   return await Promise.all(names.map(loadBuiltIn))
 }
@@ -45,7 +53,7 @@ export async function builtInScenarios(): Promise<LoadedScenario[]> {
  * @throws {Fault} `scenario-unknown` `file-unloadable` `scenario-invalid`
  */
 export async function findScenario(name: string): Promise<LoadedScenario> {
-  if ((names as readonly string[]).includes(name)) return await loadBuiltIn(name)
+  if (names.includes(name)) return await loadBuiltIn(name)
   if (/[/\\]|\.[jt]s$/.test(name)) return await loadScenario(name, pathToFileURL(resolve(name)))
   const near = suggestName(name, names)
   throw new Fault('scenario-unknown', `Cannot find the scenario "${escapeText(name, 60)}": there is none`, {

@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { brokenLinks } from './links.ts'
-import { pathsUnder } from '../tidy/tree.ts'
+import { pathsUnder } from '../../scripts/source-tree.ts'
 
 const manual = pathsUnder().filter((path) => /^docs\/.*\.md$/.test(path))
 

@@ -1,7 +1,7 @@
 // Runs a command from the repository root with the project's Node.js and captures its output.
 import { spawn } from 'node:child_process'
 import { delimiter, join } from 'node:path'
-import { root } from '../tidy/tree.ts'
+import { root } from '../../scripts/source-tree.ts'
 
 /** A program that has not ended by then is killed, in milliseconds. */
 export const programMsMax = 60_000

@@ -1,7 +1,7 @@
 // Writes TypeScript examples to a git-ignored directory, then compiles and runs them.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { root } from '../tidy/tree.ts'
+import { root } from '../../scripts/source-tree.ts'
 import { runProgram } from './program.ts'
 import { linesOf } from './transcript.ts'
 import type { Block } from './page.ts'

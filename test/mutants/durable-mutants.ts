@@ -4,7 +4,7 @@ import type { Mutant } from './mutant.ts'
 const tests = {
   failure: ['test/node/journal/log/log-failure.test.ts'],
   damage: ['test/node/journal/log/log-damage.test.ts'],
-  crash: ['test/node/journal/log/crash-states.test.ts'],
+  crash: ['test/node/journal/log/crash-states.integration.test.ts'],
   compaction: ['test/node/journal/log/compaction.test.ts'],
   contract: ['test/node/journal/disk-journal.test.ts'],
   memory: ['test/node/journal/memory-journal.test.ts'],

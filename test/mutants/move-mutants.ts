@@ -4,7 +4,7 @@ import type { Mutant } from './mutant.ts'
 const tests = {
   moves: ['test/node/migration/node/moves.test.ts'],
   whole: ['test/node/migration/node/preserved-state.test.ts'],
-  broken: ['test/node/migration/node/interrupted-moves.test.ts'],
+  broken: ['test/node/migration/node/interrupted-moves.integration.test.ts'],
   durable: ['test/node/migration/node/durable-moves.test.ts'],
   fate: ['test/node/migration/node/inbound-outcome.test.ts'],
   rehoming: ['test/node/migration/node/commit.test.ts'],

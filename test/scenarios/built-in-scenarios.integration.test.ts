@@ -1,12 +1,12 @@
 // Runs the built-in scenarios in the simulator, and some on real processes.
 import { expect, test } from 'vitest'
-import { names } from '../../scenarios/stage/catalogue.ts'
+import { runtimeScenarios } from '../../scenarios/stage/catalogue.ts'
 import { playScenario } from 'troupe/testing'
 
 /** Takes 30 CPU seconds; `.ci/simulate` runs it. */
 const large = 'hundred'
 
-test.each(names.filter((name) => name !== large))('%s passes in the simulator', async (name) => {
+test.each(runtimeScenarios.filter((name) => name !== large))('%s passes in the simulator', async (name) => {
   expect(await playScenario(name)).toMatchObject({ isKept: true, mode: 'sim', seed: 1 })
 })
 

@@ -4,7 +4,7 @@ import { blocksOf, fenceErrors, isShownOnly } from './docs/page.ts'
 import { programMsMax, runProgram } from './docs/program.ts'
 import { Snippets } from './docs/snippets.ts'
 import { isTranscript, linesOf, missingLine, expectedLines } from './docs/transcript.ts'
-import { pathsUnder, readText } from './tidy/tree.ts'
+import { pathsUnder, readText } from '../scripts/source-tree.ts'
 import type { Block } from './docs/page.ts'
 
 const pages = ['README.md', ...pathsUnder().filter((path) => /^docs\/.*\.md$/.test(path))]

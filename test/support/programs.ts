@@ -1,0 +1,77 @@
+// Installs the external programs that integration tests and benchmarks run against, once per machine.
+// Each function returns undefined if this machine has no way to install the program; the test then reports skipped.
+// An installation that is possible but fails throws.
+import { execFileSync } from 'node:child_process'
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import type { AddressInfo } from 'node:net'
+
+/** Outside the home folder, because servers that refuse to run as root must be able to read it. */
+export const toolsFolder: string = process.env['TROUPE_TEST_TOOLS'] ?? join(tmpdir(), 'troupe-test-tools')
+
+/** The environment for test servers: no telemetry, update checks or cloud metadata look-ups. */
+export const offlineEnv: NodeJS.ProcessEnv = {
+  ...process.env,
+  AWS_EC2_METADATA_DISABLED: 'true',
+  CHECKPOINT_DISABLE: '1',
+  DO_NOT_TRACK: '1',
+  HF_HUB_DISABLE_TELEMETRY: '1',
+  LITELLM_LOCAL_MODEL_COST_MAP: 'True',
+  TEMPORAL_VERSION_CHECK_DISABLED: '1',
+}
+
+export function findProgram(name: string): string | undefined {
+  const folders = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin']
+  return folders.map((folder) => join(folder, name)).find((path) => existsSync(path))
+}
+
+/** The path of a program, installed from Debian's packages if it is missing and the tests run as root. */
+export function debianProgram(name: string, packages: readonly string[] = [name]): string | undefined {
+  if (findProgram(name) === undefined && process.getuid?.() === 0 && findProgram('apt-get') !== undefined) {
+    run('apt-get', ['update'])
+    run('apt-get', ['-o', 'DPkg::Lock::Timeout=300', 'install', '-y', '--no-install-recommends', ...packages])
+  }
+  return findProgram(name)
+}
+
+/** The `bin` folder of an environment with these conda-forge packages. */
+export function condaBin(name: string, packages: readonly string[] = [name]): string | undefined {
+  return installOnce(name, 'micromamba', (folder) => {
+    run('micromamba', ['create', '-y', '-p', folder, '-c', 'conda-forge', ...packages])
+  })
+}
+
+/** The `bin` folder of a virtual environment with these Python packages. */
+export function pythonBin(name: string, packages: readonly string[] = [name]): string | undefined {
+  return installOnce(name, 'python3', (folder) => {
+    run('python3', ['-m', 'venv', folder])
+    run(join(folder, 'bin/pip'), ['install', '--no-compile', ...packages])
+  })
+}
+
+/** A TCP port that is free on loopback. */
+export async function freePort(): Promise<number> {
+  await using server = createServer()
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  return (server.address() as AddressInfo).port
+}
+
+function installOnce(name: string, installer: string, install: (folder: string) => void): string | undefined {
+  const folder = join(toolsFolder, name)
+  const marker = join(folder, '.installed')
+  if (!existsSync(marker)) {
+    if (findProgram(installer) === undefined) return undefined
+    mkdirSync(toolsFolder, { recursive: true })
+    rmSync(folder, { recursive: true, force: true })
+    install(folder)
+    writeFileSync(marker, '')
+  }
+  return join(folder, 'bin')
+}
+
+function run(program: string, args: readonly string[]): void {
+  const env = { ...offlineEnv, DEBIAN_FRONTEND: 'noninteractive' }
+  execFileSync(program, args, { env, stdio: 'pipe', maxBuffer: 2 ** 26 })
+}

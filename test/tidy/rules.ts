@@ -1,0 +1,89 @@
+// Architecture rules: layers, import cycles and determinism. Each returns its violations as `path:line: problem`.
+import type { Import, SourceFile } from '../../scripts/source-tree.ts'
+
+const topLayers = [
+  'runtime',
+  'supervisors transports',
+  'node',
+  'index.ts',
+  'actors',
+  'scenarios',
+  'troupe.ts',
+]
+const nodeLayers = ['platform', 'journal trust', 'threads entities', 'cluster mirrors', 'admin', 'console']
+
+const rank = (order: string[], name = '') => order.findIndex((names) => names.split(' ').includes(name))
+
+export function layers(files: readonly SourceFile[]): string[] {
+  return files.flatMap((file) =>
+    file.imports.flatMap((one) => {
+      const problem = layerProblem(file.path, one)
+      return problem === undefined ? [] : [`${file.locate(one.node)}: ${problem}: ${one.specifier}`]
+    }),
+  )
+}
+
+function layerProblem(path: string, { target, specifier }: Import): string | undefined {
+  if (target === undefined) return undefined
+  const [from, to] = [path.split('/'), target.split('/')]
+  if (from[0] !== to[0]) {
+    const theirs = rank(topLayers, to[0])
+    if (theirs < 0 || theirs >= rank(topLayers, from[0])) return 'the import does not go down the layers'
+    const isUserCode = /^(actors|scenarios\/(?!(testing|stage|sim|chaos|demo)\/))/.test(path)
+    return isUserCode && specifier.startsWith('.') ? 'the import bypasses the public API' : undefined
+  }
+  if (target.startsWith('runtime/cluster/') && from[1] !== 'cluster') return 'the kernel imports the cluster'
+  const own = from[0] === 'node' ? rank(nodeLayers, from[1]) : -1
+  return own >= 0 && rank(nodeLayers, to[1]) > own ? 'the import goes up inside node/' : undefined
+}
+
+/** Actors of a family may refer to each other's types; elsewhere type imports count too. */
+export function cycles(files: readonly SourceFile[]): string[] {
+  const byPath = new Map(files.map((file) => [file.path, file]))
+  const found: string[] = []
+  const visited = new Set<string>()
+  const visit = (file: SourceFile, trail: string[]): void => {
+    if (visited.has(file.path)) return
+    for (const { target = '', node, isTypeOnly } of file.imports) {
+      const next = byPath.get(target)
+      if (next === undefined || (isTypeOnly && file.path.startsWith('actors/'))) continue
+      const start = trail.indexOf(target)
+      if (start < 0) visit(next, [...trail, target])
+      else found.push(`${file.locate(node)}: import cycle: ${trail.slice(start).join(' → ')}`)
+    }
+    visited.add(file.path)
+  }
+  for (const file of files) visit(file, [file.path])
+  return found
+}
+
+/** Code that the simulator runs. It gets time, randomness, disk, threads and sockets through interfaces. */
+const simulated =
+  /^(runtime|supervisors|transports\/(?!libp2p|thread)|node\/(cluster|entities|journal|migration|mirrors|projections|rpc|threads|watches)\/)/
+/** The real implementations of those interfaces. */
+const adapters = /\/(system-[\w-]+|worker-bootstrap)\.ts$|^node\/cluster\/local\//
+
+const ambientMember =
+  /^(Date\.now|Math\.random|performance\.\w+|AbortSignal\.timeout|Atomics\.wait\w*|crypto\.(getRandomValues|randomUUID)|process\.(hrtime|nextTick))$/
+const ambientCall =
+  /^(globalThis\.)?(set(Timeout|Interval|Immediate)|queueMicrotask|fetch|Worker|WebSocket|random(Bytes|Int|UUID))$/
+const ambientModule =
+  /^(node:)?(fs|net|tls|dgram|dns|https?|http2|child_process|worker_threads|perf_hooks|sqlite|timers)(\/|$)/
+
+export function determinism(files: readonly SourceFile[]): string[] {
+  return files
+    .filter(({ path }) => simulated.test(path) && !adapters.test(path))
+    .flatMap((file) => {
+      const uses = file.nodes.filter(
+        (node) =>
+          (node.type === 'MemberExpression' && ambientMember.test(file.sourceOf(node))) ||
+          (node.type === 'NewExpression' && file.sourceOf(node) === 'new Date()') ||
+          ambientCall.test(file.sourceOf(node['callee'])),
+      )
+      const imports = file.imports.filter(({ specifier }) => ambientModule.test(specifier))
+      return [...uses, ...imports.map(({ node }) => node)].map(
+        (node) =>
+          `${file.locate(node)}: not deterministic in the simulator: ${file.sourceOf(node).slice(0, 60)}`,
+      )
+    })
+}
