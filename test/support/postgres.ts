@@ -1,0 +1,76 @@
+// Starts a private PostgreSQL server on loopback for a test or benchmark.
+import { execFile, execFileSync } from 'node:child_process'
+import { chownSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { Client } from 'pg'
+import { debianProgram, freePort } from './programs.ts'
+
+export interface PostgresServer extends AsyncDisposable {
+  readonly url: string
+  readonly port: number
+  /** Runs a statement on a new connection and returns its rows. Without `values`, several statements are allowed. */
+  query(sql: string, values?: unknown[]): Promise<Record<string, unknown>[]>
+  /** Stops the server without a checkpoint and keeps its data. */
+  crash(): Promise<void>
+  /** Starts the server again after `crash`. */
+  start(): Promise<void>
+  /** Stops the server and deletes its data. */
+  stop(): Promise<void>
+}
+
+/** The folder of the server programs, or undefined if they cannot be installed. */
+export function postgresBin(): string | undefined {
+  if (debianProgram('pg_ctlcluster', ['postgresql']) === undefined) return undefined
+  return execFileSync('pg_config', ['--bindir'], { encoding: 'utf8' }).trim()
+}
+
+/** Starts a server with logical replication enabled. Skip the test if `postgresBin()` is undefined. */
+export async function startPostgres(settings: Record<string, string> = {}): Promise<PostgresServer> {
+  const bin = postgresBin()
+  if (bin === undefined) throw new Error('PostgreSQL is not installed')
+  const folder = mkdtempSync(join(tmpdir(), 'troupe-postgres-'))
+  // PostgreSQL refuses to run as root.
+  const owner = process.getuid?.() === 0 ? { uid: postgresId('-u'), gid: postgresId('-g') } : undefined
+  if (owner !== undefined) chownSync(folder, owner.uid, owner.gid)
+  const run = async (program: string, ...args: string[]): Promise<void> => {
+    await promisify(execFile)(join(bin, program), ['-D', folder, ...args], { ...owner, cwd: folder })
+  }
+
+  const port = await freePort()
+  const url = `postgres://postgres@127.0.0.1:${port}/postgres`
+  const flags = Object.entries({ wal_level: 'logical', ...settings }).map(([name, value]) => `-c ${name}=${value}`)
+  let isRunning = false
+
+  async function start(): Promise<void> {
+    await run('pg_ctl', '-l', 'log', '-w', 'start', '-o', `-h 127.0.0.1 -p ${port} -k ${folder} ${flags.join(' ')}`)
+    isRunning = true
+  }
+  async function crash(): Promise<void> {
+    if (isRunning) await run('pg_ctl', '-m', 'immediate', '-w', 'stop')
+    isRunning = false
+  }
+  async function stop(): Promise<void> {
+    await crash()
+    rmSync(folder, { recursive: true, force: true })
+  }
+  async function query(sql: string, values?: unknown[]): Promise<Record<string, unknown>[]> {
+    const client = new Client(url)
+    await client.connect()
+    try {
+      const results = [await client.query<Record<string, unknown>>(sql, values)].flat()
+      return results.at(-1)?.rows ?? []
+    } finally {
+      await client.end()
+    }
+  }
+
+  await run('initdb', '-A', 'trust', '-U', 'postgres', '-E', 'UTF8', '--no-locale', '--no-sync')
+  await start()
+  return { url, port, query, crash, start, stop, [Symbol.asyncDispose]: stop }
+}
+
+function postgresId(flag: string): number {
+  return Number(execFileSync('id', [flag, 'postgres'], { encoding: 'utf8' }))
+}
