@@ -86,7 +86,7 @@ const nothing: PingResult = { pulse: undefined, rttMs: undefined }
 
 async function ping(node: Node, member: Member, signal: AbortSignal): Promise<PingResult> {
   const { cluster, fleet, runtime } = node
-  if (cluster?.member === member.number) return { pulse: nodeStats(node), rttMs: 0 }
+  if (cluster?.member === member.number) return { pulse: await nodeStats(node, signal), rttMs: 0 }
   invariant(fleet !== undefined, 'A cluster node must have a thread coordinator')
   const { clock } = runtime.host
   const startMs = clock.now()

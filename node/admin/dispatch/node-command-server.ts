@@ -8,6 +8,7 @@ import { eventsProbeInput, pathsInput, talliesInput } from '../probes/probe-inpu
 import { paths } from '../probes/paths.ts'
 import { executeOnNode } from './execute-on-node.ts'
 import { executeStreamOnNode } from './execute-stream.ts'
+import { nodeQueries } from '../api/registry.ts'
 import { nodeStats, nodeStatsName } from '../probes/node-stats.ts'
 import { tallies, talliesOf } from '../probes/message-counts.ts'
 import { CommandServer } from './command-server.ts'
@@ -66,7 +67,9 @@ export class NodeCommandServer {
 function onNode(node: Node): CommandRunner {
   return {
     run(name, input, signal) {
-      if (name === nodeStatsName) return nodeStats(node)
+      if (name === nodeStatsName) return nodeStats(node, signal)
+      const query = nodeQueries.find((one) => one.name === name)
+      if (query !== undefined) return query.run(node, input, signal)
       if (name === paths.name) return pathsOf(node, input, signal)
       if (name === tallies.name) return talliesOf(node, talliesInput(input), signal)
       const verb = named(name, 'once')

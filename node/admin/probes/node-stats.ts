@@ -1,4 +1,6 @@
 // Node statistics that other members can query.
+import { gather } from '../dispatch/gather.ts'
+import { threadStatsProbe } from './thread-stats.ts'
 import type { Node } from '../../node.ts'
 
 /** Must differ from every command name. */
@@ -12,10 +14,15 @@ export interface NodeStats {
   readonly takingOver: number
 }
 
-export function nodeStats({ cluster, runtime }: Node): NodeStats {
+/** Shorter than the caller's timeout, so that a blocked worker does not make its node look unreachable. */
+const threadTimeoutMs = 250
+
+export async function nodeStats(node: Node, signal: AbortSignal): Promise<NodeStats> {
+  const { cluster } = node
+  const { parts } = await gather(node, threadStatsProbe, { input: null, signal, ms: threadTimeoutMs })
   return {
     isFrozen: cluster?.isFrozen !== false,
-    actors: runtime.host.totals.actors,
+    actors: parts.reduce((sum, { data }) => sum + data.actors, 0),
     takingOver: cluster?.takingOver ?? 0,
   }
 }

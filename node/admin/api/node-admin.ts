@@ -1,0 +1,69 @@
+// The type of `node.admin`, and a facade that loads its implementation on first use.
+import type { ActorPage, ActorQuery, ActorStatistics, NodeReport, NodeStatistics } from './statistics.ts'
+import type { ActorStatus } from '../../../runtime/diagnostics/inspect.ts'
+import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { Moved } from '../placement/move-result.ts'
+
+/** A path or a ref. */
+export type ActorTarget = string | { readonly path: string }
+
+export interface ActorOutcome {
+  readonly path: string
+  readonly status: ActorStatus
+}
+
+export interface DrainOutcome {
+  readonly moved: number
+  /** The number of roots that remain, and the first few with the reason. */
+  readonly roots: number
+  readonly staying: readonly { readonly path: string; readonly fault: FaultRecord | null }[]
+}
+
+/** Statistics and operator actions for the whole cluster. Actions throw the faults of the commands of the same name. */
+export interface NodeAdmin {
+  /** Reads this node's counters, in time proportional to its number of actors. */
+  statistics(): Promise<NodeStatistics>
+  /** Reads every member's counters. Without a cluster the list has this node only. */
+  nodes(): Promise<NodeReport[]>
+  /** Lists running actors. @throws {Fault} `argument-invalid` `node-unknown` */
+  actors(query?: ActorQuery): Promise<ActorPage>
+  /** Undefined if no responding node runs the actor. Does not activate an entity. */
+  actor(actor: ActorTarget): Promise<ActorStatistics | undefined>
+  /** Restarts an actor after its current message, so a handler must not await its own restart. */
+  restart(actor: ActorTarget, options?: { readonly timeoutMs?: number }): Promise<ActorOutcome>
+  /** Ends the current incarnation without waiting for its handler. Its supervisor decides what follows. */
+  kill(actor: ActorTarget): Promise<void>
+  /** Stops an actor permanently, after its queued messages. */
+  stop(actor: ActorTarget): Promise<void>
+  suspend(actor: ActorTarget): Promise<ActorOutcome>
+  resume(actor: ActorTarget): Promise<ActorOutcome>
+  /** Moves a root to a node, or to a thread of its current node. */
+  move(
+    actor: ActorTarget,
+    to: { readonly node: string } | { readonly thread: number },
+    options?: { readonly timeoutMs?: number; readonly dryRun?: boolean },
+  ): Promise<Moved>
+  /** Moves all roots off a node and stops placing new ones there. `undo` makes it accept roots again. */
+  drain(
+    node: string,
+    options?: { readonly undo?: boolean; readonly noMove?: boolean; readonly dryRun?: boolean },
+  ): Promise<DrainOutcome>
+}
+
+export function lazyAdmin(load: () => Promise<NodeAdmin>): NodeAdmin {
+  let loading: Promise<NodeAdmin> | undefined
+  const admin = (): Promise<NodeAdmin> => (loading ??= load())
+  return {
+    statistics: async () => (await admin()).statistics(),
+    nodes: async () => (await admin()).nodes(),
+    actors: async (...args) => (await admin()).actors(...args),
+    actor: async (...args) => (await admin()).actor(...args),
+    restart: async (...args) => (await admin()).restart(...args),
+    kill: async (...args) => (await admin()).kill(...args),
+    stop: async (...args) => (await admin()).stop(...args),
+    suspend: async (...args) => (await admin()).suspend(...args),
+    resume: async (...args) => (await admin()).resume(...args),
+    move: async (...args) => (await admin()).move(...args),
+    drain: async (...args) => (await admin()).drain(...args),
+  }
+}

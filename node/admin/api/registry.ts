@@ -1,0 +1,10 @@
+// The statistics queries that threads and nodes answer.
+import { actorsProbe, nodeActors } from './actor-scan.ts'
+import { countersProbe, nodeStatistics } from './node-statistics.ts'
+import { nodeRecentEvents, recentEventsProbe } from './recent-events.ts'
+import type { AnyProbe } from '../probes/probe.ts'
+import type { NodeQuery } from './node-query.ts'
+
+export const statisticsProbes: readonly AnyProbe[] = [actorsProbe, countersProbe, recentEventsProbe]
+
+export const nodeQueries: readonly NodeQuery<unknown>[] = [nodeActors, nodeStatistics, nodeRecentEvents]

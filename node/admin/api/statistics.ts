@@ -1,0 +1,123 @@
+// The statistics that `node.admin` returns. Counters are cumulative: compute a rate from two readings.
+import type { ActorStatus, ActorView } from '../../../runtime/diagnostics/inspect.ts'
+import type { EventKind } from '../../../runtime/diagnostics/event-log.ts'
+import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { MemberStatus } from '../../../runtime/cluster/state/member.ts'
+
+/** The live actors of one definition in one thread. */
+export interface DefinitionStatistics {
+  readonly definition: string
+  actors: number
+  /** Actors that are waiting for a restart. */
+  failed: number
+  waiting: number
+  /** The longest mailbox. */
+  waitingMax: number
+}
+
+export interface MessageCounters {
+  readonly actors: number
+  readonly handled: number
+  /** Messages in mailboxes now. */
+  readonly waiting: number
+  readonly restarts: number
+  readonly deadLetters: number
+}
+
+/** Counters start at zero in a replacement thread, which has the same slot and a new id. */
+export interface ThreadStatistics extends MessageCounters {
+  /** 0 is the main thread. */
+  readonly slot: number
+  readonly id: number
+  readonly heapBytes: number
+  /** Event-loop time spent working and waiting. */
+  readonly activeMs: number
+  readonly idleMs: number
+  readonly deadReasons: Readonly<Record<string, number>>
+  readonly definitions: readonly Readonly<DefinitionStatistics>[]
+}
+
+/** The counters are sums over `threads`. */
+export interface NodeStatistics extends MessageCounters {
+  readonly node: string
+  /** Wall-clock time of the reading. */
+  readonly atMs: number
+  readonly uptimeMs: number
+  /** CPU time of the process. */
+  readonly cpuMs: number
+  readonly rssBytes: number
+  /** Memory in use on the machine or in the container, from 0 to 1. */
+  readonly memoryShare: number
+  readonly threads: readonly ThreadStatistics[]
+  /** Slots of the threads that did not respond. */
+  readonly silentThreads: readonly number[]
+  readonly threadsReplaced: number
+  /** The node has no lease and runs no actors. */
+  readonly isFrozen: boolean
+  /** The membership view that the node has applied; 0 without a cluster. */
+  readonly view: number
+  /** The members that it is connected to. */
+  readonly peers: readonly string[]
+  /** Its journal's replicas. `behind` counts the actors with unreplicated writes. */
+  readonly replicas: readonly { readonly node: string; readonly behind: number; readonly lateMs: number }[]
+}
+
+export interface NodeReport {
+  readonly name: string
+  readonly status: MemberStatus
+  readonly labels: readonly string[]
+  /** Response time; null if the node did not respond. */
+  readonly rttMs: number | null
+  readonly statistics: NodeStatistics | null
+}
+
+export interface ActorStatistics extends ActorView {
+  readonly node: string
+  readonly thread: number
+  /** The path of the root that it moves with. */
+  readonly root: string
+  /** 0 for a root. */
+  readonly depth: number
+  /** Messages that were answered with a fault or became dead letters. */
+  readonly failed: number
+  readonly lastFault: Pick<FaultRecord, 'code' | 'message'> | null
+}
+
+export const actorSortKeys = ['waiting', 'restarts', 'cpuMs', 'handled'] as const
+
+export interface ActorQuery {
+  /** Default: all nodes. */
+  readonly node?: string | undefined
+  /** Only this path and the paths below it. */
+  readonly under?: string | undefined
+  readonly definition?: string | undefined
+  readonly status?: ActorStatus | undefined
+  /** Part of the path or definition name, in any case. */
+  readonly search?: string | undefined
+  /** Actors whose descendants are left out. */
+  readonly collapsed?: readonly string[] | undefined
+  /** Largest first. Default: parents before their children. */
+  readonly sort?: (typeof actorSortKeys)[number] | undefined
+  readonly offset?: number | undefined
+  /** Default 100. */
+  readonly limit?: number | undefined
+}
+
+export interface ActorPage {
+  readonly actors: readonly ActorStatistics[]
+  /** Matches before `offset` and `limit` are applied. */
+  readonly total: number
+  /** Nodes that did not respond, or have a thread that did not. */
+  readonly incomplete: readonly string[]
+}
+
+export interface RecentEvent {
+  /** Unique in the cluster. */
+  readonly id: string
+  readonly node: string
+  /** ISO 8601. */
+  readonly at: string
+  readonly kind: EventKind
+  readonly path: string
+  readonly text: string
+}
