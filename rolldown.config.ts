@@ -1,16 +1,19 @@
-// The build of what the package runs: few files, because a process that starts pays for each. The types are made by tsc.
-import { globSync, readFileSync } from 'node:fs'
-import { posix, relative } from 'node:path'
+// Bundles the package into few files, because each file costs start-up time. tsc writes the types and Vite the inspector.
+import { cpSync, globSync } from 'node:fs'
+import { isAbsolute, join, posix, relative } from 'node:path'
 import { defineConfig } from 'rolldown'
 import type { Plugin } from 'rolldown'
 
 const root = import.meta.dirname
 
-/** What is found by its name, or by its place beside other files. All else lies in `shared`. */
+/** Modules that are imported by name or located by path at run time. All others go into `shared`. */
 const entries = [
   'index.ts',
   'troupe.ts',
-  'node/threads/thread-entry.ts',
+  ...globSync(
+    ['{node,actors,scenarios}/**/*-entry.ts', 'node/client/index.ts', 'actors/*/{index,cli,demo}.ts'],
+    { cwd: root },
+  ),
   'scenarios/testing/index.ts',
   'scenarios/chaos/index.ts',
   'scenarios/chaos/attach/guest.ts',
@@ -18,15 +21,15 @@ const entries = [
   ...globSync('scenarios/chaos/members/{member,intruder,recording-actors,ledger,thread-crasher}.ts', {
     cwd: root,
   }),
-  ...globSync('scenarios/*/*.ts', { cwd: root, exclude: ['scenarios/{chaos,sim,stage,testing}/**'] }),
+  ...globSync('scenarios/*/*.ts', { cwd: root, exclude: ['scenarios/{chaos,demo,sim,stage,testing}/**'] }),
 ]
 
-/** A module finds what lies beside it from where its source lies, whichever file it is in. */
+/** Makes `import.meta.url` refer to the path of the source module, whichever chunk it ends up in. */
 const places: Plugin = {
   name: 'places',
   transform(code, id) {
     if (/^\0|node_modules/.test(id) || !code.includes('import.meta.url')) return null
-    const place = relative(root, id).replace(/\.ts$/, '.js')
+    const place = relative(root, id).replaceAll('\\', '/').replace(/\.ts$/, '.js')
     return { code: code.replaceAll('import.meta.url', `__troupePlace(${JSON.stringify(place)})`) }
   },
   renderChunk(code, { fileName }) {
@@ -37,43 +40,29 @@ const places: Plugin = {
   },
 }
 
-/** The packages that are in these files keep their licences. */
-const licences: Plugin = {
-  name: 'licences',
-  generateBundle(_options, bundle) {
-    const modules = Object.values(bundle).flatMap((part) => (part.type === 'chunk' ? part.moduleIds : []))
-    const folders = modules.flatMap((id) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(id)?.[0] ?? [])
-    const texts = [...new Set(folders)].toSorted().map((folder) => {
-      const { name, version, license } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8')) as Package
-      const files = globSync('{LICENSE,LICENCE,license,licence}*', { cwd: folder }).toSorted()
-      const said = files.map((file) => readFileSync(`${folder}/${file}`, 'utf8').trim())
-      if (said.length === 0)
-        said.push(
-          'It brings no text of its licence. That of Apache-2.0 is in the file LICENSE of this package.',
-        )
-      return [`${name} ${version}: ${license}`, ...said].join('\n\n')
-    })
-    this.emitFile({ type: 'asset', fileName: 'licences.txt', source: `${texts.join('\n\n---\n\n')}\n` })
+/** Copies the folders named `assets`. */
+const assets: Plugin = {
+  name: 'assets',
+  writeBundle() {
+    for (const folder of globSync('{node,actors,scenarios}/**/assets', {
+      cwd: root,
+      exclude: ['**/web/**', '**/dist/**'],
+    }))
+      cpSync(join(root, folder), join(root, 'dist', folder), { recursive: true })
   },
-}
-
-interface Package {
-  readonly name: string
-  readonly version: string
-  readonly license: string
 }
 
 export default defineConfig({
   input: Object.fromEntries(entries.map((file) => [file.replace(/\.ts$/, ''), `./${file}`])),
   platform: 'node',
   resolve: { conditionNames: ['troupe-source', 'import', 'node', 'default'] },
-  // They bring compiled code.
-  external: ['classic-level', 'msgpackr'],
-  plugins: [places, licences],
+  // Dependencies stay ordinary packages, so that users get their security fixes.
+  external: (id) => /^[@\w]/.test(id) && !isAbsolute(id) && !/^troupe(\/|$)/.test(id),
+  plugins: [places, assets],
   output: {
     dir: 'dist',
     entryFileNames: '[name].js',
-    // Stacks tell by the folder what is the runtime's own.
+    // Stack traces recognize the runtime's own frames by this folder.
     chunkFileNames: ({ moduleIds }) =>
       `${moduleIds.every((id) => id.includes('/scenarios/')) ? 'scenarios/' : ''}shared/[name]-[hash].js`,
   },

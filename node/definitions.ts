@@ -36,6 +36,8 @@ export interface PreparedModule {
 }
 
 export class Definitions {
+  /** Set by the test kit: a test runner such as Vitest evaluates its own copy of each module that a test imports. */
+  acceptsCopies = false
   readonly #byName = new Map<string, LoadedDefinition>()
   /** How often each module failed to load. */
   readonly #failed = new Map<string, number>()
@@ -63,6 +65,17 @@ export class Definitions {
   /** Whether a definition may run on, and be accepted from, untrusted nodes. */
   allowsUntrustedNodes(name: string): boolean {
     return this.find(name)?.spec.moves === 'anywhere'
+  }
+
+  /** Whether this is the loaded definition of its name or, with `acceptsCopies`, has the same version and messages. */
+  has(definition: ActorDefinition): boolean {
+    const loaded = this.find(definition.name)
+    if (loaded === definition) return true
+    return (
+      this.acceptsCopies &&
+      loaded?.version === definition.version &&
+      loaded.messages().join() === definition.messages().join()
+    )
   }
 
   /** @throws {Fault} `definition-unknown` */

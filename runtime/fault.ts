@@ -113,7 +113,7 @@ export class Fault extends Error {
 function causeError(cause: Thrown): Error {
   const error = new Error(cause.message)
   Object.defineProperty(error, 'name', { value: cause.name, configurable: true, writable: true })
-  return error
+  return cause.code === undefined ? error : Object.assign(error, { code: cause.code })
 }
 
 /** The stack of a wrapped or rebuilt fault is useless, and capturing it dominates the cost. */

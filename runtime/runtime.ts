@@ -1,4 +1,5 @@
 // Assembles one thread's actor kernel. Its actors communicate without serialization.
+import { timeOutStuckHandlers } from './lifecycle/stuck-handlers.ts'
 import { AskCounters } from './messaging/ask.ts'
 import { audit } from './diagnostics/accounting.ts'
 import { startIncarnation } from './lifecycle/start.ts'
@@ -135,9 +136,11 @@ export class Runtime {
   async stop(): Promise<void> {
     // Reject new roots now, even if the stop itself is deferred.
     this.guardian.flags |= closed
+    const cancelTimeouts = timeOutStuckHandlers(this.guardian)
     await new Promise<void>((resolve) => {
       afterActorCode(this.host, () => stopPermanently(this.guardian, STOPPED, () => resolve()))
     })
+    cancelTimeouts()
   }
 
   /** Stops all timers. Settle remote asks first, because they can no longer time out. */

@@ -6,12 +6,14 @@ export const thrownMessageMax = 1_000
 /** Characters kept of a thrown value's name. */
 export const thrownNameMax = 100
 
-/** Both fields are escaped and truncated. */
+/** Text is escaped and truncated. */
 export interface Thrown {
   /** An error's name, or what kind of value it is: `TypeError`, `string`, `null`. */
   readonly name: string
   /** Empty if the value has no message. */
   readonly message: string
+  /** The `code` property of an error, such as `ENOENT`. */
+  readonly code?: string | number
 }
 
 /** Never throws, even if a `name` or `message` getter does. */
@@ -27,11 +29,17 @@ function isObject(value: unknown): value is { readonly name?: unknown; readonly 
   return (typeof value === 'object' && value !== null) || typeof value === 'function'
 }
 
-function describeObject(value: { readonly name?: unknown; readonly message?: unknown }): Thrown {
-  const { message, name } = value
+function describeObject(value: {
+  readonly code?: unknown
+  readonly name?: unknown
+  readonly message?: unknown
+}): Thrown {
+  const { message, name, code } = value
   if (typeof message !== 'string') return { name: typeof value, message: '' }
   const known = typeof name === 'string' && name !== '' ? name : typeof value
-  return { name: escapeText(known, thrownNameMax), message: escapeText(message, thrownMessageMax) }
+  const thrown = { name: escapeText(known, thrownNameMax), message: escapeText(message, thrownMessageMax) }
+  if (typeof code === 'string') return { ...thrown, code: escapeText(code, thrownNameMax) }
+  return typeof code === 'number' && Number.isFinite(code) ? { ...thrown, code } : thrown
 }
 
 function describePrimitive(value: unknown): Thrown {

@@ -9,7 +9,7 @@ import type { LinkRpcHandler } from '../../transports/routing/control-handler.ts
 import type { OnLoss } from '../../runtime/cluster/state/home.ts'
 import type { Member } from '../../runtime/cluster/state/member.ts'
 import type { NodeDirectory } from '../threads/directory/node-directory.ts'
-import type { CommandRequest } from '../admin/dispatch/protocol.ts'
+import type { CommandRequest } from '../rpc/command-protocol.ts'
 
 export interface RemoteSpawnRequest {
   readonly definition: string

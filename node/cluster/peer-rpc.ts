@@ -6,7 +6,7 @@ import { PeerRpcHandler } from './peer-rpc-handler.ts'
 import type { ClusterDeps } from './cluster-deps.ts'
 import type { SenderAuthorizationDeps } from './security/sender-authorization.ts'
 import type { PeerRpcHandlerDeps, RemoteSpawnRequest } from './peer-rpc-handler.ts'
-import type { CommandRequest } from '../admin/dispatch/protocol.ts'
+import type { CommandRequest } from '../rpc/command-protocol.ts'
 
 export interface PeerRpcDeps
   extends

@@ -1,4 +1,5 @@
 // The `Disk` implementation backed by the file system.
+import { decodeText } from './text-encoding.ts'
 import { constants } from 'node:fs'
 import { appendFile, mkdir, open, readdir, rename, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
@@ -20,7 +21,9 @@ export class SystemDisk implements Disk {
       const bytes = Buffer.alloc(Math.min(stat.size, bytesMax) + 1)
       const { bytesRead } = await file.read(bytes, 0, bytes.length, 0)
       if (bytesRead > bytesMax) throw unreadable(path, `it has more than ${bytesMax} bytes`)
-      return bytes.toString('utf8', 0, bytesRead)
+      const text = decodeText(bytes.subarray(0, bytesRead))
+      if (text !== undefined) return text
+      throw unreadable(path, 'its encoding is not UTF-8 or UTF-16', 'Save it as UTF-8.')
     } catch (error) {
       throw Fault.is(error) ? error : unreadable(path, reasonOf(error))
     }
@@ -63,9 +66,9 @@ async function written(path: string, write: () => Promise<void>): Promise<void> 
   }
 }
 
-function unreadable(path: string, reason: string): Fault {
+function unreadable(path: string, reason: string, hint = 'Check its path and permissions.'): Fault {
   return new Fault('file-unreadable', `Cannot read "${escapeText(path, 300)}": ${reason}`, {
-    hint: 'Check its path and permissions.',
+    hint,
   })
 }
 

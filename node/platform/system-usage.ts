@@ -1,6 +1,6 @@
 // Reads this process's event-loop utilization and memory use.
 import { totalmem } from 'node:os'
-import type { NodeUsage } from '../cluster/membership/load-report.ts'
+import type { NodeUsage } from '../../runtime/contracts/usage.ts'
 
 /** Cheap: only reads existing counters. */
 export function systemUsage(): NodeUsage {

@@ -27,7 +27,7 @@ export class ModuleLoader {
     const { definitions } = this.#deps
     const source = definitions.sourceOf(name)
     if (source === undefined || !this.#hosted.has(source)) return false
-    return definition === undefined || definitions.find(name) === definition
+    return definition === undefined || definitions.has(definition)
   }
 
   /**

@@ -85,7 +85,9 @@ export function detectStall(before: StallState, sight: ThreadSample, limits: Sta
       silentMs: 0,
     }
   }
-  const passedMs = countedMs(Math.max(0, sight.atMs - last.atMs), limits)
+  const elapsedMs = Math.max(0, sight.atMs - last.atMs)
+  const starvedMs = Math.max(0, (usage.starvedMs ?? 0) - (last.usage.starvedMs ?? 0))
+  const passedMs = Math.min(countedMs(elapsedMs, limits), Math.max(0, elapsedMs - starvedMs))
   const silentMs = before.silentMs + passedMs
   const askedMs = before.askedMs === undefined ? undefined : before.askedMs + passedMs
   const verdict = verdictOf({ silentMs, askedMs, isBusyStarting: !isStarted || sight.isLoading }, limits)

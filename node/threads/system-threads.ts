@@ -1,4 +1,5 @@
 // Implements `Threads` with Node.js workers.
+import { starvedMs, withOwnHeapLimit, workerHeapMiB } from '../platform/worker-limits.ts'
 import { enableCompileCache, getCompileCacheDir } from 'node:module'
 import { availableParallelism } from 'node:os'
 import { dirname } from 'node:path'
@@ -85,7 +86,8 @@ class SystemThread implements Thread, MonitoredHeap {
   readonly mibMax: number
   readonly #clock: Clock
   readonly #worker: Worker
-  readonly #turns = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
+  /** The worker writes its turn count and its kernel thread id. */
+  readonly #turns = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT))
   /** The first failure; later ones are consequences. */
   #why: Fault | undefined = undefined
   #isGone = false
@@ -94,12 +96,12 @@ class SystemThread implements Thread, MonitoredHeap {
     const { request, clock, watch, spinMs, body } = deps
     const [own, theirs] = newThreadWire()
     this.id = request.id
-    this.mibMax = request.heapMiBMax
+    this.mibMax = workerHeapMiB(request.heapMiBMax)
     this.#clock = clock
     this.wire = openThreadWire(own, clock, { spinMs })
     const { originMs } = new SystemClock()
     const start: ThreadStart = { request, end: theirs, spinMs, originMs, turns: this.#turns, body }
-    this.#worker = startWorker(start)
+    this.#worker = withOwnHeapLimit(() => startWorker(start))
     this.#worker.on('message', ({ leftMiB }: ThreadCollection) => watch.collected(this, leftMiB))
     this.#worker.on('error', (thrown: unknown) => {
       this.#why ??= isMemoryFull(thrown)
@@ -126,7 +128,12 @@ class SystemThread implements Thread, MonitoredHeap {
   /** Times are 0 before the worker starts and after it exits. */
   usage(): ThreadUsage {
     const { idle, active } = this.#worker.performance.eventLoopUtilization()
-    return { idleMs: idle, activeMs: active, turns: Atomics.load(this.#turns, 0) & 0x7fff_ffff }
+    return {
+      idleMs: idle,
+      activeMs: active,
+      turns: Atomics.load(this.#turns, 0) & 0x7fff_ffff,
+      starvedMs: starvedMs(Atomics.load(this.#turns, 1)),
+    }
   }
 
   async terminate(): Promise<void> {
@@ -161,7 +168,9 @@ class SystemThread implements Thread, MonitoredHeap {
 }
 
 function startWorker(start: ThreadStart): Worker {
-  return new Worker(entry, {
+  // A worker inherits `--input-type`, which Node.js refuses for an entry file but not for an import.
+  const source = `import ${JSON.stringify(entry.href)}`
+  return new Worker(new URL(`data:text/javascript,${encodeURIComponent(source)}`), {
     name: `troupe-${start.request.id}`,
     env: cachedEnvironment(),
     workerData: start,

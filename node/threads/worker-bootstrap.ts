@@ -1,4 +1,5 @@
 // Bootstraps a worker from its startup data.
+import { kernelThreadId } from '../platform/worker-limits.ts'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { parentPort, workerData } from 'node:worker_threads'
@@ -33,10 +34,13 @@ export async function bootstrapWorker(): Promise<void> {
   resolveOwnName()
   // Only SystemThreads starts workers with this entry, and it gives them a ThreadStart.
   const start = workerData as ThreadStart
+  Atomics.store(start.turns, 1, kernelThreadId())
   const clock = new SystemClock()
   const inside = new WorkerContext(start, clock)
   const { runThread } =
-    start.body === undefined ? await import('./thread.ts') : ((await import(start.body)) as ThreadBody)
+    start.body === undefined
+      ? await import('../worker-thread.ts')
+      : ((await import(start.body)) as ThreadBody)
   await runThread(inside, { clock, random: new SystemRandom() })
 }
 

@@ -11,7 +11,7 @@ import {
 } from '../../transports/libp2p/identity/certificate-writer.ts'
 import { certificateBytesMax } from '../../transports/libp2p/identity/der-reader.ts'
 import { toHex } from '../../transports/libp2p/identity/byte-text.ts'
-import { PrivateKey, sha256 } from '../../transports/libp2p/identity/keys.ts'
+import { PrivateKey, privateKeyBytesMax, sha256 } from '../../transports/libp2p/identity/keys.ts'
 import { spiffeId } from '../../transports/libp2p/identity/node-name.ts'
 import { fingerprintOf } from '../../transports/libp2p/identity/verify-peer.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -196,7 +196,10 @@ function nameOf(cluster: string, key: PrivateKey): string {
 }
 
 function readSigner(fields: Fields, at: number): Signer {
-  return { key: PrivateKey.read(field(fields, at, 1, 256), 'ml-dsa-65'), root: readRoot(fields, at + 1) }
+  return {
+    key: PrivateKey.read(field(fields, at, 1, privateKeyBytesMax), 'ml-dsa-65'),
+    root: readRoot(fields, at + 1),
+  }
 }
 
 function readRoot(fields: Fields, at: number): string {

@@ -1,6 +1,6 @@
 // A leaf: a node's short-lived certificate with its private key.
 import { readCertificate } from '../../transports/libp2p/identity/certificate-reader.ts'
-import { isSignedBy, PrivateKey } from '../../transports/libp2p/identity/keys.ts'
+import { isSignedBy, PrivateKey, privateKeyBytesMax } from '../../transports/libp2p/identity/keys.ts'
 import { verifyLeaf } from '../../transports/libp2p/identity/verify-peer.ts'
 import { certificateBytesMax } from '../../transports/libp2p/identity/der-reader.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -77,7 +77,10 @@ export function readLeafRecord(bytes: Uint8Array, place: LeafContext): Leaf {
   const certificate = field(fields, 2, 1, certificateBytesMax)
   const { startsMs, endsMs } = readCertificate(certificate)
   const nowMs = Math.min(Math.max(place.nowMs, startsMs), endsMs - 1)
-  return makeLeaf(PrivateKey.read(field(fields, 1, 1, 256), 'ml-dsa-65'), certificate, { ...place, nowMs })
+  return makeLeaf(PrivateKey.read(field(fields, 1, 1, privateKeyBytesMax), 'ml-dsa-65'), certificate, {
+    ...place,
+    nowMs,
+  })
 }
 
 const recordKind = 'troupe leaf 1\n'

@@ -23,6 +23,8 @@ export interface ThreadRequest {
 
 /** How busy a thread has been since its start, readable while it is blocked. */
 export interface ThreadUsage {
+  /** Total time spent waiting for a core, where the system reports it. */
+  readonly starvedMs?: number
   /** Event-loop idle time. */
   readonly idleMs: number
   /** Event-loop active time. */

@@ -28,9 +28,6 @@ interface Level {
   index: number
 }
 
-/** Keys that allow prototype pollution when decoded. */
-const refusedKeys: ReadonlySet<PropertyKey> = new Set(['__proto__', 'constructor', 'prototype'])
-
 /**
  * Finds the first unserializable value. Never throws or runs payload code. Shared references are allowed and arrive
  * as copies; cycles are not.
@@ -119,7 +116,6 @@ function checkKey(level: Level, key: PropertyKey): string | undefined {
     if (isNext) return undefined
     return /^\d+$/.test(String(key)) ? 'preceded by a hole in the list' : 'a property of a list'
   }
-  if (refusedKeys.has(key)) return 'a name that payloads may not use'
   return String(key).isWellFormed() ? undefined : 'a name with half a character in it (a lone surrogate)'
 }
 

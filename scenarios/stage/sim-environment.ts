@@ -1,5 +1,5 @@
 // Runs a scenario in one process, with a virtual clock, an in-memory network and a seed.
-import { cancelledFault } from '../../node/admin/timeout.ts'
+import { cancelledFault } from '../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'

@@ -8,7 +8,7 @@ import { MemoryThreads } from './memory-threads.ts'
 import { MemoryNetwork } from '../../transports/memory/memory-network.ts'
 import { Node } from '../../node/node.ts'
 import { NodeStorage } from './disk/node-storage.ts'
-import { runThread } from '../../node/threads/thread.ts'
+import { runThread } from '../../node/worker-thread.ts'
 import { seededRandom } from '../../runtime/contracts/random.ts'
 import { serveAdminCommands } from '../../node/admin/dispatch/node-command-server.ts'
 import { threadEpochs } from '../../node/threads/directory/cluster-directory.ts'
@@ -16,7 +16,7 @@ import { ThreadClock } from './thread-clock.ts'
 import type { ClusterDeps } from '../../node/cluster/cluster-deps.ts'
 import type { CrashDisk } from './disk/crash-disk.ts'
 import type { Journal } from '../../runtime/contracts/journal.ts'
-import type { NodeUsage } from '../../node/cluster/membership/load-report.ts'
+import type { NodeUsage } from '../../runtime/contracts/usage.ts'
 import type { PipeShape } from '../../transports/memory/memory-stream-pipe.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 import type { NodeKind } from '../../runtime/contracts/transport.ts'
@@ -289,6 +289,7 @@ export class TestCluster implements AsyncDisposable {
     const { hasJournal = true } = options
     const contracts = { clock, random, shuffle, threads, ...(hasJournal ? { journal } : {}) }
     const node = new Node(settings, contracts)
+    node.definitions.acceptsCopies = true
     node.definitions.adopt(await this.load(load))
     this.#options.opened?.(process, node.runtime)
     return { name, label, options, node, clock, threads, random, storage, founds }

@@ -3,7 +3,7 @@ import { Node } from '../../node/node.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { seededRandom } from '../../runtime/contracts/random.ts'
-import { runThread } from '../../node/threads/thread.ts'
+import { runThread } from '../../node/worker-thread.ts'
 import { MemoryJournal } from '../../node/journal/memory-journal.ts'
 import { ManualClock } from './manual-clock.ts'
 import { MemoryThreads } from './memory-threads.ts'
@@ -207,6 +207,7 @@ function unstoppable(node: TestNode): Fault {
 export async function startTestNode(options: TestNodeOptions = {}): Promise<TestNode> {
   const node = new TestNode(options)
   // Load sequentially, as startNode does, so that name conflicts are deterministic.
+  node.definitions.acceptsCopies = true
   for (const file of options.load ?? []) await node.definitions.load(file)
   if (options.threads !== undefined) await node.openThreads()
   return node

@@ -37,7 +37,7 @@ function layerProblem(path: string, { target, specifier }: Import): string | und
   return own >= 0 && rank(nodeLayers, to[1]) > own ? 'the import goes up inside node/' : undefined
 }
 
-/** Actors of a family may refer to each other's types; elsewhere type imports count too. */
+/** Lazy imports do not count. Actors of a family may refer to each other's types; elsewhere type imports count too. */
 export function cycles(files: readonly SourceFile[]): string[] {
   const byPath = new Map(files.map((file) => [file.path, file]))
   const found: string[] = []
@@ -46,7 +46,12 @@ export function cycles(files: readonly SourceFile[]): string[] {
     if (visited.has(file.path)) return
     for (const { target = '', node, isTypeOnly } of file.imports) {
       const next = byPath.get(target)
-      if (next === undefined || (isTypeOnly && file.path.startsWith('actors/'))) continue
+      if (
+        next === undefined ||
+        node.type === 'ImportExpression' ||
+        (isTypeOnly && file.path.startsWith('actors/'))
+      )
+        continue
       const start = trail.indexOf(target)
       if (start < 0) visit(next, [...trail, target])
       else found.push(`${file.locate(node)}: import cycle: ${trail.slice(start).join(' → ')}`)

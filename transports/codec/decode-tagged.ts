@@ -1,7 +1,9 @@
 // Restores the original value from a tag and its encoded value.
+import type { Thrown } from '../../runtime/thrown.ts'
+import { setOwn } from '../../runtime/own-property.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isPath } from '../../runtime/path.ts'
-import { bytesKinds, firstBytesTag, isForbiddenKey, tags } from './tagged.ts'
+import { bytesKinds, firstBytesTag, tags } from './tagged.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 import type { BytesKind } from './tagged.ts'
 
@@ -64,8 +66,8 @@ function decodeRecord(row: readonly unknown[]): Record<string, unknown> {
   const record: Record<string, unknown> = {}
   for (let index = 0; index < row.length; index += 2) {
     const key = row[index]
-    if (typeof key !== 'string' || isForbiddenKey(key)) throw new Error('invalid record key')
-    record[key] = row[index + 1]
+    if (typeof key !== 'string') throw new Error('invalid record key')
+    setOwn(record, key, row[index + 1])
   }
   return record
 }
@@ -119,10 +121,10 @@ function faultRecord(value: unknown): FaultRecord {
   }
 }
 
-function thrownOf({ name, message }: Record<string, unknown>): { name: string; message: string } {
+function thrownOf({ code, name, message }: Record<string, unknown>): Thrown {
   if (typeof name !== 'string' || typeof message !== 'string')
     throw new Error('a cause must have a name and a message')
-  return { name, message }
+  return typeof code === 'string' || typeof code === 'number' ? { name, message, code } : { name, message }
 }
 
 function recordOf(value: unknown): Record<string, unknown> {

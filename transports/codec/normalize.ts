@@ -7,7 +7,7 @@ import { findPayloadProblem } from '../../runtime/messaging/payload.ts'
 import { isRef } from '../../runtime/messaging/ref.ts'
 import { PayloadAttachments, payloadBytesMax } from './attachments.ts'
 import { plainBytes, recordKeysMax } from './plain.ts'
-import { Tagged, tags } from './tagged.ts'
+import { isForbiddenKey, Tagged, tags } from './tagged.ts'
 
 /** Maximum overhead of one value, in bytes. */
 const headBytes = 9
@@ -91,7 +91,9 @@ export class PayloadNormalizer {
 
   #record(record: object): unknown {
     const entries: [string, unknown][] = Object.entries(record)
-    const hasSpecialKey = entries.some(([key]) => plainBytes(key) < 0 || key === '__keys__')
+    const hasSpecialKey = entries.some(
+      ([key]) => plainBytes(key) < 0 || key === '__keys__' || isForbiddenKey(key),
+    )
     if (hasSpecialKey || entries.length > recordKeysMax) {
       const row = entries.flatMap(([key, member]) => [this.#copy(key), this.#copyMember(key, member)])
       return new Tagged(tags.record, row)

@@ -66,7 +66,7 @@ export class Tagged {
   }
 }
 
-/** Keys that would allow prototype pollution. */
+/** Keys that the fast decoders refuse. A record that has one travels as a tagged list of entries instead. */
 export function isForbiddenKey(key: string): boolean {
   return key === '__proto__' || key === 'constructor' || key === 'prototype'
 }

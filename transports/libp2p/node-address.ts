@@ -91,7 +91,7 @@ export function dialAddress(text: string, peer: PeerId | undefined): Multiaddr {
 
 export function unusable(attempted: string, text: string, reason: string, cause?: unknown): Fault {
   return new Fault('address-unusable', `Cannot ${attempted} ${JSON.stringify(shown(text))}: ${reason}`, {
-    hint: 'Use the form /ip4/<address>/tcp/<port>, with an address of this machine.',
+    hint: 'Use HOST:PORT or /ip4/<address>/tcp/<port>, with an address of this machine.',
     ...(cause === undefined ? {} : { cause }),
   })
 }
@@ -101,10 +101,19 @@ function parsed(text: string, attempted: string): Multiaddr {
     throw unusable(attempted, text, `it has ${text.length} characters; the limit is ${addressCharactersMax}`)
   }
   try {
-    return multiaddr(text)
+    return multiaddr(expandHostPort(text))
   } catch (error) {
-    throw unusable(attempted, text, 'it is not a multiaddr', error)
+    throw unusable(attempted, text, 'it is not a multiaddr or HOST:PORT', error)
   }
+}
+
+/** Rewrites `HOST:PORT` and `[IPv6]:PORT` as a multiaddr, keeping a `/p2p/…` suffix. */
+function expandHostPort(text: string): string {
+  const [, ip6, host = '', port] = /^(?:\[([^\]]+)\]|([\w.-]+)):(\d+(?:\/.*)?)$/.exec(text) ?? []
+  if (port === undefined) return text
+  if (ip6 !== undefined) return `/ip6/${ip6}/tcp/${port}`
+  if (host === 'localhost') return `/ip4/127.0.0.1/tcp/${port}`
+  return `/${/^[\d.]+$/.test(host) ? 'ip4' : 'dns'}/${host}/tcp/${port}`
 }
 
 function formOf(address: Multiaddr): string {

@@ -2,7 +2,7 @@
 import { validateMessage } from './validate-message.ts'
 import { actorUnknown, receiverAt } from '../dispatch/actor-lookup.ts'
 import { duration, message, optionOr, path, payload } from '../parameter.ts'
-import { unlessAborted } from '../timeout.ts'
+import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
 import type { Plain } from '../../plain.ts'
 import type { AdminCommand } from '../command.ts'
 

@@ -1,6 +1,6 @@
 // load: loads a file of definitions.
 import { file } from '../parameter.ts'
-import { unlessAborted } from '../timeout.ts'
+import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
 import { inMain } from '../dispatch/routing.ts'
 import type { MainThreadCommand } from '../command.ts'
 

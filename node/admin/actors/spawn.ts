@@ -14,7 +14,7 @@ import {
 import { nodeOf, placeOf } from './spawn-place.ts'
 import { placedAt } from '../dispatch/location.ts'
 import { threadOf } from '../dispatch/actor-home.ts'
-import { unlessAborted } from '../timeout.ts'
+import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
 import { inMain } from '../dispatch/routing.ts'
 import type { LossPolicy } from '../../../runtime/cluster/state/home.ts'
 import type { RestartType } from '../../../runtime/supervision.ts'

@@ -3,7 +3,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { actorAt } from '../dispatch/actor-lookup.ts'
 import { duration, optionOr, path } from '../parameter.ts'
 import { durationText } from '../usage.ts'
-import { expired, within } from '../timeout.ts'
+import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import type { Exit } from '../../../runtime/lifecycle/exit.ts'
 import type { AdminCommand } from '../command.ts'
 

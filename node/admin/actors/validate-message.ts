@@ -2,7 +2,7 @@
 import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { suggestName } from '../../../runtime/suggest-name.ts'
-import { unlessAborted } from '../timeout.ts'
+import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 

@@ -1,5 +1,5 @@
 // Collects counters and exits of roots before and after an upgrade.
-import { expired, within } from '../timeout.ts'
+import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { evaluateCanary } from './canary-policy.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { nodesMsMax } from '../dispatch/execute.ts'

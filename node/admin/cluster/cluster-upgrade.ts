@@ -1,7 +1,7 @@
 // cluster upgrade: moves a percentage of roots to newer code, monitors them, and rolls back on failure.
 import { requireCluster } from './require-cluster.ts'
 import { count, definition, duration, flag, option, optionOr, text } from '../parameter.ts'
-import { unlessAborted, within } from '../timeout.ts'
+import { unlessAborted, within } from '../../../runtime/scheduling/timeout.ts'
 import { dryRunMoves } from '../placement/dry-run.ts'
 import { inMain } from '../dispatch/routing.ts'
 import { executeMoves } from '../placement/node-moves.ts'

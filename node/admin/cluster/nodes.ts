@@ -1,6 +1,6 @@
 // nodes: lists cluster members and their connectivity from this node.
 import { requireCluster } from './require-cluster.ts'
-import { expired, within } from '../timeout.ts'
+import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { inMain } from '../dispatch/routing.ts'
 import { invariant } from '../../../runtime/invariant.ts'

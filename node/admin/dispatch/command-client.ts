@@ -1,7 +1,7 @@
 // Client that runs an admin command in another thread or node.
-import { unlessAborted } from '../timeout.ts'
+import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
 import type { ThreadCoordinator } from '../../threads/thread-coordinator.ts'
-import type { RecordBatch, CommandRequest } from './protocol.ts'
+import type { RecordBatch, CommandRequest } from '../../rpc/command-protocol.ts'
 
 export interface RemoteCall {
   readonly fleet: ThreadCoordinator

@@ -4,7 +4,7 @@ import { Feed } from './feed.ts'
 import { probes, streamProbes } from '../probes/registry.ts'
 import { adminCommands } from '../registry.ts'
 import type { ThreadContext } from '../context.ts'
-import type { RecordBatch, CommandRequest } from './protocol.ts'
+import type { RecordBatch, CommandRequest } from '../../rpc/command-protocol.ts'
 
 /** Maximum records per batch. Batches are pulled, so a stream cannot flood the wire. */
 export const batchRecordsMax = 256

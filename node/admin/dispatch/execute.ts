@@ -1,5 +1,5 @@
 // Runs a command on its target nodes and merges the results.
-import { expired, within } from '../timeout.ts'
+import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { invariant } from '../../../runtime/invariant.ts'
 import { targetNodes, nodeTimedOut } from './fan-out.ts'

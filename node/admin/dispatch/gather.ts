@@ -1,7 +1,7 @@
 // Scatter-gather over all threads of a node, with a timeout.
 import { Fault } from '../../../runtime/fault.ts'
 import { runRemote } from './command-client.ts'
-import { expired, within } from '../timeout.ts'
+import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import type { Node } from '../../node.ts'
 import type { ThreadCoordinator } from '../../threads/thread-coordinator.ts'
 import type { ThreadContext } from '../context.ts'

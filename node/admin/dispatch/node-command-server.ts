@@ -16,7 +16,7 @@ import { adminCommands } from '../registry.ts'
 import type { AnyAdminCommand, MainThreadCommand, StreamingAdminCommand } from '../command.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { Node } from '../../node.ts'
-import type { CommandRequest } from './protocol.ts'
+import type { CommandRequest } from '../../rpc/command-protocol.ts'
 import type { CommandRunner } from './command-server.ts'
 
 /** Starts serving. A member's commands are cancelled when its membership or this node's ends. */

@@ -1,6 +1,6 @@
 // Subscriptions to lifecycle events.
 import { Fault } from '../../../runtime/fault.ts'
-import { expired, within } from '../timeout.ts'
+import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { EventKind, LifecycleEvent } from '../../../runtime/diagnostics/event-log.ts'
 import type { ThreadContext } from '../context.ts'

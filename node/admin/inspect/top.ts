@@ -4,7 +4,7 @@ import { acrossNodes, choice, count, duration, flag, optional, option, optionOr,
 import { Scan } from './scan.ts'
 import { inRounds } from '../dispatch/rounds.ts'
 import { locatedAt, placedAt } from '../dispatch/location.ts'
-import { within } from '../timeout.ts'
+import { within } from '../../../runtime/scheduling/timeout.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import { sampleKey } from '../../sampler.ts'
 import type { SampleResult, Sample, SampleOrder } from '../../sampler.ts'

@@ -1,6 +1,6 @@
 // journal ls: lists the actors that have records.
 import { actorGlob } from '../../projections/actor-glob.ts'
-import { cancelledFault } from '../timeout.ts'
+import { cancelledFault } from '../../../runtime/scheduling/timeout.ts'
 import { journalAccess } from './journal-access.ts'
 import { dateText } from '../date-text.ts'
 import { count, option, optional, optionOr, path, text } from '../parameter.ts'

@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url'
 import { spawn } from 'node:child_process'
 import { Fault } from '../../../runtime/fault.ts'
-import { linesOf } from '../../console/parser/lines.ts'
+import { linesOf } from '../../platform/lines.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { ChildProcessByStdio } from 'node:child_process'
 import type { Readable, Writable } from 'node:stream'

@@ -1,4 +1,6 @@
 // Serializes failure-detector messages for the signal lane, with compact encodings for the frequent ones.
+import { ByteReader } from '../../../runtime/bytes/byte-reader.ts'
+import { ByteWriter } from '../../../runtime/bytes/byte-writer.ts'
 import { Decoder } from '../../../transports/codec/decoder.ts'
 import { Encoder } from '../../../transports/codec/encoder.ts'
 import { readFailureMessage } from '../../../runtime/cluster/failure/read-failure-message.ts'
@@ -10,9 +12,6 @@ import type { Heartbeat, FailureMessage } from '../../../runtime/cluster/failure
  */
 const tags = { any: 0, beat: 1, grant: 2 } as const
 const beatNumbers = ['member', 'sequence', 'view', 'lagMs', 'heard', 'heardMs'] as const
-/** Tag, `isActing` flag and numeric fields. */
-const beatBytes = 2 + beatNumbers.length * 8
-const grantBytes = 9
 
 export class FailureCodec {
   readonly #encoder = new Encoder({ isWhole: true })
@@ -20,19 +19,18 @@ export class FailureCodec {
 
   encode(message: FailureMessage): Uint8Array {
     if (message.type === 'beat' && message.opinions.length === 0) return encodeHeartbeat(message)
-    if (message.type === 'grant') return encodeGrant(message.sequence)
+    if (message.type === 'grant') return new ByteWriter().byte(tags.grant).float(message.sequence).done()
     const admitted = this.#encoder.admit(message, 'send a failure-detector message')
     const { bytes } = this.#encoder.encode([admitted], 1)
-    const shaped = new Uint8Array(1 + bytes.byteLength)
-    shaped.set(bytes, 1)
-    return shaped
+    return new ByteWriter().byte(tags.any).raw(bytes).done()
   }
 
   /** @returns undefined if the message is malformed */
   decode(bytes: Uint8Array): FailureMessage | undefined {
-    const [shape] = bytes
-    if (shape === tags.beat) return decodeHeartbeat(bytes)
-    if (shape === tags.grant) return decodeGrant(bytes)
+    const reader = new ByteReader(bytes)
+    const shape = reader.byte()
+    if (shape === tags.beat) return decodeHeartbeat(reader)
+    if (shape === tags.grant) return decodeGrant(reader)
     if (shape !== tags.any) return undefined
     try {
       return readFailureMessage(this.#decoder.decode(bytes.subarray(1), [])[0])
@@ -43,31 +41,18 @@ export class FailureCodec {
 }
 
 function encodeHeartbeat(beat: Heartbeat): Uint8Array {
-  const bytes = new Uint8Array(beatBytes)
-  const view = new DataView(bytes.buffer)
-  bytes[0] = tags.beat
-  bytes[1] = beat.isActing ? 1 : 0
-  for (const [index, name] of beatNumbers.entries()) view.setFloat64(2 + index * 8, beat[name], true)
-  return bytes
+  const writer = new ByteWriter().byte(tags.beat).byte(beat.isActing ? 1 : 0)
+  for (const name of beatNumbers) writer.float(beat[name])
+  return writer.done()
 }
 
-function decodeHeartbeat(bytes: Uint8Array): FailureMessage | undefined {
-  if (bytes.byteLength !== beatBytes || (bytes[1] ?? 2) > 1) return undefined
-  const view = new DataView(bytes.buffer, bytes.byteOffset)
-  const numbers = beatNumbers.map((name, index) => [name, view.getFloat64(2 + index * 8, true)])
-  const isActing = bytes[1] === 1
-  return readFailureMessage({ type: 'beat', isActing, opinions: [], ...Object.fromEntries(numbers) })
+function decodeHeartbeat(reader: ByteReader): FailureMessage | undefined {
+  const isActing = reader.flag()
+  const numbers = Object.fromEntries(beatNumbers.map((name) => [name, reader.float()]))
+  return reader.isDone ? readFailureMessage({ type: 'beat', isActing, opinions: [], ...numbers }) : undefined
 }
 
-function encodeGrant(sequence: number): Uint8Array {
-  const bytes = new Uint8Array(grantBytes)
-  bytes[0] = tags.grant
-  new DataView(bytes.buffer).setFloat64(1, sequence, true)
-  return bytes
-}
-
-function decodeGrant(bytes: Uint8Array): FailureMessage | undefined {
-  if (bytes.byteLength !== grantBytes) return undefined
-  const sequence = new DataView(bytes.buffer, bytes.byteOffset).getFloat64(1, true)
-  return readFailureMessage({ type: 'grant', sequence })
+function decodeGrant(reader: ByteReader): FailureMessage | undefined {
+  const sequence = reader.float()
+  return reader.isDone ? readFailureMessage({ type: 'grant', sequence }) : undefined
 }

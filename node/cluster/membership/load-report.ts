@@ -1,4 +1,5 @@
 // Samples this node's load and loaded definitions, and reports changes to the cluster.
+import type { NodeUsage } from '../../../runtime/contracts/usage.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Command } from '../../../runtime/cluster/commands/command.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
@@ -11,14 +12,6 @@ const sampleWeight = 0.3
 export const loadStepMin = 0.1
 /** Memory use above this fraction counts as load. */
 const memoryShareFree = 0.8
-
-/** Cumulative event-loop times, and the fraction of memory in use (0 to 1). */
-export interface NodeUsage {
-  /** Idle time of the main event loop. */
-  readonly idleMs: number
-  readonly activeMs: number
-  readonly memoryShare: number
-}
 
 export interface LoadReporterDeps {
   readonly clock: Clock

@@ -42,9 +42,7 @@ export const program: Signature<ProgramInput> = {
     threads: option(text('number of worker threads, or auto for one fewer than the CPU cores; default 0')),
     journal: option(file('journal folder for durable actors; created if missing')),
     cluster: option(file('node folder created by "troupe cluster init" or "join"')),
-    listen: repeated(
-      option(text('listen address, such as /ip4/10.0.0.1/tcp/4001; default a free loopback port')),
-    ),
+    listen: repeated(option(text('listen address, HOST:PORT or a multiaddr; default a free loopback port'))),
     announce: repeated(option(text('address to advertise, if different from the listen address'))),
     seed: repeated(option(text('address of a cluster node, in addition to the known peers'))),
     label: repeated(option(text('node label for placement, such as gpu'))),

@@ -2,7 +2,7 @@
 import { AddressBook } from '../../cluster/discovery/address-book.ts'
 import { connectToJoinServer } from '../../cluster/security/join-client.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { linesOf } from '../parser/lines.ts'
+import { linesOf } from '../../platform/lines.ts'
 import { AdvertisedAddresses } from '../../cluster/discovery/advertised-addresses.ts'
 import { passphraseFrom } from '../../trust/passphrase.ts'
 import { passphraseVariable } from './cluster-input.ts'

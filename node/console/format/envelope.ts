@@ -31,5 +31,9 @@ export function envelope(command: string, atWallMs: number, content: Content): s
     'error' in content
       ? { ...head, status: 'error', error: content.error.toJSON() }
       : { ...head, status: 'ok', ...content }
-  return JSON.stringify(answer)
+  // JSON.stringify leaves C1 controls and bidirectional overrides raw, and terminals act on them.
+  return JSON.stringify(answer).replaceAll(
+    /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
 }

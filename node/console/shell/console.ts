@@ -1,7 +1,7 @@
 // Executes command lines sequentially on a node and prints their results.
 import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { cancelledFault } from '../../admin/timeout.ts'
+import { cancelledFault } from '../../../runtime/scheduling/timeout.ts'
 import { faultText } from '../format/fault-text.ts'
 import { Jobs } from './jobs.ts'
 import { faultOf, parseInvocation } from '../parser/invocation.ts'

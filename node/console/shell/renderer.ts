@@ -1,5 +1,5 @@
 // Runs a command and renders its result or stream.
-import { unlessAborted } from '../../admin/timeout.ts'
+import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
 import { envelope } from '../format/envelope.ts'
 import { OK } from './outcome.ts'
 import { Progress } from '../format/progress.ts'

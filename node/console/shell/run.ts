@@ -1,6 +1,6 @@
 // The `run` built-in.
 import { file } from '../../admin/parameter.ts'
-import { cancelledFault } from '../../admin/timeout.ts'
+import { cancelledFault } from '../../../runtime/scheduling/timeout.ts'
 import { builtin } from '../command.ts'
 import type { AnyCommand } from '../command.ts'
 

@@ -1,4 +1,5 @@
 // Lossless, human-readable JSON encoding of payloads, including types that JSON lacks.
+import { setOwn } from '../../../runtime/own-property.ts'
 import { types } from 'node:util'
 import { Fault } from '../../../runtime/fault.ts'
 import { isPath } from '../../../runtime/path.ts'
@@ -9,9 +10,6 @@ import type { BytesKind } from '../../../transports/codec/tagged.ts'
 
 /** Maximum JSON depth: 64 payload levels, three JSON levels per map, plus the enclosing record. */
 export const exactLevelsMax = 256
-
-/** Keys that allow prototype pollution. */
-const refusedKeys: ReadonlySet<string> = new Set(['__proto__', 'constructor', 'prototype'])
 
 /**
  * Ordinary data stays as it is; the rest is a record with one key: `$undefined` `$number` `$bigint` `$date` `$map` `$set` `$bytes` `$ref`
@@ -111,8 +109,7 @@ class ExactJsonDecoder {
   #record(entries: readonly (readonly [string, unknown])[]): Record<string, unknown> {
     const record: Record<string, unknown> = {}
     for (const [key, member] of entries) {
-      if (refusedKeys.has(key)) this.#refuse(`named "${key}", which payloads may not be`)
-      record[key] = this.#under(key, member)
+      setOwn(record, key, this.#under(key, member))
     }
     return record
   }
@@ -180,8 +177,8 @@ class ExactJsonDecoder {
   #escapedRecord(pairs: readonly [unknown, unknown][]): Record<string, unknown> {
     const record: Record<string, unknown> = {}
     for (const [key, member] of pairs) {
-      if (typeof key !== 'string' || refusedKeys.has(key)) return this.#refuse('an invalid key')
-      record[key] = member
+      if (typeof key !== 'string') return this.#refuse('an invalid key')
+      setOwn(record, key, member)
     }
     return record
   }

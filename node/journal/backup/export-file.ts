@@ -1,4 +1,5 @@
 // Streams the lines of an export file, with a running checksum to detect truncation.
+import { encodingOf } from '../../platform/text-encoding.ts'
 import { crc32 } from 'node:zlib'
 import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
@@ -122,32 +123,39 @@ export class ExportReader {
 
   /** From the beginning, each time. @throws {Fault} `file-unreadable` `export-malformed` a line is too long, or no UTF-8 */
   async *lines(): AsyncGenerator<ReadLine, void, void> {
-    const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+    const decoder = new TextDecoder('utf-8', { fatal: true })
     const sum = { crc: 0, number: 0, end: 0 }
-    const lineFrom = (bytes: Buffer, isEnded: boolean): ReadLine => {
-      const before = hex(sum.crc)
-      sum.crc = crc32(isEnded ? Buffer.concat([bytes, Buffer.of(lineEnd)]) : bytes, sum.crc)
+    for await (const bytes of this.#rawLines()) {
       sum.number++
-      sum.end += bytes.byteLength + (isEnded ? 1 : 0)
-      const text = decoded(decoder, bytes, sum.number)
-      return { text, number: sum.number, crc: before, end: sum.end, isEnded }
+      const isEnded = sum.end + bytes.byteLength < this.bytes
+      sum.end = Math.min(this.bytes, sum.end + bytes.byteLength + 1)
+      if (bytes.byteLength > exportLineMax)
+        throw malformed(sum.number, 1, `it is longer than ${exportLineMax} bytes`)
+      // The checksum covers the lines as written: no byte order mark, carriage returns or blank lines.
+      const text = decoded(decoder, bytes, sum.number).trimEnd()
+      if (text === '') continue
+      yield { text, number: sum.number, crc: hex(sum.crc), end: sum.end, isEnded }
+      sum.crc = crc32(`${text}\n`, sum.crc)
     }
+  }
+
+  /** Stops after a line that exceeds the limit. */
+  async *#rawLines(): AsyncGenerator<Buffer, void, void> {
     let rest: Buffer[] = []
     let restBytes = 0
     for await (const piece of this.#pieces()) {
       let from = 0
       for (let at = piece.indexOf(lineEnd); at >= 0; at = piece.indexOf(lineEnd, from)) {
-        yield lineFrom(Buffer.concat([...rest, piece.subarray(from, at)]), true)
+        yield Buffer.concat([...rest, piece.subarray(from, at)])
         rest = []
         restBytes = 0
         from = at + 1
       }
       rest.push(piece.subarray(from))
       restBytes += piece.byteLength - from
-      if (restBytes > exportLineMax)
-        throw malformed(sum.number + 1, 1, `it is longer than ${exportLineMax} bytes`)
+      if (restBytes > exportLineMax) break
     }
-    if (restBytes > 0) yield lineFrom(Buffer.concat(rest), false)
+    if (restBytes > 0) yield Buffer.concat(rest)
   }
 
   async close(): Promise<void> {
@@ -170,7 +178,11 @@ function decoded(decoder: TextDecoder, bytes: Buffer, number: number): string {
   try {
     return decoder.decode(bytes)
   } catch {
-    throw malformed(number, 1, 'invalid UTF-8')
+    throw malformed(
+      number,
+      1,
+      encodingOf(bytes) === 'utf-8' ? 'invalid UTF-8' : 'it is UTF-16; save it as UTF-8',
+    )
   }
 }
 

@@ -1,5 +1,5 @@
 // Exports a journal as JSON Lines, in log order.
-import { cancelledFault } from '../../admin/timeout.ts'
+import { cancelledFault } from '../../../runtime/scheduling/timeout.ts'
 import { invariant } from '../../../runtime/invariant.ts'
 import { actorGlob } from '../../projections/actor-glob.ts'
 import { checkpointPrefix } from '../../projections/event-filter.ts'

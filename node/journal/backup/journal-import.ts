@@ -1,5 +1,5 @@
 // Validates an export file and imports its records.
-import { cancelledFault } from '../../admin/timeout.ts'
+import { cancelledFault } from '../../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { ExportReader } from './export-file.ts'
 import { parseLine } from './export-line.ts'
@@ -73,18 +73,19 @@ export async function exportHead(disk: DurableDisk, file: string): Promise<Expor
 async function check(reader: ExportReader, { signal, progress }: ProgressOptions): Promise<void> {
   let end: ExportEnd | undefined
   let records = 0
+  let lines = 0
   for await (const { text, number, crc, end: bytes, isEnded } of reader.lines()) {
-    if (end !== undefined) throw truncated(`line ${number} stands behind the last one`)
+    if (end !== undefined) throw truncated(`line ${number} follows the end marker`)
     // A partial line means truncation; do not parse it.
-    if (!isEnded) throw truncated(`line ${number} is not whole`)
+    if (!isEnded && !isJson(text)) throw truncated(`line ${number} is not whole`)
     const line = parseLine(text, number)
-    if ((line.is === 'head') !== (number === 1)) throw truncated(`line ${number} is not where it belongs`)
+    if ((line.is === 'head') !== (lines++ === 0)) throw truncated(`line ${number} is not where it belongs`)
     if (line.is === 'record') records++
     if (line.is === 'end') {
       end = line.end
-      if (end.lines !== number - 1 || end.records !== records || end.crc32 !== crc) {
+      if (end.lines !== lines - 1 || end.records !== records || end.crc32 !== crc) {
         throw truncated(
-          `its last line tells of ${end.lines} lines with the sum ${end.crc32}, and there are ${number - 1} with ${crc}`,
+          `its last line declares ${end.lines} lines with the checksum ${end.crc32}, and there are ${lines - 1} with ${crc}`,
         )
       }
     }
@@ -115,4 +116,13 @@ function truncated(how: string): Fault {
   return new Fault('export-cut', `Cannot import the file: ${how}`, {
     hint: 'Export again, or copy the file again; nothing was imported.',
   })
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return true
+  } catch {
+    return false
+  }
 }

@@ -1,17 +1,18 @@
 // A FIFO lock that serializes access to the index.
+import { Mutex } from '../../../runtime/scheduling/mutex.ts'
 import { Fault } from '../../../runtime/fault.ts'
 
 export class IndexLock {
   /** A task failed on index damage that was not repaired. */
   hasFoundDamage = false
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #mutex = new Mutex()
   #refusal: (() => Error) | undefined = undefined
 
   /** Runs a task after all earlier ones have settled. */
   run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#refusal !== undefined) return Promise.reject(this.#refusal())
-    const result = this.#last.then(task, task)
-    this.#last = result.catch((error: unknown) => {
+    const result = this.#mutex.run(task)
+    result.catch((error: unknown) => {
       if (Fault.is(error) && error.code === 'index-damaged') this.hasFoundDamage = true
     })
     return result

@@ -9,7 +9,7 @@ import type { Frame } from './frame.ts'
 import type { LogIdentity } from './segment-header.ts'
 import type { Segment } from './segment.ts'
 import type { StoredRecord } from './stored-record.ts'
-import type { Mutex } from './mutex.ts'
+import type { Mutex } from '../../../runtime/scheduling/mutex.ts'
 
 export interface CompactionDeps {
   readonly disk: DurableDisk

@@ -6,7 +6,7 @@ import type { Frame } from './frame.ts'
 import type { Gap } from './segment-scan.ts'
 import type { LogHole, StoredRecord } from './stored-record.ts'
 import type { Segment } from './segment.ts'
-import type { Mutex } from './mutex.ts'
+import type { Mutex } from '../../../runtime/scheduling/mutex.ts'
 
 export interface ReaderDeps {
   readonly disk: DurableDisk

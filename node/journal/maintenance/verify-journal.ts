@@ -1,5 +1,5 @@
 // Verifies a journal's storage, then each actor's sequence numbers, epochs and bodies.
-import { cancelledFault } from '../../admin/timeout.ts'
+import { cancelledFault } from '../../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { recordsOf } from '../records-of.ts'
 import { findingsMax } from './maintenance.ts'

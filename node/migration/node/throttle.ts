@@ -1,6 +1,6 @@
 // Throttles bulk moves when the event loop has other work, and runs them at full speed when it is idle.
 import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { NodeUsage } from '../../cluster/membership/load-report.ts'
+import type { NodeUsage } from '../../../runtime/contracts/usage.ts'
 
 /** Bounds of the window in which moves may start. */
 export const throttleWorkMsBounds = { min: 25, max: 400 } as const

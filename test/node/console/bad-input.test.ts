@@ -5,7 +5,7 @@ import { hostileText } from './fixtures/actors.ts'
 import { payloadDepthMax } from '../../../runtime/messaging/payload.ts'
 import { followersMax } from '../../../runtime/diagnostics/event-log.ts'
 import { jobsMax } from '../../../node/console/shell/jobs.ts'
-import { lineCharactersMax } from '../../../node/console/parser/tokens.ts'
+import { lineCharactersMax } from '../../../node/platform/lines.ts'
 import { scannedActorsMax } from '../../../node/admin/inspect/scan.ts'
 
 /** Lines on a node with a counter "clicks", an account "bank/ada" and a keeper "box", and the fault that each ends in. */
@@ -82,7 +82,6 @@ const refused: readonly (readonly [line: string, code: string, hint: string])[] 
   ['tell bank/ada deposit {amount: "5"}', 'payload-refused', 'See what "deposit" accepts'],
   ['tell bank/ada deposit', 'payload-refused', 'See what "deposit" accepts'],
   ['ask bank/ada broken 1', 'payload-refused', 'Fix the code that threw'],
-  ['tell box keep {"__proto__": 1}', 'payload-unencodable', 'plain data'],
   [
     `tell box keep ${'['.repeat(payloadDepthMax + 1)}${']'.repeat(payloadDepthMax + 1)}`,
     'payload-unencodable',

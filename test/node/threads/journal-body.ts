@@ -5,7 +5,7 @@ import { Runtime } from '../../../runtime/runtime.ts'
 import { Endpoint } from '../../../node/threads/endpoint.ts'
 import { SupervisionTree } from '../../../supervisors/tree.ts'
 import type { ThreadNotifications } from '../../../node/rpc/thread-protocol.ts'
-import type { ThreadContracts } from '../../../node/threads/thread.ts'
+import type { ThreadContracts } from '../../../node/worker-thread.ts'
 import type { ThreadInside } from '../../../runtime/contracts/threads.ts'
 
 /** Handles journal methods and `journal-new`, which creates a new journal. */

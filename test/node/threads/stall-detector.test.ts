@@ -130,3 +130,14 @@ test('reports a stall exactly when inactivity exceeds the limit', () => {
     }),
   )
 })
+
+test('time spent waiting for a core does not count as a stall', () => {
+  let stall = new Watched().stall
+  let atMs = 0
+  for (let verdict = 'well'; verdict !== 'stalled';) {
+    atMs += limits.lookMs
+    const usage = { idleMs: 0, activeMs: atMs, turns: 0, starvedMs: atMs * 0.9 }
+    ;({ stall, verdict } = detectStall(stall, { atMs, usage, pongs: 0, isLoading: false }, limits))
+  }
+  expect(atMs).toBe(10_000)
+})

@@ -7,8 +7,8 @@ import type { MemberProcess } from '../../../scenarios/chaos/members/member-proc
 
 const settleMs = 20_000
 
-test('a relay crash loses and duplicates no messages between nodes behind NATs', async () => {
-  await inNamespaces(5, async (cluster, net) => {
+test('a relay crash loses and duplicates no messages between nodes behind NATs', async (context) => {
+  await inNamespaces(context, 5, async (cluster, net) => {
     const { waiter: ear } = cluster
     await net.closeInbound(4)
     await net.closeInbound(5)
@@ -38,8 +38,8 @@ test('a relay crash loses and duplicates no messages between nodes behind NATs',
   })
 })
 
-test('upgrades a relayed connection once a direct one is possible', async () => {
-  await inNamespaces(3, async (cluster, net) => {
+test('upgrades a relayed connection once a direct one is possible', async (context) => {
+  await inNamespaces(context, 3, async (cluster, net) => {
     const { waiter: ear } = cluster
     await net.closeInbound(3)
     const first = await cluster.start('first', 1)

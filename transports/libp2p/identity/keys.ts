@@ -24,6 +24,9 @@ const publicKeyHeads: Readonly<Record<KeyKind, Uint8Array>> = {
 
 const publicKeyBytes: Readonly<Record<KeyKind, number>> = { 'ml-dsa-65': 1_952, ed25519: 32 }
 
+/** Node.js 26 exports an ML-DSA-65 private key in 54 bytes and Node.js 24 in 4,098. RFC 9881 allows both. */
+export const privateKeyBytesMax: number = 8_192
+
 /** The key material is exposed only through `pkcs8`. */
 export class PrivateKey {
   readonly kind: KeyKind
@@ -38,6 +41,7 @@ export class PrivateKey {
   }
 
   static make(kind: KeyKind): PrivateKey {
+    checkCryptography()
     const { privateKey } =
       kind === 'ed25519' ? generateKeyPairSync('ed25519') : generateKeyPairSync('ml-dsa-65')
     return new PrivateKey(privateKey, kind)
@@ -45,6 +49,7 @@ export class PrivateKey {
 
   /** @throws {Fault} `key-unreadable` if the bytes are not a private key of that kind */
   static read(pkcs8: Uint8Array, kind: KeyKind): PrivateKey {
+    checkCryptography()
     try {
       const key = createPrivateKey({ key: Buffer.from(pkcs8), format: 'der', type: 'pkcs8' })
       if (key.asymmetricKeyType === kind) return new PrivateKey(key, kind)
@@ -64,6 +69,24 @@ export class PrivateKey {
   sign(bytes: Uint8Array): Uint8Array {
     return Uint8Array.from(sign(null, bytes, this.#key))
   }
+}
+
+/** @throws {Fault} `nodejs-unsupported` if this Node.js has no ML-DSA and ML-KEM */
+export function checkCryptography(
+  { node, openssl }: { node: string; openssl: string } = process.versions,
+): void {
+  if (isAtLeast(node, '24.7') && isAtLeast(openssl, '3.5')) return
+  throw new Fault(
+    'nodejs-unsupported',
+    `Cannot use post-quantum keys on Node.js ${node} with OpenSSL ${openssl}`,
+    {
+      hint: 'Use Node.js 24.7 or newer, built with OpenSSL 3.5 or newer.',
+    },
+  )
+}
+
+function isAtLeast(version: string, needed: string): boolean {
+  return version.localeCompare(needed, 'en', { numeric: true }) >= 0
 }
 
 /** The kind of a public key in DER; undefined if it is neither, or not exactly one. */

@@ -131,7 +131,8 @@ function verifyChannel(socket: PeerSocket): void {
   if (version !== 'TLSv1.3') throw classicalChannel(version)
   // Available only on clients. A server's context allows no other group.
   const exchange = socket.getEphemeralKeyInfo()
-  if (exchange === null) return
+  // Before 26.5, Node.js names classical groups only and returns {} for ours, the only one that a client offers.
+  if (exchange === null || Object.keys(exchange).length === 0) return
   const { name } = exchange as { readonly name?: unknown }
   if (name !== tlsGroup) throw classicalChannel(typeof name === 'string' ? name : 'no key exchange')
 }

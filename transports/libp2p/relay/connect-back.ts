@@ -87,7 +87,7 @@ export async function requestConnectBack(
 async function readRequest(stream: Stream, signal: AbortSignal): Promise<ConnectBackRequest> {
   const text = new TextDecoder().decode(await readAll(stream, connectBackBytesMax, signal))
   const [first = '', ...addresses] = text.split('\n')
-  const purpose = purposes[first]
+  const purpose = Object.hasOwn(purposes, first) ? purposes[first] : undefined
   if (purpose === undefined || addresses.length === 0 || addresses.length > backAddressesMax) {
     throw new Error('the request is malformed')
   }

@@ -1,5 +1,5 @@
 // Console output for `cluster upgrade`, with a confirmation for irreversible moves.
-import { cancelledFault } from '../../../admin/timeout.ts'
+import { cancelledFault } from '../../../../runtime/scheduling/timeout.ts'
 import { clusterUpgrade as verb } from '../../../admin/cluster/cluster-upgrade.ts'
 import { flag } from '../../../admin/parameter.ts'
 import { hasRefused, moveColumns, movesText } from '../placement/node-moves.ts'

@@ -1,5 +1,5 @@
 // Console output for `move`, with a confirmation for disruptive moves.
-import { cancelledFault } from '../../../admin/timeout.ts'
+import { cancelledFault } from '../../../../runtime/scheduling/timeout.ts'
 import { flag } from '../../../admin/parameter.ts'
 import { move as verb } from '../../../admin/placement/move.ts'
 import { builtin } from '../../command.ts'

@@ -4,7 +4,7 @@ import { NodeCommandServer } from '../../../../node/admin/dispatch/node-command-
 import { streamsOpenMax, commandsRunningMax } from '../../../../node/admin/dispatch/command-server.ts'
 import { TestNode } from 'troupe/testing'
 import { castFiles } from '../../console/fixtures/test-console.ts'
-import type { CommandRequest } from '../../../../node/admin/dispatch/protocol.ts'
+import type { CommandRequest } from '../../../../node/rpc/command-protocol.ts'
 
 async function openDesk(): Promise<{ readonly node: TestNode; readonly desk: NodeCommandServer }> {
   const node = new TestNode({ strict: true })

@@ -9,7 +9,7 @@ import {
 } from '../../../../node/admin/dispatch/command-server.ts'
 import { castFiles } from '../../console/fixtures/test-console.ts'
 import type { TestNode } from 'troupe/testing'
-import type { RecordBatch } from '../../../../node/admin/dispatch/protocol.ts'
+import type { RecordBatch } from '../../../../node/rpc/command-protocol.ts'
 
 async function openNode(): Promise<{ readonly node: TestNode; readonly desk: CommandServer }> {
   const node = await startTestNode({ load: castFiles })

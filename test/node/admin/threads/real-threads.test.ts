@@ -93,8 +93,10 @@ test('list commands cover all threads and the counters reconcile', async () => {
 test('killing a thread fails its command, and the next one finds the respawned actor', async () => {
   await using harness = await openThreadedConsole()
   await harness.run('spawn sleeper s --place 1')
+  // Loads the commands in that thread, so that the ask is running when the thread is killed.
+  await harness.run('ask s wake')
   const asking = harness.run('ask s forever --timeout 1m')
-  await harness.node.fleet?.call(1, 'ping', null)
+  await harness.run('info s')
   await harness.node.fleet?.crew.inSlot(1)?.thread.terminate()
   expect((await asking)[0]?.error).toMatchObject({ code: 'thread-lost', outcome: 'unknown' })
   expect(await harness.data('ask s wake')).toMatchObject({ reply: 'awake' })

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { counter } from '../../../../scenarios/hello/counter.ts'
 import { loadEveryMs, loadOf, loadStepMin } from '../../../../node/cluster/membership/load-report.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
-import type { NodeUsage } from '../../../../node/cluster/membership/load-report.ts'
+import type { NodeUsage } from '../../../../runtime/contracts/usage.ts'
 
 const counterFile = new URL('../../../../scenarios/hello/counter.ts', import.meta.url).pathname
 

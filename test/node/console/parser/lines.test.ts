@@ -1,8 +1,7 @@
 // Line splitting.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { linesOf } from '../../../../node/console/parser/lines.ts'
-import { lineCharactersMax } from '../../../../node/console/parser/tokens.ts'
+import { lineCharactersMax, linesOf } from '../../../../node/platform/lines.ts'
 
 async function linesFrom(chunks: readonly Uint8Array[]): Promise<string[]> {
   async function* given(): AsyncGenerator<Uint8Array> {

@@ -111,8 +111,7 @@ const refused: readonly (readonly [json: unknown, how: RegExp])[] = [
   [{ $fault: { code: 1 } }, /not a fault/],
   [{ $nothing: 1 }, /an unknown tag/],
   [{ $undefined: true, more: 1 }, /with extra keys/],
-  [{ $record: [['__proto__', 1]] }, /an invalid key/],
-  [JSON.parse('{"__proto__": 1}'), /named "__proto__"/],
+  [{ $record: [[7, 1]] }, /an invalid key/],
 ]
 
 test.each(refused)('%j is refused', (json, how) => {

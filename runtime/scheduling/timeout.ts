@@ -1,7 +1,7 @@
 // Timeout and cancellation helpers for promises.
-import { Fault } from '../../runtime/fault.ts'
-import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
-import type { Clock } from '../../runtime/contracts/clock.ts'
+import { Fault } from '../fault.ts'
+import type { CancelSignal } from '../contracts/cancel-signal.ts'
+import type { Clock } from '../contracts/clock.ts'
 
 /** Returned on timeout. */
 export const expired: unique symbol = Symbol('expired')

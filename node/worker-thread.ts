@@ -1,29 +1,29 @@
 // The main function of a worker: creates its runtime, loads definitions and opens links.
-import { BodyCodec } from '../journal/commit-codec.ts'
-import { CommitFlags } from '../migration/thread/commit-flags.ts'
-import { Definitions } from '../definitions.ts'
-import { JournalClient } from '../journal/proxy/journal-client.ts'
-import { Fault } from '../../runtime/fault.ts'
-import { SharedLease, enforceLease } from './shared-lease.ts'
-import { Mover } from '../migration/thread/mover.ts'
-import { RootHost } from './root-host.ts'
-import { ThreadRpcHandler } from '../rpc/thread-handler.ts'
-import { Operator } from '../operator.ts'
-import { refAt } from '../../runtime/messaging/ref.ts'
-import { Runtime } from '../../runtime/runtime.ts'
-import { SupervisionTree } from '../../supervisors/tree.ts'
-import type { Clock } from '../../runtime/contracts/clock.ts'
-import type { DeadReason } from '../../runtime/messaging/dead-letters.ts'
-import type { Durability } from '../../runtime/durable/durable-context.ts'
-import type { Random } from '../../runtime/contracts/random.ts'
-import type { ThreadInside } from '../../runtime/contracts/threads.ts'
-import type { Home } from '../../transports/link/record.ts'
-import type { ThreadContext } from '../admin/context.ts'
-import type { CommandServer } from '../admin/dispatch/command-server.ts'
-import type { CommandRequest } from '../admin/dispatch/protocol.ts'
-import type { DirectoryClient } from './directory/directory-client.ts'
-import type { ThreadCalls } from '../rpc/thread-protocol.ts'
-import type { MoveStep } from '../migration/thread/mover.ts'
+import { BodyCodec } from './journal/commit-codec.ts'
+import { CommitFlags } from './migration/thread/commit-flags.ts'
+import { Definitions } from './definitions.ts'
+import { JournalClient } from './journal/proxy/journal-client.ts'
+import { Fault } from '../runtime/fault.ts'
+import { SharedLease, enforceLease } from './threads/shared-lease.ts'
+import { Mover } from './migration/thread/mover.ts'
+import { RootHost } from './threads/root-host.ts'
+import { ThreadRpcHandler } from './rpc/thread-handler.ts'
+import { Operator } from './operator.ts'
+import { refAt } from '../runtime/messaging/ref.ts'
+import { Runtime } from '../runtime/runtime.ts'
+import { SupervisionTree } from '../supervisors/tree.ts'
+import type { Clock } from '../runtime/contracts/clock.ts'
+import type { DeadReason } from '../runtime/messaging/dead-letters.ts'
+import type { Durability } from '../runtime/durable/durable-context.ts'
+import type { Random } from '../runtime/contracts/random.ts'
+import type { ThreadInside } from '../runtime/contracts/threads.ts'
+import type { Home } from '../transports/link/record.ts'
+import type { ThreadContext } from './admin/context.ts'
+import type { CommandServer } from './admin/dispatch/command-server.ts'
+import type { CommandRequest } from './rpc/command-protocol.ts'
+import type { DirectoryClient } from './threads/directory/directory-client.ts'
+import type { ThreadCalls } from './rpc/thread-protocol.ts'
+import type { MoveStep } from './migration/thread/mover.ts'
 
 /** Platform dependencies, replaced by tests and the simulator. */
 export interface ThreadContracts {
@@ -106,7 +106,7 @@ async function loadAll(definitions: Definitions, files: readonly string[]): Prom
 function commandRunner(ground: ThreadContext): (order: CommandRequest) => Promise<unknown> {
   let desk: Promise<CommandServer> | undefined
   const open = async (): Promise<CommandServer> =>
-    new (await import('../admin/dispatch/command-server.ts')).CommandServer(ground)
+    new (await import('./admin/dispatch/command-server.ts')).CommandServer(ground)
   return async (order) => {
     desk ??= open()
     return await (await desk).handle(order)

@@ -1,5 +1,7 @@
 // Splits a byte stream into lines of bounded length.
-import { lineCharactersMax } from './tokens.ts'
+
+/** The longest console line. */
+export const lineCharactersMax = 1_048_576
 
 /**
  * Accepts LF and CRLF and strips a byte order mark. An overlong line is truncated just above the limit, so the
