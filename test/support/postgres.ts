@@ -40,11 +40,21 @@ export async function startPostgres(settings: Record<string, string> = {}): Prom
 
   const port = await freePort()
   const url = `postgres://postgres@127.0.0.1:${port}/postgres`
-  const flags = Object.entries({ wal_level: 'logical', ...settings }).map(([name, value]) => `-c ${name}=${value}`)
+  const flags = Object.entries({ wal_level: 'logical', ...settings }).map(
+    ([name, value]) => `-c ${name}=${value}`,
+  )
   let isRunning = false
 
   async function start(): Promise<void> {
-    await run('pg_ctl', '-l', 'log', '-w', 'start', '-o', `-h 127.0.0.1 -p ${port} -k ${folder} ${flags.join(' ')}`)
+    await run(
+      'pg_ctl',
+      '-l',
+      'log',
+      '-w',
+      'start',
+      '-o',
+      `-h 127.0.0.1 -p ${port} -k ${folder} ${flags.join(' ')}`,
+    )
     isRunning = true
   }
   async function crash(): Promise<void> {

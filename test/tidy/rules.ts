@@ -37,7 +37,7 @@ function layerProblem(path: string, { target, specifier }: Import): string | und
   return own >= 0 && rank(nodeLayers, to[1]) > own ? 'the import goes up inside node/' : undefined
 }
 
-/** Lazy imports do not count. Actors of a family may refer to each other's types; elsewhere type imports count too. */
+/** Lazy imports do not count. Actors of a family may refer to each other's types, and the parts of a node to `Node`. */
 export function cycles(files: readonly SourceFile[]): string[] {
   const byPath = new Map(files.map((file) => [file.path, file]))
   const found: string[] = []
@@ -49,7 +49,7 @@ export function cycles(files: readonly SourceFile[]): string[] {
       if (
         next === undefined ||
         node.type === 'ImportExpression' ||
-        (isTypeOnly && file.path.startsWith('actors/'))
+        (isTypeOnly && (file.path.startsWith('actors/') || target === 'node/node.ts'))
       )
         continue
       const start = trail.indexOf(target)

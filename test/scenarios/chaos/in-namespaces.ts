@@ -9,11 +9,15 @@ export async function inNamespaces(
   count: number,
   run: (cluster: ChaosCluster, net: Namespaces) => Promise<void>,
 ): Promise<void> {
+  await requireNamespaces(context)
+  await using net = await Namespaces.open(count)
+  await using cluster = new ChaosCluster(net)
+  await run(cluster, net)
+}
+
+export async function requireNamespaces(context: TestContext): Promise<void> {
   debianProgram('ip', ['iproute2'])
   debianProgram('nft', ['nftables'])
   const reason = await Namespaces.unavailableReason()
   if (reason !== undefined) context.skip(reason)
-  await using net = await Namespaces.open(count)
-  await using cluster = new ChaosCluster(net)
-  await run(cluster, net)
 }

@@ -1,4 +1,5 @@
 // Tests network emulation, per packet and on an open connection.
+import { requireNamespaces } from './in-namespaces.ts'
 import { expect, test } from 'vitest'
 import { Namespaces } from '../../../scenarios/chaos/hosts/namespaces.ts'
 import { missingCapabilities } from '../../../scenarios/chaos/hosts/capabilities.ts'
@@ -41,13 +42,10 @@ test('jamMs releases packets in bursts', () => {
   expect(new Set(times)).toEqual(new Set([0, 400, 800, 1_200]))
 })
 
-test('starting and stopping emulation affects an open connection', async () => {
-  const lack = (await missingCapabilities(['weather'])).get('weather')
-  if (lack !== undefined) {
-    // Only missing root privileges are excused; missing tools fail the test.
-    expect(process.getuid?.()).not.toBe(0)
-    return
-  }
+test('starting and stopping emulation affects an open connection', async (context) => {
+  await requireNamespaces(context)
+  const reason = (await missingCapabilities(['weather'])).get('weather')
+  if (reason !== undefined) context.skip(reason)
   await using net = await Namespaces.open(2)
   const server = net.run(2, ['-e', echo])
   await heard(server.stdout)

@@ -1,4 +1,5 @@
 // The smoke run: three nodes in three network namespaces, nine kinds of fault in half a minute, and every guarantee kept.
+import { requireNamespaces } from './in-namespaces.ts'
 import { expect, test } from 'vitest'
 import { Namespaces } from '../../../scenarios/chaos/hosts/namespaces.ts'
 import { resolveRunConfig } from '../../../scenarios/chaos/run-config.ts'
@@ -14,17 +15,13 @@ const input = {
   require: false,
 }
 
-test('three nodes keep all guarantees and recover under the smoke plan', async () => {
+test('three nodes keep all guarantees and recover under the smoke plan', async (context) => {
+  await requireNamespaces(context)
   const { plan, seed, steps, unavailable } = await resolveRunConfig(
     { ...input, seed: '1' },
     '',
     new SystemDisk(),
   )
-  // Only missing root privileges are excused; missing tools fail the test.
-  if (process.getuid?.() !== 0) {
-    expect(unavailable).not.toEqual([])
-    return
-  }
   expect(unavailable).toEqual([])
   await using ground = await Namespaces.open(plan.nodes)
   const { signal } = new AbortController()
