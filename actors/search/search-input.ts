@@ -1,0 +1,80 @@
+// Documents, queries and results of a search index, and their validation.
+import { Fault } from 'troupe'
+
+/** The longest searchable document, in characters. */
+const searchDocumentLengthMax = 16_000_000
+/** The longest search query, in characters. */
+const searchQueryLengthMax = 4_096
+/** The highest sum of a search's offset and limit. */
+const searchResultsMax = 10_000
+
+export interface SearchDocument<Data = unknown> {
+  readonly id: string
+  readonly text: string
+  /** Matches in the title rank higher. */
+  readonly title?: string | undefined
+  /** A tenant, project or type that searches can be restricted to. IDs are unique across scopes. */
+  readonly scope?: string | undefined
+  /** JSON that is returned with hits and is not searched. */
+  readonly data?: Data
+}
+
+export interface SearchOptions {
+  /** Default 10. */
+  readonly limit?: number | undefined
+  readonly offset?: number | undefined
+  /** Default: all scopes. */
+  readonly scope?: string | undefined
+  /** Default `hybrid`, which is full text alone without an embedder. */
+  readonly mode?: 'hybrid' | 'text' | 'vector' | undefined
+  /** Whether a full-text hit needs all words (the default) or any. Use `any` to find similar documents. */
+  readonly match?: 'all' | 'any' | undefined
+  /** Treat the last word as a prefix. */
+  readonly prefix?: boolean | undefined
+  /** The lowest cosine similarity of a vector hit. Default 0.2. */
+  readonly similarityMin?: number | undefined
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface SearchHit<Data = unknown> {
+  readonly id: string
+  readonly title: string
+  /** Plain text, without markup for matches. */
+  readonly snippet: string
+  /** Higher is better. Comparable only within one search. */
+  readonly score: number
+  /** The cosine similarity of the closest chunk, if the vector search found the document. */
+  readonly similarity: number | undefined
+  readonly data: Data
+}
+
+export function checkDocument({ id, text, title = '', scope = '' }: SearchDocument): void {
+  for (const [field, value] of Object.entries({ id, text, title, scope })) {
+    if (typeof value === 'string' && value.length <= searchDocumentLengthMax) continue
+    const problem = typeof value === 'string' ? `has ${value.length} characters` : 'is not a string'
+    throw new Fault('document-invalid', `Cannot index "${id}": its ${field} ${problem}`, {
+      hint: `Pass a string of up to ${searchDocumentLengthMax} characters.`,
+    })
+  }
+}
+
+/** Validates a search and returns the range of results that it asks for. */
+export function checkQuery(
+  query: string,
+  { limit = 10, offset = 0 }: SearchOptions,
+): { start: number; end: number } {
+  if (typeof query !== 'string' || query.length > searchQueryLengthMax) {
+    throw new Fault('query-invalid', `A query must be a string of up to ${searchQueryLengthMax} characters`, {
+      hint: 'Shorten the query.',
+    })
+  }
+  if (
+    ![limit, offset].every((value) => Number.isInteger(value) && value >= 0) ||
+    limit + offset > searchResultsMax
+  ) {
+    throw new Fault('query-invalid', `Cannot return ${limit} results from offset ${offset}`, {
+      hint: `Use whole numbers that add up to at most ${searchResultsMax}.`,
+    })
+  }
+  return { start: offset, end: offset + limit }
+}

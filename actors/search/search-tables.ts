@@ -1,0 +1,192 @@
+// The SQLite tables of a search index. Vectors are plain blobs, so only vector queries need the sqlite-vec extension.
+import { Fault } from 'troupe'
+import { tokenize } from './text.ts'
+import { checkDimensions } from './vectors.ts'
+import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite'
+import type { SearchDocument } from './search-input.ts'
+
+const formatVersion = '1'
+
+export interface Row {
+  /** Changes with the title or text and is never reused, so a late embedding cannot attach to a newer version. */
+  readonly key: number
+  readonly id: string
+  readonly title: string
+  readonly text: string
+  readonly scope: string
+  readonly data: string | null
+}
+
+export interface Match {
+  readonly key: number
+  readonly score: number
+  readonly similarity?: number
+  /** The offset of the closest chunk. */
+  readonly start?: number
+}
+
+export class SearchTables {
+  readonly #database: DatabaseSync
+  readonly #name: string
+  readonly #statements = new Map<string, StatementSync>()
+
+  constructor(database: DatabaseSync, name: string, stemming: boolean, model: string | undefined) {
+    this.#database = database
+    this.#name = name
+    this.atomically(() => {
+      this.#createTables()
+      const tokenizer = stemming ? 'porter ascii' : 'ascii'
+      if (this.#replaceSetting('tokenizer', tokenizer) !== tokenizer) this.#rebuildText(tokenizer)
+      if (model !== undefined && this.#replaceSetting('model', model) !== model) {
+        this.#run('DELETE FROM @vectors')
+        this.#run('UPDATE @documents SET pending = 1')
+      }
+    })
+  }
+
+  /** Uses a savepoint, so that it also works inside the caller's transaction. */
+  atomically<T>(work: () => T): T {
+    this.#run('SAVEPOINT @write')
+    try {
+      return work()
+    } catch (error) {
+      if (this.#database.isTransaction) this.#run('ROLLBACK TO @write')
+      throw error
+    } finally {
+      if (this.#database.isTransaction) this.#run('RELEASE @write')
+    }
+  }
+
+  count(): number {
+    return this.#run<{ count: number }>('SELECT count(*) AS count FROM @documents')[0]?.count ?? 0
+  }
+
+  byId(id: string): Row | undefined {
+    return this.#run<Row>('SELECT * FROM @documents WHERE id = ?', id)[0]
+  }
+
+  byKey(key: number): Row | undefined {
+    return this.#run<Row>('SELECT * FROM @documents WHERE key = ?', key)[0]
+  }
+
+  put({ id, text, title = '', scope = '', data }: SearchDocument): void {
+    const json = JSON.stringify(data) ?? null
+    const previous = this.byId(id)
+    if (previous?.text === text && previous.title === title) {
+      this.#run('UPDATE @documents SET scope = ?, data = ? WHERE key = ?', scope, json, previous.key)
+      return
+    }
+    if (previous !== undefined) this.remove(previous.key)
+    const insert = this.#prepare(
+      'INSERT INTO @documents (id, scope, title, data, text) VALUES (?, ?, ?, ?, ?)',
+    )
+    this.#indexText(Number(insert.run(id, scope, title, json, text).lastInsertRowid), title, text)
+  }
+
+  remove(key: number): void {
+    this.#run('DELETE FROM @text WHERE rowid = ?', BigInt(key))
+    this.#run('DELETE FROM @vectors WHERE key = ?', key)
+    this.#run('DELETE FROM @documents WHERE key = ?', key)
+  }
+
+  pending(limit: number): Row[] {
+    return this.#run('SELECT * FROM @documents WHERE pending = 1 LIMIT ?', limit)
+  }
+
+  /** Does nothing if the document has changed or gone since it was read. */
+  setVectors(key: number, vectors: readonly { start: number; vector: Float32Array }[]): void {
+    if (
+      this.#prepare('UPDATE @documents SET pending = 0 WHERE key = ? AND pending = 1').run(key).changes === 0
+    )
+      return
+    for (const { start, vector } of vectors)
+      this.#run('INSERT INTO @vectors VALUES (?, ?, ?)', key, start, this.#blob(vector))
+  }
+
+  matchText(expression: string, scope: string | undefined, limit: number): Match[] {
+    return this.#run(
+      `SELECT rowid AS key, -bm25(@text, 5, 1) AS score FROM @text WHERE @text MATCH ?
+       AND (? IS NULL OR ? = (SELECT scope FROM @documents WHERE @documents.key = @text.rowid))
+       ORDER BY score DESC, key LIMIT ?`,
+      expression,
+      scope ?? null,
+      scope ?? null,
+      limit,
+    )
+  }
+
+  matchVector(vector: Float32Array, scope: string | undefined, limit: number): Match[] {
+    const filter = scope === undefined ? '? IS NULL' : 'key IN (SELECT key FROM @documents WHERE scope = ?)'
+    const matches = this.#run<Match>(
+      `SELECT key, start, max(1 - vec_distance_cosine(vector, ?)) AS score FROM @vectors WHERE ${filter}
+       GROUP BY key ORDER BY score DESC, key LIMIT ?`,
+      this.#blob(vector),
+      scope ?? null,
+      limit,
+    )
+    return matches.map(({ key, start = 0, score }) => ({ key, start, score, similarity: score }))
+  }
+
+  #createTables(): void {
+    this.#run('CREATE TABLE IF NOT EXISTS @settings (name TEXT PRIMARY KEY, value TEXT)')
+    const version = this.#replaceSetting('version', formatVersion) ?? formatVersion
+    if (version !== formatVersion) {
+      throw new Fault(
+        'index-unsupported',
+        `Cannot open the search index "${this.#name}": it has format ${version}`,
+        {
+          hint: 'Upgrade Troupe, or delete the index and rebuild it.',
+        },
+      )
+    }
+    this.#run(`CREATE TABLE IF NOT EXISTS @documents (key INTEGER PRIMARY KEY AUTOINCREMENT, id TEXT UNIQUE,
+      scope TEXT, pending INTEGER DEFAULT 1, title TEXT, data TEXT, text TEXT)`)
+    this.#run('CREATE INDEX IF NOT EXISTS @by_scope ON @documents (scope)')
+    this.#run('CREATE INDEX IF NOT EXISTS @pending ON @documents (pending) WHERE pending = 1')
+    this.#run(
+      'CREATE TABLE IF NOT EXISTS @vectors (key INTEGER, start INTEGER, vector BLOB, UNIQUE (key, start))',
+    )
+  }
+
+  #rebuildText(tokenizer: string): void {
+    this.#run('DROP TABLE IF EXISTS @text')
+    this.#run(
+      `CREATE VIRTUAL TABLE @text USING fts5(title, text, content='', contentless_delete=1, tokenize='${tokenizer}')`,
+    )
+    for (const row of this.#prepare('SELECT * FROM @documents').iterate()) {
+      const { key, title, text } = row as unknown as Row
+      this.#indexText(key, title, text)
+    }
+  }
+
+  #indexText(key: number, title: string, text: string): void {
+    const columns = [title, text].map((column) => tokenize(column).join(' '))
+    this.#run('INSERT INTO @text (rowid, title, text) VALUES (?, ?, ?)', BigInt(key), ...columns)
+  }
+
+  /** Returns the previous value. */
+  #replaceSetting(name: string, value: string): string | undefined {
+    const previous = this.#run<{ value: string }>('SELECT value FROM @settings WHERE name = ?', name)[0]
+      ?.value
+    if (previous !== value) this.#run('INSERT OR REPLACE INTO @settings VALUES (?, ?)', name, value)
+    return previous
+  }
+
+  #blob(vector: Float32Array): Uint8Array {
+    const [stored] = this.#run<{ size: number }>('SELECT length(vector) / 4 AS size FROM @vectors LIMIT 1')
+    checkDimensions(stored?.size ?? vector.length, vector.length)
+    return new Uint8Array(vector.buffer, vector.byteOffset, vector.byteLength)
+  }
+
+  #run<T>(sql: string, ...values: SQLInputValue[]): T[] {
+    return this.#prepare(sql).all(...values) as T[]
+  }
+
+  /** `@` stands for this index's table prefix. */
+  #prepare(sql: string): StatementSync {
+    const statement =
+      this.#statements.get(sql) ?? this.#database.prepare(sql.replaceAll('@', `${this.#name}_`))
+    this.#statements.set(sql, statement)
+    return statement
+  }
+}
