@@ -1,5 +1,6 @@
 // The public API of Troupe.
 export { defineActor } from './runtime/definition.ts'
+export { defineTypedActor } from './runtime/typed-actor.ts'
 export { Fault } from './runtime/fault.ts'
 export { Node } from './node/node.ts'
 export { startNode } from './node/start-node.ts'
@@ -12,20 +13,42 @@ export type {
   DeadlineOptions,
   Definition,
   DefinitionProtocol,
+  GroupNotice,
+  Groups,
   Handlers,
+  InterceptedCall,
+  Interceptor,
   Log,
   MailboxOptions,
+  MessageOptions,
+  NodeAccess,
+  OfferOptions,
   Overflow,
   Protocol,
   ProtocolOf,
+  ProtocolShape,
   Ref,
   RefOf,
+  RootSpawnOptions,
   Self,
   SpawnOptions,
   StartOptions,
+  StreamOptions,
   TellOptions,
   TimerOptions,
 } from './runtime/actor.ts'
+export type {
+  LifecycleNotice,
+  MembershipNotice,
+  MoveDestination,
+  ReplyId,
+  Subscription,
+  TaskDone,
+  TaskFailed,
+  TaskOptions,
+} from './runtime/handler-api.ts'
+export type { Metadata } from './runtime/messaging/call-message.ts'
+export type { HandlersOf, TypedSelf } from './runtime/typed-actor.ts'
 export type { CatchUp } from './runtime/contracts/commit.ts'
 export type { Account, Audit } from './runtime/diagnostics/accounting.ts'
 export type { Exit } from './runtime/lifecycle/exit.ts'

@@ -11,17 +11,29 @@ import { ThreadCoordinator } from './threads/thread-coordinator.ts'
 import { MirroredJournal } from './mirrors/mirrored-journal.ts'
 import { Operator } from './operator.ts'
 import { noMoveTarget } from './migration/thread/move-faults.ts'
-import { place, readPlace } from './threads/placement/place.ts'
+import { place } from './threads/placement/place.ts'
 import { Projections } from './projections/projections.ts'
 import { QuarantineMonitor } from './threads/placement/quarantine-monitor.ts'
 import { readQuarantine } from './threads/placement/quarantine-policy.ts'
-import { refAt } from '../runtime/messaging/ref.ts'
+import { lookupRef, refAt } from '../runtime/messaging/ref.ts'
 import { noThreads } from './threads/no-threads.ts'
 import { ReminderPoller } from './entities/reminder-poller.ts'
 import { Runtime } from '../runtime/runtime.ts'
 import { checkThreadOptions, threadCount } from './threads/thread-options.ts'
 import { SupervisionTree } from '../supervisors/tree.ts'
-import type { Definition, DefinitionProtocol, Ref } from '../runtime/actor.ts'
+import { lazyAdmin } from './admin/api/node-admin.ts'
+import { MainServices } from './services/main-services.ts'
+import { readStandalonePlace, StandaloneChildren, StandaloneSingletons } from './services/standalone.ts'
+import { nodeAccessOf } from '../runtime/work/node-access.ts'
+import type { NodeAdmin } from './admin/api/node-admin.ts'
+import type {
+  AnyProtocol,
+  Definition,
+  DefinitionProtocol,
+  Groups,
+  ProtocolShape,
+  Ref,
+} from '../runtime/actor.ts'
 import type { NodeContracts, NodeOptions, RootOptions } from './node-options.ts'
 import type { Audit } from '../runtime/diagnostics/accounting.ts'
 import type { Durability } from '../runtime/durable/durable-context.ts'
@@ -37,18 +49,31 @@ import type { Placement, PlaceRequest } from './threads/placement/place.ts'
 import type { Projection } from './projections/projection.ts'
 import type { ProjectionSpec } from './projections/projection-spec.ts'
 
+declare module '../runtime/actor.ts' {
+  interface NodeAccess {
+    /** `node.admin`, from any thread. Use a task for an action that waits for the calling actor. */
+    readonly admin: NodeAdmin
+  }
+}
+
 export class Node implements AsyncDisposable {
   readonly name: string
   readonly runtime: Runtime
   readonly definitions: Definitions = new Definitions()
   /** Actor operations for the console and inspector. */
   readonly operator: Operator = new Operator()
+  /** Statistics and operator actions for the whole cluster. */
+  readonly admin: NodeAdmin = lazyAdmin(async () =>
+    (await import('./admin/api/create-admin.ts')).createAdmin(this),
+  )
   readonly entityKeeper: EntityManager
   /** Projections and event streams over the journal. */
   readonly projections: Projections
   readonly #options: NodeOptions
   readonly #contracts: NodeContracts
   readonly #reminderPoller: ReminderPoller | undefined
+  readonly #services: MainServices
+  readonly #singletons = new StandaloneSingletons((path) => this.find(path) !== undefined)
   #fleet: ThreadCoordinator | undefined
   #cluster: Cluster | undefined
   #stopping: Promise<void> | undefined
@@ -68,6 +93,9 @@ export class Node implements AsyncDisposable {
       durability: this.#durability(contracts.journal),
       ...contracts,
     })
+    this.#services = new MainServices(this)
+    this.runtime.host.services = this.#services
+    this.runtime.host.remoteSpawner = new StandaloneChildren(this.runtime.host)
     this.entityKeeper = new EntityManager(this.runtime, options.residentMax)
     this.#reminderPoller = this.#createReminderPoller(contracts.journal)
     this.projections = new Projections({
@@ -129,7 +157,11 @@ export class Node implements AsyncDisposable {
         args,
       })
     }
-    const requested = readPlace(asked)
+    if (isSingleton === true && options.name !== undefined) {
+      const plain = { ...request, options: { ...optionsOf(request.options), isSingleton: false } }
+      return await this.#singletons.get(options.name, () => this.spawnRoot(plain))
+    }
+    const requested = readStandalonePlace(asked, this.name)
     if (this.#fleet === undefined) {
       const placement = placeAlone(requested, options.name)
       if (Fault.is(placement)) throw placement
@@ -153,9 +185,27 @@ export class Node implements AsyncDisposable {
   }
 
   /**
+   * Returns a typed ref for a path on any thread or node, without checking what runs there.
+   * @throws {Fault} `name-invalid`
+   */
+  lookup<A extends unknown[], S, H, B>(
+    definition: Definition<A, S, H, B>,
+    path: string,
+  ): Ref<DefinitionProtocol<H, B>>
+  lookup<P extends ProtocolShape<P> = AnyProtocol>(path: string): Ref<P>
+  lookup(definitionOrPath: unknown, path?: string): unknown {
+    return lookupRef(this.runtime.host, path ?? definitionOrPath)
+  }
+
+  /** Named sets of actors, with or without a cluster. */
+  get groups(): Groups {
+    return nodeAccessOf(this.runtime.host).groups
+  }
+
+  /**
    * Returns the ref of an entity: an actor that is activated by its first message and passivated when idle. This
    * call starts nothing.
-   * @param key one path segment; the entity's path is `<name of the definition>/<key>`, and its state factory is
+   * @param key any Unicode string; the entity's path is `<name of the definition>/<escaped key>`, and its state factory is
    * given the key
    * @param options the rules for all entities of this definition, from now on; see `entities`
    * @throws {Fault} `name-invalid` `entity-invalid` `entity-taken` `place-invalid`
@@ -322,6 +372,7 @@ export class Node implements AsyncDisposable {
     await (this.#fleet === undefined ? this.runtime.stop() : this.#fleet.stop())
     await this.#cluster?.leave()
     await this.#cluster?.close()
+    this.#services.close()
     this.runtime.close()
     await this.projections.close()
     // Close the journal last, because actors may write while stopping.

@@ -12,6 +12,7 @@ import { Operator } from './operator.ts'
 import { refAt } from '../runtime/messaging/ref.ts'
 import { Runtime } from '../runtime/runtime.ts'
 import { SupervisionTree } from '../supervisors/tree.ts'
+import { WorkerServices } from './services/worker-services.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { DeadReason } from '../runtime/messaging/dead-letters.ts'
 import type { Durability } from '../runtime/durable/durable-context.ts'
@@ -57,6 +58,7 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
     resident: rootHost,
     mover,
     verb: (order) => runCommand(order),
+    otherNote: (_link, method, input) => services.handleNotification(method, input),
   }))
   const rootHost: RootHost = new RootHost({
     thread: request.id,
@@ -65,10 +67,11 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
     desk,
     office: directoryClient(() => rootHost),
   })
-  if (request.lease !== undefined)
-    runtime.host.remoteSpawner = {
-      start: async (child, owner) => void (await rootHost.station.call(0, 'start-far', { child, owner })),
-    }
+  const services = new WorkerServices(rootHost.station, definitions)
+  runtime.host.services = services
+  runtime.host.remoteSpawner = {
+    start: async (child, owner) => void (await rootHost.station.call(0, 'start-far', { child, owner })),
+  }
   const runCommand = commandRunner({ name: request.name, runtime, definitions, operator: new Operator() })
   const mover = new Mover(
     rootHost,

@@ -1,4 +1,7 @@
 // Public actor types: definitions, `self` and refs.
+import type { CancelSignal } from './contracts/cancel-signal.ts'
+import type { MoveDestination, ReplyId, ReplyOf, Subscription, TaskOptions } from './handler-api.ts'
+import type { Metadata } from './messaging/call-message.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { CatchUp } from './contracts/commit.ts'
 import type { Exit } from './lifecycle/exit.ts'
@@ -8,11 +11,17 @@ import type { NodeKind } from './contracts/transport.ts'
 /** Maps each message name to a function from its payload to its reply. */
 export type Protocol = Record<string, (...payload: never[]) => unknown>
 
+/** The constraint on a protocol. Unlike `Protocol`, it admits interfaces, which may refer to each other. */
+export type ProtocolShape<P> = Record<keyof P, (...payload: never[]) => unknown>
+
 /** The protocol of an untyped ref. Message names are checked at delivery. */
 export type AnyProtocol = Record<string, (payload?: unknown) => unknown>
 
 /** A table of message handlers; `self` comes first, then one payload or none. */
-export type Handlers<S, E = unknown> = Record<string, (self: Self<S, E>, payload: never) => unknown>
+export type Handlers<S, E = unknown, R = unknown> = Record<
+  string,
+  (self: Self<S, E, R>, payload: never) => unknown
+>
 
 /** Event reducers by name. Each mutates the state or returns a new one. */
 export type Events<S, E> = { [K in keyof E]: (state: S, payload: E[K]) => unknown }
@@ -48,7 +57,7 @@ export interface SnapshotOptions {
 /** Infers a protocol from a handler table by removing `self` and awaiting the replies. */
 export type ProtocolOf<H> = {
   [K in keyof H]: H[K] extends (self: never, ...payload: infer P) => infer R
-    ? (...payload: P) => Awaited<R>
+    ? (...payload: P) => ReplyOf<Awaited<R>>
     : never
 }
 
@@ -57,8 +66,24 @@ export interface DeadlineOptions {
   readonly timeoutMs?: number
 }
 
-/** Timeout and idempotency options of an ask. */
-export interface AskOptions extends DeadlineOptions {
+export interface MessageOptions {
+  /** Added to the metadata that the message inherits from the message being handled. */
+  readonly metadata?: Metadata | undefined
+}
+
+export interface OfferOptions extends DeadlineOptions, MessageOptions {}
+
+/** Options of `ref.stream`. The timeout applies to each wait for an item. */
+export interface StreamOptions extends DeadlineOptions, MessageOptions {
+  readonly signal?: CancelSignal | undefined
+  /** Items that the producer buffers before it is paused, 1 to 10,000; default 16. */
+  readonly window?: number
+}
+
+/** Timeout, cancellation and idempotency options of an ask. */
+export interface AskOptions extends DeadlineOptions, MessageOptions {
+  /** Rejects the ask with `ask-cancelled` and aborts the handler's `self.signal`. With a signal, a timeout aborts it too. */
+  readonly signal?: CancelSignal | undefined
   /**
    * Makes an ask to a durable actor safe to retry: a repeated key returns the first reply without running the
    * handler. 1 to 128 printable ASCII characters; an actor retains its last 1,000 keys.
@@ -67,7 +92,7 @@ export interface AskOptions extends DeadlineOptions {
 }
 
 /** Delivery options of a tell. */
-export interface TellOptions {
+export interface TellOptions extends MessageOptions {
   /**
    * Payload buffers to transfer to another thread instead of copying; the sender loses access. Ignored for local
    * delivery.
@@ -82,7 +107,9 @@ export interface TellOptions {
 
 declare const understands: unique symbol
 
-type WithOptions<P extends unknown[], O> = P extends []
+type ItemOf<R> = unknown extends R ? unknown : R extends AsyncIterable<infer T> ? T : never
+
+export type WithOptions<P extends unknown[], O> = P extends []
   ? [payload?: undefined, options?: O]
   : [...P, options?: O]
 
@@ -90,7 +117,7 @@ type WithOptions<P extends unknown[], O> = P extends []
  * A typed handle on an actor's path. It remains valid across restarts, moves and respawns under the same name. Refs
  * are equal when their paths are, and can be stored in payloads and state.
  */
-export interface Ref<P extends Protocol = AnyProtocol> {
+export interface Ref<P extends ProtocolShape<P> = AnyProtocol> {
   /**
    * Phantom field that distinguishes protocols at compile time, which the methods alone cannot. An untyped ref is
    * assignable to and from every typed ref.
@@ -126,6 +153,16 @@ export interface Ref<P extends Protocol = AnyProtocol> {
   ): Promise<ReturnType<P[K]>>
 
   /**
+   * Reads the items of an async generator handler, with backpressure. The message is sent when iteration starts;
+   * leaving the loop cancels the handler.
+   * @throws {Fault} `stream-interrupted` `stream-misused` `window-invalid` `ask-cancelled` and those of `ask`
+   */
+  stream<K extends keyof P & string>(
+    name: K,
+    ...rest: WithOptions<Parameters<P[K]>, StreamOptions>
+  ): AsyncGenerator<ItemOf<ReturnType<P[K]>>, void>
+
+  /**
    * Sends with backpressure: waits for mailbox capacity, serving callers in order.
    * @throws {Fault} `offer-expired` timed out; nothing was sent
    * @throws {Fault} `offers-full` too many pending offers
@@ -133,7 +170,7 @@ export interface Ref<P extends Protocol = AnyProtocol> {
    */
   offer<K extends keyof P & string>(
     name: K,
-    ...rest: WithOptions<Parameters<P[K]>, DeadlineOptions>
+    ...rest: WithOptions<Parameters<P[K]>, OfferOptions>
   ): Promise<void>
 
   /**
@@ -202,13 +239,123 @@ export interface Log {
   error(message: string, details?: unknown): void
 }
 
+/** Named sets of actors. An actor leaves when it terminates. Eventually consistent across nodes. */
+export interface Groups {
+  /** @throws {Fault} `name-invalid` `groups-full` */
+  join(group: string, ref: Pick<Ref, 'path'>): Promise<void>
+  /** Removes an entry that was added on this node. */
+  leave(group: string, ref: Pick<Ref, 'path'>): Promise<void>
+  members(group: string): Promise<Ref[]>
+}
+
+/** A new subscriber first receives one for each current member. */
+export interface GroupNotice {
+  readonly group: string
+  readonly ref: Ref
+  readonly isIn: boolean
+}
+
+/** Options of `self.node.spawn`; see `RootOptions`. */
+export interface RootSpawnOptions extends SpawnOptions {
+  readonly place?: ClusterPlace | 'auto' | 'main' | 'dedicated' | { readonly thread: number }
+  readonly onNodeLoss?: 'rehome' | 'wait' | 'stop'
+  readonly isSingleton?: boolean
+}
+
+/** The node, as a handler in any thread sees it. node/node.ts declares `admin`, whose types belong to that layer. */
+export interface NodeAccess {
+  readonly name: string
+  readonly groups: Groups
+  /** Starts a root, like `node.spawn`. In a worker thread, the definition must come from a loaded module. */
+  spawn<A extends unknown[], C, H, B>(
+    definition: Definition<A, C, H, B>,
+    options?: string | RootSpawnOptions,
+    ...args: A
+  ): Promise<Ref<DefinitionProtocol<H, B>>>
+}
+
+/** The message that an interceptor sees. */
+export interface InterceptedCall {
+  readonly self: Self
+  readonly name: string
+  readonly payload: unknown
+  readonly metadata: Metadata
+  /** The sending actor's path; undefined outside actors. */
+  readonly sender: string | undefined
+}
+
+/** Wraps a handler. `next` runs it and returns its reply or promise; the interceptor's result becomes the reply. */
+export type Interceptor = (call: InterceptedCall, next: (added?: MessageOptions) => unknown) => unknown
+
 /** The actor context, passed first to every handler and hook. Valid for one incarnation. */
-export interface Self<S = unknown, E = unknown> {
+export interface Self<S = unknown, E = unknown, R = unknown> {
   /** The actor's own data; change it in place or assign a new value. */
   state: S
   readonly ref: Ref
   readonly path: string
   readonly log: Log
+  readonly node: NodeAccess
+  /** The open resources. Do not keep them elsewhere: a move replaces them. */
+  readonly resources: { readonly [K in keyof R]: Awaited<R[K]> }
+  /** The current message's metadata. Messages and tasks that the handler starts inherit it. */
+  readonly metadata: Metadata
+  /** Aborts when the caller cancels the current message, or when the actor stops, restarts or moves. */
+  readonly signal: AbortSignal
+
+  /**
+   * Returns an entity's ref, like `node.entity`. In a worker thread, the type must be registered or loaded.
+   * @throws {Fault} `name-invalid` `entity-taken`
+   */
+  entity<A extends [] | [key: string], C, H, B>(
+    definition: Definition<A, C, H, B>,
+    key: string,
+  ): Ref<DefinitionProtocol<H, B>>
+  /**
+   * Returns a ref for a path on any thread or node, without checking what runs there.
+   * @throws {Fault} `name-invalid`
+   */
+  lookup<A extends unknown[], C, H, B>(
+    definition: Definition<A, C, H, B>,
+    path: string,
+  ): Ref<DefinitionProtocol<H, B>>
+  lookup<P extends ProtocolShape<P> = AnyProtocol>(path: string): Ref<P>
+  /** Requests a move of this root, which starts after the current handler. A failure is logged. */
+  move(to: MoveDestination): void
+  /**
+   * Delivers events as the message `name`, replacing an earlier subscription under that name. It follows a move and
+   * ends with the incarnation.
+   * @throws {Fault} `message-unknown` `subscription-invalid` `subscriptions-full`
+   */
+  subscribe(subscription: Subscription, name: string): Promise<void>
+  /** Returns whether there was a subscription. Events already sent still arrive. */
+  unsubscribe(name: string): boolean
+
+  /**
+   * Runs asynchronous work while the actor handles other messages, and returns its key. `cancel`, a stop or a restart
+   * aborts it without a message; a move aborts it and sends `failed` with `task-interrupted`.
+   * @throws {Fault} `message-unknown` `work-full`
+   */
+  task(run: (signal: AbortSignal) => unknown, options?: TaskOptions): string
+  /**
+   * Leaves the current ask open until `reply`, `reject` or its timeout. Return the id to type the ask's reply as `T`.
+   * It survives a move; a stop or restart fails it with `handler-abandoned`.
+   * @throws {Fault} `reply-misused` `work-full`
+   */
+  defer<T = unknown>(): ReplyId<T>
+  /** Answers a deferred ask once the current handler's writes are durable. Returns false if no caller is waiting. */
+  reply<Id extends string>(id: Id, value: Id extends ReplyId<infer T> ? T : unknown): boolean
+  /** Like `reply`, with a fault. */
+  reject(id: string, error: unknown): boolean
+  /**
+   * Lets another actor answer the current ask or stream, with its deadline, metadata and cancellation. A tell is passed on
+   * as a tell. Return the result, which carries only the reply's type.
+   * @throws {Fault} `reply-misused`
+   */
+  forward<P extends ProtocolShape<P>, K extends keyof P & string>(
+    to: Ref<P>,
+    name: K,
+    ...payload: Parameters<P[K]>
+  ): ReplyId<ReturnType<P[K]>>
 
   /** Milliseconds since 1970 by the node's clock. */
   now(): number
@@ -245,7 +392,7 @@ export interface Self<S = unknown, E = unknown> {
   after(delayMs: number, name: string, payload?: unknown, options?: TimerOptions): void
   /** Sends a message periodically. A firing is skipped and counted while the previous one is unhandled. */
   every(periodMs: number, name: string, payload?: unknown, options?: TimerOptions): void
-  /** Cancels a timer, including an already queued message. Returns whether the timer existed. */
+  /** Cancels a task or timer, including an already queued message. Returns whether it existed. */
   cancel(key: string): boolean
 
   /** Calls the `down` hook once when the actor terminates, or if it already has. */
@@ -298,22 +445,31 @@ export interface MailboxOptions {
 }
 
 /** Everything `defineActor` takes besides the name. */
-export interface ActorSpec<A extends unknown[], S, H, B, E = unknown> {
+export interface ActorSpec<A extends unknown[], S, H, B, E = unknown, R = unknown> {
   /** Creates each incarnation's initial state from the spawn arguments. */
   state?(...args: A): S
   /** Makes the actor event-sourced: `self.persist` appends events, and recovery replays them. */
   readonly events?: Events<S, E>
+  /**
+   * Opens handles that cannot be serialized, in order, before the hooks. They are disposed after `stopping` and around a
+   * move, through `Symbol.asyncDispose`, `Symbol.dispose`, `close` or `end`.
+   */
+  readonly resources?: { readonly [K in keyof R]: (self: Self<S>) => R[K] }
   readonly on: H
+  /** Messages whose handlers run concurrently, also during a slow handler. They must not change the state. */
+  readonly readOnly?: readonly string[]
+  /** Run around every handler, the first outermost. */
+  readonly interceptors?: readonly Interceptor[]
   /** Further handler tables, for `self.become(name)`. */
   readonly behaviours?: B
   /** Runs before each incarnation's first message. */
-  started?(self: Self<S, E>): void | Promise<void>
+  started?(self: Self<S, E, R>): void | Promise<void>
   /** Runs after a durable actor's recovery and before `started`. */
-  recovered?(self: Self<S, E>, recovered: Recovered): void | Promise<void>
+  recovered?(self: Self<S, E, R>, recovered: Recovered): void | Promise<void>
   /** Runs at the end of each incarnation, unless it is killed. */
-  stopping?(self: Self<S, E>, exit: Exit): void | Promise<void>
+  stopping?(self: Self<S, E, R>, exit: Exit): void | Promise<void>
   /** Runs when a watched actor terminates. */
-  down?(self: Self<S, E>, ref: Ref, exit: Exit): void | Promise<void>
+  down?(self: Self<S, E, R>, ref: Ref, exit: Exit): void | Promise<void>
   /** `state` makes the actor durable without events: it recovers the last state written by `self.save`. */
   readonly durable?: 'state'
   /**

@@ -29,12 +29,19 @@ export const paused = 2048
 export const detached = 4096
 /** Quiescence is waiting for this cell to become idle. */
 export const quiescePending = 8192
-export const blocked: number = busy | suspended | down | ended | killPending | paused | detached
+/** Resources were disposed for a move, and must be reopened before any actor code runs. */
+export const resourcesClosed = 65536
+export const blocked: number =
+  resourcesClosed | busy | suspended | down | ended | killPending | paused | detached
 /** Signals are processed only while none of these is set. */
-export const signalsBlocked: number = busy | ended | killPending | paused | detached
+export const signalsBlocked: number = resourcesClosed | busy | ended | killPending | paused | detached
 /** Just moved here. Local sends must wait for earlier messages that are still in flight. */
 export const settling = 16384
 /** Commits are staged, in flight or failed. The handler completes only when they are durable. */
 export const committing = 32768
+/** Has tasks, deferred replies, open calls or subscriptions. */
+export const working = 131072
+/** Replies are waiting for the running handler to complete. */
+export const replying = 262144
 /** Any of these prevents direct local delivery. */
 export const absent: number = ended | detached | settling

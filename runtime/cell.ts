@@ -10,13 +10,18 @@ import {
   stopOrdered,
   paused,
   quiescePending,
+  resourcesClosed,
+  stashing,
+  working,
 } from './cell-flags.ts'
 import { Children } from './children.ts'
 import { Mailbox } from './messaging/mailbox.ts'
 import { notQueued } from './scheduling/scheduler.ts'
 import { SignalQueue } from './messaging/signal-queue.ts'
+import type { NodeServices } from './contracts/node-services.ts'
+import type { Work } from './work/work.ts'
 import type { RemoteSpawner } from './contracts/remote-spawner.ts'
-import type { Ref, Self } from './actor.ts'
+import type { Interceptor, Ref, Self } from './actor.ts'
 import type { AskCounters } from './messaging/ask.ts'
 import type { Activator } from './contracts/activator.ts'
 import type { Clock } from './contracts/clock.ts'
@@ -41,12 +46,6 @@ export const keysPerThread: number = 36 ** 7
 export type Signal =
   | { readonly type: 'down'; readonly ref: Ref; readonly exit: Exit; readonly watched: Cell | undefined }
   | { readonly type: 'restart' }
-
-/** `self` as its cell sees it. */
-export interface ExpirableSelf extends Self {
-  /** Makes every further use throw `self-expired`. */
-  expire(): void
-}
 
 /**
  * Called once with a start's result. Return true to handle a failure instead of the supervisor. After an abandoned
@@ -104,6 +103,9 @@ export class CellExtras {
   whenEnded: ((exit: Exit) => void)[] | undefined = undefined
   /** Set for a running durable actor. */
   durable: DurableContext | undefined = undefined
+  work: Work | undefined = undefined
+  /** The open resources, by name. */
+  resources: Record<string, unknown> | undefined = undefined
   /** Created by the first incoming reliable message. */
   inbox: ReliableInbox | undefined = undefined
   /** This incarnation's exit, once decided. */
@@ -184,6 +186,10 @@ export interface Host {
   remoting: Remoting | undefined
   /** Undefined outside a cluster. */
   remoteSpawner: RemoteSpawner | undefined
+  /** Undefined if the runtime does not belong to a node. */
+  services: NodeServices | undefined
+  /** Run around the handlers of all actors; undefined if there are none. */
+  interceptors: readonly Interceptor[] | undefined
   cellAt(path: string): Cell | undefined
   /** The message whose synchronous handler runs now. */
   current: Envelope | undefined
@@ -194,7 +200,7 @@ export interface Host {
   /** Undefined while no subtree is quiescing. */
   quiescence: QuiescenceListener | undefined
   /** Creates `self` for a new incarnation. */
-  makeSelf(cell: Cell): ExpirableSelf
+  makeSelf(cell: Cell): Self
 }
 
 /** Counters for terminated cells and for messages that never reached a cell. */
@@ -209,6 +215,8 @@ export class Totals {
   timerBeatsSkipped = 0
   /** Dead-letter counts of cells that moved in, minus those of cells that moved out. Sums to zero across runtimes. */
   deadElsewhere = 0
+  /** The same for handled messages. */
+  handledElsewhere = 0
 }
 
 /** A running async handler or hook; allocated on demand to keep idle actors small. */
@@ -232,7 +240,7 @@ export class Cell implements Runnable, Addressable {
   readonly mailbox: Mailbox = new Mailbox()
   behaviour: Behaviour
   state: unknown = undefined
-  self: ExpirableSelf | undefined = undefined
+  self: Self | undefined = undefined
   ref: Ref | undefined = undefined
   flags: number = down
   /** Incremented at each start and end, so late results of abandoned handlers are ignored. */
@@ -329,6 +337,20 @@ export class Cell implements Runnable, Addressable {
     return (this.flags & busy) !== 0
   }
 
+  get isStashing(): boolean {
+    return (this.flags & stashing) !== 0
+  }
+
+  /** Whether some messages are handled even while the cell is blocked. */
+  get hasUrgentLane(): boolean {
+    return (this.flags & working) !== 0 || this.definition.readOnly.size > 0
+  }
+
+  /** Whether only its closed resources keep the cell from running. */
+  get mustReopen(): boolean {
+    return (this.flags & (signalsBlocked | down)) === resourcesClosed
+  }
+
   get isStopOrdered(): boolean {
     return (this.flags & stopOrdered) !== 0
   }
@@ -380,7 +402,7 @@ export class Cell implements Runnable, Addressable {
   /** Whether a turn would get anything done. */
   get wantsTurn(): boolean {
     if (this.signals !== undefined && (this.flags & signalsBlocked) === 0) return true
-    if ((this.flags & blocked) !== 0) return false
+    if ((this.flags & blocked) !== 0) return this.mustReopen
     return !this.mailbox.isEmpty || (this.flags & (closed | halting)) === closed
   }
 

@@ -1,7 +1,8 @@
 // Validates actor definitions and compiles their handler tables.
 import { Fault } from './fault.ts'
 import { escapeText } from './escape.ts'
-import type { ActorSpec, Definition, Handlers, Overflow, Self } from './actor.ts'
+import type { StandardSchemaV1 } from '@standard-schema/spec'
+import type { ActorSpec, Definition, Handlers, Interceptor, Overflow, Self } from './actor.ts'
 
 /** Default mailbox capacity: about 6 MB of envelopes. */
 export const mailboxMessagesDefault = 100_000
@@ -26,6 +27,23 @@ export interface Handler {
   readonly run: (self: Self, payload: unknown) => unknown
   /** Declared `async`, so it needs a message context that survives `await`. */
   readonly isAsync: boolean
+  readonly isGenerator: boolean
+  readonly isReadOnly: boolean
+  readonly schema: StandardSchemaV1 | undefined
+  /** It can be called directly: none of the three above applies, and there are no interceptors. */
+  readonly isPlain: boolean
+}
+
+type Spec = ActorSpec<unknown[], unknown, unknown, unknown>
+
+function compileHandler(name: string, run: Handler['run'], spec: Spec): Handler {
+  const accepts: Readonly<Record<string, StandardSchemaV1>> = spec.accepts ?? {}
+  const schema = Object.hasOwn(accepts, name) ? accepts[name] : undefined
+  const isGenerator = run.constructor.name === 'AsyncGeneratorFunction'
+  const isReadOnly = spec.readOnly?.includes(name) === true
+  const isPlain =
+    !isGenerator && !isReadOnly && schema === undefined && (spec.interceptors ?? []).length === 0
+  return { run, isAsync: run.constructor.name === 'AsyncFunction', isGenerator, isReadOnly, schema, isPlain }
 }
 
 /** A handler table that caches its last lookup. */
@@ -35,12 +53,12 @@ export class Behaviour {
   #lastName = ''
   #lastHandler: Handler | undefined = undefined
 
-  constructor(name: string, table: object) {
+  constructor(name: string, table: object, spec: Spec) {
     this.name = name
     this.handlers = new Map(
       Object.entries(table as Record<string, Handler['run']>).map(([key, run]) => [
         key,
-        { run, isAsync: run.constructor.name === 'AsyncFunction' },
+        compileHandler(key, run, spec),
       ]),
     )
   }
@@ -70,17 +88,20 @@ export class ActorDefinition {
   readonly keepsState: boolean
   /** Records between snapshots. */
   readonly snapshotEvery: number
+  readonly readOnly: ReadonlySet<string>
+  readonly interceptors: readonly Interceptor[]
+  readonly resources: readonly (readonly [name: string, open: (self: Self) => unknown])[]
 
   constructor(name: string, spec: ActorSpec<unknown[], unknown, unknown, unknown>) {
     checkDefinition(name, spec)
     this.name = name
     this.spec = spec
     this.version = spec.version ?? 1
-    this.on = new Behaviour(defaultBehaviour, spec.on as object)
+    this.on = new Behaviour(defaultBehaviour, spec.on as object, spec)
     const tables = Object.entries((spec.behaviours ?? {}) as Record<string, object>)
     this.behaviours = new Map([
       [defaultBehaviour, this.on],
-      ...tables.map(([key, table]) => [key, new Behaviour(key, table)] as const),
+      ...tables.map(([key, table]) => [key, new Behaviour(key, table, spec)] as const),
     ])
     this.messagesMax = spec.mailbox?.messagesMax ?? mailboxMessagesDefault
     this.overflow = spec.mailbox?.overflow ?? 'reject'
@@ -89,6 +110,12 @@ export class ActorDefinition {
     this.keepsState = spec.durable === 'state'
     this.isDurable = this.keepsState || spec.events !== undefined
     this.snapshotEvery = spec.snapshots?.every ?? snapshotEveryDefault
+    this.readOnly = new Set(spec.readOnly)
+    this.interceptors = [...(spec.interceptors ?? [])]
+    this.resources = Object.entries<(self: Self) => unknown>(spec.resources ?? {})
+    for (const message of this.readOnly)
+      if (!this.understands(message))
+        refuse(name, `readOnly lists "${escapeText(message, 40)}", which has no handler`)
   }
 
   /** The version of an event's payload. */
@@ -112,9 +139,9 @@ export class ActorDefinition {
 }
 
 /** Gives `self` in handler tables its contextual type from the state and events. */
-interface Tables<S, E> {
-  readonly on: Handlers<S, E>
-  readonly behaviours?: Readonly<Record<string, Handlers<S, E>>>
+interface Tables<S, E, R> {
+  readonly on: Handlers<S, E, R>
+  readonly behaviours?: Readonly<Record<string, Handlers<S, E, R>>>
 }
 
 /**
@@ -128,10 +155,14 @@ interface Tables<S, E> {
  *   on: { increment(self, by: number) { self.state.count += by } },
  * })
  */
-export function defineActor<A extends unknown[] = [], S = unknown, E = {}, H = unknown, B = unknown>(
-  name: string,
-  spec: ActorSpec<A, S, H, B, E> & Tables<S, E>,
-): Definition<A, S, H, B> {
+export function defineActor<
+  A extends unknown[] = [],
+  S = unknown,
+  E = {},
+  H = unknown,
+  B = unknown,
+  R = unknown,
+>(name: string, spec: ActorSpec<A, S, H, B, E, R> & Tables<S, E, R>): Definition<A, S, H, B> {
   // The compiled form forgets the author's types; a Definition's type parameters carry them on.
   const compiledSpec = spec as unknown as ActorSpec<unknown[], unknown, unknown, unknown>
   return new ActorDefinition(name, compiledSpec) as unknown as Definition<A, S, H, B>
@@ -176,6 +207,9 @@ function checkDefinition(name: unknown, spec: ActorSpec<unknown[], unknown, unkn
   checkRange(name, 'mailbox.messagesMax', spec.mailbox?.messagesMax, mailboxMessagesMax)
   checkRange(name, 'triesMax', spec.triesMax, triesMaxMax)
   checkDurability(name, spec)
+  if (spec.resources !== undefined) checkTable(name, 'resources', spec.resources)
+  checkList(name, 'readOnly', spec.readOnly, 'string')
+  checkList(name, 'interceptors', spec.interceptors, 'function')
   const overflow = spec.mailbox?.overflow
   if (overflow !== undefined && !['reject', 'drop-newest', 'drop-oldest'].includes(overflow)) {
     refuse(name, `mailbox.overflow is ${escapeText(overflow, 40)}, not reject, drop-newest or drop-oldest`)
@@ -207,6 +241,11 @@ function checkTable(name: string, where: string, table: unknown): void {
     if (key.startsWith('$'))
       refuse(name, `${where}.${escapeText(key, 40)} begins with "$", which is reserved for system messages`)
   }
+}
+
+function checkList(name: string, where: string, list: unknown, type: 'string' | 'function'): void {
+  if (list === undefined || (Array.isArray(list) && list.every((item) => typeof item === type))) return
+  refuse(name, `${where} is not an array of ${type}s`)
 }
 
 function checkRange(name: string, where: string, value: number | undefined, max: number): void {

@@ -8,10 +8,13 @@ export const pathBytesMax = 512
 const shownMax = 60
 
 // A restricted ASCII set excludes controls, HTML, bidi marks and homoglyphs. An alphanumeric first character excludes
-// `.`, `..` and option-like names. `$` marks generated names.
-const segment = /^[A-Za-z0-9][\w.:@+=,~-]*$/
-const segments = /^[A-Za-z0-9][\w.:@+=,~-]*(?:\/[A-Za-z0-9][\w.:@+=,~-]*)*$/
-const anySegments = /^[A-Za-z0-9][\w.:@+=,~$-]*(?:\/[A-Za-z0-9][\w.:@+=,~$-]*)*$/
+// `.`, `..` and option-like names. `$` marks generated names, and `%XX` escapes other bytes of entity keys.
+const escape = '%[0-9A-F]{2}'
+const given = String.raw`(?:[A-Za-z0-9]|${escape})(?:[\w.:@+=,~-]|${escape})*`
+const generated = String.raw`(?:[A-Za-z0-9]|${escape})(?:[\w.:@+=,~$-]|${escape})*`
+const segment = new RegExp(`^${given}$`)
+const segments = new RegExp(`^${given}(?:/${given})*$`)
+const anySegments = new RegExp(`^${generated}(?:/${generated})*$`)
 
 /**
  * Validates a child name: one segment.

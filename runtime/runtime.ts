@@ -21,6 +21,7 @@ import { spawnAndWait } from './lifecycle/spawn.ts'
 import { TimerQueue } from './scheduling/timer-queue.ts'
 import { Traces } from './diagnostics/trace.ts'
 import { takeTurn } from './scheduling/turn.ts'
+import type { Interceptor } from './actor.ts'
 import type { Audit } from './diagnostics/accounting.ts'
 import type { Host, Supervision } from './cell.ts'
 import type { Clock } from './contracts/clock.ts'
@@ -98,6 +99,8 @@ export class Runtime {
       activator: undefined,
       remoting: undefined,
       remoteSpawner: undefined,
+      services: undefined,
+      interceptors: undefined,
       cellAt: (path) => this.cellAt(path),
       current: undefined,
       hooks: 0,
@@ -111,6 +114,16 @@ export class Runtime {
   /** Spawns a root and waits until it has started. */
   spawn(request: SpawnRequest): Promise<LocalRef> {
     return spawnAndWait(this.guardian, request)
+  }
+
+  /** Wraps the handlers of all actors in this thread, outside their own interceptors. Returns a function that removes it. */
+  intercept(interceptor: Interceptor): () => void {
+    const { host } = this
+    host.interceptors = [...(host.interceptors ?? []), interceptor]
+    return () => {
+      const rest = host.interceptors?.filter((other) => other !== interceptor)
+      host.interceptors = rest?.length === 0 ? undefined : rest
+    }
   }
 
   cellAt(path: string): Cell | undefined {

@@ -2,59 +2,64 @@
 import { tryActivate } from './messaging/activation.ts'
 import { detached, ended } from './cell-flags.ts'
 import { Fault } from './fault.ts'
-import { defaultBehaviour } from './definition.ts'
+import { compiled, defaultBehaviour } from './definition.ts'
 import { forgetAll, persistEvent, persistEvents, saveState } from './durable/persist.ts'
 import { stopPermanently, requestStop } from './lifecycle/termination.ts'
 import { childRef, findRemoteChildProxy, startRemoteChild } from './lifecycle/remote-child-proxy.ts'
 import { NEVER_EXISTED, STOPPED } from './lifecycle/exit.ts'
-import { checkPayload, localRef, refOf } from './messaging/ref.ts'
+import { checkEncodable, checkPayload, localRef, lookupRef, refAt, refOf } from './messaging/ref.ts'
 import { spawnAndWait, spawnNow } from './lifecycle/spawn.ts'
 import { stashCurrent, unstashAll } from './messaging/stash.ts'
 import { cancelDurableTimer, startDurableTimer } from './durable/durable-timer.ts'
 import { cancelTimer, startTimer } from './scheduling/actor-timer.ts'
 import { lastExit, unwatchCell, unwatchPredecessor, watchCell, watchRemote } from './lifecycle/watches.ts'
-import type { Log, Ref, SpawnOptions, StartOptions, TimerOptions } from './actor.ts'
-import type { Cell, ExpirableSelf } from './cell.ts'
+import { entityPath } from './entity-key.ts'
+import { noMetadata } from './messaging/call-message.ts'
+import { checkWritable, currentMessage, workOf } from './work/activities.ts'
+import { nodeAccessOf, requestMove, servicesOf } from './work/node-access.ts'
+import { completeReply, deferReply, forwardMessage } from './work/replies.ts'
+import { subscribe, unsubscribe } from './work/subscriptions.ts'
+import { cancelTask, startTask } from './work/tasks.ts'
+import type { MoveDestination, ReplyId, Subscription, TaskOptions } from './handler-api.ts'
+import type { Metadata } from './messaging/call-message.ts'
+import type { Log, NodeAccess, Ref, Self, SpawnOptions, StartOptions, TimerOptions } from './actor.ts'
+import type { Cell } from './cell.ts'
 import type { TimerMessage, TimerSchedule } from './scheduling/actor-timer.ts'
 
-/** Every member throws `self-expired` after the incarnation ends. */
-export class ActorSelf implements ExpirableSelf {
-  #cell: Cell | undefined
+/** After the incarnation ends, every member but `ref`, `path`, `log` and `signal` throws `self-expired`. */
+export class ActorSelf implements Self {
+  readonly #cell: Cell
 
   constructor(cell: Cell) {
     this.#cell = cell
   }
 
-  expire(): void {
-    this.#cell = undefined
-  }
-
   get state(): unknown {
-    return alive(this.#cell).state
+    return alive(this, this.#cell).state
   }
 
   set state(state: unknown) {
-    alive(this.#cell).state = state
+    writable(this, this.#cell, 'replace the state').state = state
   }
 
   get ref(): Ref {
-    return refOf(alive(this.#cell))
+    return refOf(this.#cell)
   }
 
   get path(): string {
-    return alive(this.#cell).path
+    return this.#cell.path
   }
 
   get behaviour(): string {
-    return alive(this.#cell).behaviour.name
+    return alive(this, this.#cell).behaviour.name
   }
 
   get children(): readonly Ref[] {
-    return alive(this.#cell).children().map(childRef)
+    return alive(this, this.#cell).children().map(childRef)
   }
 
   get log(): Log {
-    const cell = alive(this.#cell)
+    const cell = this.#cell
     const write =
       (level: string) =>
       (message: string, details?: unknown): void =>
@@ -62,20 +67,85 @@ export class ActorSelf implements ExpirableSelf {
     return { debug: write('debug'), info: write('info'), warn: write('warn'), error: write('error') }
   }
 
+  get node(): NodeAccess {
+    return nodeAccessOf(alive(this, this.#cell).host)
+  }
+
+  get resources(): object {
+    return alive(this, this.#cell).extrasIfAny?.resources ?? {}
+  }
+
+  get metadata(): Metadata {
+    return currentMessage(alive(this, this.#cell))?.call?.metadata ?? noMetadata
+  }
+
+  get signal(): AbortSignal {
+    const cell = this.#cell
+    if (cell.self !== this) return AbortSignal.abort(expiredFault(cell))
+    return currentMessage(cell)?.call?.signal ?? (workOf(cell).lifetime ??= new AbortController()).signal
+  }
+
+  entity(definition: unknown, key: string): Ref<never> {
+    const { host } = alive(this, this.#cell)
+    const path = entityPath(compiled(definition), key)
+    servicesOf(host).registerEntity(compiled(definition))
+    return refAt(host, path) as Ref<never>
+  }
+
+  lookup(definitionOrPath: unknown, path?: string): Ref<never> {
+    return lookupRef(alive(this, this.#cell).host, path ?? definitionOrPath) as Ref<never>
+  }
+
+  move(to: MoveDestination): void {
+    void requestMove(alive(this, this.#cell), to, this.log)
+  }
+
+  task(run: (signal: AbortSignal) => unknown, options: TaskOptions = {}): string {
+    return startTask(alive(this, this.#cell), run, options)
+  }
+
+  defer<T>(): ReplyId<T> {
+    return deferReply(alive(this, this.#cell)) as ReplyId<T>
+  }
+
+  reply(id: string, value?: unknown): boolean {
+    const cell = alive(this, this.#cell)
+    if (cell.host.isStrict) checkEncodable(cell.host, `reply from "${cell.path}"`, value)
+    return completeReply(cell, id, (origin) => origin.settle(value))
+  }
+
+  reject(id: string, error: unknown): boolean {
+    const fault = Fault.wrap(error, 'handler-failed', `Cannot reply from "${this.path}"`)
+    return completeReply(alive(this, this.#cell), id, (origin) => origin.refuse(fault))
+  }
+
+  forward(to: unknown, name: string, ...[payload]: unknown[]): never {
+    // The declared result only gives the handler the target's reply type.
+    return forwardMessage(alive(this, this.#cell), localRef(to), { name, payload }) as never
+  }
+
+  subscribe(subscription: Subscription, name: string): Promise<void> {
+    return subscribe(alive(this, this.#cell), subscription, name)
+  }
+
+  unsubscribe(name: string): boolean {
+    return unsubscribe(alive(this, this.#cell), name)
+  }
+
   now(): number {
-    return alive(this.#cell).host.clock.wall()
+    return alive(this, this.#cell).host.clock.wall()
   }
 
   random(): number {
-    return alive(this.#cell).host.random.next()
+    return alive(this, this.#cell).host.random.next()
   }
 
   spawn(definition: unknown, options?: string | SpawnOptions, ...args: unknown[]): Ref<never> {
-    return spawnNow(alive(this.#cell), { definition, options, args }) as Ref<never>
+    return spawnNow(alive(this, this.#cell), { definition, options, args }) as Ref<never>
   }
 
   async start(definition: unknown, options?: string | StartOptions, ...args: unknown[]): Promise<Ref<never>> {
-    const cell = alive(this.#cell)
+    const cell = alive(this, this.#cell)
     const isRemote = typeof options === 'object' && options.place !== undefined
     const start = isRemote
       ? startRemoteChild(cell, { definition, options, args })
@@ -92,12 +162,14 @@ export class ActorSelf implements ExpirableSelf {
   }
 
   cancel(key: string): boolean {
-    const cell = alive(this.#cell)
-    return cancelTimer(cell, key) || cancelDurableTimer(cell, key)
+    const cell = alive(this, this.#cell)
+    if (cancelTask(cell, key) || cancelTimer(cell, key)) return true
+    if (cell.definition.isDurable) checkWritable(cell, 'cancel a durable timer')
+    return cancelDurableTimer(cell, key)
   }
 
   watch(ref: Ref): void {
-    const cell = alive(this.#cell)
+    const cell = alive(this, this.#cell)
     const local = localRef(ref)
     const target = local.cell ?? tryActivate(cell.host, local.path) ?? local.cellOrLast
     const { remoting } = cell.host
@@ -111,7 +183,7 @@ export class ActorSelf implements ExpirableSelf {
   }
 
   unwatch(ref: Ref): void {
-    const cell = alive(this.#cell)
+    const cell = alive(this, this.#cell)
     const local = localRef(ref)
     const target = local.cellOrLast
     if (target !== undefined) unwatchCell(cell, target)
@@ -119,7 +191,7 @@ export class ActorSelf implements ExpirableSelf {
   }
 
   become(behaviour: string = defaultBehaviour): void {
-    const cell = alive(this.#cell)
+    const cell = writable(this, this.#cell, 'become')
     const table = cell.definition.behaviours.get(behaviour)
     if (table === undefined) {
       throw new Fault(
@@ -134,15 +206,15 @@ export class ActorSelf implements ExpirableSelf {
   }
 
   stash(): void {
-    stashCurrent(alive(this.#cell))
+    stashCurrent(writable(this, this.#cell, 'stash'))
   }
 
   unstash(): void {
-    unstashAll(alive(this.#cell))
+    unstashAll(writable(this, this.#cell, 'unstash'))
   }
 
   stop(child?: Ref): void {
-    const cell = alive(this.#cell)
+    const cell = alive(this, this.#cell)
     if (child === undefined) {
       requestStop(cell)
       return
@@ -163,23 +235,23 @@ export class ActorSelf implements ExpirableSelf {
   }
 
   persist(name: string, payload?: unknown): Promise<void> {
-    return persistEvent(alive(this.#cell), name, payload)
+    return persistEvent(writable(this, this.#cell, 'persist'), name, payload)
   }
 
   persistAll(events: readonly (readonly [name: string, payload?: unknown])[]): Promise<void> {
-    return persistEvents(alive(this.#cell), events)
+    return persistEvents(writable(this, this.#cell, 'persist'), events)
   }
 
   save(): Promise<void> {
-    return saveState(alive(this.#cell))
+    return saveState(writable(this, this.#cell, 'save'))
   }
 
   forget(): Promise<void> {
-    return forgetAll(alive(this.#cell))
+    return forgetAll(writable(this, this.#cell, 'forget'))
   }
 
   #startTimer(message: TimerMessage, time: TimerSchedule, options: TimerOptions | undefined): void {
-    const cell = alive(this.#cell)
+    const cell = writable(this, this.#cell, 'start a timer')
     const { host } = cell
     if (host.isStrict) checkPayload(host, `start timer "${message.key}" of "${cell.path}"`, message.payload)
     if (options?.durable === true) startDurableTimer(cell, message, time, options.catchUp)
@@ -191,9 +263,22 @@ export class ActorSelf implements ExpirableSelf {
 }
 
 /** A private method would cost each self 8 bytes. */
-function alive(cell: Cell | undefined): Cell {
-  if (cell !== undefined) return cell
-  throw new Fault('self-expired', 'Cannot use self: its actor has stopped, restarted or moved', {
-    hint: 'Do not retain self outside a handler; an abandoned handler must return.',
+function alive(self: Self, cell: Cell): Cell {
+  if (cell.self === self) return cell
+  throw expiredFault(cell)
+}
+
+function writable(self: Self, cell: Cell, attempt: string): Cell {
+  checkWritable(alive(self, cell), attempt)
+  return cell
+}
+
+/** A late callback rarely catches this fault, which must not end the thread that other actors share. */
+function expiredFault(cell: Cell): Fault {
+  const fault = new Fault('self-expired', 'Cannot use self: its actor has stopped, restarted or moved', {
+    hint: 'Use self.task or self.after for work that outlasts a handler.',
   })
+  const line = { level: 'warn', message: 'A callback used self after its incarnation ended', details: fault }
+  cell.host.services?.tolerate(fault, () => cell.host.events.emit('log', cell, line))
+  return fault
 }

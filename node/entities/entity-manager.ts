@@ -1,10 +1,11 @@
 // Owns a node's entity types and sets up activation on the main thread.
 import { compiled } from '../../runtime/definition.ts'
 import { Cooldowns } from './cooldown.ts'
-import { EntityTypeRegistry, entityPath } from './entity-types.ts'
+import { EntityTypeRegistry } from './entity-types.ts'
 import { LocalActivator } from './local-activator.ts'
 import { ActivationTable } from './activation-table.ts'
 import { ActivationQueue } from './activation-queue.ts'
+import { entityPath } from '../../runtime/entity-key.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import type { EntityOptions } from './entity-options.ts'
 

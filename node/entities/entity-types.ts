@@ -1,7 +1,8 @@
 // A node's entity types, with their options, counters and activation limits.
 import { Fault } from '../../runtime/fault.ts'
-import { checkName, checkPath } from '../../runtime/path.ts'
+import { pathBytesMax } from '../../runtime/path.ts'
 import { checkResidentMax, readEntityOptions } from './entity-options.ts'
+import { decodeKey } from '../../runtime/entity-key.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Exit } from '../../runtime/lifecycle/exit.ts'
 import type { EntityOptions, EntityRules } from './entity-options.ts'
@@ -89,13 +90,8 @@ export class EntityTypeRegistry {
   find(path: string): EntityType | undefined {
     const cut = path.indexOf('/')
     const kind = cut < 0 ? undefined : this.#kinds.get(path.slice(0, cut))
-    if (kind === undefined || path.includes('/', cut + 1) || path.includes('$')) return undefined
-    try {
-      checkPath(path)
-      return kind
-    } catch {
-      return undefined
-    }
+    if (kind === undefined || path.length > pathBytesMax) return undefined
+    return decodeKey(path.slice(cut + 1)) === undefined ? undefined : kind
   }
 
   get(name: string): EntityType | undefined {
@@ -128,17 +124,10 @@ export class EntityTypeRegistry {
   }
 }
 
-/** The path of an entity. @throws {Fault} `name-invalid` */
-export function entityPath(definition: ActorDefinition, key: unknown): string {
-  checkName(key)
-  const path = `${definition.name}/${key}`
-  checkPath(path)
-  return path
-}
-
 /** The entity key, which is passed to the state factory. */
 export function keyOf(path: string): string {
-  return path.slice(path.indexOf('/') + 1)
+  const segment = path.slice(path.indexOf('/') + 1)
+  return decodeKey(segment) ?? segment
 }
 
 function taken(name: string): Fault {

@@ -13,7 +13,7 @@ export const handoffStopMsMax = 1_000
 export function stopForHandoff(cell: Cell): void {
   // Already stopping or moving to another thread.
   if ((cell.flags & (ended | halting | paused | quiescePending | detached)) !== 0) return
-  quiesce(cell, { deadlineMs: handoffStopMsMax }, (result) => {
+  quiesce(cell, { deadlineMs: handoffStopMsMax, keepsResources: true }, (result) => {
     if (result !== 'still') {
       requestStop(cell)
       return

@@ -1,4 +1,5 @@
 // Handles the RPCs that only the main thread serves: lookups, activation, remote spawns and the journal.
+import type { NodeRequest } from '../../runtime/contracts/node-services.ts'
 import type { IdTranslator } from '../../transports/link/id-translation.ts'
 import type { ThreadCalls } from './thread-protocol.ts'
 import type { NodeDirectory } from '../threads/directory/node-directory.ts'
@@ -28,6 +29,7 @@ export class MainThreadHandler {
       return new Promise((resolve) =>
         office.resolve(input as string, (home) => resolve(this.#homeFor(thread, home))),
       )
+    if (method === 'node-request') return host.services?.call(input as NodeRequest)
     if (method === 'start-far') {
       const { child, owner } = input as ThreadCalls['start-far']['input']
       return host.remoteSpawner?.start(child, owner).then(() => null)

@@ -35,6 +35,8 @@ export class ThreadCoordinator {
   isSenderAuthorized: (node: number, sender: string, sentOnBy: number, to: string) => boolean = () => true
   /** Handles RPCs from other nodes. */
   peerHandler: LinkRpcHandler | undefined = undefined
+  /** Called once the link to a new worker is open. */
+  workerStarted: ((thread: number) => void) | undefined = undefined
   readonly office: NodeDirectory
   readonly resident: RootHost
   readonly crew: WorkerPool
@@ -111,7 +113,10 @@ export class ThreadCoordinator {
       load: () => deps.definitions.sources(),
     }
     return new WorkerPool(deps.threads, deps.runtime.host, options, {
-      started: (thread) => void this.resident.station.link(thread.id, thread.wire),
+      started: (thread) => {
+        this.resident.station.link(thread.id, thread.wire)
+        this.workerStarted?.(thread.id)
+      },
       lost: (member, why) => void this.#losses.handle(member, why),
       ping: (thread) => this.call(thread, 'ping', null),
     })

@@ -7,6 +7,7 @@ import { Envelope } from '../messaging/envelope.ts'
 import { isUsable, Replay } from './replay.ts'
 import { numberingSpan, recordsAtOnceMax } from '../contracts/journal.ts'
 import { runHook } from '../lifecycle/hook.ts'
+import { openResources } from '../lifecycle/resources.ts'
 import type { Cell } from '../cell.ts'
 import type { CapturedDurable, Durability } from './durable-context.ts'
 import type { Commit } from '../contracts/commit.ts'
@@ -31,6 +32,8 @@ export async function recoverActor(cell: Cell): Promise<void> {
   durable.start()
   const self = host.makeSelf(cell)
   cell.self = self
+  if (cell.definition.resources.length > 0) await openResources(cell)
+  if (cell.incarnation !== incarnation) return
   const hooks = [() => spec.recovered?.(self, { seq: durable.seq }), () => spec.started?.(self)]
   for (const hook of hooks) {
     // Attribute the hook's sends to this actor.

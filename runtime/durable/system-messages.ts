@@ -1,4 +1,5 @@
 // Reserved system message names, and parsers for their untrusted payloads.
+import { callName } from '../messaging/call-message.ts'
 
 /** A reliable message. */
 export const reliableName = '$reliable'
@@ -47,7 +48,12 @@ export interface ReminderPayload {
 export function parseReliable(payload: unknown): ReliablePayload | undefined {
   const { from, sender, number, settled, name } = fieldsOf(payload)
   const isOne =
-    isText(from) && isText(sender) && isCount(number) && isCount(settled) && number > settled && isFree(name)
+    isText(from) &&
+    isText(sender) &&
+    isCount(number) &&
+    isCount(settled) &&
+    number > settled &&
+    (isFree(name) || name === callName)
   // The unchecked field has type `unknown`.
   return isOne ? (payload as ReliablePayload) : undefined
 }

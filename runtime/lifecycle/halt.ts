@@ -1,5 +1,5 @@
 // Ends an incarnation within its shutdown timeout: awaits the handler, stops the children, then runs the hook.
-import { busy, down, ended, halting, starting, stashing } from '../cell-flags.ts'
+import { busy, down, ended, halting, resourcesClosed, starting, stashing } from '../cell-flags.ts'
 import { releaseDurableContext } from '../durable/durable-context.ts'
 import { Deadline } from '../scheduling/timer-queue.ts'
 import { Fault } from '../fault.ts'
@@ -10,6 +10,8 @@ import { isThenable, whenSettled } from '../thenable.ts'
 import { cancelAllTimers } from '../scheduling/actor-timer.ts'
 import { unwatchAll, whenEnded } from './watches.ts'
 import { KILLED } from './exit.ts'
+import { disposeResources } from './resources.ts'
+import { abortActivities } from '../work/activities.ts'
 import type { Cell } from '../cell.ts'
 import type { Exit } from './exit.ts'
 
@@ -45,8 +47,8 @@ export class Halt {
     cell.flags |= down | halting
     cell.extras.halt = this
     // A start may be waiting for its children, so stop them first.
-    if ((cell.flags & (busy | starting)) === busy) this.#whenIdle(() => this.#endChildren())
-    else this.#endChildren()
+    if ((cell.flags & (busy | starting)) === busy) this.#whenIdle(() => this.#awaitReaders())
+    else this.#awaitReaders()
   }
 
   /** Forces completion: abandons running code and kills the children. */
@@ -76,6 +78,16 @@ export class Halt {
     this.#cell.extras.whenIdle = next
   }
 
+  /** A graceful stop lets running read-only handlers answer. */
+  #awaitReaders(): void {
+    const { work } = this.#cell.extras
+    if (work === undefined || work.readers === 0 || this.#exit.cause !== 'stopped') this.#endChildren()
+    else {
+      this.#startDeadline()
+      work.whenDrained = (): void => this.#endChildren()
+    }
+  }
+
   /** Stops children in reverse start order, iteratively to bound the stack depth. */
   #endChildren(): void {
     for (let child = this.#cell.lastChild; child !== undefined; child = this.#cell.lastChild) {
@@ -96,7 +108,7 @@ export class Halt {
     const hook = cell.definition.spec.stopping
     if (this.#isCut) return
     if (hook === undefined || cell.self === undefined || this.#exit.cause === 'killed') {
-      this.#complete()
+      this.#dispose()
       return
     }
     const { self } = cell
@@ -106,7 +118,7 @@ export class Halt {
         this.#startDeadline()
         whenSettled(
           result,
-          () => this.#complete(),
+          () => this.#dispose(),
           (error) => this.#hookFailed(error),
         )
         return
@@ -115,7 +127,7 @@ export class Halt {
       this.#hookFailed(error)
       return
     }
-    this.#complete()
+    this.#dispose()
   }
 
   #hookFailed(error: unknown): void {
@@ -124,7 +136,19 @@ export class Halt {
       const fault = Fault.wrap(error, 'hook-failed', `Cannot run the stopping hook of "${cell.path}"`)
       cell.host.events.emit('hook-failed', cell, fault)
     }
-    this.#complete()
+    this.#dispose()
+  }
+
+  /** Waits for disposal, so that the next incarnation can open the same files or ports. */
+  #dispose(): void {
+    const cell = this.#cell
+    const complete = (): void => this.#complete()
+    if (this.#isOver || cell.extras.resources === undefined || this.#exit.cause === 'killed') complete()
+    else {
+      this.#startDeadline()
+      abortActivities(cell)
+      whenSettled(disposeResources(cell), complete, complete)
+    }
   }
 
   #complete(): void {
@@ -144,9 +168,12 @@ export class Halt {
 /** Releases an incarnation's resources. The mailbox is preserved, with stashed messages in front. */
 export function clearIncarnation(cell: Cell): void {
   cell.incarnation++
+  cell.flags &= ~resourcesClosed
   cell.signals = undefined
   const extras = cell.extrasIfAny
   if (extras !== undefined) {
+    abortActivities(cell)
+    if (extras.resources !== undefined) void disposeResources(cell)
     cancelAllTimers(cell)
     unwatchAll(cell)
     unstashAll(cell)
@@ -155,7 +182,6 @@ export function clearIncarnation(cell: Cell): void {
     releaseDurableContext(cell)
   }
   cell.state = undefined
-  cell.self?.expire()
   cell.self = undefined
 }
 

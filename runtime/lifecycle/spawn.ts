@@ -40,7 +40,9 @@ export interface SpawnRequest {
  */
 export function spawnNow(parent: Cell, request: SpawnRequest): LocalRef {
   const cell = createCell(parent, request)
-  const fault = cell.definition.spec.started === undefined ? startWithoutHook(cell) : startWithHook(cell)
+  const { spec, resources, isDurable } = cell.definition
+  const isSynchronous = spec.started === undefined && resources.length === 0 && !isDurable
+  const fault = isSynchronous ? startWithoutHook(cell) : startWithHook(cell)
   if (fault === undefined) return refOf(cell)
   halt(cell, failedExit(fault), (exit) => finish(cell, exit))
   throw fault

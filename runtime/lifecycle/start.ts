@@ -1,9 +1,12 @@
 // Starts an incarnation: state factory, `started` hook, then message processing.
-import { busy, closed, committing, down, halting, starting } from '../cell-flags.ts'
+import { busy, closed, committing, down, halting, resourcesClosed, starting } from '../cell-flags.ts'
 import { Fault } from '../fault.ts'
 import { releaseDurableContext } from '../durable/durable-context.ts'
 import { recoverActor } from '../durable/recovery.ts'
 import { isThenable, whenSettled } from '../thenable.ts'
+import { runHook } from './hook.ts'
+import { disposeResources, openResources } from './resources.ts'
+import type { Self } from '../actor.ts'
 import type { Cell, StartCallback } from '../cell.ts'
 import type { Directive } from '../supervision.ts'
 
@@ -24,7 +27,8 @@ export function startIncarnation(cell: Cell, onStarted?: StartCallback): void {
   try {
     cell.state = spec.state?.(...cell.args)
     cell.self = host.makeSelf(cell)
-    result = spec.started?.(cell.self)
+    result =
+      cell.definition.resources.length === 0 ? spec.started?.(cell.self) : openAndStart(cell, cell.self)
     isAsync = isThenable(result)
   } catch (error) {
     host.hooks--
@@ -35,6 +39,40 @@ export function startIncarnation(cell: Cell, onStarted?: StartCallback): void {
   // Checked by `isThenable`.
   if (isAsync) awaitStart(cell, result as PromiseLike<unknown>, onStarted)
   else startSucceeded(cell, onStarted)
+}
+
+async function openAndStart(cell: Cell, self: Self): Promise<void> {
+  await openResources(cell)
+  if (cell.self === self) await runHook(cell.host, () => cell.definition.spec.started?.(self))
+}
+
+/** Disposes the resources before a move. They are reopened wherever the actor next runs. */
+export function closeResources(cell: Cell): void {
+  cell.flags |= resourcesClosed
+  awaitResources(cell, disposeResources(cell))
+}
+
+export function reopenResources(cell: Cell): void {
+  cell.flags &= ~resourcesClosed
+  awaitResources(cell, openResources(cell))
+}
+
+/** A failure to reopen is supervised like a failed start. */
+function awaitResources(cell: Cell, change: Promise<void>): void {
+  cell.flags |= busy
+  cell.busySinceMs = cell.host.scheduler.recordMs
+  const { incarnation } = cell
+  const settle = (failure?: { readonly error: unknown }): void => {
+    if (cell.incarnation !== incarnation) return
+    cell.flags &= ~busy
+    if (failure !== undefined) startFailed(cell, failure.error, undefined)
+    else if (!runIdleCallback(cell)) cell.wake()
+  }
+  whenSettled(
+    change,
+    () => settle(),
+    (error) => settle({ error }),
+  )
 }
 
 function awaitStart(cell: Cell, result: PromiseLike<unknown>, onStarted: StartCallback | undefined): void {
@@ -71,7 +109,6 @@ function startFailed(cell: Cell, error: unknown, onStarted: StartCallback | unde
   const { host } = cell
   const fault = Fault.wrap(error, 'start-failed', `Cannot start "${cell.path}"`)
   // A failed start skips the `stopping` hook.
-  cell.self?.expire()
   cell.self = undefined
   releaseDurableContext(cell)
   cell.extras.lastFault = fault

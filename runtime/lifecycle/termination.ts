@@ -11,6 +11,8 @@ import {
   quiescePending,
   starting,
   suspended,
+  resourcesClosed,
+  working,
 } from '../cell-flags.ts'
 import { Deadline } from '../scheduling/timer-queue.ts'
 import { isAbnormal, KILLED, STOPPED } from './exit.ts'
@@ -44,9 +46,10 @@ function stopChild(child: Cell): void {
   stopPermanently(child, STOPPED)
 }
 
-/** True if there is no running handler, child or `stopping` hook to wait for. */
+/** True if there is no running handler, child, resource or `stopping` hook to wait for. */
 function canHaltSynchronously(cell: Cell): boolean {
-  if ((cell.flags & (busy | halting)) !== 0 || cell.firstChild !== undefined) return false
+  if ((cell.flags & (busy | halting | working)) !== 0 || cell.firstChild !== undefined) return false
+  if (cell.extrasIfAny?.resources !== undefined) return false
   return cell.definition.spec.stopping === undefined || cell.self === undefined
 }
 
@@ -91,7 +94,7 @@ export function stopPermanently(cell: Cell, exit: Exit, done?: (exit: Exit) => v
 }
 
 function isIdle(cell: Cell): boolean {
-  const isRunning = (cell.flags & busy) !== 0 || cell.host.current?.to === cell
+  const isRunning = (cell.flags & (busy | resourcesClosed)) !== 0 || cell.host.current?.to === cell
   return !isRunning && cell.mailbox.isEmpty && cell.signals === undefined
 }
 

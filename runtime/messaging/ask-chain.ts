@@ -1,6 +1,7 @@
 // Detects deadlocks in chains of asks.
 import { busy, ended, halting } from '../cell-flags.ts'
 import { Fault } from '../fault.ts'
+import { isControl } from './call-message.ts'
 import type { Cell } from '../cell.ts'
 import type { Envelope } from './envelope.ts'
 
@@ -20,6 +21,8 @@ export function checkAskCycle(cell: Cell, name: string, cause: Envelope): void {
     step = step.origin.cause
   }
   if (step === undefined || (!isHandling(cell, step) && chain.length < askChainMax)) return
+  // These do not wait for the running handler.
+  if (chain.length < askChainMax && (isControl(name) || cell.definition.readOnly.has(name))) return
   const cycle = [...chain, cell.path].toReversed().join('" → "')
   throw new Fault(
     'ask-cycle',

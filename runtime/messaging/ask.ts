@@ -31,7 +31,8 @@ export class Ask implements Origin, TimerEntry {
   readonly cause: Envelope | undefined
   readonly promise: Promise<unknown>
   readonly #to: Addressable
-  readonly #name: string
+  /** The message name shown in a timeout. */
+  name: string
   readonly #timers: TimerQueue
   readonly #counters: AskCounters
   /** The correlation table of a pending remote ask. */
@@ -48,7 +49,7 @@ export class Ask implements Origin, TimerEntry {
     counters: AskCounters,
   ) {
     this.#to = message.to
-    this.#name = message.name
+    this.name = message.name
     this.cause = message.cause
     this.#timers = timers
     this.#counters = counters
@@ -87,7 +88,7 @@ export class Ask implements Origin, TimerEntry {
     this.#isOpen = false
     this.table?.delete(this.id)
     this.#counters.expired++
-    const attempt = `Cannot ask "${this.#to.path}" for "${this.#name}"`
+    const attempt = `Cannot ask "${this.#to.path}" for "${this.name}"`
     this.#reject?.(
       new Fault('ask-expired', `${attempt}: no reply within ${this.#timeoutMs} ms, the outcome is unknown`, {
         hint: 'Inspect the actor with "why"; retry only if the message is idempotent.',

@@ -1,4 +1,5 @@
 // A message with its receiver, sender and origin.
+import type { CallHeader, Metadata } from './call-message.ts'
 import type { Directive } from '../supervision.ts'
 import type { Fault } from '../fault.ts'
 
@@ -15,6 +16,8 @@ export interface Origin {
   readonly wanted: boolean
   /** The message whose handler sent this one; these links form the ask chain. */
   readonly cause: Envelope | undefined
+  /** When an ask times out, on this runtime's clock. */
+  readonly dueMs?: number
   /** Set if handling the message must be recorded. */
   readonly receipt?: Receipt
   /** The handler has ended with this reply. */
@@ -67,4 +70,45 @@ export class Envelope {
     this.origin = origin
     this.via = via
   }
+
+  /** A getter, so that plain messages need no field for it. */
+  get call(): CallContext | undefined {
+    return undefined
+  }
+}
+
+/** What accompanies a message while its handler runs. */
+export interface CallContext extends CallHeader {
+  /** The message as it was queued. */
+  readonly wrapper: Envelope
+  /** Interceptors may add to it. */
+  metadata?: Metadata | undefined
+  readonly signal?: AbortSignal
+  /** Stops tracking a cancellable call without answering it. */
+  release?(): void
+}
+
+/** An unwrapped message. It is never queued; see `toQueued`. */
+export class CallEnvelope extends Envelope {
+  readonly #call: CallContext
+
+  constructor({ to, name, payload, from, origin, via }: Omit<Envelope, 'call'>, call: CallContext) {
+    super(to, name, payload, from, origin, via)
+    this.#call = call
+  }
+
+  override get call(): CallContext {
+    return this.#call
+  }
+}
+
+/** Returns the form in which a message goes back to the mailbox or into the stash. */
+export function toQueued(envelope: Envelope): Envelope {
+  envelope.call?.release?.()
+  return envelope.call?.wrapper ?? envelope
+}
+
+/** Whether the message came from another node. Nodes have negative runtime ids. */
+export function isExternal({ call, via }: Envelope): boolean {
+  return call?.isExternal === true || (via?.[0] ?? 0) < 0
 }

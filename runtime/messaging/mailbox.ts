@@ -67,6 +67,32 @@ export class Mailbox {
     this.#ringCount++
   }
 
+  /** Removes and returns those of the newest `count` messages that match, keeping the order of all. */
+  extract(count: number, matches: (envelope: Envelope) => boolean): Envelope[] {
+    const newest: Envelope[] = []
+    while (newest.length < count) {
+      const envelope = this.pop()
+      if (envelope === undefined) break
+      newest.push(envelope)
+    }
+    const found: Envelope[] = []
+    for (const envelope of newest.toReversed()) {
+      if (matches(envelope)) found.push(envelope)
+      else this.push(envelope)
+    }
+    return found
+  }
+
+  /** Removes the newest message. */
+  pop(): Envelope | undefined {
+    if (this.#ringCount === 0) return this.shift()
+    this.#ringCount--
+    const index = (this.#head + this.#ringCount) & (this.#ring.length - 1)
+    const envelope = this.#ring[index]
+    this.#ring[index] = undefined
+    return envelope
+  }
+
   /** Returns up to `max` messages without removing them. */
   peek(max: number): Envelope[] {
     const seen: Envelope[] = this.#slot === undefined ? [] : [this.#slot]

@@ -15,7 +15,12 @@ import { freezeDeep } from './payload.ts'
 import { isKey, keyCharactersMax, onceName } from '../durable/system-messages.ts'
 import { deadLetterFault, deliver } from './router.ts'
 import { lastExit, observe, withLastKnownExit } from '../lifecycle/watches.ts'
-import type { AskOptions, DeadlineOptions, Ref, TellOptions } from '../actor.ts'
+import { callName, mergeMetadata, messageName, streamWindowDefault, withMetadata } from './call-message.ts'
+import { askCancellably, randomId, readStream } from './outgoing-call.ts'
+import { checkWritable } from '../work/activities.ts'
+import { checkPath, isPath } from '../path.ts'
+import type { Message, Metadata } from './call-message.ts'
+import type { AskOptions, MessageOptions, OfferOptions, Ref, StreamOptions, TellOptions } from '../actor.ts'
 import type { Host } from '../cell.ts'
 import type { Addressable } from './envelope.ts'
 import type { Exit } from '../lifecycle/exit.ts'
@@ -65,9 +70,10 @@ export class LocalRef implements Ref {
   tell(name: string, payload?: unknown, options?: TellOptions): void {
     const host = this.#host
     if (host.isStrict) checkPayload(host, `tell "${this.path}" "${name}"`, payload)
-    const sender = (host.current ?? contextMessage())?.to
-    if (options?.reliable === true) {
-      this.#tellReliably(name, payload, sender)
+    const cause = host.current ?? contextMessage()
+    const sender = cause?.to
+    if (options !== undefined || cause?.call !== undefined) {
+      this.#tellWithOptions(withMetadata(name, payload, metadataFor(cause, options)), sender, options)
       return
     }
     const cell = this.#cell
@@ -77,7 +83,7 @@ export class LocalRef implements Ref {
   }
 
   /** Sends with an explicit sender, outside a handler. Never throws. */
-  tellFrom(sender: Cell, name: string, payload: unknown): void {
+  tellFrom(sender: Cell | undefined, name: string, payload: unknown): void {
     const cell = this.#localCell
     if (cell !== undefined) deliver(cell, new Envelope(cell, name, payload, sender, undefined))
     else this.#send(new Envelope(this.remoteAddress, name, payload, addressOf(sender), undefined))
@@ -86,29 +92,45 @@ export class LocalRef implements Ref {
   ask(name: string, payload?: unknown, options?: AskOptions): Promise<never> {
     const host = this.#host
     const cause = host.current ?? contextMessage()
-    const cell = this.#localCell
-    let ask: Ask
     try {
       const timeoutMs = timeoutOf(options)
       if (host.isStrict) checkPayload(host, `ask "${this.path}" for "${name}"`, payload)
-      if (options?.idempotencyKey !== undefined) return this.#askIdempotent(name, payload, options)
-      if (cause !== undefined && cell !== undefined) checkAskCycle(cell, name, cause)
-      ask = new Ask({ to: cell ?? this.remoteAddress, name, cause }, host.timers, host.asks)
-      ask.expireAt(host.clock.now(), timeoutMs)
+      // The caller's typed ref determines the reply type.
+      if (options === undefined && cause?.call === undefined)
+        return this.#startAsk(name, payload, timeoutMs, cause).promise as Promise<never>
+      return this.#askWithOptions({ name, payload }, timeoutMs, cause, options) as Promise<never>
     } catch (fault) {
       return rejected(fault)
     }
-    if (cell !== undefined) deliver(cell, new Envelope(cell, name, payload, cause?.to, ask))
-    else this.#send(new Envelope(this.remoteAddress, name, payload, addressOf(cause?.to), ask))
-    // The caller's typed ref determines the reply type.
-    return ask.promise as Promise<never>
   }
 
-  async offer(name: string, payload?: unknown, options?: DeadlineOptions): Promise<void> {
+  /** Sends an ask as it is, without validation or metadata. @throws {Fault} `ask-cycle` */
+  startAsk(name: string, payload: unknown, timeoutMs: number): Ask {
+    return this.#startAsk(name, payload, timeoutMs, this.#host.current ?? contextMessage())
+  }
+
+  stream(name: string, payload?: unknown, options?: StreamOptions): AsyncGenerator<never, void> {
+    const host = this.#host
+    if (host.isStrict) checkPayload(host, `stream "${name}" from "${this.path}"`, payload)
+    const metadata = metadataFor(host.current ?? contextMessage(), options)
+    const message = {
+      name,
+      payload,
+      metadata,
+      id: randomId(host.random),
+      window: options?.window ?? streamWindowDefault,
+    }
+    const limits = { timeoutMs: timeoutOf(options), signal: options?.signal }
+    return readStream(this, message, limits, (path) => refAt(host, path)) as AsyncGenerator<never, void>
+  }
+
+  async offer(message: string, data?: unknown, options?: OfferOptions): Promise<void> {
     const host = this.#host
     const timeoutMs = timeoutOf(options)
-    if (host.isStrict) checkPayload(host, `offer "${this.path}" "${name}"`, payload)
-    const sender = (host.current ?? contextMessage())?.to
+    if (host.isStrict) checkPayload(host, `offer "${this.path}" "${message}"`, data)
+    const cause = host.current ?? contextMessage()
+    const sender = cause?.to
+    const { name, payload } = withMetadata(message, data, metadataFor(cause, options))
     const { cell } = this
     if (cell === undefined) {
       const envelope = new Envelope(this.remoteAddress, name, payload, addressOf(sender), undefined)
@@ -116,7 +138,7 @@ export class LocalRef implements Ref {
       else await host.remoting.offer(this.remoteAddress, envelope, timeoutMs)
       return
     }
-    if ((cell.flags & closed) !== 0) throw deadLetterFault({ to: this, name }, 'actor-stopped')
+    if ((cell.flags & closed) !== 0) throw deadLetterFault({ to: this, name: message }, 'actor-stopped')
     await makeOffer(cell, new Envelope(cell, name, payload, sender, undefined), timeoutMs)
   }
 
@@ -165,20 +187,55 @@ export class LocalRef implements Ref {
     return this.#cell !== undefined && (this.#cell.flags & absent) === ended
   }
 
-  /** @throws {Fault} `key-invalid` */
-  #askIdempotent(
-    name: string,
-    payload: unknown,
-    { idempotencyKey: key, ...options }: AskOptions,
-  ): Promise<never> {
-    if (!isKey(key)) {
-      throw new Fault(
-        'key-invalid',
-        `Cannot ask "${this.path}" for "${name}": its idempotencyKey is not 1 to ${keyCharactersMax} printable ASCII characters`,
-        { hint: 'Use a string that identifies the operation, such as an order id.' },
+  #startAsk(name: string, payload: unknown, timeoutMs: number, cause: Envelope | undefined): Ask {
+    const host = this.#host
+    const cell = this.#localCell
+    const shownName = name === callName ? messageName({ name, payload }) : name
+    if (cause !== undefined && cell !== undefined) checkAskCycle(cell, shownName, cause)
+    const ask = new Ask({ to: cell ?? this.remoteAddress, name: shownName, cause }, host.timers, host.asks)
+    ask.expireAt(host.clock.now(), timeoutMs)
+    if (cell !== undefined) deliver(cell, new Envelope(cell, name, payload, cause?.to, ask))
+    else this.#send(new Envelope(this.remoteAddress, name, payload, addressOf(cause?.to), ask))
+    return ask
+  }
+
+  #askWithOptions(
+    given: Message,
+    timeoutMs: number,
+    cause: Envelope | undefined,
+    options: AskOptions | undefined,
+  ): Promise<unknown> {
+    const message =
+      options?.idempotencyKey === undefined ? given : this.#idempotent(given, options.idempotencyKey)
+    const metadata = metadataFor(cause, options)
+    const signal = options?.signal
+    if (signal !== undefined)
+      return askCancellably(
+        this,
+        { ...message, metadata, id: randomId(this.#host.random) },
+        { timeoutMs, signal },
       )
-    }
-    return this.ask(onceName, { key, name, payload }, options)
+    const { name, payload } = withMetadata(message.name, message.payload, metadata)
+    return this.#startAsk(name, payload, timeoutMs, cause).promise
+  }
+
+  /** @throws {Fault} `key-invalid` */
+  #idempotent({ name, payload }: Message, key: string): Message {
+    if (isKey(key)) return { name: onceName, payload: { key, name, payload } }
+    throw new Fault(
+      'key-invalid',
+      `Cannot ask "${this.path}" for "${name}": its idempotencyKey is not 1 to ${keyCharactersMax} printable ASCII characters`,
+      { hint: 'Use a string that identifies the operation, such as an order id.' },
+    )
+  }
+
+  #tellWithOptions(
+    { name, payload }: Message,
+    sender: Addressable | undefined,
+    options: TellOptions | undefined,
+  ): void {
+    if (options?.reliable === true) this.#tellReliably(name, payload, sender)
+    else this.#tellSlowPath(name, payload, sender, options)
   }
 
   /** Skips the registry lookup while a remote route is cached. */
@@ -214,6 +271,7 @@ export class LocalRef implements Ref {
         { hint: 'Send it in a handler of a durable actor, or ask with an idempotencyKey.' },
       )
     }
+    checkWritable(sender as Cell, 'send reliably')
     durable.outbox.send(this.path, name, payload)
   }
 
@@ -255,6 +313,13 @@ export function refAt(host: Host, path: string): LocalRef {
   return cell === undefined ? new LocalRef(host, undefined, path) : refOf(cell)
 }
 
+/** Like `refAt`, for a path given by a caller. @throws {Fault} `name-invalid` */
+export function lookupRef(host: Host, path: unknown): LocalRef {
+  if (typeof path !== 'string' || !isPath(path)) checkPath(path)
+  const cell = host.cellAt(path)
+  return cell === undefined ? refAt(host, path) : refOf(cell)
+}
+
 /** Converts a local sender to its remote address. */
 export function addressOf(sender: Addressable | undefined): Addressable | undefined {
   return sender instanceof Cell ? refOf(sender).remoteAddress : sender
@@ -273,6 +338,11 @@ export function isRef(value: unknown): value is LocalRef {
   return value instanceof LocalRef
 }
 
+/** A message inherits the metadata of the message being handled. */
+function metadataFor(cause: Envelope | undefined, options: MessageOptions | undefined): Metadata | undefined {
+  return mergeMetadata(cause?.call?.metadata, options?.metadata)
+}
+
 /** An ask that failed before it was sent. */
 async function rejected(fault: unknown): Promise<never> {
   throw fault
@@ -280,11 +350,16 @@ async function rejected(fault: unknown): Promise<never> {
 
 /** Validates and freezes a payload in strict mode. */
 export function checkPayload(host: Host, attempt: string, payload: unknown): void {
+  checkEncodable(host, attempt, payload)
+  freezeDeep(payload, isRef)
+}
+
+/** @throws {Fault} `payload-unencodable` */
+export function checkEncodable(host: Host, attempt: string, payload: unknown): void {
   const problem = host.findPayloadProblem(payload)
   if (problem !== undefined) {
     throw new Fault('payload-unencodable', `Cannot ${attempt}: ${problem.path} is ${problem.what}`, {
       hint: 'Send plain data, Map, Set, Date, bytes, refs or Faults; functions and class instances cannot be serialized.',
     })
   }
-  freezeDeep(payload, isRef)
 }

@@ -1,12 +1,13 @@
 // Delivers envelopes to local mailboxes or to dead letters.
-import { detached, blocked, closed, ended, paused, traced } from '../cell-flags.ts'
+import { detached, blocked, closed, ended, paused, traced, working } from '../cell-flags.ts'
 import { Envelope } from './envelope.ts'
 import { RemoteAddress } from '../contracts/remote-address.ts'
 import { Fault } from '../fault.ts'
 import { notQueued } from '../scheduling/scheduler.ts'
+import { isControl, messageName } from './call-message.ts'
 import type { Cell, Host } from '../cell.ts'
 import type { DeadReason } from './dead-letters.ts'
-import type { Addressable } from './envelope.ts'
+import type { Addressable, Origin } from './envelope.ts'
 
 /** Puts a message into a mailbox, or refuses it. Never throws and never runs an actor's code. */
 export function deliver(cell: Cell, envelope: Envelope): void {
@@ -14,7 +15,8 @@ export function deliver(cell: Cell, envelope: Envelope): void {
   if (cell.mailbox.count >= cell.definition.messagesMax && !makeRoom(cell, envelope)) return
   cell.accepted++
   cell.mailbox.push(envelope)
-  if (cell.readyMs === notQueued && (cell.flags & blocked) === 0) cell.host.scheduler.ready(cell)
+  if (cell.readyMs === notQueued && ((cell.flags & blocked) === 0 || cell.hasUrgentLane))
+    cell.host.scheduler.ready(cell)
 }
 
 /** Records a dead letter for a message with no receiver or route. */
@@ -42,6 +44,24 @@ export function drop(cell: Cell, envelope: Envelope, reason: DeadReason, fault?:
   recordDeadLetter(cell.host, envelope, reason, fault)
 }
 
+/** Answers with a handler's return value, unless the reply is deferred or forwarded. */
+export function sendReply(cell: Cell, envelope: Envelope, origin: Origin, reply: unknown): void {
+  if (cell.extrasIfAny?.work?.deferred.has(envelope) === true) return
+  const problem = cell.host.isStrict && origin.isAsk ? cell.host.findPayloadProblem(reply) : undefined
+  if (problem === undefined) origin.settle(reply)
+  else {
+    origin.refuse(
+      new Fault(
+        'payload-unencodable',
+        `Cannot answer "${envelope.name}" from "${cell.path}": ${problem.path} is ${problem.what}`,
+        {
+          hint: 'Reply with plain data, refs, or a Fault.',
+        },
+      ),
+    )
+  }
+}
+
 /** Replays a dead letter as a tell, since any ask has already settled. */
 export function resend(letter: Envelope, cell: Cell): void {
   deliver(cell, new Envelope(cell, letter.name, letter.payload, letter.from, undefined))
@@ -53,6 +73,7 @@ function isOpen(cell: Cell, envelope: Envelope): boolean {
     return false
   }
   if ((cell.flags & traced) !== 0) cell.host.traces.sent(cell, envelope)
+  if (isAwaitedControl(cell, envelope)) return true
   if ((cell.flags & (closed | ended)) === 0) {
     if ((cell.flags & paused) !== 0) cell.host.quiescence?.arrived(cell, envelope)
     return true
@@ -68,7 +89,12 @@ export function forwardToRemote(cell: Cell, envelope: Envelope): void {
   cell.host.remoting?.send(remoteAddress, new Envelope(remoteAddress, name, payload, from, origin, via))
 }
 
+function isAwaitedControl(cell: Cell, { name }: Envelope): boolean {
+  return (cell.flags & working) !== 0 && isControl(name)
+}
+
 function makeRoom(cell: Cell, envelope: Envelope): boolean {
+  if (isAwaitedControl(cell, envelope)) return true
   const overflow = cell.definition.overflow
   if (overflow === 'drop-oldest') {
     const oldest = cell.mailbox.shift()
@@ -164,7 +190,7 @@ export function deadLetterFault(
   reason: DeadReason,
 ): Fault {
   const [how, hint] = causes[reason]
-  return new Fault(reason, `Cannot deliver "${envelope.name}" to "${envelope.to.path}": ${how}`, {
+  return new Fault(reason, `Cannot deliver "${messageName(envelope)}" to "${envelope.to.path}": ${how}`, {
     hint,
     ...(unknowns.has(reason) ? { outcome: 'unknown' as const } : {}),
   })

@@ -1,6 +1,7 @@
 // Holds messages that an actor has deferred.
 import { stashing } from '../cell-flags.ts'
 import { Fault } from '../fault.ts'
+import { toQueued } from './envelope.ts'
 import type { Cell } from '../cell.ts'
 import type { Envelope } from './envelope.ts'
 
@@ -47,7 +48,7 @@ export function stashCurrent(cell: Cell): void {
 export function addToStash(cell: Cell, envelope: Envelope): void {
   const { extras } = cell
   extras.stash ??= []
-  extras.stash.push(envelope)
+  extras.stash.push(toQueued(envelope))
 }
 
 /** Prepends the stash to the mailbox, oldest first. */

@@ -5,6 +5,9 @@ import { CapturedSubtree } from './captured-subtree.ts'
 import { subtree } from './quiesce.ts'
 import { ActorTimer, timersOf } from '../scheduling/actor-timer.ts'
 import { watcherOf } from '../lifecycle/watches.ts'
+import { callName, parseCall } from '../messaging/call-message.ts'
+import { isExternal } from '../messaging/envelope.ts'
+import type { Message } from '../messaging/call-message.ts'
 import type {
   CapturedCell,
   CapturedFailing,
@@ -48,7 +51,7 @@ function captureCell(cell: Cell, scope: CaptureScope): CapturedCell {
   const extras = cell.extrasIfAny
   const mail = cell.mailbox.peek(cell.mailbox.count)
   const stash = extras?.stash ?? []
-  const toData = (envelope: Envelope): CapturedMessage => captureMessage(envelope, scope.context)
+  const toData = (envelope: Envelope): CapturedMessage => captureMessage(cell, envelope, scope.context)
   return {
     parent: (parent === undefined ? undefined : scope.indexes.get(parent)) ?? -1,
     key: typeof cell.key === 'string' ? cell.key : host.keyBase + cell.key,
@@ -95,8 +98,17 @@ function countsOf(cell: Cell): CapturedCell['counts'] {
   }
 }
 
-function captureMessage(envelope: Envelope, context: CaptureContext): CapturedMessage {
-  const { name, payload, from, origin } = envelope
+/** The route is not captured, so a message that still needs validation is marked. */
+function markedIfExternal(cell: Cell, envelope: Envelope): Message {
+  if (cell.definition.spec.accepts === undefined || !isExternal(envelope)) return envelope
+  const { name, payload } = envelope
+  const message = name === callName ? parseCall(payload) : { name, payload }
+  return { name: callName, payload: { ...message, isExternal: true } }
+}
+
+function captureMessage(cell: Cell, envelope: Envelope, context: CaptureContext): CapturedMessage {
+  const { from, origin } = envelope
+  const { name, payload } = markedIfExternal(cell, envelope)
   return { name, payload, from: from?.path, origin: originOf(origin, context) }
 }
 

@@ -5,6 +5,7 @@ import { stopPermanently } from '../lifecycle/termination.ts'
 import { unpause } from './quiesce.ts'
 import { cancelAllTimers, timersOf } from '../scheduling/actor-timer.ts'
 import { Watch, watcherOf } from '../lifecycle/watches.ts'
+import { abortActivities } from '../work/activities.ts'
 import type { Captured } from './captured.ts'
 import type { Cell, Host, Signal } from '../cell.ts'
 import type { Envelope } from '../messaging/envelope.ts'
@@ -184,7 +185,7 @@ function reattach(cell: Cell): void {
 function clearCell(cell: Cell): void {
   cell.flags |= ended | closed | down
   cell.incarnation++
-  cell.self?.expire()
+  abortActivities(cell)
   cell.self = undefined
   cell.state = undefined
   cell.signals = undefined
@@ -212,6 +213,7 @@ function clearCell(cell: Cell): void {
 export function countCell(cell: Cell, sign: 1 | -1): void {
   const { totals } = cell.host
   totals.actors += sign
+  totals.handledElsewhere += sign * cell.handled
   const extras = cell.extrasIfAny
   if (extras === undefined) return
   for (const letters of extras.dead.values()) totals.deadElsewhere += sign * letters

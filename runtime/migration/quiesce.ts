@@ -20,6 +20,8 @@ import { afterActorCode } from '../lifecycle/hook.ts'
 import { invariant } from '../invariant.ts'
 import { descendants } from '../lookup.ts'
 import { deadLetterFault } from '../messaging/router.ts'
+import { closeResources } from '../lifecycle/start.ts'
+import { handOverActivities } from '../work/activities.ts'
 import type { Host, QuiescenceListener } from '../cell.ts'
 import type { Envelope } from '../messaging/envelope.ts'
 
@@ -35,13 +37,13 @@ import type { Envelope } from '../messaging/envelope.ts'
  */
 export function quiesce(
   root: Cell,
-  { deadlineMs }: { readonly deadlineMs: number },
+  options: Pick<QuiescenceDeps, 'deadlineMs' | 'keepsResources'>,
   done: (result: 'still' | Fault) => void,
 ): () => void {
   const { host } = root
   const pauses =
     host.quiescence instanceof QuiescenceRegistry ? host.quiescence : new QuiescenceRegistry(host)
-  const quiescence = new Quiescence(root, { deadlineMs, done, over: () => pauses.remove(root) })
+  const quiescence = new Quiescence(root, { ...options, done, over: () => pauses.remove(root) })
   pauses.add(root, quiescence)
   quiescence.start()
   return () => quiescence.cancel()
@@ -101,6 +103,8 @@ class QuiescenceRegistry implements QuiescenceListener {
 
 interface QuiescenceDeps {
   readonly deadlineMs: number
+  /** Leaves resources open, for a subtree that will be stopped instead of captured. */
+  readonly keepsResources?: boolean
   readonly done: (result: 'still' | Fault) => void
   /** Called on completion or cancellation. */
   readonly over: () => void
@@ -226,7 +230,18 @@ class Quiescence {
       return
     }
     for (const cell of subtree(this.#root)) this.#pause(cell)
+    if (this.#pendingCount === 0) this.#releaseLocalWork()
     if (this.#pendingCount === 0) this.#finish('still')
+  }
+
+  /** Tasks and resources cannot be captured. Disposal makes a cell busy again, which leads to another check. */
+  #releaseLocalWork(): void {
+    for (const cell of subtree(this.#root).toReversed()) {
+      if (cell.extrasIfAny === undefined) continue
+      handOverActivities(cell)
+      if (cell.extras.resources !== undefined && this.#deps.keepsResources !== true) closeResources(cell)
+      this.#pause(cell)
+    }
   }
 
   #expire(): void {
@@ -255,6 +270,7 @@ function hasPendingWork(cell: Cell): boolean {
   if ((flags & ended) !== 0) return false
   if ((flags & (busy | starting | halting | killPending | stopOrdered)) !== 0) return true
   if (host.current?.to === cell || cell.wantsTurn) return true
+  if ((cell.extrasIfAny?.work?.readers ?? 0) > 0) return true
   // The capture would miss journal writes in flight.
   if ((flags & committing) !== 0 && cell.extrasIfAny?.durable !== undefined) return true
   const nextStart = cell.extrasIfAny?.nextStart
@@ -279,7 +295,7 @@ function busyFault(root: Cell, cell: Cell, deadlineMs: number): Fault {
         ? `has been starting for ${busyMs} ms`
         : (flags & busy) !== 0
           ? `has run a hook for ${busyMs} ms`
-          : 'is stopping or has messages that another actor awaits'
+          : 'is stopping, runs a read-only handler or has messages that another actor awaits'
   return new Fault('move-busy', `Cannot move "${root.path}": after ${deadlineMs} ms "${cell.path}" ${what}`, {
     hint: "Retry when the handler has completed, or increase the move's timeout.",
     details: { path: cell.path, deadlineMs, busyMs },

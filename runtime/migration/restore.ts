@@ -1,7 +1,7 @@
 // Rebuilds a captured subtree in this runtime, paused.
 import { RestoredSubtree, removeRestoredCell } from './restored-subtree.ts'
 import { Cell, keysPerThread } from '../cell.ts'
-import { closed, ended, down, paused, suspended } from '../cell-flags.ts'
+import { closed, ended, down, paused, resourcesClosed, suspended } from '../cell-flags.ts'
 import { escapeText } from '../escape.ts'
 import { Fault } from '../fault.ts'
 import { runHook } from '../lifecycle/hook.ts'
@@ -206,6 +206,7 @@ export function populateCell(cell: Cell, plan: Plan, context: RestoreContext): R
   cell.behaviour = plan.behaviour
   cell.state = plan.state
   if (data.isAlive) cell.self = host.makeSelf(cell)
+  if (data.isAlive && plan.definition.resources.length > 0) cell.flags |= resourcesClosed
   if (data.durable !== undefined) cell.extras.durable = restoreDurable(cell, data.durable)
   for (const handled of data.handled) inboxOf(cell).keep(handled)
   if (cell.hasName) host.registry.set(cell.path, cell)

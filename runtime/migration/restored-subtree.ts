@@ -101,6 +101,5 @@ export function removeRestoredCell(cell: Cell): void {
   if (cell.hasName) cell.host.registry.delete(cell.path)
   countCell(cell, -1)
   cell.flags |= ended | closed | down | detached
-  cell.self?.expire()
   cell.self = undefined
 }

@@ -1,5 +1,5 @@
 // Runs one actor turn: signals first, then messages, each to completion.
-import { runIdleCallback } from '../lifecycle/start.ts'
+import { reopenResources, runIdleCallback } from '../lifecycle/start.ts'
 import {
   blocked,
   busy,
@@ -10,25 +10,40 @@ import {
   quiescePending,
   stashing,
   traced,
+  paused,
+  replying,
+  working,
 } from '../cell-flags.ts'
 import { inContextOf } from '../context.ts'
 import { endIncarnation } from '../lifecycle/termination.ts'
 import { Fault } from '../fault.ts'
 import { admitOffers } from '../messaging/offer.ts'
-import { deadLetterFault, drop } from '../messaging/router.ts'
+import { deadLetterFault, drop, sendReply } from '../messaging/router.ts'
 import { processSignals } from '../messaging/signals.ts'
 import { addToStash } from '../messaging/stash.ts'
-import { dispatchSystemMessage } from '../durable/system-dispatch.ts'
 import { isThenable, whenSettled } from '../thenable.ts'
+import { callName, parseCall } from '../messaging/call-message.ts'
+import { CallEnvelope, toQueued } from '../messaging/envelope.ts'
+import { dispatchReserved, handleQueuedControls, takeQueuedReads } from '../work/dispatch.ts'
+import { invoke } from '../work/invoke.ts'
+import { runReadOnly } from '../work/read-only.ts'
+import { flushReplies, undoDeferral } from '../work/replies.ts'
+import { taskName } from '../work/tasks.ts'
+import type { Self } from '../actor.ts'
+import type { Handler } from '../definition.ts'
 import type { Cell } from '../cell.ts'
-import type { Envelope, Origin, Outcome } from '../messaging/envelope.ts'
+import type { Envelope, Outcome } from '../messaging/envelope.ts'
 
 /** Processes up to `budget` signals and messages and returns the count. */
 export function takeTurn(cell: Cell, budget: number): number {
   let count = 0
   for (;;) {
     if (cell.signals !== undefined) count += processSignals(cell, budget - count)
-    if ((cell.flags & blocked) !== 0) break
+    if ((cell.flags & blocked) !== 0) {
+      if (cell.mustReopen) reopenResources(cell)
+      else if (cell.hasUrgentLane) count += serveUrgent(cell)
+      break
+    }
     const envelope = count < budget ? cell.mailbox.shift() : undefined
     if (envelope === undefined) {
       // Stop even if the budget is spent, rather than queueing another turn just to terminate.
@@ -43,8 +58,24 @@ export function takeTurn(cell: Cell, budget: number): number {
   return count
 }
 
+/** Handles what need not wait for the running handler, and returns the count. */
+function serveUrgent(cell: Cell): number {
+  let count = 0
+  if ((cell.flags & working) !== 0) handleQueuedControls(cell)
+  const isInHandler = (cell.flags & blocked & ~paused) === busy && cell.current !== undefined
+  if (!isInHandler || cell.definition.readOnly.size === 0) return count
+  const { accepted, host } = cell
+  for (const envelope of takeQueuedReads(cell)) {
+    handle(cell, envelope)
+    count++
+  }
+  // What the actor sent itself during this turn has not scheduled another.
+  if (cell.accepted !== accepted) host.clock.soon(() => host.scheduler.ready(cell))
+  return count
+}
+
 function handle(cell: Cell, envelope: Envelope): void {
-  const { host, self } = cell
+  const { self } = cell
   const { origin } = envelope
   if (origin !== undefined && !origin.wanted) {
     drop(cell, envelope, 'message-unwanted')
@@ -55,6 +86,28 @@ function handle(cell: Cell, envelope: Envelope): void {
     handleUnknown(cell, envelope)
     return
   }
+  if (handler.isPlain && envelope.call === undefined && cell.host.interceptors === undefined)
+    runHandler(cell, envelope, handler, self)
+  else runWrapped(cell, envelope, handler, self)
+}
+
+/** Runs a handler that has a schema, interceptors, a stream or a call context, or is read-only. */
+function runWrapped(cell: Cell, queued: Envelope, handler: Handler, self: Self): void {
+  const envelope = queued.call === undefined ? new CallEnvelope(queued, { wrapper: queued }) : queued
+  // A receipt is committed when the handler completes, which requires exclusive access.
+  if (handler.isReadOnly && envelope.origin?.receipt === undefined) runReadOnly(cell, envelope, handler)
+  else
+    runHandler(cell, envelope, { run: () => invoke({ cell, self, envelope, handler }), isAsync: false }, self)
+}
+
+function runHandler(
+  cell: Cell,
+  envelope: Envelope,
+  handler: Pick<Handler, 'run' | 'isAsync'>,
+  self: Self,
+): void {
+  const { host } = cell
+  const { origin } = envelope
   let result: unknown
   host.current = envelope
   try {
@@ -73,20 +126,20 @@ function handle(cell: Cell, envelope: Envelope): void {
     return
   }
   host.current = undefined
-  if ((cell.flags & (stashing | traced | committing)) !== 0) {
+  if ((cell.flags & (stashing | traced | committing | replying)) !== 0) {
     if ((cell.flags & committing) !== 0) {
       awaitHandler(cell, envelope, settled(cell, envelope, { reply: result }))
       return
     }
-    if (applyStashAndTrace(cell, envelope)) return
+    if (applyHandlerFlags(cell, envelope)) return
   }
   cell.handled++
-  if (origin !== undefined) settle(cell, envelope, origin, result)
+  if (origin !== undefined) sendReply(cell, envelope, origin, result)
 }
 
 /** A message without a handler may be a system message. */
 function handleUnknown(cell: Cell, envelope: Envelope): void {
-  if (cell.self !== undefined && envelope.origin?.receipt !== undefined) {
+  if (cell.self !== undefined && envelope.origin?.receipt !== undefined && !isCall(envelope)) {
     const error = deadLetterFault(envelope, 'message-unknown')
     awaitHandler(cell, envelope, settled(cell, envelope, { error }))
     return
@@ -95,12 +148,17 @@ function handleUnknown(cell: Cell, envelope: Envelope): void {
     drop(cell, envelope, 'message-unknown')
     return
   }
-  const taken = dispatchSystemMessage(cell, envelope)
+  const taken = dispatchReserved(cell, envelope)
   if (taken === 'dropped') return
-  if (taken !== 'taken') handle(cell, taken)
+  if (typeof taken === 'object' && 'error' in taken) failed(cell, envelope, taken.error)
+  else if (taken !== 'taken') handle(cell, taken)
   else if ((cell.flags & committing) !== 0)
     awaitHandler(cell, envelope, settled(cell, envelope, { reply: undefined }))
   else cell.handled++
+}
+
+function isCall({ name, payload }: Envelope): boolean {
+  return name === callName && parseCall(payload) !== undefined
 }
 
 function awaitHandler(cell: Cell, envelope: Envelope, result: PromiseLike<unknown>): void {
@@ -147,35 +205,20 @@ function isUnsettled(cell: Cell): boolean {
 function resume(cell: Cell, envelope: Envelope, reply: unknown): void {
   cell.flags &= ~busy
   cell.current = undefined
-  if ((cell.flags & (stashing | traced)) === 0 || !applyStashAndTrace(cell, envelope)) {
+  if ((cell.flags & (stashing | traced | replying)) === 0 || !applyHandlerFlags(cell, envelope)) {
     cell.handled++
-    if (envelope.origin !== undefined) settle(cell, envelope, envelope.origin, reply)
+    if (envelope.origin !== undefined) sendReply(cell, envelope, envelope.origin, reply)
   }
   if (!runIdleCallback(cell)) cell.wake()
 }
 
-function applyStashAndTrace(cell: Cell, envelope: Envelope): boolean {
+function applyHandlerFlags(cell: Cell, envelope: Envelope): boolean {
   const isStashed = (cell.flags & stashing) !== 0
   cell.flags &= ~stashing
+  if ((cell.flags & replying) !== 0) flushReplies(cell)
   if (isStashed) addToStash(cell, envelope)
   if ((cell.flags & traced) !== 0) cell.host.traces.handled(cell, envelope, isStashed ? 'stashed' : 'handled')
   return isStashed
-}
-
-function settle(cell: Cell, envelope: Envelope, origin: Origin, reply: unknown): void {
-  const problem = cell.host.isStrict && origin.isAsk ? cell.host.findPayloadProblem(reply) : undefined
-  if (problem === undefined) origin.settle(reply)
-  else {
-    origin.refuse(
-      new Fault(
-        'payload-unencodable',
-        `Cannot answer "${envelope.name}" from "${cell.path}": ${problem.path} is ${problem.what}`,
-        {
-          hint: 'Reply with plain data, refs, or a Fault.',
-        },
-      ),
-    )
-  }
 }
 
 /** Reports a handler's exception to the caller and the supervisor. */
@@ -185,6 +228,8 @@ function failed(cell: Cell, envelope: Envelope, error: unknown): void {
   const hasFatalFault = cell.extrasIfAny?.durable?.fatalFault !== undefined
   const directive = hasFatalFault ? 'restart' : host.supervision.directive(cell, error)
   const fault = Fault.wrap(error, 'handler-failed', `Cannot handle "${envelope.name}" in "${cell.path}"`)
+  flushReplies(cell, fault)
+  undoDeferral(cell, envelope)
   envelope.origin?.receipt?.failed(error, directive)
   if (directive === 'resume' && envelope.origin?.isAsk === true) {
     // An expected failure counts as a reply.
@@ -217,18 +262,24 @@ function retryOrDrop(cell: Cell, envelope: Envelope, fault: Fault): void {
     drop(cell, envelope, 'message-poisoned', fault)
     return
   }
-  if (triesMax === 1 || receipt !== undefined) {
+  if (
+    triesMax === 1 ||
+    envelope.name === taskName ||
+    envelope.call?.window !== undefined ||
+    receipt !== undefined
+  ) {
     drop(cell, envelope, 'handler-failed', fault)
     return
   }
   const { extras } = cell
-  const tries = extras.failing?.envelope === envelope ? extras.failing.tries + 1 : 1
+  const queued = toQueued(envelope)
+  const tries = extras.failing?.envelope === queued ? extras.failing.tries + 1 : 1
   if (tries < triesMax) {
-    extras.failing = { envelope, tries }
-    cell.mailbox.unshift(envelope)
+    extras.failing = { envelope: queued, tries }
+    cell.mailbox.unshift(queued)
     return
   }
   extras.failing = undefined
   cell.host.events.emit('quarantined', cell, { message: envelope.name, tries })
-  drop(cell, envelope, 'message-poisoned', fault)
+  drop(cell, queued, 'message-poisoned', fault)
 }

@@ -9,6 +9,7 @@ import { timeoutMsDefault } from '../../runtime/messaging/ask.ts'
 import { describeMessage } from './message-text.ts'
 import { isSamePayload } from './payload-equality.ts'
 import { TakenMessage } from './taken-message.ts'
+import { isControl } from '../../runtime/messaging/call-message.ts'
 import type { AnyProtocol, Protocol, Ref } from '../../runtime/actor.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { Exit, ExitCause } from '../../runtime/lifecycle/exit.ts'
@@ -163,6 +164,7 @@ export class Probe<P extends Protocol = AnyProtocol> {
       }
       cell.handled++
       admitOffers(cell)
+      if (isControl(envelope.name)) continue
       const message = new TakenMessage(cell.host, envelope, (answered) => this.#taken.delete(answered))
       if (message.isAsk) this.#taken.add(message)
       return message

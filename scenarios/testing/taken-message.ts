@@ -1,6 +1,8 @@
 // A message consumed from a probe, with methods to answer it.
 import { Fault } from '../../runtime/fault.ts'
 import { deadLetterFault } from '../../runtime/messaging/router.ts'
+import { callName, noMetadata, parseCall } from '../../runtime/messaging/call-message.ts'
+import type { CallMessage, Metadata } from '../../runtime/messaging/call-message.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { Envelope } from '../../runtime/messaging/envelope.ts'
 
@@ -8,11 +10,12 @@ import type { Envelope } from '../../runtime/messaging/envelope.ts'
 export interface ProbeMessage<K extends string = string, V = unknown, R = unknown> {
   readonly name: K
   readonly payload: V
+  readonly metadata: Metadata
   /** The sender's path; undefined if no actor has sent it. */
   readonly from: string | undefined
   readonly isAsk: boolean
-  /** Answers an ask. @throws {Fault} `message-unasked` `payload-unencodable` */
-  reply(value: R): void
+  /** Answers an ask, or a stream with all the items of an array. @throws {Fault} `message-unasked` `payload-unencodable` */
+  reply(value: R extends AsyncIterable<infer T> ? readonly T[] : R): void
   /** Answers an ask with a fault. @throws {Fault} `message-unasked` */
   fail(fault: Fault): void
 }
@@ -20,20 +23,26 @@ export interface ProbeMessage<K extends string = string, V = unknown, R = unknow
 export class TakenMessage implements ProbeMessage {
   readonly #host: Host
   readonly #envelope: Envelope
+  readonly #message: CallMessage
   readonly #onAnswer: (message: TakenMessage) => void
 
   constructor(host: Host, envelope: Envelope, onAnswer: (message: TakenMessage) => void) {
     this.#host = host
     this.#envelope = envelope
+    this.#message = (envelope.name === callName ? parseCall(envelope.payload) : undefined) ?? envelope
     this.#onAnswer = onAnswer
   }
 
   get name(): string {
-    return this.#envelope.name
+    return this.#message.name
   }
 
   get payload(): unknown {
-    return this.#envelope.payload
+    return this.#message.payload
+  }
+
+  get metadata(): Metadata {
+    return this.#message.metadata ?? noMetadata
   }
 
   get from(): string | undefined {
@@ -54,7 +63,7 @@ export class TakenMessage implements ProbeMessage {
       })
     }
     this.#onAnswer(this)
-    origin.settle(value)
+    origin.settle(this.#message.window === undefined ? value : { items: value })
   }
 
   /** @throws {Fault} `message-unasked` */

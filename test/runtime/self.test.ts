@@ -84,11 +84,8 @@ describe('after an incarnation ends', () => {
   const uses: Record<string, (self: Self<{ n: number }>, ref: Ref) => unknown> = {
     'read the state': (self) => self.state,
     'write the state': (self) => (self.state = { n: 9 }),
-    path: (self) => self.path,
-    ref: (self) => self.ref,
     behaviour: (self) => self.behaviour,
     children: (self) => self.children,
-    log: (self) => self.log,
     now: (self) => self.now(),
     random: (self) => self.random(),
     spawn: (self) => self.spawn(idle),

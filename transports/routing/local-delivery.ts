@@ -7,6 +7,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { makeOffer } from '../../runtime/messaging/offer.ts'
 import { deadLetterFault, deliver, rejectUndeliverable } from '../../runtime/messaging/router.ts'
 import { messageOf } from './routed-message.ts'
+import { messageName } from '../../runtime/messaging/call-message.ts'
 import type { Cell, Host } from '../../runtime/cell.ts'
 import type { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
 import type { RemoteOffer, RoutedMessage } from './routed-message.ts'
@@ -45,7 +46,7 @@ function deliverMessage(host: Host, cell: Cell | undefined, envelope: Envelope):
   }
   if (origin?.cause !== undefined) {
     try {
-      checkAskCycle(cell, name, origin.cause)
+      checkAskCycle(cell, messageName(envelope), origin.cause)
     } catch (fault) {
       origin.refuse(fault as Fault)
       return

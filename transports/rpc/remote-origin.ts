@@ -37,6 +37,10 @@ export class RemoteOrigin implements Origin {
     return this.#replies.causeOf(this.ask.chain)
   }
 
+  get dueMs(): number {
+    return this.ask.dueMs
+  }
+
   get wanted(): boolean {
     return this.#replies.nowMs() < this.ask.dueMs
   }
@@ -55,11 +59,15 @@ export const remoteChainMax = 64
 
 /** The remote asks that led to a message, most recent first. */
 export function chainOf(cause: Envelope | undefined): readonly number[] {
-  let step = cause
-  while (step?.origin instanceof Ask) step = step.origin.cause
-  if (!(step?.origin instanceof RemoteOrigin)) return none
-  const { thread, id, chain } = step.origin.ask
+  let origin = queuedOrigin(cause)
+  while (origin instanceof Ask) origin = queuedOrigin(origin.cause)
+  if (!(origin instanceof RemoteOrigin)) return none
+  const { thread, id, chain } = origin.ask
   return [thread, id, ...chain].slice(0, remoteChainMax * 2)
+}
+
+function queuedOrigin(envelope: Envelope | undefined): Origin | undefined {
+  return (envelope?.call?.wrapper ?? envelope)?.origin
 }
 
 const none: readonly number[] = Object.freeze([])

@@ -3,19 +3,9 @@ import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { suggestName } from '../../../runtime/suggest-name.ts'
 import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
+import { validatePayload } from '../../../runtime/messaging/validation.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
-
-export interface ExternalMessage {
-  /** The actor's path, for the fault. */
-  readonly actor: string
-  readonly definition: ActorDefinition
-  readonly message: string
-  readonly payload: unknown
-}
-
-/** Maximum schema issues reported per payload. */
-const issuesMax = 20
+import type { ExternalMessage } from '../../../runtime/messaging/validation.ts'
 
 /**
  * Checks a message that comes from outside of all actors.
@@ -32,46 +22,7 @@ export async function validateMessage(outside: ExternalMessage, signal: AbortSig
     | undefined
   const schema = accepts !== undefined && Object.hasOwn(accepts, message) ? accepts[message] : undefined
   if (schema === undefined) return payload
-  const result = await validate(outside, schema, signal)
-  if (result.issues === undefined) return result.value
-  throw refused(outside, result.issues)
-}
-
-async function validate(
-  outside: ExternalMessage,
-  schema: StandardSchemaV1,
-  signal: AbortSignal,
-): Promise<StandardSchemaV1.Result<unknown>> {
-  try {
-    return await unlessAborted(signal, Promise.resolve(schema['~standard'].validate(outside.payload)))
-  } catch (error) {
-    throw Fault.wrap(
-      error,
-      'payload-refused',
-      `Cannot send "${outside.message}" to "${outside.actor}": schema validation threw`,
-    )
-  }
-}
-
-function refused(outside: ExternalMessage, issues: readonly StandardSchemaV1.Issue[]): Fault {
-  const told = issues
-    .slice(0, issuesMax)
-    .map((issue) => ({ path: pathOf(issue), message: escapeText(issue.message, 300) }))
-  const list = told.map(({ path, message }) => `${path}: ${message}`).join('; ')
-  const more = issues.length > told.length ? `; and ${issues.length - told.length} more` : ''
-  return new Fault(
-    'payload-refused',
-    `Cannot send "${outside.message}" to "${outside.actor}": invalid payload: ${list}${more}`,
-    {
-      hint: `See what "${outside.message}" accepts in the definition "${outside.definition.name}".`,
-      details: { issues: told },
-    },
-  )
-}
-
-function pathOf(issue: StandardSchemaV1.Issue): string {
-  const keys = (issue.path ?? []).map((step) => (typeof step === 'object' ? step.key : step))
-  return `$${keys.map((key) => (typeof key === 'number' ? `[${key}]` : `.${escapeText(String(key), 60)}`)).join('')}`
+  return (await unlessAborted(signal, Promise.resolve(validatePayload(schema, outside)))).value
 }
 
 function messageUnknown({ actor, definition, message }: ExternalMessage): Fault {

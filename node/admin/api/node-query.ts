@@ -1,5 +1,5 @@
 // Runs a read-only query on every member, tolerating members that do not respond.
-import { expired, within } from '../timeout.ts'
+import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { runRemote } from '../dispatch/command-client.ts'
 import { targetNodes } from '../dispatch/fan-out.ts'

@@ -286,5 +286,5 @@ test('self expires after a failed start', async () => {
     },
   })
   await node.spawn(faulty, 'faulty').catch(() => undefined)
-  expect(() => kept?.path).toThrow(expect.objectContaining({ code: 'self-expired' }))
+  expect(() => kept?.state).toThrow(expect.objectContaining({ code: 'self-expired' }))
 })

@@ -1,0 +1,34 @@
+// Interface through which handlers in any thread reach their node.
+import type { ActorDefinition } from '../definition.ts'
+import type { LifecycleNotice, MoveDestination, Subscription } from '../handler-api.ts'
+
+/** Between threads, a definition is replaced with its name. */
+export type NodeRequest =
+  | { readonly type: 'entities'; readonly definition: string }
+  | {
+      readonly type: 'spawn'
+      readonly definition: ActorDefinition | string
+      readonly options: unknown
+      readonly args: readonly unknown[]
+    }
+  | { readonly type: 'move'; readonly path: string; readonly to: MoveDestination }
+  | { readonly type: 'admin'; readonly method: string; readonly args: readonly unknown[] }
+  | { readonly type: 'join' | 'leave'; readonly group: string; readonly path: string }
+  | { readonly type: 'members'; readonly group: string }
+  | {
+      readonly type: 'subscribe'
+      readonly path: string
+      readonly name: string
+      readonly subscription: Subscription
+    }
+  | { readonly type: 'unsubscribe'; readonly path: string; readonly name: string }
+  | { readonly type: 'lifecycle'; readonly notices: readonly LifecycleNotice[] }
+
+export interface NodeServices {
+  /** Registers an entity type ahead of any later message. @throws {Fault} `definition-unknown` `entity-taken` */
+  registerEntity(definition: ActorDefinition): void
+  /** Runs a request on the main thread. */
+  call(request: NodeRequest): Promise<unknown>
+  /** Calls `report` instead of ending the thread if `error` is never caught. */
+  tolerate(error: Error, report: () => void): void
+}

@@ -1,0 +1,118 @@
+// Metadata, cancellation and streams travel as ordinary messages with reserved names, so routing knows nothing of them.
+import { Fault } from '../fault.ts'
+
+/** Wraps a message together with a `CallHeader`. */
+export const callName = '$call'
+/** Cancels the call whose id is the payload. */
+export const cancelName = '$cancel'
+/** Requests the next batch of the stream whose id is the payload. */
+export const pullName = '$pull'
+
+/** Total characters in the keys and values of one message's metadata. */
+export const metadataCharactersMax = 8_192
+/** Items that a stream's producer buffers before it is paused. */
+export const streamWindowDefault = 16
+/** Largest configurable stream window. */
+export const streamWindowMax = 10_000
+
+/** String pairs that accompany a message, such as a caller's identity or a trace context. */
+export type Metadata = Readonly<Record<string, string>>
+
+export const noMetadata: Metadata = Object.freeze({})
+
+export interface CallHeader {
+  readonly metadata?: Metadata | undefined
+  /** Set if the caller can cancel. */
+  readonly id?: string | undefined
+  /** Set if the caller reads a stream. */
+  readonly window?: number | undefined
+  /** The message came from another node before its receiver moved, and is not validated yet. */
+  readonly isExternal?: boolean | undefined
+}
+
+export interface Message {
+  readonly name: string
+  readonly payload: unknown
+}
+
+export interface CallMessage extends CallHeader, Message {}
+
+/** The reply to a stream's first request and to each pull. */
+export interface StreamBatch {
+  readonly items: readonly unknown[]
+  /** The path to pull from next; absent at the end. */
+  readonly producer?: string
+  /** Thrown to the consumer after the items. */
+  readonly fault?: Fault
+}
+
+/** Control messages bypass a busy, full or closed mailbox, because a running handler waits for them. */
+export function isControl(name: string): boolean {
+  return name === cancelName || name === pullName
+}
+
+/** The name that the sender used. */
+export function messageName({
+  name,
+  payload,
+}: {
+  readonly name: string
+  readonly payload?: unknown
+}): string {
+  return name === callName ? (parseCall(payload)?.name ?? name) : name
+}
+
+export function withMetadata(name: string, payload: unknown, metadata: Metadata | undefined): Message {
+  return metadata === undefined ? { name, payload } : { name: callName, payload: { name, payload, metadata } }
+}
+
+/** Validates an untrusted `$call` payload. */
+export function parseCall(payload: unknown): CallMessage | undefined {
+  const { name, metadata, id, window } = Object(payload) as Record<string, unknown>
+  if (typeof name !== 'string' || name === callName) return undefined
+  if (metadata !== undefined && metadataProblem(metadata) !== undefined) return undefined
+  if (id !== undefined && !isCallId(id)) return undefined
+  if (window !== undefined && (id === undefined || !isWindow(window))) return undefined
+  return payload as CallMessage
+}
+
+export function isCallId(id: unknown): id is string {
+  return typeof id === 'string' && id.length <= 64
+}
+
+export function isWindow(window: unknown): boolean {
+  return typeof window === 'number' && Number.isInteger(window) && window >= 1 && window <= streamWindowMax
+}
+
+/** @throws {Fault} `metadata-invalid` */
+export function mergeMetadata(
+  inherited: Metadata | undefined,
+  added: Metadata | undefined,
+): Metadata | undefined {
+  if (added === undefined) return inherited
+  const merged = Object.freeze({ ...inherited, ...added })
+  const problem = metadataProblem(added) ?? metadataProblem(merged)
+  if (problem === undefined) return merged
+  throw new Fault('metadata-invalid', `Cannot attach metadata: ${problem}`, {
+    hint: 'Pass an object of short strings, and put other data in the payload.',
+  })
+}
+
+function metadataProblem(metadata: unknown): string | undefined {
+  if (typeof metadata !== 'object' || metadata === null || Symbol.iterator in metadata)
+    return 'it is not a plain object'
+  let characters = 0
+  for (const [key, value] of Object.entries(metadata)) {
+    if (typeof value !== 'string') return `a value is of type ${typeof value}, not string`
+    characters += key.length + value.length
+    if (characters > metadataCharactersMax) return `it has more than ${metadataCharactersMax} characters`
+  }
+  return undefined
+}
+
+export function cancelledFault(path: string, name: string): Fault {
+  return new Fault('ask-cancelled', `Cannot complete "${name}" in "${path}": the caller cancelled it`, {
+    hint: 'The handler may have run in part; retry only if the message is idempotent.',
+    outcome: 'unknown',
+  })
+}

@@ -1,0 +1,93 @@
+// The caller's side of cancellable asks and streams.
+import { Fault } from '../fault.ts'
+import { callName, cancelledFault, cancelName, isWindow, pullName, streamWindowMax } from './call-message.ts'
+import type { CancelSignal } from '../contracts/cancel-signal.ts'
+import type { Random } from '../contracts/random.ts'
+import type { Ask } from './ask.ts'
+import type { CallMessage, StreamBatch } from './call-message.ts'
+
+/** The part of a ref that sends messages without adding metadata. */
+export interface CallTarget {
+  readonly path: string
+  startAsk(name: string, payload: unknown, timeoutMs: number): Ask
+  tellFrom(sender: undefined, name: string, payload: unknown): void
+}
+
+export interface CallOptions {
+  readonly timeoutMs: number
+  readonly signal: CancelSignal | undefined
+}
+
+/** An id that need only be unique among one actor's pending work. */
+export function randomId(random: Random): string {
+  return random.integer(Number.MAX_SAFE_INTEGER).toString(36)
+}
+
+/** Asks, and cancels the handler if the signal aborts. @throws {Fault} `ask-cancelled` and those of `ask` */
+export async function askCancellably(
+  target: CallTarget,
+  message: CallMessage,
+  { signal, timeoutMs }: CallOptions,
+): Promise<unknown> {
+  if (signal?.aborted === true) throw cancelledFault(target.path, message.name)
+  const cancel = (): void => {
+    ask.refuse(cancelledFault(target.path, message.name))
+    target.tellFrom(undefined, cancelName, message.id)
+  }
+  const ask = target.startAsk(callName, message, timeoutMs)
+  signal?.addEventListener('abort', cancel, { once: true })
+  try {
+    return await ask.promise
+  } finally {
+    signal?.removeEventListener('abort', cancel)
+  }
+}
+
+/** Pulls one batch at a time, and cancels the producer if the consumer stops early. */
+export async function* readStream(
+  target: CallTarget,
+  message: CallMessage,
+  { signal, timeoutMs }: CallOptions,
+  targetAt: (path: string) => CallTarget,
+): AsyncGenerator<unknown, void> {
+  const throwIfAborted = (): void => {
+    if (signal?.aborted === true) throw cancelledFault(target.path, message.name)
+  }
+  checkWindow(message)
+  throwIfAborted()
+  let producer: CallTarget | undefined = target
+  let ask = target.startAsk(callName, message, timeoutMs)
+  const cancel = (): void => {
+    if (ask.wanted) ask.refuse(cancelledFault(target.path, message.name))
+    producer?.tellFrom(undefined, cancelName, message.id)
+    producer = undefined
+  }
+  signal?.addEventListener('abort', cancel, { once: true })
+  try {
+    for (;;) {
+      const batch = (await ask.promise) as StreamBatch
+      // The producer differs from the target if the request was forwarded.
+      if (batch.producer === undefined) producer = undefined
+      else if (batch.producer !== producer?.path) producer = targetAt(batch.producer)
+      for (const item of batch.items) {
+        throwIfAborted()
+        yield item
+      }
+      throwIfAborted()
+      if (batch.fault !== undefined) throw batch.fault
+      if (producer === undefined) return
+      ask = producer.startAsk(pullName, message.id, timeoutMs)
+      ask.name = message.name
+    }
+  } finally {
+    signal?.removeEventListener('abort', cancel)
+    cancel()
+  }
+}
+
+function checkWindow({ name, window }: CallMessage): void {
+  if (isWindow(window)) return
+  throw new Fault('window-invalid', `Cannot stream "${name}": the window is ${String(window)}`, {
+    hint: `Use a whole number from 1 to ${streamWindowMax}.`,
+  })
+}

@@ -1,0 +1,110 @@
+// Tracks an incarnation's work outside its running handler: tasks, deferred replies, calls and subscriptions.
+import { quiescePending, replying, working } from '../cell-flags.ts'
+import { contextMessage } from '../context.ts'
+import { Fault } from '../fault.ts'
+import { runHook } from '../lifecycle/hook.ts'
+import { Envelope } from '../messaging/envelope.ts'
+import { Work } from './work.ts'
+import type { Cell } from '../cell.ts'
+import type { Activity } from './work.ts'
+
+/** Tasks, deferred replies, cancellable calls and running read-only handlers per actor, in total. */
+export const activitiesMax = 100_000
+
+export function workOf({ extras }: Cell): Work {
+  extras.work ??= new Work()
+  return extras.work
+}
+
+export function findActivity(cell: Cell, key: string): Activity | undefined {
+  return cell.extrasIfAny?.work?.activities.get(key)
+}
+
+/** The fault to report if the actor cannot take on another activity. */
+export function capacityFault(cell: Cell): Fault | undefined {
+  if ((cell.extrasIfAny?.work?.activities.size ?? 0) < activitiesMax) return undefined
+  return new Fault(
+    'work-full',
+    `Cannot start more work in "${cell.path}": it has ${activitiesMax} pending tasks, replies and calls`,
+    { hint: 'Limit concurrency, or spread the work over more actors.' },
+  )
+}
+
+export function addActivity(cell: Cell, activity: Activity): void {
+  workOf(cell).activities.set(activity.key, activity)
+  cell.flags |= working
+}
+
+/** Returns false if the activity has already ended. */
+export function removeActivity(cell: Cell, activity: Activity): boolean {
+  const work = cell.extrasIfAny?.work
+  if (work?.activities.get(activity.key) !== activity) return false
+  work.activities.delete(activity.key)
+  if (work.activities.size === 0) cell.flags &= ~working
+  return true
+}
+
+/** Counts a read-only handler as finished, and continues a stop or move that waited for it. */
+export function readerFinished(cell: Cell): void {
+  const work = workOf(cell)
+  if (--work.readers > 0) return
+  work.whenDrained?.()
+  if ((cell.flags & quiescePending) !== 0) cell.host.quiescence?.stateChanged(cell)
+}
+
+/** Aborts all work at the end of an incarnation. */
+export function abortActivities(cell: Cell): void {
+  // Abort listeners are actor code, and may start more work.
+  for (let work = cell.extrasIfAny?.work; work !== undefined; work = cell.extrasIfAny?.work) {
+    const { activities, lifetime } = work
+    cell.extras.work = undefined
+    cell.flags &= ~(working | replying)
+    const fault = new Fault(
+      'handler-abandoned',
+      `Cannot continue in "${cell.path}": the actor stopped, restarted or moved`,
+      {
+        hint: 'Treat the outcome as unknown.',
+        outcome: 'unknown',
+      },
+    )
+    runHook(cell.host, () => {
+      for (const activity of activities.values()) activity.abort(fault)
+      lifetime?.abort(fault)
+    })
+  }
+}
+
+/** Replaces all work with messages at the front of the mailbox, which take effect whether or not the move succeeds. */
+export function handOverActivities(cell: Cell): void {
+  const activities = [...(cell.extrasIfAny?.work?.activities.values() ?? [])]
+  const messages = activities.flatMap((activity) =>
+    removeActivity(cell, activity) ? (runHook(cell.host, () => activity.handOver()) ?? []) : [],
+  )
+  // Deferred replies go first, so that the handler of an interrupted task can answer them.
+  messages.sort((a, b) => Number(b.origin !== undefined) - Number(a.origin !== undefined))
+  for (const { name, payload, origin } of messages.toReversed()) {
+    cell.accepted++
+    cell.mailbox.unshift(new Envelope(cell, name, payload, undefined, origin))
+  }
+}
+
+/** The message on whose behalf the calling code runs. */
+export function currentMessage(cell: Cell): Envelope | undefined {
+  const context = contextMessage()
+  if (context?.to === cell) return context
+  return cell.host.current?.to === cell ? cell.host.current : cell.current
+}
+
+/** @throws {Fault} `handler-read-only` */
+export function checkWritable(cell: Cell, attempt: string): void {
+  if (cell.definition.readOnly.size === 0) return
+  const envelope = currentMessage(cell)
+  if (envelope === undefined || !cell.definition.readOnly.has(envelope.name)) return
+  throw new Fault(
+    'handler-read-only',
+    `Cannot ${attempt} in "${cell.path}": "${envelope.name}" is read-only`,
+    {
+      hint: 'Send the actor a message that makes the change, or remove the handler from readOnly.',
+    },
+  )
+}

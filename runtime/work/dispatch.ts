@@ -1,0 +1,125 @@
+// Handles the reserved messages of calls, tasks, deferred replies and subscriptions.
+import { dispatchSystemMessage } from '../durable/system-dispatch.ts'
+import {
+  callName,
+  cancelledFault,
+  cancelName,
+  isCallId,
+  isControl,
+  messageName,
+  parseCall,
+  pullName,
+} from '../messaging/call-message.ts'
+import { CallEnvelope, Envelope, isExternal } from '../messaging/envelope.ts'
+import { drop } from '../messaging/router.ts'
+import { addActivity, capacityFault, workOf } from './activities.ts'
+import { findCall, IncomingCall, streamInterrupted } from './incoming-call.ts'
+import { deferredName, holdReply } from './replies.ts'
+import { resubscribe, resubscribeName } from './subscriptions.ts'
+import { takeTaskResult, taskName } from './tasks.ts'
+import type { Cell } from '../cell.ts'
+
+/** Cancellations that an actor remembers for calls that have not started. */
+export const earlyCancellationsMax = 1_024
+
+/** The message to handle next, a task's error for the supervisor, or what became of the reserved message. */
+export type Dispatched = Envelope | { readonly error: unknown } | 'taken' | 'dropped'
+
+export function dispatchReserved(cell: Cell, envelope: Envelope): Dispatched {
+  const { payload } = envelope
+  switch (envelope.name) {
+    case callName:
+      return unwrapCall(cell, envelope)
+    case cancelName:
+    case pullName:
+      handleControl(cell, envelope)
+      return 'taken'
+    case taskName: {
+      const result = takeTaskResult(cell, payload)
+      if (result === undefined || 'error' in result) return result ?? 'taken'
+      return new Envelope(cell, result.name, result.payload, cell, undefined)
+    }
+    case deferredName:
+      if (isCallId(payload)) holdReply(cell, envelope, payload)
+      return 'taken'
+    case resubscribeName:
+      void resubscribe(cell, payload)
+      return 'taken'
+    default:
+      return dispatchDurable(cell, envelope)
+  }
+}
+
+/** The unwrapped message keeps the call and the source of its wrapper. */
+function dispatchDurable(cell: Cell, envelope: Envelope): Dispatched {
+  const inner = dispatchSystemMessage(cell, envelope)
+  if (typeof inner === 'string') return inner
+  if (envelope.call !== undefined) return new CallEnvelope(inner, envelope.call)
+  if (envelope.via === undefined) return inner
+  return new Envelope(cell, inner.name, inner.payload, inner.from, inner.origin, envelope.via)
+}
+
+function unwrapCall(cell: Cell, wrapper: Envelope): Envelope | 'dropped' {
+  const message = parseCall(wrapper.payload)
+  if (message === undefined) {
+    drop(cell, wrapper, 'message-unknown')
+    return 'dropped'
+  }
+  const { name, payload, id, window } = message
+  const { from, origin, via } = wrapper
+  const context = {
+    wrapper,
+    metadata: message.metadata && Object.freeze(message.metadata),
+    isExternal: message.isExternal === true || isExternal(wrapper),
+  }
+  if (id === undefined || origin?.isAsk !== true)
+    return new CallEnvelope({ to: cell, name, payload, from, origin, via }, context)
+  handleQueuedControls(cell)
+  const fault = workOf(cell).cancelled.delete(id) ? cancelledFault(cell.path, name) : capacityFault(cell)
+  if (fault !== undefined) {
+    drop(cell, wrapper, fault.code === 'work-full' ? 'mailbox-full' : 'message-unwanted', fault)
+    return 'dropped'
+  }
+  const call = new IncomingCall(cell, message, origin)
+  addActivity(cell, call)
+  return new CallEnvelope(
+    { to: cell, name, payload, from, origin: call, via },
+    { ...context, id, window, signal: call.signal, release: () => void call.release() },
+  )
+}
+
+/** Handles the cancellations and pulls that arrived since the last search, ahead of all other messages. */
+export function handleQueuedControls(cell: Cell): void {
+  const work = workOf(cell)
+  const controls = cell.mailbox.extract(cell.accepted - work.scannedControls, ({ name }) => isControl(name))
+  work.scannedControls = cell.accepted
+  cell.handled += controls.length
+  for (const envelope of controls) handleControl(cell, envelope)
+}
+
+/** Removes the read-only messages that arrived since the last search. */
+export function takeQueuedReads(cell: Cell): Envelope[] {
+  const work = workOf(cell)
+  const reads = cell.mailbox.extract(
+    cell.accepted - work.scannedReads,
+    (envelope) => cell.behaviour.handlers.get(messageName(envelope))?.isReadOnly === true,
+  )
+  work.scannedReads = cell.accepted
+  return reads
+}
+
+function handleControl(cell: Cell, { name, payload: id, origin }: Envelope): void {
+  if (!isCallId(id)) return
+  const call = findCall(cell, id)
+  if (name === cancelName) {
+    if (call === undefined) rememberCancellation(workOf(cell).cancelled, id)
+    else call.cancel()
+  } else if (call === undefined) origin?.refuse(streamInterrupted(cell))
+  else if (origin !== undefined) call.pull(origin)
+}
+
+function rememberCancellation(cancelled: Set<string>, id: string): void {
+  cancelled.add(id)
+  const [oldest = id] = cancelled
+  if (cancelled.size > earlyCancellationsMax) cancelled.delete(oldest)
+}

@@ -1,0 +1,155 @@
+// The receiver's side of a cancellable ask or a stream.
+import { Fault } from '../fault.ts'
+import { runHook } from '../lifecycle/hook.ts'
+import { cancelledFault } from '../messaging/call-message.ts'
+import { checkEncodable } from '../messaging/ref.ts'
+import { Deadline } from '../scheduling/timer-queue.ts'
+import { findActivity, removeActivity } from './activities.ts'
+import type { Cell } from '../cell.ts'
+import type { CallMessage, StreamBatch } from '../messaging/call-message.ts'
+import type { Envelope, Origin } from '../messaging/envelope.ts'
+import type { Activity } from './work.ts'
+
+/** How long a stream waits for its consumer to request more items before it is cancelled, in milliseconds. */
+export const streamIdleMsMax = 60_000
+
+export function findCall(cell: Cell, id: string | undefined): IncomingCall | undefined {
+  const call = id === undefined ? undefined : findActivity(cell, `call:${id}`)
+  return call instanceof IncomingCall ? call : undefined
+}
+
+/** Replaces the message's origin, so a stream ends exactly when an ask would be answered: after the handler's writes. */
+export class IncomingCall implements Origin, Activity {
+  readonly isAsk = true
+  readonly key: string
+  /** Passes a cancellation on to a deferred or forwarded reply. */
+  onCancel: (() => void) | undefined = undefined
+  readonly #cell: Cell
+  readonly #message: CallMessage
+  readonly #controller = new AbortController()
+  readonly #deadline = new Deadline(() => this.#expire())
+  /** The unanswered ask: the first request or a later pull. */
+  #request: Origin | undefined
+  /** Buffered stream items; undefined until the handler produces a stream. */
+  #items: unknown[] | undefined = undefined
+  #wakeProducer: (() => void) | undefined = undefined
+
+  constructor(cell: Cell, message: CallMessage, request: Origin) {
+    this.key = `call:${message.id}`
+    this.#cell = cell
+    this.#message = message
+    this.#setRequest(request)
+  }
+
+  get signal(): AbortSignal {
+    return this.#controller.signal
+  }
+
+  get wanted(): boolean {
+    return this.#request?.wanted === true
+  }
+
+  get cause(): Envelope | undefined {
+    return this.#request?.cause
+  }
+
+  settle(reply: unknown): void {
+    this.release()?.settle(this.#items === undefined ? reply : ({ items: this.#items } satisfies StreamBatch))
+  }
+
+  refuse(fault: Fault): void {
+    if (this.#items === undefined) this.release()?.refuse(fault)
+    else this.release()?.settle({ items: this.#items, fault } satisfies StreamBatch)
+    // The handler may still be running if it was abandoned.
+    this.#abortSignal(fault)
+  }
+
+  /** Unregisters the call and returns its unanswered ask. */
+  release(): Origin | undefined {
+    const request = this.#request
+    this.#request = undefined
+    this.#cell.host.timers.remove(this.#deadline)
+    removeActivity(this.#cell, this)
+    return request
+  }
+
+  cancel(): void {
+    this.onCancel?.()
+    this.refuse(cancelledFault(this.#cell.path, this.#message.name))
+  }
+
+  /** The owner of the reply reports the fault; a forwarded call is unaffected. */
+  abort(fault: Fault): void {
+    this.#cell.host.timers.remove(this.#deadline)
+    this.#abortSignal(fault)
+  }
+
+  handOver(): undefined {
+    this.#cell.host.timers.remove(this.#deadline)
+  }
+
+  pull(request: Origin): void {
+    this.#setRequest(request)
+    this.#flush()
+    this.#wakeProducer?.()
+  }
+
+  /** Sends the items to the consumer, pausing the source while the window is full. */
+  async produce(source: AsyncIterable<unknown>): Promise<void> {
+    const { host } = this.#cell
+    const { name, window = 1 } = this.#message
+    const items: unknown[] = []
+    this.#items = items
+    try {
+      for await (const item of source) {
+        if (host.isStrict) checkEncodable(host, `stream "${name}" from "${this.#cell.path}"`, item)
+        items.push(item)
+        this.#flush()
+        if (items.length >= window) await this.#until(() => items.length < window)
+        if (this.signal.aborted) return
+      }
+    } finally {
+      // The end needs a pending pull: once the handler returns, the actor may move or be passivated.
+      await this.#until(() => this.#request !== undefined)
+    }
+  }
+
+  async #until(isMet: () => boolean): Promise<void> {
+    while (!isMet() && !this.signal.aborted) {
+      await new Promise<void>((resolve) => (this.#wakeProducer = resolve))
+    }
+  }
+
+  #flush(): void {
+    const request = this.#request
+    if (request === undefined || this.#items === undefined || this.#items.length === 0) return
+    this.#setRequest(undefined)
+    request.settle({ items: this.#items.splice(0), producer: this.#cell.path } satisfies StreamBatch)
+  }
+
+  #setRequest(request: Origin | undefined): void {
+    const { timers, clock } = this.#cell.host
+    this.#request = request
+    timers.remove(this.#deadline)
+    timers.add(this.#deadline, request?.dueMs ?? clock.now() + streamIdleMsMax)
+  }
+
+  #expire(): void {
+    // The caller reports its own timeout.
+    this.#request = undefined
+    this.cancel()
+  }
+
+  #abortSignal(fault: Fault): void {
+    runHook(this.#cell.host, () => this.#controller.abort(fault))
+    this.#wakeProducer?.()
+  }
+}
+
+export function streamInterrupted(cell: Cell): Fault {
+  return new Fault(
+    'stream-interrupted',
+    `Cannot continue the stream from "${cell.path}": the actor restarted or moved, or nothing was read for ${streamIdleMsMax} ms`,
+    { hint: 'Open the stream again, from the last item received.', outcome: 'unknown' },
+  )
+}

@@ -1,0 +1,91 @@
+// Calls a handler through payload validation, interceptors and stream production.
+import { inContextOf } from '../context.ts'
+import { Fault } from '../fault.ts'
+import { mergeMetadata, noMetadata } from '../messaging/call-message.ts'
+import { isExternal } from '../messaging/envelope.ts'
+import { validatePayload } from '../messaging/validation.ts'
+import { isThenable } from '../thenable.ts'
+import { findCall } from './incoming-call.ts'
+import type { Interceptor, Self } from '../actor.ts'
+import type { Cell } from '../cell.ts'
+import type { Handler } from '../definition.ts'
+import type { Envelope } from '../messaging/envelope.ts'
+
+interface Invocation {
+  readonly cell: Cell
+  readonly self: Self
+  readonly envelope: Envelope
+  readonly handler: Handler
+}
+
+/** Stays synchronous if the schema, the interceptors and the handler are. */
+export function invoke(invocation: Invocation): unknown {
+  const { envelope, self } = invocation
+  const result = inContextOf(envelope, () => validateAndRun(invocation), self)
+  const signal = envelope.call?.signal
+  return signal !== undefined && isThenable(result) ? translateAbort(result, signal) : result
+}
+
+function validateAndRun(invocation: Invocation): unknown {
+  const { cell, envelope, handler } = invocation
+  const { name, payload } = envelope
+  const chain = [...(cell.host.interceptors ?? []), ...cell.definition.interceptors]
+  if (handler.schema === undefined || !isExternal(envelope)) return intercept(invocation, payload, chain)
+  const valid = validatePayload(handler.schema, {
+    actor: cell.path,
+    definition: cell.definition,
+    message: name,
+    payload,
+  })
+  if (valid instanceof Promise) return valid.then(({ value }) => intercept(invocation, value, chain))
+  return intercept(invocation, valid.value, chain)
+}
+
+function intercept(invocation: Invocation, payload: unknown, chain: readonly Interceptor[]): unknown {
+  const { self, envelope } = invocation
+  const [interceptor, ...inner] = chain
+  if (interceptor === undefined) return runHandler(invocation, payload)
+  const { name, from, call } = envelope
+  return interceptor(
+    { self, name, payload, metadata: call?.metadata ?? noMetadata, sender: from?.path },
+    (added) => {
+      if (call !== undefined) call.metadata = mergeMetadata(call.metadata, added?.metadata)
+      return intercept(invocation, payload, inner)
+    },
+  )
+}
+
+function runHandler(invocation: Invocation, payload: unknown): unknown {
+  const { cell, self, envelope, handler } = invocation
+  const { run, isGenerator } = handler
+  if (envelope.call?.window !== undefined) return produce(invocation, run(self, payload))
+  if (isGenerator) throw streamMisused(cell, envelope, 'its handler produces a stream')
+  return run(self, payload)
+}
+
+async function produce({ cell, envelope }: Invocation, result: unknown): Promise<void> {
+  const source: unknown = await result
+  if (Symbol.asyncIterator in Object(source)) {
+    await findCall(cell, envelope.call?.id)?.produce(source as AsyncIterable<unknown>)
+    return
+  }
+  const isPassedOn = cell.isStashing || cell.extrasIfAny?.work?.deferred.has(envelope) === true
+  if (!isPassedOn) throw streamMisused(cell, envelope, 'its handler did not return an async iterable')
+}
+
+/** Libraries report an abort with errors of their own, which must not restart the actor. */
+async function translateAbort(result: PromiseLike<unknown>, signal: AbortSignal): Promise<unknown> {
+  try {
+    return await result
+  } catch (error) {
+    if (!signal.aborted || !(error instanceof Error)) throw error
+    const isAbort = error.cause === signal.reason || /abort|cancel/i.test(error.name + error.constructor.name)
+    throw isAbort ? signal.reason : error
+  }
+}
+
+function streamMisused(cell: Cell, { name }: Envelope, why: string): Fault {
+  return new Fault('stream-misused', `Cannot handle "${name}" in "${cell.path}": ${why}`, {
+    hint: 'Use ref.stream for async generator handlers, and ask or tell for all others.',
+  })
+}

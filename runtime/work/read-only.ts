@@ -1,0 +1,76 @@
+// Runs read-only handlers, which do not hold the actor and may overlap any other handler.
+import { traced } from '../cell-flags.ts'
+import { Fault } from '../fault.ts'
+import { runHook } from '../lifecycle/hook.ts'
+import { drop, sendReply } from '../messaging/router.ts'
+import { isThenable, whenSettled } from '../thenable.ts'
+import { addActivity, capacityFault, readerFinished, removeActivity, workOf } from './activities.ts'
+import { streamInterrupted } from './incoming-call.ts'
+import { invoke } from './invoke.ts'
+import { undoDeferral } from './replies.ts'
+import type { Cell } from '../cell.ts'
+import type { Handler } from '../definition.ts'
+import type { Envelope, Outcome } from '../messaging/envelope.ts'
+import type { Activity } from './work.ts'
+
+/** The message counts as handled once its handler starts. */
+export function runReadOnly(cell: Cell, envelope: Envelope, handler: Handler): void {
+  const { host, self } = cell
+  const full = capacityFault(cell)
+  if (self === undefined || full !== undefined) {
+    drop(cell, envelope, 'mailbox-full', full)
+    return
+  }
+  cell.handled++
+  if ((cell.flags & traced) !== 0) host.traces.handled(cell, envelope, 'handled')
+  workOf(cell).reading.add(envelope)
+  try {
+    const reply = runHook(host, () => invoke({ cell, self, envelope, handler }))
+    if (isThenable(reply)) awaitReader(cell, envelope, reply)
+    else complete(cell, envelope, { reply })
+  } catch (error) {
+    complete(cell, envelope, { error })
+  }
+}
+
+function awaitReader(cell: Cell, envelope: Envelope, result: PromiseLike<unknown>): void {
+  const work = workOf(cell)
+  // A stream may never end, so a stop or move does not wait for it.
+  const isAwaited = envelope.call?.window === undefined
+  const abort = (fault: Fault): undefined => {
+    work.reading.delete(envelope)
+    envelope.origin?.refuse(fault)
+  }
+  const activity: Activity = {
+    key: `reader:${cell.handled}`,
+    abort,
+    handOver: () => abort(streamInterrupted(cell)),
+  }
+  addActivity(cell, activity)
+  if (isAwaited) work.readers++
+  const finish = (outcome: Outcome): void => {
+    if (!removeActivity(cell, activity)) return
+    complete(cell, envelope, outcome)
+    if (isAwaited) readerFinished(cell)
+  }
+  whenSettled(
+    result,
+    (reply) => finish({ reply }),
+    (error) => finish({ error }),
+  )
+}
+
+/** A failure cannot have corrupted the state, so it is reported without a restart. */
+function complete(cell: Cell, envelope: Envelope, outcome: Outcome): void {
+  const { name, origin } = envelope
+  workOf(cell).reading.delete(envelope)
+  if ('reply' in outcome) {
+    if (origin !== undefined) sendReply(cell, envelope, origin, outcome.reply)
+    return
+  }
+  const fault = Fault.wrap(outcome.error, 'handler-failed', `Cannot handle "${name}" in "${cell.path}"`)
+  undoDeferral(cell, envelope)
+  cell.extras.faults++
+  if (fault !== outcome.error || origin?.isAsk !== true) cell.self?.log.error(fault.message, fault)
+  origin?.refuse(fault)
+}

@@ -1,0 +1,125 @@
+// Background tasks: asynchronous work whose result returns to the actor as a message.
+import { inContextOf } from '../context.ts'
+import { Fault } from '../fault.ts'
+import { withMetadata } from '../messaging/call-message.ts'
+import { CallEnvelope, Envelope } from '../messaging/envelope.ts'
+import { randomId } from '../messaging/outgoing-call.ts'
+import { checkPayload } from '../messaging/ref.ts'
+import { deadLetterFault } from '../messaging/router.ts'
+import { addActivity, capacityFault, currentMessage, findActivity, removeActivity } from './activities.ts'
+import type { Cell } from '../cell.ts'
+import type { TaskOptions } from '../handler-api.ts'
+import type { Message, Metadata } from '../messaging/call-message.ts'
+import type { Outcome } from '../messaging/envelope.ts'
+import type { Activity } from './work.ts'
+
+/** Marks a finished task's place in the mailbox. The result stays with the task, so it can still be cancelled. */
+export const taskName = '$task'
+
+type TaskBody = (signal: AbortSignal) => unknown
+
+/** @throws {Fault} `message-unknown` `payload-unencodable` `work-full` */
+export function startTask(cell: Cell, body: TaskBody, options: TaskOptions): string {
+  const { host, definition } = cell
+  for (const name of [options.done, options.failed]) {
+    if (name !== undefined && !definition.understands(name))
+      throw deadLetterFault({ to: cell, name }, 'message-unknown')
+  }
+  if (host.isStrict) checkPayload(host, `start a task in "${cell.path}"`, options.context)
+  const key = options.key ?? randomId(host.random)
+  cancelTask(cell, key)
+  const full = capacityFault(cell)
+  if (full !== undefined) throw full
+  const task = new Task(cell, { ...options, key })
+  addActivity(cell, task)
+  host.clock.soon(() => void task.run(body))
+  return key
+}
+
+export function cancelTask(cell: Cell, key: string): boolean {
+  const task = findActivity(cell, `task:${key}`)
+  if (task === undefined) return false
+  removeActivity(cell, task)
+  task.abort(
+    new Fault('task-cancelled', `Cannot finish task "${key}" of "${cell.path}": it was cancelled`, {
+      hint: 'Return from the task; its result is ignored.',
+    }),
+  )
+  return true
+}
+
+/** Returns a finished task's message, or its error if the supervisor must handle it. */
+export function takeTaskResult(cell: Cell, key: unknown): Message | { readonly error: unknown } | undefined {
+  const task = typeof key === 'string' ? findActivity(cell, key) : undefined
+  if (!(task instanceof Task) || task.outcome === undefined) return undefined
+  removeActivity(cell, task)
+  return task.messageFor(task.outcome) ?? ('error' in task.outcome ? task.outcome : undefined)
+}
+
+class Task implements Activity {
+  readonly key: string
+  outcome: Outcome | undefined = undefined
+  readonly #cell: Cell
+  readonly #options: TaskOptions
+  readonly #metadata: Metadata | undefined
+  readonly #controller = new AbortController()
+
+  constructor(cell: Cell, options: TaskOptions) {
+    this.key = `task:${options.key}`
+    this.#cell = cell
+    this.#options = options
+    this.#metadata = currentMessage(cell)?.call?.metadata
+  }
+
+  async run(body: TaskBody): Promise<void> {
+    const cell = this.#cell
+    const { signal } = this.#controller
+    if (findActivity(cell, this.key) !== this) return
+    const marker = new Envelope(cell, taskName, this.key, cell, undefined)
+    const context = new CallEnvelope(marker, { wrapper: marker, metadata: this.#metadata, signal })
+    try {
+      this.outcome = { reply: await inContextOf(context, () => body(signal), undefined) }
+    } catch (error) {
+      this.outcome = { error }
+    }
+    if (signal.aborted) return
+    // A full mailbox must not lose the result.
+    cell.accepted++
+    cell.mailbox.push(marker)
+    cell.wake()
+  }
+
+  messageFor(outcome: Outcome): Message | undefined {
+    const { key, done, failed, context } = this.#options
+    const name = 'error' in outcome ? failed : done
+    if (name === undefined) return undefined
+    const result = 'error' in outcome ? { fault: this.#faultOf(outcome.error) } : { value: outcome.reply }
+    return withMetadata(name, { key, ...result, context }, this.#metadata)
+  }
+
+  abort(fault: Fault): void {
+    this.#controller.abort(fault)
+  }
+
+  handOver(): Message | undefined {
+    const cell = this.#cell
+    const interrupted = new Fault(
+      'task-interrupted',
+      `Cannot finish task "${this.#options.key}" of "${cell.path}": the actor is moving`,
+      { hint: 'Start the task again in its `failed` handler.', outcome: 'unknown' },
+    )
+    this.abort(interrupted)
+    const outcome = this.outcome ?? { error: interrupted }
+    const message = this.messageFor(outcome)
+    if (message === undefined && 'error' in outcome) cell.self?.log.warn(this.#faultOf(outcome.error).message)
+    return message
+  }
+
+  #faultOf(error: unknown): Fault {
+    return Fault.wrap(
+      error,
+      'task-failed',
+      `Cannot finish task "${this.#options.key}" of "${this.#cell.path}"`,
+    )
+  }
+}

@@ -1,0 +1,38 @@
+// Per-incarnation state for work that outlasts a handler; allocated on first use.
+import type { Fault } from '../fault.ts'
+import type { Message } from '../messaging/call-message.ts'
+import type { Envelope, Origin } from '../messaging/envelope.ts'
+
+export interface HandOverMessage extends Message {
+  readonly origin?: Origin | undefined
+}
+
+/** One piece of pending work. It is already unregistered when either method is called. */
+export interface Activity {
+  /** Unique per actor, and prefixed with the kind of activity. */
+  readonly key: string
+  /** The incarnation has ended. */
+  abort(fault: Fault): void
+  /** The actor is about to move. Returns the message that continues the work or reports its end. */
+  handOver(): HandOverMessage | undefined
+}
+
+export class Work {
+  readonly activities: Map<string, Activity> = new Map()
+  /** Messages whose handler's return value is not the reply, each with a function that undoes this. */
+  readonly deferred: WeakMap<Envelope, () => void> = new WeakMap()
+  /** Messages whose read-only handler is running. */
+  readonly reading: Set<Envelope> = new Set()
+  /** Ids of calls that were cancelled before they started. */
+  readonly cancelled: Set<string> = new Set()
+  /** Replies that wait for the running handler's writes. Each receives the fault if the handler fails. */
+  readonly afterHandler: ((fault?: Fault) => void)[] = []
+  /** Running read-only handlers that a stop or move waits for. */
+  readers = 0
+  whenDrained: (() => void) | undefined = undefined
+  /** `Cell.accepted` at the last search of the mailbox for control messages, and for read-only ones. */
+  scannedControls = 0
+  scannedReads = 0
+  /** Backs `self.signal` outside cancellable calls. */
+  lifetime: AbortController | undefined = undefined
+}
