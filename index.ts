@@ -73,3 +73,4 @@ export type {
   Strategy,
   SupervisionSpec,
 } from './runtime/supervision.ts'
+export * from './node/apps/index.ts'

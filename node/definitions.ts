@@ -7,7 +7,9 @@ import { escapeText } from '../runtime/escape.ts'
 import { Fault } from '../runtime/fault.ts'
 import { suggestName } from '../runtime/suggest-name.ts'
 import { describeThrown } from '../runtime/thrown.ts'
-import { resolveOwnName } from './module-hooks.ts'
+import { App, appInvalid } from './apps/app.ts'
+import { familyModule } from './apps/families.ts'
+import { ownModule, resolveOwnName } from './module-hooks.ts'
 
 export const definitionsMax = 10_000
 
@@ -35,9 +37,14 @@ export interface PreparedModule {
   keep(): string[]
 }
 
+/** The source of definitions that were passed as objects, which worker threads cannot import. */
+const programSource = '(program)'
+
 export class Definitions {
   /** Set by the test kit: a test runner such as Vitest evaluates its own copy of each module that a test imports. */
   acceptsCopies = false
+  /** The loaded apps, by name. */
+  readonly apps: Map<string, App> = new Map()
   readonly #byName = new Map<string, LoadedDefinition>()
   /** How often each module failed to load. */
   readonly #failed = new Map<string, number>()
@@ -49,7 +56,9 @@ export class Definitions {
 
   /** Source modules, in load order. */
   sources(): string[] {
-    return [...new Set([...this.#byName.values()].map(({ source }) => source))]
+    return [...new Set([...this.#byName.values()].map(({ source }) => source))].filter(
+      (source) => source !== programSource,
+    )
   }
 
   /** The module that a loaded definition came from. */
@@ -113,6 +122,7 @@ export class Definitions {
   /** Copies another registry's definitions without importing them again. */
   adopt(other: Definitions): void {
     for (const [name, loaded] of other.#byName) this.#byName.set(name, loaded)
+    for (const [name, app] of other.apps) this.apps.set(name, app)
   }
 
   /**
@@ -120,11 +130,44 @@ export class Definitions {
    * @throws {Fault} as `load`
    */
   async prepare(file: string): Promise<PreparedModule> {
-    const url = file.startsWith('file:') ? file : pathToFileURL(resolve(file)).href
+    const url = file.startsWith('file:') ? file : (ownModule(file) ?? pathToFileURL(resolve(file)).href)
     const exported = await this.#import(file, url)
-    const found = Object.values(exported).filter((value) => value instanceof ActorDefinition)
-    if (found.length === 0) throw emptyFault(file, exported)
+    const values = Object.values(exported).filter(
+      (value) => value instanceof ActorDefinition || value instanceof App,
+    )
+    if (values.length === 0) throw emptyFault(file, exported)
+    return await this.#prepareValues(values, file, url)
+  }
+
+  /** Registers an app that was passed as an object, on this thread only. @throws {Fault} as `load` */
+  async addApp(app: App): Promise<void> {
+    const prepared = await this.#prepareValues([app], app.name, programSource)
+    prepared.keep()
+  }
+
+  /** Adds the built-in apps that the given ones require, directly or not. */
+  async #withRequired(given: readonly App[]): Promise<App[]> {
+    const apps = [...given]
+    for (const { spec } of apps) {
+      for (const name of spec.requires ?? []) {
+        const url = familyModule(name)
+        if (url === undefined || this.apps.has(name) || apps.some((app) => app.name === name)) continue
+        apps.push(...Object.values(await this.#import(name, url)).filter((value) => value instanceof App))
+      }
+    }
+    return apps
+  }
+
+  async #prepareValues(values: readonly unknown[], file: string, url: string): Promise<PreparedModule> {
+    const apps = await this.#withRequired(values.filter((value) => value instanceof App))
+    const exported = values.filter((value) => value instanceof ActorDefinition)
+    const found = [...new Set([...exported, ...apps.flatMap((app) => app.definitions)])]
     const check = (): void => {
+      for (const app of apps)
+        if ((this.apps.get(app.name) ?? app) !== app) throw appInvalid(app.name, 'another app has that name')
+      const twin = found.find((one) => found.some((other) => other !== one && other.name === one.name))
+      if (twin !== undefined && apps[0] !== undefined)
+        throw appInvalid(apps[0].name, `two definitions are named "${twin.name}"`)
       for (const definition of found) this.#checkFree(definition, url, file)
     }
     check()
@@ -132,7 +175,11 @@ export class Definitions {
       url,
       keep: () => {
         check()
-        for (const definition of found) this.#byName.set(definition.name, { definition, source: url })
+        for (const app of apps) this.apps.set(app.name, app)
+        for (const definition of found) {
+          if (url === programSource && this.#byName.has(definition.name)) continue
+          this.#byName.set(definition.name, { definition, source: url })
+        }
         return found.map((definition) => definition.name).toSorted()
       },
     }

@@ -17,6 +17,14 @@ export interface NodeOptions {
   readonly name?: string
   /** Modules whose exported definitions can be spawned by name. */
   readonly load?: readonly string[]
+  /** Apps to start: built-in names, module paths, or results of `defineApp`, which run on the main thread only. */
+  readonly apps?: readonly (string | { readonly name: string; readonly spec: object })[]
+  /** The configuration of each app, by its name. */
+  readonly config?: Readonly<Record<string, unknown>>
+  /** Where each dotted key of `config` was set, for error messages. */
+  readonly configSources?: Readonly<Record<string, string>>
+  /** Folder for the apps' files and, unless `journal` is given, the journal. */
+  readonly data?: string
   /**
    * Validates and freezes payloads, so that code that works locally also works across threads and hosts. Default
    * false.

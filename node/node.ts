@@ -1,4 +1,5 @@
 // One Troupe process: owns the definitions and the runtime, and exposes the public node API.
+import { Apps } from './apps/apps.ts'
 import { Definitions } from './definitions.ts'
 import { countersOf, mergeCounters } from './threads/message-counters.ts'
 import { BodyCodec } from './journal/commit-codec.ts'
@@ -66,6 +67,8 @@ export class Node implements AsyncDisposable {
   readonly admin: NodeAdmin = lazyAdmin(async () =>
     (await import('./admin/api/create-admin.ts')).createAdmin(this),
   )
+  /** The node's apps and their commands. */
+  readonly apps: Apps
   readonly entityKeeper: EntityManager
   /** Projections and event streams over the journal. */
   readonly projections: Projections
@@ -96,6 +99,7 @@ export class Node implements AsyncDisposable {
     this.#services = new MainServices(this)
     this.runtime.host.services = this.#services
     this.runtime.host.remoteSpawner = new StandaloneChildren(this.runtime.host)
+    this.apps = new Apps(this, options)
     this.entityKeeper = new EntityManager(this.runtime, options.residentMax)
     this.#reminderPoller = this.#createReminderPoller(contracts.journal)
     this.projections = new Projections({
@@ -248,13 +252,14 @@ export class Node implements AsyncDisposable {
   }
 
   /**
-   * Loads a module in all threads. Its definitions can be spawned only once every thread has it.
+   * Loads a module in all threads and starts its apps. Its definitions can be spawned only once every thread has it.
    * @returns the names found, sorted
    * @throws {Fault} `file-unloadable` `file-empty` `definition-taken` from any thread; nothing is registered then
    */
   async load(file: string): Promise<string[]> {
-    if (this.#fleet === undefined) return await this.definitions.load(file)
-    return await this.#fleet.load(file)
+    const names = await (this.#fleet ?? this.definitions).load(file)
+    await this.apps.start()
+    return names
   }
 
   /** Undefined if the node is standalone or has not joined yet. */
@@ -364,6 +369,7 @@ export class Node implements AsyncDisposable {
   }
 
   async #stop(): Promise<void> {
+    if (this.definitions.apps.size > 0) await this.apps.stop()
     const hasPendingReplies = (): boolean => this.#fleet?.resident.station.replies.hasPendingProxies === true
     if (this.#cluster !== undefined)
       await drainBeforeShutdown(this.#cluster, this.#contracts.clock, hasPendingReplies)
@@ -377,6 +383,7 @@ export class Node implements AsyncDisposable {
     await this.projections.close()
     // Close the journal last, because actors may write while stopping.
     await this.#contracts.journal?.close()
+    this.apps.close()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,4 +1,5 @@
 // Starts a production node: validates options and opens the journal, definitions, threads and cluster.
+import { join } from 'node:path'
 import { Fault } from '../runtime/fault.ts'
 import { Node } from './node.ts'
 import { SystemClock } from './platform/system-clock.ts'
@@ -22,15 +23,18 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
   const threads =
     options.threads === undefined || options.threads === 0 ? {} : { threads: await systemThreads(clock) }
   const name = options.name ?? 'local'
-  const journal = options.journal === undefined ? {} : await systemJournal(options.journal, { name, clock })
+  const folder = options.journal ?? (options.data === undefined ? undefined : join(options.data, 'journal'))
+  const journal = folder === undefined ? {} : await systemJournal(folder, { name, clock })
   const node = await createNode(options, { clock, random: new SystemRandom(), ...threads, ...journal })
   try {
     for (const file of options.load ?? []) await node.definitions.load(file)
+    await node.apps.prepare()
     await node.openThreads()
     if (options.cluster !== undefined) {
       const { enterCluster } = await import('./enter-cluster.ts')
       await enterCluster(node, options.cluster, clock)
     }
+    await node.apps.start()
   } catch (fault) {
     await node.stop()
     throw fault
@@ -73,6 +77,10 @@ export async function systemJournal(
 const optionNames: readonly string[] = [
   'name',
   'load',
+  'apps',
+  'config',
+  'configSources',
+  'data',
   'strict',
   'threads',
   'threadStallMs',

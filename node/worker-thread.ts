@@ -1,4 +1,5 @@
 // The main function of a worker: creates its runtime, loads definitions and opens links.
+import { settingsTable } from './apps/app-settings.ts'
 import { BodyCodec } from './journal/commit-codec.ts'
 import { CommitFlags } from './migration/thread/commit-flags.ts'
 import { Definitions } from './definitions.ts'
@@ -51,6 +52,7 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
     durability: request.journal ? proxyDurability(request.id, contracts.clock, () => rootHost) : undefined,
     ...contracts,
   })
+  Object.assign(settingsTable(runtime.host), request.appSettings)
   if (request.lease !== undefined)
     enforceLease(new SharedLease(request.lease), runtime.host.scheduler, contracts.clock, inside.aheadMs)
   const fault = contracts.definitions === undefined ? await loadAll(definitions, request.load) : undefined

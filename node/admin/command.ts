@@ -10,9 +10,25 @@ export type Risk = 'low' | 'medium' | 'high'
 
 /**
  * The required role: `view` reads, `trace` traces messages, `operate` controls actors, `admin` reconfigures the
- * node.
+ * node. `public` needs no login and `user` any login. Apps may define more.
  */
-export type Role = 'view' | 'trace' | 'operate' | 'admin'
+export type Role =
+  | 'public'
+  | 'user'
+  | 'view'
+  | 'trace'
+  | 'operate'
+  | 'admin'
+  | (string & Record<never, never>)
+
+/** A REST route for a command. Its input is merged from the path, the query and the JSON body. */
+export interface HttpBinding {
+  readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
+  /** Below `/api/v1`, with `:name` for a parameter. */
+  readonly path: string
+  /** The status of a success; default 200. */
+  readonly status?: number
+}
 
 /** Command metadata other than the parameters. */
 export interface CommandMetadata {
@@ -25,6 +41,9 @@ export interface CommandMetadata {
   readonly role: Role
   /** Whole lines, at least one. */
   readonly examples: readonly string[]
+  readonly http?: HttpBinding
+  /** Leaves the command out of help and completion. */
+  readonly isHidden?: boolean
 }
 
 /** Metadata and the parameters for input `I`. */

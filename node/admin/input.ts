@@ -6,6 +6,8 @@ import { durationText, optionName, parametersOf, usageOf } from './usage.ts'
 import type { AnyParameter } from './parameter.ts'
 import type { AnySignature } from './command.ts'
 
+type Declared = Pick<AnySignature, 'name' | 'parameters'>
+
 /** Characters of a refused value that are shown. */
 const shownMax = 60
 
@@ -14,7 +16,7 @@ const shownMax = 60
  * @throws {Fault} `argument-missing` `argument-invalid` `option-unknown`
  */
 export function inputOf(
-  signature: AnySignature,
+  signature: Declared,
   given: Readonly<Record<string, unknown>>,
 ): Record<string, unknown> {
   const parameters = parametersOf(signature)
@@ -25,7 +27,7 @@ export function inputOf(
   return input
 }
 
-export function optionUnknown(signature: AnySignature, name: string): Fault {
+export function optionUnknown(signature: Declared, name: string): Fault {
   const options = parametersOf(signature).flatMap(([key, { place }]) =>
     place === 'option' ? [optionName(key)] : [],
   )
@@ -62,7 +64,7 @@ export function argumentInvalid(
   })
 }
 
-function valueOf(signature: AnySignature, name: string, parameter: AnyParameter, value: unknown): unknown {
+function valueOf(signature: Declared, name: string, parameter: AnyParameter, value: unknown): unknown {
   if (value === undefined) {
     if (!parameter.isRequired) return parameter.fallback
     throw new Fault('argument-missing', `Cannot run "${signature.name}": ${name.toUpperCase()} is missing`, {
@@ -77,6 +79,11 @@ function valueOf(signature: AnySignature, name: string, parameter: AnyParameter,
 function checkValue(place: ArgumentPlace, parameter: AnyParameter, value: unknown): void {
   switch (parameter.kind) {
     case 'payload':
+    case 'json':
+    case 'content':
+      return
+    case 'number':
+      checkFinite(place, parameter, value)
       return
     case 'flag':
       if (typeof value !== 'boolean') throw argumentInvalid(place, value, 'true or false')
@@ -103,6 +110,13 @@ function checkNumber(place: ArgumentPlace, parameter: AnyParameter, value: unkno
     : `a whole number from ${min} to ${max}`
   const shown = typeof value === 'number' ? (isTime ? durationText(value) : String(value)) : value
   throw argumentInvalid(place, shown, allowed)
+}
+
+function checkFinite(place: ArgumentPlace, parameter: AnyParameter, value: unknown): void {
+  const { min = -Infinity, max = Infinity } = parameter
+  if (typeof value !== 'number') throw argumentInvalid(place, value, 'a number')
+  if (!Number.isFinite(value) || value < min || value > max)
+    throw argumentInvalid(place, String(value), `a finite number from ${min} to ${max}`)
 }
 
 function checkChoice(place: ArgumentPlace, parameter: AnyParameter, value: unknown): void {

@@ -1,4 +1,5 @@
 // Command parameter declarations, which drive parsing, help, completion and the reference docs.
+import type { StandardSchemaV1 } from '@standard-schema/spec'
 
 /** What a parameter's value stands for; it decides how text becomes a value and what Tab offers. */
 export type ParameterKind =
@@ -13,6 +14,9 @@ export type ParameterKind =
   | 'choice'
   | 'text'
   | 'flag'
+  | 'number'
+  | 'json'
+  | 'content'
 
 /** By position in the order of declaration, by `--name`, or all positions that are left. */
 export type Place = 'position' | 'option' | 'rest'
@@ -33,6 +37,10 @@ export interface AnyParameter {
   readonly isRepeated?: boolean
   /** One letter for `-x`. */
   readonly short?: string
+  /** Validates a JSON value. */
+  readonly schema?: StandardSchemaV1
+  /** Keeps the value out of audit events. */
+  readonly isSecret?: boolean
 }
 
 /** `T` is the parsed type. Durations are in milliseconds. */
@@ -44,6 +52,31 @@ export interface Parameter<T> extends AnyParameter {
 
 /** The parameters for input `I`, in positional order. */
 export type Parameters<I> = { readonly [K in keyof I]-?: Parameter<I[K]> }
+
+export type ParameterTable = Readonly<Record<string, AnyParameter>>
+
+/** The input that a table of parameters describes. */
+export type InputOf<P> = {
+  readonly [K in keyof P]: P[K] extends { readonly is?: (value: never) => infer T } ? T : unknown
+}
+
+/** The value of a `content` parameter. */
+export interface FileContent {
+  /** Supplied by the caller, so it must not be used as a path. */
+  readonly name: string
+  readonly bytes: Uint8Array
+  /** Decodes UTF-8 or UTF-16 and removes a byte order mark. @throws {Fault} `file-unreadable` */
+  text(): string
+}
+
+/** A file named on a command line, which the user's own process has yet to read. */
+export class LocalFile {
+  readonly path: string
+
+  constructor(filePath: string) {
+    this.path = filePath
+  }
+}
 
 /** Inclusive bounds. */
 export interface NumberBounds {
@@ -92,6 +125,31 @@ export function text(summary: string): Parameter<string> {
   return { kind: 'text', summary, place: 'position', isRequired: true }
 }
 
+/** Text that is never audited. */
+export function secret(summary: string): Parameter<string> {
+  return { ...text(summary), isSecret: true }
+}
+
+/** All remaining positions, joined with spaces. */
+export function words(summary: string): Parameter<string> {
+  return { ...text(summary), place: 'rest' }
+}
+
+/** A JSON value; on a command line, a JSON5 literal or `@FILE`. */
+export function json<T = unknown>(summary: string, schema?: StandardSchemaV1<unknown, T>): Parameter<T> {
+  return { kind: 'json', summary, place: 'position', isRequired: true, ...(schema && { schema }) }
+}
+
+/** The contents of a file on the caller's machine; on a command line, its path, or `-` for stdin. */
+export function content(summary: string): Parameter<FileContent> {
+  return { kind: 'content', summary, place: 'position', isRequired: true }
+}
+
+/** A finite number. */
+export function number(summary: string, bounds?: Partial<NumberBounds>): Parameter<number> {
+  return { kind: 'number', summary, place: 'position', isRequired: true, ...bounds }
+}
+
 /** A whole number. */
 export function count(summary: string, bounds: NumberBounds): Parameter<number> {
   return { kind: 'count', summary, place: 'position', isRequired: true, ...bounds }
@@ -112,17 +170,8 @@ export function flag(summary: string): Parameter<boolean> {
 }
 
 export function optional<T>(parameter: Parameter<T>): Parameter<T | undefined> {
-  const { kind, summary, place, min, max, choices, short } = parameter
-  return {
-    kind,
-    summary,
-    place,
-    isRequired: false,
-    ...(min === undefined ? {} : { min }),
-    ...(max === undefined ? {} : { max }),
-    ...(choices === undefined ? {} : { choices }),
-    ...(short === undefined ? {} : { short }),
-  }
+  const { fallback: _fallback, is: _is, ...rest } = parameter
+  return { ...rest, isRequired: false }
 }
 
 /** Turns a parameter into an optional `--name VALUE`. */
@@ -137,14 +186,6 @@ export function optionOr<T>(parameter: Parameter<T>, fallback: T): Parameter<T> 
 
 /** Makes an option repeatable. */
 export function repeated<T>(parameter: Parameter<T>): Parameter<readonly NonNullable<T>[]> {
-  const { kind, summary, short } = parameter
-  return {
-    kind,
-    summary,
-    place: 'option',
-    isRequired: false,
-    isRepeated: true,
-    fallback: [],
-    ...(short === undefined ? {} : { short }),
-  }
+  const { is: _is, ...rest } = parameter
+  return { ...rest, place: 'option', isRequired: false, isRepeated: true, fallback: [] }
 }

@@ -56,6 +56,9 @@ function valueName(parameter: AnyParameter): string {
   switch (parameter.kind) {
     case 'duration':
       return 'TIME'
+    case 'content':
+      return 'FILE'
+    case 'number':
     case 'count':
       return 'N'
     case 'choice':
@@ -77,4 +80,13 @@ const units = [
 export function durationText(ms: number): string {
   const unit = ms === 0 ? undefined : units.find(([, size]) => ms % size === 0)
   return unit === undefined ? `${Math.round(ms * 1_000) / 1_000}ms` : `${ms / unit[1]}${unit[0]}`
+}
+
+const unitMs: ReadonlyMap<string, number> = new Map([...units, ['ms', 1], ['d', 86_400_000]])
+
+/** Reads a duration with a unit as milliseconds. */
+export function parseDuration(text: string): number | undefined {
+  const [, digits, unit = ''] = /^(\d+(?:\.\d+)?)([a-z]+)$/.exec(text) ?? []
+  const size = unitMs.get(unit)
+  return size === undefined ? undefined : Number(digits) * size
 }

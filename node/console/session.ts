@@ -75,6 +75,7 @@ export class Session {
     this.#cluster = cluster
     const nodeOptions = {
       strict: !input.noStrict,
+      ...(input.journal === undefined ? {} : { journal: input.journal }),
       ...(name === undefined ? {} : { name }),
       ...(cluster === undefined ? {} : { cluster }),
       ...(input.threads === undefined ? {} : { threads: threadsFrom(input.threads) }),
@@ -133,6 +134,7 @@ export class Session {
   async #work(): Promise<ExitCode> {
     await this.#load()
     await this.#enterCluster()
+    await this.#node.apps.start()
     return await this.#runLines()
   }
 
@@ -141,6 +143,7 @@ export class Session {
     const files = load.length > 0 ? load : helloFiles
     // Sequential, so that a duplicate name is reported against the later file.
     for (const file of files) await this.#node.definitions.load(file)
+    await this.#node.apps.prepare()
     await this.#node.openThreads()
   }
 

@@ -5,6 +5,7 @@ import { preflightOf } from '../migration/preflight.ts'
 import { rootAt } from '../migration/root-detacher.ts'
 import { activationStats } from '../entities/entity-view.ts'
 import { Fault } from '../../runtime/fault.ts'
+import { settingsTable } from '../apps/app-settings.ts'
 import type { Link } from '../../transports/link/link.ts'
 import type { LinkRpcHandler } from '../../transports/routing/control-handler.ts'
 import type { CommandRequest } from './command-protocol.ts'
@@ -57,6 +58,9 @@ export class ThreadRpcHandler implements LinkRpcHandler {
       }
       case 'load':
         return rootHost.definitions.load(input as string)
+      case 'app-settings':
+        Object.assign(settingsTable(endpoint.runtime.host), input)
+        return null
       case 'stop':
         return stop(endpoint)
       case 'ping':

@@ -55,6 +55,8 @@ export interface ThreadCalls extends JournalCalls {
   }
   /** Imports a module. */
   load: { readonly input: string; readonly answer: string[] }
+  /** Adds the settings of apps that were loaded after the thread started. */
+  'app-settings': { readonly input: Readonly<Record<string, unknown>>; readonly answer: null }
   /** Ends all actors. */
   stop: { readonly input: null; readonly answer: null }
   /** Liveness probe. */

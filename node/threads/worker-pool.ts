@@ -2,6 +2,7 @@
 import { Deadline } from '../../runtime/scheduling/timer-queue.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { detectStall, initialStallState, stallLimits } from './stall-detector.ts'
+import { settingsTable } from '../apps/app-settings.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { Thread, ThreadUsage, Threads } from '../../runtime/contracts/threads.ts'
 import type { ThreadStatus } from './placement/place.ts'
@@ -150,6 +151,7 @@ export class WorkerPool {
       journal,
       decisions,
       load: this.#options.load(),
+      appSettings: { ...settingsTable(this.#host) },
       heapMiBMax: heapMiBMax ?? heapMiBDefault,
       ...(lease === undefined ? {} : { lease }),
     }

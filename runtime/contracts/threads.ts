@@ -10,6 +10,8 @@ export interface ThreadRequest {
   readonly name: string
   /** Modules whose definitions it hosts, as file URLs. */
   readonly load: readonly string[]
+  /** The configuration and data folder of each app. */
+  readonly appSettings?: Readonly<Record<string, unknown>>
   readonly strict: boolean
   /** Whether the main thread hosts a journal. */
   readonly journal: boolean

@@ -8,6 +8,7 @@ import { globSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { resolveOwnName } from '../../node/module-hooks.ts'
 import { Scenario } from './scenario.ts'
+import { App } from '../../node/apps/app.ts'
 import type { ScenarioSpec } from './scenario.ts'
 
 /** The scenarios that show the runtime itself, in suggested reading order. */
@@ -77,7 +78,7 @@ async function loadScenario(name: string, url: URL): Promise<LoadedScenario> {
     })
   }
   const beside = (scenario.spec.load ?? []).map((file) => new URL(built(file, url), url).href)
-  const own = exported.some((one) => one instanceof ActorDefinition) ? [url.href] : []
+  const own = exported.some((one) => one instanceof ActorDefinition || one instanceof App) ? [url.href] : []
   return { ...scenario.spec, name, scenario, load: [...own, ...beside] }
 }
 

@@ -306,6 +306,8 @@ export class TestCluster implements AsyncDisposable {
     storage,
     founds,
   }: Booted): Promise<ClusterNode> {
+    const hasApps = node.definitions.apps.size > 0
+    if (hasApps) await node.apps.prepare()
     await node.openThreads()
     const { fleet } = node
     invariant(fleet !== undefined, 'A cluster node has no thread coordinator')
@@ -333,6 +335,7 @@ export class TestCluster implements AsyncDisposable {
     })
     node.enter(cluster)
     serveAdminCommands(node, cluster)
+    if (hasApps) await node.apps.start()
     const started = { name, label, node, clock, cluster, threads }
     this.#running.set(name, started)
     return started

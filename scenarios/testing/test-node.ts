@@ -209,6 +209,8 @@ export async function startTestNode(options: TestNodeOptions = {}): Promise<Test
   // Load sequentially, as startNode does, so that name conflicts are deterministic.
   node.definitions.acceptsCopies = true
   for (const file of options.load ?? []) await node.definitions.load(file)
+  await node.apps.prepare()
   if (options.threads !== undefined) await node.openThreads()
+  await node.apps.start()
   return node
 }

@@ -2,8 +2,9 @@
 import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { argumentInvalid, optionUnknown } from '../../admin/input.ts'
-import { optionName, parametersOf, usageOf } from '../../admin/usage.ts'
+import { optionName, parametersOf, parseDuration, usageOf } from '../../admin/usage.ts'
 import { literal } from './literal.ts'
+import { LocalFile } from '../../admin/parameter.ts'
 import type { AnyParameter } from '../../admin/parameter.ts'
 import type { AnySignature } from '../../admin/command.ts'
 import type { Token } from './tokens.ts'
@@ -160,7 +161,7 @@ class ArgumentParser implements ParsedArguments {
       return
     }
     const text = tokens.map((token) => token.text).join(' ')
-    this.values[name] = await literal(text)
+    this.values[name] = parameter.kind === 'text' ? text : await literal(text)
   }
 
   #valueMissing([name]: Named): Fault {
@@ -189,6 +190,12 @@ async function valueOf(verb: string, [name, parameter]: Named, text: string): Pr
   switch (parameter.kind) {
     case 'payload':
       return literal(text)
+    case 'json':
+      return text.startsWith('@') ? new LocalFile(text.slice(1)) : literal(text)
+    case 'content':
+      return new LocalFile(await unquoted(text))
+    case 'number':
+      return text.trim() === '' || Number.isNaN(Number(text)) ? text : Number(text)
     case 'count':
       if (/^-?\d+$/.test(text)) return Number(text)
       throw argumentInvalid({ verb, name }, text, 'a whole number')
@@ -197,16 +204,17 @@ async function valueOf(verb: string, [name, parameter]: Named, text: string): Pr
     case 'flag':
       return text === 'true' ? true : text === 'false' ? false : text
     default:
-      return /^["']/.test(text) ? String(await literal(text)) : text
+      return unquoted(text)
   }
 }
 
-const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 }
+async function unquoted(text: string): Promise<string> {
+  return /^["']/.test(text) ? String(await literal(text)) : text
+}
 
 function duration(verb: string, name: string, text: string): number {
-  const [, digits, unit] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text) ?? []
-  const size = unitMs[unit ?? '']
-  if (digits !== undefined && size !== undefined) return Number(digits) * size
+  const ms = parseDuration(text)
+  if (ms !== undefined) return ms
   const isNumber = /^\d+(?:\.\d+)?$/.test(text)
   throw argumentInvalid(
     { verb, name },

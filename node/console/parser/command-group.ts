@@ -13,12 +13,14 @@ export interface ResolvedCommand<C> {
   readonly words: readonly Token[]
 }
 
-/** Finds the command at the head of a line: two words if they are a name, else one. @throws {Fault} `command-unknown` */
+/** Finds the command at the head of a line: the longest name wins. @throws {Fault} `command-unknown` */
 export function resolveCommand<C extends Named>(
   commands: readonly C[],
   tokens: readonly Token[],
 ): ResolvedCommand<C> {
   const [first = '', second] = tokens.map(({ text }) => text)
+  const triple = commands.find(({ name }) => name === `${first} ${second} ${tokens[2]?.text}`)
+  if (triple !== undefined) return { command: triple, words: tokens.slice(3) }
   const pair = commands.find(({ name }) => name === `${first} ${second}`)
   if (pair !== undefined) return { command: pair, words: tokens.slice(2) }
   const isGroup = subcommandsOf(commands, first).length > 0 && commands.every(({ name }) => name !== first)

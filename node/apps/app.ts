@@ -1,0 +1,197 @@
+// Declares an app: its actors, configuration, commands, routes, metrics and pages.
+import { compiled } from '../../runtime/definition.ts'
+import { Fault } from '../../runtime/fault.ts'
+import { checkPath } from '../../runtime/path.ts'
+import type { StandardSchemaV1 } from '@standard-schema/spec'
+import type { FastifyInstance } from 'fastify'
+import type { WebSocket } from 'ws'
+import type { Definition } from '../../runtime/actor.ts'
+import type { ActorDefinition } from '../../runtime/definition.ts'
+import type { Role } from '../admin/command.ts'
+import type { InputOf, ParameterTable } from '../admin/parameter.ts'
+import type { EntityOptions } from '../entities/entity-options.ts'
+import type { RootOptions } from '../node-options.ts'
+import type { AuditEvent, AuthProvider, Caller, RoleSpec } from './access.ts'
+import type { AppCommand } from './app-command.ts'
+import type { AppContext } from './app-context.ts'
+
+declare module 'fastify' {
+  interface FastifyRequest {
+    /** Anonymous if the request has no valid token. */
+    caller: Caller
+  }
+  interface FastifyContextConfig {
+    /** The role that the route requires; default `admin`. */
+    role?: Role
+  }
+}
+
+type AnyDefinition = Pick<Definition, 'name' | 'version'>
+
+export interface EntityDeclaration extends EntityOptions {
+  readonly definition: AnyDefinition
+}
+
+export interface RootDeclaration extends Omit<RootOptions, 'name' | 'isSingleton'> {
+  readonly definition: AnyDefinition
+  readonly args?: readonly unknown[]
+}
+
+/** A table of parameters, a Standard Schema, or a function that loads one on the main thread. */
+export type ConfigSpec = ParameterTable | StandardSchemaV1 | (() => Promise<StandardSchemaV1>)
+
+export type ConfigOf<C> = C extends StandardSchemaV1
+  ? StandardSchemaV1.InferOutput<C>
+  : C extends () => Promise<infer L extends StandardSchemaV1>
+    ? StandardSchemaV1.InferOutput<L>
+    : InputOf<C>
+
+export interface Exposure {
+  readonly role: Role
+  /** Narrows access further, for example to the caller's own entity. */
+  allows?(caller: Caller, pathOrTopic: string): boolean | Promise<boolean>
+}
+
+export interface ExposedMessages extends Exposure {
+  /** `*` matches one segment and `**` several. */
+  readonly path: string
+  readonly messages: readonly string[]
+}
+
+export interface ExposedTopic extends Exposure {
+  /** `*` matches one segment and `**` several. */
+  readonly topic: string
+}
+
+export interface AppMetric {
+  readonly name: string
+  readonly help: string
+  readonly type: 'counter' | 'gauge'
+  readonly values: readonly { readonly labels?: Readonly<Record<string, string>>; readonly value: number }[]
+}
+
+export interface AppPage {
+  readonly id: string
+  readonly title: string
+  readonly role: Role
+  /** The file URL of a browser module. Pages of built-in apps are part of the inspector's build and have none. */
+  readonly module?: URL | string
+}
+
+export interface AppSocket<C = unknown, S = unknown> {
+  readonly role: Role
+  open(socket: WebSocket, context: { caller: Caller; url: URL; app: AppContext<C, S> }): unknown
+}
+
+/** `C` is the validated configuration, and `S` the result of `start`. */
+export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
+  /** Lower-case letters, digits and dashes. */
+  readonly name: string
+  readonly summary?: string
+  /** Apps that start first. Built-in ones are loaded automatically. */
+  readonly requires?: readonly string[]
+  /** Definitions besides those in `entities`, `singletons` and `perNode`. */
+  readonly actors?: readonly AnyDefinition[]
+  readonly entities?: readonly (AnyDefinition | EntityDeclaration)[]
+  /** Roots that run once per cluster, by path. */
+  readonly singletons?: Readonly<Record<string, AnyDefinition | RootDeclaration>>
+  /** Roots that run on every node, at `KEY/NODE`. */
+  readonly perNode?: Readonly<Record<string, AnyDefinition | RootDeclaration>>
+  readonly config?: D
+  readonly roles?: Readonly<Record<string, RoleSpec>>
+  /** Runs on the main thread once the app's actors have started. */
+  start?(app: AppContext<C>): S | Promise<S>
+  /** Runs before the node drains. */
+  stop?(app: AppContext<C, NoInfer<S>>): unknown
+  readonly commands?: readonly AppCommand[]
+  /** Adds routes to an encapsulated Fastify instance. */
+  routes?(http: FastifyInstance, app: AppContext<C, NoInfer<S>>): unknown
+  /** WebSocket endpoints by URL path. */
+  readonly sockets?: Readonly<Record<string, AppSocket<C, NoInfer<S>>>>
+  /** Messages that clients may send without the role `operate`. */
+  readonly expose?: readonly ExposedMessages[]
+  /** Topics that clients may subscribe to without the role `operate`. */
+  readonly topics?: readonly ExposedTopic[]
+  /** Called on each scrape. */
+  metrics?(app: AppContext<C, NoInfer<S>>): readonly AppMetric[] | Promise<readonly AppMetric[]>
+  readonly pages?: readonly AppPage[]
+  /** Receives every audit event of this node. */
+  audit?(event: AuditEvent, app: AppContext<C, NoInfer<S>>): unknown
+  /** Supplies the node's authentication, replacing that of an earlier app. */
+  auth?(app: AppContext<C, NoInfer<S>>): AuthProvider | Promise<AuthProvider>
+}
+
+const specKeys: readonly string[] = [
+  'name',
+  'summary',
+  'requires',
+  'actors',
+  'entities',
+  'singletons',
+  'perNode',
+  'config',
+  'roles',
+  'start',
+  'stop',
+  'commands',
+  'routes',
+  'sockets',
+  'expose',
+  'topics',
+  'metrics',
+  'pages',
+  'audit',
+  'auth',
+] satisfies (keyof AppSpec)[]
+
+/** A class, so that the loader can find it among a module's exports. */
+export class App {
+  readonly name: string
+  readonly spec: AppSpec
+  readonly entities: readonly EntityDeclaration[]
+  readonly singletons: ReadonlyMap<string, RootDeclaration>
+  readonly perNode: ReadonlyMap<string, RootDeclaration>
+  /** Every definition that the app names. */
+  readonly definitions: readonly ActorDefinition[]
+
+  constructor(spec: AppSpec) {
+    this.name = spec.name
+    this.spec = spec
+    this.entities = (spec.entities ?? []).map((one) => ('definition' in one ? one : { definition: one }))
+    this.singletons = rootsOf(spec.singletons)
+    this.perNode = rootsOf(spec.perNode)
+    const declared = [...this.entities, ...this.singletons.values(), ...this.perNode.values()]
+    const all = [...(spec.actors ?? []), ...declared.map(({ definition }) => definition)]
+    this.definitions = all.map((definition) => compiled(definition))
+  }
+}
+
+/**
+ * Defines an app. Export it, and run the module with `troupe serve --app FILE`, `--load FILE` or `startNode`.
+ * @throws {Fault} `app-invalid` `definition-invalid` `name-invalid`
+ * @example
+ * export const app = defineApp({ name: 'bank', entities: [account] })
+ */
+export function defineApp<D extends ConfigSpec = ParameterTable, S = undefined>(
+  spec: AppSpec<ConfigOf<D>, S, D>,
+): App {
+  if (typeof spec.name !== 'string' || !/^[a-z][a-z\d-]{0,63}$/.test(spec.name))
+    throw appInvalid(spec.name, 'the name must be lower-case letters, digits and dashes')
+  const unknown = Object.keys(spec).find((key) => !specKeys.includes(key))
+  if (unknown !== undefined)
+    throw appInvalid(spec.name, `there is no option "${unknown}"`, `Use one of: ${specKeys.join(', ')}.`)
+  return new App(spec)
+}
+
+function rootsOf(table: AppSpec['singletons'] = {}): Map<string, RootDeclaration> {
+  const roots = new Map<string, RootDeclaration>()
+  for (const [path, one] of Object.entries(table)) {
+    checkPath(path)
+    roots.set(path, 'definition' in one ? one : { definition: one })
+  }
+  return roots
+}
+
+export function appInvalid(name: string, problem: string, hint: string = 'See docs/guides/apps.md.'): Fault {
+  return new Fault('app-invalid', `Cannot use the app "${name}": ${problem}`, { hint })
+}

@@ -1,0 +1,297 @@
+// The apps of a node: configures, starts and stops them, and runs their commands.
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { Fault } from '../../runtime/fault.ts'
+import { refAt } from '../../runtime/messaging/ref.ts'
+import { expired, within } from '../admin/timeout.ts'
+import { Access } from './access.ts'
+import { validateConfig } from './app-config.ts'
+import { startRoots } from './app-roots.ts'
+import { appNotLoaded, settingsTable } from './app-settings.ts'
+import { App, appInvalid } from './app.ts'
+import { CommandRunner } from './command-runner.ts'
+import { familyModule, familyNames } from './families.ts'
+import type { Log } from '../../runtime/actor.ts'
+import type { Node } from '../node.ts'
+import type { NodeOptions } from '../node-options.ts'
+import type { AuditEvent } from './access.ts'
+import type { BoundCommand } from './app-command.ts'
+import type { AppContext, CallOptions } from './app-context.ts'
+import type { SettingsTable } from './app-settings.ts'
+import type { AppMetric, AppPage, AppSpec } from './app.ts'
+
+/** How long an app's `stop` hook may delay the node's shutdown. */
+const appStopMsMax = 15_000
+/** How long an app may take to report its metrics. */
+const appMetricsMsMax = 3_000
+
+export interface RunningApp {
+  readonly spec: AppSpec
+  readonly context: AppContext
+}
+
+export class Apps {
+  readonly access: Access
+  readonly runner: CommandRunner
+  readonly #node: Node
+  readonly #options: NodeOptions
+  readonly #config: Map<string, unknown>
+  readonly #settings: SettingsTable
+  readonly #running = new Map<string, RunningApp & { readonly controller: AbortController }>()
+  #starting: Promise<void> = Promise.resolve()
+  #isStopped = false
+  #temporaryDir: string | undefined
+
+  constructor(node: Node, options: NodeOptions) {
+    const { host } = node.runtime
+    this.#node = node
+    this.#options = options
+    this.#config = new Map(Object.entries(options.config ?? {}))
+    this.#settings = settingsTable(host)
+    this.access = new Access(node.name, () => host.clock.wall())
+    this.runner = new CommandRunner(node, this.access)
+  }
+
+  /** In start order. */
+  get running(): RunningApp[] {
+    return [...this.#running.values()]
+  }
+
+  /** The commands of the running apps. */
+  get commands(): BoundCommand[] {
+    return this.runner.added
+  }
+
+  has(name: string): boolean {
+    return this.#running.has(name)
+  }
+
+  /** @throws {Fault} `app-unknown` */
+  get<C = unknown, S = unknown>(name: string): AppContext<C, S> {
+    const running = this.#running.get(name)
+    if (running === undefined) throw appNotLoaded(name)
+    return running.context as AppContext<C, S>
+  }
+
+  /** Runs a built-in or app command. @throws {Fault} `command-unknown` `access-denied` `argument-invalid` */
+  async call<T = unknown>(name: string, input: object = {}, options: CallOptions = {}): Promise<T> {
+    return (await this.runner.call(await this.runner.find(name), input, options)) as T
+  }
+
+  /** Runs a streaming command. @throws {Fault} as `call` */
+  async *stream<T = unknown>(name: string, input: object = {}, options: CallOptions = {}): AsyncGenerator<T> {
+    yield* (await this.runner.open(await this.runner.find(name), input, options)) as AsyncIterable<T>
+  }
+
+  pages(): (AppPage & { readonly app: string })[] {
+    const pages = []
+    for (const { spec } of this.running)
+      for (const page of spec.pages ?? []) pages.push({ ...page, app: spec.name })
+    return pages
+  }
+
+  /** Collects all apps' metrics. An app that fails or times out is logged and left out. */
+  async metrics(): Promise<AppMetric[]> {
+    const parts = this.running.map(({ spec, context }) =>
+      this.#runHook(context, 'metrics', appMetricsMsMax, () => spec.metrics?.(context)),
+    )
+    return (await Promise.all(parts)).flatMap((metrics) => metrics ?? [])
+  }
+
+  /**
+   * Starts an app on a running node. Its actors run on the main thread; use `node.load` to host them in workers.
+   * @throws {Fault} `app-unknown` `app-invalid` `config-invalid` `start-failed`
+   */
+  async add(app: App, config?: unknown): Promise<AppContext> {
+    if (config !== undefined) this.#config.set(app.name, config)
+    await this.#node.definitions.addApp(app)
+    await this.start()
+    return this.get(app.name)
+  }
+
+  /** Loads the `apps` option and validates every app's configuration. Runs before the threads start. */
+  async prepare(): Promise<void> {
+    const { definitions } = this.#node
+    for (const app of this.#options.apps ?? []) {
+      if (app instanceof App) await definitions.addApp(app)
+      else if (typeof app === 'string') await definitions.load(appModule(app))
+      else throw appInvalid(app.name, 'it was not made by defineApp of this copy of Troupe')
+    }
+    await this.#configure()
+  }
+
+  /** Starts the loaded apps that are not running yet, each after those it requires. */
+  start(): Promise<void> {
+    const started = this.#starting.then(() => this.#startPending())
+    this.#starting = started.catch(() => undefined)
+    return started
+  }
+
+  /** Runs the `stop` hooks in reverse order. */
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    for (const { spec, context, controller } of [...this.#running.values()].toReversed()) {
+      controller.abort()
+      await this.#runHook(context, 'stop', appStopMsMax, () => spec.stop?.(context))
+      this.#running.delete(spec.name)
+    }
+  }
+
+  /** Removes the temporary data folder, once no actor can use it. */
+  close(): void {
+    if (this.#temporaryDir !== undefined) rmSync(this.#temporaryDir, { recursive: true, force: true })
+  }
+
+  async #configure(): Promise<void> {
+    const { definitions, fleet, name: nodeName } = this.#node
+    const added = [...definitions.apps.values()].filter(({ name }) => !(name in this.#settings))
+    for (const app of added) {
+      const config = await validateConfig(
+        app,
+        this.#config.get(app.name) ?? {},
+        this.#options.configSources ?? {},
+      )
+      const dataDir = join(this.#dataRoot(), app.name)
+      mkdirSync(dataDir, { recursive: true, mode: 0o700 })
+      this.#settings[app.name] = { config, dataDir, nodeName }
+    }
+    if (fleet === undefined || added.length === 0) return
+    // A call fails only if its thread is lost, and the replacement gets the settings when it starts.
+    const workers = fleet.crew.members.filter(({ isLost }) => !isLost)
+    await Promise.allSettled(workers.map(({ id }) => fleet.call(id, 'app-settings', { ...this.#settings })))
+  }
+
+  #dataRoot(): string {
+    const { data, journal } = this.#options
+    if (data !== undefined) return resolve(data, 'apps')
+    if (journal !== undefined) return `${resolve(journal)}-apps`
+    this.#temporaryDir ??= mkdtempSync(join(tmpdir(), 'troupe-apps-'))
+    return this.#temporaryDir
+  }
+
+  async #startPending(): Promise<void> {
+    const { apps } = this.#node.definitions
+    const pending = [...apps.values()].filter(({ name }) => !this.has(name))
+    try {
+      await this.#configure()
+      for (const { definition, ...options } of pending.flatMap(({ entities }) => entities))
+        this.#node.entities(definition, options)
+      for (const app of pending) await this.#startWithRequired(app, [])
+    } catch (error) {
+      // Otherwise every later load would fail on the same app.
+      for (const { name } of pending) if (!this.has(name)) apps.delete(name)
+      throw error
+    }
+  }
+
+  async #startWithRequired(app: App, trail: readonly string[]): Promise<void> {
+    if (this.has(app.name) || this.#isStopped) return
+    const path = [...trail, app.name]
+    if (trail.includes(app.name)) throw appInvalid(app.name, `it requires itself: ${path.join(' → ')}`)
+    for (const name of app.spec.requires ?? []) {
+      const required = this.#node.definitions.apps.get(name)
+      if (required === undefined) throw appInvalid(app.name, `it requires "${name}", which is not loaded`)
+      await this.#startWithRequired(required, path)
+    }
+    await this.#startApp(app)
+  }
+
+  async #startApp(app: App): Promise<void> {
+    const { name, spec } = app
+    const { commands = [], roles = {} } = spec
+    const names = [...this.commands, ...commands].map((command) => command.name)
+    const taken = names.find((one, index) => names.indexOf(one) < index)
+    if (taken !== undefined) throw appInvalid(name, `the command "${taken}" is declared twice`)
+    const controller = new AbortController()
+    const context = this.#createContext(app, controller.signal)
+    for (const [role, roleSpec] of Object.entries(roles)) this.access.defineRole(role, roleSpec)
+    for (const command of commands)
+      this.runner.add({
+        ...command,
+        run: (input, call) => command.run(input, { ...call, app: context, node: this.#node }),
+      })
+    try {
+      await startRoots(app, context)
+      Object.assign(context, { state: await spec.start?.(context) })
+      if (spec.auth !== undefined) this.access.provider = await spec.auth(context)
+    } catch (error) {
+      controller.abort()
+      for (const command of commands) this.runner.remove(command.name)
+      throw Fault.wrap(error, 'start-failed', `Cannot start the app "${name}"`)
+    }
+    if (spec.audit !== undefined) {
+      const remove = this.access.onAudit((event) => void deliverAudit({ spec, context }, event))
+      controller.signal.addEventListener('abort', remove)
+    }
+    this.#running.set(name, { spec, context, controller })
+    // The node was stopped while this app was starting.
+    if (this.#isStopped) await this.stop()
+  }
+
+  #createContext({ name, perNode }: App, signal: AbortSignal): AppContext {
+    const node = this.#node
+    const settings = this.#settings[name]
+    if (settings === undefined) throw appNotLoaded(name)
+    return {
+      ...settings,
+      name,
+      node,
+      signal,
+      state: undefined,
+      log: logOf(node, name),
+      ref: (path) => refAt(node.runtime.host, perNode.has(path) ? `${path}/${node.name}` : path) as never,
+      call: (command, input, options) => this.call(command, input, options),
+      stream: (command, input, options) => this.stream(command, input, options),
+      audit: (entry) => this.access.audit(entry),
+      authorize: (caller, request) => this.access.authorize(caller, request),
+    }
+  }
+
+  /** Logs a failure or timeout instead of throwing. */
+  async #runHook<T>(
+    { log }: AppContext,
+    hook: string,
+    ms: number,
+    run: () => T,
+  ): Promise<Awaited<T> | undefined> {
+    try {
+      const limit = { ms, signal: new AbortController().signal }
+      const result = await within(this.#node.runtime.host.clock, limit, Promise.resolve(run()))
+      if (result !== expired) return result
+      log.warn(`The ${hook} hook timed out after ${ms} ms`)
+    } catch (error) {
+      log.warn(`The ${hook} hook failed: ${String(error)}`)
+    }
+    return undefined
+  }
+}
+
+async function deliverAudit({ spec, context }: RunningApp, event: AuditEvent): Promise<void> {
+  try {
+    await spec.audit?.(event, context)
+  } catch (error) {
+    context.log.error(`Cannot record an audit event: ${String(error)}`, event)
+  }
+}
+
+/** Writes to the node's log under a name that is not an actor's. */
+export function logOf(node: Node, path: string): Log {
+  const writer = (level: string) => (message: string, details?: unknown) =>
+    node.runtime.host.events.emit(
+      'log',
+      { path },
+      { level, message, ...(details === undefined ? {} : { details }) },
+    )
+  return { debug: writer('debug'), info: writer('info'), warn: writer('warn'), error: writer('error') }
+}
+
+/** Resolves `--app NAME_OR_FILE`. @throws {Fault} `app-unknown` */
+export function appModule(nameOrFile: string): string {
+  const builtIn = familyModule(nameOrFile)
+  if (builtIn !== undefined) return builtIn
+  if (/[./\\]/.test(nameOrFile) || existsSync(nameOrFile)) return nameOrFile
+  throw new Fault('app-unknown', `Cannot load the app "${nameOrFile}": there is no such built-in app`, {
+    hint: `Pass the path of a module, or one of: ${familyNames().join(', ')}.`,
+  })
+}
