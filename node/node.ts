@@ -105,16 +105,22 @@ export class Node implements AsyncDisposable {
     this.projections = new Projections({
       clock: contracts.clock,
       durability: () => this.runtime.host.durability,
+      cluster: () => this.#cluster,
+      warn: (message) =>
+        this.runtime.host.events.emit('log', { path: this.name }, { level: 'warn', message }),
     })
   }
 
   #createReminderPoller(journal: Journal | undefined): ReminderPoller | undefined {
     if (journal === undefined) return undefined
     const { host } = this.runtime
-    const wake = (path: string): void => {
-      if (this.entityKeeper.register.find(path) === undefined) return
+    const wake = (path: string): boolean => {
+      // The cluster's check also registers an entity type that another node announced.
+      if (this.#cluster?.isEntity(path) === false) return false
+      if (this.entityKeeper.register.find(path) === undefined) return false
       if (this.#fleet === undefined) host.activator?.activate(path)
       else this.#fleet.office.awaken(path, 0, () => undefined)
+      return true
     }
     return new ReminderPoller({ clock: host.clock, journal, wake })
   }
@@ -270,6 +276,7 @@ export class Node implements AsyncDisposable {
   /** Attaches the cluster service, which is closed when the node stops. */
   enter(cluster: Cluster): void {
     this.#cluster = cluster
+    this.#reminderPoller?.start()
   }
 
   /** Journal maintenance operations; undefined without an on-disk journal. */

@@ -17,6 +17,7 @@ import { PeerNetwork } from './peers/peer-network.ts'
 import { ChangeHandlers } from './change-handlers.ts'
 import { RootClaims } from './roots/root-claims.ts'
 import { spawnInCluster } from './roots/cluster-spawn.ts'
+import { serveEvents } from '../projections/cluster-server.ts'
 import { ShardHandoff } from './roots/shard-handoff.ts'
 import { MemberLifecycle } from './membership/member-lifecycle.ts'
 import { VoterManager, votersEveryMs } from './consensus/voters.ts'
@@ -184,6 +185,11 @@ export class Cluster {
     return this.#links.connection(member)
   }
 
+  /** Whether the path belongs to an entity type that any node has registered. */
+  isEntity(path: string): boolean {
+    return this.#entityTypes.isEntity(path)
+  }
+
   /** Whether the path is at or below a registered root. */
   knows(path: string): boolean {
     return this.facts.under(path) !== undefined
@@ -318,6 +324,7 @@ export class Cluster {
       facts: () => this.facts,
       member: () => this.member,
       isEntity: (path) => this.#entityTypes.isEntity(path),
+      events: (input) => serveEvents(deps.runtime.host.durability?.journal, this, input),
       moves: (method, input, from) => this.moves.desk.handle(method, input, from),
     })
   }

@@ -38,6 +38,8 @@ export interface PeerRpcHandlerDeps {
    * @returns JSON text
    */
   verb(order: CommandRequest, member: number): Promise<string>
+  /** Serves a reader of cluster-wide events. */
+  events?(input: unknown): Promise<unknown> | undefined
   /** Handles a move RPC; undefined if it is unknown or malformed. */
   moves(method: string, input: unknown, member: number): unknown
   /** Reports an unknown, malformed or forbidden request. */
@@ -63,6 +65,10 @@ export class PeerRpcHandler implements LinkRpcHandler {
     if (method === 'verb') {
       this.#checkTrust(link, method)
       return run(this.#checked(link, method, parseCommandRequest(input)), -link.thread)
+    }
+    if (method === 'events') {
+      this.#checkTrust(link, method)
+      return this.#checked(link, method, this.#deps.events?.(input))
     }
     if (method.startsWith('move-')) {
       if (trustedMoves.has(method)) this.#checkTrust(link, method)

@@ -11,7 +11,7 @@ import type { CommandRequest } from '../rpc/command-protocol.ts'
 export interface PeerRpcDeps
   extends
     Pick<ClusterDeps, 'fleet' | 'definitions'>,
-    Pick<PeerRpcHandlerDeps, 'moves'>,
+    Pick<PeerRpcHandlerDeps, 'moves' | 'events'>,
     Omit<SenderAuthorizationDeps, 'refused' | 'goesAnywhere'> {}
 
 export class PeerRpc {
@@ -49,6 +49,7 @@ export class PeerRpc {
       member: (node) => facts().member(-node),
       mayTell: (node, path) => this.authorization.mayReportExit(node, path),
       moves,
+      events: (input) => this.#deps.events?.(input),
       goesAnywhere: (definition) => definitions.allowsUntrustedNodes(definition),
       spawn: (request) => this.#spawn(request),
       verb: (order, member) => this.onCommand(order, member),

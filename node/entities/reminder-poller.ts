@@ -1,8 +1,8 @@
 // Polls the journal and activates entities that have due reminders or undelivered reliable messages.
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
-import type { Journal } from '../../runtime/contracts/journal.ts'
+import type { Journal, WakeTime } from '../../runtime/contracts/journal.ts'
 
-/** Maximum activations per poll. */
+/** Due entries that each of the two scans of a poll reads. */
 export const wakesAtOnceMax = 1_000
 /** Minimum poll interval, which batches journal changes. */
 export const reminderPollMsMin = 1_000
@@ -12,15 +12,27 @@ export const reminderPollMsMax = 60_000
 export interface ReminderPollerDeps {
   readonly clock: Clock
   readonly journal: Journal
-  /** Activates an entity. Does nothing if it is active or the path is not an entity's. */
-  wake(path: string): void
+  /** Activates an entity. Returns whether the path is an entity's. */
+  wake(path: string): boolean
 }
 
+interface Scan {
+  readonly last: WakeTime | undefined
+  readonly entities: number
+  readonly isComplete: boolean
+}
+
+/**
+ * Entries of stopped roots and of replicas can stay due forever. Two cursors keep them from blocking the others: one
+ * follows newly due entries, and one sweeps all due entries repeatedly.
+ */
 export class ReminderPoller {
   readonly #deps: ReminderPollerDeps
   #alarm: Alarm | undefined = undefined
   #alarmMs = Infinity
   #unsubscribe: (() => void) | undefined = undefined
+  #recent: WakeTime | undefined = undefined
+  #swept: WakeTime | undefined = undefined
   #isClosed = false
 
   constructor(deps: ReminderPollerDeps) {
@@ -53,17 +65,28 @@ export class ReminderPoller {
   }
 
   async #poll(): Promise<void> {
-    const { clock, journal, wake } = this.#deps
+    const { clock, journal } = this.#deps
     const nowMs = clock.wall()
     try {
-      const due = await journal.wakes(nowMs, wakesAtOnceMax)
-      for (const { id } of due) wake(id)
-      const next = (await journal.wakes(Infinity, due.length + 1))[due.length]
-      const pauseMs = next === undefined ? Infinity : next.wakeMs - nowMs
+      const recent = await this.#scan(nowMs, this.#recent ?? { id: '', wakeMs: nowMs })
+      this.#recent = recent.last
+      const sweep = await this.#scan(nowMs, this.#swept)
+      const isPartial = this.#swept !== undefined || !sweep.isComplete
+      this.#swept = sweep.isComplete ? undefined : sweep.last
+      const [next] = await journal.wakes(Infinity, 1, recent.last)
+      // A due entity is checked again soon: its activation may fail, or its shard may move here.
+      const pauseMs = isPartial || sweep.entities > 0 ? 0 : (next?.wakeMs ?? Infinity) - nowMs
       this.#pollIn(Math.min(reminderPollMsMax, Math.max(reminderPollMsMin, pauseMs)))
     } catch {
       // Journal failures are reported to writers, and a closed journal is not an error here.
       this.#pollIn(reminderPollMsMax)
     }
+  }
+
+  async #scan(nowMs: number, after: WakeTime | undefined): Promise<Scan> {
+    const { journal, wake } = this.#deps
+    const due = await journal.wakes(nowMs, wakesAtOnceMax, after)
+    const entities = this.#isClosed ? 0 : due.filter(({ id }) => wake(id)).length
+    return { last: due.at(-1) ?? after, entities, isComplete: due.length < wakesAtOnceMax }
   }
 }

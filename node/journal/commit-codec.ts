@@ -4,6 +4,7 @@ import { Decoder } from '../../transports/codec/decoder.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { recordBytesMax } from '../../runtime/contracts/journal.ts'
+import { findSharedObjects, restoreSharedObjects } from '../../runtime/durable/shared-objects.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
 import type {
   Commit,
@@ -36,7 +37,9 @@ export class BodyCodec implements CommitCodec {
   decode(body: Uint8Array): Commit {
     const row = this.#decoder.decode(body, [])
     try {
-      return parseCommit(row)
+      const commit = parseCommit(row)
+      restoreSharedObjects(commit.state?.data, commit.state?.shared)
+      return commit
     } catch (error) {
       const { message } = describeThrown(error)
       throw new Fault('frame-malformed', `Cannot read a commit of ${body.byteLength} bytes: ${message}`, {
@@ -49,7 +52,7 @@ export class BodyCodec implements CommitCodec {
   #row(commit: Commit, attempt: string): unknown[] {
     const { events, state, timers, sender, sent, arrived, handled, replies } = commit
     const row: unknown[] = events === undefined ? [] : [this.#events(events, attempt)]
-    if (state !== undefined) row[1] = [state.version, this.#admit(state.data, attempt)]
+    if (state !== undefined) row[1] = this.#state(state, attempt)
     if (timers !== undefined) row[2] = timers.map((timer) => this.#all(timerRow(timer), attempt))
     if (sender !== undefined) row[3] = this.#admit(sender, attempt)
     if (sent !== undefined) row[4] = sent.map((letter) => this.#all(letterRow(letter), attempt))
@@ -58,6 +61,12 @@ export class BodyCodec implements CommitCodec {
     if (replies !== undefined) row[7] = replies.map((reply) => this.#all(reply, attempt))
     for (let index = 0; index < row.length; index++) row[index] ??= null
     return row
+  }
+
+  #state(state: NonNullable<Commit['state']>, attempt: string): unknown[] {
+    const row = [state.version, this.#admit(state.data, attempt)]
+    const shared = state.shared ?? findSharedObjects(state.data)
+    return shared === undefined ? row : [...row, shared]
   }
 
   /** Avoids copying when all events are plain data, the common case. */

@@ -33,8 +33,14 @@ function eventOf(row: Row): JournalEvent {
 }
 
 function stateOf(row: Row): NonNullable<Commit['state']> {
-  check(row.length === 2, 'a state has a version and its data')
-  return { version: countOf(row[0], 'the version of the state'), data: row[1] }
+  check(row.length === 2 || row.length === 3, 'a state has a version and its data')
+  const state = { version: countOf(row[0], 'the version of the state'), data: row[1] }
+  return row.length === 2 ? state : { ...state, shared: rowsOf(row[2], 'shared objects').map(sharedOf) }
+}
+
+function sharedOf(row: Row): readonly [number, number] {
+  check(row.length === 2, 'a shared object has two numbers')
+  return [countOf(row[0], 'a repeated object'), countOf(row[1], 'its first occurrence')]
 }
 
 function timerOf(row: Row): TimerChange {

@@ -14,6 +14,7 @@ import type {
   Journal,
   JournalHead,
   JournalRecord,
+  WakeTime,
 } from '../../runtime/contracts/journal.ts'
 import type { Checkpointer } from './index/checkpointer.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
@@ -160,12 +161,9 @@ export class DiskJournal implements Journal, JournalMaintenance {
     return this.#reader.heads(after, countMax)
   }
 
-  async wakes(
-    untilMs: number,
-    countMax: number,
-  ): Promise<readonly { readonly id: string; readonly wakeMs: number }[]> {
+  async wakes(untilMs: number, countMax: number, after?: WakeTime): Promise<readonly WakeTime[]> {
     this.#checkOpen('read due wake times')
-    return this.#reader.wakes(untilMs, countMax)
+    return this.#reader.wakes(untilMs, countMax, after)
   }
 
   sizes(): JournalSizes {

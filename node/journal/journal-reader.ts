@@ -5,8 +5,14 @@ import { indexDamaged } from './index/record-index.ts'
 import { isIndexDamage } from './recovery.ts'
 import { damaged } from './damage-tracker.ts'
 import { journalHead } from './index/head.ts'
-import { recordsAtOnceMax } from '../../runtime/contracts/journal.ts'
-import type { FeedOptions, FeedPage, JournalHead, JournalRecord } from '../../runtime/contracts/journal.ts'
+import { compareWakeTimes, recordsAtOnceMax } from '../../runtime/contracts/journal.ts'
+import type {
+  FeedOptions,
+  FeedPage,
+  JournalHead,
+  JournalRecord,
+  WakeTime,
+} from '../../runtime/contracts/journal.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type { IndexLock } from './index/index-lock.ts'
 import type { Head } from './index/head.ts'
@@ -18,7 +24,7 @@ import type { Tail } from './tail.ts'
 /** Positions within this span are fetched in one read. */
 const spanMax = 256
 
-type Wakes = readonly { readonly id: string; readonly wakeMs: number }[]
+type Wakes = readonly WakeTime[]
 
 export interface JournalReaderDeps {
   readonly index: RecordIndex
@@ -97,7 +103,7 @@ export class JournalReader {
     })
   }
 
-  async wakes(untilMs: number, countMax: number): Promise<Wakes> {
+  async wakes(untilMs: number, countMax: number, after?: WakeTime): Promise<Wakes> {
     const { gate, index, owners, log } = this.#deps
     const most = limited(countMax)
     return gate.run(async () => {
@@ -105,11 +111,12 @@ export class JournalReader {
       const changed = [...owners.dirty].filter((owner) => changesWakeTime(owner, upTo))
       await this.#readHeads(changed.map(({ id }) => id))
       const said = new Map(changed.map((owner) => [owner.id, owner.head(upTo).wakeMs]))
-      const stored = await index.wakes(untilMs, most + said.size)
+      const stored = await index.wakes(untilMs, most + said.size, after)
       const kept = stored.filter(({ id, wakeMs }) => wakeMs <= untilMs && !said.has(id))
       const due = [...said].filter(([, wakeMs]) => wakeMs <= untilMs && wakeMs !== Infinity)
       return [...kept, ...due.map(([id, wakeMs]) => ({ id, wakeMs }))]
-        .toSorted((a, b) => a.wakeMs - b.wakeMs || (a.id < b.id ? -1 : 1))
+        .filter((wake) => after === undefined || compareWakeTimes(wake, after) > 0)
+        .toSorted(compareWakeTimes)
         .slice(0, most)
     })
   }

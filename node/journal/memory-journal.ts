@@ -1,6 +1,6 @@
 // An in-memory journal for tests and nodes that need no persistence.
 import { Fault } from '../../runtime/fault.ts'
-import { recordsAtOnceMax } from '../../runtime/contracts/journal.ts'
+import { compareWakeTimes, recordsAtOnceMax } from '../../runtime/contracts/journal.ts'
 import { MemoryRecords } from './memory-records.ts'
 import { claimFenced, closed, fenced, describeRecord, tooLarge } from './append-faults.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
@@ -12,6 +12,7 @@ import type {
   Journal,
   JournalHead,
   JournalRecord,
+  WakeTime,
 } from '../../runtime/contracts/journal.ts'
 
 /** Default limit, applied separately to stored and pending bytes. */
@@ -22,7 +23,7 @@ const recordHeadBytes = 256
 const pageRecordsMax = 1_000
 
 type Done = (fault: Fault | undefined) => void
-type Wakes = readonly { readonly id: string; readonly wakeMs: number }[]
+type Wakes = readonly WakeTime[]
 
 /** An injected failure. */
 interface Failure {
@@ -185,12 +186,13 @@ export class MemoryJournal implements Journal {
     return page.flatMap((id) => this.#actors.get(id)?.head() ?? [])
   }
 
-  async wakes(untilMs: number, countMax: number): Promise<Wakes> {
+  async wakes(untilMs: number, countMax: number, after?: WakeTime): Promise<Wakes> {
     this.#checkOpen('read due wake times')
     return [...this.#wakes]
       .filter(([, wakeMs]) => wakeMs <= untilMs)
       .map(([id, wakeMs]) => ({ id, wakeMs }))
-      .toSorted((a, b) => a.wakeMs - b.wakeMs || (a.id < b.id ? -1 : 1))
+      .filter((wake) => after === undefined || compareWakeTimes(wake, after) > 0)
+      .toSorted(compareWakeTimes)
       .slice(0, Math.min(countMax, recordsAtOnceMax))
   }
 

@@ -1,4 +1,5 @@
 // A journal wrapper that acknowledges a record only after the node's mirrors have stored it.
+import { PendingAppends } from '../journal/pending-appends.ts'
 import type {
   Append,
   Claim,
@@ -7,6 +8,7 @@ import type {
   Journal,
   JournalHead,
   JournalRecord,
+  WakeTime,
 } from '../../runtime/contracts/journal.ts'
 import type { Fault } from '../../runtime/fault.ts'
 
@@ -32,6 +34,7 @@ export class MirroredJournal implements Journal {
   /** The local journal. */
   readonly own: Journal
   mirroring: Mirroring | undefined = undefined
+  readonly #pending = new PendingAppends()
 
   constructor(own: Journal) {
     this.own = own
@@ -63,19 +66,24 @@ export class MirroredJournal implements Journal {
     }
     // The caller may reuse the body after this returns.
     const kept = { ...append, body: append.body.slice() }
+    const settle = this.#pending.add(append.id, done)
     let isAnnounced = false
     const answered = (fault: Fault | undefined): void => {
       if (fault === undefined) {
-        mirroring.keep(kept, done)
+        mirroring.keep(kept, settle)
         return
       }
       if (isAnnounced) mirroring.recall(kept.id)
-      done(fault)
+      settle(fault)
     }
     this.own.append(append, answered, () => {
       isAnnounced = true
       mirroring.announce(kept)
     })
+  }
+
+  settled(ids: readonly string[]): Promise<boolean> {
+    return this.#pending.settled(ids)
   }
 
   release(id: string, epoch: number): void {
@@ -102,11 +110,8 @@ export class MirroredJournal implements Journal {
     return this.own.heads(after, countMax)
   }
 
-  wakes(
-    untilMs: number,
-    countMax: number,
-  ): Promise<readonly { readonly id: string; readonly wakeMs: number }[]> {
-    return this.own.wakes(untilMs, countMax)
+  wakes(untilMs: number, countMax: number, after?: WakeTime): Promise<readonly WakeTime[]> {
+    return this.own.wakes(untilMs, countMax, after)
   }
 
   close(): Promise<void> {

@@ -1,9 +1,9 @@
 // Stores a projection's state and position atomically in the journal, with a single writer.
 import { Fault } from '../../runtime/fault.ts'
 import { checkpointPrefix } from './event-filter.ts'
-import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { ClusterReaderContext } from './cluster-reader.ts'
 import type { CommitCodec } from '../../runtime/contracts/commit.ts'
-import type { Journal, JournalRecord } from '../../runtime/contracts/journal.ts'
+import type { JournalRecord } from '../../runtime/contracts/journal.ts'
 
 /** Everything needed to resume a projection. */
 export interface Progress {
@@ -15,12 +15,12 @@ export interface Progress {
   /** Total events applied and skipped. */
   readonly applied: number
   readonly skipped: number
+  /** Cluster scope only: the last processed event of each actor. */
+  readonly actors?: Map<string, readonly [seq: number, index: number]>
 }
 
-export interface CheckpointContext {
-  readonly journal: Journal
+export interface CheckpointContext extends ClusterReaderContext {
   readonly codec: CommitCodec
-  readonly clock: Clock
 }
 
 export class CheckpointStore {

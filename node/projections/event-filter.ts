@@ -30,6 +30,8 @@ export interface UpcastEvent {
 
 /** All given conditions must match. */
 export interface EventFilter {
+  /** `node` (default) reads the events written on this node; `cluster` reads all, in order per actor. */
+  readonly scope?: 'node' | 'cluster' | undefined
   /** A path such as `bank/ada`; `*` matches within a segment, `**` any number of segments. */
   readonly actor?: string | undefined
   /** 1 to 16 tags, of which at least one must match. */
@@ -41,11 +43,16 @@ export interface EventFilter {
 export interface CompiledFilter {
   /** Passed to the journal, which filters by tag. */
   readonly tags: readonly string[] | undefined
-  matches(record: JournalRecord): boolean
+  matches(record: Pick<JournalRecord, 'id' | 'kind'>): boolean
 }
 
 /** @throws {Fault} `filter-invalid` */
-export function compileFilter({ actor, tags, definition }: EventFilter, attempt: string): CompiledFilter {
+export function compileFilter(
+  { actor, tags, definition, scope = 'node' }: EventFilter,
+  attempt: string,
+): CompiledFilter {
+  if (scope !== 'node' && scope !== 'cluster')
+    throw refused(attempt, `the scope is ${describeValue(scope)}, not node or cluster`)
   checkTags(tags, attempt)
   const fits = [
     ...(actor === undefined ? [] : [actorGlob(checkedGlob(actor, attempt))]),

@@ -1,6 +1,7 @@
 // A pull-based async stream of events in journal order.
 import { eventsOf, upcasted, upcastOf } from './recorded-event.ts'
-import { isTruncated, positionOf } from './position.ts'
+import { ClusterReader } from './cluster-reader.ts'
+import { checkClusterStart, isTruncated, positionOf } from './position.ts'
 import { JournalReader } from './journal-reader.ts'
 import { compileFilter } from './event-filter.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
@@ -8,7 +9,8 @@ import type { CommitCodec } from '../../runtime/contracts/commit.ts'
 import type { FeedPage } from '../../runtime/contracts/journal.ts'
 import type { EventFilter, CompiledFilter } from './event-filter.ts'
 import type { From } from './position.ts'
-import type { JournalReaderContext } from './journal-reader.ts'
+import type { ClusterReaderContext } from './cluster-reader.ts'
+import type { RecordReader } from './journal-reader.ts'
 import type { RecordedEvent, Upcast } from './recorded-event.ts'
 
 /** Filters and range of an event stream. */
@@ -23,13 +25,13 @@ export interface EventOptions extends EventFilter {
   readonly upcast?: Upcast | undefined
 }
 
-export interface EventStreamContext extends JournalReaderContext {
+export interface EventStreamContext extends ClusterReaderContext {
   readonly codec: CommitCodec
   /**
    * Registers a reader and returns its unregister function.
    * @throws {Fault} when there are too many
    */
-  enter(reader: JournalReader): () => void
+  enter(reader: RecordReader): () => void
 }
 
 /** Each iteration starts over and reads on demand, so a slow consumer affects only itself. */
@@ -47,6 +49,7 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
     this.#options = options
     this.#filter = compileFilter(options, 'read events')
     this.#upcast = options.upcast ?? upcastOf(options.definition)
+    if (options.scope === 'cluster') checkClusterStart(options.from, 'read events')
     this.#from = positionOf(options.from ?? 'start', context.journal.tip, 'read events')
   }
 
@@ -57,15 +60,18 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
 
   async *[Symbol.asyncIterator](): AsyncGenerator<RecordedEvent, void, void> {
     const { journal } = this.#context
-    const { signal, live = false } = this.#options
+    const { signal, live = false, scope } = this.#options
     const until = live ? undefined : journal.tip
-    const reader = new JournalReader(this.#context, { from: this.#from, until, tags: this.#filter.tags })
+    const reader =
+      scope === 'cluster'
+        ? new ClusterReader(this.#context, { filter: this.#filter, isLive: live })
+        : new JournalReader(this.#context, { from: this.#from, until, tags: this.#filter.tags })
     const leave = this.#context.enter(reader)
     const close = (): void => reader.close()
     signal?.addEventListener('abort', close, { once: true })
     if (signal?.aborted === true) close()
     try {
-      this.#isTruncated = await isTruncated(journal, this.#from)
+      this.#isTruncated = scope !== 'cluster' && (await isTruncated(journal, this.#from))
       yield* this.#events(reader)
     } finally {
       signal?.removeEventListener('abort', close)
@@ -73,7 +79,7 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
       leave()
     }
   }
-  async *#events(reader: JournalReader): AsyncGenerator<RecordedEvent, void, void> {
+  async *#events(reader: RecordReader): AsyncGenerator<RecordedEvent, void, void> {
     for (let page = await reader.page(); page !== undefined; page = await reader.page())
       for (const event of this.#eventsOf(page)) {
         if (reader.isClosed) return

@@ -23,6 +23,9 @@ export class Fold {
   #progress: { -readonly [K in keyof Progress]: Progress[K] }
   /** The starting point for `undo`. State is mutated in place because copying it per event would be too expensive. */
   #checkpoint: Uint8Array
+  /** Cluster scope only: records since the checkpoint, because a second read would order them differently. */
+  #recent: JournalRecord[] = []
+  #recentBytes = 0
   #abort: (fault: Fault) => void = () => {}
 
   constructor(options: FoldOptions, progress: Progress) {
@@ -43,13 +46,23 @@ export class Fold {
   /** Sets the rollback checkpoint. No event may have been applied since it was serialized. */
   setCheckpoint(packed: Uint8Array): void {
     this.#checkpoint = packed
+    // The last record may be partly applied.
+    this.#recent = this.#recent.slice(-1)
+    this.#recentBytes = 0
+  }
+
+  /** Keeps a record for `undo` until the next checkpoint. Returns the bytes kept. */
+  retain(record: JournalRecord): number {
+    this.#recent.push(record)
+    this.#recentBytes += record.body.byteLength
+    return this.#recentBytes
   }
 
   /** The events of a record that are not applied yet. @throws {Fault} `frame-malformed` */
   pendingEvents(record: JournalRecord): RecordedEvent[] {
     const { context, filter } = this.#options
     if (record.position < this.#progress.next || !filter.matches(record)) return []
-    const done = record.position === this.#progress.next ? this.#progress.index : 0
+    const done = this.#processedEvents(record)
     return eventsOf(record, context.codec).filter(({ index }) => index >= done)
   }
 
@@ -104,8 +117,21 @@ export class Fold {
     this.#abort(fault)
   }
 
+  #processedEvents({ id, seq, position }: JournalRecord): number {
+    const { actors, next, index } = this.#progress
+    if (actors === undefined) return position === next ? index : 0
+    const last = actors.get(id)
+    return last?.[0] === seq ? last[1] + 1 : 0
+  }
+
   async #replay(until: number, isBeyond: (event: RecordedEvent) => boolean): Promise<void> {
     const { context, filter } = this.#options
+    if (this.#progress.actors !== undefined) {
+      const records = this.#recent.filter(({ position }) => position < until)
+      for (const event of records.flatMap((record) => this.pendingEvents(record)))
+        if (!isBeyond(event)) await this.apply(event)
+      return
+    }
     const reader = new JournalReader(context, { from: this.#progress.next, until, tags: filter.tags })
     for (let page = await reader.page(); page !== undefined; page = await reader.page())
       for (const event of page.records.flatMap((record) => this.pendingEvents(record)))
@@ -128,7 +154,8 @@ export class Fold {
     })
   }
 
-  #passEvent({ position, index }: RecordedEvent): void {
+  #passEvent({ position, index, actor, seq }: RecordedEvent): void {
+    this.#progress.actors?.set(actor, [seq, index])
     this.#progress.next = position
     this.#progress.index = index + 1
   }

@@ -22,6 +22,9 @@ export interface JournalReaderContext {
   readonly clock: Clock
 }
 
+/** What streams and projections need from a reader of either scope. */
+export type RecordReader = Pick<JournalReader, 'isClosed' | 'page' | 'wake' | 'close'>
+
 /** For a single sequential consumer. Holds at most one page. */
 export class JournalReader {
   readonly #context: JournalReaderContext

@@ -47,3 +47,15 @@ export async function isTruncated(journal: Journal, position: number): Promise<b
   }
   return position < journal.tip
 }
+
+/** @throws {Fault} `position-invalid` because positions belong to one journal */
+export function checkClusterStart(from: From | undefined, attempt: string): void {
+  if (from === undefined || from === 'start') return
+  throw new Fault(
+    'position-invalid',
+    `Cannot ${attempt}: the scope "cluster" has no position ${describeValue(from)}`,
+    {
+      hint: 'Leave out `from`. Use a projection to resume after a restart.',
+    },
+  )
+}

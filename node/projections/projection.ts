@@ -2,6 +2,7 @@
 import { checkPosition } from './position.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
 import { Fault } from '../../runtime/fault.ts'
+import { ClusterReader } from './cluster-reader.ts'
 import { JournalReader } from './journal-reader.ts'
 import { PositionWaits } from './position-waits.ts'
 import { saveEventsDefault, saveMsDefault } from './projection-spec.ts'
@@ -16,6 +17,8 @@ import type { RecordedEvent } from './recorded-event.ts'
 export const turnEventsMax = 256
 /** Checkpoint after this many positions even if no event matched. */
 export const passedMax = 10_000
+/** Record bytes after which a cluster-wide projection checkpoints, since it keeps them in memory until then. */
+export const retainedBytesMax = 16_777_216
 /** How long `stop` waits for a handler, in milliseconds. */
 export const stopMsMax = 5_000
 
@@ -32,7 +35,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
   readonly #spec: AnyProjectionSpec
   readonly #record: CheckpointStore
   readonly #fold: Fold
-  readonly #reader: JournalReader
+  readonly #reader: JournalReader | ClusterReader
   readonly #waits = new PositionWaits()
   #status: ProjectionStatus = 'running'
   #fault: Fault | undefined = undefined
@@ -54,7 +57,11 @@ export class Projection<S = unknown> implements AsyncDisposable {
     this.#record = record
     this.#fold = begin.fold
     this.#savedNext = begin.fold.progress.next
-    this.#reader = new JournalReader(context, { from: this.#savedNext, tags: filter.tags })
+    const { actors } = begin.fold.progress
+    this.#reader =
+      actors !== undefined
+        ? new ClusterReader(context, { filter, isLive: true, actors, position: this.#savedNext + 1 })
+        : new JournalReader(context, { from: this.#savedNext, tags: filter.tags })
     this.ended = this.#runToEnd()
   }
 
@@ -69,8 +76,9 @@ export class Projection<S = unknown> implements AsyncDisposable {
     return this.#fold.progress.next - 1
   }
 
-  /** Number of journal positions not yet processed. */
+  /** Number of journal positions not yet processed. With the scope `cluster`, records discovered but not yet read. */
   get lag(): number {
+    if (this.#reader instanceof ClusterReader) return this.#reader.lag
     return Math.max(0, this.#context.journal.tip - this.#fold.progress.next)
   }
 
@@ -100,10 +108,16 @@ export class Projection<S = unknown> implements AsyncDisposable {
 
   /**
    * Waits until all records up to a position are applied, though not necessarily checkpointed.
-   * @param position defaults to the journal's current last record
+   * @param position defaults to the journal's current last record, or to all acknowledged events of the cluster
    * @throws {Fault} `position-invalid` `projection-waits-full` `projection-stopped`, or the projection's fault
    */
-  async reached(position: number = this.#context.journal.tip - 1): Promise<void> {
+  async reached(position?: number): Promise<void> {
+    if (position !== undefined || !(this.#reader instanceof ClusterReader)) {
+      await this.#reachedPosition(position ?? this.#context.journal.tip - 1)
+    } else if (!(await this.#reader.caughtUp())) throw this.#fault ?? stopped(this.name)
+  }
+
+  async #reachedPosition(position: number): Promise<void> {
     if (position !== 0) checkPosition(position, `wait for the projection "${this.name}"`)
     if (position <= this.position) return
     if (this.#status !== 'running') throw this.#fault ?? stopped(this.name)
@@ -156,6 +170,7 @@ export class Projection<S = unknown> implements AsyncDisposable {
   }
 
   async #take(record: JournalRecord): Promise<void> {
+    if (this.#spec.scope === 'cluster' && this.#fold.retain(record) > retainedBytesMax) this.#isSaveDue = true
     for (const event of await this.#eventsOf(record)) {
       if (this.#reader.isClosed) return
       await this.#apply(event)

@@ -4,11 +4,11 @@ import { checkSpec } from './projection-spec.ts'
 import { EventStream } from './event-stream.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { AnyProjectionSpec, ProjectionSpec } from './projection-spec.ts'
-import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { ClusterReaderContext } from './cluster-reader.ts'
 import type { CommitCodec } from '../../runtime/contracts/commit.ts'
 import type { EventOptions } from './event-stream.ts'
 import type { Journal } from '../../runtime/contracts/journal.ts'
-import type { JournalReader } from './journal-reader.ts'
+import type { RecordReader } from './journal-reader.ts'
 import type { Projection } from './projection.ts'
 import type { CheckpointContext } from './checkpoint-store.ts'
 
@@ -17,8 +17,7 @@ export const projectionsMax = 64
 /** Maximum concurrent event streams per node. */
 export const eventStreamsMax = 256
 
-export interface ProjectionsContext {
-  readonly clock: Clock
+export interface ProjectionsContext extends Omit<ClusterReaderContext, 'journal'> {
   /** Undefined on a node without a journal. */
   durability(): { readonly journal: Journal; readonly codec: CommitCodec } | undefined
 }
@@ -28,7 +27,7 @@ export class Projections {
   /** By name; the value is undefined during startup. */
   readonly #projections = new Map<string, Projection | undefined>()
   readonly #starting = new Set<Promise<unknown>>()
-  readonly #readers = new Set<JournalReader>()
+  readonly #readers = new Set<RecordReader>()
   #isClosed = false
 
   constructor(context: ProjectionsContext) {
@@ -42,7 +41,7 @@ export class Projections {
 
   /** @throws {Fault} `journal-missing` `projection-stopped` `position-invalid` `filter-invalid`; `event-streams-full` once it is iterated */
   events(options: EventOptions): EventStream {
-    const enter = (reader: JournalReader): (() => void) => this.#enter(reader)
+    const enter = (reader: RecordReader): (() => void) => this.#enter(reader)
     return new EventStream({ ...this.#journal('read events'), enter }, options)
   }
 
@@ -80,7 +79,7 @@ export class Projections {
   #journal(attempt: string): CheckpointContext {
     if (this.#isClosed) throw closed(attempt)
     const durability = this.#context.durability()
-    if (durability !== undefined) return { ...durability, clock: this.#context.clock }
+    if (durability !== undefined) return { ...this.#context, ...durability }
     throw new Fault('journal-missing', `Cannot ${attempt}: the node has no journal`, {
       hint: 'Start the node with the option `journal`.',
     })
@@ -106,7 +105,7 @@ export class Projections {
     this.#projections.delete(projection.name)
   }
 
-  #enter(reader: JournalReader): () => void {
+  #enter(reader: RecordReader): () => void {
     if (this.#isClosed) reader.close()
     if (this.#readers.size >= eventStreamsMax) throw streamsFull()
     this.#readers.add(reader)

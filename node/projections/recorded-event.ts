@@ -11,7 +11,7 @@ export const forgottenName = '$forgotten'
 
 /** A persisted event. The payload type `P` is not checked at runtime. */
 export interface RecordedEvent<P = unknown> {
-  /** The record's journal position, increasing. Events persisted together share it. */
+  /** The record's journal position, increasing. Events persisted together share it. With `scope: 'cluster'`, a counter of this reader. */
   readonly position: number
   /** Index within the record, from 0. */
   readonly index: number

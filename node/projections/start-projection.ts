@@ -1,5 +1,5 @@
 // Starts a projection: claims its name, then resumes from its checkpoint or starts from scratch.
-import { beyondTip, isTruncated, positionOf } from './position.ts'
+import { beyondTip, checkClusterStart, isTruncated, positionOf } from './position.ts'
 import { Fold } from './fold.ts'
 import { Projection } from './projection.ts'
 import { CheckpointStore } from './checkpoint-store.ts'
@@ -19,16 +19,20 @@ export async function startProjection<S>(
   const attempt = `start the projection "${spec.name}"`
   const filter = compileFilter(spec, attempt)
   const upcast = spec.upcast ?? upcastOf(spec.definition)
+  const isCluster = spec.scope === 'cluster'
+  if (isCluster) checkClusterStart(spec.from, attempt)
   const first = positionOf(spec.from ?? 'start', context.journal.tip, attempt)
   const record = new CheckpointStore(context, spec.name, spec.version ?? 1)
   const options = { context, record, handlers: spec.on, filter, upcast }
   try {
-    const known = await record.claim()
+    const stored = await record.claim()
+    // A change of scope rebuilds the projection.
+    const known = (stored?.actors !== undefined) === isCluster ? stored : undefined
     const { tip } = context.journal
-    if (known !== undefined && known.next > tip) throw beyondTip(known.next, tip, attempt)
+    if (!isCluster && known !== undefined && known.next > tip) throw beyondTip(known.next, tip, attempt)
     const fold = new Fold(options, known ?? newProgress(first, spec))
     if (known === undefined) await record.write(fold.pack())
-    const truncated = await isTruncated(context.journal, fold.progress.next)
+    const truncated = !isCluster && (await isTruncated(context.journal, fold.progress.next))
     return new Projection<S>(options, spec, { fold, truncated })
   } catch (fault) {
     record.release()
@@ -37,5 +41,6 @@ export async function startProjection<S>(
 }
 
 function newProgress(next: number, spec: AnyProjectionSpec): Progress {
-  return { next, index: 0, state: spec.state(), applied: 0, skipped: 0 }
+  const progress = { next, index: 0, state: spec.state(), applied: 0, skipped: 0 }
+  return spec.scope === 'cluster' ? { ...progress, actors: new Map() } : progress
 }

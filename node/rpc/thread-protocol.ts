@@ -2,7 +2,7 @@
 import type { Exit } from '../../runtime/lifecycle/exit.ts'
 import type { RemoteChild } from '../../runtime/contracts/remote-spawner.ts'
 import type { Fault, FaultRecord } from '../../runtime/fault.ts'
-import type { Claim, JournalHead } from '../../runtime/contracts/journal.ts'
+import type { Claim, JournalHead, WakeTime } from '../../runtime/contracts/journal.ts'
 import type { Captured } from '../../runtime/migration/captured.ts'
 import type { Home } from '../../transports/link/record.ts'
 import type { CommandRequest } from './command-protocol.ts'
@@ -119,8 +119,12 @@ interface JournalCalls {
     readonly answer: readonly JournalHead[]
   }
   'journal-wakes': {
-    readonly input: { readonly untilMs: number; readonly countMax: number }
-    readonly answer: readonly { readonly id: string; readonly wakeMs: number }[]
+    readonly input: {
+      readonly untilMs: number
+      readonly countMax: number
+      readonly after?: WakeTime | undefined
+    }
+    readonly answer: readonly WakeTime[]
   }
 }
 

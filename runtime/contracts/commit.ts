@@ -27,11 +27,14 @@ export interface ReliableMessage {
   readonly payload: unknown
 }
 
+/** Repeated objects in a value. Objects are numbered depth-first from 0, without descending into a repeat. */
+export type SharedObjects = readonly (readonly [repeat: number, first: number])[]
+
 /** Fields are applied in declaration order. A `whole` record or snapshot is applied to empty state. */
 export interface Commit {
   readonly events?: readonly JournalEvent[]
-  /** The resulting state and its definition version. */
-  readonly state?: { readonly version: number; readonly data: unknown }
+  /** The resulting state and its definition version. The codec computes `shared` unless it is given. */
+  readonly state?: { readonly version: number; readonly data: unknown; readonly shared?: SharedObjects }
   readonly timers?: readonly TimerChange[]
   /** Random id, chosen at the first reliable send, that distinguishes successive actors at one path. */
   readonly sender?: string

@@ -82,6 +82,17 @@ export interface JournalHead {
   readonly wakeMs: number
 }
 
+/** When an actor must be active, as Unix time. */
+export interface WakeTime {
+  readonly id: string
+  readonly wakeMs: number
+}
+
+/** Earliest first, then by id. */
+export function compareWakeTimes(a: WakeTime, b: WakeTime): number {
+  return a.wakeMs - b.wakeMs || Number(a.id > b.id) - Number(a.id < b.id)
+}
+
 export interface Journal {
   /**
    * Claims an actor's records and reads the newest snapshot or `whole` record, then the later commits in order.
@@ -117,6 +128,12 @@ export interface Journal {
    */
   append(append: Append, done: (fault: Fault | undefined) => void, written?: () => void): void
 
+  /**
+   * Waits for these actors' appends in flight, and returns whether all succeeded. Implemented by journals whose
+   * records can be read before they are acknowledged.
+   */
+  settled?(ids: readonly string[]): Promise<boolean>
+
   /** Releases a claim; its epoch can no longer append. */
   release(id: string, epoch: number): void
 
@@ -146,11 +163,8 @@ export interface Journal {
   /** Lists heads in id order, starting after `after`. */
   heads(after: string | undefined, countMax: number): Promise<readonly JournalHead[]>
 
-  /** Actors due for activation by `untilMs`, earliest first. */
-  wakes(
-    untilMs: number,
-    countMax: number,
-  ): Promise<readonly { readonly id: string; readonly wakeMs: number }[]>
+  /** Actors due for activation by `untilMs`, ordered by `compareWakeTimes`, starting after `after`. */
+  wakes(untilMs: number, countMax: number, after?: WakeTime): Promise<readonly WakeTime[]>
 
   /** Flushes pending appends and rejects further calls. */
   close(): Promise<void>

@@ -21,6 +21,8 @@ export interface Mark {
   readonly isRecorded: boolean
   /** The message was handled or quarantined. */
   done(): void
+  /** Whether an expected failure of the handler leads to redelivery. Default false. */
+  shouldRetry?(error: unknown): boolean
   /** The message must be redelivered. */
   failed(): void
 }
@@ -107,7 +109,7 @@ export class DeliveryReceipt implements Origin, Receipt {
     if (this.#mark.isRecorded || this.#isCounted) return false
     this.#isCounted = true
     if (isJournalFault(error)) return false
-    if (directive === 'resume') return true
+    if (directive === 'resume') return this.#mark.shouldRetry?.(error) !== true
     const tries = this.#countTry(this.#mark.key)
     this.#isGivenUp = tries >= (this.#cell.definition.spec.triesMax ?? dutyTriesDefault)
     return this.#isGivenUp

@@ -1,6 +1,6 @@
 // The kernel's interface to an incarnation's persistence.
 import type { Claim, Journal } from '../contracts/journal.ts'
-import type { Commit, CommitCodec, JournalEvent } from '../contracts/commit.ts'
+import type { Commit, CommitCodec, JournalEvent, SharedObjects } from '../contracts/commit.ts'
 import type { DeliveryState } from './delivery-state.ts'
 import type { Envelope } from '../messaging/envelope.ts'
 import type { Fault } from '../fault.ts'
@@ -18,6 +18,8 @@ export interface CapturedDurable extends Claim {
   readonly snapshotSeq: number
   readonly wakeMs: number
   readonly duties: Commit
+  /** Repeated objects in the captured state. */
+  readonly shared?: SharedObjects | undefined
   /** The state was downgraded, but the journal still holds records of the newer version. */
   readonly isReshaped?: boolean
 }
@@ -83,6 +85,8 @@ export interface DurableContext {
   persist(events: readonly JournalEvent[]): Promise<void>
   /** Appends the state as it is now, with what is staged. */
   save(): Promise<void>
+  /** Reports a save that failed validation, so that the state is rolled back when the handler ends. */
+  saveRefused(fault: Fault): void
   /** Deletes all appended records; staged changes are written afterwards. */
   forget(): Promise<void>
   /**

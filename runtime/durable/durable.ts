@@ -1,5 +1,8 @@
 // Appends an incarnation's commits in order and applies each once it is durable.
-import { appliedTo } from './replay.ts'
+import { appliedTo, Replay } from './replay.ts'
+import { findSharedObjects } from './shared-objects.ts'
+import { isInHandler } from './handler-check.ts'
+import { RefusedWrite } from './refused-write.ts'
 import { Reminders } from './reminders.ts'
 import { committing, down, ended, halting, quiescePending } from '../cell-flags.ts'
 import { Fault } from '../fault.ts'
@@ -46,6 +49,8 @@ export class Durable implements DurableContext {
   #unobservedFault: Fault | undefined = undefined
   /** A failed save, after which the in-memory state differs from the journal. */
   #lostState: Fault | undefined = undefined
+  /** Writes of the running handler that never reached the journal. */
+  #refusedWrites: RefusedWrite[] | undefined = undefined
   #isReleased = false
   readonly #waiting: (() => void)[] = []
   isHeld = false
@@ -110,13 +115,21 @@ export class Durable implements DurableContext {
     return this.#append('whole', this.#whole(staged), staged)
   }
 
+  saveRefused(fault: Fault): void {
+    if (!isInHandler(this.#cell)) return
+    this.#cell.flags |= committing
+    this.#recordFault(fault)
+  }
+
   forget(): Promise<void> {
     this.#outbox?.renew()
     return this.#append('end', {}, undefined)
   }
 
   async settle(hasFailed: boolean): Promise<void> {
-    const staged = hasFailed || this.#staging.isEmpty ? undefined : this.#takeStaged()
+    this.#unobservedFault ??= this.#refusedWrites?.find((write) => !write.isObserved)?.fault
+    const isFailed = hasFailed || this.#unobservedFault !== undefined
+    const staged = isFailed || this.#staging.isEmpty ? undefined : this.#takeStaged()
     this.#isSettling = true
     if (staged !== undefined) {
       const kind = this.#cell.definition.keepsState ? 'whole' : 'commit'
@@ -125,7 +138,8 @@ export class Durable implements DurableContext {
     if (this.#inFlight > 0) await new Promise<void>((resolve) => this.#waiting.push(resolve))
     this.#isSettling = false
     // Otherwise a later save would persist the changed state without the changes staged with it.
-    if (hasFailed || this.#unobservedFault !== undefined) this.#fatalFault ??= this.#lostState
+    if (this.#lostState !== undefined) await this.#discardUnsaved(this.#lostState, hasFailed)
+    this.#refusedWrites = undefined
     this.#lostState = undefined
     const fault = this.#fatalFault ?? this.#unobservedFault
     this.#unobservedFault = undefined
@@ -166,6 +180,25 @@ export class Durable implements DurableContext {
       snapshotSeq: this.#snapshotSeq,
       wakeMs: this.#wakeMs,
       duties: this.duties.capture(),
+      shared: findSharedObjects(this.#cell.state),
+    }
+  }
+
+  /** Returns to the last saved state. Unserializable input must not use up the restart budget, so it is undone in place. */
+  async #discardUnsaved(fault: Fault, hasFailed: boolean): Promise<void> {
+    const isUnhandled = hasFailed || this.#unobservedFault !== undefined
+    if (isUnhandled && fault.code.startsWith('journal-')) this.#fatalFault ??= fault
+    if (this.#fatalFault !== undefined) return
+    const cell = this.#cell
+    try {
+      const saved = this.seq === 0 ? {} : await this.#writer.read(this.seq)
+      if (this.#isReleased) return
+      if (saved === undefined) throw fault
+      const replay = new Replay(this.#of, cell.definition.spec.state?.(...cell.args))
+      replay.take('whole', this.seq, saved)
+      cell.state = replay.state
+    } catch {
+      this.#fatalFault ??= fault
     }
   }
 
@@ -212,6 +245,8 @@ export class Durable implements DurableContext {
       )
     }
     if (staged !== undefined) this.#staging.ahead.push(staged)
+    // This save includes the changes of any refused one.
+    if (kind === 'whole') this.#lostState = undefined
     this.#wakeMs = kind === 'end' ? Infinity : wakeMs
     this.#nextSeq = seq
     this.#inFlight++
@@ -227,8 +262,12 @@ export class Durable implements DurableContext {
 
   /** Returns a rejected promise that cannot cause an unhandled rejection. */
   #refusal(fault: Fault): Promise<void> {
-    const refused = Promise.reject(this.#recordFault(fault))
-    refused.catch(ignore)
+    const refused = new RefusedWrite(fault)
+    if (!this.#isSettling && !isInHandler(this.#cell)) return refused
+    this.#recordFault(fault)
+    this.#cell.flags |= committing
+    this.#refusedWrites ??= []
+    this.#refusedWrites.push(refused)
     return refused
   }
 
@@ -307,6 +346,8 @@ export class Durable implements DurableContext {
     const isIdle = this.#inFlight === 0 && this.#staging.isEmpty
     if (!isIdle || this.#fatalFault !== undefined || this.isHeld) return
     const cell = this.#cell
+    // The handler must go through `settle` to undo or report a refused write.
+    if ((this.#lostState ?? this.#refusedWrites) !== undefined && isInHandler(cell)) return
     cell.flags &= ~committing
     if ((cell.flags & quiescePending) !== 0) cell.host.quiescence?.stateChanged(cell)
   }

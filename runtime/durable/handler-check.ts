@@ -2,9 +2,13 @@
 import { Fault } from '../fault.ts'
 import type { Cell } from '../cell.ts'
 
+export function isInHandler(cell: Cell): boolean {
+  return cell.isBusy || cell.host.current?.to === cell || cell.host.hooks > 0
+}
+
 /** @throws {Fault} `handler-over` */
 export function checkInHandler(cell: Cell, attempt: string): void {
-  if (cell.isBusy || cell.host.current?.to === cell || cell.host.hooks > 0) return
+  if (isInHandler(cell)) return
   throw new Fault(
     'handler-over',
     `${attempt}: the handler has already completed, so this cannot be committed`,

@@ -51,11 +51,13 @@ export function saveState(cell: Cell): Promise<void> {
   if (cell.host.isStrict) {
     const problem = cell.host.findPayloadProblem(cell.state)
     if (problem !== undefined) {
-      throw new Fault(
+      const fault = new Fault(
         'payload-unencodable',
         `Cannot save the state of "${cell.path}": ${problem.path} is ${problem.what}`,
         { hint: 'Keep plain data, Map, Set, Date, bytes, refs or Faults in the state.' },
       )
+      durable.saveRefused(fault)
+      throw fault
     }
   }
   return durable.save()

@@ -40,6 +40,13 @@ export class RecordWriter {
     journal.append({ id, epoch, seq, kind, atMs, body, tags, keepFrom, wakeMs }, done)
   }
 
+  /** Reads back the commit with this sequence number. @throws {Fault} those of `Journal.read` */
+  async read(seq: number): Promise<Commit | undefined> {
+    const { journal, codec } = this.#durability
+    const [record] = await journal.read(this.id, seq, 1)
+    return record?.seq === seq ? codec.decode(record.body) : undefined
+  }
+
   release(): void {
     this.#durability.journal.release(this.id, this.epoch)
   }

@@ -151,7 +151,8 @@ async function replayAll(
     const commits = records.filter(({ kind }) => kind !== 'snapshot')
     const [first] = commits
     if (first === undefined) return
-    if (first.seq !== seq) {
+    // A tombstone or a full state does not depend on earlier records.
+    if (first.seq !== seq && first.kind === 'commit') {
       throw new Fault(
         'definition-differs',
         `Cannot recover "${path}": its snapshot is of another version than ${definition.version} of "${definition.name}", and its records before number ${first.seq} are deleted`,

@@ -6,21 +6,26 @@ import { deliver, drop } from '../messaging/router.ts'
 import { DeliveryReceipt } from './delivery-receipt.ts'
 import { Envelope } from '../messaging/envelope.ts'
 import { inboxOf } from './inbox.ts'
+import { isTransientFault } from './transient-fault.ts'
 import type { ReminderHandler, DurableContext, Staged } from './durable-context.ts'
 import type { Cell } from '../cell.ts'
 import type { DurableTimer } from './delivery-state.ts'
+import type { Fault } from '../fault.ts'
 import type { Mark } from './delivery-receipt.ts'
 import type { TimerEntry } from '../scheduling/timer-queue.ts'
 
 /** Longest interval between wall-clock checks, since the monotonic clock does not follow adjustments. */
 const clockCheckMs = 60_000
-/** Retry delay after a firing could not be committed. */
+/** Retry delay after a failed firing. During an outage it doubles, up to `clockCheckMs` or the timer's period. */
 const retryMs = 1_000
 
-/** A firing that is queued, or was dropped from the mailbox. */
+/** A firing that is queued, was dropped from the mailbox, or waits for a retry. */
 interface PendingFiring {
   readonly dueMs: number
-  readonly atMs: number
+  /** When to send it again, in wall time. */
+  readonly resendMs: number
+  /** Attempts that ended in a transient fault. */
+  readonly failures: number
 }
 
 export class Reminders implements TimerEntry, ReminderHandler {
@@ -30,7 +35,6 @@ export class Reminders implements TimerEntry, ReminderHandler {
   readonly #cell: Cell
   readonly #durable: DurableContext
   readonly #sent = new Map<string, PendingFiring>()
-  #notBeforeMs = -Infinity
 
   constructor(cell: Cell, durable: DurableContext) {
     this.#cell = cell
@@ -39,6 +43,9 @@ export class Reminders implements TimerEntry, ReminderHandler {
 
   get isQuiet(): boolean {
     this.#prune()
+    // An entity that was activated for a timer must stay until the timer has fired.
+    const wallMs = this.#cell.host.clock.wall()
+    for (const { dueMs } of this.#durable.duties.timers.values()) if (dueMs <= wallMs) return false
     return this.#sent.size === 0
   }
 
@@ -66,7 +73,7 @@ export class Reminders implements TimerEntry, ReminderHandler {
       nextMs = Math.min(nextMs, this.#nextCheckMs(timer))
     if (nextMs === Infinity) return
     const waitMs = Math.min(clockCheckMs, Math.max(0, nextMs - wallMs))
-    timers.add(this, Math.max(this.#notBeforeMs, clock.now() + waitMs))
+    timers.add(this, clock.now() + waitMs)
   }
 
   stop(): void {
@@ -84,7 +91,8 @@ export class Reminders implements TimerEntry, ReminderHandler {
     for (const timer of this.#durable.duties.timers.values()) {
       if (this.#nextCheckMs(timer) > wallMs) continue
       const { key, dueMs } = timer
-      this.#sent.set(key, { dueMs, atMs: wallMs })
+      const failures = this.#sent.get(key)?.failures ?? 0
+      this.#sent.set(key, { dueMs, resendMs: wallMs + clockCheckMs, failures })
       deliver(cell, new Envelope(cell, reminderName, { key, dueMs }, cell, undefined))
     }
     this.arm()
@@ -124,9 +132,17 @@ export class Reminders implements TimerEntry, ReminderHandler {
     if (this.#sent.get(key)?.dueMs === dueMs) this.#sent.delete(key)
   }
 
-  retry(key: string, dueMs: number): void {
-    this.forget(key, dueMs)
-    this.#notBeforeMs = this.#cell.host.clock.now() + retryMs
+  /** @param outage the transient fault that the handler threw, if that is why it failed */
+  retry({ key, dueMs, periodMs = Infinity }: DurableTimer, outage: Fault | undefined): void {
+    const { clock, events } = this.#cell.host
+    let failures = this.#sent.get(key)?.failures ?? 0
+    let delayMs = retryMs
+    if (outage !== undefined) {
+      delayMs = Math.min(retryMs * 2 ** failures++, clockCheckMs, periodMs)
+      const message = `Durable timer "${key}" is retried in ${delayMs} ms: ${outage.message}`
+      events.emit('log', this.#cell, { level: 'warn', message })
+    }
+    this.#sent.set(key, { dueMs, resendMs: clock.wall() + delayMs, failures })
     this.arm()
   }
 
@@ -139,7 +155,7 @@ export class Reminders implements TimerEntry, ReminderHandler {
   /** A queued firing is rechecked only in case the mailbox dropped it. */
   #nextCheckMs({ key, dueMs }: DurableTimer): number {
     const sent = this.#sent.get(key)
-    return sent?.dueMs === dueMs ? sent.atMs + clockCheckMs : dueMs
+    return sent?.dueMs === dueMs ? sent.resendMs : dueMs
   }
 }
 
@@ -149,6 +165,7 @@ class ReminderMark implements Mark {
   readonly #durable: DurableContext
   readonly #timer: DurableTimer
   readonly #next: ReturnType<typeof afterFiring>
+  #outage: Fault | undefined = undefined
 
   constructor(beats: Reminders, durable: DurableContext, timer: DurableTimer) {
     this.#beats = beats
@@ -175,7 +192,12 @@ class ReminderMark implements Mark {
     this.#beats.countSkipped(this.#next.skipped)
   }
 
+  shouldRetry(error: unknown): boolean {
+    this.#outage = isTransientFault(error) ? error : undefined
+    return this.#outage !== undefined
+  }
+
   failed(): void {
-    this.#beats.retry(this.#timer.key, this.#timer.dueMs)
+    this.#beats.retry(this.#timer, this.#outage)
   }
 }

@@ -1,4 +1,5 @@
 // Converts captured state for a target that runs older definitions.
+import { findSharedObjects } from '../durable/shared-objects.ts'
 import { Fault } from '../fault.ts'
 import { runHook } from '../lifecycle/hook.ts'
 import type { ActorDefinition } from '../definition.ts'
@@ -27,7 +28,12 @@ export function downgraded(host: Host, captured: Captured, code: DowngradeTarget
     const { durable, isAlive } = cell
     const state = isAlive ? runHook(host, () => stateOf(version, cell)) : cell.state
     // The target may be unable to read records written by the newer code.
-    return { ...cell, version, state, durable: durable && { ...durable, isReshaped: true } }
+    return {
+      ...cell,
+      version,
+      state,
+      durable: durable && { ...durable, shared: findSharedObjects(state), isReshaped: true },
+    }
   }
 
   function stateOf(version: number, { definition, state }: CapturedCell): unknown {

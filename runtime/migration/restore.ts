@@ -8,6 +8,7 @@ import { runHook } from '../lifecycle/hook.ts'
 import { actorsMax } from '../lifecycle/spawn.ts'
 import { countCell } from './captured-subtree.ts'
 import { restoreDurable } from '../durable/recovery.ts'
+import { restoreSharedObjects } from '../durable/shared-objects.ts'
 import { inboxOf } from '../durable/inbox.ts'
 import { Envelope } from '../messaging/envelope.ts'
 import { refOf } from '../messaging/ref.ts'
@@ -75,6 +76,7 @@ function planOf({ host, path }: Attempt, data: CapturedCell, context: RestoreCon
   const definition = context.definitionOf(data.definition, data.version)
   if (Fault.is(definition)) throw definition
   const isOld = checkVersion(attempt, data, definition)
+  restoreSharedObjects(data.state, data.durable?.shared)
   const state = isOld && data.isAlive ? runHook(host, () => upgraded(attempt, data, definition)) : data.state
   const behaviour = definition.behaviours.get(data.behaviour)
   if (behaviour === undefined) {

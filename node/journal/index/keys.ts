@@ -1,4 +1,5 @@
 // Key encoding of the index. See docs/internals/journal-format.md.
+import type { WakeTime } from '../../../runtime/contracts/journal.ts'
 
 /** Numbers are big-endian, so byte order equals numeric order. */
 const numberBytes = 8
@@ -70,14 +71,18 @@ export function wakeKey(wakeMs: number, id: string): Uint8Array {
 }
 
 /** Range of the wake times up to `untilMs`. */
-export function wakesUntil(untilMs: number): { readonly gte: Uint8Array; readonly lt: Uint8Array } {
+export function wakesUntil(
+  untilMs: number,
+  after?: WakeTime,
+): { readonly gte: Uint8Array; readonly lt: Uint8Array } {
   const lt = Buffer.alloc(1 + numberBytes + 1, 0xff)
   lt[0] = kinds.wake
   lt.writeDoubleBE(Math.max(0, untilMs) + 0, 1)
-  return { gte: Buffer.from([kinds.wake]), lt }
+  const gte = after === undefined ? Buffer.from([kinds.wake]) : wakeKey(after.wakeMs, `${after.id}\0`)
+  return { gte, lt }
 }
 
-export function wakeOf(key: Uint8Array): { readonly id: string; readonly wakeMs: number } {
+export function wakeOf(key: Uint8Array): WakeTime {
   const bytes = asBuffer(key)
   return { id: bytes.toString('utf8', 1 + numberBytes), wakeMs: bytes.readDoubleBE(1) }
 }

@@ -16,7 +16,7 @@ import {
   wholeKey,
 } from './keys.ts'
 import { decodePage } from './page.ts'
-import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
+import type { JournalRecord, WakeTime } from '../../../runtime/contracts/journal.ts'
 import type { ActorUpdate } from './actor-changes.ts'
 import type { Checkpoint } from './checkpoint.ts'
 import type { Head } from './head.ts'
@@ -133,11 +133,8 @@ export class RecordIndex {
     return keys.map(tagPosition)
   }
 
-  async wakes(
-    untilMs: number,
-    countMax: number,
-  ): Promise<readonly { readonly id: string; readonly wakeMs: number }[]> {
-    const keys = await this.#keys({ ...wakesUntil(untilMs), limit: countMax })
+  async wakes(untilMs: number, countMax: number, after?: WakeTime): Promise<readonly WakeTime[]> {
+    const keys = await this.#keys({ ...wakesUntil(untilMs, after), limit: countMax })
     return keys.map(wakeOf)
   }
 

@@ -15,6 +15,7 @@ import type {
   Journal,
   JournalHead,
   JournalRecord,
+  WakeTime,
 } from '../../../runtime/contracts/journal.ts'
 import type { ThreadCalls, ThreadNotifications } from '../../rpc/thread-protocol.ts'
 
@@ -142,8 +143,8 @@ export class JournalClient implements Journal {
     return this.#ask('list the journal', 'journal-heads', { after: after_ ?? null, countMax })
   }
 
-  wakes(untilMs: number, countMax: number): Promise<Wakes> {
-    return this.#ask('read due wake times', 'journal-wakes', { untilMs, countMax })
+  wakes(untilMs: number, countMax: number, from?: WakeTime): Promise<Wakes> {
+    return this.#ask('read due wake times', 'journal-wakes', { untilMs, countMax, after: from })
   }
 
   /** Closes the proxy. The journal stays open. */

@@ -48,8 +48,8 @@ export class JournalServer {
         return this.#journal.heads(after ?? undefined, countMax)
       }
       case 'journal-wakes': {
-        const { untilMs, countMax } = input as ThreadCalls['journal-wakes']['input']
-        return this.#journal.wakes(untilMs, countMax)
+        const { untilMs, countMax, after } = input as ThreadCalls['journal-wakes']['input']
+        return this.#journal.wakes(untilMs, countMax, after)
       }
       default:
         return undefined

@@ -8,6 +8,7 @@ import type {
   Journal,
   JournalHead,
   JournalRecord,
+  WakeTime,
 } from '../../../runtime/contracts/journal.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { JournalEvent, JournalHistory, HistoryRecord } from './journal-history.ts'
@@ -99,11 +100,8 @@ export class JournalRecorder implements Journal {
     return this.#journal.heads(after, countMax)
   }
 
-  wakes(
-    untilMs: number,
-    countMax: number,
-  ): Promise<readonly { readonly id: string; readonly wakeMs: number }[]> {
-    return this.#journal.wakes(untilMs, countMax)
+  wakes(untilMs: number, countMax: number, after?: WakeTime): Promise<readonly WakeTime[]> {
+    return this.#journal.wakes(untilMs, countMax, after)
   }
 
   close(): Promise<void> {

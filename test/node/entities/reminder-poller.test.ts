@@ -1,6 +1,6 @@
 // Tests activation by the reminder poller.
 import { expect, test } from 'vitest'
-import { defineActor } from '../../../index.ts'
+import { defineActor, Fault } from '../../../index.ts'
 import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 
@@ -47,4 +47,39 @@ test('fires overdue reminders at startup and the rest on time', async () => {
   await next.advance(30_000)
   expect(rung).toEqual(['early 1', 'late 1'])
   await next.stop()
+})
+
+test('timers of stopped roots do not block the timer of an entity', async () => {
+  rung.length = 0
+  const journal = new MemoryJournal(new ManualClock())
+  const first = await startTestNode({ journal })
+  for (let index = 0; index < 1_100; index++)
+    await (await first.spawn(alarm, `root${index}`, 'root')).ask('set', 10)
+  await first.entity(alarm, 'overdue').ask('set', 20)
+  await first.entity(alarm, 'later').ask('set', 5_000)
+  await using next = await startTestNode({ journal })
+  await next.advance(100)
+  next.entities(alarm)
+  await next.advance(6_000)
+  expect(rung).toEqual(['overdue 1', 'later 1'])
+})
+
+test.each([
+  ['ask-expired', 6],
+  ['card-declined', 1],
+])('a timer whose handler throws %s five times runs %s times', async (code, expected) => {
+  let attempts = 0
+  const invoice = defineActor('invoice', {
+    durable: 'state',
+    on: {
+      set: (self) => self.after(50, 'due', null, { durable: true }),
+      due() {
+        if (++attempts <= 5) throw new Fault(code, 'Cannot send', { hint: 'Retry.' })
+      },
+    },
+  })
+  await using node = await startTestNode()
+  await node.entity(invoice, 'i', { idleMs: 1_000 }).ask('set')
+  await node.advance(120_000)
+  expect(attempts).toBe(expected)
 })

@@ -1,0 +1,212 @@
+// Reads each record of a cluster once. Every journal reports which actors changed; records come only from their owner.
+import { eventsUnavailable, ownerOf, serveEvents } from './cluster-server.ts'
+import { Fault } from '../../runtime/fault.ts'
+import { isTransientFault } from '../../runtime/durable/transient-fault.ts'
+import { isTrusted } from '../../runtime/cluster/state/member.ts'
+import type { ActorRecords, ActorSeq, Changes, EventCluster, ScanCursor } from './cluster-server.ts'
+import type { CompiledFilter } from './event-filter.ts'
+import type { FeedPage, JournalRecord } from '../../runtime/contracts/journal.ts'
+import type { JournalReaderContext, RecordReader } from './journal-reader.ts'
+
+const pollMs = 250
+/** Outage after which a finite cluster-wide event stream fails and a live one logs a warning. */
+export const eventOutageMsMax = 60_000
+
+export interface ClusterReaderContext extends JournalReaderContext {
+  /** Undefined on a standalone node. */
+  cluster?(): EventCluster | undefined
+  warn?(message: string): void
+}
+
+export interface ClusterReaderOptions {
+  readonly filter: CompiledFilter
+  readonly isLive: boolean
+  /** Each actor's record to resume at. It is read again, because it may be partly processed. */
+  readonly actors?: ReadonlyMap<string, readonly [seq: number, index: number]>
+  /** The position to give to the first record; default 1. */
+  readonly position?: number
+}
+
+type Pages = AsyncGenerator<FeedPage, void, void>
+
+/** For a single sequential consumer. */
+export class ClusterReader implements RecordReader {
+  isClosed = false
+  /** Records that were discovered and not yet read. */
+  lag = 0
+  readonly #context: ClusterReaderContext
+  readonly #options: ClusterReaderOptions
+  /** The last sequence number read, by actor. */
+  readonly #read = new Map<string, number>()
+  /** By member number, which changes when a node restarts. */
+  readonly #cursors = new Map<number, ScanCursor>()
+  readonly #pages: Pages = this.#run()
+  readonly #waiters = new Set<(isCaughtUp: boolean) => void>()
+  #position: number
+  #endPause: () => void = () => {}
+  #endRequest: () => void = () => {}
+
+  constructor(context: ClusterReaderContext, options: ClusterReaderOptions) {
+    this.#context = context
+    this.#options = options
+    this.#position = options.position ?? 1
+    for (const [id, [seq]] of options.actors ?? []) this.#read.set(id, seq - 1)
+  }
+
+  /** @throws {Fault} `events-unavailable` `call-forbidden`, and those of the journals */
+  async page(): Promise<FeedPage | undefined> {
+    if (this.isClosed) return undefined
+    const next = await this.#pages.next()
+    return next.done === true ? undefined : next.value
+  }
+
+  /** Resolves once the consumer has processed everything acknowledged so far; false if the reader closes first. */
+  caughtUp(): Promise<boolean> {
+    if (this.isClosed) return Promise.resolve(false)
+    this.wake()
+    return new Promise((resolve) => void this.#waiters.add(resolve))
+  }
+
+  wake(): void {
+    this.#endPause()
+  }
+
+  close(): void {
+    this.isClosed = true
+    this.#endPause()
+    this.#endRequest()
+    for (const resolve of this.#waiters) resolve(false)
+    this.#waiters.clear()
+  }
+
+  async *#run(): Pages {
+    const { clock } = this.#context
+    let outageSinceMs: number | undefined
+    while (!this.isClosed) {
+      try {
+        yield* this.#scanAll()
+        if (!this.#options.isLive) return
+        outageSinceMs = undefined
+      } catch (error) {
+        outageSinceMs = this.#failed(error, outageSinceMs ?? clock.now())
+      }
+      // An empty page lets a projection write a checkpoint that is due.
+      yield { records: [], next: this.#position }
+      if (this.#waiters.size === 0 || outageSinceMs !== undefined) await this.#pause()
+    }
+  }
+
+  /** Rethrows unless the scan should be retried. Returns the time from which to measure the outage. */
+  #failed(error: unknown, sinceMs: number): number {
+    if (!isOutage(error)) throw error
+    const nowMs = this.#context.clock.now()
+    if (this.isClosed || nowMs - sinceMs < eventOutageMsMax) return sinceMs
+    const fault = error.code === 'events-unavailable' ? error : eventsUnavailable(error.message)
+    if (!this.#options.isLive) throw fault
+    this.#context.warn?.(fault.message)
+    return nowMs
+  }
+
+  async *#scanAll(): Pages {
+    const waiters = [...this.#waiters]
+    const cluster = this.#context.cluster?.()
+    const view = cluster?.facts.view
+    const members =
+      cluster === undefined ? [0] : [...cluster.facts.members()].filter(isTrusted).map(({ number }) => number)
+    for (const member of this.#cursors.keys()) if (!members.includes(member)) this.#cursors.delete(member)
+    for (const member of members) yield* this.#scan(member)
+    if (cluster !== undefined) checkComplete(cluster, view)
+    for (const resolve of waiters) {
+      this.#waiters.delete(resolve)
+      resolve(true)
+    }
+  }
+
+  /** Reads what one member knows of, up to its tip at the start. The cursor advances only after the records are read. */
+  async *#scan(member: number): Pages {
+    let end: number | undefined
+    for (;;) {
+      const request = { cursor: this.#cursors.get(member) ?? null }
+      const { actors, cursor, tip } = (await this.#request(member, request)) as Changes
+      end ??= tip
+      yield* this.#fetch(
+        member,
+        actors.filter(([id]) => this.#options.filter.matches({ id, kind: 'commit' })),
+      )
+      this.#cursors.set(member, cursor)
+      if (cursor.after === undefined && cursor.position >= end) return
+    }
+  }
+
+  async *#fetch(reporter: number, actors: readonly ActorSeq[]): Pages {
+    const cluster = this.#context.cluster?.()
+    const sourceOf = (id: string): number => (cluster && ownerOf(cluster, id)) ?? reporter
+    const lastRead = (id: string): number => this.#read.get(id) ?? 0
+    // The owner has no such record: the reported one was never acknowledged.
+    const exhausted = new Set<string>()
+    for (;;) {
+      const behind = actors.filter(([id, seq]) => seq > lastRead(id) && !exhausted.has(id))
+      this.lag = behind.reduce((sum, [id, seq]) => sum + seq - lastRead(id), 0)
+      const first = behind[0]?.[0]
+      if (first === undefined) return
+      const source = sourceOf(first)
+      if (cluster !== undefined && source === 0) throw eventsUnavailable(`"${first}" has no owner`)
+      const read = behind
+        .filter(([id]) => sourceOf(id) === source)
+        .map(([id]): ActorSeq => [id, lastRead(id)])
+      const lists = (await this.#request(source, { read })) as ActorRecords
+      for (const [index, [id]] of read.entries()) if (lists[index]?.length === 0) exhausted.add(id)
+      yield this.#toPage(lists.flat())
+    }
+  }
+
+  #toPage(read: readonly JournalRecord[]): FeedPage {
+    const { tags } = this.#options.filter
+    const records: JournalRecord[] = []
+    for (const record of read) {
+      this.#read.set(record.id, record.seq)
+      if (tags?.some((tag) => record.tags.includes(tag)) === false) continue
+      records.push({ ...record, position: this.#position++ })
+    }
+    return { records, next: this.#position }
+  }
+
+  async #request(member: number, request: object): Promise<unknown> {
+    const { clock, journal } = this.#context
+    // Yield to the event loop, since a journal may respond without I/O.
+    await new Promise<void>((resolve) => clock.later(resolve))
+    if (this.isClosed) throw eventsUnavailable('the reader is closed')
+    const cluster = this.#context.cluster?.()
+    const isLocal = cluster === undefined || cluster.member === member
+    const response = isLocal
+      ? serveEvents(journal, cluster, request)
+      : cluster.call(member, 'events', request)
+    return await new Promise((resolve, reject) => {
+      this.#endRequest = () => reject(eventsUnavailable('the reader is closed'))
+      Promise.resolve(response).then(resolve, reject)
+    })
+  }
+
+  async #pause(): Promise<void> {
+    const { clock } = this.#context
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const alarm = clock.alarm(clock.now() + pollMs, resolve)
+    this.#endPause = resolve
+    await promise
+    alarm.cancel()
+  }
+}
+
+/** Throws if a scan of the members may have missed records. */
+function checkComplete({ facts, mayAct }: EventCluster, view: number | undefined): void {
+  if (!mayAct) throw eventsUnavailable('this node has no quorum')
+  if (facts.view !== view) throw eventsUnavailable('the membership is changing')
+  const root = [...facts.homesOf(0)].find(({ onLoss }) => onLoss === 'follow')
+  if (root !== undefined) throw eventsUnavailable(`"${root.top}" has no owner`)
+  const shard = facts.shards().find(({ owner, epoch }) => owner === 0 && epoch > 0)
+  if (shard !== undefined) throw eventsUnavailable(`shard ${shard.shard} has no owner`)
+}
+
+function isOutage(error: unknown): error is Fault {
+  return isTransientFault(error) || (Fault.is(error) && error.code === 'events-unavailable')
+}

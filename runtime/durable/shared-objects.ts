@@ -1,0 +1,77 @@
+// Preserves object identity within a state, which serialization would turn into separate copies.
+import type { SharedObjects } from '../contracts/commit.ts'
+
+/** Lists the repeated objects of a serializable value; undefined if there are none. */
+export function findSharedObjects(root: unknown): SharedObjects | undefined {
+  const numbers = new Map<object, number>()
+  const shared: [number, number][] = []
+  let count = 0
+  const visit = (value: unknown): unknown => {
+    if (typeof value !== 'object' || value === null) return value
+    const number = count++
+    const first = numbers.get(value)
+    if (first === undefined) {
+      numbers.set(value, number)
+      replaceMembers(value, visit)
+    } else shared.push([number, first])
+    return value
+  }
+  visit(root)
+  return shared.length === 0 ? undefined : shared
+}
+
+/** Replaces each copy in a deserialized value with the first occurrence, in place. */
+export function restoreSharedObjects(root: unknown, shared: SharedObjects | undefined): void {
+  if (shared === undefined) return
+  const firstOf = new Map(shared)
+  // Holds only completely visited objects, so that a corrupt list cannot create a cycle.
+  const visited = new Map<number, object>()
+  let count = 0
+  const visit = (value: unknown): unknown => {
+    if (typeof value !== 'object' || value === null) return value
+    const number = count++
+    const first = firstOf.get(number)
+    if (first !== undefined) return visited.get(first) ?? value
+    replaceMembers(value, visit)
+    visited.set(number, value)
+    return value
+  }
+  visit(root)
+}
+
+type Replace = (member: unknown) => unknown
+
+/** Visits members in serialization order, and writes only those that change. */
+function replaceMembers(container: object, replace: Replace): void {
+  if (container instanceof Map) replaceInMap(container, replace)
+  else if (container instanceof Set) replaceInSet(container, replace)
+  else {
+    for (const key of keysOf(container)) {
+      const member: unknown = Reflect.get(container, key)
+      const replacement = replace(member)
+      if (!Object.is(replacement, member)) Reflect.set(container, key, replacement)
+    }
+  }
+}
+
+/** Refs, faults, dates and bytes have no members. */
+function keysOf(container: object): Iterable<string | number> {
+  if (Array.isArray(container)) return container.keys()
+  const prototype: unknown = Object.getPrototypeOf(container)
+  const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null
+  return isPlain ? Object.keys(container) : []
+}
+
+function replaceInMap(map: Map<unknown, unknown>, replace: Replace): void {
+  const entries = Array.from(map, ([key, value]) => [replace(key), replace(value)] as const)
+  if (entries.every(([key, value]) => map.has(key) && Object.is(map.get(key), value))) return
+  map.clear()
+  for (const [key, value] of entries) map.set(key, value)
+}
+
+function replaceInSet(set: Set<unknown>, replace: Replace): void {
+  const members = Array.from(set, (member) => replace(member))
+  if (members.every((member) => set.has(member))) return
+  set.clear()
+  for (const member of members) set.add(member)
+}

@@ -1,0 +1,30 @@
+// Distinguishes outages and overload from an application's own refusals.
+import { Fault } from '../fault.ts'
+
+const transientCodes: ReadonlySet<string> = new Set([
+  'actor-failed',
+  'actor-killed',
+  'actor-stopped',
+  'actor-unavailable',
+  'actor-unknown',
+  'ask-expired',
+  'council-unreachable',
+  'entities-full',
+  'entity-cooling',
+  'entity-unhosted',
+  'handler-abandoned',
+  'handler-failed',
+  'mailbox-full',
+  'message-dropped',
+  'node-lost',
+  'offer-expired',
+  'offers-full',
+  'outbox-full',
+  'thread-lost',
+  'wire-full',
+])
+
+/** Whether the same request may succeed later. */
+export function isTransientFault(error: unknown): error is Fault {
+  return Fault.is(error) && (error.outcome === 'unknown' || transientCodes.has(error.code))
+}
