@@ -74,3 +74,4 @@ export type {
   SupervisionSpec,
 } from './runtime/supervision.ts'
 export * from './node/apps/index.ts'
+export * from './node/patterns/index.ts'
