@@ -39,7 +39,7 @@ export async function runCommandLine(
   stderr.on('error', () => {})
   try {
     const options = await optionsFrom(args, subcommands)
-    if (options !== undefined) await flushAndExit(await runnerOf(options, subcommands)(options))
+    if (options !== undefined) await flushAndExit(await run(args, options, subcommands))
   } catch (error) {
     await printFault(Fault.wrap(error, 'start-failed', 'Cannot start the node'), args.includes('--json'))
     await flushAndExit(hasOpened ? 1 : 2)
@@ -67,16 +67,34 @@ async function optionsFrom(
 }
 
 /** Selects a subcommand by the first argument; the default is the node console. */
-function runnerOf(
-  { input, words: args }: SessionOptions,
+async function run(
+  args: readonly string[],
+  options: SessionOptions,
   subcommands: readonly ExtensionProgram[],
-): (options: SessionOptions) => Promise<number> {
-  const first = args[0]?.text
+): Promise<number> {
+  const { input, words } = options
+  const first = words[0]?.text
   const called = subcommands.find(({ name }) => name === first)
-  if (called !== undefined) return (options) => runSubcommand(called, options)
-  if (first === 'journal' && input.journal === undefined) return runJournalCommand
-  if (first === 'cluster' && input.cluster === undefined) return runClusterCommand
-  return first === 'up' && input.cluster === undefined ? runLocalCluster : runSession
+  if (called !== undefined) return await runSubcommand(called, options)
+  if (first === 'up' && input.cluster === undefined) return await runLocalCluster(options)
+  // Options may stand on either side of these words.
+  const flags = tokensFrom(args.toSpliced(args.length - words.length, 1))
+  if (first === 'serve') {
+    const signal = shutdownSignal()
+    // A service outlives the reader of its output.
+    onOutputClosed = () => {}
+    return await (await import('./service/cli/serve.ts')).runServe(flags, signal)
+  }
+  const hasTarget = args.some((arg) => /^--(url|data|app|config)(=|$)/.test(arg))
+  if (first === 'journal' && input.journal === undefined && !hasTarget)
+    return await runJournalCommand(options)
+  if (first === 'cluster' && input.cluster === undefined && !hasTarget)
+    return await runClusterCommand(options)
+  if (first === undefined && !hasTarget) return await runSession(options)
+  const runner = await (await import('./service/cli/dispatch.ts')).serviceRunner(options)
+  if (runner === undefined) return await runSession(options)
+  hasOpened = true
+  return await runner(shutdownSignal())
 }
 
 /** Runs a console session. The kernel is imported lazily to keep `--help` fast. */
@@ -101,8 +119,6 @@ async function runSession(
   const enterCluster = async (node: Node, cluster: ClusterOptions): Promise<void> => {
     const { enterCluster: enter } = await import('./enter-cluster.ts')
     await enter(node, cluster, clock)
-    // Signal readiness to a parent with an IPC channel; see local-process.ts.
-    process.send?.('up')
   }
   const session = new SessionClass(options, {
     stdin,
@@ -112,6 +128,8 @@ async function runSession(
     ...disks,
     contracts,
     enterCluster,
+    // Signal readiness to a parent with an IPC channel; see local-process.ts.
+    ready: () => void process.send?.('up'),
     moreCommands,
   })
   printNotice = (text) => session.notice(text)

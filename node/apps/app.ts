@@ -23,6 +23,8 @@ declare module 'fastify' {
   interface FastifyContextConfig {
     /** The role that the route requires; default `admin`. */
     role?: Role
+    /** `false` exempts the route from the rate limit. */
+    rateLimit?: false
   }
 }
 

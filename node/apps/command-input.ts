@@ -4,6 +4,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { argumentInvalid, inputOf } from '../admin/input.ts'
 import { LocalFile } from '../admin/parameter.ts'
 import { parseDuration } from '../admin/usage.ts'
+import { decodeText } from '../platform/text-encoding.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { AnySignature } from '../admin/command.ts'
 import type { ArgumentPlace } from '../admin/input.ts'
@@ -80,15 +81,11 @@ function bytesOf({ bytes, text, base64 }: Record<string, unknown>): Uint8Array |
 
 /** Decodes UTF-8, or UTF-16 with a byte order mark. @throws {Fault} `file-unreadable` */
 export function decodeFile(bytes: Uint8Array, name: string): string {
-  const mark = Buffer.from(bytes.subarray(0, 2)).toString('hex')
-  const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[mark] ?? 'utf-8'
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes)
-  } catch {
-    throw new Fault('file-unreadable', `Cannot read "${escapeText(name, 300)}": its encoding is not UTF-8`, {
-      hint: 'Save the file as UTF-8.',
-    })
-  }
+  const text = decodeText(bytes)
+  if (text !== undefined) return text
+  throw new Fault('file-unreadable', `Cannot read "${escapeText(name, 300)}": its encoding is not UTF-8`, {
+    hint: 'Save the file as UTF-8.',
+  })
 }
 
 /** Converts text from a URL or a setting to a parameter's type. What does not convert is left for validation. */

@@ -19,3 +19,6 @@ export type {
 export type { AppCommand, AppCommandContext, CliCommand, CliContext } from './app-command.ts'
 export type { AppContext, CallOptions } from './app-context.ts'
 export type { AppSettings } from './app-settings.ts'
+export { startService } from '../service/start-service.ts'
+export type { HttpOptions } from '../http/http-options.ts'
+export type { Service, ServiceOptions } from '../service/service-options.ts'

@@ -84,6 +84,8 @@ export interface StreamingCommand extends AnyView {
   record(record: unknown, style: Style): string
   readonly screen: ((record: unknown, style: Style) => string) | undefined
   suit(input: unknown, style: Style): unknown
+  /** Whether a record means failure. */
+  isNo?(record: unknown): boolean
 }
 
 export type AnyCommand = SingleResultCommand | StreamingCommand

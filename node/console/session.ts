@@ -13,6 +13,8 @@ import { Style } from './format/style.ts'
 import { commands } from './registry.ts'
 import { Terminal } from './shell/terminal.ts'
 import { uncaughtText } from './format/uncaught.ts'
+import { withAppCommands } from '../apps/console-commands.ts'
+import { appConfiguration } from '../service/configuration.ts'
 import type { Readable, Writable } from 'node:stream'
 import type { AnyCommand } from './command.ts'
 import type { ClusterOptions } from '../cluster/cluster-options.ts'
@@ -34,6 +36,8 @@ export interface SessionDeps {
   readonly contracts: NodeContracts
   /** Joins the cluster; not called for a standalone node. */
   enterCluster(node: Node, options: ClusterOptions): Promise<void>
+  /** Called once the node has joined its cluster and started its apps. */
+  ready?(): void
   /** Commands besides those that every console has. */
   readonly moreCommands?: readonly AnyCommand[]
 }
@@ -75,6 +79,7 @@ export class Session {
     this.#cluster = cluster
     const nodeOptions = {
       strict: !input.noStrict,
+      ...appConfiguration(input.set, deps.env),
       ...(input.journal === undefined ? {} : { journal: input.journal }),
       ...(name === undefined ? {} : { name }),
       ...(cluster === undefined ? {} : { cluster }),
@@ -90,7 +95,7 @@ export class Session {
       node: this.#node,
       disk,
       durableDisk,
-      commands: [...commands, ...(deps.moreCommands ?? [])],
+      commands: () => withAppCommands(this.#node, [...commands, ...(deps.moreCommands ?? [])], stdin),
       style: this.#style,
       output: this.#output,
       isJson,
@@ -135,6 +140,7 @@ export class Session {
     await this.#load()
     await this.#enterCluster()
     await this.#node.apps.start()
+    this.#deps.ready?.()
     return await this.#runLines()
   }
 

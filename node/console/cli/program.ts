@@ -24,6 +24,12 @@ export interface ProgramInput {
   readonly relay: readonly string[]
   readonly discover: boolean
   readonly passphraseFile: string | undefined
+  readonly url: string | undefined
+  readonly token: string | undefined
+  readonly app: readonly string[]
+  readonly data: string | undefined
+  readonly config: string | undefined
+  readonly set: readonly string[]
   readonly exec: readonly string[]
   readonly noStrict: boolean
   readonly color: boolean
@@ -49,6 +55,12 @@ export const program: Signature<ProgramInput> = {
     relay: repeated(option(text('address of a relay for inbound connections'))),
     discover: flag('discover nodes on the local network with mDNS'),
     passphraseFile: option(file('file containing the key passphrase; default TROUPE_PASSPHRASE_FILE')),
+    url: option(text('run the command on this service; default TROUPE_URL')),
+    token: option(text('bearer token for the service; default TROUPE_TOKEN')),
+    app: repeated(text('start a built-in app or a module; repeatable')),
+    data: option(file('use this data folder, or the service running on it')),
+    config: option(file('YAML or JSON configuration; default TROUPE_CONFIG')),
+    set: repeated(text('configure an app: APP.KEY=VALUE; repeatable')),
     exec: repeated({ ...option(text('run a command and exit; repeatable')), short: 'e' }),
     noStrict: flag('do not freeze payloads or check that they are serializable'),
     color: flag('use colour even without a terminal'),

@@ -8,6 +8,9 @@ import { faultOf, parseInvocation } from '../parser/invocation.ts'
 import { OK } from './outcome.ts'
 import { envelopeOf, renderResult, StreamRenderer } from './renderer.ts'
 import { tokensOf } from '../parser/tokens.ts'
+import { invariant } from '../../../runtime/invariant.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
+import type { Completion } from '../parser/completion.ts'
 import type { Disk, DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { Node } from '../../node.ts'
 import type { CommandContext } from '../../admin/command.ts'
@@ -21,11 +24,21 @@ import type { Token } from '../parser/tokens.ts'
 /** Maximum script nesting depth. */
 export const scriptDepthMax = 16
 
+/** Takes the place of the node when the commands run elsewhere. */
+export interface RemoteTarget {
+  readonly name: string
+  readonly clock: Clock
+  complete(line: string): Promise<Completion>
+}
+
 export interface ConsoleDeps {
-  readonly node: Node
+  /** Either `node` or `remote` is given. */
+  readonly node?: Node
+  readonly remote?: RemoteTarget
   readonly disk: Disk
   readonly durableDisk: DurableDisk
-  readonly commands: readonly AnyCommand[]
+  /** A function, if loading an app can add commands. */
+  readonly commands: readonly AnyCommand[] | (() => readonly AnyCommand[])
   readonly style: Style
   readonly output: Output
   /** Print every result as a JSON envelope. */
@@ -34,11 +47,13 @@ export interface ConsoleDeps {
 
 /** Runs one line at a time; callers must await each line. */
 export class Console implements Shell {
-  readonly node: Node
+  readonly remote: RemoteTarget | undefined
   readonly disk: Disk
   readonly durableDisk: DurableDisk
-  readonly commands: readonly AnyCommand[]
   readonly style: Style
+  readonly #node: Node | undefined
+  readonly #clock: Clock
+  readonly #commands: ConsoleDeps['commands']
   readonly #output: Output
   readonly #isJson: boolean
   readonly #jobs = new Jobs()
@@ -48,14 +63,25 @@ export class Console implements Shell {
   #isJsonNow = false
   #isLeaving = false
 
-  constructor({ node, disk, durableDisk, commands, style, output, isJson }: ConsoleDeps) {
-    this.node = node
+  constructor({ node, remote, disk, durableDisk, commands, style, output, isJson }: ConsoleDeps) {
+    this.#node = node
+    this.remote = remote
+    this.#clock = remote?.clock ?? this.node.runtime.host.clock
     this.disk = disk
     this.durableDisk = durableDisk
-    this.commands = commands
+    this.#commands = commands
     this.style = style
     this.#output = output
     this.#isJson = isJson ?? false
+  }
+
+  get node(): Node {
+    invariant(this.#node !== undefined, 'A remote console has no node')
+    return this.#node
+  }
+
+  get commands(): readonly AnyCommand[] {
+    return typeof this.#commands === 'function' ? this.#commands() : this.#commands
   }
 
   /** Whether `exit` was run: no further line is wanted. */
@@ -157,7 +183,7 @@ export class Console implements Shell {
     // Script lines inherit `--json` from the enclosing `run`.
     this.#isJsonNow ||= isJson
     const stage = {
-      clock: this.node.runtime.host.clock,
+      clock: this.#clock,
       style: this.style,
       output: this.#output,
       isJson: this.#isJsonNow,
@@ -190,7 +216,7 @@ export class Console implements Shell {
     if (fault.code === 'command-cancelled' && !this.#isJson) {
       this.#output.notice(this.style.paint('faint', 'cancelled'))
     } else if (this.#isJson || isJsonLine(line)) {
-      this.#output.write(envelopeOf(this.node.runtime.host, firstWord(line), { error: fault }))
+      this.#output.write(envelopeOf({ clock: this.#clock }, firstWord(line), { error: fault }))
     } else this.#output.notice(faultText(fault, this.style))
   }
 }

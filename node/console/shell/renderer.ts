@@ -35,7 +35,7 @@ export interface StreamCall<C> {
 }
 
 type Answering = Pick<SingleResultCommand, 'name' | 'print' | 'isNo' | 'counts' | 'hasLastWord'>
-type Streaming = Pick<StreamingCommand, 'name' | 'head' | 'record' | 'screen' | 'suit'>
+type Streaming = Pick<StreamingCommand, 'name' | 'head' | 'record' | 'screen' | 'suit' | 'isNo'>
 
 /** Runs a command with one answer. @throws what the command throws, and `command-cancelled` */
 export async function renderResult(
@@ -70,6 +70,7 @@ export class StreamRenderer {
   readonly #cancellation = new AbortController()
   readonly #either: AbortSignal
   #count = 0
+  #hasFailed = false
   #isPaused = false
 
   /** Begins the stream. @throws what the command throws */
@@ -95,7 +96,8 @@ export class StreamRenderer {
     }
     if (isJson)
       this.#write({ end: { records: this.#count, reason: signal.aborted ? 'cancelled' : 'complete' } })
-    return signal.aborted ? { code: 130 } : OK
+    if (signal.aborted) return { code: 130 }
+    return this.#hasFailed ? { code: 1 } : OK
   }
 
   async #follow(records: AsyncIterator<unknown>): Promise<void> {
@@ -105,6 +107,7 @@ export class StreamRenderer {
         const next = await unlessAborted(this.#either, records.next())
         if (next.done === true) return
         this.#count++
+        this.#hasFailed ||= this.#command.isNo?.(next.value) ?? false
         if (isJson) this.#write({ data: next.value })
         else if (this.#screen === undefined) output.write(this.#command.record(next.value, style))
         else if (!this.#isPaused) this.#screen.show(this.#command.screen?.(next.value, style) ?? '')

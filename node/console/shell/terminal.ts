@@ -11,7 +11,6 @@ import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Console } from './console.ts'
 import type { History } from './history.ts'
-import type { Node } from '../../node.ts'
 import type { ExitCode } from './outcome.ts'
 import type { Output, RedrawnLine, Screen } from './output.ts'
 import type { Style } from '../format/style.ts'
@@ -126,14 +125,15 @@ export class Terminal implements Output {
       input,
       output: this.#echo,
       terminal: true,
-      prompt: promptOf(console.node, style),
+      prompt: promptOf(console, style),
       history: await history.load(),
       historySize: recalledMax,
       removeHistoryDuplicates: true,
       completer: (line: string, answer: CompleterAnswer) => this.#complete(line, answer),
     })
     this.#readline = readline
-    this.#notifications = new Notifications(console.node, style, (text) => this.notice(text))
+    if (console.remote === undefined)
+      this.#notifications = new Notifications(console.node, style, (text) => this.notice(text))
     output.on('resize', this.#resized)
     readline.on('line', (line) => this.#onLine(line))
     readline.on('SIGINT', () => this.interrupt())
@@ -141,7 +141,7 @@ export class Terminal implements Output {
     this.#prompt()
     const code = await this.#ended.promise
     output.off('resize', this.#resized)
-    this.#notifications.close()
+    this.#notifications?.close()
     await history.close()
     return code
   }
@@ -197,7 +197,7 @@ export class Terminal implements Output {
     this.#isAtPrompt = false
     this.#notifications?.hold()
     for (let line = this.#lines.shift(); line !== undefined; line = this.#lines.shift()) {
-      this.#history?.add(line)
+      if (!mayHoldSecret(line, this.#console)) this.#history?.add(line)
       await this.#console?.execute(line)
       if (this.#console?.isLeaving === true) {
         this.leave(0)
@@ -218,13 +218,13 @@ export class Terminal implements Output {
   /** The node's frozen state may have changed. */
   #renewPrompt(): void {
     if (this.#console !== undefined)
-      this.#readline?.setPrompt(this.#question?.text ?? promptOf(this.#console.node, this.#deps.style))
+      this.#readline?.setPrompt(this.#question?.text ?? promptOf(this.#console, this.#deps.style))
   }
 
   #complete(line: string, answer: CompleterAnswer): void {
     const console = this.#console
     if (console === undefined) return
-    void completion(line, console).then(({ word, offers }) => {
+    void (console.remote?.complete(line) ?? completion(line, console)).then(({ word, offers }) => {
       const [only] = offers
       const isWhole = offers.length === 1 && only !== undefined && !only.endsWith('/')
       answer(null, [isWhole ? [`${only} `] : [...offers], word])
@@ -233,10 +233,19 @@ export class Terminal implements Output {
 }
 
 /** The node name, marked if the node is frozen. */
-function promptOf({ name, cluster }: Node, style: Style): string {
+function promptOf(console: Console, style: Style): string {
+  if (console.remote !== undefined) return `${style.paint('strong', style.safe(console.remote.name))}> `
+  const { name, cluster } = console.node
   const isFrozen = cluster?.isFrozen === true
   const mark = isFrozen ? ` ${style.paint('warning', `${style.characters.status.suspended} frozen`)}` : ''
   return `${style.paint('strong', name)}${mark}> `
+}
+
+/** Such lines stay out of the history file. */
+function mayHoldSecret(line: string, console: Console | undefined): boolean {
+  const words = `${line.trim().split(/\s+/, 3).join(' ')} `
+  const called = console?.commands.filter(({ name }) => words.startsWith(`${name} `)) ?? []
+  return called.some(({ parameters }) => Object.values(parameters).some(({ isSecret }) => isSecret === true))
 }
 
 type CompleterAnswer = (error: null, result: [string[], string]) => void

@@ -1,0 +1,191 @@
+// The client API: commands, typed actor messages, streams and topic subscriptions.
+import { Fault } from '../../runtime/fault.ts'
+import { Connection } from './connection.ts'
+import { streamWindow } from './protocol.ts'
+import type { AnyProtocol, Ref } from '../../runtime/actor.ts'
+import type { ClientStatus, ConnectOptions } from './connection.ts'
+import type { MessageRequest, Operation } from './protocol.ts'
+
+export interface RequestOptions {
+  readonly signal?: AbortSignal | undefined
+  readonly progress?: ((done: number, all: number) => void) | undefined
+}
+
+export interface CommandOptions extends RequestOptions {
+  /** Wraps each result as `{ data, text, exitCode }`, with the output of the command's own `render`. */
+  readonly render?: boolean
+}
+
+export interface MessageOptions {
+  readonly signal?: AbortSignal | undefined
+  /** Default 5,000; for a stream, per item. */
+  readonly timeoutMs?: number
+  readonly idempotencyKey?: string
+}
+
+type Arguments<F> = F extends (...payload: infer P) => unknown
+  ? P extends []
+    ? [payload?: undefined, options?: MessageOptions]
+    : [...P, options?: MessageOptions]
+  : never
+type Reply<F> = F extends (...payload: never) => infer R ? R : never
+type Item<F> = Reply<F> extends AsyncIterable<infer T> ? T : unknown
+
+/** An actor behind the API. Payloads and replies travel as JSON. */
+export interface RemoteActor<P = AnyProtocol> {
+  readonly path: string
+  /** Resolves once the node has accepted the message. */
+  tell<K extends keyof P & string>(name: K, ...rest: Arguments<P[K]>): Promise<void>
+  ask<K extends keyof P & string>(name: K, ...rest: Arguments<P[K]>): Promise<Reply<P[K]>>
+  stream<K extends keyof P & string>(name: K, ...rest: Arguments<P[K]>): AsyncIterable<Item<P[K]>>
+}
+
+/** Call it to unsubscribe. */
+export interface Subscription {
+  (): void
+  /** Settles once the node has first accepted or refused the subscription. */
+  readonly ready: Promise<void>
+}
+
+/** Requests reject with the server's fault, or with `connection-lost` `service-unreachable` `client-closed`. */
+export class Client {
+  readonly #connection: Connection
+
+  constructor(urls: readonly string[], options: ConnectOptions) {
+    this.#connection = new Connection(urls, options)
+  }
+
+  get status(): ClientStatus {
+    return this.#connection.status
+  }
+
+  /** The node that is connected, or that is tried next. */
+  get url(): string {
+    return this.#connection.url
+  }
+
+  /** Returns a function that removes the listener. */
+  onStatus(listener: (status: ClientStatus) => void): () => void {
+    this.#connection.listeners.add(listener)
+    return () => void this.#connection.listeners.delete(listener)
+  }
+
+  call<T = unknown>(name: string, input?: object, options: CommandOptions = {}): Promise<T> {
+    return this.#request({ type: 'call', name, input, render: options.render }, options) as Promise<T>
+  }
+
+  /** Runs a streaming command. Leaving the loop cancels it. */
+  stream<T = unknown>(name: string, input?: object, options: CommandOptions = {}): AsyncGenerator<T> {
+    return this.#stream({ type: 'stream', name, input, render: options.render }, options) as AsyncGenerator<T>
+  }
+
+  /** `R` is a ref type, such as `RefOf<typeof room>`, or a protocol. */
+  actor<R = AnyProtocol>(path: string): RemoteActor<R extends Ref<infer P> ? P : R> {
+    const inputOf = (message: string, payload: unknown, options?: MessageOptions): MessageRequest => ({
+      path,
+      message,
+      payload,
+      timeout: options?.timeoutMs,
+      idempotencyKey: options?.idempotencyKey,
+    })
+    const actor: RemoteActor = {
+      path,
+      tell: async (name, payload, options) => {
+        await this.#request({ type: 'tell', input: inputOf(name, payload, options) }, options)
+      },
+      ask: (name, payload, options) =>
+        this.#request({ type: 'ask', input: inputOf(name, payload, options) }, options),
+      stream: (name, payload, options) =>
+        this.#stream({ type: 'ask-stream', input: inputOf(name, payload, options) }, options),
+    }
+    return actor as never
+  }
+
+  /** Subscribes to a topic, again after each reconnection. Messages published while disconnected are not delivered. */
+  // oxlint-disable-next-line no-unnecessary-type-parameters
+  subscribe<T = unknown>(
+    topic: string,
+    listener: (message: T) => void,
+    onError?: (fault: Fault) => void,
+  ): Subscription {
+    const { promise: ready, resolve, reject } = Promise.withResolvers<void>()
+    // Without `onError`, a refusal that nobody awaits is reported as an unhandled rejection.
+    if (onError !== undefined) ready.catch(() => undefined)
+    const id = this.#connection.start(
+      { type: 'subscribe', topic },
+      {
+        receive: (frame) => (frame.type === 'data' ? listener(frame.value as T) : resolve()),
+        fail(fault) {
+          reject(fault)
+          onError?.(fault)
+        },
+      },
+    )
+    return Object.assign(() => this.#connection.cancel(id), { ready })
+  }
+
+  close(): void {
+    this.#connection.close()
+  }
+
+  [Symbol.dispose](): void {
+    this.close()
+  }
+
+  async #request(operation: Operation, options?: RequestOptions): Promise<unknown> {
+    const end = await this.#stream(operation, options).next()
+    return end.value as unknown
+  }
+
+  /** Yields the operation's records and returns its result. */
+  async *#stream(operation: Operation, { signal, progress }: RequestOptions = {}): AsyncGenerator {
+    const isCancelled = (): boolean => signal?.aborted === true
+    if (isCancelled()) throw cancelled()
+    const queue: ({ readonly type: string; readonly value?: unknown } | Fault)[] = []
+    let arrival = Promise.withResolvers<void>()
+    const push = (item: (typeof queue)[number]): void => {
+      queue.push(item)
+      arrival.resolve()
+    }
+    const id = this.#connection.start(operation, {
+      receive: (frame) => (frame.type === 'progress' ? progress?.(frame.done, frame.all) : push(frame)),
+      fail: push,
+    })
+    const cancel = (): void => {
+      this.#connection.cancel(id)
+      arrival.resolve()
+    }
+    signal?.addEventListener('abort', cancel)
+    try {
+      for (let consumed = 1; !isCancelled(); consumed++) {
+        arrival = Promise.withResolvers()
+        if (queue.length === 0) await arrival.promise
+        const item = queue.shift() ?? cancelled()
+        if (Fault.is(item)) throw item
+        if (item.type === 'result') return item.value
+        yield item.value
+        if (consumed % (streamWindow / 2) === 0)
+          this.#connection.send({ type: 'ack', id, count: streamWindow / 2 })
+      }
+      throw cancelled()
+    } finally {
+      signal?.removeEventListener('abort', cancel)
+      cancel()
+    }
+  }
+}
+
+/**
+ * Connects to a service in the background. When a connection fails, the next URL is tried.
+ * @throws {Fault} `url-invalid`
+ */
+export function connect(urls: string | readonly string[], options: ConnectOptions = {}): Client {
+  return new Client(typeof urls === 'string' ? [urls] : urls, options)
+}
+
+function cancelled(): Fault {
+  return new Fault('command-cancelled', 'The request was cancelled', {
+    hint: 'It may have taken effect already.',
+    outcome: 'unknown',
+  })
+}

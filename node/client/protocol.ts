@@ -1,0 +1,41 @@
+// The JSON frames of the WebSocket API. The version is part of its path.
+import type { FaultRecord } from '../../runtime/fault.ts'
+
+export const socketPath = '/api/v1/ws'
+/** Stream records that the server sends ahead of the client's acknowledgements. */
+export const streamWindow = 64
+/** The server sends an empty frame this often. */
+export const heartbeatMs = 5_000
+
+export interface MessageRequest {
+  readonly path: string
+  readonly message: string
+  readonly payload?: unknown
+  /** In milliseconds; for a stream, per item. */
+  readonly timeout?: number | undefined
+  readonly idempotencyKey?: string | undefined
+}
+
+export type Operation =
+  | {
+      readonly type: 'call' | 'stream'
+      readonly name: string
+      readonly input?: object | undefined
+      /** Wraps each result as `{ data, text, exitCode }`. */
+      readonly render?: boolean | undefined
+    }
+  | { readonly type: 'ask' | 'tell' | 'ask-stream'; readonly input: MessageRequest }
+  | { readonly type: 'subscribe'; readonly topic: string }
+
+export type ClientFrame =
+  | (Operation & { readonly id: number })
+  | { readonly type: 'auth'; readonly token: string }
+  | { readonly type: 'cancel'; readonly id: number }
+  | { readonly type: 'ack'; readonly id: number; readonly count: number }
+
+/** An operation ends with exactly one `result` or `error`, unless the client cancels it. */
+export type ServerFrame =
+  | { readonly type: 'heartbeat' }
+  | { readonly type: 'result' | 'data' | 'subscribed'; readonly id: number; readonly value?: unknown }
+  | { readonly type: 'progress'; readonly id: number; readonly done: number; readonly all: number }
+  | { readonly type: 'error'; readonly id: number; readonly error: FaultRecord }

@@ -1,0 +1,178 @@
+// Authorizes and validates clients' messages and subscriptions against what the apps expose.
+import { Fault } from '../../runtime/fault.ts'
+import { timeoutMsDefault } from '../../runtime/messaging/ask.ts'
+import { refAt } from '../../runtime/messaging/ref.ts'
+import { validateMessage } from '../admin/actors/validate-message.ts'
+import { plain, wholeBounds } from '../plain.ts'
+import { requestInvalid } from './fault-status.ts'
+import type { Ref } from '../../runtime/actor.ts'
+import type { ActorDefinition } from '../../runtime/definition.ts'
+import type { Caller } from '../apps/access.ts'
+import type { Exposure } from '../apps/app.ts'
+import type { MessageRequest } from '../client/protocol.ts'
+import type { Node } from '../node.ts'
+import type { JsonObject } from './json.ts'
+
+/** The longest that a client's ask may wait. */
+export const clientAskMsMax = 3_600_000
+/** Characters of a path, message name or topic in a request. */
+export const requestNameLengthMax = 4_096
+
+/** A message that has passed authorization and validation. */
+export interface AcceptedMessage extends MessageRequest {
+  readonly ref: Ref
+  readonly metadata: Readonly<Record<string, string>>
+}
+
+export class ActorGateway {
+  readonly #node: Node
+  readonly #patterns = new Map<string, RegExp>()
+
+  constructor(node: Node) {
+    this.#node = node
+  }
+
+  /** @throws {Fault} `request-invalid` `auth-required` `access-denied` `actor-unknown` `message-unknown` `payload-refused` */
+  async accept(
+    action: 'ask' | 'tell',
+    body: JsonObject,
+    caller: Caller,
+    signal: AbortSignal,
+  ): Promise<AcceptedMessage> {
+    const { apps, runtime } = this.#node
+    const request = readMessage(body)
+    const { path, message, timeout, idempotencyKey } = request
+    const isExposed = caller.kind !== 'system' && (await this.#authorizeMessage(action, request, caller))
+    const definition = this.#knownDefinition(path) ?? (await this.#fetchDefinition(path, signal))
+    const payload = await validateMessage(
+      { actor: path, definition, message, payload: request.payload },
+      signal,
+    )
+    if (!isExposed)
+      apps.access.audit({ caller, action, resource: path, details: { input: { actor: path, message } } })
+    const ref = refAt(runtime.host, path)
+    return { path, message, payload, timeout, idempotencyKey, ref, metadata: { caller: caller.id } }
+  }
+
+  tell({ ref, message, payload, metadata }: AcceptedMessage): void {
+    ref.tell(message, payload, { metadata })
+  }
+
+  async ask(accepted: AcceptedMessage, signal: AbortSignal): Promise<unknown> {
+    const {
+      ref,
+      message,
+      payload,
+      metadata,
+      timeout: timeoutMs = timeoutMsDefault,
+      idempotencyKey,
+    } = accepted
+    // A client that sends a key will retry, so its disconnection does not cancel the handler.
+    const options =
+      idempotencyKey === undefined ? { timeoutMs, metadata, signal } : { timeoutMs, metadata, idempotencyKey }
+    return plain(await ref.ask(message, payload, options), wholeBounds)
+  }
+
+  async *stream(accepted: AcceptedMessage, signal: AbortSignal): AsyncGenerator {
+    const { ref, message, payload, metadata, timeout: timeoutMs = timeoutMsDefault } = accepted
+    for await (const item of ref.stream(message, payload, { timeoutMs, metadata, signal }))
+      yield plain(item, wholeBounds)
+  }
+
+  /** @throws {Fault} `auth-required` `access-denied` */
+  async authorizeTopic(name: string, caller: Caller): Promise<void> {
+    const { running, access } = this.#node.apps
+    const rules = running
+      .flatMap(({ spec }) => spec.topics ?? [])
+      .filter((rule) => this.#matches(rule.topic, name))
+    const role = (await this.#grantingRole(rules, caller, name)) ?? 'operate'
+    await access.authorize(caller, { action: 'subscribe', role, resource: name })
+  }
+
+  /** Returns whether the message is exposed to the caller. Any other is checked like the `ask` or `tell` command. */
+  async #authorizeMessage(
+    action: string,
+    { path, message, payload }: MessageRequest,
+    caller: Caller,
+  ): Promise<boolean> {
+    const { running, access } = this.#node.apps
+    const rules = running
+      .flatMap(({ spec }) => spec.expose ?? [])
+      .filter((rule) => rule.messages.includes(message) && this.#matches(rule.path, path))
+    const role = await this.#grantingRole(rules, caller, path)
+    await access.authorize(caller, {
+      action: role === undefined ? action : `message ${message}`,
+      role: role ?? 'operate',
+      resource: path,
+      input: { actor: path, message, payload },
+    })
+    return role !== undefined
+  }
+
+  async #grantingRole(rules: readonly Exposure[], caller: Caller, name: string): Promise<string | undefined> {
+    for (const rule of rules) {
+      if (!this.#node.apps.access.hasRole(caller, rule.role)) continue
+      if (rule.allows === undefined || (await rule.allows(caller, name))) return rule.role
+    }
+    return undefined
+  }
+
+  #matches(glob: string, name: string): boolean {
+    let pattern = this.#patterns.get(glob)
+    if (pattern === undefined) {
+      const source = RegExp.escape(glob).replaceAll('\\*\\*', '.+').replaceAll('\\*', '[^/]+')
+      pattern = new RegExp(`^${source}$`)
+      this.#patterns.set(glob, pattern)
+    }
+    return pattern.test(name)
+  }
+
+  /** The main thread knows the definitions of its own actors, of entities and of roots. */
+  #knownDefinition(path: string): ActorDefinition | undefined {
+    const { runtime, entityKeeper, fleet, cluster, definitions } = this.#node
+    const name =
+      fleet?.office.homes.get(path)?.order.definition ?? cluster?.facts.home(path)?.definition.split('@')[0]
+    return (
+      runtime.host.registry.get(path)?.definition ??
+      definitions.find(name ?? '') ??
+      entityKeeper.register.find(path)?.definition
+    )
+  }
+
+  async #fetchDefinition(path: string, signal: AbortSignal): Promise<ActorDefinition> {
+    const { runtime, apps, definitions } = this.#node
+    const local = runtime.cellAt(path)
+    if (local !== undefined) return local.definition
+    try {
+      const { definition } = await apps.call<{ definition: string }>('info', { actor: path }, { signal })
+      return definitions.get(definition)
+    } catch (error) {
+      if (!Fault.is(error) || error.code !== 'actor-unknown') throw error
+      // The command's hint suggests other actors' paths, which the caller may not be allowed to see.
+      throw new Fault('actor-unknown', error.message, { hint: 'Check the path.' })
+    }
+  }
+}
+
+const messageFields = new Set(['path', 'actor', 'message', 'payload', 'timeout', 'idempotencyKey'])
+
+function readMessage(body: JsonObject): MessageRequest {
+  const { actor, path = actor, message, payload, timeout, idempotencyKey } = body
+  for (const key in body)
+    if (!messageFields.has(key)) throw requestInvalid(`there is no field "${key.slice(0, 60)}"`)
+  if (timeout !== undefined && (typeof timeout !== 'number' || timeout < 1 || timeout > clientAskMsMax))
+    throw requestInvalid(`"timeout" must be 1 to ${clientAskMsMax} milliseconds`)
+  return {
+    path: readName('path', path),
+    message: readName('message', message),
+    payload,
+    timeout,
+    idempotencyKey: idempotencyKey === undefined ? undefined : readName('idempotencyKey', idempotencyKey),
+  }
+}
+
+/** @throws {Fault} `request-invalid` */
+export function readName(field: string, value: unknown): string {
+  if (typeof value === 'string' && value !== '' && value.length <= requestNameLengthMax) return value
+  throw requestInvalid(`"${field}" must be a string of 1 to ${requestNameLengthMax} characters`)
+}

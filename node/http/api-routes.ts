@@ -1,0 +1,159 @@
+// The routes below /api/v1 that run commands and send messages.
+import { once, setMaxListeners } from 'node:events'
+import { PassThrough } from 'node:stream'
+import { cancelledFault } from '../../runtime/scheduling/timeout.ts'
+import { fromText } from '../apps/command-input.ts'
+import { describeCommand } from '../apps/command-output.ts'
+import { restBindings } from './command-paths.ts'
+import { publicRoute } from './http-context.ts'
+import { checkDepth, parseObject, toJson } from './json.ts'
+import { openApiDocument } from './openapi.ts'
+import { pump } from './pump.ts'
+import type { Socket } from 'node:net'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import type { BoundCommand } from '../apps/app-command.ts'
+import type { HttpContext } from './http-context.ts'
+import type { JsonObject } from './json.ts'
+
+/** How long a stream's response waits for the first record, so that an early fault still sets the status. */
+const firstRecordMs = 250
+
+export async function addApiRoutes(http: FastifyInstance, context: HttpContext): Promise<void> {
+  const { node, gateway, version } = context
+  const { runner } = node.apps
+  // Any content type is read as JSON, so that `curl -d` works. The Origin check stops cross-site forms.
+  http.removeAllContentTypeParsers()
+  http.addContentTypeParser(['application/json', '*'], { parseAs: 'string' }, (_, text, done) =>
+    done(null, text),
+  )
+
+  http.get('/openapi.json', publicRoute, async () =>
+    openApiDocument(await runner.all(), runner.added, version),
+  )
+  http.get('/commands', publicRoute, async () => {
+    const { added } = runner
+    return (await runner.all()).map((command) => describeCommand(command, !added.includes(command)))
+  })
+  http.post<{ Params: { '*': string } }>('/commands/*', publicRoute, async (request, reply) => {
+    const command = await runner.find(request.params['*'].replaceAll('/', ' '))
+    return await runCommand(context, command, commandInput(command, request, {}), reply)
+  })
+  for (const command of await runner.all()) {
+    for (const { method, path, status = 200 } of restBindings(command, !runner.added.includes(command))) {
+      const handler = (request: FastifyRequest, reply: FastifyReply): Promise<unknown> =>
+        runCommand(context, command, commandInput(command, request, request.params), reply.code(status))
+      http.route({ ...publicRoute, method, url: path, handler, exposeHeadRoute: command.answers === 'once' })
+    }
+  }
+
+  http.post('/actors/ask', publicRoute, (request) => sendMessage(context, 'ask', request))
+  http.post('/actors/tell', publicRoute, (request) => sendMessage(context, 'tell', request))
+  http.post('/actors/stream', publicRoute, (request, reply) =>
+    streamResponse(context, reply, async (signal) =>
+      gateway.stream(await gateway.accept('ask', bodyOf(request), request.caller, signal), signal),
+    ),
+  )
+}
+
+async function sendMessage(
+  { gateway }: HttpContext,
+  action: 'ask' | 'tell',
+  request: FastifyRequest,
+): Promise<object> {
+  const signal = connectionSignal(request.raw.socket)
+  const accepted = await gateway.accept(action, bodyOf(request), request.caller, signal)
+  const { path, message } = accepted
+  if (action === 'ask') return { path, message, reply: await gateway.ask(accepted, signal) }
+  gateway.tell(accepted)
+  return { path, message }
+}
+
+/** @throws {Fault} `request-invalid` */
+function bodyOf({ body }: FastifyRequest): JsonObject {
+  const value = typeof body === 'string' ? parseObject(body) : {}
+  checkDepth(value)
+  return value
+}
+
+/** The path overrides the body, and the body the query. */
+function commandInput(
+  { parameters }: BoundCommand,
+  request: FastifyRequest,
+  pathValues: unknown,
+): JsonObject {
+  const converted = (texts: unknown): JsonObject => {
+    const entries = Object.entries(texts as JsonObject)
+    const values = Object.fromEntries(entries.map(([name, text]) => [name, fromText(parameters[name], text)]))
+    checkDepth(values)
+    return values
+  }
+  return { ...converted(request.query), ...bodyOf(request), ...converted(pathValues) }
+}
+
+async function runCommand(
+  context: HttpContext,
+  command: BoundCommand,
+  input: JsonObject,
+  reply: FastifyReply,
+): Promise<unknown> {
+  const { runner } = context.node.apps
+  const { caller } = reply.request
+  reply.header('cache-control', 'no-store')
+  if (command.answers === 'stream')
+    return await streamResponse(context, reply, (signal) => runner.open(command, input, { caller, signal }))
+  const controller = new AbortController()
+  reply.raw.on('close', () => {
+    if (!reply.raw.writableEnded) controller.abort()
+  })
+  const result = await runner.call(command, input, { caller, signal: controller.signal })
+  reply.type('application/json')
+  return toJson(result)
+}
+
+/** Responds with one JSON line per record. The client's reading speed limits the source. */
+async function streamResponse(
+  context: HttpContext,
+  reply: FastifyReply,
+  open: (signal: AbortSignal) => Promise<AsyncIterable<unknown>>,
+): Promise<PassThrough> {
+  const { caller, raw } = reply.request
+  const controller = new AbortController()
+  const signal = AbortSignal.any([controller.signal, context.listener.stopping])
+  reply.raw.on('close', () => controller.abort(cancelledFault()))
+  const records = await open(signal)
+  const unwatch = context.authenticator.watch(context.tokenOf(raw), caller, (fault) =>
+    controller.abort(fault),
+  )
+  const body = new PassThrough()
+  const started = Promise.withResolvers<void>()
+  const timer = setTimeout(started.resolve, firstRecordMs)
+  const finished = pump(records, signal, async (data) => {
+    started.resolve()
+    if (!body.write(`${toJson({ data: data ?? null })}\n`)) await once(body, 'drain')
+  }).finally(() => {
+    unwatch()
+    clearTimeout(timer)
+  })
+  await Promise.race([started.promise, finished])
+  void finished.then(
+    () => body.end(),
+    (error: unknown) => body.end(`${toJson({ error: context.report(error) })}\n`),
+  )
+  // A quiet stream's client should not have to wait for its headers.
+  reply.raw.once('pipe', () => reply.raw.flushHeaders())
+  reply.type('application/x-ndjson')
+  return body
+}
+
+const connectionSignals = new WeakMap<Socket, AbortSignal>()
+
+/** An HTTP/1.1 client cancels by closing its connection, so one signal serves all of its requests. */
+function connectionSignal(socket: Socket): AbortSignal {
+  const known = connectionSignals.get(socket)
+  if (known !== undefined) return known
+  const controller = new AbortController()
+  setMaxListeners(0, controller.signal)
+  socket.once('close', () => controller.abort())
+  connectionSignals.set(socket, controller.signal)
+  return controller.signal
+}

@@ -1,0 +1,88 @@
+// Turns tokens into callers: the administrator token, its browser sessions, and the tokens of the auth provider.
+import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
+import { Fault } from '../../runtime/fault.ts'
+import { anonymous } from '../apps/access.ts'
+import type { Access, Caller } from '../apps/access.ts'
+
+/** Lifetime of an administrator's browser session, and of an unused login URL. */
+export const sessionMsMax = 43_200_000
+/** How long an open stream or socket may outlive its token. */
+export const revocationDelayMsMax = 5_000
+
+const administrator: Caller = { id: 'admin', roles: ['admin'], kind: 'system' }
+const sessionPrefix = 'admin-session.'
+
+export function randomToken(): string {
+  return randomBytes(24).toString('hex')
+}
+
+export class Authenticator {
+  readonly #access: Access
+  readonly #adminToken: Buffer
+  /** Unused login codes and when they expire. */
+  readonly #loginCodes = new Map<string, number>()
+
+  constructor(access: Access, adminToken: string) {
+    this.#access = access
+    this.#adminToken = Buffer.from(adminToken)
+  }
+
+  /** An invalid token gives the anonymous caller. */
+  authenticate(token: string | undefined): Caller | Promise<Caller> {
+    if (token === undefined) return anonymous
+    if (isEqual(token, this.#adminToken) || this.#isSession(token)) return administrator
+    const caller = this.#access.provider?.authenticate(token)
+    return caller instanceof Promise ? caller.then((found) => found ?? anonymous) : (caller ?? anonymous)
+  }
+
+  /** Calls `revoked` when the token stops being valid or loses a role. Returns a function that stops watching. */
+  watch(token: string | undefined, caller: Caller, revoked: (fault: Fault) => void): () => void {
+    const check = async (): Promise<void> => {
+      const now = await this.authenticate(token)
+      if (now.kind === caller.kind && caller.roles.every((role) => now.roles.includes(role))) return
+      throw new Fault('auth-required', 'Cannot continue: the token has expired, or its access was revoked', {
+        hint: 'Log in again.',
+      })
+    }
+    const fail = (error: unknown): void =>
+      revoked(Fault.wrap(error, 'request-failed', 'Cannot check the token'))
+    const timer = setInterval(() => void check().catch(fail), revocationDelayMsMax).unref()
+    return () => clearInterval(timer)
+  }
+
+  /** The cookie for a token. The administrator token itself is never stored in a browser. */
+  cookieFor(token: string): string {
+    return isEqual(token, this.#adminToken) ? this.#session(Date.now() + sessionMsMax) : token
+  }
+
+  createLoginCode(): string {
+    for (const [old, expiresMs] of this.#loginCodes) if (expiresMs < Date.now()) this.#loginCodes.delete(old)
+    const code = randomToken()
+    this.#loginCodes.set(code, Date.now() + sessionMsMax)
+    return code
+  }
+
+  /** Exchanges a login code for a session, once. */
+  redeem(code: string): string | undefined {
+    const expiresMs = this.#loginCodes.get(code) ?? 0
+    this.#loginCodes.delete(code)
+    return expiresMs > Date.now() ? this.#session(Date.now() + sessionMsMax) : undefined
+  }
+
+  /** Signed with the administrator token, so every node that has that token accepts it. */
+  #session(expiresMs: number): string {
+    const claim = `${sessionPrefix}${expiresMs}`
+    return `${claim}.${createHmac('sha256', this.#adminToken).update(claim).digest('base64url')}`
+  }
+
+  #isSession(token: string): boolean {
+    if (!token.startsWith(sessionPrefix)) return false
+    const expiresMs = Number(token.split('.')[1])
+    return expiresMs > Date.now() && isEqual(token, Buffer.from(this.#session(expiresMs)))
+  }
+}
+
+function isEqual(text: string, secret: Buffer): boolean {
+  const bytes = Buffer.from(text)
+  return bytes.length === secret.length && timingSafeEqual(bytes, secret)
+}

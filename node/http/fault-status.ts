@@ -1,0 +1,54 @@
+// Maps errors to faults, and fault codes to HTTP statuses.
+import { Fault } from '../../runtime/fault.ts'
+
+/** The first match wins. */
+const statuses: readonly (readonly [RegExp, number])[] = [
+  [/^(option|message)-unknown$/, 400],
+  [/^(auth|credentials)-/, 401],
+  [/-(denied|forbidden)$/, 403],
+  [/-unknown$/, 404],
+  [/-(taken|conflict|exists)$|^(cluster|journal)-missing$/, 409],
+  [/-too-large$/, 413],
+  [/^journal-full$/, 507],
+  [/-(limited|full)$/, 429],
+  // The request was delivered, and the actor failed on it.
+  [/^(handler|start)-failed$/, 422],
+  [/^(command|request|journal|disk|index)-failed$|-damaged$/, 500],
+  [/-(unavailable|unreachable|lost|unsettled|draining|busy|fenced|silent)$/, 503],
+  [/^(ask|offer)-expired$/, 504],
+]
+
+export function statusOf({ code, details }: Fault): number {
+  const own = details?.['status']
+  if (typeof own === 'number' && Number.isInteger(own) && own >= 400 && own < 600) return own
+  return statuses.find(([pattern]) => pattern.test(code))?.[1] ?? 400
+}
+
+/** Fastify's own client errors keep their status. */
+export function toFault(error: unknown): Fault {
+  if (Fault.is(error)) return error
+  const { statusCode: status = 500, message = '' } = Object(error) as {
+    statusCode?: number
+    message?: string
+  }
+  if (status === 413) {
+    return new Fault('request-too-large', 'Cannot read the request: its body exceeds the size limit', {
+      hint: 'Send less data, or raise --body-bytes-max.',
+    })
+  }
+  if (status >= 400 && status < 500) return requestInvalid(message, status)
+  return Fault.wrap(error, 'request-failed', 'Cannot handle the request')
+}
+
+export function requestInvalid(problem: string, status?: number): Fault {
+  return new Fault('request-invalid', `Cannot read the request: ${problem}`, {
+    hint: 'See /api/v1/openapi.json.',
+    details: status === undefined ? undefined : { status },
+  })
+}
+
+export function serviceUnavailable(phase: string): Fault {
+  return new Fault('service-unavailable', `Cannot handle the request: the node is ${phase}`, {
+    hint: 'Retry, or use another node.',
+  })
+}

@@ -1,0 +1,27 @@
+// What the routes and sockets of one server share.
+import type { IncomingMessage } from 'node:http'
+import type { Fault } from '../../runtime/fault.ts'
+import type { Node } from '../node.ts'
+import type { ActorGateway } from './actor-gateway.ts'
+import type { Authenticator } from './authenticator.ts'
+import type { HttpOptions } from './http-options.ts'
+import type { Listener } from './listener.ts'
+import type { RequestGuard } from './request-guard.ts'
+
+export interface HttpContext {
+  readonly node: Node
+  readonly options: HttpOptions
+  readonly version: string
+  readonly listener: Listener
+  readonly guard: RequestGuard
+  readonly authenticator: Authenticator
+  readonly gateway: ActorGateway
+  readonly cookieName: string
+  /** The bearer token, or else the session cookie. */
+  tokenOf(request: IncomingMessage): string | undefined
+  /** Converts an error for a response, and logs it if it is the server's fault. */
+  report(error: unknown): Fault
+}
+
+/** Options of a route that needs no role or authorizes by itself. */
+export const publicRoute = { config: { role: 'public' } } as const

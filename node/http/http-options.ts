@@ -1,0 +1,62 @@
+// The options of the HTTP server, and the rule that a routable address needs TLS or a proxy.
+import { Fault } from '../../runtime/fault.ts'
+
+/** The HTTP port when no address is given. If it is in use, a free port is taken. */
+export const httpPortDefault = 7400
+/** Size of a request body or a WebSocket frame. */
+export const bodyBytesMaxDefault = 16_777_216
+/** Requests per second for one caller, or for one address without a login. */
+export const requestsPerSecondMaxDefault = 2_000
+
+export interface HttpOptions {
+  /** `HOST:PORT` or `PORT`; default `127.0.0.1:7400`. Port 0 picks a free one. */
+  readonly listen?: string | undefined
+  /** Paths of PEM files. */
+  readonly tlsCert?: string | undefined
+  readonly tlsKey?: string | undefined
+  /** A proxy terminates TLS: allows a routable address and trusts one hop of `X-Forwarded-*` headers. */
+  readonly behindProxy?: boolean | undefined
+  /** Accepted host names besides `localhost` and IP addresses. Default: none, or any with TLS or a proxy. */
+  readonly allowedHosts?: readonly string[] | undefined
+  /** Other origins whose pages may call the API. `*` allows all, but without cookies. */
+  readonly corsOrigins?: readonly string[] | undefined
+  readonly bodyBytesMax?: number | undefined
+  readonly requestsPerSecondMax?: number | undefined
+}
+
+/** Validates the options and returns the address to bind. @throws {Fault} `address-invalid` `tls-required` */
+export function listenAddress(options: HttpOptions): { host: string; port: number } {
+  const { listen = String(httpPortDefault), tlsCert, tlsKey, behindProxy = false, corsOrigins = [] } = options
+  const [, ipv6, name, digits] = /^(?:\[(.+)\]:|([\w.-]+)?:)?(\d{1,5})$/.exec(listen) ?? []
+  if (digits === undefined || Number(digits) > 65_535) {
+    throw new Fault('address-invalid', `Cannot listen on "${listen}": expected HOST:PORT`, {
+      hint: 'Use an address such as 127.0.0.1:7400 or [::1]:7400.',
+    })
+  }
+  const origin = corsOrigins.find((one) => one !== '*' && URL.parse(one)?.origin !== one)
+  if (origin !== undefined) {
+    throw new Fault('address-invalid', `Cannot allow "${origin}" for CORS: it is not an origin`, {
+      hint: 'Give a scheme and a host without a path, such as https://app.example.com.',
+    })
+  }
+  if ((tlsCert === undefined) !== (tlsKey === undefined)) {
+    throw new Fault('tls-required', 'Cannot use TLS: it needs both a certificate and a key', {
+      hint: 'Pass --tls-cert and --tls-key.',
+    })
+  }
+  const host = ipv6 ?? name ?? '127.0.0.1'
+  if (!isLoopback(host) && tlsCert === undefined && !behindProxy) {
+    throw new Fault(
+      'tls-required',
+      `Cannot listen on "${listen}": tokens would cross the network unencrypted`,
+      {
+        hint: 'Pass --tls-cert and --tls-key, or --behind-proxy if a proxy terminates TLS.',
+      },
+    )
+  }
+  return { host, port: Number(digits) }
+}
+
+export function isLoopback(host: string): boolean {
+  return /^(localhost|::1|127(\.\d+){3})$/.test(host)
+}

@@ -1,0 +1,178 @@
+// Assembles the Fastify server: request checks, error responses, the API and the apps' routes.
+import { fastifyCookie } from '@fastify/cookie'
+import { fastifyHelmet } from '@fastify/helmet'
+import { fastify } from 'fastify'
+import { escapeText } from '../../runtime/escape.ts'
+import { Fault } from '../../runtime/fault.ts'
+import { logOf } from '../apps/apps.ts'
+import { ActorGateway, requestNameLengthMax } from './actor-gateway.ts'
+import { addApiRoutes } from './api-routes.ts'
+import { statusOf, toFault } from './fault-status.ts'
+import { addHealthRoutes } from './health-routes.ts'
+import { bodyBytesMaxDefault } from './http-options.ts'
+import { RequestGuard } from './request-guard.ts'
+import { addSessionRoutes } from './session-routes.ts'
+import { SocketServer } from './socket-server.ts'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import type { Caller } from '../apps/access.ts'
+import type { HttpContext } from './http-context.ts'
+
+export type HttpDeps = Pick<HttpContext, 'node' | 'options' | 'version' | 'listener' | 'authenticator'>
+
+export interface HttpServer {
+  readonly sockets: SocketServer
+  close(): Promise<void>
+}
+
+/** Starts serving a node's API on a bound listener. */
+export async function openHttpServer(deps: HttpDeps): Promise<HttpServer> {
+  const { listener, options } = deps
+  const http: FastifyInstance = fastify({
+    bodyLimit: options.bodyBytesMax ?? bodyBytesMaxDefault,
+    trustProxy: options.behindProxy === true && ((_, hop) => hop === 0),
+    routerOptions: { maxParamLength: requestNameLengthMax },
+    pluginTimeout: 0,
+    frameworkErrors: (error, _, reply) => sendFault(reply, toFault(error)),
+  })
+  const context = createContext(http, deps)
+  await http.register(fastifyCookie, { hook: false })
+  await addCors(http, options.corsOrigins ?? [])
+  addRequestChecks(http, context)
+  http.setErrorHandler((error, _, reply) => sendFault(reply, context.report(error)))
+  http.setNotFoundHandler((request, reply) => sendNoRoute(http, request, reply))
+  addHealthRoutes(http, context)
+  addSessionRoutes(http, context)
+  await http.register((api) => addApiRoutes(api, context), { prefix: '/api/v1' })
+  await http.register((scope) => addAppRoutes(scope, context))
+  await http.ready()
+  const sockets = new SocketServer(context)
+  listener.serve((request, response) => http.routing(request, response))
+  return {
+    sockets,
+    async close() {
+      sockets.close()
+      await http.close()
+    },
+  }
+}
+
+function createContext(http: FastifyInstance, deps: HttpDeps): HttpContext {
+  const { node, options, listener } = deps
+  const guard = new RequestGuard(options)
+  const log = logOf(node, 'http')
+  // Browsers share cookies between ports. Nodes of one cluster should; unrelated services should not.
+  const cookieName = `troupe_${node.cluster?.id.replaceAll(/\W/g, '').slice(-12) ?? new URL(listener.url).port}`
+  return {
+    ...deps,
+    guard,
+    cookieName,
+    gateway: new ActorGateway(node),
+    tokenOf(request) {
+      const { authorization = '', cookie } = request.headers
+      if (/^bearer /i.test(authorization)) return authorization.slice('bearer '.length).trim()
+      return cookie !== undefined && guard.trustsOrigin(request)
+        ? http.parseCookie(cookie)[cookieName]
+        : undefined
+    },
+    report(error) {
+      const fault = toFault(error)
+      if (statusOf(fault) === 500)
+        log.error(fault.message, {
+          code: fault.code,
+          stack: Error.isError(fault.cause) ? fault.cause.stack : undefined,
+        })
+      return fault
+    },
+  }
+}
+
+async function addCors(http: FastifyInstance, origins: readonly string[]): Promise<void> {
+  if (origins.length === 0) return
+  const { fastifyCors } = await import('@fastify/cors')
+  const isOpen = origins.includes('*')
+  await http.register(fastifyCors, {
+    origin: isOpen ? '*' : [...origins],
+    credentials: !isOpen,
+    methods: [...methods],
+  })
+}
+
+/** Runs before the body is read. It stays synchronous where it can, because every request pays for it. */
+function addRequestChecks(http: FastifyInstance, { node, guard, authenticator, tokenOf }: HttpContext): void {
+  const admit = (request: FastifyRequest, caller: Caller): Promise<void> | undefined => {
+    const { role = 'admin', rateLimit, url } = request.routeOptions.config
+    request.caller = caller
+    if (rateLimit !== false) guard.checkRate(caller, request.raw)
+    if (role === 'public' || request.is404) return undefined
+    const method = request.method === 'HEAD' ? 'GET' : request.method
+    return node.apps.access.authorize(caller, { action: `route ${method} ${url}`, role })
+  }
+  http.decorateRequest('caller')
+  http.addHook('onRequest', (request, reply, proceed) => {
+    reply.header('x-content-type-options', 'nosniff')
+    guard.checkSource(request.raw)
+    const caller = authenticator.authenticate(tokenOf(request.raw))
+    const pending =
+      caller instanceof Promise ? caller.then((found) => admit(request, found)) : admit(request, caller)
+    if (pending === undefined) proceed()
+    else
+      pending.then(
+        () => proceed(),
+        (error: unknown) => proceed(toFault(error)),
+      )
+  })
+}
+
+async function addAppRoutes(http: FastifyInstance, { node, options }: HttpContext): Promise<void> {
+  const peers = (options.corsOrigins ?? []).filter((origin) => origin !== '*')
+  const directives = {
+    defaultSrc: ["'self'"],
+    scriptSrc: ["'self'", "'wasm-unsafe-eval'"],
+    styleSrc: ["'self'", "'unsafe-inline'"],
+    imgSrc: ["'self'", 'data:', 'blob:'],
+    connectSrc: ["'self'", ...peers, ...peers.map((origin) => origin.replace(/^http/, 'ws'))],
+    objectSrc: ["'none'"],
+    baseUri: ["'none'"],
+    formAction: ["'self'"],
+    frameAncestors: ["'none'"],
+  }
+  await http.register(fastifyHelmet, {
+    contentSecurityPolicy: { useDefaults: false, directives },
+    strictTransportSecurity: false,
+    // With `no-referrer`, browsers send `Origin: null` with a page's own forms.
+    referrerPolicy: { policy: 'same-origin' },
+  })
+  for (const { spec, context } of node.apps.running) {
+    await http.register(async (scope) => {
+      const added: unknown = spec.routes?.(scope, context)
+      // A returned Fastify instance is a thenable that must not be awaited here.
+      if (added instanceof Promise) await added
+    })
+  }
+}
+
+const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const
+
+function sendNoRoute(http: FastifyInstance, request: FastifyRequest, reply: FastifyReply): void {
+  const [url = ''] = request.url.split('?')
+  const others = methods.filter(
+    (method) => method !== request.method && http.findRoute({ method, url }) !== null,
+  )
+  const message = `There is no route for ${request.method} ${escapeText(url, 200)}`
+  if (others.length === 0)
+    sendFault(reply, new Fault('route-unknown', message, { hint: 'See /api/v1/openapi.json.' }))
+  else {
+    const fault = new Fault('method-invalid', message, {
+      hint: `Use ${others.join(' or ')}.`,
+      details: { status: 405 },
+    })
+    sendFault(reply.header('allow', others.join(', ')), fault)
+  }
+}
+
+function sendFault(reply: FastifyReply, error: Fault): void {
+  const status = statusOf(error)
+  if (status === 401) reply.header('www-authenticate', 'Bearer')
+  if ((status === 429 || status === 503) && !reply.hasHeader('retry-after')) reply.header('retry-after', 1)
+  reply.code(status).type('application/json').send(JSON.stringify({ error }))
+}

@@ -1,0 +1,137 @@
+// Owns the listening socket. It is bound before the node starts and until it has drained, so that probes are answered.
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Fault } from '../../runtime/fault.ts'
+import { serviceUnavailable } from './fault-status.ts'
+import { listenAddress } from './http-options.ts'
+import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import type { HttpOptions } from './http-options.ts'
+
+/** How long a shutdown waits for requests in progress. */
+export const requestDrainMsMax = 10_000
+
+/** The keep-alive time exceeds the usual 60 s of load balancers, so that they close idle connections first. */
+const serverOptions = {
+  keepAliveTimeout: 72_000,
+  headersTimeout: 30_000,
+  requestTimeout: 120_000,
+  // Some clients offer an upgrade to HTTP/2 with ordinary requests.
+  shouldUpgradeCallback: ({ headers }: IncomingMessage) => headers.upgrade?.toLowerCase() === 'websocket',
+}
+
+export class Listener {
+  readonly server: Server
+  /** Completed requests by the first digit of their status. */
+  readonly responses: number[] = [0, 0, 0, 0, 0, 0]
+  /** HTTP requests and WebSocket calls in progress. */
+  active = 0
+  readonly #scheme: string
+  readonly #stopping = new AbortController()
+  #handler: RequestListener | undefined
+
+  private constructor(server: Server, scheme: string) {
+    this.server = server
+    this.#scheme = scheme
+    server.on('request', (request, response) => this.#handle(request, response))
+  }
+
+  /** @throws {Fault} `address-invalid` `address-unusable` `tls-required` `tls-invalid` */
+  static async open(options: HttpOptions): Promise<Listener> {
+    const { host, port } = listenAddress(options)
+    const listener = new Listener(await serverFor(options), options.tlsCert === undefined ? 'http' : 'https')
+    try {
+      await bind(listener.server, host, port)
+    } catch (error) {
+      if (options.listen !== undefined) throw error
+      await bind(listener.server, host, 0)
+    }
+    return listener
+  }
+
+  /** A wildcard address is shown as loopback. */
+  get url(): string {
+    const { address, port } = this.server.address() as AddressInfo
+    const host = { '0.0.0.0': '127.0.0.1', '::': '::1' }[address] ?? address
+    return `${this.#scheme}://${host.includes(':') ? `[${host}]` : host}:${port}`
+  }
+
+  /** Aborts when the shutdown begins. */
+  get stopping(): AbortSignal {
+    return this.#stopping.signal
+  }
+
+  serve(handler: RequestListener): void {
+    this.#handler = handler
+  }
+
+  /** Refuses new requests and waits for those in progress. Returns how many did not finish in time. */
+  async drain(): Promise<number> {
+    this.#handler = undefined
+    this.#stopping.abort(serviceUnavailable('stopping'))
+    const deadlineMs = performance.now() + requestDrainMsMax
+    while (this.active > 0 && performance.now() < deadlineMs) await sleep(10)
+    return this.active
+  }
+
+  close(): void {
+    this.server.close()
+    this.server.closeAllConnections()
+  }
+
+  #handle(request: IncomingMessage, response: ServerResponse): void {
+    if (this.#handler === undefined) {
+      const status = this.stopping.aborted ? 'stopping' : 'starting'
+      const isLiveness = request.url === '/livez'
+      response.writeHead(isLiveness ? 200 : 503, {
+        'content-type': 'application/json',
+        'retry-after': '1',
+        connection: 'close',
+      })
+      response.end(
+        JSON.stringify(isLiveness ? { status: 'ok' } : { status, error: serviceUnavailable(status) }),
+      )
+      return
+    }
+    this.active++
+    response.on('close', () => {
+      const digit = Math.floor(response.statusCode / 100)
+      this.responses[digit] = (this.responses[digit] ?? 0) + 1
+      this.active--
+    })
+    this.#handler(request, response)
+  }
+}
+
+async function serverFor({ tlsCert, tlsKey }: HttpOptions): Promise<Server> {
+  if (tlsCert === undefined || tlsKey === undefined) return createServer(serverOptions)
+  const https = await import('node:https')
+  try {
+    return https.createServer({
+      ...serverOptions,
+      cert: await readFile(tlsCert),
+      key: await readFile(tlsKey),
+    })
+  } catch (error) {
+    throw new Fault('tls-invalid', `Cannot use "${tlsCert}" and "${tlsKey}" for TLS: ${String(error)}`, {
+      hint: 'Pass a PEM certificate and its unencrypted private key.',
+    })
+  }
+}
+
+async function bind(server: Server, host: string, port: number): Promise<void> {
+  try {
+    await once(server.listen({ host, port, backlog: 4_096 }), 'listening')
+  } catch (error) {
+    const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
+    throw new Fault(
+      'address-unusable',
+      `Cannot listen on ${host}:${port}: ${isTaken ? 'the port is in use' : String(error)}`,
+      {
+        hint: 'Choose another address with --http; port 0 picks a free one.',
+      },
+    )
+  }
+}

@@ -1,0 +1,194 @@
+// Derives the OpenAPI document from the command declarations.
+import { clientAskMsMax, requestNameLengthMax } from './actor-gateway.ts'
+import { commandBinding, restBindings } from './command-paths.ts'
+import type { StandardJSONSchemaV1 } from '@standard-schema/spec'
+import type { HttpBinding } from '../admin/command.ts'
+import type { AnyParameter } from '../admin/parameter.ts'
+import type { BoundCommand } from '../apps/app-command.ts'
+
+const text = { type: 'string' }
+const name = { type: 'string', minLength: 1, maxLength: requestNameLengthMax }
+const faultResponse = { $ref: '#/components/responses/Fault' }
+
+const faultSchema = {
+  type: 'object',
+  required: ['code', 'message', 'hint'],
+  properties: {
+    code: text,
+    message: text,
+    hint: text,
+    details: { type: 'object' },
+    outcome: { enum: ['unknown'] },
+  },
+}
+
+const messageSchema = {
+  type: 'object',
+  required: ['path', 'message'],
+  additionalProperties: false,
+  properties: {
+    path: name,
+    message: name,
+    payload: {},
+    timeout: {
+      type: 'number',
+      minimum: 1,
+      maximum: clientAskMsMax,
+      description: 'milliseconds; default 5000',
+    },
+    idempotencyKey: name,
+  },
+}
+
+/** @param added the commands that are not built in */
+export function openApiDocument(
+  commands: readonly BoundCommand[],
+  added: readonly BoundCommand[],
+  version: string,
+): object {
+  const paths = fixedPaths()
+  for (const command of commands.filter(({ isHidden }) => isHidden !== true)) {
+    const rest = restBindings(command, !added.includes(command))
+    // Each command is listed once, under its most specific route.
+    const binding = rest[0] ?? commandBinding(command.name)
+    const path = `/api/v1${binding.path.replaceAll(/:(\w+)/g, '{$1}')}`
+    paths[path] = { ...paths[path], [binding.method.toLowerCase()]: operationOf(command, binding) }
+  }
+  const description =
+    'Every command also accepts its input as the JSON body of POST /api/v1/commands/GROUP/COMMAND.'
+  const error = { type: 'object', required: ['error'], properties: { error: faultSchema } }
+  return {
+    openapi: '3.1.0',
+    info: { title: 'Troupe', version, description },
+    security: [{ bearer: [] }],
+    paths,
+    components: {
+      securitySchemes: { bearer: { type: 'http', scheme: 'bearer' } },
+      responses: { Fault: { description: 'The request failed.', ...jsonContent(error) } },
+    },
+  }
+}
+
+function fixedPaths(): Record<string, object> {
+  const session = { type: 'object', required: ['token'], properties: { token: name } }
+  return {
+    '/health': { get: publicOperation('getHealth', 'Report whether the node can run actors.') },
+    '/livez': { get: publicOperation('getLiveness', 'Report that the process responds.') },
+    '/readyz': { get: publicOperation('getReadiness', 'Report whether the node should receive requests.') },
+    '/api/v1/commands': { get: publicOperation('listCommands', 'List the command declarations.') },
+    '/api/v1/session': {
+      get: publicOperation('getSession', "Show the caller's identity and roles."),
+      post: {
+        ...publicOperation('startSession', 'Store a token in the session cookie.'),
+        requestBody: jsonContent(session),
+      },
+      delete: publicOperation('endSession', 'Clear the session cookie.'),
+    },
+    '/api/v1/actors/ask': { post: messageOperation('askActor', 'Send a message and wait for the reply.') },
+    '/api/v1/actors/stream': { post: messageOperation('streamActor', 'Read a streaming handler.', true) },
+    '/api/v1/actors/tell': {
+      post: messageOperation('tellActor', 'Send a message without waiting for a reply.'),
+    },
+  }
+}
+
+function publicOperation(operationId: string, summary: string): object {
+  return { operationId, summary, tags: ['service'], security: [], responses: responsesOf(200, false) }
+}
+
+function messageOperation(operationId: string, summary: string, isStream: boolean = false): object {
+  return {
+    operationId,
+    summary,
+    description: 'Requires the role "operate", unless an app exposes the message.',
+    tags: ['actors'],
+    requestBody: { required: true, ...jsonContent(messageSchema) },
+    responses: responsesOf(200, isStream),
+  }
+}
+
+function operationOf(command: BoundCommand, { method, path, status = 200 }: HttpBinding): object {
+  const hasBody = method !== 'GET' && method !== 'DELETE'
+  const inPath = new Set([...path.matchAll(/:(\w+)/g)].map(([, key]) => key))
+  const parameters: object[] = []
+  const properties: Record<string, object> = {}
+  const required: string[] = []
+  for (const [key, parameter] of Object.entries(command.parameters)) {
+    const schema = schemaOf(parameter)
+    if (inPath.has(key)) parameters.push({ name: key, in: 'path', required: true, schema })
+    else if (hasBody) {
+      properties[key] = schema
+      if (parameter.isRequired) required.push(key)
+    } else {
+      const value = parameter.kind === 'json' ? jsonContent(schema) : { schema }
+      parameters.push({ name: key, in: 'query', required: parameter.isRequired, ...value })
+    }
+  }
+  const body = jsonContent({ type: 'object', properties, required, additionalProperties: false })
+  return {
+    operationId: command.name.replaceAll(' ', '_'),
+    summary: command.summary,
+    description: `${command.details ?? ''} Role: ${command.role}.`.trim(),
+    tags: [path.replace(/^\/commands/, '').split('/')[1]],
+    parameters,
+    ...(command.role === 'public' && { security: [] }),
+    ...(hasBody && { requestBody: { required: required.length > 0, ...body } }),
+    responses: responsesOf(status, command.answers === 'stream'),
+  }
+}
+
+function responsesOf(status: number, isStream: boolean): object {
+  const success = isStream
+    ? {
+        description: 'One {"data": …} line per record; a failure ends with {"error": …}.',
+        content: { 'application/x-ndjson': {} },
+      }
+    : { description: 'The result.', ...jsonContent({}) }
+  return { [status]: success, default: faultResponse }
+}
+
+function jsonContent(schema: object): object {
+  return { content: { 'application/json': { schema } } }
+}
+
+function schemaOf(parameter: AnyParameter): object {
+  const { kind, summary, fallback, isRepeated = false } = parameter
+  const value = valueSchema(parameter)
+  const description = kind === 'duration' ? `${summary} (in milliseconds)` : summary
+  return { ...(isRepeated ? { type: 'array', items: value } : value), description, default: fallback }
+}
+
+function valueSchema({ kind, min, max, choices, schema }: AnyParameter): object {
+  switch (kind) {
+    case 'flag':
+      return { type: 'boolean' }
+    case 'count':
+    case 'number':
+    case 'duration':
+      return { type: kind === 'count' ? 'integer' : 'number', minimum: finite(min), maximum: finite(max) }
+    case 'choice':
+      return { type: 'string', enum: choices }
+    case 'content':
+      return { type: ['string', 'object'], properties: { name: text, text, base64: text } }
+    case 'json':
+    case 'payload':
+      return jsonSchemaOf(schema)
+    default:
+      return { type: 'string', minLength: 1 }
+  }
+}
+
+function finite(bound: number | undefined): number | undefined {
+  return Number.isFinite(bound) ? bound : undefined
+}
+
+/** Falls back to any value if the library cannot convert the schema, or if its references would dangle here. */
+function jsonSchemaOf(schema: AnyParameter['schema']): object {
+  const standard: Partial<StandardJSONSchemaV1.Props> | undefined = schema?.['~standard']
+  try {
+    const { $schema: _dialect, ...converted } = standard?.jsonSchema?.input({ target: 'draft-2020-12' }) ?? {}
+    return JSON.stringify(converted).includes('"$ref"') ? {} : converted
+  } catch {
+    return {}
+  }
+}

@@ -1,0 +1,76 @@
+// The Host, Origin and rate checks that HTTP requests and WebSocket frames share.
+import { isIP } from 'node:net'
+import { escapeText } from '../../runtime/escape.ts'
+import { Fault } from '../../runtime/fault.ts'
+import { requestsPerSecondMaxDefault } from './http-options.ts'
+import type { IncomingMessage } from 'node:http'
+import type { Caller } from '../apps/access.ts'
+import type { HttpOptions } from './http-options.ts'
+
+export class RequestGuard {
+  readonly #options: HttpOptions
+  /** Requests by caller in the current second. */
+  readonly #counts = new Map<string, number>()
+  #second = 0
+  #acceptedHost: string | undefined
+
+  constructor(options: HttpOptions) {
+    this.#options = options
+  }
+
+  /** Stops DNS rebinding and cross-site requests. @throws {Fault} `host-forbidden` `origin-forbidden` */
+  checkSource(request: IncomingMessage): void {
+    const { host = '', origin = '' } = request.headers
+    if (host !== this.#acceptedHost && !this.#allowsHost(host)) {
+      throw new Fault('host-forbidden', `Cannot serve the host name "${escapeText(host, 100)}"`, {
+        hint: 'Add it with --allowed-host.',
+      })
+    }
+    this.#acceptedHost = host
+    if (this.trustsOrigin(request) || this.#options.corsOrigins?.includes('*') === true) return
+    throw new Fault('origin-forbidden', `Cannot serve a page from "${escapeText(origin, 100)}"`, {
+      hint: 'Add it with --cors-origin.',
+    })
+  }
+
+  /** Whether the request's cookie may be used. */
+  trustsOrigin({ headers }: IncomingMessage): boolean {
+    const { origin, host } = headers
+    if (origin === undefined || this.#options.corsOrigins?.includes(origin) === true) return true
+    const forwarded = this.#options.behindProxy === true ? headers['x-forwarded-host'] : undefined
+    return URL.parse(origin)?.host === (forwarded ?? host ?? '')
+  }
+
+  /** The administrator token is exempt. @throws {Fault} `rate-limited` */
+  checkRate(caller: Caller, request: IncomingMessage): void {
+    if (caller.kind === 'system') return
+    const second = Math.floor(performance.now() / 1_000)
+    if (second !== this.#second) this.#counts.clear()
+    this.#second = second
+    const key = caller.kind === 'anonymous' ? `address ${this.#addressOf(request)}` : `caller ${caller.id}`
+    const count = (this.#counts.get(key) ?? 0) + 1
+    this.#counts.set(key, count)
+    const { requestsPerSecondMax: limit = requestsPerSecondMaxDefault } = this.#options
+    if (count <= limit) return
+    throw new Fault('rate-limited', `Cannot accept more than ${limit} requests per second from one caller`, {
+      hint: 'Retry in a second, or raise --requests-per-second-max.',
+    })
+  }
+
+  #allowsHost(host: string): boolean {
+    const { allowedHosts = [], behindProxy = false, tlsCert } = this.#options
+    const name = host
+      .toLowerCase()
+      .replace(/:\d+$/, '')
+      .replace(/^\[(.*)\]$/, '$1')
+    if (name === 'localhost' || isIP(name) !== 0) return true
+    if (allowedHosts.length === 0) return behindProxy || tlsCert !== undefined
+    return allowedHosts.some((allowed) => allowed.toLowerCase() === name)
+  }
+
+  /** Only the last forwarded address was written by the proxy. */
+  #addressOf({ headers, socket }: IncomingMessage): string | undefined {
+    const forwarded = this.#options.behindProxy === true ? headers['x-forwarded-for'] : undefined
+    return typeof forwarded === 'string' ? forwarded.split(',').at(-1)?.trim() : socket.remoteAddress
+  }
+}

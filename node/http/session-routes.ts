@@ -1,0 +1,65 @@
+// Browser sessions: the one-time login URL, and setting, reading and clearing the session cookie.
+import { Fault } from '../../runtime/fault.ts'
+import { readName } from './actor-gateway.ts'
+import { publicRoute } from './http-context.ts'
+import { asObject } from './json.ts'
+import type { FastifyInstance, FastifyReply } from 'fastify'
+import type { Caller } from '../apps/access.ts'
+import type { HttpContext } from './http-context.ts'
+
+export function addSessionRoutes(http: FastifyInstance, context: HttpContext): void {
+  const { node, authenticator, cookieName, version } = context
+  const { access } = node.apps
+
+  const setCookie = (reply: FastifyReply, value: string): void => {
+    const secure = reply.request.protocol === 'https'
+    const options = { path: '/', httpOnly: true, sameSite: 'strict', secure } as const
+    reply.header(
+      'set-cookie',
+      http.serializeCookie(cookieName, value, value === '' ? { ...options, maxAge: 0 } : options),
+    )
+  }
+  const sessionOf = (caller: Caller): object => ({
+    caller,
+    roles: [...access.rolesOf(caller)],
+    node: node.name,
+    version,
+    apps: node.apps.running.map(({ spec }) => spec.name),
+    pages: node.apps
+      .pages()
+      .filter(({ role }) => access.hasRole(caller, role))
+      .map(({ id, title, role, app, module }) => ({ id, title, role, app, hasModule: module !== undefined })),
+  })
+
+  // A HEAD request from a link preview must not use up the code.
+  http.get('/login', { ...publicRoute, exposeHeadRoute: false }, (request, reply) => {
+    const session = authenticator.redeem(readName('code', asObject(request.query)['code']))
+    if (session !== undefined) {
+      setCookie(reply, session)
+      access.audit({ action: 'login', caller: 'admin' })
+    } else if (request.caller.kind === 'anonymous') {
+      throw new Fault('auth-invalid', 'Cannot log in: the link has been used or has expired', {
+        hint: 'Get a new one with "troupe service login --data DIR".',
+      })
+    }
+    return reply.redirect('/')
+  })
+  http.get('/api/v1/session', publicRoute, ({ caller }, reply) =>
+    reply.header('cache-control', 'no-store').send(sessionOf(caller)),
+  )
+  http.post('/api/v1/session', publicRoute, async (request, reply) => {
+    const token = readName('token', asObject(request.body)['token'])
+    const caller = await authenticator.authenticate(token)
+    if (caller.kind === 'anonymous')
+      throw new Fault('auth-invalid', 'Cannot log in: the token is invalid or expired', {
+        hint: 'Check the token.',
+      })
+    setCookie(reply, authenticator.cookieFor(token))
+    access.audit({ action: 'session start', caller })
+    return sessionOf(caller)
+  })
+  http.delete('/api/v1/session', publicRoute, (_, reply) => {
+    setCookie(reply, '')
+    return {}
+  })
+}

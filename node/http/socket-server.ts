@@ -1,0 +1,119 @@
+// Accepts WebSocket upgrades for the API and for apps' own endpoints, and drops dead and slow clients.
+import { STATUS_CODES } from 'node:http'
+import { WebSocketServer } from 'ws'
+import { Fault } from '../../runtime/fault.ts'
+import { logOf } from '../apps/apps.ts'
+import { heartbeatMs, socketPath } from '../client/protocol.ts'
+import { requestInvalid, statusOf } from './fault-status.ts'
+import { bodyBytesMaxDefault } from './http-options.ts'
+import { socketBufferBytesMax, SocketSession } from './socket-session.ts'
+import type { IncomingMessage } from 'node:http'
+import type { Duplex } from 'node:stream'
+import type { WebSocket } from 'ws'
+import type { HttpContext } from './http-context.ts'
+
+/** Open WebSockets of one node. */
+export const socketsMax = 10_000
+/** Unanswered pings after which a WebSocket is closed. */
+const missedPingsMax = 12
+
+export class SocketServer {
+  /** Clients that were disconnected for reading too slowly. */
+  dropped = 0
+  readonly #context: HttpContext
+  readonly #server: WebSocketServer
+
+  constructor(context: HttpContext) {
+    const { listener, options } = context
+    this.#context = context
+    this.#server = new WebSocketServer({
+      noServer: true,
+      maxPayload: options.bodyBytesMax ?? bodyBytesMaxDefault,
+    })
+    listener.server.on('upgrade', (request, connection, head) => {
+      connection.on('error', () => connection.destroy())
+      this.#route(request)
+        .then((open) => this.#server.handleUpgrade(request, connection, head, open))
+        .catch((error: unknown) => refuse(connection, context.report(error)))
+    })
+  }
+
+  get count(): number {
+    return this.#server.clients.size
+  }
+
+  close(): void {
+    this.#server.close()
+    for (const socket of this.#server.clients) {
+      socket.close(1001, 'the node is stopping')
+      setTimeout(() => socket.terminate(), 1_000).unref()
+    }
+  }
+
+  /** Checks an upgrade request and returns the handler of its socket. */
+  async #route(request: IncomingMessage): Promise<(socket: WebSocket) => void> {
+    const { node, guard, authenticator, listener, tokenOf, report } = this.#context
+    listener.stopping.throwIfAborted()
+    guard.checkSource(request)
+    const token = tokenOf(request)
+    const caller = await authenticator.authenticate(token)
+    guard.checkRate(caller, request)
+    if (this.count >= socketsMax)
+      throw new Fault('sockets-full', `Cannot open more than ${socketsMax} WebSockets`, {
+        hint: 'Use another node.',
+      })
+    const url = URL.parse(request.url ?? '', listener.url)
+    if (url === null) throw requestInvalid('its URL is malformed')
+    if (url.pathname === socketPath) return (socket) => this.#openApi(socket, request)
+    const owner = node.apps.running.find(({ spec }) => spec.sockets?.[url.pathname] !== undefined)
+    const endpoint = owner?.spec.sockets?.[url.pathname]
+    if (owner === undefined || endpoint === undefined)
+      throw new Fault('route-unknown', 'There is no WebSocket at this path', {
+        hint: `Connect to ${socketPath}.`,
+      })
+    await node.apps.access.authorize(caller, { action: `socket ${url.pathname}`, role: endpoint.role })
+    return (socket) => {
+      this.#monitor(socket)
+      socket.on(
+        'close',
+        authenticator.watch(token, caller, () => socket.terminate()),
+      )
+      Promise.try(() => endpoint.open(socket, { caller, url, app: owner.context })).catch((error: unknown) =>
+        socket.close(1011, report(error).code),
+      )
+    }
+  }
+
+  #openApi(socket: WebSocket, request: IncomingMessage): void {
+    const session = new SocketSession(socket, request, this.#context, () => this.#dropSlow(socket))
+    session.listen()
+    // Browsers cannot see pings, so the API also sends a frame.
+    this.#monitor(socket, () => session.send({ type: 'heartbeat' }))
+  }
+
+  #monitor(socket: WebSocket, onHeartbeat?: () => void): void {
+    let missedPings = 0
+    const timer = setInterval(() => {
+      if (socket.bufferedAmount > socketBufferBytesMax) this.#dropSlow(socket)
+      else if (++missedPings > missedPingsMax) socket.terminate()
+      else socket.ping()
+      onHeartbeat?.()
+    }, heartbeatMs)
+    socket.on('pong', () => (missedPings = 0))
+    socket.on('close', () => clearInterval(timer))
+    // `ws` has already closed the socket with a code that names the protocol error.
+    socket.on('error', () => undefined)
+  }
+
+  #dropSlow(socket: WebSocket): void {
+    this.dropped++
+    logOf(this.#context.node, 'http').warn(`Dropped a slow client with ${socket.bufferedAmount} unsent bytes`)
+    socket.terminate()
+  }
+}
+
+function refuse(connection: Duplex, error: Fault): void {
+  const status = statusOf(error)
+  const head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\ncontent-type: application/json\r\nconnection: close`
+  connection.end(`${head}\r\n\r\n${JSON.stringify({ error })}`, () => connection.destroy())
+}

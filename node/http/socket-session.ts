@@ -1,0 +1,193 @@
+// Serves one client of the WebSocket API: calls, messages, streams with flow control, and subscriptions.
+import { Fault } from '../../runtime/fault.ts'
+import { cancelledFault } from '../../runtime/scheduling/timeout.ts'
+import { renderOutput } from '../apps/command-output.ts'
+import { streamWindow } from '../client/protocol.ts'
+import { readName } from './actor-gateway.ts'
+import { requestInvalid } from './fault-status.ts'
+import { asObject, checkDepth, parseObject, toJson } from './json.ts'
+import { pump } from './pump.ts'
+import type { IncomingMessage } from 'node:http'
+import type { WebSocket } from 'ws'
+import type { Caller } from '../apps/access.ts'
+import type { ServerFrame } from '../client/protocol.ts'
+import type { HttpContext } from './http-context.ts'
+import type { JsonObject } from './json.ts'
+
+/** Requests, streams and subscriptions that one WebSocket may have open. */
+export const socketOperationsMax = 1_024
+/** Unsent bytes at which a slow client is disconnected. */
+export const socketBufferBytesMax = 16_777_216
+/** Unsent bytes at which streams pause, whatever their credit. */
+const pauseBytes = 1_048_576
+
+interface OpenOperation {
+  readonly id: number
+  readonly token: string | undefined
+  readonly controller: AbortController
+  /** Stream records that may be sent before the next acknowledgement. */
+  credit: number
+  resume?: () => void
+}
+
+export class SocketSession {
+  readonly #socket: WebSocket
+  readonly #request: IncomingMessage
+  readonly #context: HttpContext
+  readonly #onSlow: () => void
+  readonly #operations = new Map<number, OpenOperation>()
+  #token: string | undefined
+  /** Messages are accepted one at a time, so that they reach an actor in the order sent. */
+  #lastAccepted: Promise<unknown> = Promise.resolve()
+
+  constructor(socket: WebSocket, request: IncomingMessage, context: HttpContext, onSlow: () => void) {
+    this.#socket = socket
+    this.#request = request
+    this.#context = context
+    this.#onSlow = onSlow
+    this.#token = context.tokenOf(request)
+  }
+
+  listen(): void {
+    this.#socket.on('message', (data: Buffer) => {
+      try {
+        this.#receive(parseObject(data.toString()))
+      } catch {
+        this.#socket.close(1008, 'request-invalid: expected a JSON object with a new integer id')
+      }
+    })
+    this.#socket.on('close', () => {
+      for (const { controller } of this.#operations.values()) controller.abort(cancelledFault())
+    })
+  }
+
+  send(frame: ServerFrame, flushed?: () => void): void {
+    const socket = this.#socket
+    if (socket.readyState !== socket.OPEN) return
+    if (socket.bufferedAmount > socketBufferBytesMax) this.#onSlow()
+    else socket.send(toJson(frame), flushed)
+  }
+
+  #receive(frame: JsonObject): void {
+    const { type, id, token, count } = frame
+    if (type === 'auth') {
+      this.#token = typeof token === 'string' ? token : undefined
+      return
+    }
+    if (typeof id !== 'number' || !Number.isSafeInteger(id)) throw requestInvalid('"id" must be an integer')
+    const open = this.#operations.get(id)
+    if (type === 'cancel') open?.controller.abort(cancelledFault())
+    else if (type === 'ack') {
+      if (open === undefined || typeof count !== 'number' || count < 1) return
+      open.credit = Math.min(streamWindow, open.credit + count)
+      open.resume?.()
+    } else if (open === undefined) void this.#serve(id, frame)
+    else throw requestInvalid('"id" is in use')
+  }
+
+  async #serve(id: number, frame: JsonObject): Promise<void> {
+    const { listener } = this.#context
+    const operation = { id, token: this.#token, controller: new AbortController(), credit: streamWindow }
+    // A shutdown waits for single requests. Streams and subscriptions end with the socket.
+    const isAwaited = frame['type'] === 'call' || frame['type'] === 'ask' || frame['type'] === 'tell'
+    this.#operations.set(id, operation)
+    if (isAwaited) listener.active++
+    try {
+      if (isAwaited) listener.stopping.throwIfAborted()
+      if (this.#operations.size > socketOperationsMax) throw operationsFull()
+      checkDepth(frame['input'])
+      this.send({ type: 'result', id, value: await this.#run(operation, frame) })
+    } catch (error) {
+      const { signal } = operation.controller
+      this.send({
+        type: 'error',
+        id,
+        error: this.#context.report(signal.aborted ? signal.reason : error).toJSON(),
+      })
+    } finally {
+      this.#operations.delete(id)
+      if (isAwaited) listener.active--
+    }
+  }
+
+  #run(operation: OpenOperation, frame: JsonObject): Promise<unknown> {
+    const { type, input = {} } = frame
+    switch (type) {
+      case 'call':
+      case 'stream':
+        return this.#runCommand(operation, frame, asObject(input))
+      case 'ask':
+      case 'tell':
+      case 'ask-stream':
+        return this.#sendMessage(operation, type, asObject(input))
+      default:
+        throw requestInvalid('"type" is not a known frame type')
+    }
+  }
+
+  async #admit({ token }: OpenOperation): Promise<Caller> {
+    const caller = await this.#context.authenticator.authenticate(token)
+    this.#context.guard.checkRate(caller, this.#request)
+    return caller
+  }
+
+  async #runCommand(
+    operation: OpenOperation,
+    { type, name, render }: JsonObject,
+    input: JsonObject,
+  ): Promise<unknown> {
+    const { runner } = this.#context.node.apps
+    const caller = await this.#admit(operation)
+    const command = await runner.find(readName('name', name))
+    const progress = (done: number, all: number): void =>
+      this.send({ type: 'progress', id: operation.id, done, all })
+    const options = { caller, progress, signal: operation.controller.signal }
+    const shown = (data: unknown): unknown => (render === true ? renderOutput(command, data) : data)
+    if (type === 'call') return shown(await runner.call(command, input, options))
+    return await this.#sendStream(operation, caller, await runner.open(command, input, options), shown)
+  }
+
+  async #sendMessage(operation: OpenOperation, type: string, input: JsonObject): Promise<unknown> {
+    const { gateway } = this.#context
+    const { signal } = operation.controller
+    const accepting = this.#lastAccepted.then(async () => {
+      const caller = await this.#admit(operation)
+      return {
+        caller,
+        message: await gateway.accept(type === 'tell' ? 'tell' : 'ask', input, caller, signal),
+      }
+    })
+    this.#lastAccepted = accepting.catch(() => undefined)
+    const { caller, message } = await accepting
+    if (type === 'tell') return gateway.tell(message)
+    if (type === 'ask') return await gateway.ask(message, signal)
+    return await this.#sendStream(operation, caller, gateway.stream(message, signal))
+  }
+
+  async #sendStream(
+    operation: OpenOperation,
+    caller: Caller,
+    records: AsyncIterable<unknown>,
+    shown: (record: unknown) => unknown = (record) => record,
+  ): Promise<void> {
+    const { id, token, controller } = operation
+    const unwatch = this.#context.authenticator.watch(token, caller, (fault) => controller.abort(fault))
+    await pump(records, controller.signal, async (record) => {
+      const flushed = Promise.withResolvers<void>()
+      operation.credit--
+      this.send({ type: 'data', id, value: shown(record) }, flushed.resolve)
+      if (this.#socket.bufferedAmount > pauseBytes) await flushed.promise
+      if (operation.credit < 1) await new Promise<void>((resolve) => (operation.resume = resolve))
+    }).finally(unwatch)
+  }
+}
+
+function operationsFull(): Fault {
+  return new Fault(
+    'operations-full',
+    `Cannot have more than ${socketOperationsMax} open requests on one socket`,
+    {
+      hint: 'Wait for earlier requests, or open another connection.',
+    },
+  )
+}

@@ -1,0 +1,158 @@
+// Merges a configuration file, environment variables and flags, in rising priority, and records each key's source.
+import { readFile } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
+import { Fault } from '../../runtime/fault.ts'
+import { suggestName } from '../../runtime/suggest-name.ts'
+import { inputOf } from '../admin/input.ts'
+import { optionName } from '../admin/usage.ts'
+import { configInvalid } from '../apps/app-config.ts'
+import { decodeFile, fromText, jsonOrText } from '../apps/command-input.ts'
+import { settingTable } from './settings.ts'
+import type { AnyParameter } from '../admin/parameter.ts'
+import type { ConfigSources } from '../apps/app-config.ts'
+import type { Environment, Settings } from './settings.ts'
+
+type Tree = Record<string, unknown>
+
+/** The flags that were given: settings, `--config FILE` and `--set APP.KEY=VALUE`. */
+export interface ConfigFlags extends Partial<Settings> {
+  readonly config?: string | undefined
+  readonly set?: readonly string[]
+}
+
+/** The options of `startNode` that configure apps. */
+export interface AppConfiguration {
+  readonly config: Tree
+  readonly configSources: ConfigSources
+}
+
+const parameters: ReadonlyMap<string, AnyParameter> = new Map(Object.entries(settingTable))
+
+/** @throws {Fault} `config-invalid` `config-unreadable` */
+export async function loadConfiguration(
+  flags: ConfigFlags,
+  env: Environment,
+): Promise<AppConfiguration & { readonly settings: Settings }> {
+  const { config: file = env['TROUPE_CONFIG'] ?? '', set = [], ...given } = flags
+  const { config = {}, ...fileSettings } = file === '' ? {} : await readConfigFile(file)
+  const values: Tree = {}
+  const sources: Record<string, string> = {}
+  for (const [name, value] of Object.entries(fileSettings)) {
+    const [key, parameter] = settingNamed(name, file)
+    if (value === null) continue
+    const read = (one: unknown): unknown => fileValue(key, parameter, one, dirname(file))
+    values[key] = parameter.isRepeated === true ? [value].flat().map(read) : read(value)
+    sources[key] = file
+  }
+  for (const [key, parameter] of parameters) {
+    const variable = `TROUPE_${optionName(key).replaceAll('-', '_').toUpperCase()}`
+    const text = env[variable]?.trim() ?? ''
+    // The cluster options read the passphrase variable, which a standalone node ignores.
+    if (text === '' || key === 'passphraseFile') continue
+    values[key] = variableValue(parameter, text)
+    sources[key] = variable
+  }
+  for (const [key, value] of Object.entries(given)) {
+    if (value === undefined || (Array.isArray(value) && value.length === 0)) continue
+    values[key] = value
+    sources[key] = `--${optionName(key)}`
+  }
+  const { checkSettings } = await import('./settings-schema.ts')
+  await checkSettings(values, sources)
+  if (config !== null && !isTree(config))
+    throw configInvalid('config', 'expected a section for each app', { config: file })
+  const base = {
+    config: config ?? {},
+    configSources: Object.fromEntries(Object.keys(config ?? {}).map((app) => [app, file])),
+  }
+  const settings = inputOf({ name: 'serve', parameters: settingTable }, values) as Settings
+  return { settings, ...appConfiguration(set, env, base) }
+}
+
+/** Applies `TROUPE_APP__KEY` variables, then `--set` flags. @throws {Fault} `config-invalid` */
+export function appConfiguration(
+  set: readonly string[],
+  env: Environment,
+  base?: AppConfiguration,
+): AppConfiguration {
+  let config = base?.config ?? {}
+  const configSources = { ...base?.configSources }
+  const apply = (path: readonly string[], text: string, source: string): void => {
+    const value = jsonOrText(text)
+    // A number that would not survive the conversion, such as a long account number, stays text.
+    config = withValue(
+      config,
+      path,
+      typeof value === 'number' && String(value) !== text && !text.includes('.') ? text : value,
+    )
+    configSources[path.join('.')] = source
+  }
+  for (const [variable, text = ''] of Object.entries(env)) {
+    if (!/^TROUPE_\w+__\w+$/.test(variable) || text === '') continue
+    const [app = '', ...keys] = variable.slice('TROUPE_'.length).toLowerCase().split('__')
+    apply([app.replaceAll('_', '-'), ...keys.map(camelCase)], text, variable)
+  }
+  for (const assignment of set) {
+    const [, key, text = ''] = /^([^=]+)=(.*)$/s.exec(assignment) ?? []
+    if (key === undefined)
+      throw configInvalid(assignment, 'expected APP.KEY=VALUE', { [assignment]: '--set' })
+    apply(key.split('.'), text, '--set')
+  }
+  return { config, configSources }
+}
+
+function withValue(tree: Tree, [key = '', ...rest]: readonly string[], value: unknown): Tree {
+  const old = Object.hasOwn(tree, key) ? tree[key] : undefined
+  const member = rest.length === 0 ? value : withValue(Object(old) === old ? (old as Tree) : {}, rest, value)
+  if (Array.isArray(tree) && /^\d{1,4}$/.test(key)) return Object.assign(tree.slice(), { [key]: member })
+  return { ...tree, [key]: member }
+}
+
+/** A key may be spelled like its flag, and a list's key in the plural. */
+function settingNamed(name: string, file: string): [string, AnyParameter] {
+  for (const [key, parameter] of parameters)
+    if (camelCase(name) === key || (parameter.isRepeated === true && camelCase(name) === `${key}s`))
+      return [key, parameter]
+  const near = suggestName(name, [...parameters.keys(), 'config'])
+  const advice = near === undefined ? `an app's settings belong under "config"` : `did you mean "${near}"?`
+  throw configInvalid(name, `there is no such key; ${advice}`, { [name]: file })
+}
+
+/** Paths are relative to the file. */
+function fileValue(key: string, parameter: AnyParameter, value: unknown, folder: string): unknown {
+  if (typeof value === 'number' && parameter.kind === 'text') return String(value)
+  if (typeof value !== 'string' || value === '') return value
+  const isPath = key === 'app' || key === 'load' ? /\.[cm]?[jt]s$/.test(value) : parameter.kind === 'file'
+  return isPath && !value.includes('://') ? resolve(folder, value) : fromText(parameter, value)
+}
+
+function variableValue(parameter: AnyParameter, text: string): unknown {
+  if (parameter.isRepeated === true) return text.split(/\s*,\s*/)
+  return parameter.kind === 'flag' && /^[01]$/.test(text) ? text === '1' : fromText(parameter, text)
+}
+
+/** JSON is read as YAML, of which it is a subset. */
+async function readConfigFile(file: string): Promise<Tree> {
+  const { parse } = await import('yaml')
+  try {
+    const text = decodeFile(await readFile(file), file).replaceAll(/\r\n?/g, '\n')
+    const tree: unknown = parse(text, { merge: true }) ?? {}
+    if (isTree(tree)) return tree
+    throw new Error('expected keys and values at the top level')
+  } catch (error) {
+    if (Fault.is(error)) throw error
+    // The rest of a parser's message quotes the file, which may hold secrets.
+    const [reason] = (error as Error).message.split(/:?\n/)
+    throw new Fault('config-unreadable', `Cannot read "${file}": ${reason}`, {
+      hint: 'Pass a YAML or JSON file.',
+    })
+  }
+}
+
+function camelCase(name: string): string {
+  return name.replaceAll(/[_-]([a-z\d])/g, (_, letter: string) => letter.toUpperCase())
+}
+
+function isTree(value: unknown): value is Tree {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}

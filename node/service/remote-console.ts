@@ -1,0 +1,115 @@
+// Runs console lines and tab completion for a remote terminal, with the caller's own permissions.
+import { PassThrough } from 'node:stream'
+import { Fault } from '../../runtime/fault.ts'
+import { defineCommand } from '../apps/app-command.ts'
+import { describeCommand } from '../apps/command-output.ts'
+import { consoleCommand, nodeInvoker } from '../apps/console-commands.ts'
+import * as param from '../apps/param.ts'
+import { Style } from '../console/format/style.ts'
+import { firstWords } from '../console/parser/command-group.ts'
+import { completion } from '../console/parser/completion.ts'
+import { Console } from '../console/shell/console.ts'
+import { help } from '../console/shell/help.ts'
+import { SystemDisk } from '../platform/system-disk.ts'
+import { SystemDurableDisk } from '../platform/system-durable-disk.ts'
+import type { FaultRecord } from '../../runtime/fault.ts'
+import type { AppCommand, AppCommandContext } from '../apps/app-command.ts'
+import type { AnyCommand } from '../console/command.ts'
+
+/** Unread lines at which a remote terminal's command is cancelled. */
+const unreadLinesMax = 10_000
+
+interface ConsoleRecord {
+  readonly text: string
+  readonly error?: FaultRecord
+}
+
+export const runLine: AppCommand = defineCommand({
+  name: 'console',
+  summary: 'Run a console line and stream its output.',
+  // The line's own command is authorized and audited.
+  role: 'public',
+  risk: 'low',
+  isHidden: true,
+  parameters: {
+    line: param.secret('the line'),
+    columns: param.optionOr(param.count('terminal width', { min: 1, max: 10_000 }), 100),
+    color: param.flag('use colour'),
+  },
+  async *run({ line, columns, color }, context) {
+    const records = new PassThrough({ objectMode: true })
+    const write = (text: string): void => {
+      if (records.writableLength >= unreadLinesMax) records.destroy(tooSlow())
+      if (records.writable) records.write({ text })
+      else shell.cancel()
+    }
+    // The last notice of a failed line is its fault.
+    let notice = ''
+    const shell = new Console({
+      node: context.node,
+      commands: await commandsFor(context),
+      disk: new SystemDisk(),
+      durableDisk: new SystemDurableDisk(),
+      style: new Style({ env: { LANG: 'C.UTF-8' }, isTerminal: true, columns, color }),
+      output: {
+        write,
+        notice: (text) => (notice = text),
+        takeScreen: () => undefined,
+        takeLine: () => undefined,
+      },
+    })
+    context.signal.throwIfAborted()
+    const cancel = (): void => void shell.cancel()
+    context.signal.addEventListener('abort', cancel)
+    const outcome = shell.execute(line).finally(() => records.end())
+    try {
+      yield* records as AsyncIterable<ConsoleRecord>
+      const { fault } = await outcome
+      if (fault !== undefined) yield { text: notice, error: fault.toJSON() }
+    } finally {
+      context.signal.removeEventListener('abort', cancel)
+      cancel()
+      await shell.close()
+    }
+  },
+})
+
+export const completeLine: AppCommand = defineCommand({
+  name: 'complete',
+  summary: 'Complete the last word of a console line.',
+  role: 'user',
+  risk: 'low',
+  isHidden: true,
+  // Not `text`, because the line may be empty.
+  parameters: { line: param.optional(param.json('the line up to the cursor')) },
+  async run(input, context) {
+    const { node, caller } = context
+    const { access } = node.apps
+    const line = typeof input.line === 'string' ? input.line : ''
+    const commands = (await commandsFor(context)).filter((command) => access.hasRole(caller, command.role))
+    if (!access.hasRole(caller, 'view'))
+      return { word: line, candidates: firstWords(commands).filter((word) => word.startsWith(line)) }
+    // Completion lists the node's folders, which only an administrator may see.
+    const disk = new SystemDisk()
+    if (!access.hasRole(caller, 'admin')) disk.list = () => Promise.resolve([])
+    const { word, offers } = await completion(line, { node, disk, commands })
+    return { word, candidates: offers }
+  },
+})
+
+async function commandsFor({ node, caller }: AppCommandContext): Promise<AnyCommand[]> {
+  const { runner } = node.apps
+  const { added } = runner
+  const invoker = nodeInvoker(node, caller)
+  const visible = (await runner.all()).filter(({ isHidden }) => isHidden !== true)
+  return [
+    ...visible.map((command) => consoleCommand(describeCommand(command, !added.includes(command)), invoker)),
+    help,
+  ]
+}
+
+function tooSlow(): Fault {
+  return new Fault('output-full', `Cannot continue: the terminal is ${unreadLinesMax} lines behind`, {
+    hint: 'Narrow the command, or run it with the troupe command and --url.',
+  })
+}

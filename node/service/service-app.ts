@@ -1,0 +1,84 @@
+// The service's own commands and metrics, declared as an app like any other.
+import { Fault } from '../../runtime/fault.ts'
+import { defineCommand } from '../apps/app-command.ts'
+import { defineApp } from '../apps/app.ts'
+import { healthOf } from '../http/health-routes.ts'
+import { completeLine, runLine } from './remote-console.ts'
+import type { App, AppMetric } from '../apps/app.ts'
+import type { Listener } from '../http/listener.ts'
+import type { SocketServer } from '../http/socket-server.ts'
+
+export interface ServiceAppDeps {
+  readonly listener: Listener
+  readonly version: string
+  sockets(): SocketServer | undefined
+  createLoginUrl(): string
+}
+
+export function serviceApp(deps: ServiceAppDeps): App {
+  const status = defineCommand({
+    name: 'service status',
+    summary: "Show the service's health and its apps.",
+    role: 'view',
+    http: { method: 'GET', path: '/service' },
+    run: (_, { node }) => ({
+      node: node.name,
+      status: healthOf(node),
+      version: deps.version,
+      url: deps.listener.url,
+      uptimeSeconds: Math.round(process.uptime()),
+      apps: node.apps.running.map(({ spec }) => ({ name: spec.name, summary: spec.summary })),
+    }),
+  })
+  const login = defineCommand({
+    name: 'service login',
+    summary: 'Create a one-time URL that logs a browser in as the administrator.',
+    details: 'Requires the administrator token, because that login is exempt from policies and revocation.',
+    role: 'admin',
+    run(_, { caller }) {
+      if (caller.kind === 'system') return deps.createLoginUrl()
+      throw new Fault('login-forbidden', 'Cannot create a login URL without the administrator token', {
+        hint: "Log in with your own account, or run the command with --data on the node's machine.",
+      })
+    },
+  })
+  return defineApp({
+    name: 'service',
+    summary: 'Serve the HTTP and WebSocket API.',
+    commands: [status, login, runLine, completeLine],
+    metrics: () => httpMetrics(deps.listener, deps.sockets()),
+  })
+}
+
+function httpMetrics({ responses, active }: Listener, sockets: SocketServer | undefined): AppMetric[] {
+  const byStatus = [2, 3, 4, 5].map((digit) => ({
+    labels: { status: `${digit}xx` },
+    value: responses[digit] ?? 0,
+  }))
+  return [
+    {
+      name: 'troupe_http_requests_total',
+      help: 'Completed HTTP requests.',
+      type: 'counter',
+      values: byStatus,
+    },
+    {
+      name: 'troupe_http_active_requests',
+      help: 'Requests in progress.',
+      type: 'gauge',
+      values: [{ value: active }],
+    },
+    {
+      name: 'troupe_websockets',
+      help: 'Open WebSockets.',
+      type: 'gauge',
+      values: [{ value: sockets?.count ?? 0 }],
+    },
+    {
+      name: 'troupe_websockets_dropped_total',
+      help: 'Clients dropped for reading too slowly.',
+      type: 'counter',
+      values: [{ value: sockets?.dropped ?? 0 }],
+    },
+  ]
+}

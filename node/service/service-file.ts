@@ -1,0 +1,37 @@
+// `service.json` in a data folder tells the CLI how to reach the service that uses the folder.
+import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+
+export interface ServiceFile {
+  readonly url: string
+  readonly pid: number
+  readonly token: string
+}
+
+/** Only the owner can read it, because it holds the administrator token. */
+export async function writeServiceFile(data: string, content: ServiceFile): Promise<void> {
+  const path = join(data, 'service.json')
+  await mkdir(data, { recursive: true })
+  await rm(`${path}.new`, { force: true })
+  await writeFile(`${path}.new`, `${JSON.stringify({ version: 1, ...content })}\n`, {
+    mode: 0o600,
+    flag: 'wx',
+  })
+  await rename(`${path}.new`, path)
+}
+
+export async function removeServiceFile(data: string): Promise<void> {
+  await rm(join(data, 'service.json'), { force: true })
+}
+
+/** Undefined if there is no readable file, or if its process has ended. */
+export async function runningService(data: string): Promise<ServiceFile | undefined> {
+  try {
+    const content = JSON.parse(await readFile(join(data, 'service.json'), 'utf8')) as ServiceFile
+    // Signal 0 only tests whether the process exists.
+    process.kill(content.pid, 0)
+    return content.pid === process.pid ? undefined : content
+  } catch {
+    return undefined
+  }
+}

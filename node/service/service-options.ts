@@ -1,0 +1,22 @@
+// The options and the handle of a service.
+import type { HttpOptions } from '../http/http-options.ts'
+import type { NodeOptions } from '../node-options.ts'
+import type { Node } from '../node.ts'
+
+/** Unlike `startNode`, a service defaults to `threads: 'auto'` and a `threadStallMs` of 30,000. */
+export interface ServiceOptions extends NodeOptions {
+  readonly http?: HttpOptions
+  /** A bearer token with every permission. Default: a random one. */
+  readonly adminToken?: string | undefined
+}
+
+export interface Service extends AsyncDisposable {
+  readonly node: Node
+  readonly url: string
+  /** The administrator token. */
+  readonly token: string
+  /** Logs one browser in as the administrator. */
+  readonly loginUrl: string
+  /** Finishes the requests in progress, stops the apps and drains the node. Idempotent. */
+  stop(): Promise<void>
+}

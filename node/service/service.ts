@@ -1,0 +1,66 @@
+// Starts and stops a service: the listener, the node with its apps, and the API.
+import { configInvalid } from '../apps/app-config.ts'
+import { logOf } from '../apps/apps.ts'
+import { familyModule } from '../apps/families.ts'
+import { Authenticator, randomToken } from '../http/authenticator.ts'
+import { openHttpServer } from '../http/http-server.ts'
+import { Listener } from '../http/listener.ts'
+import { SystemDisk } from '../platform/system-disk.ts'
+import { startNode } from '../start-node.ts'
+import { packageVersion } from '../version.ts'
+import { serviceApp } from './service-app.ts'
+import { removeServiceFile, writeServiceFile } from './service-file.ts'
+import { temporaryFolder } from './temporary-folder.ts'
+import type { HttpServer } from '../http/http-server.ts'
+import type { Node } from '../node.ts'
+import type { Service, ServiceOptions } from './service-options.ts'
+
+/** How long a service's worker may block. Replacing it resets its other actors, so only a stuck one should be. */
+export const serviceStallMsDefault = 30_000
+
+export async function openService(options: ServiceOptions): Promise<Service> {
+  const { http = {}, adminToken: token = randomToken(), apps = [], ...nodeOptions } = options
+  if (!/^[!-~]+$/.test(token))
+    throw configInvalid('adminToken', 'expected ASCII characters without spaces', {})
+  // Undone in reverse order, on a failed start as on a stop.
+  await using cleanup = new AsyncDisposableStack()
+  const listener = cleanup.adopt(await Listener.open(http), (open) => open.close())
+  const { url } = listener
+  const data = options.data ?? (await temporaryFolder(cleanup))
+  const identity = familyModule('identity') === undefined ? [] : ['identity']
+  const node = cleanup.use(
+    await startNode({
+      threads: 'auto',
+      threadStallMs: serviceStallMsDefault,
+      ...nodeOptions,
+      data,
+      apps: [...identity, ...apps],
+    }),
+  )
+  const version = await packageVersion(new SystemDisk())
+  const authenticator = new Authenticator(node.apps.access, token)
+  const createLoginUrl = (): string => `${url}/login?code=${authenticator.createLoginCode()}`
+  let server: HttpServer | undefined = undefined
+  await node.apps.add(serviceApp({ listener, version, createLoginUrl, sockets: () => server?.sockets }))
+  checkConfiguredApps(node, options)
+  server = cleanup.adopt(
+    await openHttpServer({ node, options: http, version, listener, authenticator }),
+    (open) => open.close(),
+  )
+  await writeServiceFile(data, { url, token, pid: process.pid })
+  cleanup.defer(async () => {
+    const unfinished = await listener.drain()
+    if (unfinished > 0) logOf(node, 'http').warn(`Stopping with ${unfinished} requests still in progress`)
+    await removeServiceFile(data)
+  })
+  const shutdown = cleanup.move()
+  let stopped: Promise<void> | undefined
+  const stop = (): Promise<void> => (stopped ??= shutdown.disposeAsync())
+  return { node, url, token, loginUrl: createLoginUrl(), stop, [Symbol.asyncDispose]: stop }
+}
+
+/** Catches a misspelled app name. Built-in apps that are not loaded may be configured, so that nodes can share a file. */
+function checkConfiguredApps(node: Node, { config = {}, configSources = {} }: ServiceOptions): void {
+  const unknown = Object.keys(config).find((name) => !node.apps.has(name) && familyModule(name) === undefined)
+  if (unknown !== undefined) throw configInvalid(unknown, 'no app of that name is loaded', configSources)
+}

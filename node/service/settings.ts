@@ -1,0 +1,103 @@
+// The settings of `troupe serve`. One table defines the flags, the variables and the keys of the file.
+import * as param from '../apps/param.ts'
+import { clusterFrom, nodeNameFrom } from '../console/cli/cluster-input.ts'
+import { program } from '../console/cli/program.ts'
+import type { InputOf } from '../admin/parameter.ts'
+import type { ServiceOptions } from './service-options.ts'
+
+export type Environment = Readonly<Record<string, string | undefined>>
+
+/** Relative to the working directory. */
+export const defaultDataFolder = 'troupe-data'
+
+const { app, load, name, journal, cluster, listen, announce, seed, label, relay, discover, passphraseFile } =
+  program.parameters
+
+export const settingTable = {
+  app,
+  data: param.option(
+    param.file(
+      `folder for the journal and the apps' files; default the cluster folder, or ./${defaultDataFolder}`,
+    ),
+  ),
+  http: param.option(
+    param.text('HOST:PORT of the API; default 127.0.0.1:7400, or a free port if that is in use'),
+  ),
+  tlsCert: param.option(param.file('PEM certificate chain for HTTPS')),
+  tlsKey: param.option(param.file('PEM private key for HTTPS')),
+  behindProxy: param.flag('allow a routable address because a proxy terminates TLS'),
+  allowedHost: param.repeated(param.text('host name to accept in requests')),
+  corsOrigin: param.repeated(param.text('origin whose pages may call the API')),
+  bodyBytesMax: param.option(param.count('size of a request; default 16 MiB', { min: 1_024, max: 2 ** 28 })),
+  requestsPerSecondMax: param.option(
+    param.count('rate limit per caller; default 2000', { min: 1, max: 1e9 }),
+  ),
+  threads: param.optionOr(param.text('worker threads; default auto, one fewer than the CPU cores'), 'auto'),
+  threadStall: param.option(
+    param.duration('blocking time after which a worker is replaced; default 30s', {
+      min: 100,
+      max: 86_400_000,
+    }),
+  ),
+  threadHeap: param.option(param.count('heap limit of a worker in MiB', { min: 64, max: 1_048_576 })),
+  strict: param.flag('freeze payloads and check that they are serializable'),
+  noStrict: param.flag('override --strict'),
+  load: { ...load, summary: 'load a module of definitions; repeatable' },
+  name,
+  journal,
+  cluster,
+  listen,
+  announce,
+  seed,
+  label,
+  relay,
+  discover,
+  passphraseFile,
+  mirrors: param.option(param.count('other nodes that replicate each write; default 1', { min: 0, max: 3 })),
+}
+
+export type Settings = InputOf<typeof settingTable>
+
+/** @throws {Fault} those of `clusterFrom` */
+export function serviceOptionsOf(
+  settings: Settings,
+  env: Environment,
+): ServiceOptions & { readonly data: string } {
+  const {
+    threads,
+    threadStall,
+    threadHeap,
+    mirrors,
+    tlsCert,
+    tlsKey,
+    behindProxy,
+    bodyBytesMax,
+    requestsPerSecondMax,
+  } = settings
+  const nodeName = nodeNameFrom(settings)
+  const clusterOptions = clusterFrom(settings, env)
+  const adminToken = env['TROUPE_ADMIN_TOKEN']?.trim()
+  return {
+    apps: settings.app,
+    load: settings.load,
+    data: settings.data ?? settings.cluster ?? defaultDataFolder,
+    threads: threads === 'auto' ? threads : Number(threads),
+    strict: settings.strict && !settings.noStrict,
+    adminToken: adminToken === '' ? undefined : adminToken,
+    http: {
+      listen: settings.http,
+      allowedHosts: settings.allowedHost,
+      corsOrigins: settings.corsOrigin,
+      tlsCert,
+      tlsKey,
+      behindProxy,
+      bodyBytesMax,
+      requestsPerSecondMax,
+    },
+    ...(nodeName !== undefined && { name: nodeName }),
+    ...(settings.journal !== undefined && { journal: settings.journal }),
+    ...(threadStall !== undefined && { threadStallMs: threadStall }),
+    ...(threadHeap !== undefined && { threadHeapMiBMax: threadHeap }),
+    ...(clusterOptions && { cluster: { ...clusterOptions, ...(mirrors !== undefined && { mirrors }) } }),
+  }
+}

@@ -1,0 +1,11 @@
+// The public entry to the service, which loads the HTTP libraries on first use.
+import type { Service, ServiceOptions } from './service-options.ts'
+
+/**
+ * Starts a node with the HTTP and WebSocket API, as `troupe serve` does.
+ * @throws {Fault} `address-invalid` `address-unusable` `tls-required` `tls-invalid`, and those of `startNode`
+ */
+export async function startService(options: ServiceOptions = {}): Promise<Service> {
+  const { openService } = await import('./service.ts')
+  return await openService(options)
+}
