@@ -2,6 +2,7 @@
 import { CouncilClient } from './consensus/council-client.ts'
 import { MemberLinks } from './peers/member-links.ts'
 import { ClusterResolver } from './roots/cluster-resolver.ts'
+import { TrustedPeers } from './security/trusted-peers.ts'
 import type { EventKind } from '../../runtime/diagnostics/event-log.ts'
 import { NodeMoves } from '../migration/node/moves.ts'
 import { RouteInvalidation } from './roots/route-invalidation.ts'
@@ -54,6 +55,7 @@ export class Cluster {
   readonly #closers: (() => Promise<void>)[] = []
   /** Serves RPCs from other nodes. */
   readonly errands: PeerRpc
+  readonly trustedPeers: TrustedPeers = new TrustedPeers(this)
 
   private constructor(deps: ClusterDeps) {
     this.#deps = deps
@@ -320,6 +322,7 @@ export class Cluster {
 
   #makePeerRpc(deps: ClusterDeps): PeerRpc {
     return new PeerRpc({
+      app: (request) => this.trustedPeers.handle(request),
       ...deps,
       facts: () => this.facts,
       member: () => this.member,

@@ -42,6 +42,8 @@ export interface PeerRpcHandlerDeps {
   events?(input: unknown): Promise<unknown> | undefined
   /** Handles a move RPC; undefined if it is unknown or malformed. */
   moves(method: string, input: unknown, member: number): unknown
+  /** Handles a call from an app on a trusted node. */
+  app(request: unknown): unknown
   /** Reports an unknown, malformed or forbidden request. */
   refused(node: number, method: string): void
 }
@@ -69,6 +71,10 @@ export class PeerRpcHandler implements LinkRpcHandler {
     if (method === 'events') {
       this.#checkTrust(link, method)
       return this.#checked(link, method, this.#deps.events?.(input))
+    }
+    if (method === 'app') {
+      this.#checkTrust(link, method)
+      return this.#deps.app(input)
     }
     if (method.startsWith('move-')) {
       if (trustedMoves.has(method)) this.#checkTrust(link, method)

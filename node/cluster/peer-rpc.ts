@@ -11,7 +11,7 @@ import type { CommandRequest } from '../rpc/command-protocol.ts'
 export interface PeerRpcDeps
   extends
     Pick<ClusterDeps, 'fleet' | 'definitions'>,
-    Pick<PeerRpcHandlerDeps, 'moves' | 'events'>,
+    Pick<PeerRpcHandlerDeps, 'moves' | 'events' | 'app'>,
     Omit<SenderAuthorizationDeps, 'refused' | 'goesAnywhere'> {}
 
 export class PeerRpc {
@@ -50,6 +50,7 @@ export class PeerRpc {
       mayTell: (node, path) => this.authorization.mayReportExit(node, path),
       moves,
       events: (input) => this.#deps.events?.(input),
+      app: this.#deps.app,
       goesAnywhere: (definition) => definitions.allowsUntrustedNodes(definition),
       spawn: (request) => this.#spawn(request),
       verb: (order, member) => this.onCommand(order, member),
