@@ -1,0 +1,124 @@
+// Commands for a caller's own account: registration, login, password and tokens.
+import { Fault, defineCommand, param } from 'troupe'
+import {
+  dayMs,
+  isoTime,
+  lifetimeBounds,
+  passwordOptions,
+  roleList,
+  roleOption,
+  secretInput,
+  userName,
+} from './command-parts.ts'
+import { identity, services } from './services.ts'
+import type { AppCommand, AppCommandContext } from 'troupe'
+import type { IssuedToken, TokenInfo } from './tokens.ts'
+
+export type TokenRow = ReturnType<typeof row>
+
+function row({ id, kind, name, user, roles, expiresAt }: TokenInfo) {
+  return { id, kind, name, user: user ?? null, roles: roles ?? null, expiresAt: isoTime(expiresAt) }
+}
+
+function withToken(issued: IssuedToken) {
+  return { ...row(issued), token: issued.token }
+}
+
+/** Prints the token alone, for use in a shell variable. */
+function render({ token }: { token: string }): string {
+  return token
+}
+
+// `login` and `register` write their own audit events, so that rejected anonymous requests cannot fill the ledger.
+export const loginCommands: readonly AppCommand[] = [
+  defineCommand({
+    name: 'login',
+    summary: 'Exchange a user name and password for a token.',
+    role: 'public',
+    risk: 'low',
+    parameters: { name: userName, ...passwordOptions },
+    http: { method: 'POST', path: '/login' },
+    run: async ({ name, password, file }, { node }) =>
+      withToken(await identity(node).login(name, secretInput('password', password, file))),
+    render,
+  }),
+  defineCommand({
+    name: 'register',
+    summary: 'Create your own account, if registration is open.',
+    role: 'public',
+    risk: 'low',
+    parameters: { name: userName, ...passwordOptions },
+    http: { method: 'POST', path: '/register', status: 201 },
+    async run({ name, password, file }, { app }: AppCommandContext<{ registration: readonly string[] }>) {
+      const roles = roleList(app.config.registration)
+      if (roles.length === 0) {
+        throw new Fault('registration-denied', 'Registration is closed', {
+          hint: 'Ask an administrator to create your account or to set identity.registration.',
+        })
+      }
+      return withToken(
+        await identity(app.node).register({ name, password: secretInput('password', password, file), roles }),
+      )
+    },
+    render,
+  }),
+  defineCommand({
+    name: 'logout',
+    summary: 'Revoke the login that makes this request.',
+    role: 'user',
+    http: { method: 'POST', path: '/logout' },
+    async run(_, { node, caller }) {
+      const id = caller.attributes?.['tokenId']
+      if (caller.kind !== 'user' || typeof id !== 'string') return { revoked: null }
+      await services(node).tokens.revoke(caller, id)
+      return { revoked: id }
+    },
+  }),
+  defineCommand({
+    name: 'password change',
+    summary: 'Change your password, revoke your tokens and log in again.',
+    role: 'user',
+    parameters: { current: param.secret('current password'), ...passwordOptions },
+    http: { method: 'PUT', path: '/password' },
+    run: async ({ current, password, file }, { node, caller }) =>
+      withToken(
+        await identity(node).changePassword(caller.id, current, secretInput('password', password, file)),
+      ),
+    render,
+  }),
+  defineCommand({
+    name: 'token create',
+    summary: 'Create an API token, which is shown only once.',
+    role: 'user',
+    parameters: {
+      name: param.text('what the token is for'),
+      role: roleOption,
+      expires: param.optionOr(param.duration('lifetime', lifetimeBounds), 90 * dayMs),
+      service: param.flag('make it independent of your account; administrators only'),
+    },
+    http: { method: 'POST', path: '/tokens', status: 201 },
+    async run({ name, role, expires, service }, { node, caller }) {
+      const request = { name, roles: roleList(role), lifetimeMs: expires, isService: service }
+      return withToken(await services(node).tokens.create(caller, request))
+    },
+    render,
+  }),
+  defineCommand({
+    name: 'token list',
+    summary: "List your logins and API tokens, or everyone's for an administrator.",
+    role: 'user',
+    http: { method: 'GET', path: '/tokens' },
+    run: async (_, { node, caller }) => (await services(node).tokens.list(caller)).map(row),
+  }),
+  defineCommand({
+    name: 'token revoke',
+    summary: 'Revoke a login or API token.',
+    role: 'user',
+    parameters: { id: param.text('token ID') },
+    http: { method: 'DELETE', path: '/tokens/:id' },
+    async run({ id }, { node, caller }) {
+      await services(node).tokens.revoke(caller, id)
+      return { revoked: id }
+    },
+  }),
+]

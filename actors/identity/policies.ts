@@ -1,0 +1,169 @@
+// Stores and evaluates Cedar policies. Cedar is loaded only once there is a policy.
+import { randomUUID } from 'node:crypto'
+import { Fault } from 'troupe'
+import { checkName, quote } from './records.ts'
+import type * as CedarModule from '@cedar-policy/cedar-wasm/nodejs'
+import type { AccessRequest, Caller } from 'troupe'
+import type { Replica } from './replica.ts'
+
+type Cedar = typeof CedarModule
+
+/** The longest Cedar policy text, in characters. */
+const policyLengthMax = 65_536
+/** Operators and brackets in one Cedar statement. Deeper expressions would overflow Cedar's stack. */
+const policyOperatorsMax = 100
+/** The deepest nesting of brackets in a Cedar statement. */
+const policyDepthMax = 12
+
+const rolePolicy = 'permit (principal, action, resource) when { context.hasRole };'
+
+export interface PolicyRequest extends AccessRequest {
+  readonly project?: string | undefined
+}
+
+export interface Decision {
+  readonly isAllowed: boolean
+  /** The policies that decided. `roles` is the built-in one. */
+  readonly reasons: readonly string[]
+  readonly errors: readonly string[]
+}
+
+export class Policies {
+  readonly #replica: Replica
+  readonly #setId = randomUUID()
+  readonly #forbidding = new Set<string>()
+  #cedar: Promise<Cedar> | undefined
+  #compiled = { version: -1, text: '' }
+
+  constructor(replica: Replica) {
+    this.#replica = replica
+  }
+
+  async list(): Promise<{ name: string; text: string }[]> {
+    return [...(await this.#replica.latest()).policies].map(([name, text]) => ({ name, text }))
+  }
+
+  async set(name: string, text: string): Promise<void> {
+    checkName('policy', name)
+    checkSize(name, text)
+    parse(await this.#load(), name, text)
+    await this.#replica.update(() => [['policies', name, text]])
+  }
+
+  remove(name: string): Promise<void> {
+    return this.#replica.update(({ policies }) => {
+      if (policies.has(name)) return [['policies', name]]
+      throw new Fault('policy-unknown', `There is no policy ${quote(name)}`, {
+        hint: 'Use a name from "policy list".',
+      })
+    })
+  }
+
+  /** @param caller with all the roles that its roles include */
+  async decide(caller: Caller, request: PolicyRequest, hasRole: boolean): Promise<Decision> {
+    const { policies } = await this.#replica.cached()
+    if (policies.size === 0) return { isAllowed: hasRole, reasons: hasRole ? ['roles'] : [], errors: [] }
+    const cedar = await this.#load()
+    this.#compile(cedar)
+    const answer = cedar.statefulIsAuthorized({
+      ...cedarRequest(caller, request, hasRole),
+      preparsedPolicySetId: this.#setId,
+    })
+    if (answer.type === 'failure')
+      return { isAllowed: false, reasons: [], errors: answer.errors.map(({ message }) => message) }
+    const { decision, diagnostics } = answer.response
+    // Cedar skips a policy that fails to evaluate, so a typo in a forbid would otherwise grant access.
+    const failed = diagnostics.errors.map(({ policyId }) => policyId).filter((id) => this.#forbidding.has(id))
+    return {
+      isAllowed: decision === 'allow' && failed.length === 0,
+      reasons: failed.length > 0 ? failed : diagnostics.reason,
+      errors: diagnostics.errors.map(({ policyId, error }) => `${policyId}: ${error.message}`),
+    }
+  }
+
+  #load(): Promise<Cedar> {
+    this.#cedar ??= import('@cedar-policy/cedar-wasm/nodejs')
+    return this.#cedar
+  }
+
+  #compile(cedar: Cedar): void {
+    const { version, records } = this.#replica
+    if (version === this.#compiled.version) return
+    const text = JSON.stringify([...records.policies])
+    if (text !== this.#compiled.text) {
+      const statements = [...records.policies].flatMap(([name, source]) => parse(cedar, name, source))
+      const staticPolicies = { ...Object.fromEntries(statements), roles: rolePolicy }
+      const answer = cedar.preparsePolicySet(this.#setId, { staticPolicies })
+      if (answer.type === 'failure') throw invalid('set', answer.errors[0]?.message ?? '')
+      this.#forbidding.clear()
+      for (const [id, statement] of statements) {
+        const parsed = cedar.policyToJson(statement)
+        if (parsed.type === 'failure' || parsed.json.effect === 'forbid') this.#forbidding.add(id)
+      }
+    }
+    this.#compiled = { version, text }
+  }
+}
+
+function cedarRequest(caller: Caller, request: PolicyRequest, hasRole: boolean) {
+  const [action, path, project] = [
+    wellFormed(request.action),
+    wellFormed(request.resource),
+    wellFormed(request.project),
+  ]
+  const principal = { type: 'User', id: caller.id }
+  const resource = { type: 'Resource', id: path }
+  const message = action.startsWith('message ')
+    ? action.slice('message '.length)
+    : wellFormed(request.input?.['message'])
+  return {
+    principal,
+    resource,
+    action: { type: 'Action', id: action },
+    context: { hasRole, action, message, role: request.role },
+    entities: [
+      {
+        uid: principal,
+        attrs: { name: caller.id, kind: caller.kind },
+        parents: caller.roles.map((id) => ({ type: 'Role', id })),
+      },
+      { uid: resource, attrs: { path, project }, parents: [] },
+    ],
+  }
+}
+
+function wellFormed(value: unknown): string {
+  return typeof value === 'string' ? value.toWellFormed() : ''
+}
+
+function parse(cedar: Cedar, name: string, text: string): [id: string, statement: string][] {
+  const answer = cedar.policySetTextToParts(text)
+  if (answer.type === 'failure') {
+    const [error] = answer.errors
+    const before = Buffer.from(text).toString('utf8', 0, error?.sourceLocations?.[0]?.start ?? 0)
+    throw invalid(name, `line ${before.split('\n').length}: ${error?.message}`)
+  }
+  if (answer.policy_templates.length > 0) throw invalid(name, 'templates are not supported')
+  if (answer.policies.length === 0) throw invalid(name, 'it has no permit or forbid statement')
+  return answer.policies.map((statement, index) => [`${name}#${index + 1}`, statement])
+}
+
+function checkSize(name: string, text: string): void {
+  if (text.length > policyLengthMax) throw invalid(name, `it has more than ${policyLengthMax} characters`)
+  for (const statement of text.replace(/"(?:[^"\\]|\\.)*"|\/\/[^\r\n]*/gs, '').split(';')) {
+    const operators = statement.match(/&&|\|\||\b(?:if|when|unless)\b|[-+*.!()[\]{}]/g) ?? []
+    if (operators.length > policyOperatorsMax)
+      throw invalid(name, `a statement has more than ${policyOperatorsMax} operators`)
+    let depth = 0
+    for (const operator of operators) {
+      depth += Number('([{'.includes(operator)) - Number(')]}'.includes(operator))
+      if (depth > policyDepthMax) throw invalid(name, `it nests more than ${policyDepthMax} brackets`)
+    }
+  }
+}
+
+function invalid(name: string, problem: string): Fault {
+  return new Fault('policy-invalid', `Cannot use the policy ${quote(name)}: ${problem}`, {
+    hint: 'Write short Cedar statements, such as: forbid (principal, action == Action::"kill", resource);',
+  })
+}

@@ -1,0 +1,80 @@
+// The records in the identity store, their names and their encrypted form.
+import { Fault } from 'troupe'
+import type { ClusterKey } from './cluster-key.ts'
+import type { StoredChange } from './store.ts'
+
+export interface UserRecord {
+  readonly name: string
+  readonly passwordHash: string
+  readonly roles: readonly string[]
+  readonly createdAt: number
+  readonly ban?: { readonly reason: string; readonly until?: number | undefined } | undefined
+}
+
+export interface TokenRecord {
+  readonly id: string
+  readonly kind: 'login' | 'api'
+  readonly name: string
+  /** Absent for a service token. */
+  readonly user?: string | undefined
+  /** Absent if the token has all the roles of its user. */
+  readonly roles?: readonly string[] | undefined
+  readonly createdAt: number
+  readonly expiresAt: number
+}
+
+interface RecordTypes {
+  users: UserRecord
+  /** Apps record ownership by name, so nobody may register a removed user's name. */
+  removedUsers: true
+  tokens: TokenRecord
+  policies: string
+  secrets: { readonly value: string; readonly updatedAt: number }
+}
+
+export type Table = keyof RecordTypes
+export type Records = { readonly [T in Table]: Map<string, RecordTypes[T]> }
+/** Without a value, it deletes the record. */
+export type Change = { [T in Table]: readonly [table: T, name: string, value?: RecordTypes[T]] }[Table]
+
+export function emptyRecords(): Records {
+  return {
+    users: new Map(),
+    removedUsers: new Map(),
+    tokens: new Map(),
+    policies: new Map(),
+    secrets: new Map(),
+  }
+}
+
+export function recordId(key: ClusterKey, table: Table, name: string): string {
+  return key.sign('identity record', `${table} ${name}`).mac.slice(0, 22)
+}
+
+export function encryptChange(key: ClusterKey, change: Change): StoredChange {
+  const [table, name, value] = change
+  const id = recordId(key, table, name)
+  return [id, value === undefined ? null : key.encrypt(id, JSON.stringify(change))]
+}
+
+/** User names that differ only in case or Unicode form are the same user. */
+export function userKey(name: string): string {
+  return name.trim().normalize('NFKC').toLowerCase()
+}
+
+export function isBanned({ ban }: UserRecord): boolean {
+  return ban !== undefined && Date.now() < (ban.until ?? Infinity)
+}
+
+/** Checks the name of a token, policy or secret. */
+export function checkName(kind: string, name: string): void {
+  if (typeof name === 'string' && /^\P{C}{1,200}$/u.test(name)) return
+  throw new Fault('name-invalid', `A ${kind} name must have 1 to 200 printable characters`, {
+    hint: 'Choose another name.',
+  })
+}
+
+/** Quotes a user's text for an error message. */
+export function quote(text: string): string {
+  return JSON.stringify(text.slice(0, 200))
+}

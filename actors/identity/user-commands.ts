@@ -1,0 +1,126 @@
+// Commands that manage users and their roles.
+import { Fault, defineCommand, param } from 'troupe'
+import {
+  isoTime,
+  lifetimeBounds,
+  passwordOptions,
+  roleList,
+  roleOption,
+  secretInput,
+  userName,
+} from './command-parts.ts'
+import { quote } from './records.ts'
+import { identity } from './services.ts'
+import type { AppCommand } from 'troupe'
+import type { UserInfo } from './users.ts'
+
+export type UserRow = ReturnType<typeof row>
+
+function row({ name, roles, createdAt, ban }: UserInfo) {
+  const bannedUntil = ban?.until === undefined ? null : isoTime(ban.until)
+  return { name, roles, createdAt: isoTime(createdAt), ban: ban?.reason ?? null, bannedUntil }
+}
+
+const roleChange = { name: userName, role: param.text('a role, or ROLE@PROJECT') }
+
+export const userCommands: readonly AppCommand[] = [
+  defineCommand({
+    name: 'user list',
+    summary: 'List the users.',
+    role: 'admin',
+    http: { method: 'GET', path: '/users' },
+    run: async (_, { node }) => (await identity(node).users()).map(row),
+  }),
+  defineCommand({
+    name: 'user create',
+    summary: 'Create a user.',
+    role: 'admin',
+    parameters: { name: userName, ...passwordOptions, role: roleOption },
+    http: { method: 'POST', path: '/users', status: 201 },
+    async run({ name, password, file, role }, { node }) {
+      const user = { name, password: secretInput('password', password, file), roles: roleList(role) }
+      return row(await identity(node).createUser(user))
+    },
+  }),
+  defineCommand({
+    name: 'user remove',
+    summary: 'Delete a user and their tokens.',
+    role: 'admin',
+    parameters: { name: userName },
+    http: { method: 'DELETE', path: '/users/:name' },
+    async run({ name }, { node }) {
+      await identity(node).removeUser(name)
+      return { removed: name }
+    },
+  }),
+  defineCommand({
+    name: 'user password',
+    summary: "Reset a user's password and revoke their tokens.",
+    role: 'admin',
+    parameters: { name: userName, ...passwordOptions },
+    http: { method: 'PUT', path: '/users/:name/password' },
+    async run({ name, password, file }, { node }) {
+      await identity(node).setPassword(name, secretInput('password', password, file))
+      return { reset: name }
+    },
+  }),
+  defineCommand({
+    name: 'user grant',
+    summary: 'Give a user a role.',
+    role: 'admin',
+    parameters: roleChange,
+    http: { method: 'PUT', path: '/users/:name/roles/:role' },
+    run: async ({ name, role }, { node }) =>
+      row(await identity(node).setRoles(name, (held) => [...held, ...roleList([role])])),
+  }),
+  defineCommand({
+    name: 'user revoke',
+    summary: 'Take a role from a user.',
+    role: 'admin',
+    parameters: roleChange,
+    http: { method: 'DELETE', path: '/users/:name/roles/:role' },
+    async run({ name, role }, { node }) {
+      const user = await identity(node).setRoles(name, (held) => {
+        if (held.includes(role)) return held.filter((other) => other !== role)
+        throw new Fault('role-unknown', `${quote(name)} was not granted ${quote(role)}`, {
+          hint: `Name one of the user's roles: ${held.join(', ') || 'none'}.`,
+        })
+      })
+      return row(user)
+    },
+  }),
+  defineCommand({
+    name: 'user ban',
+    summary: "Suspend a user's logins and tokens.",
+    role: 'admin',
+    parameters: {
+      name: userName,
+      reason: param.optionOr(param.text('shown to the user'), 'no reason given'),
+      duration: param.option(param.duration('how long; indefinite by default', lifetimeBounds)),
+    },
+    http: { method: 'PUT', path: '/users/:name/ban' },
+    run: async ({ name, reason, duration }, { node }) =>
+      row(await identity(node).ban(name, reason, duration)),
+  }),
+  defineCommand({
+    name: 'user unban',
+    summary: 'Lift a ban.',
+    role: 'admin',
+    parameters: { name: userName },
+    http: { method: 'DELETE', path: '/users/:name/ban' },
+    run: async ({ name }, { node }) => row(await identity(node).unban(name)),
+  }),
+  defineCommand({
+    name: 'role list',
+    summary: 'List the built-in roles and those of the loaded apps.',
+    role: 'user',
+    http: { method: 'GET', path: '/roles' },
+    run(_, { node }) {
+      const { access } = node.apps
+      return access.roles.map((name) => {
+        const spec = access.roleSpec(name)
+        return { name, summary: spec?.summary, includes: spec?.includes ?? [] }
+      })
+    },
+  }),
+]

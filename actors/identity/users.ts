@@ -1,0 +1,221 @@
+// User accounts: creation, login, roles and bans. The commands that call these methods do the authorization.
+import { Fault } from 'troupe'
+import { AttemptLimiter } from './attempt-limiter.ts'
+import { hashPassword, verifyPassword } from './passwords.ts'
+import { isBanned, quote, userKey } from './records.ts'
+import { checkRoles } from './roles.ts'
+import { revocations } from './tokens.ts'
+import type { AppContext } from 'troupe'
+import type { Records, UserRecord } from './records.ts'
+import type { Replica } from './replica.ts'
+import type { IssuedToken, Tokens } from './tokens.ts'
+
+/** The most user accounts. */
+const usersMax = 10_000
+/** Failed logins per user name, node and minute. */
+const loginAttemptsMax = 10
+/** Self-registrations per node and minute. */
+const registrationsMax = 300
+/** The longest reason for a ban, in characters. */
+const banReasonLengthMax = 500
+
+/** The IDs of built-in callers. */
+const reservedNames = new Set(['admin', 'system', 'anonymous'])
+
+export type UserInfo = Omit<UserRecord, 'passwordHash'>
+
+export interface NewUser {
+  readonly name: string
+  readonly password: string
+  readonly roles?: readonly string[] | undefined
+}
+
+export class Users {
+  readonly #app: AppContext<{ loginMs: number }>
+  readonly #replica: Replica
+  readonly #tokens: Tokens
+  readonly #logins = new AttemptLimiter(loginAttemptsMax)
+  readonly #registrations = new AttemptLimiter(registrationsMax)
+
+  constructor(app: AppContext<{ loginMs: number }>, replica: Replica, tokens: Tokens) {
+    this.#app = app
+    this.#replica = replica
+    this.#tokens = tokens
+  }
+
+  async users(): Promise<UserInfo[]> {
+    return [...(await this.#replica.latest()).users.values()].map(publicInfo)
+  }
+
+  /** Rejects with `user-unknown`. */
+  async user(name: string): Promise<UserInfo> {
+    return publicInfo(find(await this.#replica.latest(), name))
+  }
+
+  /** Rejects with `user-exists`, `name-invalid`, `password-invalid` or `role-invalid`. */
+  async createUser(user: NewUser): Promise<UserInfo> {
+    return publicInfo(await this.#create(user, { mayReuseName: true }))
+  }
+
+  /** Creates an account for an anonymous visitor and logs it in. Rate-limited. */
+  async register(user: NewUser): Promise<IssuedToken> {
+    this.#registrations.take('')
+    const created = await this.#create(user, { mayReuseName: false })
+    this.#app.audit({ action: 'register', caller: created.name, details: { roles: created.roles } })
+    return this.#issueLogin(created)
+  }
+
+  /** Rejects with `credentials-invalid`, `user-banned` or `login-limited`. */
+  async login(name: string, password: string): Promise<IssuedToken> {
+    const user = await this.#checkPassword(name, password)
+    const token = await this.#issueLogin(user)
+    this.#app.audit({ action: 'login', caller: user.name, details: { tokenId: token.id } })
+    return token
+  }
+
+  async changePassword(name: string, current: string, password: string): Promise<IssuedToken> {
+    await this.#checkPassword(name, current)
+    await this.setPassword(name, password)
+    return this.login(name, password)
+  }
+
+  /** Also revokes the user's logins and API tokens. */
+  async setPassword(name: string, password: string): Promise<void> {
+    const passwordHash = await hashPassword(password)
+    await this.#replica.update((records) => {
+      const user = find(records, name)
+      return [
+        ['users', userKey(name), { ...user, passwordHash }],
+        ...revocations(records, (token) => token.user === user.name),
+      ]
+    })
+    this.#logins.reset(userKey(name))
+  }
+
+  /** Replaces the roles. A function receives the current ones and is applied atomically. */
+  setRoles(
+    name: string,
+    roles: readonly string[] | ((held: readonly string[]) => readonly string[]),
+  ): Promise<UserInfo> {
+    return this.#edit(name, (user) => ({
+      roles: checkRoles(this.#app.node, typeof roles === 'function' ? roles(user.roles) : roles, user.roles),
+    }))
+  }
+
+  /** Suspends the user's logins and tokens, by default indefinitely. */
+  async ban(name: string, reason: string, durationMs?: number): Promise<UserInfo> {
+    if (reason.length > banReasonLengthMax) {
+      throw new Fault('reason-invalid', `A reason can have up to ${banReasonLengthMax} characters`, {
+        hint: 'Shorten it.',
+      })
+    }
+    const until = durationMs === undefined ? undefined : Date.now() + durationMs
+    return this.#edit(name, () => ({ ban: { reason, until } }))
+  }
+
+  unban(name: string): Promise<UserInfo> {
+    return this.#edit(name, () => ({ ban: undefined }))
+  }
+
+  removeUser(name: string): Promise<void> {
+    const key = userKey(name)
+    return this.#replica.update((records) => {
+      const user = find(records, name)
+      return [
+        ['users', key],
+        ['removedUsers', key, true],
+        ...revocations(records, (token) => token.user === user.name),
+      ]
+    })
+  }
+
+  async #create(request: NewUser, { mayReuseName }: { mayReuseName: boolean }): Promise<UserRecord> {
+    const name = checkUserName(request.name)
+    const roles = checkRoles(this.#app.node, request.roles ?? [])
+    const user = { name, roles, createdAt: Date.now(), passwordHash: await hashPassword(request.password) }
+    const key = userKey(name)
+    await this.#replica.update(({ users, removedUsers }) => {
+      if (users.has(key) || (removedUsers.has(key) && !mayReuseName)) {
+        throw new Fault('user-exists', `The name ${quote(name)} is taken`, { hint: 'Choose another name.' })
+      }
+      if (users.size < usersMax) return [['users', key, user]]
+      throw new Fault('users-full', `Cannot create more than ${usersMax} users`, {
+        hint: 'Remove unused accounts.',
+      })
+    })
+    return user
+  }
+
+  async #checkPassword(name: string, password: string): Promise<UserRecord> {
+    const key = userKey(name.slice(0, 200))
+    this.#logins.take(key)
+    const user = (await this.#replica.latest()).users.get(key)
+    const isCorrect = await verifyPassword(password, user?.passwordHash)
+    // An unknown name is not audited: it may be a password typed in the wrong field.
+    if (user === undefined) throw wrongCredentials()
+    if (isCorrect && !isBanned(user)) {
+      this.#logins.reset(key)
+      return user
+    }
+    this.#app.audit({ action: 'login', caller: 'anonymous', resource: user.name, outcome: 'denied' })
+    if (!isCorrect) throw wrongCredentials()
+    throw new Fault('user-banned', `${quote(user.name)} is banned: ${user.ban?.reason}`, {
+      hint: 'Contact an administrator.',
+      details: { status: 403, ...user.ban },
+    })
+  }
+
+  #issueLogin({ name, passwordHash }: UserRecord): Promise<IssuedToken> {
+    const request = {
+      kind: 'login',
+      name: 'login',
+      user: name,
+      lifetimeMs: this.#app.config.loginMs,
+    } as const
+    return this.#tokens.issue(request, ({ users }) => {
+      if (users.get(userKey(name))?.passwordHash !== passwordHash) throw wrongCredentials()
+    })
+  }
+
+  async #edit(name: string, edit: (user: UserRecord) => Partial<UserRecord>): Promise<UserInfo> {
+    await this.#replica.update((records) => {
+      const user = find(records, name)
+      return [['users', userKey(name), { ...user, ...edit(user) }]]
+    })
+    return publicInfo(find(this.#replica.records, name))
+  }
+}
+
+function checkUserName(given: string): string {
+  const name = given.trim().normalize('NFKC')
+  if (reservedNames.has(userKey(name))) {
+    throw new Fault('name-invalid', `The user name ${quote(name)} is reserved`, {
+      hint: 'Choose a personal name.',
+    })
+  }
+  if (
+    /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._@+-]{0,63}$/u.test(name) &&
+    !/\p{Default_Ignorable_Code_Point}/u.test(name)
+  )
+    return name
+  throw new Fault('name-invalid', `Cannot use ${quote(given)} as a user name`, {
+    hint: 'Use up to 64 letters, digits or . _ @ + -, starting with a letter or digit.',
+  })
+}
+
+function find({ users }: Records, name: string): UserRecord {
+  const user = users.get(userKey(name))
+  if (user !== undefined) return user
+  throw new Fault('user-unknown', `There is no user ${quote(name)}`, { hint: 'Use a name from "user list".' })
+}
+
+function publicInfo(user: UserRecord): UserInfo {
+  const { name, roles, createdAt, ban } = user
+  return { name, roles: [...roles], createdAt, ...(isBanned(user) && { ban }) }
+}
+
+function wrongCredentials(): Fault {
+  return new Fault('credentials-invalid', 'The user name or password is wrong', {
+    hint: 'Try again, or ask an administrator to reset the password.',
+  })
+}
