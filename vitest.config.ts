@@ -9,6 +9,7 @@ export default defineConfig({
   resolve: { conditions: ['troupe-source'] },
   ssr: { resolve: { conditions: ['troupe-source'] } },
   test: {
+    env: { TROUPE_LOG: process.env['TROUPE_LOG'] ?? 'silent' },
     pool: 'threads',
     maxWorkers: 2,
     fsModuleCache: true,

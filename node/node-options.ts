@@ -2,6 +2,7 @@
 import type { ClusterPlace, SpawnOptions } from '../runtime/actor.ts'
 import type { Journal } from '../runtime/contracts/journal.ts'
 import type { JournalMaintenance } from './journal/maintenance/maintenance.ts'
+import type { LogOptions } from './logging/node-log.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { Random } from '../runtime/contracts/random.ts'
 import type { Threads } from '../runtime/contracts/threads.ts'
@@ -45,6 +46,8 @@ export interface NodeOptions {
   readonly journal?: string
   /** When to move a CPU-heavy root to a quarantine thread; default never. */
   readonly quarantine?: QuarantinePolicy
+  /** Level and sink of the log, or false for none. `startNode` logs to stderr by default; a test node is silent. */
+  readonly log?: LogOptions | false
   /** The cluster to found, join or rejoin. If omitted, the node is standalone. */
   readonly cluster?: ClusterOptions
 }

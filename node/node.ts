@@ -10,6 +10,7 @@ import { drainBeforeShutdown } from './migration/node/drain.ts'
 import { Fault } from '../runtime/fault.ts'
 import { ThreadCoordinator } from './threads/thread-coordinator.ts'
 import { MirroredJournal } from './mirrors/mirrored-journal.ts'
+import { NodeLog } from './logging/node-log.ts'
 import { Operator } from './operator.ts'
 import { noMoveTarget } from './migration/thread/move-faults.ts'
 import { place } from './threads/placement/place.ts'
@@ -73,6 +74,7 @@ export class Node implements AsyncDisposable {
   /** Projections and event streams over the journal. */
   readonly projections: Projections
   readonly #options: NodeOptions
+  readonly #log: NodeLog
   readonly #contracts: NodeContracts
   readonly #reminderPoller: ReminderPoller | undefined
   readonly #services: MainServices
@@ -100,6 +102,7 @@ export class Node implements AsyncDisposable {
     this.runtime.host.services = this.#services
     this.runtime.host.remoteSpawner = new StandaloneChildren(this.runtime.host)
     this.apps = new Apps(this, options)
+    this.#log = new NodeLog(this.runtime, this.name, options.log ?? false)
     this.entityKeeper = new EntityManager(this.runtime, options.residentMax)
     this.#reminderPoller = this.#createReminderPoller(contracts.journal)
     this.projections = new Projections({
@@ -307,6 +310,7 @@ export class Node implements AsyncDisposable {
       threadHeapMiBMax: this.#options.threadHeapMiBMax,
       failpoint: this.#contracts.failpoint,
       entities: this.entityKeeper,
+      log: this.#log,
       isLeased: !isAlone,
     })
     await this.#fleet.open(count)

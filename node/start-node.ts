@@ -44,7 +44,7 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
 
 async function createNode(options: NodeOptions, contracts: NodeContracts): Promise<Node> {
   try {
-    return new Node(options, contracts)
+    return new Node({ ...options, log: options.log ?? {} }, contracts)
   } catch (fault) {
     await contracts.journal?.close()
     throw fault
@@ -81,6 +81,7 @@ const optionNames: readonly string[] = [
   'config',
   'configSources',
   'data',
+  'log',
   'strict',
   'threads',
   'threadStallMs',

@@ -6,6 +6,7 @@ import { Definitions } from './definitions.ts'
 import { JournalClient } from './journal/proxy/journal-client.ts'
 import { Fault } from '../runtime/fault.ts'
 import { SharedLease, enforceLease } from './threads/shared-lease.ts'
+import { followLog } from './logging/log-record.ts'
 import { Mover } from './migration/thread/mover.ts'
 import { RootHost } from './threads/root-host.ts'
 import { ThreadRpcHandler } from './rpc/thread-handler.ts'
@@ -82,6 +83,9 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
   )
   contracts.opened?.(rootHost)
   const main = rootHost.station.link(0, inside.wire)
+  followLog(runtime, { node: request.name, level: request.logLevel ?? 'silent' }, (record) =>
+    main.control('log', record),
+  )
   inside.onConnect((id, wire) => void rootHost.station.link(id, wire))
   main.control('ready', { fault: fault?.toJSON() ?? null })
 }

@@ -1,6 +1,6 @@
 // The public API for cluster groups. Stopped actors are removed; actors that outlive the node that added them stay.
 import { gossipMs, Groups } from '../../runtime/cluster/groups/groups.ts'
-import { refAt } from '../../runtime/messaging/ref.ts'
+import { lookupRef, refAt } from '../../runtime/messaging/ref.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { GroupEntry } from '../../runtime/cluster/groups/groups.ts'
 import type { GroupListener } from '../../runtime/cluster/groups/group-index.ts'
@@ -23,8 +23,8 @@ export interface GroupsApiDeps {
 export class GroupsApi {
   readonly #deps: GroupsApiDeps
   #groups: Groups
-  /** Unwatch functions, by actor path. */
-  readonly #watched = new Map<string, () => void>()
+  /** This node's members by path. The ref is kept because finding an anonymous actor needs a scan. */
+  readonly #watched = new Map<string, { readonly ref: LocalRef; readonly end: () => void }>()
   readonly #listeners = new Set<{ readonly group: string; readonly hear: GroupListener; end: () => void }>()
   #peers: readonly number[] = []
   /** This node's member number, or 0 if it is not a member. */
@@ -44,21 +44,24 @@ export class GroupsApi {
   join(group: string, { path }: { readonly path: string }): void {
     this.#groups.join(group, path)
     if (this.#watched.has(path)) return
-    const end = refAt(this.#deps.host, path).watch(() => this.#ended(path))
-    this.#watched.set(path, end)
+    const ref = lookupRef(this.#deps.host, path)
+    const end = ref.watch(() => this.#ended(path))
+    this.#watched.set(path, { ref, end })
   }
 
   /** Removes an entry that this node added or inherited. */
   leave(group: string, { path }: { readonly path: string }): void {
     this.#groups.leave(group, path)
     if (this.#groups.groupsOf(path).length > 0) return
-    this.#watched.get(path)?.()
+    this.#watched.get(path)?.end()
     this.#watched.delete(path)
   }
 
   /** Returns the group's members. The result is eventually consistent across nodes. */
   members(group: string): LocalRef[] {
-    return this.#groups.members(group).map((path) => refAt(this.#deps.host, path))
+    return this.#groups
+      .members(group)
+      .map((path) => this.#watched.get(path)?.ref ?? refAt(this.#deps.host, path))
   }
 
   /** Malformed or unauthorized gossip messages since this node last joined. */
@@ -79,7 +82,7 @@ export class GroupsApi {
   /** Resets the groups for a new member number. Listeners see all previous entries leave. */
   became(member: number): void {
     this.#groups.close()
-    for (const end of this.#watched.values()) end()
+    for (const { end } of this.#watched.values()) end()
     this.#watched.clear()
     const before = this.#groups
     this.#groups = this.#open(member)

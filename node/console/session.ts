@@ -80,6 +80,8 @@ export class Session {
     const nodeOptions = {
       strict: !input.noStrict,
       ...appConfiguration(input.set, deps.env),
+      // The console prints its own notifications, so the log is opt-in.
+      log: deps.env['TROUPE_LOG'] !== undefined && {},
       ...(input.journal === undefined ? {} : { journal: input.journal }),
       ...(name === undefined ? {} : { name }),
       ...(cluster === undefined ? {} : { cluster }),

@@ -69,6 +69,7 @@ export function defineCron<P = unknown>(
   return defineActor(name, {
     durable: 'state',
     state: (key: string): CronStatus<P> => ({ key, attempts: 0, runs: 0, failures: 0 }),
+    readOnly: ['status'],
     on: {
       schedule: schedule<P>,
       cancel: cancel<P>,

@@ -12,7 +12,7 @@ export interface RetryPolicy {
   readonly factor?: number
   /** Longest delay; default one minute, or `delayMs` if that is longer. */
   readonly delayMsMax?: number
-  /** Selects the faults to retry; default all. */
+  /** Selects the faults to retry; default all. If it throws, the fault is final. */
   readonly when?: (fault: Fault) => boolean
 }
 
@@ -50,6 +50,14 @@ export function retryDelayMs(
     delayMsMax = Math.max(delayMs, 60_000),
     when,
   } = policy ?? {}
-  if (attempt >= attemptsMax || when?.(fault) === false) return undefined
+  if (attempt >= attemptsMax || !isRetryable(when, fault)) return undefined
   return delayMs === 0 ? 0 : Math.min(delayMs * factor ** (attempt - 1), delayMsMax, durableDelayMsMax)
+}
+
+function isRetryable(when: RetryPolicy['when'], fault: Fault): boolean {
+  try {
+    return when?.(fault) !== false
+  } catch {
+    return false
+  }
 }

@@ -4,6 +4,7 @@ import type { ChildOptions } from '../../runtime/supervision.ts'
 import type { Definitions } from '../definitions.ts'
 import type { EntityManager } from '../entities/entity-manager.ts'
 import type { MoveStep } from '../migration/thread/mover.ts'
+import type { NodeLog } from '../logging/node-log.ts'
 import type { OnLoss } from '../../runtime/cluster/state/home.ts'
 import type { PlaceRequest } from './placement/place.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
@@ -14,6 +15,7 @@ export interface ThreadCoordinatorDeps {
   readonly runtime: Runtime
   readonly definitions: Definitions
   readonly threads: Threads
+  readonly log?: NodeLog
   readonly strict: boolean
   readonly threadStallMs?: number | undefined
   readonly threadHeapMiBMax?: number | undefined

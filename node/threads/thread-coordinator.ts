@@ -20,6 +20,7 @@ import { createActivator } from './directory/entity-activation.ts'
 import type { LocalRef } from '../../runtime/messaging/ref.ts'
 import type { LinkRpcHandler } from '../../transports/routing/control-handler.ts'
 import type { ThreadCoordinatorDeps, RootRequest } from './coordinator-types.ts'
+import type { LogRecord } from '../logging/log-record.ts'
 import type { Link } from '../../transports/link/link.ts'
 import type { RootSpawnRequest } from './directory/spawn-request.ts'
 import type { Home } from '../../transports/link/record.ts'
@@ -105,6 +106,7 @@ export class ThreadCoordinator {
     const options = {
       name: deps.name,
       strict: deps.strict,
+      logLevel: deps.log?.level,
       journal: this.#journal !== undefined,
       threadStallMs: deps.threadStallMs,
       heapMiBMax: deps.threadHeapMiBMax,
@@ -294,6 +296,7 @@ export class ThreadCoordinator {
     if (method !== 'ready') {
       if (method === 'journal-release')
         this.#journal?.release(input as ThreadNotifications['journal-release'])
+      else if (method === 'log') this.#deps.log?.write(input as LogRecord)
       else this.office.handleNotification(method, input)
       return
     }

@@ -3,6 +3,7 @@ import { Deadline } from '../../runtime/scheduling/timer-queue.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { detectStall, initialStallState, stallLimits } from './stall-detector.ts'
 import { settingsTable } from '../apps/app-settings.ts'
+import type { LogLevel } from '../logging/log-record.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { Thread, ThreadUsage, Threads } from '../../runtime/contracts/threads.ts'
 import type { ThreadStatus } from './placement/place.ts'
@@ -18,6 +19,7 @@ export const endMsMax = 1_000
 
 export interface WorkerPoolOptions {
   readonly name: string
+  readonly logLevel?: LogLevel | undefined
   readonly strict: boolean
   readonly journal: boolean
   readonly threadStallMs?: number | undefined
@@ -148,6 +150,7 @@ export class WorkerPool {
       id,
       name,
       strict,
+      logLevel: this.#options.logLevel,
       journal,
       decisions,
       load: this.#options.load(),

@@ -12,6 +12,8 @@ export interface ThreadRequest {
   readonly load: readonly string[]
   /** The configuration and data folder of each app. */
   readonly appSettings?: Readonly<Record<string, unknown>>
+  /** The lowest level of the log records that it sends to the main thread; default `silent`. */
+  readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent' | undefined
   readonly strict: boolean
   /** Whether the main thread hosts a journal. */
   readonly journal: boolean

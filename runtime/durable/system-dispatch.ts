@@ -1,5 +1,5 @@
 // Dispatches system messages: reliable messages, idempotent asks, acknowledgements and reminders.
-import { ackName, arrivedName, reminderName, reliableName, onceName } from './system-messages.ts'
+import { ackName, arrivedName, reminderName, reliableName, onceName, pingName } from './system-messages.ts'
 import { drop } from '../messaging/router.ts'
 import { receiveReliable } from './inbox.ts'
 import { receiveIdempotentAsk } from './idempotent-ask.ts'
@@ -20,6 +20,9 @@ export function dispatchSystemMessage(cell: Cell, envelope: Envelope): Envelope 
       // A non-durable successor at this path has nothing outstanding.
       if (durable === undefined || durable.outbox.take(envelope.payload)) return 'taken'
       break
+    case pingName:
+      envelope.origin?.settle(undefined)
+      return 'taken'
     case arrivedName:
       durable?.outbox.write()
       return 'taken'

@@ -11,6 +11,8 @@ export const onceName = '$once'
 export const reminderName = '$beat'
 /** Triggers a commit of received acknowledgements. */
 export const arrivedName = '$arrived'
+/** Answered by every actor, after the messages before it. */
+export const pingName = '$ping'
 
 export interface ReliablePayload {
   /** The sender's path. */

@@ -31,6 +31,10 @@ export class LocalRef implements Ref {
   #cell: Cell | undefined
   #remoteAddress: RemoteAddress | undefined
 
+  get host(): Host {
+    return this.#host
+  }
+
   constructor(host: Host, cell: Cell | undefined, path?: string) {
     this.#host = host
     this.#cell = cell

@@ -242,6 +242,8 @@ export function recovery(given: Given): void {
     expect(await keep(next, appendOf('ada', old.epoch, 5))).toEqual(code('journal-fenced'))
     expect(await ada.commit()).toBeUndefined()
     expect(told((await drain(next, { countMax: 10, tags: ['t'] })).records)).toEqual(['commit 4'])
+    expect(await next.wakes(100, 1, { id: 'ad', wakeMs: 77 })).toHaveLength(1)
+    expect(await next.wakes(100, 1, { id: 'ada', wakeMs: 77 })).toEqual([])
     expect(await next.wakes(100, 10)).toEqual([{ id: 'ada', wakeMs: 77 }])
   })
 }

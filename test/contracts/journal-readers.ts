@@ -200,6 +200,7 @@ export function heads(given: Given): void {
       (await journal.wakes(untilMs, countMax)).map(({ id, wakeMs }) => `${id} ${wakeMs}`)
     expect(await of(499, 10)).toEqual(['e 0', 'b 100', 'g 200', 'a 300'])
     expect(await of(499, 2)).toEqual(['e 0', 'b 100'])
+    expect(await journal.wakes(499, 1, { id: 'b', wakeMs: 100 })).toEqual([{ id: 'g', wakeMs: 200 }])
     expect(await of(500, 10)).toContain('c 500')
     expect(await of(-1, 10)).toEqual([])
     const b = await Writer.open(journal, 'b')

@@ -1,0 +1,94 @@
+// Publish and subscribe across threads and nodes, built on groups.
+import { defineActor } from '../../runtime/definition.ts'
+import { Fault } from '../../runtime/fault.ts'
+import type { Groups, NodeAccess, Ref, Self } from '../../runtime/actor.ts'
+
+/** Characters in a topic name. */
+export const topicNameMax = 200
+
+/** The payload of the message `published`. */
+export interface Published<T = unknown> {
+  readonly topic: string
+  readonly message: T
+}
+
+type TopicNode = Pick<NodeAccess, 'groups' | 'spawn'>
+type Subscriber = [self: Pick<Self, 'node' | 'path'>] | [context: TopicContext, subscriber: Pick<Ref, 'path'>]
+/** A node, or `self` in a handler. */
+export type TopicContext = TopicNode | Pick<Self, 'node'>
+
+/** Delivers at most once, to the subscribers known at the time. */
+export interface Topic<T = unknown> {
+  readonly name: string
+  /** Returns the number of subscribers that the message was sent to. */
+  publish(context: TopicContext, message: T): Promise<number>
+  /** The actor receives `published` until it terminates. Idempotent. */
+  subscribe(...subscriber: Subscriber): Promise<void>
+  /** Must be called on the node that subscribed. */
+  unsubscribe(...subscriber: Subscriber): Promise<void>
+  /** Subscribes a function and returns its unsubscribe function. Calls never overlap, and errors are logged. */
+  listen(node: TopicNode, listener: (message: T) => unknown): Promise<() => Promise<void>>
+}
+
+/** Names a topic; nothing is started or stored. @throws {Fault} `topic-invalid` */
+export function topic<T = unknown>(name: string): Topic<T> {
+  if (typeof name !== 'string' || name === '' || name.length > topicNameMax) {
+    throw new Fault(
+      'topic-invalid',
+      `Cannot use a topic: its name is not a string of 1 to ${topicNameMax} characters`,
+      {
+        hint: "Use a name such as 'rooms/lobby'.",
+      },
+    )
+  }
+  // Group names are restricted to path characters.
+  const group = `topics/${process.getBuiltinModule('node:crypto').hash('sha256', name, 'base64url')}`
+  return {
+    name,
+    async publish(context, message) {
+      const subscribers = await groupsOf(context).members(group)
+      for (const subscriber of subscribers) subscriber.tell('published', { topic: name, message })
+      return subscribers.length
+    },
+    subscribe: (...args) => groupsOf(args[0]).join(group, args.length === 1 ? args[0] : args[1]),
+    unsubscribe: (...args) => groupsOf(args[0]).leave(group, args.length === 1 ? args[0] : args[1]),
+    listen: (node, listener) => listen(node, group, listener),
+  }
+}
+
+function groupsOf(context: TopicContext): Groups {
+  return 'groups' in context ? context.groups : context.node.groups
+}
+
+async function listen(
+  node: TopicNode,
+  group: string,
+  listener: (message: never) => unknown,
+): Promise<() => Promise<void>> {
+  let isListening = true
+  const definition = defineActor('topic-listener', {
+    moves: false,
+    on: {
+      async published(self, published: Published<never>) {
+        try {
+          if (isListening) await listener(published.message)
+        } catch (error) {
+          self.log.error(`A listener of the topic "${published.topic}" failed`, error)
+        }
+      },
+    },
+  })
+  const ref = await node.spawn(definition, { place: 'main', restart: 'temporary' })
+  try {
+    await node.groups.join(group, ref)
+  } catch (error) {
+    ref.stop()
+    throw error
+  }
+  return async () => {
+    if (!isListening) return
+    isListening = false
+    await node.groups.leave(group, ref)
+    ref.stop()
+  }
+}
