@@ -39,8 +39,8 @@ export class ThreadBridge {
     mayAct,
     isLeaving,
   }: Pick<MemberLifecycle, 'untilMs' | 'mayAct' | 'isLeaving'>): void {
-    const { fleet, runtime } = this.#deps
-    fleet.mayActUntil(untilMs)
+    const { fleet, runtime, clock } = this.#deps
+    fleet.mayActUntil(untilMs, clock.wall() - clock.now())
     // A wall-clock jump can invalidate a lease without a notification.
     if (mayAct) runtime.host.scheduler.thaw()
     // Frozen actors are not scheduled, so a graceful stop could hang.

@@ -41,6 +41,7 @@ type Done = (fault: Fault | undefined) => void
 
 export interface DiskJournalDeps {
   readonly clock: Clock
+  readonly folder: string
   readonly lock: DiskLock
   readonly trial: CrashLoopGuard
   readonly log: Log
@@ -89,6 +90,10 @@ export class DiskJournal implements Journal, JournalMaintenance {
 
   get tip(): number {
     return this.#log.tip
+  }
+
+  get folder(): string {
+    return this.#deps.folder
   }
 
   get mayLack(): boolean {

@@ -1,26 +1,48 @@
 // An exclusive folder lock on the real file system.
 import { constants } from 'node:fs'
-import { link, readdir, readFile, rename, unlink, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { access, link, readdir, readFile, rename, unlink, writeFile } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
 import { folderLocked } from '../../runtime/contracts/disk-fault.ts'
 import { codeOf } from './disk-errors.ts'
-import { LockProtocol } from './lock-protocol.ts'
+import { escapeText } from '../../runtime/escape.ts'
+import { Fault } from '../../runtime/fault.ts'
+import { claimantOf, LockProtocol } from './lock-protocol.ts'
+import { tryOsLock } from './os-lock.ts'
 import { isRunning, thisProcess } from './process-identity.ts'
 import type { DiskLock } from '../../runtime/contracts/disk.ts'
 import type { LockFiles } from './lock-protocol.ts'
 
 /**
- * Locks a folder until `release` or process exit. Needs hard links, but no fsync, because a machine crash also
- * kills the holder.
+ * Locks a folder until `release` or process exit. The OS lock excludes other processes, also in other containers.
+ * The lock file names the holder, and excludes versions of Troupe that take no OS lock.
  * @throws {Fault} `folder-locked`; system errors are passed through
  */
 export async function lockFolder(folder: string): Promise<DiskLock> {
-  const me = { ...(await thisProcess()), token: crypto.randomUUID() }
-  const claim = new LockProtocol(new SystemLockFiles(folder), me, isRunning)
-  const result = await claim.acquire()
-  if (result.kind !== 'mine') throw folderLocked(folder, result.kind === 'held' ? result.pid : undefined)
-  let released: Promise<void> | undefined
-  return { release: () => (released ??= claim.release()) }
+  // Reports a missing or read-only folder with its error code, which SQLite would hide.
+  await access(`${folder}/.`, constants.W_OK)
+  const files = new SystemLockFiles(folder)
+  const unlock = await tryOsLock(resolve(folder))
+  if (unlock === undefined) throw await lockedFault(folder, files)
+  try {
+    const me = { ...(await thisProcess()), token: crypto.randomUUID() }
+    const claim = new LockProtocol(files, me, isRunning)
+    const result = await claim.acquire()
+    if (result.kind !== 'mine') throw folderLocked(folder, result.kind === 'held' ? result.pid : undefined)
+    let released: Promise<void> | undefined
+    return { release: () => (released ??= claim.release().finally(unlock)) }
+  } catch (error) {
+    unlock()
+    throw error
+  }
+}
+
+async function lockedFault(folder: string, files: LockFiles): Promise<Fault> {
+  const holder = claimantOf((await files.read('lock')) ?? '', 0)
+  if (holder.pid > 0 && (await isRunning(holder))) return folderLocked(folder, holder.pid)
+  return new Fault('folder-locked', `Cannot lock "${escapeText(folder, 300)}": another process holds the lock`, {
+    hint: 'Stop that process, which may run in another container that mounts the folder, or choose another folder.',
+    details: { folder },
+  })
 }
 
 class SystemLockFiles implements LockFiles {

@@ -125,7 +125,7 @@ export class LockProtocol {
  * Only complete files are linked, so an unparsable file dates from a machine crash and its writer is dead. This
  * happens once per file, so the placeholder token is not reused either.
  */
-function claimantOf(text: string, depth: number): Claimant {
+export function claimantOf(text: string, depth: number): Claimant {
   const damaged = { pid: 0, startTime: '', bootId: '', token: `damaged-${depth}` }
   try {
     const { pid, startTime, bootId, token } = Object(JSON.parse(text)) as Record<string, unknown>

@@ -62,6 +62,8 @@ export class SystemDurableDisk implements DurableDisk {
   }
 
   async syncFolder(path: string): Promise<void> {
+    // Windows cannot sync a folder; NTFS logs changes to names itself.
+    if (process.platform === 'win32') return
     const fd = await opened(path, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NONBLOCK)
     await new Promise<void>((resolve, reject) => {
       fsync(fd, (error) => {

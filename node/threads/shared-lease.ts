@@ -7,35 +7,41 @@ export const leasePollMs = 20
 
 const state = 0
 const until = 1
+const wallOffset = 2
 const states = { never: 0, until: 1 } as const
 
 /**
  * Workers check the clock themselves, so a suspended process sees the expiry on resume without any message. The
- * expiry is the low 32 bits of the main thread's clock in milliseconds; the comparison wraps after a suspension of
- * 24.8 days.
+ * expiry is the low 32 bits of the main thread's clock in milliseconds. That clock stops while the machine sleeps,
+ * so any change of its offset from the wall clock is deducted from the lease.
  */
 export class SharedLease {
   readonly words: Int32Array
 
   /** @param words an existing shared array; a new lease starts revoked */
-  constructor(words: Int32Array = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT))) {
+  constructor(words: Int32Array = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT))) {
     this.words = words
   }
 
-  /** @param untilMs on the main thread's clock; -Infinity revokes the lease */
-  extend(untilMs: number): void {
+  /**
+   * @param untilMs on the main thread's clock; -Infinity revokes the lease
+   * @param wallOffsetMs the wall clock minus the main thread's clock
+   */
+  extend(untilMs: number, wallOffsetMs = 0): void {
     if (untilMs === -Infinity) {
       Atomics.store(this.words, state, states.never)
       return
     }
     Atomics.store(this.words, until, Math.floor(untilMs) | 0)
+    Atomics.store(this.words, wallOffset, Math.round(wallOffsetMs) | 0)
     Atomics.store(this.words, state, states.until)
   }
 
   /** @param nowMs by the main thread's clock */
-  holds(nowMs: number): boolean {
+  holds(nowMs: number, wallOffsetMs = 0): boolean {
     if (Atomics.load(this.words, state) === states.never) return false
-    return ((Atomics.load(this.words, until) - Math.ceil(nowMs)) | 0) > 0
+    const sleptMs = Math.abs((Math.round(wallOffsetMs) - Atomics.load(this.words, wallOffset)) | 0)
+    return ((Atomics.load(this.words, until) - Math.ceil(nowMs)) | 0) > sleptMs
   }
 }
 
@@ -46,7 +52,10 @@ export function enforceLease<R extends Runnable>(
   clock: Clock,
   aheadMs: number,
 ): void {
-  const mayAct = (): boolean => lease.holds(clock.now() + aheadMs)
+  const mayAct = (): boolean => {
+ const nowMs = clock.now() + aheadMs
+ return lease.holds(nowMs, clock.wall() - nowMs)
+}
   let isPolling = false
   const poll = (): void => {
     clock.alarm(clock.now() + leasePollMs, () => {

@@ -242,8 +242,8 @@ export class ThreadCoordinator {
   }
 
   /** Extends the workers' lease, on the main thread's clock; -Infinity revokes it. The main thread enforces its own. */
-  mayActUntil(untilMs: number): void {
-    this.#lease.extend(untilMs)
+  mayActUntil(untilMs: number, wallOffsetMs: number): void {
+    this.#lease.extend(untilMs, wallOffsetMs)
   }
 
   /** Converts watches of local actors into remote watches. Call before `disown` if the process keeps running. */

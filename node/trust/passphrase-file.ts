@@ -1,4 +1,5 @@
 // Writes a generated passphrase to an owner-only file.
+import { dirname } from 'node:path'
 import { makePassphrase } from './passphrase.ts'
 import type { DurableDisk } from '../../runtime/contracts/disk.ts'
 
@@ -16,6 +17,6 @@ export async function writePassphrase(path: string, disk: DurableDisk): Promise<
   } finally {
     await file.close()
   }
-  await disk.syncFolder(path.replace(/\/?[^/]*$/, '') || (path.startsWith('/') ? '/' : '.'))
+  await disk.syncFolder(dirname(path))
   return passphrase
 }

@@ -12,7 +12,7 @@ export const passphraseCharactersMax = 1_024
 /** Set exactly one. */
 export interface PassphraseOptions {
   readonly passphrase?: string | undefined
-  /** Its first line is the passphrase; others must not be able to read it. It may be a link. */
+  /** Its first line is the passphrase; it must be private to its owner or read-only. It may be a link. */
   readonly passphraseFile?: string | undefined
 }
 
@@ -49,7 +49,7 @@ export function makePassphrase(): string {
 async function readPassphrase(path: string, disk: Disk, guard: PathGuard): Promise<string> {
   await guard.check(path, 'secret')
   const text = await disk.read(path, passphraseCharactersMax * 4)
-  return /^[^\r\n]*/.exec(text)?.[0] ?? ''
+  return /^\uFEFF?([^\r\n]*)/.exec(text)?.[1] ?? ''
 }
 
 function invalid(reason: string): Fault {

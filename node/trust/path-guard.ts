@@ -6,7 +6,7 @@ import { codeOf } from '../platform/disk-errors.ts'
 
 export interface PathGuard {
   /**
-   * Passes if the path is missing or accessible only to its owner.
+   * Passes if the path is missing, accessible only to its owner, or a read-only file.
    * @throws {Fault} `key-exposed`
    */
   check(path: string, kind: PathKind): Promise<void>
@@ -50,6 +50,8 @@ export function permissionProblem(
   // Platforms without owners report synthetic modes.
   if (owners.length === 0) return undefined
   if (!owners.includes(state.owner)) return `it belongs to user ${state.owner}`
+  // Docker and Kubernetes mount secrets read-only, with mode 0444 or 0440.
+  if (kind !== 'folder' && (state.mode & 0o333) === 0) return undefined
   const mode = (state.mode & 0o777).toString(8)
   return (state.mode & 0o077) === 0 ? undefined : `its mode is ${mode}, so that others may use it`
 }
@@ -67,7 +69,7 @@ async function stateOf(path: string, kind: PathKind): Promise<PathState | undefi
 }
 
 function exposed(path: string, problem: string, kind: PathKind): Fault {
-  const mode = kind === 'folder' ? '700' : '600'
+  const mode = kind === 'folder' ? '700' : '600 (440 or 444 for a mounted secret)'
   return new Fault('key-exposed', `Cannot use "${escapeText(path, 300)}": ${problem}`, {
     hint: `Find out who had access, then put a ${kind === 'folder' ? 'folder' : 'file'} of your own with mode ${mode} there.`,
     details: { path },

@@ -87,8 +87,10 @@ export class TrustFolder {
     const { recipe: params, check } = readHead(bytes)
     const sealing = FileCipher.derive(passphrase, params)
     options.deriving?.()
-    const cipher = await sealing
-    if (!cipher.hasCheck(check)) throw wrongPassphrase(path)
+    let cipher = await sealing
+    // Version 0.1.0 took the byte order mark of a passphrase file as part of the passphrase.
+    if (!cipher.hasCheck(check)) cipher = await FileCipher.derive(`\uFEFF${passphrase}`, params)
+    if (!cipher.hasCheck(check)) throw wrongPassphrase(path, passphrase)
     return new TrustFolder(path, params.cluster, cipher, options)
   }
 
@@ -237,12 +239,13 @@ function missing(path: string): Fault {
   )
 }
 
-function wrongPassphrase(path: string): Fault {
+function wrongPassphrase(path: string, passphrase: string): Fault {
+  const isMisencoded = passphrase.includes('\0') || passphrase.includes('\uFFFD')
   return new Fault(
     'passphrase-wrong',
     `Cannot open the trust folder "${escapeText(path, 300)}": wrong passphrase`,
     {
-      hint: 'Give the passphrase it was made with; nothing can be read without it.',
+      hint: isMisencoded ? 'The passphrase file is in UTF-16 or another encoding; save it as UTF-8.' : 'Give the passphrase it was made with; nothing can be read without it.',
       details: { path },
     },
   )

@@ -51,8 +51,8 @@ const standing: readonly Mutant[] = [
   {
     name: 'a node without a lease goes on',
     file: 'node/cluster/thread-bridge.ts',
-    find: 'fleet.mayActUntil(untilMs)',
-    plant: 'fleet.mayActUntil(1e15)',
+    find: 'fleet.mayActUntil(untilMs,',
+    plant: 'fleet.mayActUntil(1e15,',
   },
   {
     name: 'a node that was removed keeps its actors',

@@ -73,9 +73,9 @@ function isAllowed(
     // Only the leader proposes removals, and it does so locally.
     case 'remove':
       return false
-    // Only the certificate authority's node may change the trust roots.
+    // This includes the trust roots, whose signature every node verifies.
     case 'set':
-      return isOperator && (own.kind === 'initial' || !command.key.startsWith('trust.'))
+      return isOperator
     // An owner may transfer its own roots.
     case 'rehome':
       return (

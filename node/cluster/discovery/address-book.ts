@@ -1,4 +1,6 @@
 // Persists the last known addresses of peers so that a restarted node can find its cluster.
+import { RetryingFile } from './retrying-file.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Disk } from '../../../runtime/contracts/disk.ts'
 import type { PeerId } from '../../../runtime/contracts/transport.ts'
 
@@ -15,18 +17,14 @@ export interface AddressBookEntry {
 export class AddressBook {
   readonly #disk: Disk
   readonly #file: string
-  readonly #failed: (fault: unknown) => void
+  readonly #writer: RetryingFile
   #entries: readonly AddressBookEntry[] = []
-  #text = ''
-  #written: Promise<void> = Promise.resolve()
-  #isWriting = false
-  #isStale = false
 
-  /** @param failed called when a write fails */
-  constructor(disk: Disk, file: string, failed: (fault: unknown) => void = () => undefined) {
+  /** @param failed called when a write fails @param clock schedules retries until `close` */
+  constructor(disk: Disk, file: string, failed?: (fault: unknown) => void, clock?: Clock) {
     this.#disk = disk
     this.#file = file
-    this.#failed = failed
+    this.#writer = new RetryingFile(disk, file, { failed, clock })
   }
 
   get entries(): readonly AddressBookEntry[] {
@@ -36,7 +34,7 @@ export class AddressBook {
   /** Loads the file. An unreadable file is treated as empty and later overwritten. */
   async open(): Promise<void> {
     try {
-      const value: unknown = JSON.parse(await this.#disk.read(this.#file, bookBytesMax))
+      const value: unknown = JSON.parse((await this.#disk.read(this.#file, bookBytesMax)).trim())
       this.#entries = (Array.isArray(value) ? value : []).flatMap(entryOf).slice(0, bookPeersMax)
     } catch {
       this.#entries = []
@@ -46,30 +44,16 @@ export class AddressBook {
   /** Replaces the entries (current and former peers), truncating at the limit. */
   save(entries: readonly AddressBookEntry[]): void {
     this.#entries = entries.slice(0, bookPeersMax)
-    this.#isStale = true
-    if (!this.#isWriting) this.#written = this.#write()
+    this.#writer.save(JSON.stringify(this.#entries, undefined, 1))
   }
 
   /** Resolves when the latest write has completed or failed. */
-  async settled(): Promise<void> {
-    await this.#written
+  settled(): Promise<void> {
+    return this.#writer.settled()
   }
 
-  async #write(): Promise<void> {
-    this.#isWriting = true
-    while (this.#isStale) {
-      this.#isStale = false
-      const text = JSON.stringify(this.#entries, undefined, 1)
-      if (text === this.#text) continue
-      this.#text = text
-      try {
-        await this.#disk.replace(this.#file, text)
-      } catch (fault) {
-        // The next change retries the write; until then a restart depends on the seeds.
-        this.#failed(fault)
-      }
-    }
-    this.#isWriting = false
+  close(): Promise<void> {
+    return this.#writer.close()
   }
 }
 

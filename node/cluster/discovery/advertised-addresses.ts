@@ -1,4 +1,6 @@
 // Persists this node's advertised addresses, for join tokens and for reusing ports after a restart.
+import { RetryingFile } from './retrying-file.ts'
+import type { RetryingFileOptions } from './retrying-file.ts'
 import type { Cluster } from '../cluster.ts'
 import type { Disk } from '../../../runtime/contracts/disk.ts'
 import type { PeerId } from '../../../runtime/contracts/transport.ts'
@@ -9,18 +11,18 @@ export const ownAddressesBytesMax = 65_536
 export class AdvertisedAddresses {
   readonly #disk: Disk
   readonly #file: string
-  #text = ''
-  #written: Promise<void> = Promise.resolve()
+  readonly #writer: RetryingFile
 
-  constructor(disk: Disk, file: string) {
+  constructor(disk: Disk, file: string, options: RetryingFileOptions = {}) {
     this.#disk = disk
     this.#file = file
+    this.#writer = new RetryingFile(disk, file, options)
   }
 
   /** Empty if the file is missing or unreadable. */
   async read(): Promise<string[]> {
     try {
-      const value: unknown = JSON.parse(await this.#disk.read(this.#file, ownAddressesBytesMax))
+      const value: unknown = JSON.parse((await this.#disk.read(this.#file, ownAddressesBytesMax)).trim())
       return Array.isArray(value) ? value.filter((one) => typeof one === 'string') : []
     } catch {
       return []
@@ -39,15 +41,15 @@ export class AdvertisedAddresses {
 
   /** Resolves when the latest write has completed or failed. */
   settled(): Promise<void> {
-    return this.#written
+    return this.#writer.settled()
+  }
+
+  close(): Promise<void> {
+    return this.#writer.close()
   }
 
   #save(addresses: readonly string[]): void {
-    const text = JSON.stringify(addresses)
-    if (addresses.length === 0 || text === this.#text) return
-    this.#text = text
-    // Writes are serialized. A failure only affects tokens created without explicit addresses.
-    this.#written = this.#written.then(() => this.#disk.replace(this.#file, text)).catch(() => undefined)
+    if (addresses.length > 0) this.#writer.save(JSON.stringify(addresses))
   }
 }
 

@@ -95,7 +95,8 @@ export class GroupProgram<T extends GroupTask> {
     const { name, operands, tasks } = this.#group
     const named = tasks.map((task) => ({ name: task.command, task }))
     const second = words[1]?.text
-    if (second === '--help' || second === '-h') {
+    const hasSubcommands = subcommandsOf(named, name).length > 0
+    if (hasSubcommands && (second === '--help' || second === '-h')) {
       const lines = commandLines(tasks, this.#style)
       this.#output.write(
         [`troupe ${name} ${subcommandsOf(named, name).join('|')} ${operands}`, '', ...lines].join('\n'),

@@ -1,6 +1,7 @@
 // Dependencies of the key management subcommands, and passphrase and token input.
 import { AddressBook } from '../../cluster/discovery/address-book.ts'
 import { connectToJoinServer } from '../../cluster/security/join-client.ts'
+import { exists } from '../../platform/file-exists.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { linesOf } from '../../platform/lines.ts'
 import { AdvertisedAddresses } from '../../cluster/discovery/advertised-addresses.ts'
@@ -77,12 +78,13 @@ export async function keyOptions(trust: TrustContext, input: KeyInput): Promise<
 }
 
 /**
- * Runs a task with an existing or generated passphrase. A generated file is removed if the task fails.
+ * Runs a task with an existing or generated passphrase. If the task fails, a generated file is kept only if it
+ * already protects the trust folder; a retry then reuses it.
  * @throws {Fault} `argument-invalid` if both are requested · `disk-failed` if the file exists
  */
 export async function withNewKey<T>(
   trust: TrustContext,
-  input: NewKeyInput,
+  input: NewKeyInput & { readonly folder: string },
   run: (options: TrustCommandOptions) => Promise<T>,
 ): Promise<T> {
   const { makePassphrase: made, passphraseFile } = input
@@ -92,11 +94,14 @@ export async function withNewKey<T>(
   // A generated passphrase has high entropy, so a costly KDF would only slow down startup.
   const [scryptPower] = scryptPowerBounds
   const file = resolve(made)
+  const header = `${input.folder}/trust/cluster`
+  const hadKeys = await exists(durableDisk, header)
+  if (hadKeys && (await exists(durableDisk, file))) return await run(await keyOptions(trust, { passphraseFile: file }))
   const passphrase = await writePassphrase(file, durableDisk)
   try {
     return await run({ disk: durableDisk, guard, clock, passphrase, scryptPower })
   } catch (fault) {
-    await durableDisk.remove(file)
+    if (hadKeys || !(await exists(durableDisk, header))) await durableDisk.remove(file)
     throw fault
   }
 }

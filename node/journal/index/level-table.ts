@@ -128,11 +128,12 @@ function asFault(folder: string, error: unknown): Fault {
   const [code, text] =
     first[0] === 'LEVEL_DATABASE_NOT_OPEN' && error instanceof Error ? codeAndText(error.cause) : first
   // LevelDB reports a missing file as an I/O error, a missing CURRENT as "does not exist", and a truncated file as an
-  // invalid argument.
+  // invalid argument. The folder's name may contain any of these words.
+  const reason = text.replaceAll(folder, '')
   const isDamaged =
     code === 'LEVEL_CORRUPTION' ||
-    /corrupt|no such file|does not exist|missing file|\.ldb: invalid argument/i.test(text)
-  if (isDamaged) {
+    /corrupt|no such file|does not exist|missing file|\.ldb: invalid argument/i.test(reason)
+  if (isDamaged && code !== 'LEVEL_LOCKED') {
     return new Fault('index-damaged', `Cannot read the index in "${folder}": ${text}`, {
       hint: 'Reopen the journal to rebuild the index from the log.',
       details: { folder },

@@ -80,6 +80,8 @@ export interface CompactReport {
 }
 
 export interface JournalMaintenance {
+  /** The journal's folder, if it has one. */
+  readonly folder?: string
   /** What was found at opening and since, at most `findingsMax`. */
   readonly findings: readonly JournalFinding[]
   sizes(): JournalSizes

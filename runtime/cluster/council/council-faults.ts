@@ -12,6 +12,13 @@ export function unreachable(attempted: string, timeoutMs: number, leader: number
   })
 }
 
+export function counterReused(attempted: string): Fault {
+  return new Fault('council-unreachable', `${attempted}: this node was restored from an older copy and is catching up`, {
+    hint: 'Read the outcome, then retry.',
+    outcome: 'unknown',
+  })
+}
+
 export function full(attempted: string, waiting: number, isHere: boolean): Fault {
   const where = isHere
     ? `${waiting} requests are pending on this node`
@@ -72,7 +79,7 @@ export function votersUnchanged(why: Refusal): Fault {
 
 export function damaged(file: string, how: string): Fault {
   return new Fault('council-damaged', `Cannot open the council's log: "${file}" ${how}`, {
-    hint: 'Remove this voter from the council, move its folder away and let it join as a new member.',
+    hint: 'Move the "council" folder away and restart: the node fetches the log from the leader.',
     details: { file },
   })
 }

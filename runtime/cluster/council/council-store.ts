@@ -1,5 +1,6 @@
 // Durable storage for a voter's term, vote and log.
 import { Fault } from '../../fault.ts'
+import { diskErrorKindOf } from '../../contracts/disk-fault.ts'
 import { damaged } from './council-faults.ts'
 import {
   decodeStored,
@@ -11,6 +12,7 @@ import {
   hasFrameAfter,
   replayWrites,
 } from './log-frame.ts'
+import { countersPerIncarnation } from './proposer.ts'
 import type { CouncilStorage } from './council.ts'
 import type { DiskFile } from '../../contracts/disk.ts'
 import type { Stored } from './log-frame.ts'
@@ -63,7 +65,7 @@ export class CouncilStore {
     const last = generations[0] ?? 0
     const nothing: Stored = { self, lives: 0, snapshot: undefined, base: { index: 0, term: 0 }, ...founded }
     const found = last === 0 ? nothing : await readGeneration(storage, last, self)
-    const stored = { ...found, lives: found.lives + 1 }
+    const stored = { ...found, lives: lastIncarnation(found) + 1 }
     const store = new CouncilStore(storage, self, stored.lives, last)
     await store.#startGeneration(stored)
     for (const generation of generations) await disk.remove(`${folder}/${fileName(generation)}`)
@@ -135,6 +137,25 @@ export class CouncilStore {
     await this.#file?.close()
     this.#file = undefined
   }
+}
+
+/**
+ * Reads the stored state without changing the folder; undefined if there is none.
+ * @throws {Fault} `council-damaged` `disk-failed`
+ */
+export async function readCouncil(storage: CouncilStorage, self: number): Promise<Stored | undefined> {
+  const names = await storage.disk.names(storage.folder).catch((error: unknown) => {
+    if (diskErrorKindOf(error) === 'missing') return []
+    throw error
+  })
+  const last = Math.max(0, ...names.flatMap((name) => generationOf(name)))
+  return last === 0 ? undefined : await readGeneration(storage, last, self)
+}
+
+/** After a restore, the log has entries of later incarnations than the stored count. */
+function lastIncarnation({ self, lives, entries }: Stored): number {
+  const counter = entries.findLast(({ member }) => member === self)?.counter ?? 0
+  return Math.max(lives, Math.floor(counter / countersPerIncarnation))
 }
 
 function generationOf(name: string): number[] {

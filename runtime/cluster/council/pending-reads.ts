@@ -10,7 +10,7 @@ const attempted = 'Cannot read'
 interface PendingRead {
   readonly timeoutMs: number
   readonly expiresAt: number
-  /** Reads made in the same turn share one request id. */
+  /** The first request sent after this read began, or 0. The response to it or to any later request is valid. */
   id: number
   /** The read index, once the leader has responded. */
   index: number | undefined
@@ -48,15 +48,15 @@ export class PendingReads {
     const isOld = this.#sentTo !== leadership || now >= this.#sentAt + leaderRetryMs
     if (open.length === 0 || !(isNew || isOld)) return undefined
     this.#id++
-    // A retry gets a new request id.
-    for (const read of open) if (isOld || read.id === 0) read.id = this.#id
+    for (const read of open) if (read.id === 0) read.id = this.#id
     this.#sentTo = leadership
     this.#sentAt = now
     return this.#id
   }
 
   onReadIndex(id: number, index: number, applied: number): void {
-    for (const read of this.#pending) if (read.id === id) read.index ??= index
+    if (id > this.#id) return
+    for (const read of this.#pending) if (read.id !== 0 && read.id <= id) read.index ??= index
     this.applied(applied)
   }
 

@@ -1,5 +1,5 @@
 // Tracks local proposals until they are applied, are rejected or time out.
-import { forbidden, full, stopped, unreachable, votersUnchanged } from './council-faults.ts'
+import { counterReused, forbidden, full, stopped, unreachable, votersUnchanged } from './council-faults.ts'
 import { entryBytes } from '../raft/entry.ts'
 import { batchBytesMax, entriesAtOnceMax } from '../raft/message.ts'
 import { sessionWindowMax } from './sessions.ts'
@@ -13,6 +13,9 @@ export const proposalsWaitingMax = 4_096
 export const proposalsWaitingBytesMax = 8_388_608
 /** Retry interval for unanswered requests to the leader. */
 export const leaderRetryMs = 500
+
+/** Each incarnation has its own range of counters, above all earlier ones. */
+export const countersPerIncarnation: number = 2 ** 32
 
 interface Pending {
   readonly proposal: Proposal
@@ -99,7 +102,24 @@ export class Proposer {
     return at
   }
 
-  applied(counter: number, { index, answer, isDuplicate }: Outcome): void {
+  /** Rule 42: handles a counter of this node found in the log or in a snapshot. */
+  observed(counter: number): void {
+    if (counter >= this.#next) this.#skipIncarnation(counter)
+  }
+
+  #skipIncarnation(used: number): void {
+    this.#next = (Math.floor(used / countersPerIncarnation) + 1) * countersPerIncarnation + 1
+    for (const [counter, { proposal, reject }] of this.#pending) {
+      this.#end(counter)
+      reject(counterReused(attempted(proposal)))
+    }
+  }
+
+  applied(entry: Proposal, { index, answer, isDuplicate }: Outcome): void {
+    const { counter } = entry
+    const own = this.#pending.get(counter)?.proposal
+    if (own !== undefined && !isSameProposal(own, entry)) this.#skipIncarnation(counter)
+    else this.observed(counter)
     // The first occurrence has already resolved the proposal.
     if (!isDuplicate) this.#end(counter)?.resolve({ index, answer, isAnswerLost: false })
   }
@@ -141,6 +161,11 @@ export class Proposer {
     this.#bytes -= entryBytes(pending.proposal)
     return pending
   }
+}
+
+/** The leader rewrites the data of a voter change. */
+function isSameProposal(own: Proposal, entry: Proposal): boolean {
+  return own.kind === entry.kind && (own.kind !== 'command' || Buffer.compare(own.data, entry.data) === 0)
 }
 
 function attempted({ kind }: Proposal): string {

@@ -49,6 +49,10 @@ export class Replica {
     return this.#sessions.has(member, counter)
   }
 
+  lastCounter(member: number): number {
+    return this.#sessions.lastCounter(member)
+  }
+
   snapshot(): Uint8Array {
     const writer = new ByteWriter()
     this.#sessions.write(writer)

@@ -3,7 +3,7 @@ import { commandTooLarge, ended, stopped } from './council-faults.ts'
 import { decodeMessage, encodeMessage } from '../raft/message-codec.ts'
 import { commandBytesMax } from '../raft/entry.ts'
 import { isMessageAllowed } from '../raft/message-filter.ts'
-import { Proposer } from './proposer.ts'
+import { countersPerIncarnation, Proposer } from './proposer.ts'
 import { PendingReads } from './pending-reads.ts'
 import { encodeChange } from '../raft/voter-change.ts'
 import type {
@@ -27,9 +27,6 @@ import type { Snapshot } from '../raft/snapshot.ts'
 
 /** Leaves time for at least two elections. */
 export const proposeTimeoutMsDefault = 5_000
-
-/** Each incarnation has its own range of counters, above all earlier ones. */
-const countersPerIncarnation = 2 ** 32
 
 export interface CouncilDeps {
   readonly options: CouncilOptions
@@ -66,6 +63,7 @@ export class RunningCouncil implements Council {
     this.#turns = new TurnScheduler(options.clock, () => this.#guarded(() => this.#turn()))
     this.#gate = { state: raft.state, couldVote: options.couldVote }
     this.#proposer = new Proposer(options.self, incarnation * countersPerIncarnation + 1)
+    this.#proposer.observed(replica.lastCounter(options.self))
     this.#reader = new PendingReads(incarnation * countersPerIncarnation)
     this.#applier = new EntryApplier({
       options,
@@ -415,7 +413,7 @@ export class EntryApplier {
       const outcome = replica.apply(entry)
       this.counts.applied++
       if (outcome.isDuplicate) this.counts.duplicates++
-      if (entry.member === options.self) proposer.applied(entry.counter, outcome)
+      if (entry.member === options.self) proposer.applied(entry, outcome)
     }
     reader.applied(replica.applied)
     return this.#compact() || commit > last
@@ -425,6 +423,7 @@ export class EntryApplier {
   install(snapshot: Snapshot): void {
     const { options, replica, proposer } = this.#deps
     replica.restore(snapshot)
+    proposer.observed(replica.lastCounter(options.self))
     proposer.skipped(snapshot.index, (counter) => replica.hasTaken(options.self, counter))
   }
 

@@ -28,6 +28,12 @@ export class Sessions {
     return session !== undefined && (counter < session.floor || session.applied.has(counter))
   }
 
+  /** The highest counter that a member has used, or 0. */
+  lastCounter(member: number): number {
+    const session = this.#sessions.get(member)
+    return session === undefined ? 0 : Math.max(session.floor - 1, ...session.applied)
+  }
+
   /** Rule 36. @returns false if the proposal is a duplicate or was abandoned */
   take({ member, counter, settled }: Proposal): boolean {
     const session = this.#used(member)

@@ -5,6 +5,9 @@ import type { Alarm, Clock } from '../../contracts/clock.ts'
 /** Heartbeat send times retained; grants for older heartbeats are ignored. */
 export const sentBeatsMax = 256
 
+/** If the wall clock gains more than this on the monotonic clock, the machine is assumed to have slept. */
+const sleepMsMin = 25
+
 export interface LeaseOptions {
   readonly clock: Clock
   /** Default `leaseMsDefault`. Must match the leader's value. */
@@ -30,6 +33,9 @@ export class Lease {
   readonly #options: LeaseOptions
   readonly #sent: Sent[] = []
   #base: Sent | undefined = undefined
+  #wallOffsetMs: number
+  /** When the last sleep was noticed. */
+  #resumedAtMs = -Infinity
   #isFrozen = true
   #isAwaited = true
   #alarm: Alarm | undefined = undefined
@@ -37,6 +43,7 @@ export class Lease {
   constructor(options: LeaseOptions) {
     this.#options = options
     this.#clock = options.clock
+    this.#wallOffsetMs = this.#clock.wall() - this.#clock.now()
     this.#leaseMs = options.leaseMs ?? leaseMsDefault
   }
 
@@ -44,7 +51,7 @@ export class Lease {
   get isValid(): boolean {
     const base = this.#base
     if (base === undefined) return false
-    return this.#clock.now() < this.untilMs && this.#clock.wall() - base.wallMs < this.#leaseMs
+    return this.#clock.now() < base.atMs + this.#leaseMs && this.#clock.wall() - base.wallMs < this.#leaseMs
   }
 
   /** Whether the first grant is still pending. */
@@ -54,11 +61,15 @@ export class Lease {
 
   /** Local expiry time; -Infinity before the first grant. */
   get untilMs(): number {
-    return this.#base === undefined ? -Infinity : this.#base.atMs + this.#leaseMs
+    const base = this.#base
+    if (base === undefined) return -Infinity
+    const sleptMs = this.#clock.wall() - base.wallMs - (this.#clock.now() - base.atMs)
+    return base.atMs + this.#leaseMs - (sleptMs > sleepMsMin ? sleptMs : 0)
   }
 
   /** Call just before sending a heartbeat. */
   sent(sequence: number): void {
+    this.#detectSleep()
     this.#sent.push({ sequence, atMs: this.#clock.now(), wallMs: this.#clock.wall() })
     if (this.#sent.length > sentBeatsMax) this.#sent.shift()
   }
@@ -74,6 +85,9 @@ export class Lease {
 
   /** This node leads, and a quorum has answered a round that it began at that time of its own clock. */
   confirmed(beganMs: number): void {
+    this.#detectSleep()
+    // The monotonic clock understates the age of a round that began before a sleep.
+    if (beganMs < this.#resumedAtMs) return
     const ageMs = this.#clock.now() - beganMs
     this.#extend({ sequence: 0, atMs: beganMs, wallMs: this.#clock.wall() - ageMs })
   }
@@ -84,6 +98,13 @@ export class Lease {
     this.#base = undefined
     this.#isFrozen = true
     this.#isAwaited = false
+  }
+
+  #detectSleep(): void {
+    const nowMs = this.#clock.now()
+    const wallOffsetMs = this.#clock.wall() - nowMs
+    if (wallOffsetMs - this.#wallOffsetMs > sleepMsMin) this.#resumedAtMs = nowMs
+    this.#wallOffsetMs = wallOffsetMs
   }
 
   #extend(base: Sent): void {

@@ -144,6 +144,8 @@ export class Election {
   /** Rule 5: a leader must have every committed entry. */
   #isUpToDate({ lastTerm, lastIndex }: VoteRequest): boolean {
     const { log } = this.#state
+    // Rule 41: a voter with an empty log has lost it, and cannot tell what was committed.
+    if (log.lastIndex === 0) return false
     return lastTerm > log.lastTerm || (lastTerm === log.lastTerm && lastIndex >= log.lastIndex)
   }
 

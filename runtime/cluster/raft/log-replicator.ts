@@ -66,11 +66,14 @@ export class LogReplicator {
     const { log } = this.#state
     if (answer.isMatch) {
       if (answer.index > log.lastIndex) return
+      if (answer.index > progress.match) progress.matchRound = this.round
       // An index below `prevIndex` means that the follower is still syncing.
       if (answer.index >= answer.prevIndex) progress.matched(answer.index)
       else progress.match = Math.max(progress.match, answer.index)
       return
     }
+    // Rule 40: the follower was restored from a backup.
+    if (answer.prevIndex <= progress.match && answer.round > progress.matchRound) progress.match = 0
     // Rule 20: ignore stale rejections.
     if (answer.prevIndex <= progress.match) return
     if (progress.isProbing && answer.prevIndex !== progress.next - 1) return
@@ -104,6 +107,7 @@ export class LogReplicator {
     if (transfer?.snapshot.index !== answer.index) return
     if (answer.received >= transfer.bytes.length) {
       progress.snapshotTransfer = undefined
+      progress.matchRound = this.round
       progress.mismatched(answer.index + 1)
       progress.matched(answer.index)
       return

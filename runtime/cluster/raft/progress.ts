@@ -18,6 +18,8 @@ export class Progress {
   readonly member: number
   /** The last index known to be durable on the follower. */
   match = 0
+  /** The last round sent when `match` was raised. A follower that rejects a later round below it has lost entries. */
+  matchRound = 0
   /** The next index to send; above `match + 1` while entries are in flight. */
   next: number
   /** Rule 20: send one message at a time until a matching index is found. */

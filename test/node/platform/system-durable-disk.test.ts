@@ -179,7 +179,7 @@ describe('locks', () => {
     await writeFile(`${folder}/lock.torn`, '')
     await writeFile(`${folder}/locked`, '')
     await disk.lock(folder)
-    expect(await disk.names(folder)).toEqual(['lock', 'locked'])
+    expect(await disk.names(folder)).toEqual(['lock', 'locked', 'os-lock'])
   })
 
   test('fails if the lock is a folder and does not block if it is a FIFO', async () => {

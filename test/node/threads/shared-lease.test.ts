@@ -38,7 +38,7 @@ test('a thread freezes on expiry and resumes within one poll of renewal', async 
     wants: () => false,
   })
   const word = new SharedLease()
-  word.extend(50)
+  word.extend(50, clock.wall() - clock.now())
   enforceLease(word, scheduler, clock, 0)
   const runnable = (): Runnable => ({ runNext: undefined, readyMs: notQueued, cpu: 0 })
   scheduler.ready(runnable())
@@ -47,7 +47,17 @@ test('a thread freezes on expiry and resumes within one poll of renewal', async 
   scheduler.ready(runnable())
   await clock.advance(100)
   expect(turns).toEqual([0])
-  word.extend(1_000)
+  word.extend(1_000, clock.wall() - clock.now())
   await clock.advance(leasePollMs)
   expect(turns).toHaveLength(2)
+})
+
+test.each([2_000, 30 * 86_400_000])('expires while the machine sleeps for %d ms', (sleptMs) => {
+  const wallOffsetMs = 1_800_000_000_000
+  const lease = new SharedLease()
+  lease.extend(1_200, wallOffsetMs)
+  expect(lease.holds(100, wallOffsetMs)).toBe(true)
+  expect(lease.holds(100, wallOffsetMs + sleptMs)).toBe(false)
+  lease.extend(1_400, wallOffsetMs + sleptMs)
+  expect(lease.holds(300, wallOffsetMs + sleptMs)).toBe(true)
 })
