@@ -25,7 +25,7 @@ export async function enterCluster(node: Node, options: ClusterOptions, clock: C
   const keys = await openKeys(options)
   const { openSystemCluster } = await loadCluster()
   const random = new SystemRandom()
-  const nodeDeps = { name, runtime, fleet, definitions, keeper, clock, random }
+  const nodeDeps = { name, runtime, fleet, definitions, keeper, clock, random, journalFolder: node.journalUpkeep?.folder }
   const cluster = await openSystemCluster(options, keys, nodeDeps)
   node.enter(cluster)
   serveCommandsOnDemand(node, cluster)

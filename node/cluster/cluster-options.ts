@@ -20,7 +20,12 @@ export interface ClusterOptions {
   readonly relays?: readonly string[]
   /** Enables mDNS discovery on the local network. Default false. */
   readonly isDiscovered?: boolean
-  /** File containing the key passphrase. Must be readable only by its owner. */
+  /**
+   * Whether the certificate authority's key is replicated to the voters, so that renewals and joins survive the loss
+   * of the founder. Default true. Set it to false on all nodes to keep the key on the founder.
+   */
+  readonly sharesAuthority?: boolean
+  /** File containing the key passphrase. Must be private to its owner, or read-only. */
   readonly passphraseFile?: string
   /** The key passphrase, as an alternative to `passphraseFile`. */
   readonly passphrase?: string

@@ -51,6 +51,7 @@ interface Signer {
 }
 
 interface State {
+  readonly revision: number
   readonly lifeMs: number
   readonly current: Signer
   readonly next?: Signer
@@ -84,7 +85,12 @@ export class Authority {
         },
       )
     }
-    return new Authority(cluster, { lifeMs, current: makeSigner(cluster, nowMs) })
+    return new Authority(cluster, { revision: 0, lifeMs, current: makeSigner(cluster, nowMs) })
+  }
+
+  /** The number of rotation steps so far; orders the copies on different nodes. */
+  get revision(): number {
+    return this.#state.revision
   }
 
   get stage(): AuthorityStage {
@@ -138,16 +144,17 @@ export class Authority {
    */
   rotate(nowMs: number): Authority {
     const { lifeMs, current, next, former } = this.#state
+    const revision = this.revision + 1
     if (next !== undefined) {
       const { signature } = endorse(this.cluster, [next.root, current.root], current.key)
       const retiring = { root: current.root, untilMs: nowMs + lifeMs, signature }
-      return new Authority(this.cluster, { lifeMs, current: next, former: retiring })
+      return new Authority(this.cluster, { revision, lifeMs, current: next, former: retiring })
     }
     if (former === undefined) {
-      return new Authority(this.cluster, { lifeMs, current, next: makeSigner(this.cluster, nowMs) })
+      return new Authority(this.cluster, { revision, lifeMs, current, next: makeSigner(this.cluster, nowMs) })
     }
     if (nowMs < former.untilMs) throw early(former.untilMs)
-    return new Authority(this.cluster, { lifeMs, current })
+    return new Authority(this.cluster, { revision, lifeMs, current })
   }
 
   /** Serializes the authority, including its private keys. Secret. */
@@ -161,6 +168,7 @@ export class Authority {
     if (next !== undefined) fields.set(4, next.key.pkcs8()).set(5, certificateFromPem(next.root))
     if (former !== undefined) fields.set(6, certificateFromPem(former.root)).set(7, timeBytes(former.untilMs))
     if (former?.signature !== undefined) fields.set(8, former.signature)
+    fields.set(9, timeBytes(this.revision))
     return writeFields(recordKind, fields)
   }
 
@@ -172,6 +180,7 @@ export class Authority {
       ? { former: { root: readRoot(fields, 6), untilMs: timeField(fields, 7), signature: fields.get(8) } }
       : {}
     return new Authority(cluster, {
+      revision: fields.has(9) ? timeField(fields, 9) : 0,
       lifeMs: timeField(fields, 1),
       current: readSigner(fields, 2),
       ...next,

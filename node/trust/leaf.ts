@@ -46,13 +46,13 @@ export function makeLeaf(key: PrivateKey, certificate: Uint8Array, place: LeafCo
   return { ...proven, key, certificate, startsMs }
 }
 
-/** Issues a certificate for the node that holds the authority's key. */
-export function issueOwnLeaf(authority: Authority, identity: IdentityKey, nowMs: number): Leaf {
+/** Issues a certificate for a node that holds the authority's key. */
+export function issueOwnLeaf(authority: Authority, identity: IdentityKey, nowMs: number, kind: NodeKind = 'initial'): Leaf {
   const key = PrivateKey.make('ml-dsa-65')
   const { peer } = identity
   const certificate = authority.issue(
     { peer, publicKey: key.publicKey, proof: identity.proof(key.publicKey) },
-    'initial',
+    kind,
     nowMs,
   )
   return makeLeaf(key, certificate, { cluster: authority.cluster, peer, roots: authority.roots, nowMs })

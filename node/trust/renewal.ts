@@ -5,11 +5,15 @@ import type { Leaf } from './leaf.ts'
 
 /** Bounds of the retry backoff. */
 export const renewalRetryMsBounds: readonly [number, number] = [1_000, 300_000]
+/** Longest retry delay once the certificate has expired, since the node cannot connect until it is renewed. */
+export const expiredRetryMsMax = 5_000
 /** Wall clock polling interval; timers do not notice clock jumps. */
 export const renewalLookMsMax = 60_000
 
 export interface RenewalOptions {
   readonly clock: Clock
+  /** Default `renewalLookMsMax`. */
+  readonly pollMs?: number
   /** Returns the current leaf. */
   readonly leaf: () => Leaf
   /** Obtains and installs a new leaf. */
@@ -43,9 +47,9 @@ export class Renewal {
 
   #check(): void {
     if (this.#isStopped) return
-    const { clock, leaf } = this.#options
+    const { clock, leaf, pollMs = renewalLookMsMax } = this.#options
     const leftMs = renewalDueMs(leaf()) - clock.wall()
-    if (leftMs > 0) this.#scheduleCheck(Math.min(leftMs, renewalLookMsMax))
+    if (leftMs > 0) this.#scheduleCheck(Math.min(leftMs, pollMs))
     else void this.#renew()
   }
 
@@ -64,10 +68,11 @@ export class Renewal {
     } catch (error) {
       if (this.#isStopped) return
       const [min, max] = renewalRetryMsBounds
-      this.#scheduleCheck(Math.min(min * 2 ** this.#failures++, max))
+      const leftMs = leaf().endsMs - clock.wall()
+      this.#scheduleCheck(Math.min(min * 2 ** this.#failures++, leftMs > 0 ? max : expiredRetryMsMax))
       failed(
         Fault.wrap(error, 'renewal-failed', 'Cannot renew the certificate'),
-        leaf().endsMs - clock.wall(),
+leftMs,
       )
     }
   }

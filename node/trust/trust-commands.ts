@@ -5,6 +5,8 @@ import { Authority } from './authority.ts'
 import { isClusterId, makeClusterId } from './cluster-id.ts'
 import { readToken, writeToken } from './join/join-token.ts'
 import { issueOwnLeaf } from './leaf.ts'
+import { fingerprintOf } from '../../transports/libp2p/identity/verify-peer.ts'
+import { permitFounding } from './founding.ts'
 import { requestJoin } from './join/request-join.ts'
 import { addRevocation } from './revocations.ts'
 import { TokenStore } from './join/token-store.ts'
@@ -16,6 +18,9 @@ import {
   noAuthority,
   readAuthority,
   readIdentity,
+  readLeaf,
+  readRoots,
+  removeAuthority,
   Trust,
 } from './trust.ts'
 import { TrustFolder } from './trust-folder.ts'
@@ -54,6 +59,7 @@ export async function foundCluster(path: string, options: FoundOptions): Promise
   const nowMs = clock.wall()
   const authority = Authority.make(cluster, nowMs, leafLifeMs)
   const folder = await TrustFolder.make(path, cluster, options)
+  await permitFounding(folder, options.disk)
   const identity = IdentityKey.make()
   await saveIdentity(folder, identity)
   await saveAuthority(folder, authority)
@@ -115,13 +121,24 @@ async function joinWith(
   folder: TrustFolder,
   { clock, call }: JoinOptions,
 ): Promise<Founded> {
-  if (folder.cluster !== token.cluster || (await folder.read('leaf')) !== undefined) throw joined(folder)
+  if (folder.cluster !== token.cluster || (await hasUsableLeaf(folder, token, clock))) throw joined(folder)
   // Persist the identity first, so that a retry after a lost response comes from the same peer.
   const identity = (await readIdentity(folder)) ?? IdentityKey.make()
   await saveIdentity(folder, identity)
   const { binding, ask } = await call(token)
   await saveGrant(folder, await requestJoin(token, { identity, clock, binding }, ask))
+  await removeAuthority(folder)
   return { cluster: token.cluster, peer: identity.peer }
+}
+
+/** False if the certificate is missing or expired, or if the node has missed a rotation of the authority. */
+async function hasUsableLeaf(folder: TrustFolder, token: JoinToken, clock: Clock): Promise<boolean> {
+  const identity = await readIdentity(folder)
+  const roots = (await readRoots(folder)) ?? []
+  if (identity === undefined || roots[0] === undefined || fingerprintOf(roots[0]) !== token.fingerprint) return false
+  const nowMs = clock.wall()
+  const leaf = await readLeaf(folder, { cluster: folder.cluster, peer: identity.peer, roots, nowMs })
+  return leaf !== undefined && leaf.endsMs > nowMs
 }
 
 /**

@@ -1,13 +1,15 @@
-// A node's identity, credentials and, on the founder, certificate authority, backed by its trust folder.
+// A node's identity, credentials and, on voters and the founder, certificate authority, backed by its trust folder.
 import { IdentityKey } from '../../transports/libp2p/identity/identity-key.ts'
-import { certificateFromPem, pemOf } from '../../transports/libp2p/identity/certificate-reader.ts'
+import { certificateFromPem, pemOf, readCertificate } from '../../transports/libp2p/identity/certificate-reader.ts'
 import { certificateBytesMax } from '../../transports/libp2p/identity/der-reader.ts'
+import { signerOf } from '../../transports/libp2p/identity/certificate-chain.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { Authority } from './authority.ts'
 import { field, readFields, writeFields } from './tlv.ts'
 import { isEndorsed } from './endorsement.ts'
 import { JoinServer } from './join/join-server.ts'
 import { issueOwnLeaf, readLeafRecord, writeLeafRecord } from './leaf.ts'
+import { Mutex } from '../../runtime/scheduling/mutex.ts'
 import { NodeCredentials } from './node-credentials.ts'
 import { requestRenewal } from './join/request-join.ts'
 import { addRevocation, markAgreed, readRevocations, removeRevocation } from './revocations.ts'
@@ -27,10 +29,11 @@ export class Trust {
   readonly folder: TrustFolder
   readonly identity: IdentityKey
   readonly credentials: NodeCredentials
-  /** The join server; undefined on a node without the authority's key. */
-  readonly joinServer: JoinServer | undefined
+  readonly #joinServer: JoinServer
   readonly #clock: Clock
   readonly #lock: DiskLock
+  /** Serializes updates that arrive from other nodes. */
+  readonly #updates = new Mutex()
   #authority: Authority | undefined
 
   private constructor(folder: TrustFolder, clock: Clock, deps: Parts) {
@@ -42,10 +45,12 @@ export class Trust {
     this.credentials = new NodeCredentials({ clock, cluster: folder.cluster, ...deps })
     const tokens = new TokenStore(folder)
     const admits = this.credentials.admits.bind(this.credentials)
-    this.joinServer =
-      deps.authority === undefined
-        ? undefined
-        : new JoinServer({ clock, tokens, admits, authority: () => this.#requireAuthority() })
+    this.#joinServer = new JoinServer({ clock, tokens, admits, authority: () => this.#requireAuthority() })
+  }
+
+  /** Undefined on a node without the authority's key. */
+  get joinServer(): JoinServer | undefined {
+    return this.#authority === undefined ? undefined : this.#joinServer
   }
 
   /**
@@ -106,7 +111,7 @@ export class Trust {
     await this.take(await requestRenewal(former, { identity, clock: this.#clock, binding }, ask))
   }
 
-  /** Renews through the local join server, on the founder. */
+  /** Renews through the local join server. */
   renewLocally(): Promise<void> {
     const { joinServer, identity } = this
     if (joinServer === undefined) return Promise.reject(noAuthority(this.folder.path))
@@ -115,14 +120,22 @@ export class Trust {
   }
 
   /**
-   * Accepts a new root list from any source if a trusted authority signed it.
+   * Accepts a new root list from any source if a trusted authority signed it. A local copy of the authority is
+   * outdated then, and is deleted.
    * @throws {Fault} `authority-foreign` no trusted signature · `disk-failed`
    */
-  async acceptRoots(endorsed: EndorsedRoots): Promise<void> {
+  acceptRoots(endorsed: EndorsedRoots): Promise<void> {
+    return this.#updates.run(() => this.#acceptRoots(endorsed))
+  }
+
+  async #acceptRoots(endorsed: EndorsedRoots): Promise<void> {
     const { cluster, credentials } = this
     if (endorsed.roots.join() === credentials.roots.join()) return
     if (!isEndorsed(cluster, endorsed, credentials.roots)) throw unendorsed()
     await this.#storeRoots(endorsed.roots)
+    if (this.#authority === undefined) return
+    this.#authority = undefined
+    await removeAuthority(this.folder)
   }
 
   async #storeRoots(roots: readonly string[]): Promise<void> {
@@ -161,16 +174,30 @@ export class Trust {
    */
   async rotate(): Promise<Authority> {
     const next = this.#requireAuthority().rotate(this.#clock.wall())
-    await this.folder.write(authorityName, next.record())
-    this.#authority = next
-    await this.#storeRoots(next.roots)
-    // The chain presented to joining nodes must end at the signing root.
-    if (next.stage === 'switched') await this.#issueOwn(next)
+    await this.#install(next)
     return next
   }
 
+  /**
+   * Stores another node's copy of the authority.
+   * @throws {Fault} `authority-foreign` no trusted signature · `disk-failed`
+   */
+  async adopt(authority: Authority): Promise<void> {
+    if (!isEndorsed(this.cluster, authority.endorsed, this.credentials.roots)) throw unendorsed()
+    await this.#updates.run(() => this.#install(authority))
+  }
+
+  async #install(authority: Authority): Promise<void> {
+    await saveAuthority(this.folder, authority)
+    this.#authority = authority
+    await this.#storeRoots(authority.roots)
+    // The chain presented to joining nodes must end at the signing root.
+    const issuer = signerOf(readCertificate(this.credentials.leaf.certificate), authority.roots)
+    if (issuer !== authority.roots[0]) await this.#issueOwn(authority)
+  }
+
   #issueOwn(authority: Authority): Promise<void> {
-    const leaf = issueOwnLeaf(authority, this.identity, this.#clock.wall())
+    const leaf = issueOwnLeaf(authority, this.identity, this.#clock.wall(), this.kind)
     return this.take({ leaf, roots: authority.roots })
   }
 
@@ -184,7 +211,7 @@ function unendorsed(): Fault {
   return new Fault(
     'authority-foreign',
     'Cannot update the trusted authorities: the list is not signed by a trusted authority',
-    { hint: 'Inspect the council leader: a node published a root list that only the founder may publish.' },
+    { hint: 'Inspect the council leader: a node published a root list without the authority\'s key.' },
   )
 }
 
@@ -213,7 +240,7 @@ async function readStoredTrust(folder: TrustFolder, nowMs: number): Promise<Stor
     return { identity, authority, roots, leaf, revocations }
   }
   if (leaf !== undefined && leaf.endsMs > nowMs) return { identity, authority, roots, leaf, revocations }
-  const own = issueOwnLeaf(authority, identity, nowMs)
+  const own = issueOwnLeaf(authority, identity, nowMs, leaf?.kind)
   await saveGrant(folder, { leaf: own, roots })
   return { identity, authority, roots, leaf: own, revocations }
 }
@@ -247,7 +274,7 @@ export function saveIdentity(folder: TrustFolder, identity: IdentityKey): Promis
   return folder.write(identityName, identity.protobuf())
 }
 
-/** Undefined on a node that has not founded the cluster. */
+/** Undefined on a node without the authority's key. */
 export async function readAuthority(folder: TrustFolder): Promise<Authority | undefined> {
   const record = await folder.read(authorityName)
   return record === undefined
@@ -259,6 +286,10 @@ export function saveAuthority(folder: TrustFolder, authority: Authority): Promis
   return folder.write(authorityName, authority.record())
 }
 
+export function removeAuthority(folder: TrustFolder): Promise<void> {
+  return folder.remove(authorityName)
+}
+
 /** Writes the leaf last, because its presence marks the join as complete. */
 export async function saveGrant(folder: TrustFolder, { leaf, roots }: Grant): Promise<void> {
   await folder.write(rootsName, writeRoots(roots))
@@ -268,7 +299,7 @@ export async function saveGrant(folder: TrustFolder, { leaf, roots }: Grant): Pr
 /** @throws {Fault} `authority-missing` */
 export function noAuthority(path: string): Fault {
   return new Fault('authority-missing', `Cannot sign with the authority's key: "${path}" does not have it`, {
-    hint: 'Ask the node that has founded the cluster.',
+    hint: 'Use the folder of a voter; "nodes" lists them.',
     details: { path },
   })
 }

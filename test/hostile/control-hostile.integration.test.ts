@@ -190,7 +190,6 @@ function commands(own: number, other: number): [string, Command][] {
     ['claim', { type: 'claim', member: other, claims: [claim] }],
     ['release', { type: 'release', member: other, homes: mark }],
     ['shed', { type: 'shed', member: other, shards: [{ shard: 1, epoch: 1 }] }],
-    ['set', { type: 'set', key: 'trust.roots', value: '1 ff' }],
     [
       'join',
       {
@@ -241,8 +240,7 @@ test('rejects proposals on behalf of another node, and proposed removals', async
     facts.memberCount,
     facts.home('clicks')?.member,
     facts.home('taken'),
-    facts.setting('trust.roots'),
-  ]).toEqual([5, b.cluster.member, undefined, undefined])
+]).toEqual([5, b.cluster.member, undefined])
 })
 
 test('false reports by one of five members remove no other member', async () => {

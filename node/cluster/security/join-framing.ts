@@ -1,5 +1,6 @@
 // Framing for join requests and responses: a four-byte big-endian length followed by the payload.
 import { Fault } from '../../../runtime/fault.ts'
+import { ReceiveBuffer } from '../peers/receive-buffer.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { PeerStream } from '../../../runtime/contracts/transport.ts'
 
@@ -15,10 +16,10 @@ export function encodeJoinFrame(bytes: Uint8Array): Uint8Array {
 }
 
 /** Returns the payload, undefined if the frame is incomplete, or `malformed`. */
-export function decodeJoinFrame(bytes: Uint8Array): Uint8Array | 'malformed' | undefined {
+export function decodeJoinFrame(bytes: Uint8Array, bytesMax: number = joinFrameBytesMax): Uint8Array | 'malformed' | undefined {
   if (bytes.byteLength < 4) return undefined
   const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0)
-  if (length === 0 || length > joinFrameBytesMax || bytes.byteLength > 4 + length) return 'malformed'
+  if (length === 0 || length > bytesMax || bytes.byteLength > 4 + length) return 'malformed'
   return bytes.byteLength === 4 + length ? bytes.subarray(4) : undefined
 }
 
@@ -26,9 +27,9 @@ export function decodeJoinFrame(bytes: Uint8Array): Uint8Array | 'malformed' | u
  * Sends one request, waits for the response and closes the stream.
  * @throws {Fault} `peer-unreachable` `peer-refused`
  */
-export function sendJoinRequest(stream: PeerStream, request: Uint8Array, clock: Clock): Promise<Uint8Array> {
+export function sendJoinRequest(stream: PeerStream, request: Uint8Array, clock: Clock, responseBytesMax: number = joinFrameBytesMax): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
-    let bytes: Uint8Array = new Uint8Array(0)
+    const buffer = new ReceiveBuffer()
     const fail = (code: string, how: string): void => {
       late.cancel()
       const fault = new Fault(code, `Cannot ask the node at ${stream.address}: ${how}`, {
@@ -44,8 +45,7 @@ export function sendJoinRequest(stream: PeerStream, request: Uint8Array, clock: 
     )
     stream.listen({
       data: (chunk) => {
-        bytes = Uint8Array.from(Buffer.concat([bytes, chunk]))
-        const answer = decodeJoinFrame(bytes)
+        const answer = decodeJoinFrame(buffer.add(chunk), responseBytesMax)
         if (answer === 'malformed') fail('peer-refused', 'the response is malformed')
         else if (answer !== undefined) {
           late.cancel()

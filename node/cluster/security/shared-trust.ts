@@ -16,7 +16,7 @@ export const rootsPiecesMax = 16
 
 /** The local trust store. */
 export interface OwnTrust {
-  readonly authority: { readonly endorsed: EndorsedRoots } | undefined
+  readonly authority: { readonly endorsed: EndorsedRoots; readonly revision?: number } | undefined
   /** Must verify the signature, because a council leader could write anything. */
   acceptRoots(endorsed: EndorsedRoots): Promise<void>
   revoke(revocation: Revocation): Promise<void>
@@ -26,6 +26,8 @@ export interface SharedTrustDeps {
   readonly trust: OwnTrust
   facts(): ClusterFacts
   nowMs(): number
+  /** True on a former voter. A current one keeps an outdated key until it has fetched the new one. */
+  mayDropAuthority?(): boolean
   propose(command: Command): Promise<unknown>
   /** An update failed; the node keeps its current trust state. */
   failed(fault: unknown): void
@@ -34,6 +36,7 @@ export interface SharedTrustDeps {
 export class SharedTrust {
   readonly #deps: SharedTrustDeps
   #accepted = ''
+  #revision = 0
   /** Serializes updates so that the latest wins. */
   #work: Promise<void> = Promise.resolve()
 
@@ -41,17 +44,23 @@ export class SharedTrust {
     this.#deps = deps
   }
 
-  /** Syncs after joining. The authority's node also publishes its roots. */
+  /** The revision of the authority whose roots are published. */
+  get revision(): number {
+    return this.#revision
+  }
+
+  /** Syncs after joining. A node with the latest authority also publishes its roots. */
   async begin(): Promise<void> {
     const { trust, propose } = this.#deps
     for (const peer of this.#deps.facts().revoked()) this.#revoke(peer)
     this.#applyRoots()
     if (trust.authority === undefined) return
-    const { endorsed } = trust.authority
+    const { endorsed, revision = 0 } = trust.authority
+    if (revision < this.#revision) return
     // Signatures are randomized, so compare the signed content.
     if (rootsIn(this.#published())?.roots.join() === endorsed.roots.join()) return
     const signature = toBase64(endorsed.signature)
-    const text = JSON.stringify({ roots: endorsed.roots, signature })
+    const text = JSON.stringify({ roots: endorsed.roots, signature, revision })
     for (const [index, value] of chunksOf(text).entries())
       await propose({ type: 'set', key: `${rootsKey}.${index}`, value })
     await propose({ type: 'set', key: rootsKey, value: manifestOf(text) })
@@ -73,8 +82,11 @@ export class SharedTrust {
     if (text === undefined || text === this.#accepted) return
     this.#accepted = text
     const endorsed = rootsIn(text)
-    // The authority's own roots take precedence.
-    if (endorsed !== undefined && this.#deps.trust.authority === undefined)
+    if (endorsed === undefined) return
+    this.#revision = endorsed.revision
+    const { authority } = this.#deps.trust
+    const isOutdated = (authority?.revision ?? 0) < endorsed.revision
+    if (authority === undefined || (isOutdated && this.#deps.mayDropAuthority?.() === true))
       this.#enqueue(() => this.#deps.trust.acceptRoots(endorsed))
   }
 
@@ -95,13 +107,13 @@ export class SharedTrust {
 }
 
 /** Returns undefined if malformed. */
-function rootsIn(text: string | undefined): EndorsedRoots | undefined {
+function rootsIn(text: string | undefined): (EndorsedRoots & { readonly revision: number }) | undefined {
   if (text === undefined) return undefined
   try {
-    const { roots, signature } = Object(JSON.parse(text)) as Record<string, unknown>
+    const { roots, signature, revision = 0 } = Object(JSON.parse(text)) as Record<string, unknown>
     const isList = Array.isArray(roots) && roots.every((root): root is string => typeof root === 'string')
     const bytes = typeof signature === 'string' ? fromBase64(signature) : undefined
-    return isList && bytes !== undefined ? { roots, signature: bytes } : undefined
+    return isList && bytes !== undefined && typeof revision === 'number' ? { roots, signature: bytes, revision } : undefined
   } catch {
     return undefined
   }

@@ -1,4 +1,5 @@
 // The subcommands of `troupe cluster`.
+import { clusterRecover } from './cluster-recover.ts'
 import { clusterShow } from './cluster-show.ts'
 import { clusterInit, clusterJoin, clusterRevoke, clusterRotate, clusterToken } from './cluster-trust.ts'
 import { file, option } from '../../admin/parameter.ts'
@@ -21,6 +22,7 @@ export const clusterTasks: readonly ClusterTask[] = [
   bound(clusterJoin),
   bound(clusterRevoke),
   bound(clusterRotate),
+  bound(clusterRecover),
   bound(clusterShow),
 ]
 

@@ -14,8 +14,6 @@ import type { TokenStore } from './token-store.ts'
 
 /** Limit on concurrent requests. */
 export const joinsAtOnceMax = 64
-/** Grace period in which an expired certificate can still be renewed. */
-export const renewalGraceMsMax: number = 604_800_000
 
 export interface JoinServerOptions {
   readonly clock: Clock
@@ -92,11 +90,11 @@ export class JoinServer {
     return { kind: 'granted', certificate: authority.issue(shown, kind, nowMs), roots: authority.roots }
   }
 
-  /** Renewal keeps the node kind. The old certificate must have a trusted issuer, but may have expired recently. */
+  /** Renewal keeps the node kind. The old certificate must have a trusted issuer, but may have expired. */
   #formerKind(certificate: Uint8Array, peer: PeerId, nowMs: number): NodeKind {
     const { cluster, roots } = this.#options.authority()
     const { endsMs } = readCertificate(certificate)
-    const atMs = nowMs >= endsMs && nowMs < endsMs + renewalGraceMsMax ? endsMs - 1 : nowMs
+    const atMs = Math.min(nowMs, endsMs - 1)
     const { admits } = this.#options
     return verifyLeaf(certificate, { cluster, expected: peer, roots, nowMs: atMs, admits }).kind
   }

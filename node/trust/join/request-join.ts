@@ -48,7 +48,7 @@ export async function requestJoin(
 }
 
 /**
- * Renews using the current certificate; see `renewalGraceMsMax` for an expired one.
+ * Renews using the current certificate, even if it has expired.
  * @throws {Fault} `join-refused` · `join-malformed` · `authority-foreign` untrusted issuer · those of `makeLeaf`
  */
 export async function requestRenewal(

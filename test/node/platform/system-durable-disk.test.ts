@@ -136,7 +136,7 @@ describe('locks', () => {
     const lock = await disk.lock(folder)
     expect(JSON.parse(await readFile(`${folder}/lock`, 'utf8'))).toMatchObject({ pid: process.pid })
     await lock.release()
-    expect(await disk.names(folder)).toEqual([])
+    expect(await disk.names(folder)).toEqual(['os-lock'])
   })
 
   test.each(['', '{', 'null', '[]', '\0'.repeat(100)])(

@@ -6,7 +6,6 @@ import { PrivateKey } from '../../../transports/libp2p/identity/keys.ts'
 import { readCertificate } from '../../../transports/libp2p/identity/certificate-reader.ts'
 import { Renewal, renewalDueMs, renewalRetryMsBounds } from '../../../node/trust/renewal.ts'
 import { requestRenewal } from '../../../node/trust/join/request-join.ts'
-import { renewalGraceMsMax } from '../../../node/trust/join/join-server.ts'
 import { revoke } from '../../../node/trust/trust-commands.ts'
 import { addRevocation, readRevocations, revocationsMax } from '../../../node/trust/revocations.ts'
 import { writeJoinRequest } from '../../../node/trust/join/join-request.ts'
@@ -74,20 +73,21 @@ test('rejects a renewal without the key of the former certificate', async () => 
   )
 })
 
-test('a certificate expired for days can be renewed, but not one expired for weeks', async () => {
+test('a certificate expired for days or years can be renewed', async () => {
   const { room: fixture, founder, node } = await pair()
   await fixture.clock.advance(leafLifeMsDefault + 2 * leafLifeMsDefault)
   expect(node.credentials.isExpired).toBe(true)
   await node.renew(askOf(founder), binding)
   expect(node.credentials.isExpired).toBe(false)
-  await fixture.clock.advance(leafLifeMsDefault + renewalGraceMsMax)
-  await expect(node.renew(askOf(founder), binding)).rejects.toThrow(refused('certificate-expired'))
+  await fixture.clock.advance(1_000 * leafLifeMsDefault)
+  await node.renew(askOf(founder), binding)
+  expect(node.credentials.isExpired).toBe(false)
 })
 
 test('a founding node that was off for weeks gives itself a new certificate', async () => {
   const { room: fixture, founder } = await pair()
   await founder.close()
-  await fixture.clock.advance(10 * renewalGraceMsMax)
+  await fixture.clock.advance(70 * leafLifeMsDefault)
   await using again = await fixture.open('/a')
   expect(again.credentials.isExpired).toBe(false)
 })

@@ -60,11 +60,12 @@ test('rejects joins, claims and leaves on behalf of another node', () => {
   expect(may(state, 'friend', { type: 'leave', number: friend, atMs: 1 })).toBe(true)
 })
 
-test('only the founder sets trust roots; trusted nodes set other settings', () => {
+test('only trusted nodes change settings and publish trust roots', () => {
   const state = founded()
   expect(may(state, 'founder', { type: 'set', key: 'trust.roots', value: 'x' })).toBe(true)
   expect(may(state, 'friend', { type: 'set', key: 'trust.roots', value: 'x' })).toBe(true)
   expect(may(state, 'friend', { type: 'set', key: 'colour', value: 'x' })).toBe(true)
+  expect(may(state, 'laptop', { type: 'set', key: 'trust.roots', value: 'x' })).toBe(false)
   expect(may(state, 'laptop', { type: 'set', key: 'colour', value: 'x' })).toBe(false)
 })
 

@@ -1,0 +1,102 @@
+// The backup format: `manifest.json`, and each node's files under `nodes/NAME/journal` and `nodes/NAME/cluster`.
+import { join } from 'node:path'
+import { escapeText } from '../../runtime/escape.ts'
+import { Fault } from '../../runtime/fault.ts'
+import { SystemDisk } from '../platform/system-disk.ts'
+
+export const backupFormat = 1
+export const manifestName = 'manifest.json'
+/** An empty file in a cluster folder, present from a restore of the whole cluster until the node has started. */
+export const restoredMarkerName = 'restored'
+/** Size limit of a backup's manifest. */
+export const manifestBytesMax = 67_108_864
+
+/** In snapshot order: a council log taken after the journals knows every epoch in them. */
+export const folderKinds = ['journal', 'cluster'] as const
+export type FolderKind = (typeof folderKinds)[number]
+
+export interface BackupFile {
+  readonly node: string
+  readonly kind: FolderKind
+  readonly path: string
+  readonly bytes: number
+  readonly sha256: string
+}
+
+export interface Manifest {
+  readonly troupe: 'backup'
+  readonly format: number
+  readonly at: string
+  readonly files: readonly BackupFile[]
+}
+
+/** Parents come first. */
+export const subfolders: Readonly<Record<FolderKind, readonly string[]>> = {
+  journal: ['log'],
+  cluster: ['council', 'trust', 'trust/revoked'],
+}
+
+/** Leaves out locks, the rebuildable index, and join tokens, which a restore would make usable again. */
+const patterns: Readonly<Record<FolderKind, readonly RegExp[]>> = {
+  journal: [/^identity\.json$/, /^accepted-loss$/, /^log\/\d+\.log$/],
+  cluster: [/^(?:peers|addresses)\.json$/, /^council\/council-\d+\.log$/, /^trust\/cluster$/, /^trust\/(?:revoked\/)?[\w-]+\.sealed$/],
+}
+
+/** The file without which a folder does not open. */
+export const headerFiles: Readonly<Record<FolderKind, string>> = { journal: 'identity.json', cluster: 'trust/cluster' }
+
+export function isBackedUp(kind: FolderKind, path: string): boolean {
+  return patterns[kind].some((pattern) => pattern.test(path))
+}
+
+/** @throws {Fault} `backup-damaged` if the entry could lead outside the backup */
+export function pathInBackup(backup: string, { node, kind, path }: Pick<BackupFile, 'node' | 'kind' | 'path'>): string {
+  if (!isBackedUp(kind, path) || /^\.*$/.test(node))
+    throw backupDamaged(backup, `"${escapeText(`${node}/${kind}/${path}`, 200)}" is not a file of a node`)
+  return join(backup, 'nodes', encodeURIComponent(node), kind, path)
+}
+
+/** @throws {Fault} `file-unreadable` `backup-damaged` `backup-newer` */
+export async function readManifest(backup: string): Promise<Manifest> {
+  const text = await new SystemDisk().read(join(backup, manifestName), manifestBytesMax)
+  let value: unknown
+  try {
+    // Trimming also removes a byte order mark.
+    value = JSON.parse(text.trim())
+  } catch {
+    throw backupDamaged(backup, `${manifestName} is not JSON in UTF-8`)
+  }
+  const { troupe, format, at, files } = Object(value) as Record<string, unknown>
+  if (troupe === 'backup' && typeof format === 'number' && format > backupFormat) {
+    throw new Fault('backup-newer', `Cannot read a backup of format ${format}: this version reads format ${backupFormat}`, {
+      hint: 'Restore it with the version of Troupe that made it.',
+    })
+  }
+  const isList = Array.isArray(files) && files.length > 0 && files.every(isBackupFile)
+  if (troupe !== 'backup' || format !== backupFormat || typeof at !== 'string' || !isList)
+    throw backupDamaged(backup, `${manifestName} is not a backup manifest`)
+  return { troupe, format, at, files }
+}
+
+function isBackupFile(value: unknown): value is BackupFile {
+  const { node, kind, path, bytes, sha256 } = Object(value) as Record<string, unknown>
+  const hasTexts = [node, path, sha256].every((field) => typeof field === 'string')
+  return hasTexts && Number.isSafeInteger(bytes) && folderKinds.some((known) => known === kind)
+}
+
+export interface BackupSummary {
+  readonly at: string
+  readonly nodes: readonly string[]
+  readonly bytes: number
+}
+
+export function summarize({ at, files }: Pick<Manifest, 'at' | 'files'>): BackupSummary {
+  const nodes = [...new Set(files.map(({ node }) => node))].toSorted()
+  return { at, nodes, bytes: files.reduce((sum, { bytes }) => sum + bytes, 0) }
+}
+
+export function backupDamaged(backup: string, reason: string): Fault {
+  return new Fault('backup-damaged', `Cannot use the backup "${escapeText(backup, 300)}": ${reason}`, {
+    hint: 'Copy the whole backup folder again, or use another backup.',
+  })
+}

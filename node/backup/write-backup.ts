@@ -1,0 +1,84 @@
+// Writes snapshots of node folders to a backup folder.
+import { basename, join, resolve } from 'node:path'
+import { escapeText } from '../../runtime/escape.ts'
+import { Fault } from '../../runtime/fault.ts'
+import { backupFormat, folderKinds, headerFiles, manifestName, pathInBackup, summarize } from './manifest.ts'
+import { openSnapshot } from './file-snapshot.ts'
+import { readIdentity } from '../journal/log/identity-file.ts'
+import { requireEmpty, writeDurably } from './durable-copy.ts'
+import { SystemDurableDisk } from '../platform/system-durable-disk.ts'
+import type { BackupFile, BackupSummary, FolderKind, Manifest } from './manifest.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { FileSnapshot, NodeFolders, SnapshotFile } from './file-snapshot.ts'
+
+export interface BackupSource {
+  readonly node: string
+  readonly kind: FolderKind
+  readonly snapshot: FileSnapshot
+}
+
+export interface BackupOptions {
+  readonly backup: string
+  readonly clock: Clock
+  readonly signal?: AbortSignal | undefined
+}
+
+/**
+ * Backs up a running or stopped node on this machine.
+ * @throws {Fault} `backup-failed` `folder-occupied` `disk-failed` `command-cancelled`
+ */
+export async function backUpNode(folders: NodeFolders, options: BackupOptions): Promise<BackupSummary> {
+  const identity = folders.journal === undefined ? undefined : await readIdentity(new SystemDurableDisk(), folders.journal)
+  const node = identity?.node ?? basename(resolve(folders.cluster ?? ''))
+  const sources: BackupSource[] = []
+  await using resources = new AsyncDisposableStack()
+  for (const kind of folderKinds) {
+    const folder = folders[kind]
+    if (folder === undefined) continue
+    const snapshot = await openSnapshot(folder, kind)
+    resources.defer(() => snapshot.close())
+    if (!snapshot.files.some(({ path }) => path === headerFiles[kind])) {
+      throw new Fault('backup-failed', `Cannot back up "${escapeText(folder, 300)}": it is not a ${kind} folder`, {
+        hint: `Name the folder that the node was given with --${kind}.`,
+      })
+    }
+    sources.push({ node, kind, snapshot })
+  }
+  return await writeBackup(sources, options)
+}
+
+/** Writes the manifest last, so that an interrupted backup cannot be restored. */
+export async function writeBackup(sources: readonly BackupSource[], options: BackupOptions): Promise<BackupSummary> {
+  const { backup, clock } = options
+  const at = new Date(clock.wall()).toISOString()
+  await requireEmpty(backup)
+  // All sources are read concurrently, so that no remote snapshot times out while it waits.
+  const copied = await settleAll(sources.map((source) => copy(source, options)))
+  const manifest: Manifest = { troupe: 'backup', format: backupFormat, at, files: copied.flat() }
+  await writeDurably(join(backup, manifestName), [Buffer.from(`${JSON.stringify(manifest, undefined, 1)}\n`)])
+  return summarize(manifest)
+}
+
+/** Like `Promise.all`, but leaves no task running when it rejects. */
+export async function settleAll<T>(tasks: readonly Promise<T>[]): Promise<T[]> {
+  await Promise.allSettled(tasks)
+  return await Promise.all(tasks)
+}
+
+async function copy({ node, kind, snapshot }: BackupSource, { backup, signal }: BackupOptions): Promise<BackupFile[]> {
+  const copied: BackupFile[] = []
+  for (const file of snapshot.files) {
+    const entry = { node, kind, path: file.path, bytes: file.bytes }
+    const sha256 = await writeDurably(pathInBackup(backup, entry), chunksOf(snapshot, file), signal)
+    copied.push({ ...entry, sha256 })
+  }
+  return copied
+}
+
+async function* chunksOf(snapshot: FileSnapshot, { path, bytes }: SnapshotFile): AsyncGenerator<Uint8Array> {
+  for (let offset = 0; offset < bytes; ) {
+    const chunk = await snapshot.read(path, offset)
+    offset += chunk.length
+    yield chunk
+  }
+}
