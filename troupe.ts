@@ -7,6 +7,16 @@ import type { ExtensionProgram } from './node/console/cli/extension-program.ts'
 /** Subcommand groups, loaded on demand. */
 const programs: readonly ExtensionProgram[] = [
   {
+    name: 'backup',
+    tells: 'covers backing up a node or a cluster',
+    load: async () => [(await import('./node/console/cli/backup-tasks.ts')).backupTask],
+  },
+  {
+    name: 'restore',
+    tells: 'covers restoring a node from a backup',
+    load: async () => [(await import('./node/console/cli/backup-tasks.ts')).restoreTask],
+  },
+  {
     name: 'scenario',
     tells: 'covers running scenarios on a cluster',
     load: async () => (await import('./scenarios/stage/scenario-tasks.ts')).scenarioTasks,

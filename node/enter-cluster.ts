@@ -1,7 +1,7 @@
 // Joins a node to its cluster, importing the cluster code while another thread derives the trust folder's key.
 import { join } from 'node:path'
 import { invariant } from '../runtime/invariant.ts'
-import { passphraseFrom } from './trust/passphrase.ts'
+import { passphrasesFrom } from './trust/passphrase.ts'
 import { SystemDisk } from './platform/system-disk.ts'
 import { SystemDurableDisk } from './platform/system-durable-disk.ts'
 import { SystemPathGuard } from './trust/path-guard.ts'
@@ -25,7 +25,16 @@ export async function enterCluster(node: Node, options: ClusterOptions, clock: C
   const keys = await openKeys(options)
   const { openSystemCluster } = await loadCluster()
   const random = new SystemRandom()
-  const nodeDeps = { name, runtime, fleet, definitions, keeper, clock, random, journalFolder: node.journalUpkeep?.folder }
+  const nodeDeps = {
+    name,
+    runtime,
+    fleet,
+    definitions,
+    keeper,
+    clock,
+    random,
+    journalFolder: node.journalUpkeep?.folder,
+  }
   const cluster = await openSystemCluster(options, keys, nodeDeps)
   node.enter(cluster)
   serveCommandsOnDemand(node, cluster)
@@ -36,7 +45,7 @@ async function openKeys(options: ClusterOptions): Promise<TrustFolder> {
   return await TrustFolder.open(join(options.folder, 'trust'), {
     disk: new SystemDurableDisk(),
     guard,
-    passphrase: await passphraseFrom(options, new SystemDisk(), guard),
+    ...(await passphrasesFrom(options, new SystemDisk(), guard)),
     // The import takes about as long as the key derivation, so overlap them.
     deriving: () => void loadCluster().catch(() => undefined),
   })

@@ -31,7 +31,8 @@ export async function backUpCluster(
   entry: DialTarget,
   options: BackupOptions,
 ): Promise<ClusterBackupSummary> {
-  const readPlacement = async (): Promise<Placement> => (await control.json(entry, { type: 'placement' })) as Placement
+  const readPlacement = async (): Promise<Placement> =>
+    (await control.json(entry, { type: 'placement' })) as Placement
   for (let attempt = 0; attempt < backupAttemptsMax && options.signal?.aborted !== true; attempt++) {
     const { version, trusted, others } = await readPlacement()
     const sources: BackupSource[] = []
@@ -44,7 +45,8 @@ export async function backUpCluster(
           }),
         )
       }
-      if ((await readPlacement()).version === version) return { ...(await writeBackup(sources, options)), skipped: others }
+      if ((await readPlacement()).version === version)
+        return { ...(await writeBackup(sources, options)), skipped: others }
     } finally {
       // A node closes an abandoned snapshot by itself.
       await Promise.allSettled(sources.map(({ snapshot }) => snapshot.close()))
@@ -71,7 +73,8 @@ async function openRemote(
   if (opened === null) return undefined
   const { id, files } = opened
   const read = (path: string, offset: number): Promise<Uint8Array> => {
-    const request = (): Promise<Uint8Array> => control.bytes(member, { type: 'backup-read', id, path, offset })
+    const request = (): Promise<Uint8Array> =>
+      control.bytes(member, { type: 'backup-read', id, path, offset })
     // One retry, so that a single broken connection does not end a long transfer.
     return request().catch(request).catch(fail)
   }

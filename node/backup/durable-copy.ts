@@ -49,7 +49,11 @@ export async function requireEmpty(folder: string): Promise<void> {
     throw error
   })
   if (names.every((name) => name === 'lost+found/')) return
-  throw new Fault('folder-occupied', `Cannot write to "${escapeText(folder, 300)}": the folder is not empty`, {
-    hint: 'Choose a new folder, or move this one away. Existing files are never overwritten.',
-  })
+  throw new Fault(
+    'folder-occupied',
+    `Cannot write to "${escapeText(folder, 300)}": the folder is not empty`,
+    {
+      hint: 'Choose a new folder, or move this one away. Existing files are never overwritten.',
+    },
+  )
 }

@@ -71,7 +71,8 @@ class LocalSnapshot implements FileSnapshot {
     if (handle === undefined || file === undefined) throw diskFault('back up', path, 'missing')
     const chunk = Buffer.alloc(Math.min(backupChunkBytesMax, file.bytes - offset))
     const { bytesRead } = await handle.read(chunk, 0, chunk.length, offset)
-    if (bytesRead === 0) throw diskFault('back up', path, 'other', { reason: 'it was truncated during the backup' })
+    if (bytesRead === 0)
+      throw diskFault('back up', path, 'other', { reason: 'it was truncated during the backup' })
     return chunk.subarray(0, bytesRead)
   }
 

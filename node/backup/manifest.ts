@@ -39,18 +39,29 @@ export const subfolders: Readonly<Record<FolderKind, readonly string[]>> = {
 /** Leaves out locks, the rebuildable index, and join tokens, which a restore would make usable again. */
 const patterns: Readonly<Record<FolderKind, readonly RegExp[]>> = {
   journal: [/^identity\.json$/, /^accepted-loss$/, /^log\/\d+\.log$/],
-  cluster: [/^(?:peers|addresses)\.json$/, /^council\/council-\d+\.log$/, /^trust\/cluster$/, /^trust\/(?:revoked\/)?[\w-]+\.sealed$/],
+  cluster: [
+    /^(?:peers|addresses)\.json$/,
+    /^council\/council-\d+\.log$/,
+    /^trust\/cluster$/,
+    /^trust\/(?:revoked\/)?[\w-]+\.sealed$/,
+  ],
 }
 
 /** The file without which a folder does not open. */
-export const headerFiles: Readonly<Record<FolderKind, string>> = { journal: 'identity.json', cluster: 'trust/cluster' }
+export const headerFiles: Readonly<Record<FolderKind, string>> = {
+  journal: 'identity.json',
+  cluster: 'trust/cluster',
+}
 
 export function isBackedUp(kind: FolderKind, path: string): boolean {
   return patterns[kind].some((pattern) => pattern.test(path))
 }
 
 /** @throws {Fault} `backup-damaged` if the entry could lead outside the backup */
-export function pathInBackup(backup: string, { node, kind, path }: Pick<BackupFile, 'node' | 'kind' | 'path'>): string {
+export function pathInBackup(
+  backup: string,
+  { node, kind, path }: Pick<BackupFile, 'node' | 'kind' | 'path'>,
+): string {
   if (!isBackedUp(kind, path) || /^\.*$/.test(node))
     throw backupDamaged(backup, `"${escapeText(`${node}/${kind}/${path}`, 200)}" is not a file of a node`)
   return join(backup, 'nodes', encodeURIComponent(node), kind, path)
@@ -61,16 +72,19 @@ export async function readManifest(backup: string): Promise<Manifest> {
   const text = await new SystemDisk().read(join(backup, manifestName), manifestBytesMax)
   let value: unknown
   try {
-    // Trimming also removes a byte order mark.
-    value = JSON.parse(text.trim())
+    value = JSON.parse(text)
   } catch {
-    throw backupDamaged(backup, `${manifestName} is not JSON in UTF-8`)
+    throw backupDamaged(backup, `${manifestName} is not JSON`)
   }
   const { troupe, format, at, files } = Object(value) as Record<string, unknown>
   if (troupe === 'backup' && typeof format === 'number' && format > backupFormat) {
-    throw new Fault('backup-newer', `Cannot read a backup of format ${format}: this version reads format ${backupFormat}`, {
-      hint: 'Restore it with the version of Troupe that made it.',
-    })
+    throw new Fault(
+      'backup-newer',
+      `Cannot read a backup of format ${format}: this version reads format ${backupFormat}`,
+      {
+        hint: 'Restore it with the version of Troupe that made it.',
+      },
+    )
   }
   const isList = Array.isArray(files) && files.length > 0 && files.every(isBackupFile)
   if (troupe !== 'backup' || format !== backupFormat || typeof at !== 'string' || !isList)

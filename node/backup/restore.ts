@@ -6,7 +6,15 @@ import { codeOf, systemDiskFault } from '../platform/disk-errors.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { backupChunkBytesMax } from './file-snapshot.ts'
-import { backupDamaged, folderKinds, headerFiles, pathInBackup, readManifest, restoredMarkerName, summarize } from './manifest.ts'
+import {
+  backupDamaged,
+  folderKinds,
+  headerFiles,
+  pathInBackup,
+  readManifest,
+  restoredMarkerName,
+  summarize,
+} from './manifest.ts'
 import { requireEmpty, writeDurably } from './durable-copy.ts'
 import type { BackupFile, BackupSummary, Manifest } from './manifest.ts'
 import type { NodeFolders } from './file-snapshot.ts'
@@ -34,22 +42,29 @@ export async function verifyBackup(backup: string): Promise<BackupSummary> {
 export async function restoreNode(options: RestoreOptions): Promise<BackupSummary> {
   const { backup, wholeCluster = false, signal } = options
   const manifest = await readManifest(backup)
-  const available = filesOfNode(manifest, options.node).filter((file) => wholeCluster || !isClusterState(file))
+  const available = filesOfNode(manifest, options.node).filter(
+    (file) => wholeCluster || !isClusterState(file),
+  )
   const copies: { readonly file: BackupFile; readonly target: string }[] = []
   for (const kind of folderKinds) {
     const folder = options[kind]
     if (folder === undefined) continue
     const files = available.filter((file) => file.kind === kind)
     if (files.length === 0) {
-      throw new Fault('argument-invalid', `Cannot restore the ${kind} folder: the backup has none for this node`, {
-        hint: `Leave out --${kind}.`,
-      })
+      throw new Fault(
+        'argument-invalid',
+        `Cannot restore the ${kind} folder: the backup has none for this node`,
+        {
+          hint: `Leave out --${kind}.`,
+        },
+      )
     }
     await requireEmpty(folder)
     for (const file of files) copies.push({ file, target: join(folder, file.path) })
   }
   for (const { file } of copies) await verifyFile(backup, file)
-  if (wholeCluster && options.cluster !== undefined) await writeDurably(join(options.cluster, restoredMarkerName), [])
+  if (wholeCluster && options.cluster !== undefined)
+    await writeDurably(join(options.cluster, restoredMarkerName), [])
   // Headers go last, so that a node refuses the folders of an interrupted restore.
   copies.sort((a, b) => Number(isHeader(a.file)) - Number(isHeader(b.file)))
   for (const { file, target } of copies) await writeDurably(target, chunksOf(backup, file), signal)
@@ -69,9 +84,13 @@ function filesOfNode(manifest: Manifest, name: string | undefined): readonly Bac
   const { nodes } = summarize(manifest)
   if (name === undefined && nodes.length === 1) return manifest.files
   if (name !== undefined && nodes.includes(name)) return manifest.files.filter(({ node }) => node === name)
-  throw new Fault('node-unknown', `Cannot choose the node to restore: the backup has ${escapeText(nodes.join(', '), 500)}`, {
-    hint: 'Name one of them with --node.',
-  })
+  throw new Fault(
+    'node-unknown',
+    `Cannot choose the node to restore: the backup has ${escapeText(nodes.join(', '), 500)}`,
+    {
+      hint: 'Name one of them with --node.',
+    },
+  )
 }
 
 function chunksOf(backup: string, file: BackupFile): AsyncIterable<Uint8Array> {
@@ -87,5 +106,6 @@ async function verifyFile(backup: string, file: BackupFile): Promise<void> {
     if (codeOf(error) === 'ENOENT') throw backupDamaged(backup, `${relative(backup, path)} is missing`)
     throw systemDiskFault('read', path, error)
   }
-  if (hash.digest('hex') !== file.sha256) throw backupDamaged(backup, `${relative(backup, path)} does not match its checksum`)
+  if (hash.digest('hex') !== file.sha256)
+    throw backupDamaged(backup, `${relative(backup, path)} does not match its checksum`)
 }

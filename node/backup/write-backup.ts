@@ -28,7 +28,8 @@ export interface BackupOptions {
  * @throws {Fault} `backup-failed` `folder-occupied` `disk-failed` `command-cancelled`
  */
 export async function backUpNode(folders: NodeFolders, options: BackupOptions): Promise<BackupSummary> {
-  const identity = folders.journal === undefined ? undefined : await readIdentity(new SystemDurableDisk(), folders.journal)
+  const identity =
+    folders.journal === undefined ? undefined : await readIdentity(new SystemDurableDisk(), folders.journal)
   const node = identity?.node ?? basename(resolve(folders.cluster ?? ''))
   const sources: BackupSource[] = []
   await using resources = new AsyncDisposableStack()
@@ -38,9 +39,13 @@ export async function backUpNode(folders: NodeFolders, options: BackupOptions): 
     const snapshot = await openSnapshot(folder, kind)
     resources.defer(() => snapshot.close())
     if (!snapshot.files.some(({ path }) => path === headerFiles[kind])) {
-      throw new Fault('backup-failed', `Cannot back up "${escapeText(folder, 300)}": it is not a ${kind} folder`, {
-        hint: `Name the folder that the node was given with --${kind}.`,
-      })
+      throw new Fault(
+        'backup-failed',
+        `Cannot back up "${escapeText(folder, 300)}": it is not a ${kind} folder`,
+        {
+          hint: `Name the folder that the node was given with --${kind}.`,
+        },
+      )
     }
     sources.push({ node, kind, snapshot })
   }
@@ -48,7 +53,10 @@ export async function backUpNode(folders: NodeFolders, options: BackupOptions): 
 }
 
 /** Writes the manifest last, so that an interrupted backup cannot be restored. */
-export async function writeBackup(sources: readonly BackupSource[], options: BackupOptions): Promise<BackupSummary> {
+export async function writeBackup(
+  sources: readonly BackupSource[],
+  options: BackupOptions,
+): Promise<BackupSummary> {
   const { backup, clock } = options
   const at = new Date(clock.wall()).toISOString()
   await requireEmpty(backup)
@@ -65,7 +73,10 @@ export async function settleAll<T>(tasks: readonly Promise<T>[]): Promise<T[]> {
   return await Promise.all(tasks)
 }
 
-async function copy({ node, kind, snapshot }: BackupSource, { backup, signal }: BackupOptions): Promise<BackupFile[]> {
+async function copy(
+  { node, kind, snapshot }: BackupSource,
+  { backup, signal }: BackupOptions,
+): Promise<BackupFile[]> {
   const copied: BackupFile[] = []
   for (const file of snapshot.files) {
     const entry = { node, kind, path: file.path, bytes: file.bytes }
@@ -76,7 +87,7 @@ async function copy({ node, kind, snapshot }: BackupSource, { backup, signal }: 
 }
 
 async function* chunksOf(snapshot: FileSnapshot, { path, bytes }: SnapshotFile): AsyncGenerator<Uint8Array> {
-  for (let offset = 0; offset < bytes; ) {
+  for (let offset = 0; offset < bytes;) {
     const chunk = await snapshot.read(path, offset)
     offset += chunk.length
     yield chunk

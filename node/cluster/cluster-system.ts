@@ -50,8 +50,9 @@ export async function openSystemCluster(
 ): Promise<Cluster> {
   const trust = await Trust.open(keys, nodeDeps.clock)
   const own = new AdvertisedAddresses(new SystemDisk(), join(options.folder, 'addresses.json'), {
- clock: nodeDeps.clock,
- failed: (fault) => nodeDeps.runtime.host.events.emit('file-unkept', { path: nodeDeps.name }, fault) })
+    clock: nodeDeps.clock,
+    failed: (fault) => nodeDeps.runtime.host.events.emit('file-unkept', { path: nodeDeps.name }, fault),
+  })
   try {
     return await openAtPreviousAddress(options, nodeDeps, { trust, own })
   } catch (fault) {
@@ -94,9 +95,9 @@ async function openAt(
     clock,
     random,
     found: (target) => {
- found.add(target)
- listener?.(target)
-},
+      found.add(target)
+      listener?.(target)
+    },
   })
   return await open(options, nodeDeps, {
     ...stored,
@@ -121,7 +122,8 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
   const { folder, sharesAuthority = true } = options
   await using resources = new AsyncDisposableStack()
   resources.defer(() => transport.close())
-  const emit = (kind: EventKind, detail: unknown): void => runtime.host.events.emit(kind, { path: name }, detail)
+  const emit = (kind: EventKind, detail: unknown): void =>
+    runtime.host.events.emit(kind, { path: name }, detail)
   const writeFailed = (fault: unknown): void => emit('file-unkept', fault)
   const warn = (message: string): void => emit('log', { level: 'warn', message })
   const storage = { disk: new SystemDurableDisk(), folder: join(folder, 'council') }
@@ -135,13 +137,17 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
   const { leadsAlone, voters, position } = await planStartup({ ...common, storage, knownPeers: book.entries })
   const maintenance = new TrustMaintenance({ ...common, voters })
   resources.defer(() => maintenance.stop())
-  const server = new ControlServer({ ...common, folders: { journal: journalFolder, cluster: folder }, stored: position })
+  const server = new ControlServer({
+    ...common,
+    folders: { journal: journalFolder, cluster: folder },
+    stored: position,
+  })
   resources.defer(() => server.close())
 
   const restoredMarker = join(folder, restoredMarkerName)
   const isRestored = await exists(storage.disk, restoredMarker)
   const clusterDeps: ClusterDeps & { readonly isRestored: boolean } = {
- isRestored,
+    isRestored,
     ...nodeDeps,
     cluster: trust.cluster,
     kind: trust.kind,

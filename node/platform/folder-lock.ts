@@ -39,10 +39,14 @@ export async function lockFolder(folder: string): Promise<DiskLock> {
 async function lockedFault(folder: string, files: LockFiles): Promise<Fault> {
   const holder = claimantOf((await files.read('lock')) ?? '', 0)
   if (holder.pid > 0 && (await isRunning(holder))) return folderLocked(folder, holder.pid)
-  return new Fault('folder-locked', `Cannot lock "${escapeText(folder, 300)}": another process holds the lock`, {
-    hint: 'Stop that process, which may run in another container that mounts the folder, or choose another folder.',
-    details: { folder },
-  })
+  return new Fault(
+    'folder-locked',
+    `Cannot lock "${escapeText(folder, 300)}": another process holds the lock`,
+    {
+      hint: 'Stop that process, which may run in another container that mounts the folder, or choose another folder.',
+      details: { folder },
+    },
+  )
 }
 
 class SystemLockFiles implements LockFiles {

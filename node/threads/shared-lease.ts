@@ -53,9 +53,9 @@ export function enforceLease<R extends Runnable>(
   aheadMs: number,
 ): void {
   const mayAct = (): boolean => {
- const nowMs = clock.now() + aheadMs
- return lease.holds(nowMs, clock.wall() - nowMs)
-}
+    const nowMs = clock.now() + aheadMs
+    return lease.holds(nowMs, clock.wall() - nowMs)
+  }
   let isPolling = false
   const poll = (): void => {
     clock.alarm(clock.now() + leasePollMs, () => {

@@ -36,5 +36,6 @@ export async function endFounding(folder: TrustFolder, disk: DurableDisk): Promi
 }
 
 async function requirePermit(folder: TrustFolder): Promise<void> {
-  if ((await folder.read(markerName)) === undefined) await folder.write(markerName, textBytes('troupe founding 1\n'))
+  if ((await folder.read(markerName)) === undefined)
+    await folder.write(markerName, textBytes('troupe founding 1\n'))
 }

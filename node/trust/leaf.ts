@@ -47,7 +47,12 @@ export function makeLeaf(key: PrivateKey, certificate: Uint8Array, place: LeafCo
 }
 
 /** Issues a certificate for a node that holds the authority's key. */
-export function issueOwnLeaf(authority: Authority, identity: IdentityKey, nowMs: number, kind: NodeKind = 'initial'): Leaf {
+export function issueOwnLeaf(
+  authority: Authority,
+  identity: IdentityKey,
+  nowMs: number,
+  kind: NodeKind = 'initial',
+): Leaf {
   const key = PrivateKey.make('ml-dsa-65')
   const { peer } = identity
   const certificate = authority.issue(

@@ -1,4 +1,5 @@
 // Reads and validates the passphrase from which a trust folder's key is derived.
+import { readFile, stat } from 'node:fs/promises'
 import { Fault } from '../../runtime/fault.ts'
 import { toBase64 } from '../../transports/libp2p/identity/byte-text.ts'
 import { secretBytes } from '../../transports/libp2p/identity/keys.ts'
@@ -31,6 +32,26 @@ export async function passphraseFrom(
   return given
 }
 
+/**
+ * Also returns the passphrase as version 0.1.0 read it: as UTF-8 whatever the encoding, with any byte order mark.
+ * Folders made by that version are encrypted with it.
+ * @throws {Fault} those of `passphraseFrom`
+ */
+export async function passphrasesFrom(
+  options: PassphraseOptions,
+  disk: Disk,
+  guard: PathGuard,
+): Promise<{ readonly passphrase: string; readonly legacyPassphrase?: string | undefined }> {
+  const legacyPassphrase = await readLegacyPassphrase(options.passphraseFile)
+  try {
+    return { passphrase: await passphraseFrom(options, disk, guard), legacyPassphrase }
+  } catch (error) {
+    const isEncodingUnknown = Fault.is(error) && error.code === 'file-unreadable' && legacyPassphrase !== undefined
+    if (!isEncodingUnknown) throw error
+    return { passphrase: legacyPassphrase }
+  }
+}
+
 /** @throws {Fault} `passphrase-invalid` */
 export function checkPassphrase(text: string): void {
   const isFit = text.length >= passphraseCharactersMin && text.length <= passphraseCharactersMax
@@ -49,7 +70,23 @@ export function makePassphrase(): string {
 async function readPassphrase(path: string, disk: Disk, guard: PathGuard): Promise<string> {
   await guard.check(path, 'secret')
   const text = await disk.read(path, passphraseCharactersMax * 4)
-  return /^\uFEFF?([^\r\n]*)/.exec(text)?.[1] ?? ''
+  return firstLine(text)
+}
+
+/** Undefined if the file is unreadable or too large. */
+async function readLegacyPassphrase(path: string | undefined): Promise<string | undefined> {
+  if (path === undefined) return undefined
+  try {
+    const state = await stat(path)
+    if (!state.isFile() || state.size > passphraseCharactersMax * 4) return undefined
+    return firstLine(await readFile(path, 'utf8'))
+  } catch {
+    return undefined
+  }
+}
+
+function firstLine(text: string): string {
+  return /^[^\r\n]*/.exec(text)?.[0] ?? ''
 }
 
 function invalid(reason: string): Fault {

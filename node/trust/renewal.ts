@@ -70,10 +70,7 @@ export class Renewal {
       const [min, max] = renewalRetryMsBounds
       const leftMs = leaf().endsMs - clock.wall()
       this.#scheduleCheck(Math.min(min * 2 ** this.#failures++, leftMs > 0 ? max : expiredRetryMsMax))
-      failed(
-        Fault.wrap(error, 'renewal-failed', 'Cannot renew the certificate'),
-leftMs,
-      )
+      failed(Fault.wrap(error, 'renewal-failed', 'Cannot renew the certificate'), leftMs)
     }
   }
 }

@@ -135,7 +135,8 @@ async function joinWith(
 async function hasUsableLeaf(folder: TrustFolder, token: JoinToken, clock: Clock): Promise<boolean> {
   const identity = await readIdentity(folder)
   const roots = (await readRoots(folder)) ?? []
-  if (identity === undefined || roots[0] === undefined || fingerprintOf(roots[0]) !== token.fingerprint) return false
+  if (identity === undefined || roots[0] === undefined || fingerprintOf(roots[0]) !== token.fingerprint)
+    return false
   const nowMs = clock.wall()
   const leaf = await readLeaf(folder, { cluster: folder.cluster, peer: identity.peer, roots, nowMs })
   return leaf !== undefined && leaf.endsMs > nowMs

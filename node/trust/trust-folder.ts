@@ -23,6 +23,8 @@ export interface TrustFolderOptions {
   readonly guard: PathGuard
   /** See `passphraseFrom` for one in a file. */
   readonly passphrase: string
+  /** Tried if `passphrase` does not open the folder; see `passphrasesFrom`. */
+  readonly legacyPassphrase?: string | undefined
   /** For a new folder; see `scryptPowerDefault`. */
   readonly scryptPower?: number | undefined
   /** Called when `open` has started key derivation on another thread. */
@@ -79,7 +81,7 @@ export class TrustFolder {
 
   /** @throws {Fault} `trust-missing` · `trust-damaged` · `passphrase-wrong` · `key-exposed` · `disk-failed` */
   static async open(path: string, options: TrustFolderOptions): Promise<TrustFolder> {
-    const { disk, guard, passphrase } = options
+    const { disk, guard, passphrase, legacyPassphrase = passphrase } = options
     await guard.check(path, 'folder')
     await guard.check(`${path}/${headName}`, 'file')
     const bytes = await get(disk, `${path}/${headName}`)
@@ -88,9 +90,8 @@ export class TrustFolder {
     const sealing = FileCipher.derive(passphrase, params)
     options.deriving?.()
     let cipher = await sealing
-    // Version 0.1.0 took the byte order mark of a passphrase file as part of the passphrase.
-    if (!cipher.hasCheck(check)) cipher = await FileCipher.derive(`\uFEFF${passphrase}`, params)
-    if (!cipher.hasCheck(check)) throw wrongPassphrase(path, passphrase)
+    if (!cipher.hasCheck(check) && legacyPassphrase !== passphrase) cipher = await FileCipher.derive(legacyPassphrase, params)
+    if (!cipher.hasCheck(check)) throw wrongPassphrase(path)
     return new TrustFolder(path, params.cluster, cipher, options)
   }
 
@@ -239,13 +240,12 @@ function missing(path: string): Fault {
   )
 }
 
-function wrongPassphrase(path: string, passphrase: string): Fault {
-  const isMisencoded = passphrase.includes('\0') || passphrase.includes('\uFFFD')
+function wrongPassphrase(path: string): Fault {
   return new Fault(
     'passphrase-wrong',
     `Cannot open the trust folder "${escapeText(path, 300)}": wrong passphrase`,
     {
-      hint: isMisencoded ? 'The passphrase file is in UTF-16 or another encoding; save it as UTF-8.' : 'Give the passphrase it was made with; nothing can be read without it.',
+      hint: 'Give the passphrase it was made with; nothing can be read without it.',
       details: { path },
     },
   )

@@ -1,6 +1,10 @@
 // A node's identity, credentials and, on voters and the founder, certificate authority, backed by its trust folder.
 import { IdentityKey } from '../../transports/libp2p/identity/identity-key.ts'
-import { certificateFromPem, pemOf, readCertificate } from '../../transports/libp2p/identity/certificate-reader.ts'
+import {
+  certificateFromPem,
+  pemOf,
+  readCertificate,
+} from '../../transports/libp2p/identity/certificate-reader.ts'
 import { certificateBytesMax } from '../../transports/libp2p/identity/der-reader.ts'
 import { signerOf } from '../../transports/libp2p/identity/certificate-chain.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -211,7 +215,7 @@ function unendorsed(): Fault {
   return new Fault(
     'authority-foreign',
     'Cannot update the trusted authorities: the list is not signed by a trusted authority',
-    { hint: 'Inspect the council leader: a node published a root list without the authority\'s key.' },
+    { hint: "Inspect the council leader: a node published a root list without the authority's key." },
   )
 }
 

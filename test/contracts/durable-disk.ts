@@ -252,6 +252,11 @@ function names(open: () => Promise<DiskStage>): void {
   })
 }
 
+/** The real disk leaves the file of its OS lock in place. */
+function withoutOsLock(names: readonly string[]): string[] {
+  return names.filter((name) => name !== 'os-lock')
+}
+
 function locks(open: () => Promise<DiskStage>): void {
   test('a folder lock is exclusive until released, even within a process', async () => {
     const { disk, folder } = await open()
@@ -260,9 +265,9 @@ function locks(open: () => Promise<DiskStage>): void {
       code: 'folder-locked',
       details: { folder, pid: expect.any(Number) },
     })
-    expect(await disk.names(folder)).toEqual(['lock'])
+    expect(withoutOsLock(await disk.names(folder))).toEqual(['lock'])
     await Promise.all([lock.release(), lock.release()])
-    expect(await disk.names(folder)).toEqual([])
+    expect(withoutOsLock(await disk.names(folder))).toEqual([])
     const next = await disk.lock(folder)
     await lock.release()
     await expect(disk.lock(folder)).rejects.toMatchObject({ code: 'folder-locked' })
@@ -273,7 +278,7 @@ function locks(open: () => Promise<DiskStage>): void {
     const { disk, folder } = await open()
     const results = await Promise.allSettled(Array.from({ length: 20 }, () => disk.lock(folder)))
     expect(results.filter(({ status }) => status === 'fulfilled')).toHaveLength(1)
-    expect(await disk.names(folder)).toEqual(['lock'])
+    expect(withoutOsLock(await disk.names(folder))).toEqual(['lock'])
   })
 
   test('locks are per folder and require the folder to exist', async () => {
@@ -295,6 +300,6 @@ function locks(open: () => Promise<DiskStage>): void {
     await kill()
     const results = await Promise.allSettled(Array.from({ length: 20 }, () => disk.lock(folder)))
     expect(results.filter(({ status }) => status === 'fulfilled')).toHaveLength(1)
-    expect(await disk.names(folder)).toEqual(['lock'])
+    expect(withoutOsLock(await disk.names(folder))).toEqual(['lock'])
   })
 }

@@ -236,11 +236,11 @@ test('rejects proposals on behalf of another node, and proposed removals', async
   await cluster.advance(2_000)
   expect(led.cluster.agreement.council.counts.messagesBad - before).toBe(all.length + 2)
   const { facts } = a.cluster
-  expect([
-    facts.memberCount,
-    facts.home('clicks')?.member,
-    facts.home('taken'),
-]).toEqual([5, b.cluster.member, undefined])
+  expect([facts.memberCount, facts.home('clicks')?.member, facts.home('taken')]).toEqual([
+    5,
+    b.cluster.member,
+    undefined,
+  ])
 })
 
 test('false reports by one of five members remove no other member', async () => {

@@ -34,7 +34,7 @@ export class AddressBook {
   /** Loads the file. An unreadable file is treated as empty and later overwritten. */
   async open(): Promise<void> {
     try {
-      const value: unknown = JSON.parse((await this.#disk.read(this.#file, bookBytesMax)).trim())
+      const value: unknown = JSON.parse(await this.#disk.read(this.#file, bookBytesMax))
       this.#entries = (Array.isArray(value) ? value : []).flatMap(entryOf).slice(0, bookPeersMax)
     } catch {
       this.#entries = []

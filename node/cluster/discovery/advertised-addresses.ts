@@ -22,7 +22,7 @@ export class AdvertisedAddresses {
   /** Empty if the file is missing or unreadable. */
   async read(): Promise<string[]> {
     try {
-      const value: unknown = JSON.parse((await this.#disk.read(this.#file, ownAddressesBytesMax)).trim())
+      const value: unknown = JSON.parse(await this.#disk.read(this.#file, ownAddressesBytesMax))
       return Array.isArray(value) ? value.filter((one) => typeof one === 'string') : []
     } catch {
       return []

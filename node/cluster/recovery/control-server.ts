@@ -65,7 +65,10 @@ export class ControlServer {
     return this.#backups.close()
   }
 
-  async #dispatch({ peer, kind }: Pick<PeerStream, 'peer' | 'kind'>, request: ControlRequest): Promise<unknown> {
+  async #dispatch(
+    { peer, kind }: Pick<PeerStream, 'peer' | 'kind'>,
+    request: ControlRequest,
+  ): Promise<unknown> {
     if (!isTrustedKind(kind)) throw controlRefused('the caller is not a trusted node')
     if (request.type === 'log-position') return this.#logPosition()
     const cluster = this.#cluster
@@ -94,7 +97,9 @@ export class ControlServer {
     const members = [...facts.members()]
     const down = facts
       .ended()
-      .filter(({ peer }) => council.voters.includes(voterIdOf(peer)) && facts.memberByPeer(peer) === undefined)
+      .filter(
+        ({ peer }) => council.voters.includes(voterIdOf(peer)) && facts.memberByPeer(peer) === undefined,
+      )
     const others = [...members.filter((member) => !isTrusted(member)), ...down]
     return {
       version: this.#placementVersion,

@@ -66,7 +66,8 @@ async function describeWait(deps: QuorumWaitDeps): Promise<string | undefined> {
   const reached = await Promise.all(others.map((id) => isReachable(deps, id)))
   const missing = others.filter((_, index) => reached[index] !== true)
   const unreachable = missing.length === 0 ? '' : `; cannot reach ${list(missing)}`
-  if (voters.length === 0) return `Waiting for a running cluster, because this node has no council log${unreachable}`
+  if (voters.length === 0)
+    return `Waiting for a running cluster, because this node has no council log${unreachable}`
   if (missing.length === 0) return undefined
   return `Waiting for a quorum, ${quorumOf(voters)} of the last known voters (${list(voters)})${unreachable}`
 }

@@ -51,6 +51,8 @@ function skipEpochs(snapshot: Uint8Array): Uint8Array {
   const state = restoreState(snapshot)
   const { homes, shards } = state.ledger
   for (let count = 0; count < skippedEpochs; count++) homes.nextEpoch()
-  shards.restore(shards.all().map((shard) => Object.assign({}, shard, { epoch: shard.epoch + skippedEpochs })))
+  shards.restore(
+    shards.all().map((shard) => Object.assign({}, shard, { epoch: shard.epoch + skippedEpochs })),
+  )
   return snapshotState(state)
 }

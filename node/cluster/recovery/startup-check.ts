@@ -61,7 +61,10 @@ export async function planStartup(deps: StartupCheckDeps): Promise<StartupPlan> 
   return { leadsAlone, voters, position: { committed: snapshot?.index ?? 0, lastTerm } }
 }
 
-async function isAnyPeerAhead({ control, seeds, knownPeers }: StartupCheckDeps, own: LogPosition): Promise<boolean> {
+async function isAnyPeerAhead(
+  { control, seeds, knownPeers }: StartupCheckDeps,
+  own: LogPosition,
+): Promise<boolean> {
   const isAhead = async (target: DialTarget): Promise<boolean> => {
     try {
       const { committed, lastTerm } = (await control.json(target, { type: 'log-position' })) as LogPosition

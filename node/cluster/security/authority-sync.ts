@@ -63,7 +63,9 @@ export class AuthoritySync {
 
   async #fetch(): Promise<boolean> {
     const { trust, cluster, control, publishedRevision } = this.#deps
-    const others = [...cluster.facts.members()].filter((member) => isTrusted(member) && member.peer !== trust.identity.peer)
+    const others = [...cluster.facts.members()].filter(
+      (member) => isTrusted(member) && member.peer !== trust.identity.peer,
+    )
     for (const { peer, addresses } of others) {
       if (this.#isStopped) break
       try {

@@ -16,7 +16,10 @@ export function encodeJoinFrame(bytes: Uint8Array): Uint8Array {
 }
 
 /** Returns the payload, undefined if the frame is incomplete, or `malformed`. */
-export function decodeJoinFrame(bytes: Uint8Array, bytesMax: number = joinFrameBytesMax): Uint8Array | 'malformed' | undefined {
+export function decodeJoinFrame(
+  bytes: Uint8Array,
+  bytesMax: number = joinFrameBytesMax,
+): Uint8Array | 'malformed' | undefined {
   if (bytes.byteLength < 4) return undefined
   const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0)
   if (length === 0 || length > bytesMax || bytes.byteLength > 4 + length) return 'malformed'
@@ -27,7 +30,12 @@ export function decodeJoinFrame(bytes: Uint8Array, bytesMax: number = joinFrameB
  * Sends one request, waits for the response and closes the stream.
  * @throws {Fault} `peer-unreachable` `peer-refused`
  */
-export function sendJoinRequest(stream: PeerStream, request: Uint8Array, clock: Clock, responseBytesMax: number = joinFrameBytesMax): Promise<Uint8Array> {
+export function sendJoinRequest(
+  stream: PeerStream,
+  request: Uint8Array,
+  clock: Clock,
+  responseBytesMax: number = joinFrameBytesMax,
+): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const buffer = new ReceiveBuffer()
     const fail = (code: string, how: string): void => {

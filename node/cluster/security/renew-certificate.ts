@@ -22,7 +22,10 @@ type Connect = () => Promise<PeerStream & { readonly binding?: Uint8Array }>
  * Renews locally if this node has the authority's key, and otherwise asks the issuers in order.
  * @throws {Fault} `join-refused` · `authority-missing` no issuer responded
  */
-export async function renewCertificate(deps: RenewCertificateDeps, issuers: readonly DialTarget[]): Promise<void> {
+export async function renewCertificate(
+  deps: RenewCertificateDeps,
+  issuers: readonly DialTarget[],
+): Promise<void> {
   const { trust, clock, signal } = deps
   if (trust.joinServer !== undefined) return await trust.renewLocally()
   const errors: unknown[] = []
@@ -31,21 +34,31 @@ export async function renewCertificate(deps: RenewCertificateDeps, issuers: read
     try {
       const stream = await connect()
       if (trust.credentials.admits(stream.peer, ''))
-        return await trust.renew((request) => sendJoinRequest(stream, request, clock), stream.binding ?? new Uint8Array(0))
+        return await trust.renew(
+          (request) => sendJoinRequest(stream, request, clock),
+          stream.binding ?? new Uint8Array(0),
+        )
       stream.close()
     } catch (error) {
       errors.push(error)
     }
   }
   for (const error of errors) if (Fault.is(error) && error.code === 'join-refused') throw error
-  throw new Fault('authority-missing', "Cannot renew the certificate: no node with the authority's key responded", {
-    hint: 'Start a voter or the founder, and pass it as a seed if its address has changed.',
-    cause: errors[0],
-  })
+  throw new Fault(
+    'authority-missing',
+    "Cannot renew the certificate: no node with the authority's key responded",
+    {
+      hint: 'Start a voter or the founder, and pass it as a seed if its address has changed.',
+      cause: errors[0],
+    },
+  )
 }
 
 /** Peers reject an expired certificate, but the join endpoint needs none: the request proves possession of its key. */
-function connectorsTo(issuer: DialTarget, { trust, clock, control, signal }: RenewCertificateDeps): Connect[] {
+function connectorsTo(
+  issuer: DialTarget,
+  { trust, clock, control, signal }: RenewCertificateDeps,
+): Connect[] {
   const { cluster, credentials } = trust
   if (!credentials.isExpired) return [() => control.dial(issuer)]
   const fingerprints = credentials.roots.map(fingerprintOf)

@@ -113,7 +113,9 @@ function rootsIn(text: string | undefined): (EndorsedRoots & { readonly revision
     const { roots, signature, revision = 0 } = Object(JSON.parse(text)) as Record<string, unknown>
     const isList = Array.isArray(roots) && roots.every((root): root is string => typeof root === 'string')
     const bytes = typeof signature === 'string' ? fromBase64(signature) : undefined
-    return isList && bytes !== undefined && typeof revision === 'number' ? { roots, signature: bytes, revision } : undefined
+    return isList && bytes !== undefined && typeof revision === 'number'
+      ? { roots, signature: bytes, revision }
+      : undefined
   } catch {
     return undefined
   }

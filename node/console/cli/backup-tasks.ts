@@ -28,14 +28,17 @@ export const backupTask: ExtensionTask = extensionTask<BackupInput, ClusterBacku
   {
     name: 'backup',
     summary: 'Back up a running or stopped node, or a whole running cluster, to a new folder.',
-    details: 'The backup has every write acknowledged before it began. Keys stay encrypted; journals are not encrypted.',
+    details:
+      'The backup has every write acknowledged before it began. Keys stay encrypted; journals are not encrypted.',
     risk: 'medium',
     role: 'admin',
     parameters: {
       backup: file('folder to create'),
       journal: option(file("the node's journal folder")),
       cluster: option(file("the node's cluster folder")),
-      wholeCluster: flag("fetch the folders of all trusted members; --cluster must be a running voter's folder"),
+      wholeCluster: flag(
+        "fetch the folders of all trusted members; --cluster must be a running voter's folder",
+      ),
       passphraseFile: option(file('key passphrase for --whole-cluster; default TROUPE_PASSPHRASE_FILE')),
     },
     examples: [
@@ -47,14 +50,17 @@ export const backupTask: ExtensionTask = extensionTask<BackupInput, ClusterBacku
       const { backup, journal, cluster, wholeCluster } = input
       const options = { backup, clock, signal }
       if (!wholeCluster) {
-        if ((journal ?? cluster) === undefined) throw missing('backup', '--journal FOLDER, --cluster FOLDER or both')
+        if ((journal ?? cluster) === undefined)
+          throw missing('backup', '--journal FOLDER, --cluster FOLDER or both')
         return { ...(await backUpNode(input, options)), skipped: [] }
       }
       if (cluster === undefined) throw missing('backup --whole-cluster', '--cluster FOLDER')
       const context = systemTrustContext(clock, process)
       const keys = await TrustFolder.open(`${cluster}/trust`, await keyOptions(context, input))
       const addresses = await addressesOf(context, cluster)
-      return await withOperatorClient(keys, clock, (control) => backUpCluster(control, { addresses }, options))
+      return await withOperatorClient(keys, clock, (control) =>
+        backUpCluster(control, { addresses }, options),
+      )
     },
   },
   {
@@ -71,7 +77,10 @@ interface RestoreInput extends CommonInput {
   readonly check: boolean
 }
 
-export const restoreTask: ExtensionTask = extensionTask<RestoreInput, BackupSummary & { readonly action: string }>(
+export const restoreTask: ExtensionTask = extensionTask<
+  RestoreInput,
+  BackupSummary & { readonly action: string }
+>(
   {
     name: 'restore',
     summary: "Verify a backup and restore one node's folders from it.",
@@ -84,7 +93,9 @@ export const restoreTask: ExtensionTask = extensionTask<RestoreInput, BackupSumm
       journal: option(file('journal folder to create')),
       cluster: option(file('cluster folder to create')),
       node: option(text('node to restore, if the backup has several')),
-      wholeCluster: flag('every node returns to this backup: also restore the cluster state; stop all nodes first'),
+      wholeCluster: flag(
+        'every node returns to this backup: also restore the cluster state; stop all nodes first',
+      ),
       check: flag('only verify the checksums of all files'),
     },
     examples: [

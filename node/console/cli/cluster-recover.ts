@@ -63,8 +63,12 @@ export const clusterRecover: TrustTask<RecoverInput, RecoverResult> = {
     if (input.lost.length === 0 && !input.withoutLog) return { ...found, isRecovered: false }
 
     if (index === 0 && !input.withoutLog)
-      throw refused('this node has no council log', 'Recover another node, or restore this one with --whole-cluster.')
-    if (index > 0 && input.withoutLog) throw refused('this node has a council log', 'Leave out --without-log.')
+      throw refused(
+        'this node has no council log',
+        'Recover another node, or restore this one with --whole-cluster.',
+      )
+    if (index > 0 && input.withoutLog)
+      throw refused('this node has a council log', 'Leave out --without-log.')
     const lost = input.lost.flatMap((name) => peersNamed(name, peers))
     const remaining = voters.filter((id) => id !== self && !lost.some(({ peer }) => voterIdOf(peer) === id))
     if (remaining.length >= quorumOf(voters)) {
@@ -74,7 +78,8 @@ export const clusterRecover: TrustTask<RecoverInput, RecoverResult> = {
     await withOperatorClient(keys, clock, (control) => requireStopped(control, peers))
 
     const atMs = clock.wall()
-    if (stored !== undefined) await cp(storage.folder, `${storage.folder}.before-recovery-${atMs}`, { recursive: true })
+    if (stored !== undefined)
+      await cp(storage.folder, `${storage.folder}.before-recovery-${atMs}`, { recursive: true })
     for (const { peer } of lost) await trust.revoke({ kind: 'peer', value: peer, atMs, reason })
     await recoverCouncil(storage, self, { peers: lost.map(({ peer }) => peer), reason, atMs })
     return { ...found, isRecovered: true }
@@ -86,7 +91,10 @@ export const clusterRecover: TrustTask<RecoverInput, RecoverResult> = {
       ['revoked', style.safe(revoked.join(', '))],
     ]
     const outcome = isRecovered
-      ? style.paint('good', `${style.characters.ok} this node is now the only voter; start it, then the other survivors`)
+      ? style.paint(
+          'good',
+          `${style.characters.ok} this node is now the only voter; start it, then the other survivors`,
+        )
       : 'Nothing was changed. To recover, name each lost node with --lost NAME.'
     return [...pairLines(pairs, style), outcome].join('\n')
   },
@@ -96,9 +104,13 @@ export const clusterRecover: TrustTask<RecoverInput, RecoverResult> = {
 function peersNamed(wanted: string, peers: readonly AddressBookEntry[]): AddressBookEntry[] {
   const found = peers.filter(({ name, peer }) => name === wanted || peer === wanted)
   if (found.length > 0) return found
-  throw new Fault('node-unknown', `Cannot recover the cluster: no other node is named "${escapeText(wanted, 100)}"`, {
-    hint: '"troupe cluster show" lists the known nodes.',
-  })
+  throw new Fault(
+    'node-unknown',
+    `Cannot recover the cluster: no other node is named "${escapeText(wanted, 100)}"`,
+    {
+      hint: '"troupe cluster show" lists the known nodes.',
+    },
+  )
 }
 
 async function requireStopped(control: ControlClient, peers: readonly AddressBookEntry[]): Promise<void> {

@@ -5,7 +5,7 @@ import { exists } from '../../platform/file-exists.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { linesOf } from '../../platform/lines.ts'
 import { AdvertisedAddresses } from '../../cluster/discovery/advertised-addresses.ts'
-import { passphraseFrom } from '../../trust/passphrase.ts'
+import { passphrasesFrom } from '../../trust/passphrase.ts'
 import { passphraseVariable } from './cluster-input.ts'
 import { resolve } from 'node:path'
 import { SystemDisk } from '../../platform/system-disk.ts'
@@ -73,8 +73,8 @@ export interface NewKeyInput extends KeyInput {
 export async function keyOptions(trust: TrustContext, input: KeyInput): Promise<TrustCommandOptions> {
   const { disk, durableDisk, guard, clock, scryptPower } = trust
   const passphraseFile = input.passphraseFile ?? trust.passphraseFile
-  const passphrase = await passphraseFrom({ passphraseFile }, disk, guard)
-  return { disk: durableDisk, guard, clock, passphrase, scryptPower }
+  const passphrases = await passphrasesFrom({ passphraseFile }, disk, guard)
+  return { disk: durableDisk, guard, clock, ...passphrases, scryptPower }
 }
 
 /**
@@ -96,7 +96,8 @@ export async function withNewKey<T>(
   const file = resolve(made)
   const header = `${input.folder}/trust/cluster`
   const hadKeys = await exists(durableDisk, header)
-  if (hadKeys && (await exists(durableDisk, file))) return await run(await keyOptions(trust, { passphraseFile: file }))
+  if (hadKeys && (await exists(durableDisk, file)))
+    return await run(await keyOptions(trust, { passphraseFile: file }))
   const passphrase = await writePassphrase(file, durableDisk)
   try {
     return await run({ disk: durableDisk, guard, clock, passphrase, scryptPower })

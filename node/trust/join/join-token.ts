@@ -39,7 +39,6 @@ export function writeToken(token: JoinToken): string {
 
 /** @throws {Fault} `token-invalid` if truncated or malformed */
 export function readToken(text: string): JoinToken {
-  if (text.includes('\0')) throw invalid('it is saved as UTF-16, not UTF-8')
   const trimmed = text.length <= tokenCharactersMax ? text.trim() : ''
   const bytes = trimmed.startsWith(prefix) ? fromBase64(trimmed.slice(prefix.length), 'base64url') : undefined
   if (bytes === undefined) throw invalid('it is not of the form "troupe-join-1…"')

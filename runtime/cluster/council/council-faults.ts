@@ -13,10 +13,14 @@ export function unreachable(attempted: string, timeoutMs: number, leader: number
 }
 
 export function counterReused(attempted: string): Fault {
-  return new Fault('council-unreachable', `${attempted}: this node was restored from an older copy and is catching up`, {
-    hint: 'Read the outcome, then retry.',
-    outcome: 'unknown',
-  })
+  return new Fault(
+    'council-unreachable',
+    `${attempted}: this node was restored from an older copy and is catching up`,
+    {
+      hint: 'Read the outcome, then retry.',
+      outcome: 'unknown',
+    },
+  )
 }
 
 export function full(attempted: string, waiting: number, isHere: boolean): Fault {

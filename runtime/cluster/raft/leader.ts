@@ -130,7 +130,10 @@ export class Leader {
     if (last?.member === proposal.member && last.counter === proposal.counter) return
     const progress = 'add' in change ? this.#members.get(change.add) : undefined
     // Rule 41: a node with an empty log could not vote.
-    const follower = progress && { behind: progress.match === 0 ? Infinity : log.lastIndex - progress.match, canVote: progress.canVote }
+    const follower = progress && {
+      behind: progress.match === 0 ? Infinity : log.lastIndex - progress.match,
+      canVote: progress.canVote,
+    }
     const isDecided = log.votersIndex <= commit
     const voters = changedVoters(change, {
       voters: log.voters,

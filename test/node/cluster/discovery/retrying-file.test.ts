@@ -8,7 +8,10 @@ test('retries a failed write until it succeeds, and reports it once', async () =
   const full = new Error('the disk is full')
   const replace = vi.fn<() => Promise<void>>().mockRejectedValueOnce(full).mockRejectedValueOnce(full)
   const faults: unknown[] = []
-  const file = new RetryingFile({ replace } as never, 'peers.json', { clock, failed: (fault) => faults.push(fault) })
+  const file = new RetryingFile({ replace } as never, 'peers.json', {
+    clock,
+    failed: (fault) => faults.push(fault),
+  })
   file.save('[]')
   for (let round = 0; round < 5; round++) {
     await file.settled()

@@ -16,18 +16,21 @@ async function write(world: CouncilSimulation, member: number, command: string) 
   return isCommitted
 }
 
-test.each([1_048_576, 100])('a voter that lost its log catches up and proposes (compacting at %d bytes)', async (bytes) => {
-  const world = await threeVoters(bytes)
-  for (const command of ['a', 'b', 'c']) await write(world, 3, command)
-  world.crash(3)
-  world.disks.delete(3)
-  await world.start(3, { contacts: [1] })
-  // This proposal reuses the counter of "a", and must not be reported as committed.
-  expect(await write(world, 3, 'reused')).toBe(false)
-  expect(await write(world, 3, 'd')).toBe(true)
-  expect(world.lives.get(1)!.machine.seen).toEqual(['a', 'b', 'c', 'd'])
-  expect(world.lives.get(3)!.council.applied).toBe(world.lives.get(1)!.council.applied)
-})
+test.each([1_048_576, 100])(
+  'a voter that lost its log catches up and proposes (compacting at %d bytes)',
+  async (bytes) => {
+    const world = await threeVoters(bytes)
+    for (const command of ['a', 'b', 'c']) await write(world, 3, command)
+    world.crash(3)
+    world.disks.delete(3)
+    await world.start(3, { contacts: [1] })
+    // This proposal reuses the counter of "a", and must not be reported as committed.
+    expect(await write(world, 3, 'reused')).toBe(false)
+    expect(await write(world, 3, 'd')).toBe(true)
+    expect(world.lives.get(1)!.machine.seen).toEqual(['a', 'b', 'c', 'd'])
+    expect(world.lives.get(3)!.council.applied).toBe(world.lives.get(1)!.council.applied)
+  },
+)
 
 test('a voter that lost its log does not elect a node that lacks a committed entry', async () => {
   const world = await threeVoters()

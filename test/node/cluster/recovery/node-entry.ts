@@ -1,0 +1,36 @@
+// A node in a child process, controlled over IPC by `NodeProcess`.
+import { startNode } from 'troupe'
+import { entityList, rootList } from './list-actors.ts'
+
+process.on('disconnect', () => process.exit(0))
+const options = JSON.parse(process.argv[2]!)
+const starting = startNode({ ...options, load: [`${import.meta.dirname}/list-actors.ts`] })
+
+async function handle(method: string, [path, message, payload]: any[]) {
+  const node = await starting
+  switch (method) {
+    case 'start':
+      return node.entities(entityList)
+    case 'stop':
+      return await node.stop()
+    case 'spawn':
+      return (await node.spawn(rootList, { name: path, ...(node.cluster && { place: { node: node.name } }) })).path
+    case 'status':
+      return {
+        voters: node.cluster!.agreement.council.voters.length,
+        members: [...node.cluster!.facts.members()].map(({ name }) => name).toSorted(),
+        isMirrored: [...node.cluster!.facts.members()].every(({ mirrors }) => mirrors.length === options.cluster.mirrors),
+      }
+    default: {
+      const ref = path.startsWith('entity/') ? node.entity(entityList, path.slice('entity/'.length)) : node.find(path)
+      return await (ref as any).ask(message, payload, { timeoutMs: 5_000 })
+    }
+  }
+}
+
+process.on('message', ({ id, method, args }: any) => {
+  handle(method, args).then(
+    (value) => process.send!({ id, value }),
+    (error) => process.send!({ id, error: `${error.code}: ${error.message}` }),
+  )
+})
