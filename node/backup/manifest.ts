@@ -6,7 +6,7 @@ import { SystemDisk } from '../platform/system-disk.ts'
 
 export const backupFormat = 1
 export const manifestName = 'manifest.json'
-/** An empty file in a cluster folder, present from a restore of the whole cluster until the node has started. */
+/** An empty file in a cluster folder, present from a whole-cluster restore or a recovery until the node has started. */
 export const restoredMarkerName = 'restored'
 /** Size limit of a backup's manifest. */
 export const manifestBytesMax = 67_108_864

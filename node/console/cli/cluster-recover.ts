@@ -9,6 +9,7 @@ import { quorumOf } from '../../../runtime/cluster/raft/raft-state.ts'
 import { RaftLog } from '../../../runtime/cluster/raft/raft-log.ts'
 import { readCouncil } from '../../../runtime/cluster/council/council-store.ts'
 import { recoverCouncil } from '../../cluster/recovery/recover-council.ts'
+import { restoredMarkerName } from '../../backup/manifest.ts'
 import { Trust } from '../../trust/trust.ts'
 import { TrustFolder } from '../../trust/trust-folder.ts'
 import { trustIn } from './cluster-trust.ts'
@@ -81,6 +82,8 @@ export const clusterRecover: TrustTask<RecoverInput, RecoverResult> = {
     if (stored !== undefined)
       await cp(storage.folder, `${storage.folder}.before-recovery-${atMs}`, { recursive: true })
     for (const { peer } of lost) await trust.revoke({ kind: 'peer', value: peer, atMs, reason })
+    // The log may be outdated about which replicas are in sync.
+    await context.disk.replace(`${input.folder}/${restoredMarkerName}`, '')
     await recoverCouncil(storage, self, { peers: lost.map(({ peer }) => peer), reason, atMs })
     return { ...found, isRecovered: true }
   },

@@ -4,7 +4,7 @@ import { leafLifeMsDefault, earlierMsDefault } from '../../../node/trust/authori
 import { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts'
 import { PrivateKey } from '../../../transports/libp2p/identity/keys.ts'
 import { readCertificate } from '../../../transports/libp2p/identity/certificate-reader.ts'
-import { Renewal, renewalDueMs, renewalRetryMsBounds } from '../../../node/trust/renewal.ts'
+import { Renewal, renewalDueMs, expiredRetryMsMax, renewalRetryMsBounds } from '../../../node/trust/renewal.ts'
 import { requestRenewal } from '../../../node/trust/join/request-join.ts'
 import { revoke } from '../../../node/trust/trust-commands.ts'
 import { addRevocation, readRevocations, revocationsMax } from '../../../node/trust/revocations.ts'
@@ -194,7 +194,7 @@ test('reports a failed renewal with the remaining validity and retries with back
   })
   await clock.advance(20 * renewalRetryMsBounds[1])
   const last = heard.slice(-2).map(({ leftMs }) => leftMs)
-  expect((last[0] ?? 0) - (last[1] ?? 0)).toBe(renewalRetryMsBounds[1])
+  expect((last[0] ?? 0) - (last[1] ?? 0)).toBe(expiredRetryMsMax)
   renewal.stop()
   expect(clock.pendingAlarms).toBe(0)
   expect(fixture.clock.pendingAlarms).toBe(0)

@@ -147,7 +147,7 @@ test('rejects roots that no trusted authority has signed', async () => {
   await sharedBy(node).begin()
   await believes
   expect(node.credentials.roots).toEqual(founder.authority!.roots)
-  const authority = Authority.make(node.cluster, room.clock.wall())
+  const authority = Authority.make(node.cluster, room.clock.wall()).rotate(room.clock.wall())
   await sharedBy({ authority, acceptRoots: () => Promise.resolve(), revoke: () => Promise.resolve() }).begin()
   await sharedBy(node).begin()
   expect(await refused.promise).toMatchObject({ code: 'authority-foreign' })
