@@ -46,7 +46,8 @@ export async function passphrasesFrom(
   try {
     return { passphrase: await passphraseFrom(options, disk, guard), legacyPassphrase }
   } catch (error) {
-    const isEncodingUnknown = Fault.is(error) && error.code === 'file-unreadable' && legacyPassphrase !== undefined
+    const isEncodingUnknown =
+      Fault.is(error) && error.code === 'file-unreadable' && legacyPassphrase !== undefined
     if (!isEncodingUnknown) throw error
     return { passphrase: legacyPassphrase }
   }

@@ -90,7 +90,8 @@ export class TrustFolder {
     const sealing = FileCipher.derive(passphrase, params)
     options.deriving?.()
     let cipher = await sealing
-    if (!cipher.hasCheck(check) && legacyPassphrase !== passphrase) cipher = await FileCipher.derive(legacyPassphrase, params)
+    if (!cipher.hasCheck(check) && legacyPassphrase !== passphrase)
+      cipher = await FileCipher.derive(legacyPassphrase, params)
     if (!cipher.hasCheck(check)) throw wrongPassphrase(path)
     return new TrustFolder(path, params.cluster, cipher, options)
   }

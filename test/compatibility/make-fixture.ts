@@ -12,9 +12,13 @@ const [released, output] = process.argv.slice(2).map((path) => resolve(path)) as
 const folder = fs.mkdtempSync(join(tmpdir(), 'troupe-fixture-'))
 process.chdir(folder)
 for (const name of ['dist', 'package.json']) fs.cpSync(join(released, name), name, { recursive: true })
-fs.writeFileSync('package.json', fs.readFileSync('package.json', 'utf8').replaceAll('troupe-source', 'unused'))
+fs.writeFileSync(
+  'package.json',
+  fs.readFileSync('package.json', 'utf8').replaceAll('troupe-source', 'unused'),
+)
 fs.symlinkSync(join(released, 'node_modules'), 'node_modules')
-for (const name of ['node-entry.ts', 'list-actors.ts']) fs.cpSync(join(import.meta.dirname, '../node/cluster/recovery', name), name)
+for (const name of ['node-entry.ts', 'list-actors.ts'])
+  fs.cpSync(join(import.meta.dirname, '../node/cluster/recovery', name), name)
 
 // Two constants are changed, and no format: the authority lasts a century, and the council takes a snapshot early.
 for (const path of fs.globSync('dist/**/*.js')) {
@@ -51,7 +55,9 @@ async function write(node: NodeProcess, roots: string[], count: (path: string) =
 
 const alone = await start('single')
 // The root's history is long enough for a snapshot.
-const single = await write(alone, [await alone.call('spawn', 'root')], (path) => (path === 'root' ? 1_100 : 3))
+const single = await write(alone, [await alone.call('spawn', 'root')], (path) =>
+  path === 'root' ? 1_100 : 3,
+)
 await alone.call('stop')
 await alone.kill()
 troupe('journal', 'export', 'single/journal', 'single/export.ndjson')
@@ -61,14 +67,22 @@ troupe('cluster', 'init', 'a/cluster')
 const nodes: NodeProcess[] = []
 for (const [index, name] of ['a', 'b', 'c'].entries()) {
   if (index > 0) troupe('cluster', 'join', `${name}/cluster`, troupe('cluster', 'token', 'a/cluster'))
-  nodes.push(await start(name, { folder: `${name}/cluster`, passphrase, listen: [`/ip4/127.0.0.1/tcp/${19_431 + index}`] }))
+  nodes.push(
+    await start(name, {
+      folder: `${name}/cluster`,
+      passphrase,
+      listen: [`/ip4/127.0.0.1/tcp/${19_431 + index}`],
+    }),
+  )
 }
 await setTimeout(5_000)
 const roots = await Promise.all(nodes.map((node, index) => node.call('spawn', `root-${index}`)))
 const cluster = await write(nodes[0]!, roots, () => 3)
 await Promise.all(nodes.map((node) => node.kill()))
 
-const paths = fs.globSync('{single,unstarted,a,b,c}/**').filter((path) => fs.statSync(path).isFile() && !/\/(?:lock|LOG|LOG\.old)$/.test(path))
+const paths = fs
+  .globSync('{single,unstarted,a,b,c}/**')
+  .filter((path) => fs.statSync(path).isFile() && !/\/(?:lock|LOG|LOG\.old)$/.test(path))
 const files = Object.fromEntries(paths.toSorted().map((path) => [path, fs.readFileSync(path, 'hex')]))
 fs.writeFileSync(output, brotliCompressSync(JSON.stringify({ single, cluster, files })))
 fs.rmSync(folder, { recursive: true })

@@ -9,7 +9,9 @@ import { eventually, ProcessCluster } from '../node/cluster/recovery/process-clu
 vi.setConfig({ testTimeout: 180_000 })
 
 function unpack(part: 'single' | 'cluster') {
-  const fixture = JSON.parse(brotliDecompressSync(readFileSync(`${import.meta.dirname}/0.1.0.json.br`)).toString())
+  const fixture = JSON.parse(
+    brotliDecompressSync(readFileSync(`${import.meta.dirname}/0.1.0.json.br`)).toString(),
+  )
   const cluster = new ProcessCluster()
   for (const [path, hex] of Object.entries<string>(fixture.files)) {
     mkdirSync(dirname(cluster.at(path)), { recursive: true, mode: 0o700 })
@@ -46,5 +48,8 @@ test('a killed cluster with expired certificates starts with every root and enti
 test('a founder that was never started still founds its cluster', async () => {
   await using cluster = unpack('cluster')
   await cluster.start('unstarted')
-  expect(await cluster.nodes.get('unstarted')!.call('status')).toMatchObject({ voters: 1, members: ['unstarted'] })
+  expect(await cluster.nodes.get('unstarted')!.call('status')).toMatchObject({
+    voters: 1,
+    members: ['unstarted'],
+  })
 })

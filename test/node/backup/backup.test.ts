@@ -24,7 +24,8 @@ async function setUp() {
   })
   const list = await node.spawn(rootList, 'list')
   await list.ask('add', 0)
-  const backUp = (from = journal) => backUpNode({ journal: from, cluster: undefined }, { backup, clock: new SystemClock() })
+  const backUp = (from = journal) =>
+    backUpNode({ journal: from, cluster: undefined }, { backup, clock: new SystemClock() })
   const restore = (to = restored) => restoreNode({ backup, journal: to, cluster: undefined })
   return { folder, journal, backup, restored, list, backUp, restore }
 }
@@ -67,11 +68,19 @@ function editManifest(edit: (text: string) => string) {
 }
 
 test.each<[string, string, (backup: string) => void]>([
-  ['a truncated file', 'backup-damaged', (backup) => fs.truncateSync(`${backup}/nodes/local/journal/${segment}`, 70)],
+  [
+    'a truncated file',
+    'backup-damaged',
+    (backup) => fs.truncateSync(`${backup}/nodes/local/journal/${segment}`, 70),
+  ],
   ['a missing file', 'backup-damaged', (backup) => fs.rmSync(`${backup}/nodes/local/journal/${segment}`)],
   ['no manifest', 'file-unreadable', (backup) => fs.rmSync(`${backup}/manifest.json`)],
   ['a truncated manifest', 'backup-damaged', editManifest((text) => text.slice(0, 50))],
-  ['a path outside the folder', 'backup-damaged', editManifest((text) => text.replace('log/', '../journal/log/'))],
+  [
+    'a path outside the folder',
+    'backup-damaged',
+    editManifest((text) => text.replace('log/', '../journal/log/')),
+  ],
   ['a newer format', 'backup-newer', editManifest((text) => text.replace('"format": 1', '"format": 2'))],
 ])('a backup with %s fails with %s and restores nothing', async (_, code, damage) => {
   const { backup, restored, backUp, restore } = await setUp()

@@ -19,7 +19,10 @@ test('a holder that looks dead keeps the folder until it is killed', async () =>
   const holder = spawn(process.execPath, [join(import.meta.dirname, 'lock-holder.ts'), folder])
   onTestFinished(() => void holder.kill('SIGKILL'))
   await once(holder.stdout, 'data')
-  writeFileSync(join(folder, 'lock'), JSON.stringify({ pid: 2 ** 30, startTime: '1', bootId: 'other', token: 'a' }))
+  writeFileSync(
+    join(folder, 'lock'),
+    JSON.stringify({ pid: 2 ** 30, startTime: '1', bootId: 'other', token: 'a' }),
+  )
   await expect(lockFolder(folder)).rejects.toMatchObject({ code: 'folder-locked' })
   holder.kill('SIGKILL')
   await once(holder, 'exit')

@@ -37,7 +37,11 @@ test("a node adopts only its own cluster's authority, and keeps its kind through
     await fixture.clock.advance(founder.authority!.lifeMs)
   }
   await node.renewLocally()
-  expect([node.kind, node.authority?.revision, node.credentials.roots]).toEqual(['trusted', 3, founder.credentials.roots])
+  expect([node.kind, node.authority?.revision, node.credentials.roots]).toEqual([
+    'trusted',
+    3,
+    founder.credentials.roots,
+  ])
 })
 
 test('a node that missed a rotation joins again under its identity', async () => {
@@ -53,7 +57,12 @@ test('only voters get the key, only if it is shared, and only key holders take b
   const members = ['voter', 'learner', 'third', 'fourth'].map((peer) => ({ peer, kind: 'trusted' }))
   const agreement = { council: { voters: [voterIdOf('voter')] }, directory: { watch() {} } }
   const isServed = async (type: string, caller: object, sharesAuthority = true) => {
-    const server = new ControlServer({ clock: fixture.clock, trust: founder, folders: {}, sharesAuthority } as never)
+    const server = new ControlServer({
+      clock: fixture.clock,
+      trust: founder,
+      folders: {},
+      sharesAuthority,
+    } as never)
     server.joined({ facts: { members: () => members }, agreement } as never)
     const [status] = await server.handle(caller as never, Buffer.from(`troupe control 1\n{"type":"${type}"}`))
     return status === 1

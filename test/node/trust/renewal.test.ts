@@ -4,7 +4,12 @@ import { leafLifeMsDefault, earlierMsDefault } from '../../../node/trust/authori
 import { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts'
 import { PrivateKey } from '../../../transports/libp2p/identity/keys.ts'
 import { readCertificate } from '../../../transports/libp2p/identity/certificate-reader.ts'
-import { Renewal, renewalDueMs, expiredRetryMsMax, renewalRetryMsBounds } from '../../../node/trust/renewal.ts'
+import {
+  Renewal,
+  renewalDueMs,
+  expiredRetryMsMax,
+  renewalRetryMsBounds,
+} from '../../../node/trust/renewal.ts'
 import { requestRenewal } from '../../../node/trust/join/request-join.ts'
 import { revoke } from '../../../node/trust/trust-commands.ts'
 import { addRevocation, readRevocations, revocationsMax } from '../../../node/trust/revocations.ts'

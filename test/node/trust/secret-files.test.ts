@@ -8,7 +8,10 @@ import { keyOptions, systemTrustContext, withNewKey } from '../../../node/consol
 import { SystemClock } from '../../../node/platform/system-clock.ts'
 import { TrustFolder } from '../../../node/trust/trust-folder.ts'
 
-const context = { ...systemTrustContext(new SystemClock(), { stdin: Readable.from([]), env: {} }), scryptPower: 12 }
+const context = {
+  ...systemTrustContext(new SystemClock(), { stdin: Readable.from([]), env: {} }),
+  scryptPower: 12,
+}
 const cluster = 'abcdefghijklmnop'
 const passphrase = 'correct horse café'
 
@@ -50,5 +53,7 @@ test('keeps a generated passphrase once it protects a folder, so that the same c
     throw new Error('unreachable')
   })
   await expect(failing).rejects.toThrow('unreachable')
-  expect(await withNewKey(context, input, (options) => TrustFolder.open(trust, options))).toMatchObject({ cluster })
+  expect(await withNewKey(context, input, (options) => TrustFolder.open(trust, options))).toMatchObject({
+    cluster,
+  })
 })

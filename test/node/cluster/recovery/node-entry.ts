@@ -14,15 +14,20 @@ async function handle(method: string, [path, message, payload]: any[]) {
     case 'stop':
       return await node.stop()
     case 'spawn':
-      return (await node.spawn(rootList, { name: path, ...(node.cluster && { place: { node: node.name } }) })).path
+      return (await node.spawn(rootList, { name: path, ...(node.cluster && { place: { node: node.name } }) }))
+        .path
     case 'status':
       return {
         voters: node.cluster!.agreement.council.voters.length,
         members: [...node.cluster!.facts.members()].map(({ name }) => name).toSorted(),
-        isMirrored: [...node.cluster!.facts.members()].every(({ mirrors }) => mirrors.length === options.cluster.mirrors),
+        isMirrored: [...node.cluster!.facts.members()].every(
+          ({ mirrors }) => mirrors.length === options.cluster.mirrors,
+        ),
       }
     default: {
-      const ref = path.startsWith('entity/') ? node.entity(entityList, path.slice('entity/'.length)) : node.find(path)
+      const ref = path.startsWith('entity/')
+        ? node.entity(entityList, path.slice('entity/'.length))
+        : node.find(path)
       return await (ref as any).ask(message, payload, { timeoutMs: 5_000 })
     }
   }

@@ -16,7 +16,13 @@ export const dayMs = 86_400_000
 const passphrase = 'a passphrase for tests only'
 const program = join(import.meta.dirname, '../../../../troupe.ts')
 const clock = new SystemClock()
-export const trustOptions = { disk: new SystemDurableDisk(), guard: openGuard, clock, passphrase, scryptPower: 12 }
+export const trustOptions = {
+  disk: new SystemDurableDisk(),
+  guard: openGuard,
+  clock,
+  passphrase,
+  scryptPower: 12,
+}
 
 export function eventually<T>(check: () => T | Promise<T>): Promise<T> {
   return vi.waitFor(check, { timeout: 45_000, interval: 100 })
@@ -61,7 +67,10 @@ export class ProcessCluster implements AsyncDisposable {
   async add(name: string, issuer: string, kind: 'trusted' | 'proxy' = 'trusted') {
     const addresses = this.addresses(issuer)
     const token = await makeToken(this.at(`${issuer}/cluster/trust`), { ...trustOptions, addresses, kind })
-    await joinCluster(this.at(`${name}/cluster/trust`), token, { ...trustOptions, call: (read) => connectToJoinServer(read, clock) })
+    await joinCluster(this.at(`${name}/cluster/trust`), token, {
+      ...trustOptions,
+      call: (read) => connectToJoinServer(read, clock),
+    })
     await this.start(name, addresses)
   }
 
@@ -88,7 +97,8 @@ export class ProcessCluster implements AsyncDisposable {
     await Promise.all([this.add('b', 'a'), this.add('c', 'a')])
     await this.expectStatus('a', { voters: 3, isMirrored: true })
     await eventually(() => expect(this.hasAuthority('b') && this.hasAuthority('c')).toBe(true))
-    for (const [name, node] of this.nodes) this.acknowledged.set(await eventually(() => node.call('spawn', `root-${name}`)), [])
+    for (const [name, node] of this.nodes)
+      this.acknowledged.set(await eventually(() => node.call('spawn', `root-${name}`)), [])
     for (let key = 0; key < 12; key++) this.acknowledged.set(`entity/e${key}`, [])
     await this.write('a')
   }
@@ -111,7 +121,10 @@ export class ProcessCluster implements AsyncDisposable {
   async expectNoLoss(via: string) {
     for (const [path, numbers] of this.acknowledged) {
       const stored: number[] = await eventually(() => this.nodes.get(via)!.call('ask', path, 'numbers'))
-      expect({ path, numbers: stored.filter((number) => numbers.includes(number)) }).toEqual({ path, numbers })
+      expect({ path, numbers: stored.filter((number) => numbers.includes(number)) }).toEqual({
+        path,
+        numbers,
+      })
     }
     await this.write(via)
   }

@@ -64,7 +64,9 @@ test('outdated copies of the founder join the cluster instead of leading another
   await rotateAuthority(cluster.at('b/cluster/trust'), trustOptions)
   await cluster.start('b')
   for (const name of ['a', 'c'])
-    await eventually(async () => expect((await readAuthority(await keysOf(cluster, name)))?.stage).toBe('published'))
+    await eventually(async () =>
+      expect((await readAuthority(await keysOf(cluster, name)))?.stage).toBe('published'),
+    )
 })
 
 test('a backup taken under load restores one node, and then the whole cluster', async () => {
@@ -72,14 +74,17 @@ test('a backup taken under load restores one node, and then the whole cluster', 
   await cluster.form()
   const beforeBackup = structuredClone(cluster.acknowledged)
   const finished = new AbortController()
-  const backup = cluster.cli('backup saved --whole-cluster --cluster b/cluster').finally(() => finished.abort())
+  const backup = cluster
+    .cli('backup saved --whole-cluster --cluster b/cluster')
+    .finally(() => finished.abort())
   const load = async () => {
     while (!finished.signal.aborted) await cluster.write('a')
   }
   const [output] = await Promise.all([backup, load()])
   expect(output).toContain('backed up a, b, c')
   await cluster.write('a')
-  const restore = (name: string) => `restore saved --node ${name} --journal ${name}/journal --cluster ${name}/cluster`
+  const restore = (name: string) =>
+    `restore saved --node ${name} --journal ${name}/journal --cluster ${name}/cluster`
 
   await cluster.destroy('a')
   await cluster.cli(restore('a'))
@@ -102,7 +107,9 @@ test('a survivor names the missing voters, and recovers the cluster without them
   await cluster.write('a')
   await cluster.kill('a', 'b', 'c')
   const waiting = cluster.launch('b')
-  await eventually(() => expect(waiting.stderr).toContain('2 of the last known voters (a, b, c); cannot reach a, c'))
+  await eventually(() =>
+    expect(waiting.stderr).toContain('2 of the last known voters (a, b, c); cannot reach a, c'),
+  )
   await expect(cluster.cli(recover)).rejects.toThrow('other nodes are running (b)')
   await cluster.destroy('a', 'b')
 

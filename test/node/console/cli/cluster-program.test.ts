@@ -174,7 +174,7 @@ test('rotates the authority in three steps and rejects an early last step', asyn
 test('prints help, and exits with 2 for an unknown subcommand', async () => {
   const shelter = new Shelter()
   expect((await shelter.run('--help')).out).toMatch(
-    /^troupe cluster init\|token\|join\|revoke\|rotate\|show DIR/,
+    /^troupe cluster init\|token\|join\|revoke\|rotate\|recover\|show DIR/,
   )
   for (const task of ['init', 'token', 'join', 'revoke', 'rotate', 'show']) {
     expect(await shelter.run(`${task} --help`)).toMatchObject({
