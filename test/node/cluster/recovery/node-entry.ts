@@ -16,6 +16,8 @@ async function handle(method: string, [path, message, payload]: any[]) {
     case 'spawn':
       return (await node.spawn(rootList, { name: path, ...(node.cluster && { place: { node: node.name } }) }))
         .path
+    case 'accept-loss':
+      return await node.cluster!.agreement.proposals.order({ type: 'accept-loss', node: path })
     case 'status':
       return {
         voters: node.cluster!.agreement.council.voters.length,

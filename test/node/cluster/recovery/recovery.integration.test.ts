@@ -116,6 +116,7 @@ test('a survivor names the missing voters, and recovers the cluster without them
   expect(await cluster.cli('cluster recover c/cluster')).toMatch(/a, b, this node[^]*Nothing was changed/)
   expect(await cluster.cli(recover)).toContain('the only voter')
   await cluster.start('c')
+  for (const name of ['a', 'b']) await cluster.nodes.get('c')!.call('accept-loss', name)
   await cluster.expectNoLoss('c')
   await Promise.all([cluster.add('a', 'c'), cluster.add('d', 'c')])
   await cluster.expectStatus('d', { voters: 3, members: ['a', 'c', 'd'] })
