@@ -1,5 +1,5 @@
 // Public actor types: definitions, `self` and refs.
-import type { CancelSignal } from './contracts/cancel-signal.ts'
+import type { CancelSignal, HandlerSignal } from './contracts/cancel-signal.ts'
 import type { MoveDestination, ReplyId, ReplyOf, Subscription, TaskOptions } from './handler-api.ts'
 import type { Metadata } from './messaging/call-message.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
@@ -300,7 +300,7 @@ export interface Self<S = unknown, E = unknown, R = unknown> {
   /** The current message's metadata. Messages and tasks that the handler starts inherit it. */
   readonly metadata: Metadata
   /** Aborts when the caller cancels the current message, or when the actor stops, restarts or moves. */
-  readonly signal: AbortSignal
+  readonly signal: HandlerSignal
 
   /**
    * Returns an entity's ref, like `node.entity`. In a worker thread, the type must be registered or loaded.
@@ -335,7 +335,7 @@ export interface Self<S = unknown, E = unknown, R = unknown> {
    * aborts it without a message; a move aborts it and sends `failed` with `task-interrupted`.
    * @throws {Fault} `message-unknown` `work-full`
    */
-  task(run: (signal: AbortSignal) => unknown, options?: TaskOptions): string
+  task(run: (signal: HandlerSignal) => unknown, options?: TaskOptions): string
   /**
    * Leaves the current ask open until `reply`, `reject` or its timeout. Return the id to type the ask's reply as `T`.
    * It survives a move; a stop or restart fails it with `handler-abandoned`.

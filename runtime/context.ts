@@ -1,9 +1,10 @@
 // Tracks the current message across `await` with AsyncLocalStorage.
-import { AsyncLocalStorage } from 'node:async_hooks'
+import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks'
 import type { Envelope } from './messaging/envelope.ts'
 
 const handled = new AsyncLocalStorage<Envelope>()
-const outside = AsyncLocalStorage.snapshot()
+// Several times faster than `AsyncLocalStorage.snapshot()`.
+const outside = new AsyncResource('troupe')
 
 /** Runs an async handler so that its sends are attributed to its actor, even after an `await`. */
 export function inContextOf<T>(
@@ -22,10 +23,32 @@ export function contextMessage(): Envelope | undefined {
 
 /** Runs something as if no message were being handled. */
 export function outOfContext<T>(run: () => T): T {
-  return outside(run)
+  return outside.runInAsyncScope(run)
 }
 
 /** Wraps a shared callback, such as the scheduler pump, so it does not inherit the scheduling actor's context. */
 export function outsideOfActors(run: () => void): () => void {
-  return () => outside(run)
+  return () => outside.runInAsyncScope(run)
+}
+
+
+/** Whether the application uses an AsyncLocalStorage of its own in this thread. */
+let hasOtherStorage = false
+
+// Node.js has no cheap way to see that the context changed, and resetting it after every turn slows a ping-pong between
+// two actors by a fifth. This wrapper notices the first use of another storage and then removes itself.
+const { prototype } = AsyncLocalStorage
+const { enterWith } = prototype
+function noticeStorage(this: AsyncLocalStorage<unknown>, store: unknown): void {
+  if (this !== handled) {
+    hasOtherStorage = true
+    if (prototype.enterWith === noticeStorage) prototype.enterWith = enterWith
+  }
+  enterWith.call(this, store)
+}
+if (!Reflect.set(prototype, 'enterWith', noticeStorage)) hasOtherStorage = true
+
+/** Gives each call a clean context, so that one actor's `enterWith` does not reach the next actor. */
+export function isolated<A, B, R>(run: (first: A, second: B) => R): (first: A, second: B) => R {
+  return (first, second) => (hasOtherStorage ? outside.runInAsyncScope(run, undefined, first, second) : run(first, second))
 }

@@ -21,6 +21,7 @@ import { spawnAndWait } from './lifecycle/spawn.ts'
 import { TimerQueue } from './scheduling/timer-queue.ts'
 import { Traces } from './diagnostics/trace.ts'
 import { takeTurn } from './scheduling/turn.ts'
+import { isolated } from './context.ts'
 import type { Interceptor } from './actor.ts'
 import type { Audit } from './diagnostics/accounting.ts'
 import type { Host, Supervision } from './cell.ts'
@@ -52,6 +53,8 @@ export interface RuntimeDeps {
 /** Supervises the roots, each with its own restart budget. */
 const guardianDefinition = defineActor('guardian', { on: {}, supervision: { budget: 'each' } })
 
+const isolatedTurn = isolated(takeTurn)
+
 export class Runtime {
   readonly host: Host
   readonly guardian: Cell
@@ -67,7 +70,7 @@ export class Runtime {
     const scheduler = new Scheduler<Cell>(
       clock,
       {
-        turn: takeTurn,
+        turn: isolatedTurn,
         wants: (cell) => cell.wantsTurn,
         carry: (cell, microseconds) => {
           cell.extras.cpuMs += microseconds / 1_000

@@ -251,7 +251,9 @@ export class ActorSelf implements Self {
   }
 
   #startTimer(message: TimerMessage, time: TimerSchedule, options: TimerOptions | undefined): void {
-    const cell = writable(this, this.#cell, 'start a timer')
+    const cell = alive(this, this.#cell)
+    // Any timer may replace a durable one.
+    if (cell.definition.isDurable) checkWritable(cell, 'start a timer')
     const { host } = cell
     if (host.isStrict) checkPayload(host, `start timer "${message.key}" of "${cell.path}"`, message.payload)
     if (options?.durable === true) startDurableTimer(cell, message, time, options.catchUp)

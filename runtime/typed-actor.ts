@@ -1,5 +1,6 @@
 // Defines actors against a declared protocol, which may be recursive and is used to check self-sends.
 import { defineActor } from './definition.ts'
+import type { HandlerSignal } from './contracts/cancel-signal.ts'
 import type {
   ActorSpec,
   Definition,
@@ -39,7 +40,7 @@ export interface TypedSelf<
     ...rest: WithOptions<Parameters<P[K]>, TimerOptions>
   ): void
   task<T, C = undefined>(
-    run: (signal: AbortSignal) => T,
+    run: (signal: HandlerSignal) => T,
     options?: {
       readonly key?: string
       readonly context?: C

@@ -5,3 +5,6 @@ export interface CancelSignal {
   addEventListener(type: 'abort', listener: () => void, options?: { readonly once?: boolean }): void
   removeEventListener(type: 'abort', listener: () => void): void
 }
+
+/** The global `AbortSignal` where that type exists. */
+export type HandlerSignal = typeof globalThis extends { AbortSignal: { prototype: infer T } } ? T : CancelSignal

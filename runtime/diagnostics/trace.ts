@@ -2,6 +2,7 @@
 import { traced } from '../cell-flags.ts'
 import { Deadline } from '../scheduling/timer-queue.ts'
 import { Fault } from '../fault.ts'
+import { messageName } from '../messaging/call-message.ts'
 import type { Cell } from '../cell.ts'
 import type { Envelope } from '../messaging/envelope.ts'
 
@@ -81,7 +82,7 @@ export class Traces {
       atMs: cell.host.clock.now(),
       from: envelope.from?.path ?? '',
       to: cell.path,
-      message: envelope.name,
+      message: messageName(envelope),
       isAsk: envelope.origin?.isAsk === true,
     }
     for (const trace of this.#running) {

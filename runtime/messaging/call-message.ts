@@ -7,6 +7,8 @@ export const callName = '$call'
 export const cancelName = '$cancel'
 /** Requests the next batch of the stream whose id is the payload. */
 export const pullName = '$pull'
+/** Marks a finished task's place in the mailbox. The result stays with the task, so it can still be cancelled. */
+export const taskName = '$task'
 
 /** Total characters in the keys and values of one message's metadata. */
 export const metadataCharactersMax = 8_192
@@ -51,6 +53,11 @@ export function isControl(name: string): boolean {
   return name === cancelName || name === pullName
 }
 
+/** The message as its sender wrote it. */
+export function unwrapped(message: Message): Message {
+  return (message.name === callName ? parseCall(message.payload) : undefined) ?? message
+}
+
 /** The name that the sender used. */
 export function messageName({
   name,
@@ -59,7 +66,7 @@ export function messageName({
   readonly name: string
   readonly payload?: unknown
 }): string {
-  return name === callName ? (parseCall(payload)?.name ?? name) : name
+  return unwrapped({ name, payload }).name
 }
 
 export function withMetadata(name: string, payload: unknown, metadata: Metadata | undefined): Message {

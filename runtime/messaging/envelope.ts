@@ -1,4 +1,5 @@
 // A message with its receiver, sender and origin.
+import type { HandlerSignal } from '../contracts/cancel-signal.ts'
 import type { CallHeader, Metadata } from './call-message.ts'
 import type { Directive } from '../supervision.ts'
 import type { Fault } from '../fault.ts'
@@ -83,7 +84,7 @@ export interface CallContext extends CallHeader {
   readonly wrapper: Envelope
   /** Interceptors may add to it. */
   metadata?: Metadata | undefined
-  readonly signal?: AbortSignal
+  readonly signal?: HandlerSignal
   /** Stops tracking a cancellable call without answering it. */
   release?(): void
 }
@@ -108,7 +109,7 @@ export function toQueued(envelope: Envelope): Envelope {
   return envelope.call?.wrapper ?? envelope
 }
 
-/** Whether the message came from another node. Nodes have negative runtime ids. */
+/** Whether the message came from or through another node. Nodes have negative runtime ids. */
 export function isExternal({ call, via }: Envelope): boolean {
-  return call?.isExternal === true || (via?.[0] ?? 0) < 0
+  return call?.isExternal === true || via?.some((runtime) => runtime < 0) === true
 }

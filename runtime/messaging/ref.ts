@@ -73,17 +73,11 @@ export class LocalRef implements Ref {
 
   tell(name: string, payload?: unknown, options?: TellOptions): void {
     const host = this.#host
-    if (host.isStrict) checkPayload(host, `tell "${this.path}" "${name}"`, payload)
-    const cause = host.current ?? contextMessage()
-    const sender = cause?.to
-    if (options !== undefined || cause?.call !== undefined) {
-      this.#tellWithOptions(withMetadata(name, payload, metadataFor(cause, options)), sender, options)
-      return
-    }
     const cell = this.#cell
-    if (cell !== undefined && (cell.flags & absent) === 0)
-      deliver(cell, new Envelope(cell, name, payload, sender, undefined))
-    else this.#tellSlowPath(name, payload, sender, options)
+    const cause = host.current ?? contextMessage()
+    if (options !== undefined || host.isStrict || cause?.call !== undefined) this.#tellWithOptions(name, payload, cause, options)
+    else if (cell !== undefined && (cell.flags & absent) === 0) deliver(cell, new Envelope(cell, name, payload, cause?.to, undefined))
+    else this.#tellSlowPath(name, payload, cause?.to, undefined)
   }
 
   /** Sends with an explicit sender, outside a handler. Never throws. */
@@ -233,13 +227,13 @@ export class LocalRef implements Ref {
     )
   }
 
-  #tellWithOptions(
-    { name, payload }: Message,
-    sender: Addressable | undefined,
-    options: TellOptions | undefined,
-  ): void {
-    if (options?.reliable === true) this.#tellReliably(name, payload, sender)
-    else this.#tellSlowPath(name, payload, sender, options)
+  #tellWithOptions(message: string, data: unknown, cause: Envelope | undefined, options: TellOptions | undefined): void {
+    if (this.#host.isStrict) checkPayload(this.#host, `tell "${this.path}" "${message}"`, data)
+    const { name, payload } = withMetadata(message, data, metadataFor(cause, options))
+    const cell = this.#cell
+    if (options?.reliable === true) this.#tellReliably(name, payload, cause?.to)
+    else if (cell !== undefined && (cell.flags & absent) === 0) deliver(cell, new Envelope(cell, name, payload, cause?.to, undefined))
+    else this.#tellSlowPath(name, payload, cause?.to, options)
   }
 
   /** Skips the registry lookup while a remote route is cached. */

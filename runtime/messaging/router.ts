@@ -4,14 +4,16 @@ import { Envelope } from './envelope.ts'
 import { RemoteAddress } from '../contracts/remote-address.ts'
 import { Fault } from '../fault.ts'
 import { notQueued } from '../scheduling/scheduler.ts'
-import { isControl, messageName } from './call-message.ts'
+import { isControl, messageName, taskName } from './call-message.ts'
 import type { Cell, Host } from '../cell.ts'
 import type { DeadReason } from './dead-letters.ts'
 import type { Addressable, Origin } from './envelope.ts'
 
+const slowDelivery = closed | ended | traced | paused | detached
+
 /** Puts a message into a mailbox, or refuses it. Never throws and never runs an actor's code. */
 export function deliver(cell: Cell, envelope: Envelope): void {
-  if ((cell.flags & (closed | ended | traced | paused | detached)) !== 0 && !isOpen(cell, envelope)) return
+  if ((cell.flags & slowDelivery) !== 0 && !isOpen(cell, envelope)) return
   if (cell.mailbox.count >= cell.definition.messagesMax && !makeRoom(cell, envelope)) return
   cell.accepted++
   cell.mailbox.push(envelope)
@@ -97,12 +99,21 @@ function makeRoom(cell: Cell, envelope: Envelope): boolean {
   if (isAwaitedControl(cell, envelope)) return true
   const overflow = cell.definition.overflow
   if (overflow === 'drop-oldest') {
-    const oldest = cell.mailbox.shift()
+    const oldest = takeOldest(cell)
     if (oldest !== undefined) drop(cell, oldest, 'message-dropped')
     return true
   }
   refuse(cell, envelope, overflow === 'reject' ? 'mailbox-full' : 'message-dropped')
   return false
+}
+
+/** Skips task results, which are never dropped. */
+function takeOldest({ mailbox }: Cell): Envelope | undefined {
+  const results: Envelope[] = []
+  let oldest = mailbox.shift()
+  for (; oldest?.name === taskName; oldest = mailbox.shift()) results.push(oldest)
+  for (const result of results.toReversed()) mailbox.unshift(result)
+  return oldest
 }
 
 function refuse(cell: Cell, envelope: Envelope, reason: DeadReason): void {

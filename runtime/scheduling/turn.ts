@@ -22,17 +22,18 @@ import { deadLetterFault, drop, sendReply } from '../messaging/router.ts'
 import { processSignals } from '../messaging/signals.ts'
 import { addToStash } from '../messaging/stash.ts'
 import { isThenable, whenSettled } from '../thenable.ts'
-import { callName, parseCall } from '../messaging/call-message.ts'
+import { callName, parseCall, taskName } from '../messaging/call-message.ts'
 import { CallEnvelope, toQueued } from '../messaging/envelope.ts'
 import { dispatchReserved, handleQueuedControls, takeQueuedReads } from '../work/dispatch.ts'
 import { invoke } from '../work/invoke.ts'
 import { runReadOnly } from '../work/read-only.ts'
 import { flushReplies, undoDeferral } from '../work/replies.ts'
-import { taskName } from '../work/tasks.ts'
 import type { Self } from '../actor.ts'
 import type { Handler } from '../definition.ts'
 import type { Cell } from '../cell.ts'
 import type { Envelope, Outcome } from '../messaging/envelope.ts'
+
+const afterHandlerFlags = stashing | traced | committing | replying
 
 /** Processes up to `budget` signals and messages and returns the count. */
 export function takeTurn(cell: Cell, budget: number): number {
@@ -40,8 +41,7 @@ export function takeTurn(cell: Cell, budget: number): number {
   for (;;) {
     if (cell.signals !== undefined) count += processSignals(cell, budget - count)
     if ((cell.flags & blocked) !== 0) {
-      if (cell.mustReopen) reopenResources(cell)
-      else if (cell.hasUrgentLane) count += serveUrgent(cell)
+      count += serveBlocked(cell)
       break
     }
     const envelope = count < budget ? cell.mailbox.shift() : undefined
@@ -59,8 +59,9 @@ export function takeTurn(cell: Cell, budget: number): number {
 }
 
 /** Handles what need not wait for the running handler, and returns the count. */
-function serveUrgent(cell: Cell): number {
+function serveBlocked(cell: Cell): number {
   let count = 0
+  if (cell.mustReopen) reopenResources(cell)
   if ((cell.flags & working) !== 0) handleQueuedControls(cell)
   const isInHandler = (cell.flags & blocked & ~paused) === busy && cell.current !== undefined
   if (!isInHandler || cell.definition.readOnly.size === 0) return count
@@ -74,40 +75,23 @@ function serveUrgent(cell: Cell): number {
   return count
 }
 
-function handle(cell: Cell, envelope: Envelope): void {
-  const { self } = cell
+/** @param wrapped replaces the handler; splitting this function instead measurably slows plain messages */
+function handle(cell: Cell, envelope: Envelope, wrapped?: Handler): void {
+  const { host, self } = cell
   const { origin } = envelope
   if (origin !== undefined && !origin.wanted) {
     drop(cell, envelope, 'message-unwanted')
     return
   }
-  const handler = cell.behaviour.find(envelope.name)
+  const handler = wrapped ?? cell.behaviour.find(envelope.name)
   if (handler === undefined || self === undefined) {
     handleUnknown(cell, envelope)
     return
   }
-  if (handler.isPlain && envelope.call === undefined && cell.host.interceptors === undefined)
-    runHandler(cell, envelope, handler, self)
-  else runWrapped(cell, envelope, handler, self)
-}
-
-/** Runs a handler that has a schema, interceptors, a stream or a call context, or is read-only. */
-function runWrapped(cell: Cell, queued: Envelope, handler: Handler, self: Self): void {
-  const envelope = queued.call === undefined ? new CallEnvelope(queued, { wrapper: queued }) : queued
-  // A receipt is committed when the handler completes, which requires exclusive access.
-  if (handler.isReadOnly && envelope.origin?.receipt === undefined) runReadOnly(cell, envelope, handler)
-  else
-    runHandler(cell, envelope, { run: () => invoke({ cell, self, envelope, handler }), isAsync: false }, self)
-}
-
-function runHandler(
-  cell: Cell,
-  envelope: Envelope,
-  handler: Pick<Handler, 'run' | 'isAsync'>,
-  self: Self,
-): void {
-  const { host } = cell
-  const { origin } = envelope
+  if (wrapped === undefined && !(handler.isPlain && envelope.call === undefined && host.interceptors === undefined)) {
+    handleWrapped(cell, envelope, handler, self)
+    return
+  }
   let result: unknown
   host.current = envelope
   try {
@@ -126,7 +110,7 @@ function runHandler(
     return
   }
   host.current = undefined
-  if ((cell.flags & (stashing | traced | committing | replying)) !== 0) {
+  if ((cell.flags & afterHandlerFlags) !== 0) {
     if ((cell.flags & committing) !== 0) {
       awaitHandler(cell, envelope, settled(cell, envelope, { reply: result }))
       return
@@ -135,6 +119,14 @@ function runHandler(
   }
   cell.handled++
   if (origin !== undefined) sendReply(cell, envelope, origin, result)
+}
+
+/** Runs a handler that has a schema, interceptors, a stream or a call context, or is read-only. */
+function handleWrapped(cell: Cell, queued: Envelope, handler: Handler, self: Self): void {
+  const envelope = queued.call === undefined ? new CallEnvelope(queued, { wrapper: queued }) : queued
+  // A receipt is committed when the handler completes, which requires exclusive access.
+  if (handler.isReadOnly && envelope.origin?.receipt === undefined) runReadOnly(cell, envelope, handler)
+  else handle(cell, envelope, { ...handler, run: () => invoke({ cell, self, envelope, handler }), isAsync: false })
 }
 
 /** A message without a handler may be a system message. */

@@ -9,6 +9,7 @@ import {
   messageName,
   parseCall,
   pullName,
+  taskName,
 } from '../messaging/call-message.ts'
 import { CallEnvelope, Envelope, isExternal } from '../messaging/envelope.ts'
 import { drop } from '../messaging/router.ts'
@@ -16,7 +17,7 @@ import { addActivity, capacityFault, workOf } from './activities.ts'
 import { findCall, IncomingCall, streamInterrupted } from './incoming-call.ts'
 import { deferredName, holdReply } from './replies.ts'
 import { resubscribe, resubscribeName } from './subscriptions.ts'
-import { takeTaskResult, taskName } from './tasks.ts'
+import { takeTaskResult } from './tasks.ts'
 import type { Cell } from '../cell.ts'
 
 /** Cancellations that an actor remembers for calls that have not started. */

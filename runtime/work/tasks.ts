@@ -1,7 +1,7 @@
 // Background tasks: asynchronous work whose result returns to the actor as a message.
 import { inContextOf } from '../context.ts'
 import { Fault } from '../fault.ts'
-import { withMetadata } from '../messaging/call-message.ts'
+import { taskName, withMetadata } from '../messaging/call-message.ts'
 import { CallEnvelope, Envelope } from '../messaging/envelope.ts'
 import { randomId } from '../messaging/outgoing-call.ts'
 import { checkPayload } from '../messaging/ref.ts'
@@ -12,9 +12,6 @@ import type { TaskOptions } from '../handler-api.ts'
 import type { Message, Metadata } from '../messaging/call-message.ts'
 import type { Outcome } from '../messaging/envelope.ts'
 import type { Activity } from './work.ts'
-
-/** Marks a finished task's place in the mailbox. The result stays with the task, so it can still be cancelled. */
-export const taskName = '$task'
 
 type TaskBody = (signal: AbortSignal) => unknown
 

@@ -1,4 +1,5 @@
 // Per-incarnation state for work that outlasts a handler; allocated on first use.
+import type { HandlerSignal } from '../contracts/cancel-signal.ts'
 import type { Fault } from '../fault.ts'
 import type { Message } from '../messaging/call-message.ts'
 import type { Envelope, Origin } from '../messaging/envelope.ts'
@@ -34,5 +35,5 @@ export class Work {
   scannedControls = 0
   scannedReads = 0
   /** Backs `self.signal` outside cancellable calls. */
-  lifetime: AbortController | undefined = undefined
+  lifetime: { readonly signal: HandlerSignal; abort(reason: Fault): void } | undefined = undefined
 }

@@ -1,5 +1,6 @@
 // Serializable view of a dead letter.
 import { wallText } from './timestamps.ts'
+import { unwrapped } from '../../../runtime/messaging/call-message.ts'
 import type { DeadLetter } from '../../../runtime/messaging/dead-letters.ts'
 import type { Plain } from '../../plain.ts'
 import type { Located, ThreadLocation } from '../dispatch/location.ts'
@@ -43,9 +44,9 @@ export function deadLetterView(
     at: wallText(local, atMs),
     reason,
     path: envelope.to.path,
-    message: envelope.name,
+    message: unwrapped(envelope).name,
     from: envelope.from?.path ?? '',
-    payload: local.operator.plain(envelope.payload) ?? null,
+    payload: local.operator.plain(unwrapped(envelope).payload) ?? null,
     fault: fault === undefined ? '' : `${fault.code}: ${fault.message}`,
   }
 }

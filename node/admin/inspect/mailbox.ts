@@ -1,6 +1,7 @@
 // mailbox: shows an actor's queued messages.
 import { actorAt } from '../dispatch/actor-lookup.ts'
 import { count, optionOr, path } from '../parameter.ts'
+import { unwrapped } from '../../../runtime/messaging/call-message.ts'
 import type { Overflow } from '../../../runtime/actor.ts'
 import type { Envelope } from '../../../runtime/messaging/envelope.ts'
 import type { Plain } from '../../plain.ts'
@@ -64,9 +65,9 @@ function waitingOf(local: ThreadContext, envelope: Envelope, position: number): 
   const isTimer = envelope.origin !== undefined && envelope.from === envelope.to
   return {
     position,
-    message: envelope.name,
+    message: unwrapped(envelope).name,
     from: envelope.from?.path ?? '',
     kind: isTimer ? 'timer' : envelope.origin === undefined ? 'tell' : 'ask',
-    payload: local.operator.plain(envelope.payload) ?? null,
+    payload: local.operator.plain(unwrapped(envelope).payload) ?? null,
   }
 }

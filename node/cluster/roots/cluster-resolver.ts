@@ -98,6 +98,8 @@ export class ClusterResolver implements ClusterDirectory {
     if (!isEntity(path) || facts().under(path) !== undefined) return true
     // A non-member (0) must not match unowned shards (also 0).
     if (member() === 0) return false
+    // An entity that ran before its type is announced could hand its ref to a node that cannot resolve it.
+    if (!this.#deps.isAnnounced(path)) return false
     const shard = facts().shards()[shardOf(path)]
     return shard === undefined || (shard.owner === member() && shard.from === 0 && !this.#isHeld(path))
   }

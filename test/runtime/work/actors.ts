@@ -121,3 +121,17 @@ export const store = defineActor('store', {
   ],
   stopping: (self) => note(self, `stopping ${self.resources.db.query()}`),
 })
+
+export const leaky = defineActor('leaky', {
+  state: () => false,
+  on: {
+    leakAndCrash(self) {
+      setTimeout(() => self.state, 10)
+      setTimeout(() => void Promise.resolve().then(() => self.now()), 10)
+      setTimeout(() => self.ref.tell('done'), 30)
+      throw new Error('bug')
+    },
+    done: (self) => (self.state = true),
+    isDone: (self) => self.state,
+  },
+})

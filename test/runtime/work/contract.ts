@@ -104,7 +104,6 @@ export function handlerApiContract(open, { moves, isRemote = false }) {
       if (item === 20) break
     }
     await noted('count ended')
-    await ref.ask('askCart', { key: 'a', name: 'key' })
     const all = Array.from({ length: 100 }, (_, index) => index + 1)
     expect(await Array.fromAsync(ref.stream('feed', 100))).toEqual(all)
     expect(await Array.fromAsync(ref.stream('relay', { name: 'count', payload: 100 }))).toEqual(all)

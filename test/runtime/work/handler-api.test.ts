@@ -1,7 +1,8 @@
 // The handler API in the test kit: on one thread, across threads and across nodes.
-import { describe } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import { startTestNode } from '../../../scenarios/testing/test-node.ts'
+import { recorder, worker } from './actors.ts'
 import { handlerApiContract, load } from './contract.ts'
 
 async function openNode(threads) {
@@ -40,4 +41,30 @@ describe('across threads', () => {
 })
 describe('across nodes', () => {
   handlerApiContract(() => openCluster(1), { moves: true, isRemote: true })
+})
+
+test('a handler drains another node, and hears it drain and leave', async () => {
+  await using cluster = new TestCluster()
+  await import('../../../node/admin/api/create-admin.ts')
+  await import('../../../node/admin/dispatch/command-server.ts')
+  const [{ node }] = await cluster.startAll(['a', 'b', 'c'], { load, threads: 1 })
+  const log = await cluster.through(node.spawn(recorder, 'recorder'))
+  const ref = await cluster.through(node.spawn(worker, { place: { thread: 1 } }))
+  await cluster.through(ref.ask('subscribe', { to: 'membership' }))
+  await cluster.through(ref.ask('admin', ['drain', 'c'], { timeoutMs: 60_000 }))
+  cluster.kill('c')
+  await cluster.advance(20_000)
+  expect((await cluster.through(log.ask('all'))).slice(-2)).toEqual(['changed c', 'left c'])
+})
+
+test('accepts applies to a remote payload that was queued during a move', async () => {
+  await using cluster = new TestCluster()
+  const [a, b] = await cluster.startAll(['a', 'b'], { load, threads: 1 })
+  const ref = await cluster.through(b.node.spawn(worker, { name: 'worker', place: 'main' }))
+  await b.node.admin.suspend(ref)
+  const reply = a.node.lookup('worker').ask('add', 'x', { timeoutMs: 60_000 }).catch((fault) => fault.code)
+  await cluster.advance(500)
+  await cluster.through(b.node.move(ref, { thread: 1 }))
+  await b.node.admin.resume(ref)
+  expect(await cluster.through(reply)).toBe('payload-refused')
 })
