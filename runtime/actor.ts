@@ -69,6 +69,8 @@ export interface DeadlineOptions {
 export interface MessageOptions {
   /** Added to the metadata that the message inherits from the message being handled. */
   readonly metadata?: Metadata | undefined
+  /** Marks the payload as outside input, so that the receiver validates it with `accepts`. */
+  readonly isExternal?: boolean | undefined
 }
 
 export interface OfferOptions extends DeadlineOptions, MessageOptions {}
@@ -285,7 +287,10 @@ export interface InterceptedCall {
 }
 
 /** Wraps a handler. `next` runs it and returns its reply or promise; the interceptor's result becomes the reply. */
-export type Interceptor = (call: InterceptedCall, next: (added?: MessageOptions) => unknown) => unknown
+export type Interceptor = (
+  call: InterceptedCall,
+  next: (added?: Pick<MessageOptions, 'metadata'>) => unknown,
+) => unknown
 
 /** The actor context, passed first to every handler and hook. Valid for one incarnation. */
 export interface Self<S = unknown, E = unknown, R = unknown> {

@@ -31,7 +31,6 @@ export function outsideOfActors(run: () => void): () => void {
   return () => outside.runInAsyncScope(run)
 }
 
-
 /** Whether the application uses an AsyncLocalStorage of its own in this thread. */
 let hasOtherStorage = false
 
@@ -50,5 +49,6 @@ if (!Reflect.set(prototype, 'enterWith', noticeStorage)) hasOtherStorage = true
 
 /** Gives each call a clean context, so that one actor's `enterWith` does not reach the next actor. */
 export function isolated<A, B, R>(run: (first: A, second: B) => R): (first: A, second: B) => R {
-  return (first, second) => (hasOtherStorage ? outside.runInAsyncScope(run, undefined, first, second) : run(first, second))
+  return (first, second) =>
+    hasOtherStorage ? outside.runInAsyncScope(run, undefined, first, second) : run(first, second)
 }

@@ -7,4 +7,6 @@ export interface CancelSignal {
 }
 
 /** The global `AbortSignal` where that type exists. */
-export type HandlerSignal = typeof globalThis extends { AbortSignal: { prototype: infer T } } ? T : CancelSignal
+export type HandlerSignal = typeof globalThis extends { AbortSignal: { prototype: infer T } }
+  ? T
+  : CancelSignal

@@ -28,7 +28,7 @@ export interface CallHeader {
   readonly id?: string | undefined
   /** Set if the caller reads a stream. */
   readonly window?: number | undefined
-  /** The message came from another node before its receiver moved, and is not validated yet. */
+  /** The payload came from outside the node and is not validated yet. */
   readonly isExternal?: boolean | undefined
 }
 
@@ -69,8 +69,10 @@ export function messageName({
   return unwrapped({ name, payload }).name
 }
 
-export function withMetadata(name: string, payload: unknown, metadata: Metadata | undefined): Message {
-  return metadata === undefined ? { name, payload } : { name: callName, payload: { name, payload, metadata } }
+/** Wraps a message only if its header has content. */
+export function withHeader(message: Message, header: CallHeader): Message {
+  const isPlain = header.metadata === undefined && header.id === undefined && header.isExternal !== true
+  return isPlain ? message : { name: callName, payload: { ...message, ...header } }
 }
 
 /** Validates an untrusted `$call` payload. */

@@ -15,11 +15,11 @@ import { freezeDeep } from './payload.ts'
 import { isKey, keyCharactersMax, onceName } from '../durable/system-messages.ts'
 import { deadLetterFault, deliver } from './router.ts'
 import { lastExit, observe, withLastKnownExit } from '../lifecycle/watches.ts'
-import { callName, mergeMetadata, messageName, streamWindowDefault, withMetadata } from './call-message.ts'
+import { callName, mergeMetadata, messageName, streamWindowDefault, withHeader } from './call-message.ts'
 import { askCancellably, randomId, readStream } from './outgoing-call.ts'
 import { checkWritable } from '../work/activities.ts'
 import { checkPath, isPath } from '../path.ts'
-import type { Message, Metadata } from './call-message.ts'
+import type { CallHeader, Message } from './call-message.ts'
 import type { AskOptions, MessageOptions, OfferOptions, Ref, StreamOptions, TellOptions } from '../actor.ts'
 import type { Host } from '../cell.ts'
 import type { Addressable } from './envelope.ts'
@@ -75,8 +75,10 @@ export class LocalRef implements Ref {
     const host = this.#host
     const cell = this.#cell
     const cause = host.current ?? contextMessage()
-    if (options !== undefined || host.isStrict || cause?.call !== undefined) this.#tellWithOptions(name, payload, cause, options)
-    else if (cell !== undefined && (cell.flags & absent) === 0) deliver(cell, new Envelope(cell, name, payload, cause?.to, undefined))
+    if (options !== undefined || host.isStrict || cause?.call !== undefined)
+      this.#tellWithOptions(name, payload, cause, options)
+    else if (cell !== undefined && (cell.flags & absent) === 0)
+      deliver(cell, new Envelope(cell, name, payload, cause?.to, undefined))
     else this.#tellSlowPath(name, payload, cause?.to, undefined)
   }
 
@@ -110,11 +112,11 @@ export class LocalRef implements Ref {
   stream(name: string, payload?: unknown, options?: StreamOptions): AsyncGenerator<never, void> {
     const host = this.#host
     if (host.isStrict) checkPayload(host, `stream "${name}" from "${this.path}"`, payload)
-    const metadata = metadataFor(host.current ?? contextMessage(), options)
+    const header = headerFor(host.current ?? contextMessage(), options)
     const message = {
       name,
       payload,
-      metadata,
+      ...header,
       id: randomId(host.random),
       window: options?.window ?? streamWindowDefault,
     }
@@ -128,7 +130,7 @@ export class LocalRef implements Ref {
     if (host.isStrict) checkPayload(host, `offer "${this.path}" "${message}"`, data)
     const cause = host.current ?? contextMessage()
     const sender = cause?.to
-    const { name, payload } = withMetadata(message, data, metadataFor(cause, options))
+    const { name, payload } = withHeader({ name: message, payload: data }, headerFor(cause, options))
     const { cell } = this
     if (cell === undefined) {
       const envelope = new Envelope(this.remoteAddress, name, payload, addressOf(sender), undefined)
@@ -205,15 +207,15 @@ export class LocalRef implements Ref {
   ): Promise<unknown> {
     const message =
       options?.idempotencyKey === undefined ? given : this.#idempotent(given, options.idempotencyKey)
-    const metadata = metadataFor(cause, options)
+    const header = headerFor(cause, options)
     const signal = options?.signal
     if (signal !== undefined)
       return askCancellably(
         this,
-        { ...message, metadata, id: randomId(this.#host.random) },
+        { ...message, ...header, id: randomId(this.#host.random) },
         { timeoutMs, signal },
       )
-    const { name, payload } = withMetadata(message.name, message.payload, metadata)
+    const { name, payload } = withHeader(message, header)
     return this.#startAsk(name, payload, timeoutMs, cause).promise
   }
 
@@ -227,12 +229,18 @@ export class LocalRef implements Ref {
     )
   }
 
-  #tellWithOptions(message: string, data: unknown, cause: Envelope | undefined, options: TellOptions | undefined): void {
+  #tellWithOptions(
+    message: string,
+    data: unknown,
+    cause: Envelope | undefined,
+    options: TellOptions | undefined,
+  ): void {
     if (this.#host.isStrict) checkPayload(this.#host, `tell "${this.path}" "${message}"`, data)
-    const { name, payload } = withMetadata(message, data, metadataFor(cause, options))
+    const { name, payload } = withHeader({ name: message, payload: data }, headerFor(cause, options))
     const cell = this.#cell
     if (options?.reliable === true) this.#tellReliably(name, payload, cause?.to)
-    else if (cell !== undefined && (cell.flags & absent) === 0) deliver(cell, new Envelope(cell, name, payload, cause?.to, undefined))
+    else if (cell !== undefined && (cell.flags & absent) === 0)
+      deliver(cell, new Envelope(cell, name, payload, cause?.to, undefined))
     else this.#tellSlowPath(name, payload, cause?.to, options)
   }
 
@@ -337,8 +345,11 @@ export function isRef(value: unknown): value is LocalRef {
 }
 
 /** A message inherits the metadata of the message being handled. */
-function metadataFor(cause: Envelope | undefined, options: MessageOptions | undefined): Metadata | undefined {
-  return mergeMetadata(cause?.call?.metadata, options?.metadata)
+function headerFor(cause: Envelope | undefined, options: MessageOptions | undefined): CallHeader {
+  return {
+    metadata: mergeMetadata(cause?.call?.metadata, options?.metadata),
+    isExternal: options?.isExternal,
+  }
 }
 
 /** An ask that failed before it was sent. */

@@ -88,7 +88,10 @@ function handle(cell: Cell, envelope: Envelope, wrapped?: Handler): void {
     handleUnknown(cell, envelope)
     return
   }
-  if (wrapped === undefined && !(handler.isPlain && envelope.call === undefined && host.interceptors === undefined)) {
+  if (
+    wrapped === undefined &&
+    !(handler.isPlain && envelope.call === undefined && host.interceptors === undefined)
+  ) {
     handleWrapped(cell, envelope, handler, self)
     return
   }
@@ -126,7 +129,12 @@ function handleWrapped(cell: Cell, queued: Envelope, handler: Handler, self: Sel
   const envelope = queued.call === undefined ? new CallEnvelope(queued, { wrapper: queued }) : queued
   // A receipt is committed when the handler completes, which requires exclusive access.
   if (handler.isReadOnly && envelope.origin?.receipt === undefined) runReadOnly(cell, envelope, handler)
-  else handle(cell, envelope, { ...handler, run: () => invoke({ cell, self, envelope, handler }), isAsync: false })
+  else
+    handle(cell, envelope, {
+      ...handler,
+      run: () => invoke({ cell, self, envelope, handler }),
+      isAsync: false,
+    })
 }
 
 /** A message without a handler may be a system message. */

@@ -3,7 +3,7 @@ import { replying } from '../cell-flags.ts'
 import { Fault } from '../fault.ts'
 import { withoutMessageContext } from '../lifecycle/hook.ts'
 import { timeoutMsDefault } from '../messaging/ask.ts'
-import { callName, cancelName, withMetadata } from '../messaging/call-message.ts'
+import { callName, cancelName, withHeader } from '../messaging/call-message.ts'
 import { randomId } from '../messaging/outgoing-call.ts'
 import { checkPayload } from '../messaging/ref.ts'
 import { Deadline } from '../scheduling/timer-queue.ts'
@@ -65,10 +65,7 @@ export function forwardMessage(cell: Cell, target: LocalRef, message: Message): 
   const metadata = currentMessage(cell)?.call?.metadata
   const { id, window } = envelope.call ?? {}
   if (host.isStrict) checkPayload(host, `forward "${message.name}" to "${target.path}"`, message.payload)
-  const outgoing =
-    id === undefined
-      ? withMetadata(message.name, message.payload, metadata)
-      : { name: callName, payload: { ...message, metadata, id, window } }
+  const outgoing = withHeader(message, { metadata, id, window })
   const isAsk = envelope.origin?.isAsk === true
   if (isAsk) workOf(cell).deferred.set(envelope, () => undefined)
   afterWrites(cell, (fault) => {

@@ -1,7 +1,7 @@
 // Background tasks: asynchronous work whose result returns to the actor as a message.
 import { inContextOf } from '../context.ts'
 import { Fault } from '../fault.ts'
-import { taskName, withMetadata } from '../messaging/call-message.ts'
+import { taskName, withHeader } from '../messaging/call-message.ts'
 import { CallEnvelope, Envelope } from '../messaging/envelope.ts'
 import { randomId } from '../messaging/outgoing-call.ts'
 import { checkPayload } from '../messaging/ref.ts'
@@ -91,7 +91,7 @@ class Task implements Activity {
     const name = 'error' in outcome ? failed : done
     if (name === undefined) return undefined
     const result = 'error' in outcome ? { fault: this.#faultOf(outcome.error) } : { value: outcome.reply }
-    return withMetadata(name, { key, ...result, context }, this.#metadata)
+    return withHeader({ name, payload: { key, ...result, context } }, { metadata: this.#metadata })
   }
 
   abort(fault: Fault): void {

@@ -138,7 +138,8 @@ export function handlerApiContract(open, { moves, isRemote = false }) {
     )
   })
 
-  check('applies accepts only to payloads from another node', async ({ ref }) => {
+  check('applies accepts only to external payloads', async ({ ref }) => {
+    expect(await codeOf(ref.ask('add', 'x', { isExternal: true }))).toBe('payload-refused')
     expect(await codeOf(ref.ask('add', 'x'))).toBe(isRemote ? 'payload-refused' : '0x')
     expect(await codeOf(ref.ask('add', 'x', { metadata: {} }))).toBe(isRemote ? 'payload-refused' : '0xx')
   })

@@ -3,7 +3,12 @@ import { spawnSync } from 'node:child_process'
 import { setTimeout } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
 import { startNode } from '../../../index.ts'
-import { addressesOf, passphrase, SystemClusterFixture, until } from '../../node/cluster/fixtures/system-cluster.ts'
+import {
+  addressesOf,
+  passphrase,
+  SystemClusterFixture,
+  until,
+} from '../../node/cluster/fixtures/system-cluster.ts'
 import { handlerApiContract, load } from './contract.ts'
 
 const realTime = { pause: () => setTimeout(20), run: (work) => work }
@@ -39,10 +44,16 @@ describe('across nodes', { timeout: 120_000 }, () => {
   handlerApiContract(openCluster, { moves: true, isRemote: true })
 })
 
-test.each([0, 1])('late callbacks on thread %i spare a neighbour; other errors stay fatal', { timeout: 120_000 }, (thread) => {
-  const program = new URL('late-callback-program.ts', import.meta.url).pathname
-  const { status, stdout, stderr } = spawnSync(process.execPath, [program, String(thread)], { encoding: 'utf8' })
-  expect(stdout, stderr).toContain('neighbour has 41')
-  expect(stderr).toContain('unrelated bug')
-  expect(status).toBe(1)
-})
+test.each([0, 1])(
+  'late callbacks on thread %i spare a neighbour; other errors stay fatal',
+  { timeout: 120_000 },
+  (thread) => {
+    const program = new URL('late-callback-program.ts', import.meta.url).pathname
+    const { status, stdout, stderr } = spawnSync(process.execPath, [program, String(thread)], {
+      encoding: 'utf8',
+    })
+    expect(stdout, stderr).toContain('neighbour has 41')
+    expect(stderr).toContain('unrelated bug')
+    expect(status).toBe(1)
+  },
+)

@@ -62,7 +62,10 @@ test('accepts applies to a remote payload that was queued during a move', async 
   const [a, b] = await cluster.startAll(['a', 'b'], { load, threads: 1 })
   const ref = await cluster.through(b.node.spawn(worker, { name: 'worker', place: 'main' }))
   await b.node.admin.suspend(ref)
-  const reply = a.node.lookup('worker').ask('add', 'x', { timeoutMs: 60_000 }).catch((fault) => fault.code)
+  const reply = a.node
+    .lookup('worker')
+    .ask('add', 'x', { timeoutMs: 60_000 })
+    .catch((fault) => fault.code)
   await cluster.advance(500)
   await cluster.through(b.node.move(ref, { thread: 1 }))
   await b.node.admin.resume(ref)
