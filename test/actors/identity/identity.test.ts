@@ -141,7 +141,7 @@ test('applies policies, fails closed and never locks administrators out of them'
 test('refuses unsigned writes, and operators who address the store', async () => {
   const { node, user } = await start()
   const operator = await user('ada', 'operate')
-  expect(await codeOf(operator('kill', { path: 'identity/store' }))).toBe('access-denied')
+  expect(await codeOf(operator('kill', { actor: 'identity/store' }))).toBe('access-denied')
   expect(await codeOf(node.find('identity/store').ask('write', { text: '{}', mac: 'x' }))).toBe(
     'message-forbidden',
   )
