@@ -1,0 +1,91 @@
+// Declares the ledger app, which records the audit events of every trusted node.
+import { hash } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Fault, defineApp, param } from 'troupe'
+import { commands } from './commands.ts'
+import { serializeEntry } from './entry.ts'
+import { Ledger } from './ledger.ts'
+import { log, logPath } from './log.ts'
+import { tile } from './tile.ts'
+import type { App, AppContext, AppMetric, AuditEvent } from 'troupe'
+
+export const app: App = defineApp({
+  name: 'ledger',
+  summary: 'Keep a verifiable audit log.',
+  requires: ['identity'],
+  singletons: { [logPath]: log },
+  entities: [{ definition: tile, idleMs: 5_000, residentMax: 64 }],
+  config: {
+    checkpointMs: param.optionOr(
+      param.duration('how often new entries are witnessed', { min: 100, max: 86_400_000 }),
+      10_000,
+    ),
+  },
+  start(context): Ledger {
+    const ledger = new Ledger(context)
+    if (ledger.isWritable) void witnessPeriodically(context, ledger)
+    return ledger
+  },
+  async stop(context) {
+    await context.state.writer.flushed()
+    if (context.node.cluster === undefined) await context.state.checkpoints.createIfBehind()
+  },
+  async audit(event, context) {
+    if (context.state.isWritable) await context.state.writer.write(serializeEvent(event))
+  },
+  commands,
+  metrics: ({ state: { writer, checkpoints } }) => [
+    gauge('ledger_pending_entries', 'Entries queued on this node.', writer.pending),
+    gauge(
+      'ledger_witnessed_entries',
+      'The largest ledger size that this node has signed.',
+      checkpoints.witness.size,
+    ),
+    gauge(
+      'ledger_inconsistent',
+      '1 if this node found a truncation or a fork.',
+      Number(checkpoints.witness.problem !== undefined),
+    ),
+  ],
+  pages: [{ id: 'ledger', title: 'Ledger', role: 'view' }],
+})
+
+/** An oversized event is shortened, so that a caller cannot avoid the audit with long arguments. */
+function serializeEvent({ at, node, caller, action, resource, outcome, details }: AuditEvent): string {
+  const entry = {
+    kind: action.slice(0, 256),
+    actor: caller.slice(0, 256),
+    subject: resource?.slice(0, 1_024),
+    outcome,
+  }
+  try {
+    return serializeEntry({ ...entry, data: details }, node, at)
+  } catch {
+    const json = JSON.stringify(details)
+    return serializeEntry(
+      { ...entry, data: { truncated: json.slice(0, 1_000), sha256: hash('sha256', json) } },
+      node,
+      at,
+    )
+  }
+}
+
+async function witnessPeriodically(
+  context: AppContext<{ checkpointMs: number }>,
+  ledger: Ledger,
+): Promise<void> {
+  const { config, signal } = context
+  while (!signal.aborted) {
+    try {
+      await sleep(config.checkpointMs, undefined, { signal, ref: false })
+      await ledger.checkpoints.createIfBehind()
+    } catch (error) {
+      if (!signal.aborted)
+        context.log.warn(Fault.wrap(error, 'ledger-unavailable', 'Cannot sign the ledger').message)
+    }
+  }
+}
+
+function gauge(name: string, help: string, value: number): AppMetric {
+  return { name, help, type: 'gauge', values: [{ value }] }
+}

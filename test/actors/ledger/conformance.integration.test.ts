@@ -1,0 +1,67 @@
+// Checks proofs against the vectors of transparency-dev/merkle (Apache-2.0) and against Go's tlog package.
+import { execFileSync } from 'node:child_process'
+import { cpSync, existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { hasher } from '../../../actors/ledger/crypto.ts'
+import { checkConsistency, checkInclusion } from '../../../actors/ledger/verify/merkle.ts'
+import { debianProgram, offlineEnv, toolsFolder } from '../../support/programs.ts'
+import { startLedger, temporaryFolder } from './support.ts'
+
+const vectors = '../shared/data/merkle/vectors.json'
+const hex = (text) => Buffer.from(text ?? '', 'base64').toString('hex')
+const base64 = (text) => Buffer.from(text, 'hex').toString('base64')
+const head = (size, root) => ({ size, root: hex(root) })
+
+test.skipIf(!existsSync(vectors))('agrees with all 196 published vectors', () => {
+  const { inclusion, consistency } = JSON.parse(readFileSync(vectors, 'utf8'))
+  const all = [...inclusion, ...consistency]
+  const wrong = all.filter((one) => {
+    const proof = (one.proof ?? []).map(hex)
+    const isValid =
+      'leafIdx' in one
+        ? checkInclusion(
+            hasher,
+            { index: one.leafIdx, hash: hex(one.leafHash) },
+            head(one.treeSize, one.root),
+            proof,
+          )
+        : checkConsistency(hasher, head(one.size1, one.root1), head(one.size2, one.root2), proof)
+    return isValid === one.wantErr
+  })
+  expect([all.length, wrong]).toEqual([196, []])
+})
+
+test("Go's tlog accepts the proofs", { timeout: 600_000 }, async ({ skip }) => {
+  const go = debianProgram('go', ['golang-go'])
+  skip(go === undefined, 'Go is not installed')
+  const cwd = temporaryFolder()
+  const env = {
+    ...offlineEnv,
+    GO111MODULE: 'off',
+    GOFLAGS: '',
+    GOPATH: cwd,
+    GOCACHE: join(toolsFolder, 'go-cache'),
+  }
+  const run = (args, input) => execFileSync(go, args, { cwd, env, input, encoding: 'utf8' }).trim()
+  // The Go distribution includes the package, so nothing is downloaded.
+  const tlog = 'golang.org/x/mod/sumdb/tlog'
+  cpSync(join(run(['env', 'GOROOT']), 'src/cmd/vendor', tlog), join(cwd, 'src', tlog), { recursive: true })
+
+  const { log, fill } = await startLedger()
+  const [cases, earlier] = [[], []]
+  for (const count of [1, 2, 5, 503, 1, 1, 511, 1_300]) {
+    await fill(count)
+    const { size, root } = await log.checkpoint()
+    earlier.push({ oldSize: size, oldRoot: base64(root) })
+    for (const old of earlier) {
+      const proofs = [await log.prove(old.oldSize - 1), { ...old, ...(await log.consistency(old.oldSize)) }]
+      cases.push(...proofs.map((one) => ({ ...one, size, root: base64(root), proof: one.proof.map(base64) })))
+    }
+  }
+  const output = run(
+    ['run', join(import.meta.dirname, 'tlog-check.go')],
+    JSON.stringify([...cases, { ...cases[0], leaf: 'edited' }]),
+  )
+  expect(output.split('\n')).toEqual([...Array(72).fill('true'), 'false'])
+})
