@@ -19,6 +19,8 @@ export const injectedFaultKinds = [
   'wall-clock',
   'thread-kill',
   'thread-freeze',
+  'kill-many',
+  'stop-many',
 ] as const
 
 /**

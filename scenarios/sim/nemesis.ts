@@ -55,7 +55,7 @@ export class Nemesis {
     const victim = names[injected.whom % names.length] ?? ''
     const undo = this.#inject(injected, victim)
     if (undo === undefined) return
-    const seen = { type: 'fault', number: ++this.#count, fault: injected.kind, on: [victim] } as const
+    const seen = { type: 'fault', number: ++this.#count, fault: injected.kind, on: this.#victims(injected) } as const
     recorder.add('run', { ...seen, phase: 'begin' })
     const heal = (): void => {
       if (!this.#open.delete(heal)) return
@@ -73,6 +73,10 @@ export class Nemesis {
     switch (injected.kind) {
       case 'kill':
         return this.#kill(victim)
+      case 'kill-many':
+        return healTogether(this.#victims(injected).map((name) => this.#kill(name)))
+      case 'stop-many':
+        return healTogether(this.#victims(injected).map((name) => this.#stop(name)))
       case 'move-kill':
         return this.#killInMove(injected, victim)
       case 'upgrade':
@@ -130,9 +134,7 @@ export class Nemesis {
         .filter((_, other) => other > one && isCut(one, other))
         .map((to) => cluster.cutOff([from], flavour, [to])),
     )
-    return () => {
-      for (const heal of heals) heal()
-    }
+    return healTogether(heals)
   }
 
   #kill(name: string): Heal | undefined {
@@ -144,6 +146,24 @@ export class Nemesis {
     return () => {
       restart(name)
     }
+  }
+
+  /** Shuts a node down gracefully. It restarts once it has stopped and the fault is healed. */
+  #stop(name: string): Heal | undefined {
+    const { cluster, recorder, restart } = this.#deps
+    const running = cluster.running.find((one) => one.name === name)
+    if (running === undefined || this.frozen.has(name)) return undefined
+    const stopped = cluster.stop(name).then(() => recorder.add(running.label, { type: 'gone' }))
+    return () => void stopped.then(() => restart(name))
+  }
+
+  /** One node or, for the `-many` kinds, any non-empty subset. */
+  #victims({ kind, whom, other, atMs }: InjectedFault): readonly string[] {
+    const { names } = this.#deps
+    const isMany = kind.endsWith('-many')
+    if (isMany && other === 0) return names
+    const random = seededRandom(atMs)
+    return names.filter((_, index) => index === whom % names.length || (isMany && random.next() < 0.5))
   }
 
   /** Requires a healthy, fully mirrored cluster: a root that has just moved has no complete replica. */
@@ -249,6 +269,12 @@ function isMirrored({ running }: TestCluster, name: string): boolean {
   const isHeld = (top: string): boolean =>
     running.some(({ cluster }) => cluster.mirrors?.promotion.has(own.member, top) === true)
   return [...own.facts.homesOf(own.member)].every(({ top, onLoss }) => onLoss !== 'follow' || isHeld(top))
+}
+
+function healTogether(heals: readonly (Heal | undefined)[]): Heal {
+  return () => {
+    for (const heal of heals) heal?.()
+  }
 }
 
 function isOfDisk(kind: InjectedFault['kind']): kind is DiskFaultKind {

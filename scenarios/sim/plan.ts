@@ -2,6 +2,7 @@
 import { driftMax } from '../../runtime/cluster/failure/timing.ts'
 import { injectedFaultKinds } from './injected-fault.ts'
 import { seededRandom } from '../../runtime/contracts/random.ts'
+import { mirroredFrom } from '../../runtime/cluster/placement/next-mirrors.ts'
 import type { InjectedFault, InjectedFaultKind } from './injected-fault.ts'
 import type { PipeShape } from '../../transports/memory/memory-stream-pipe.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
@@ -11,6 +12,8 @@ const atOnceMax = 2
 /** Fault-free time before and after data loss. */
 const calmBeforeMs = 10_000
 const calmAfterMs = 3_000
+/** Cluster sizes, weighted towards those that can fail over. */
+const nodeCounts = [1, 2, 3, 3, 3, 4, 4, 5, 5]
 const nodesDefault = ['a', 'b', 'c', 'd', 'e']
 
 export interface Plan {
@@ -34,7 +37,7 @@ export interface Plan {
 }
 
 export interface PlanOptions {
-  /** Default: 3 to 5, at random. */
+  /** Default: 1 to 5, at random. */
   readonly nodes?: readonly string[] | undefined
   /** Default: 0 or 1, at random. */
   readonly threads?: number | undefined
@@ -56,11 +59,12 @@ interface Bounds {
 export function generatePlan(seed: number | string, overrides: PlanOptions = {}): Plan {
   const random = seededRandom(`plan ${seed}`)
   const { troubleMs = 30_000 } = overrides
-  const count = 3 + random.fork('nodes').integer(3)
+  const count = nodeCounts[random.fork('nodes').integer(nodeCounts.length)]
   const { nodes = nodesDefault.slice(0, count) } = overrides
   const { threads = random.fork('threads').next() < 0.3 ? 1 : 0 } = overrides
   const { kinds = drawKinds(random.fork('kinds')) } = overrides
-  const { losesJournal = kinds.length > 0 && random.fork('journal lost').integer(6) === 0 } = overrides
+  const mayLose = kinds.length > 0 && nodes.length >= mirroredFrom
+  const { losesJournal = mayLose && random.fork('journal lost').integer(6) === 0 } = overrides
   const able = kinds.filter((kind) => threads > 0 || !kind.startsWith('thread-'))
   const of = { kinds: able, troubleMs, nodeCount: nodes.length }
   const mishaps = drawFaults(random.fork('mishaps'), of)

@@ -191,6 +191,17 @@ export class TestCluster implements AsyncDisposable {
     this.#crash(name, clock)
   }
 
+  /** Shuts a node down gracefully and ends its process. The caller advances the clock. */
+  async stop(name: string): Promise<void> {
+    const { node, clock } = this.node(name)
+    this.#running.delete(name)
+    try {
+      await node.stop()
+    } finally {
+      this.#crash(name, clock)
+    }
+  }
+
   /** Pauses a process, like SIGSTOP. */
   freeze(name: string): void {
     this.node(name).clock.freeze()

@@ -4,6 +4,8 @@ import { volatileDefinitionAt, VolatileClients } from './volatile-clients.ts'
 import { DurableClients } from './durable-clients.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { volatileEntity } from './volatile-actors.ts'
+import { durableList } from './durable-actors.ts'
+import { EntityClients } from './entity-clients.ts'
 import type { ClusterNode } from '../../testing/test-cluster.ts'
 import type { Arena, Story } from './story.ts'
 import type { TargetActors } from './volatile-clients.ts'
@@ -43,6 +45,7 @@ export class RandomWorkload implements Story {
   readonly patienceMs: number
   readonly #volatile: VolatileClients
   readonly #durable = new DurableClients()
+  readonly #entities = new EntityClients()
   readonly #profile: WorkloadProfile
 
   constructor(profile: WorkloadProfile = defaultProfile) {
@@ -53,6 +56,7 @@ export class RandomWorkload implements Story {
 
   prepare({ node }: ClusterNode): void {
     node.entities(volatileEntity, { idleMs: 2_000 })
+    node.entities(durableList, { idleMs: 2_000 })
   }
 
   begin(arena: Arena): Promise<void> {
@@ -67,6 +71,7 @@ export class RandomWorkload implements Story {
       const by = able[random.integer(Math.max(1, able.length))]
       const clients = random.integer(keepersOneIn) === 0 ? this.#durable : this.#volatile
       if (by !== undefined) clients.act(arena, by)
+      if (by !== undefined && clients === this.#durable) this.#entities.act(arena, by)
       // Operations start one at a time but overlap.
       await arena.sleep(random.integer(2 * pauseMs))
     }
@@ -79,6 +84,7 @@ export class RandomWorkload implements Story {
     const [first] = running
     if (first === undefined) return
     await this.#durable.check(arena)
+    await this.#entities.check(arena, first)
     await Promise.all(running.map((by) => this.#isAnswered(arena, by)))
     const groupViews = (): string[] =>
       running.map(({ cluster }) =>

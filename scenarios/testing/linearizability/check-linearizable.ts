@@ -4,7 +4,7 @@ import { broken, kept, unknown } from '../checkers/verdict.ts'
 import type { LinearModel, Operation } from './model.ts'
 import type { Verdict } from '../checkers/verdict.ts'
 
-/** Search budget across all keys, about one second. Exceeding it gives `unknown`. */
+/** Search budget per key, about one second, so that a hard key cannot hide another's violation. Exceeding it gives `unknown`. */
 export const linearStepsMax = 2_000_000
 
 /**
@@ -16,12 +16,9 @@ export function checkLinearizable<State, Call, Reply>(
   operations: readonly Operation<Call, Reply>[],
   stepsMax: number = linearStepsMax,
 ): Verdict {
-  let stepsLeft = stepsMax
   let undecided: string | undefined
   for (const [key, ofKey] of Map.groupBy(operations, (operation) => operation.key)) {
-    const search = new LinearSearch(model, ofKey, stepsLeft)
-    const found = search.run()
-    stepsLeft -= search.steps
+    const found = new LinearSearch(model, ofKey, stepsMax).run()
     if (found === 'exhausted') undecided ??= key
     else if (found !== 'linear') return broken(`"${key}" is not linearizable: ${found.reason}`)
   }
