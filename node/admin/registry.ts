@@ -21,6 +21,7 @@ import { kill } from './actors/kill.ts'
 import { load } from './actors/load.ts'
 import { ls } from './inspect/ls.ts'
 import { mailbox } from './inspect/mailbox.ts'
+import { acceptLoss } from './cluster/accept-loss.ts'
 import { mirrors } from './cluster/mirrors.ts'
 import { move } from './placement/move.ts'
 import { nodes } from './cluster/nodes.ts'
@@ -88,6 +89,7 @@ export const adminCommands: readonly AnyAdminCommand[] = [
   views,
   homes,
   mirrors,
+  acceptLoss,
   drain,
   definitions,
   entities,

@@ -44,6 +44,7 @@ export class ChangeHandlers {
   readonly #deps: ChangeHandlersDeps
   /** Whether a batched membership update is pending. */
   #isUpdatePending = false
+  #isRetryPending = false
 
   constructor(deps: ChangeHandlersDeps) {
     this.#deps = deps
@@ -93,6 +94,10 @@ export class ChangeHandlers {
         if (change.from === 0) this.#deps.routes.shardMoved(change.shard)
         guide.changed()
         shards.changed()
+        return
+      case 'replicas-changed':
+      case 'journal-registered':
+        this.#retryLookupsSoon()
         return
       case 'setting-changed':
         // The setting may announce an entity type.
@@ -149,6 +154,16 @@ export class ChangeHandlers {
     this.#deps.shards.changed()
     this.#deps.routes.invalidateAll()
     this.#membersChanged()
+  }
+
+  /** One command can change hundreds of replica sets. */
+  #retryLookupsSoon(): void {
+    if (this.#isRetryPending) return
+    this.#isRetryPending = true
+    this.#deps.clock.later(() => {
+      this.#isRetryPending = false
+      this.#deps.resolver.changed()
+    })
   }
 
   /** Batches updates to avoid quadratic work when many nodes join at once. */

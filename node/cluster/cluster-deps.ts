@@ -28,6 +28,8 @@ export interface ClusterDeps {
   readonly seeds: readonly DialTarget[]
   /** Number of other nodes that replicate durable writes, 0 to 3; default 1. */
   readonly mirrors?: number | undefined
+  /** Whether the whole cluster was just restored, so that its journals must be merged instead of trusted or rejected. */
+  readonly isRestored?: boolean | undefined
   /** Whether this node bootstraps the cluster on its first start. */
   readonly founds: boolean
   readonly keeper: EntityManager

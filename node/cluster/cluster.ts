@@ -9,7 +9,6 @@ import { RouteInvalidation } from './roots/route-invalidation.ts'
 import { ClusterEntityTypes } from './roots/cluster-entity-types.ts'
 import { GroupsApi } from './groups-api.ts'
 import { PeerRpc } from './peer-rpc.ts'
-import { RejoinRecovery } from '../mirrors/failover/rejoin-recovery.ts'
 import { startLoadReport } from './membership/start-load-report.ts'
 import { ThreadBridge } from './thread-bridge.ts'
 import { claimAndFetch } from '../mirrors/failover/fetch-latest.ts'
@@ -45,7 +44,6 @@ export class Cluster {
   readonly groups: GroupsApi
   /** Undefined on a node without a journal. */
   readonly mirrors: Mirrors | undefined
-  readonly #rejoinRecovery: RejoinRecovery
   readonly #lifecycle: MemberLifecycle
   readonly #threads: ThreadBridge
   readonly #voters: VoterManager
@@ -65,20 +63,21 @@ export class Cluster {
     const facts = (): ClusterFacts => this.facts
     const member = (): number => this.member
     const catchUp = (run: (isKnown: boolean) => void): void => agreement.applied.catchUp(run)
-    this.#rejoinRecovery = new RejoinRecovery({
-      ...deps,
-      ground: this,
-      directory: agreement.directory,
-      catchUp,
-    })
     const isLeaving = (): boolean => this.#lifecycle.isLeaving
-    this.#claims = new RootClaims({ ...deps, agreement, member, isLeaving, homecoming: this.#rejoinRecovery })
+    this.#claims = new RootClaims({
+      ...deps,
+      agreement,
+      member,
+      isLeaving,
+      awaitRecords: async (home) => await this.mirrors?.awaitRecords(home),
+    })
     this.#entityTypes = this.#makeEntityTypes(deps)
     this.#resolver = new ClusterResolver({
       facts,
       member,
       isEntity: (path) => this.#entityTypes.isEntity(path),
       isAnnounced: (path) => this.#entityTypes.isAnnounced(path),
+      lacksRecords: (path) => this.#lacksRecords(path),
       isServed: (path) => this.#entityTypes.isServed(path),
       catchUp,
       takeOver: (rootPath, run) => this.#claims.takeovers.startOnDemand(rootPath, run),
@@ -345,7 +344,7 @@ export class Cluster {
         this.#resolver.changed()
         this.#membersChanged()
       },
-      returned: () => this.#rejoinRecovery.ready(),
+      returned: async () => await this.mirrors?.joined(),
       leaseChanged: () => {
         this.#threads.leaseChanged(this.#lifecycle)
         if (this.mayAct) this.#resolver.quorumReached()
@@ -366,9 +365,14 @@ export class Cluster {
       entities: () =>
         [...office.homes.entries()].flatMap(({ isEntity, top: rootPath }) => (isEntity ? [rootPath] : [])),
       passivate: (shards) => fleet.passivateShards(shards),
-      replicate: async (shards) => (await this.mirrors?.entities.transfer(shards)) ?? shards,
+      beforeRelease: async (shards) => await this.mirrors?.upgrade.beforeHandoff(shards),
       stop: (path) => fleet.handOffEntity(path),
     })
+  }
+
+  #lacksRecords(path: string): boolean {
+    if (this.mirrors?.canActivate(path) !== false) return false
+    return this.#deps.keeper.register.find(path)?.definition.isDurable !== false
   }
 
   #onRemoved(): void {
@@ -392,6 +396,11 @@ export class Cluster {
     this.company.sendLeaderHints()
     this.#links.expireCalls(this.mayAct)
     this.#tick = clock.alarm(clock.now() + votersEveryMs, () => this.#poll())
+  }
+
+  /** Logs a warning about this node. */
+  warn(message: string): void {
+    this.note('log', undefined, { level: 'warn', message })
   }
 
   /** Emits a node event. */

@@ -32,6 +32,7 @@ import { journalShow } from './views/journal/show.ts'
 import { journalVerify } from './views/journal/verify.ts'
 import { ls } from './views/inspect/ls.ts'
 import { mailbox } from './views/inspect/mailbox.ts'
+import { acceptLoss } from './views/cluster/accept-loss.ts'
 import { mirrors } from './views/cluster/mirrors.ts'
 import { move } from './views/placement/move.ts'
 import { nodes } from './views/cluster/nodes.ts'
@@ -94,6 +95,7 @@ export const commands: readonly AnyCommand[] = [
   views,
   homes,
   mirrors,
+  acceptLoss,
   drain,
   definitions,
   entities,

@@ -1,30 +1,26 @@
-// Periodically re-evaluates this node's mirrors and proposes replacements.
+// Detects peers whose replication stalls, and proposes replacements for this node's mirrors.
 import { nextMirrors } from '../../runtime/cluster/placement/next-mirrors.ts'
-import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
-import type { CommandResult } from '../../runtime/cluster/commands/result.ts'
-import type { ClusterFacts } from '../../runtime/cluster/state/cluster-facts.ts'
-import type { Command } from '../../runtime/cluster/commands/command.ts'
-import type { Mirror } from './mirror.ts'
+import type { Alarm } from '../../runtime/contracts/clock.ts'
+import type { ReplicationContext } from './replication-context.ts'
+import type { ReplicatorPool } from './replicator-pool.ts'
 
 /** How long a mirror may lag before it is replaced. */
 export const mirrorLateMs = 3_000
 /** Check interval. */
 export const mirrorsEveryMs = 500
 
-export interface MirrorMonitorDeps {
-  readonly clock: Clock
-  /** Desired number of mirrors. */
-  readonly count: number
-  /** The current mirrors. */
-  mirrors(): readonly Mirror[]
-  facts(): ClusterFacts
-  /** This node's number; 0 while it is no member. */
-  member(): number
-  propose(command: Command): Promise<CommandResult>
+export interface MirrorMonitorDeps extends ReplicationContext {
+  readonly pool: ReplicatorPool
+  /** A peer has become late or has recovered. */
+  latenessChanged(): void
 }
 
 export class MirrorMonitor {
   readonly #deps: MirrorMonitorDeps
+  /** Members whose replication has stalled. */
+  late: ReadonlySet<number> = new Set()
+  /** When this process last resumed after a pause, which must not count against its peers. */
+  #resumedMs = -Infinity
   #isAsking = false
   #alarm: Alarm | undefined = undefined
   #isClosed = false
@@ -36,17 +32,10 @@ export class MirrorMonitor {
   }
 
   check(): void {
-    const { clock, count, mirrors, facts, member, propose } = this.#deps
+    const { count, facts, member, propose } = this.#deps
     const self = facts().member(member())
     if (self === undefined || this.#isAsking || this.#isClosed) return
-    const isLate = ({ replicator }: Mirror): boolean =>
-      clock.now() - replicator.laggingSinceMs >= mirrorLateMs
-    const late = new Set(
-      mirrors()
-        .filter(isLate)
-        .map((mirror) => mirror.member),
-    )
-    const next = nextMirrors([...facts().members()], { of: self, count, late })
+    const next = nextMirrors([...facts().members()], { of: self, count, late: this.late })
     if (isSame(next, self.mirrors)) return
     this.#isAsking = true
     const end = (): void => {
@@ -61,9 +50,22 @@ export class MirrorMonitor {
   }
 
   #tick(): void {
-    const { clock } = this.#deps
+    const { clock, pool, latenessChanged } = this.#deps
+    const late = [...pool.shared]
+      .filter(
+        ([, { laggingSinceMs }]) => clock.now() - Math.max(laggingSinceMs, this.#resumedMs) >= mirrorLateMs,
+      )
+      .map(([member]) => member)
+    if (!isSame(late, [...this.late])) {
+      this.late = new Set(late)
+      latenessChanged()
+    }
     this.check()
-    this.#alarm = clock.alarm(clock.now() + mirrorsEveryMs, () => this.#tick())
+    const dueMs = clock.now() + mirrorsEveryMs
+    this.#alarm = clock.alarm(dueMs, () => {
+      if (clock.now() - dueMs > mirrorLateMs / 2) this.#resumedMs = clock.now()
+      this.#tick()
+    })
   }
 }
 

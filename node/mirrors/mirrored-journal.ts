@@ -25,6 +25,8 @@ export interface Mirroring {
   keep(append: Append, settle: Done): void
   /** An announced record may have failed locally. */
   recall(id: string): void
+  /** The actor has stopped writing. */
+  released(id: string, epoch: number): void
   /** Claims the actor at an epoch above those of other nodes. */
   recover(id: string, take: Take): Promise<Claim>
 }
@@ -88,6 +90,7 @@ export class MirroredJournal implements Journal {
 
   release(id: string, epoch: number): void {
     this.own.release(id, epoch)
+    this.mirroring?.released(id, epoch)
   }
 
   read(id: string, fromSeq: number, countMax: number): Promise<readonly JournalRecord[]> {

@@ -1,128 +1,171 @@
-// Coordinates a node's journal replication, both as a primary and as a mirror.
-import { Replicator, nodeGone } from './replicator.ts'
-import { transferRecords } from './transfer-records.ts'
+// Coordinates a node's journal replication, both as an owner and as a replica.
 import { claimNext } from './next-claim.ts'
-import { ReplicationServer } from './replication-server.ts'
-import { decodeReplicationMessage, encodeReplicationMessage } from './replication-protocol.ts'
-import { EntityReplication } from './entity-replication.ts'
-import { Promotion } from './failover/promotion.ts'
-import { idsBelow, Mirror, notOwnerFault } from './mirror.ts'
-import { RetainedRecords } from './failover/retained-records.ts'
+import { decodeReplicationMessage, encodeReplicationMessage, isResponse } from './replication-protocol.ts'
+import { fetchRetryMs, RecordFetcher } from './failover/record-fetcher.ts'
+import { JournalRegistration } from './in-sync/journal-registration.ts'
+import { listActors } from './list-records.ts'
 import { MirrorMonitor } from './mirror-monitor.ts'
+import { notOwnerFault, Ownership } from './ownership.ts'
+import { PendingWrites } from './in-sync/pending-writes.ts'
 import { ReplicaQuery } from './failover/replica-query.ts'
-import { ownershipOf } from './ownership.ts'
-import { threadEpochs } from '../threads/directory/cluster-directory.ts'
-import type { Append, Claim, Journal, JournalRecord } from '../../runtime/contracts/journal.ts'
+import { ReplicaSets } from './in-sync/replica-sets.ts'
+import { ReplicationServer } from './replication-server.ts'
+import { ReplicatorPool } from './replicator-pool.ts'
+import { RollingUpgrade } from './failover/rolling-upgrade.ts'
+import { sendRecords } from './failover/send-records.ts'
+import { transferRecords } from './transfer-records.ts'
+import { UpdateQueue } from './in-sync/update-queue.ts'
+import { describeThrown } from '../../runtime/thrown.ts'
+import { holdersOf, shardKey } from '../../runtime/cluster/state/replica-set.ts'
+import { pause } from '../../runtime/scheduling/pause.ts'
+import type { Append, Claim, JournalRecord } from '../../runtime/contracts/journal.ts'
 import type { ClusterChange } from '../../runtime/cluster/state/change.ts'
+import type { Home } from '../../runtime/cluster/state/home.ts'
 import type { Mirroring } from './mirrored-journal.ts'
-import type { Ownership } from './ownership.ts'
-import type { ReplicatorDeps } from './replicator.ts'
-import type { MirrorMonitorDeps } from './mirror-monitor.ts'
+import type { MirrorsDeps, ReplicationContext } from './replication-context.ts'
 import type { Settle } from './replica-progress.ts'
 
 /** Default number of mirrors per node. */
 export const mirrorsDefault = 1
 
-export interface MirrorsDeps extends Omit<MirrorMonitorDeps, 'mirrors'> {
-  /** The local journal. */
-  readonly journal: Journal
-  /** Returns false under backpressure, and then calls `room` when writable. */
-  send(member: number, bytes: Uint8Array, room: () => void): boolean
-  /** Read barrier: calls back once all earlier commits are applied locally. */
-  catchUp(run: () => void): void
-  /** Whether the path belongs to a registered entity type. */
-  isEntity(path: string): boolean
-}
+type Take = (records: readonly JournalRecord[]) => void
 
 export class Mirrors implements Mirroring {
+  readonly ownership: Ownership
+  readonly pool: ReplicatorPool
+  readonly sets: ReplicaSets
+  readonly fetcher: RecordFetcher
   readonly server: ReplicationServer
-  readonly promotion: Promotion
-  readonly retained: RetainedRecords
-  readonly replicaQuery: ReplicaQuery
-  readonly entities: EntityReplication
-  readonly #deps: MirrorsDeps
-  readonly #watch: MirrorMonitor
-  readonly #mirrors = new Map<number, Mirror>()
-  /** Replicators to move targets that are not mirrors. */
-  readonly #moveReplicators = new Map<number, Replicator>()
-  #lastNumber = 0
+  readonly upgrade: RollingUpgrade
   /** Malformed messages received. */
   malformed = 0
+  readonly #context: ReplicationContext
+  readonly #registration: JournalRegistration
+  readonly #monitor: MirrorMonitor
+  readonly #writes: PendingWrites
+  /** The claim epochs of the actors that are running here. */
+  readonly #running = new Map<string, number>()
+  #dueReview: 'shards' | 'all' | undefined = undefined
   #isClosed = false
 
   constructor(deps: MirrorsDeps) {
-    this.#deps = deps
-    this.promotion = new Promotion(deps)
-    this.retained = new RetainedRecords(deps)
-    this.replicaQuery = new ReplicaQuery({ ...deps, retained: this.retained })
-    this.entities = new EntityReplication({
-      ...deps,
-      isOwn: (id) => this.#isEntityOf(deps.member(), id),
-      isClosed: () => this.#isClosed,
-      replicatorFor: (member, id) => this.#replicatorFor(member, id),
-      renew: (id) => {
-        for (const mirror of this.#mirrors.values()) mirror.resync(id, true)
-      },
+    const member = (): number => (this.#isClosed ? 0 : deps.member())
+    const ownership = new Ownership({ ...deps, member })
+    this.ownership = ownership
+    this.#context = { ...deps, member, ownership, isClosed: () => this.#isClosed }
+    this.pool = new ReplicatorPool(this.#context, (peer) => ({
+      ownerOf: (id) => ownership.ofActor(id)?.lastEpoch,
+      isInSync: (id) => this.sets.has(ownership.keyOf(id) ?? '', peer),
+      beforeReset: (id) => this.sets.exclude(peer, id),
+    }))
+    const shared = {
+      ...this.#context,
+      pool: this.pool,
+      updates: new UpdateQueue(this.#context),
+      query: new ReplicaQuery(this.#context),
+    }
+    this.sets = new ReplicaSets({
+      ...shared,
+      isLate: (peer) => this.#monitor.late.has(peer),
+      quorumChanged: () => this.#writes.review(),
     })
-    this.server = new ReplicationServer({
-      journal: deps.journal,
-      topOf: (member, id) => this.#ownershipOf(id, member)?.top ?? this.retained.inboundRootOf(id, member),
-      // Entities fail over with their shard and need no promotion.
-      holds: (member, since, root) =>
-        this.#isEntityOf(member, root.top) || this.promotion.hold(member, since, root),
-      refused: () => this.malformed++,
+    this.#writes = new PendingWrites({ ...shared, sets: this.sets })
+    this.fetcher = new RecordFetcher({
+      ...shared,
+      sets: this.sets,
+      fetchEnded: (peer, key) => this.server.release(peer, key),
     })
-    this.#watch = new MirrorMonitor({ ...deps, mirrors: () => this.all })
+    this.server = this.#createServer()
+    this.upgrade = new RollingUpgrade(shared)
+    this.#registration = new JournalRegistration(shared)
+    this.#monitor = new MirrorMonitor({ ...shared, latenessChanged: () => this.sets.reviewAll() })
   }
 
-  /** This node's mirrors according to the local cluster state. */
-  get all(): readonly Mirror[] {
-    return [...this.#mirrors.values()]
+  /** Call after each join, before the member is up. @throws {Fault} `journal-foreign` `name-taken` */
+  async joined(): Promise<void> {
+    // Responses to the requests of an earlier membership never arrive.
+    this.pool.closeAll()
+    this.#running.clear()
+    await this.#registration.register()
   }
 
+  /** Whether a durable entity of a local shard can be activated without waiting for records. */
+  canActivate(path: string): boolean {
+    if (this.upgrade.isActive) return this.upgrade.mayServeEntities
+    const { facts, member } = this.#context
+    const key = this.ownership.keyOf(path) ?? ''
+    return this.sets.has(key, member()) || holdersOf(facts().replicas(key)).length === 0
+  }
+
+  /** Waits for the records of a root that failed over to this node, for as long as it is assigned here. */
+  async awaitRecords({ top, epoch }: Home): Promise<void> {
+    const { clock, facts, warn } = this.#context
+    if (holdersOf(facts().replicas(top)).length === 0) return
+    for (let attempt = 1; this.ownership.ofKey(top)?.epoch === epoch; attempt++) {
+      try {
+        return await this.fetcher.acquire(top)
+      } catch (error) {
+        if (attempt === 1) warn(describeThrown(error).message)
+        await pause(clock, fetchRetryMs)
+      }
+    }
+  }
+
+  /** Also true after ownership was lost, so that a late write is not acknowledged from the local disk alone. */
   isWanted(id: string): boolean {
-    return this.#deps.count > 0 && this.#ownershipOf(id)?.isShared === true
+    return this.ownership.keyOf(id) !== undefined && this.upgrade.accepts(id)
   }
 
   announce(append: Append): void {
-    for (const { replicator } of this.#mirrors.values()) replicator.announce(append)
+    for (const peer of this.#peersOf(append.id)) this.pool.shared.get(peer)?.announce(append)
   }
 
   recall(id: string): void {
-    for (const { replicator } of this.#mirrors.values()) replicator.recall(id)
+    for (const replicator of this.pool.shared.values()) replicator.recall(id)
   }
 
   keep(append: Append, settle: Settle): void {
-    if (append.kind === 'snapshot') {
-      for (const { replicator } of this.#mirrors.values()) replicator.copySnapshot(append)
+    const { id, seq, kind } = append
+    if (kind === 'snapshot') {
+      for (const peer of this.#peersOf(id)) this.pool.shared.get(peer)?.copySnapshot(append)
       settle(undefined)
-    } else this.#replicate(append, append, settle)
+      return
+    }
+    this.#writes.add({ id, seq, append, settle })
+    // The actor has been running since before its unit needed a replica set, as an anonymous root can.
+    if (!this.upgrade.isActive && !this.sets.has(this.ownership.keyOf(id) ?? '', this.#context.member()))
+      void this.#acquireForWrite(id)
   }
 
-  async recover(id: string, take: (records: readonly JournalRecord[]) => void): Promise<Claim> {
+  async recover(id: string, take: Take): Promise<Claim> {
+    const unit = this.ownership.ofActor(id)
+    if (unit === undefined && this.isWanted(id)) throw notOwnerFault(id)
+    if (unit === undefined) return await this.#context.journal.recover(id, undefined, take)
+    if (this.upgrade.isActive) await this.upgrade.beforeRecovery(id, unit)
+    if (!this.upgrade.isActive) await this.fetcher.acquire(id)
     const claim = await this.#claim(id, take)
-    // Recovery may find unacknowledged records. Replicate them to promotable mirrors before they become visible.
-    const ownership = this.#ownershipOf(id)
-    const holders =
-      ownership === undefined
-        ? []
-        : this.all.filter((one) => one.holds(ownership.top) && !one.replicator.has(id, claim.seq))
-    if (holders.length === 0) return claim
-    await new Promise<void>((resolve, reject) => {
-      this.#replicate({ id, seq: claim.seq }, undefined, (fault) =>
-        fault === undefined ? resolve() : reject(fault),
+    // Recovery may find unacknowledged records. They must survive a failover once they have been read.
+    if (claim.seq > 0 && this.isWanted(id)) {
+      const fault = await new Promise<Error | undefined>((settle) =>
+        this.#writes.add({ id, seq: claim.seq, settle }),
       )
-    })
+      if (fault !== undefined) throw fault
+    }
+    this.#running.set(id, claim.epoch)
     return claim
+  }
+
+  released(id: string, epoch: number): void {
+    if (this.#running.get(id) !== epoch) return
+    this.#running.delete(id)
+    for (const replicator of this.pool.shared.values()) replicator.forget(id)
   }
 
   /** Handles a replication message. */
   take(from: number, bytes: Uint8Array): void {
     const message = decodeReplicationMessage(bytes)
     if (message === undefined) this.malformed++
-    else if (message.type === 'opened' || message.type === 'copied' || message.type === 'held')
-      for (const replicator of [this.#mirrors.get(from)?.replicator, this.#moveReplicators.get(from)])
-        replicator?.take(message)
+    else if (isResponse(message)) this.pool.take(from, message)
     else
       void this.server.handle(from, message).then((answer) => {
         if (answer !== undefined) this.#reply(from, encodeReplicationMessage(answer))
@@ -131,31 +174,20 @@ export class Mirrors implements Mirroring {
 
   /** Called while a change is applied. */
   changed(change: ClusterChange): void {
-    this.promotion.changed(change)
-    const own = this.#deps.member()
     if (change.type === 'home-changed') {
-      const { top: rootPath, from, to, home } = change
-      if (from !== 0 && from !== own) this.server.release(from, rootPath)
-      if (from === own) for (const mirror of this.#mirrors.values()) mirror.forget(rootPath)
-      if (to === own && home.onLoss === 'follow') this.#sync(rootPath)
-      return
-    }
-    if (change.type === 'shard-changed' && change.to === own && change.from === 0)
-      this.entities.onShardsAcquired(own, change.shard)
-    if (change.type !== 'member-joined' && change.type !== 'member-changed' && change.type !== 'member-ended')
-      return
-    if (change.type === 'member-ended') this.#ended(change.member.number)
-    if (change.type === 'member-changed' && change.member.number === own) this.#reconcile()
-    // This node is no longer a member.
-    if (this.#deps.facts().member(own) === undefined) this.renewed()
-    // Not while the change is being applied.
-    this.#deps.clock.later(() => this.#watch.check())
+      this.server.release(change.from, change.top)
+      if ([change.from, change.to].includes(this.#context.member())) this.sets.review(change.top)
+    } else if (change.type === 'shard-changed' || change.type === 'replicas-changed') {
+      this.sets.review(change.type === 'shard-changed' ? shardKey(change.shard) : change.key)
+      this.#scheduleReview('shards')
+    } else if (change.type.startsWith('member-') || change.type === 'journal-registered') this.renewed()
   }
 
-  /** Called after a snapshot skipped changes. */
+  /** Called when membership changes or a snapshot skips changes. */
   renewed(): void {
-    this.promotion.renewed()
-    this.#reconcile()
+    this.server.prune((member) => this.#context.facts().member(member) !== undefined)
+    this.pool.prune()
+    this.#scheduleReview('all')
   }
 
   /**
@@ -163,167 +195,99 @@ export class Mirrors implements Mirroring {
    * @throws {Fault} `node-lost` `journal-fenced` the outcome is unknown · `copies-refused` no progress
    */
   async transfer(rootPath: string, member: number): Promise<void> {
-    const { clock, journal } = this.#deps
+    const { clock, journal, facts } = this.#context
     // Most journals are empty; do not pause the root for a lookup.
     if (journal.tip === 1) return
-    const replicator = this.#replicatorFor(member, rootPath)
-    const topOf = (id: string): string | undefined =>
-      this.#ownershipOf(id)?.top ?? this.retained.outboundHomeOf(id)?.top
-    for await (const id of idsBelow({ journal, topOf }, rootPath))
-      await transferRecords(replicator, id, clock)
+    // Outdated local records must not replace the target's; it fetches the current ones when it needs them.
+    if (holdersOf(facts().replicas(rootPath)).length > 0 && !this.sets.has(rootPath, this.#context.member()))
+      return
+    const actors = await listActors(this.#context, [rootPath])
+    for (const id of actors.get(rootPath) ?? []) await transferRecords(this.pool.to(member), id, clock)
   }
 
-  /** Sends retained records to the member that respawned a root. @throws {Fault} as `transfer` */
-  async sendRetained(rootPath: string, member: number): Promise<void> {
-    await this.retained.leave(rootPath, () => this.transfer(rootPath, member))
-  }
-
-  /** Called when the fetch of a root's records has finished. */
-  onFetched(rootPath: string): void {
-    this.retained.arrived(rootPath)
-    if (this.#ownershipOf(rootPath)?.isShared === true) this.#sync(rootPath)
+  /** See `sendRecords`. */
+  sendTo(owner: number, keys: readonly string[]): Promise<void> {
+    return sendRecords({ ...this.#context, pool: this.pool, sets: this.sets }, keys, owner)
   }
 
   close(): void {
     this.#isClosed = true
-    this.#watch.close()
-    this.promotion.close()
-    this.#drop()
+    this.#monitor.close()
+    this.#registration.close()
+    this.pool.closeAll()
+    this.#writes.review()
   }
 
-  #sync(rootPath: string): void {
-    if (!this.retained.isInbound(rootPath))
-      for (const mirror of this.#mirrors.values()) mirror.resync(rootPath)
-  }
-
-  #ended(member: number): void {
-    this.server.forget(member)
-    this.#moveReplicators.get(member)?.close()
-    this.#moveReplicators.delete(member)
-  }
-
-  #isEntityOf(member: number, id: string): boolean {
-    return this.#deps.facts().home(id) === undefined && this.#ownershipOf(id, member)?.top === id
-  }
-
-  #ownershipOf(id: string, member: number = this.#deps.member()): Ownership | undefined {
-    return ownershipOf(this.#deps.facts(), id, { member, isEntity: this.#deps.isEntity })
-  }
-
-  /** Settles once all mirrors have the record; at once if none is assigned. */
-  #replicate(record: Pick<Append, 'id' | 'seq'>, append: Append | undefined, settle: Settle): void {
-    const rootPath = this.#ownershipOf(record.id)?.top
-    if (
-      rootPath === undefined ||
-      this.#deps.facts().member(this.#deps.member()) === undefined ||
-      this.#isClosed
-    ) {
-      settle(notOwnerFault(record.id))
-      return
-    }
-    let left = this.#mirrors.size
-    if (left === 0) settle(undefined)
-    let isOver = false
-    for (const mirror of this.#mirrors.values())
-      mirror.replicate(rootPath, record, {
-        append,
-        settle: (fault) => {
-          left--
-          if (isOver || (fault === undefined && left > 0)) return
-          isOver = true
-          settle(fault)
-        },
-      })
-  }
-
-  /** Reconciles the mirrors with the cluster state. Pending acknowledgements pass to the replacements. */
-  #reconcile(): void {
-    const self = this.#deps.facts().member(this.#deps.member())
-    if (self === undefined) {
-      this.#drop()
-      return
-    }
-    const gone = this.all.filter(({ member }) => !self.mirrors.includes(member))
-    const come = self.mirrors.filter((member) => !this.#mirrors.has(member))
-    for (const { member } of gone) this.#mirrors.delete(member)
-    const added = come.map((member) => this.#begin(member))
-    for (const [place, mirror] of gone.entries()) this.#handOver(mirror, added[place])
-    for (const mirror of added) {
-      for (const { top: rootPath, onLoss } of this.#deps.facts().homesOf(self.number))
-        if (onLoss === 'follow' && !this.retained.isInbound(rootPath)) mirror.sync(rootPath)
-    }
-    if (added.length > 0) this.entities.onShardsAcquired(self.number)
-  }
-
-  #begin(member: number): Mirror {
-    const mirror = new Mirror({
-      ...this.#replicatorDeps(member),
-      member,
-      since: () => this.#deps.facts().member(this.#deps.member())?.mirrorsSince ?? 0,
-      topOf: (id) => this.#ownershipOf(id)?.top,
-      epochOf: (rootPath) => this.#deps.facts().home(rootPath)?.epoch ?? 0,
-    })
-    this.#mirrors.set(member, mirror)
-    return mirror
-  }
-
-  #replicatorFor(member: number, id: string): Replicator {
-    const known = this.#mirrors.get(member)?.replicator ?? this.#moveReplicators.get(member)
-    if (known !== undefined) return known
-    // A request to a former member would never complete.
-    if (this.#deps.facts().member(member) === undefined) throw nodeGone(id)
-    const replicator = new Replicator(this.#replicatorDeps(member))
-    this.#moveReplicators.set(member, replicator)
-    return replicator
-  }
-
-  #replicatorDeps(member: number): ReplicatorDeps {
-    const { clock, journal, send } = this.#deps
-    return {
-      clock,
+  #createServer(): ReplicationServer {
+    const { journal, setAside, facts } = this.#context
+    const { ownership } = this
+    return new ReplicationServer({
       journal,
-      nextNumber: () => ++this.#lastNumber,
-      send: (bytes, room) => send(member, bytes, room),
-      ownerOf: (id) => this.#ownershipOf(id)?.owner ?? this.retained.ownerOf(id, member),
+      setAside,
+      keyOf: (peer, id) => {
+        const key = ownership.keyOf(id) ?? ''
+        const isFetched = this.fetcher.sourceOf(key) === peer && ownership.ofKey(key) !== undefined
+        return isFetched || ownership.ofKey(key, peer) !== undefined ? key : undefined
+      },
+      isRunning: (id) => {
+        const unit = this.#running.has(id) ? ownership.ofActor(id) : undefined
+        return unit !== undefined && facts().replicas(unit.key).inSync.length === 0
+      },
+      refused: () => this.malformed++,
+    })
+  }
+
+  #peersOf(id: string): readonly number[] {
+    const unit = this.ownership.ofActor(id)
+    return unit === undefined ? [] : this.sets.quorumOf(unit, true).members
+  }
+
+  async #acquireForWrite(id: string): Promise<void> {
+    while (this.ownership.ofActor(id) !== undefined) {
+      try {
+        return await this.fetcher.acquire(id)
+      } catch {
+        await pause(this.#context.clock, fetchRetryMs)
+      }
     }
   }
 
-  #handOver(from: Mirror, to: Mirror | undefined): void {
-    for (const { id, seq, settle } of from.close()) {
-      const rootPath = this.#ownershipOf(id)?.top
-      if (rootPath === undefined) settle(notOwnerFault(id))
-      else if (to === undefined) settle(undefined)
-      else to.replicate(rootPath, { id, seq }, { settle })
-    }
+  /** Deferred, because nothing may be proposed while a change is being applied. */
+  #scheduleReview(scope: 'shards' | 'all'): void {
+    if (this.#dueReview === undefined) this.#context.clock.later(() => this.#review())
+    if (this.#dueReview !== 'all') this.#dueReview = scope
   }
 
-  /** Fails all pending acknowledgements after this node's membership ends. */
-  #drop(): void {
-    const mirrors = this.all
-    this.#mirrors.clear()
-    for (const replicator of this.#moveReplicators.values()) replicator.close()
-    this.#moveReplicators.clear()
-    for (const mirror of mirrors) for (const { id, settle } of mirror.close()) settle(notOwnerFault(id))
+  #review(): void {
+    const scope = this.#dueReview
+    this.#dueReview = undefined
+    void this.fetcher.mergeShards()
+    this.upgrade.mirrorShards()
+    if (scope !== 'all') return
+    // The cluster version may have risen. A rejection is reported by `joined`.
+    this.#registration.register().catch(() => undefined)
+    this.#monitor.check()
+    this.sets.reviewAll()
+    this.#writes.review()
   }
 
   #reply(to: number, bytes: Uint8Array): void {
-    this.#deps.send(to, bytes, () => this.#reply(to, bytes))
+    this.#context.send(to, bytes, () => this.#reply(to, bytes))
   }
 
   /**
    * Home epochs increase cluster-wide, and incarnations count up from their home's first epoch. A higher stored
    * epoch comes from a takeover or a previous cluster; a read barrier tells which.
    */
-  async #claim(id: string, take: (records: readonly JournalRecord[]) => void): Promise<Claim> {
-    const { journal, catchUp } = this.#deps
-    const { owner = -1 } = this.#ownershipOf(id) ?? {}
-    const first = owner + 1 - threadEpochs
-    if (first <= 0) return await journal.recover(id, undefined, take)
+  async #claim(id: string, take: Take): Promise<Claim> {
+    const { journal, catchUp } = this.#context
+    const unit = this.ownership.ofActor(id)
+    if (unit === undefined) throw notOwnerFault(id)
     const passed = async (last: number): Promise<void> => {
-      if (last < owner) return
+      if (last < unit.lastEpoch) return
       await new Promise<void>((resolve) => catchUp(resolve))
-      if (this.#ownershipOf(id) === undefined) throw notOwnerFault(id)
+      if (this.ownership.ofActor(id) === undefined) throw notOwnerFault(id)
     }
-    return await claimNext(journal, { id, first, take, passed })
+    return await claimNext(journal, { id, first: unit.firstEpoch, take, passed })
   }
 }

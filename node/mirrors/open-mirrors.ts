@@ -3,10 +3,14 @@ import { Fault } from '../../runtime/fault.ts'
 import { mirrorsMax } from '../../runtime/cluster/state/member.ts'
 import { MirroredJournal } from './mirrored-journal.ts'
 import { Mirrors, mirrorsDefault } from './mirrors.ts'
+import { Ownership } from './ownership.ts'
+import { recordsUnavailable } from './failover/unavailable.ts'
+import { recordVersions } from './failover/record-versions.ts'
+import { saveDivergedCopy } from './failover/diverged-copies.ts'
 import type { CouncilClient } from '../cluster/consensus/council-client.ts'
 import type { ClusterDeps } from '../cluster/cluster-deps.ts'
 import type { NodeMoves } from '../migration/node/moves.ts'
-import type { MirrorsDeps } from './mirrors.ts'
+import type { MirrorsDeps } from './replication-context.ts'
 import type { PeerConnection } from '../cluster/peers/peer-connection.ts'
 
 /** The cluster services that mirrors need. */
@@ -16,6 +20,8 @@ export interface MirrorContext {
   readonly member: number
   /** The connection to a member. */
   talk(member: number): PeerConnection | undefined
+  call(member: number, method: string, input: unknown): Promise<unknown>
+  warn(message: string): void
   onClosed(run: () => Promise<void>): void
   /** Moves transfer records through the mirrors' replicators. */
   readonly moves: NodeMoves
@@ -24,23 +30,35 @@ export interface MirrorContext {
 /** @returns undefined on a node without a journal @throws {Fault} `mirrors-invalid` */
 export function openMirrors(
   context: MirrorContext,
-  deps: Pick<ClusterDeps, 'clock' | 'runtime' | 'mirrors'> & Pick<MirrorsDeps, 'isEntity'>,
+  deps: ClusterDeps & Pick<MirrorsDeps, 'isEntity'>,
 ): Mirrors | undefined {
   const { clock, runtime, mirrors: count = mirrorsDefault } = deps
   const { agreement } = context
   if (!Number.isInteger(count) || count < 0 || count > mirrorsMax) throw invalid(count)
-  const journal = runtime.host.durability?.journal
-  if (!(journal instanceof MirroredJournal)) return undefined
+  const view = { facts: () => agreement.facts, member: () => context.member, isEntity: deps.isEntity }
+  const ownership = new Ownership(view)
+  runtime.host.asks.explainTimeout = (path) =>
+    recordsUnavailable(agreement.facts, ownership.keyOf(path) ?? '', path)
+  const { journal, codec } = runtime.host.durability ?? {}
+  if (!(journal instanceof MirroredJournal) || codec === undefined) return undefined
+  const local = { ...view, clock, journal: journal.own }
+  const folder = deps.storage.folder.replace(/[^/\\]*$/, 'diverged')
   const mirrors = new Mirrors({
-    clock,
-    journal: journal.own,
+    ...local,
     count,
-    facts: () => agreement.facts,
-    member: () => context.member,
+    isRestored: deps.isRestored,
     propose: (command) => agreement.proposals.propose(command),
     send: (to, bytes, room) => context.talk(to)?.wire.send('copies', bytes, room) === true,
+    call: (to, method, input) => context.call(to, method, input),
     catchUp: (run) => agreement.applied.catchUp(run),
-    isEntity: deps.isEntity,
+    warn: (message) => context.warn(message),
+    async setAside(id) {
+      const file = await saveDivergedCopy(
+        { ...local, codec, folder, disk: deps.storage.disk, node: deps.name },
+        id,
+      )
+      context.warn(`The local copy of "${id}" differs from the current one and was saved to ${file}`)
+    },
   })
   agreement.directory.watch(
     (change) => mirrors.changed(change),
@@ -50,8 +68,8 @@ export function openMirrors(
   journal.mirroring = mirrors
   context.moves.freight = {
     bring: (rootPath, member) => mirrors.transfer(rootPath, member),
-    traces: (rootPaths) => mirrors.retained.versions(rootPaths),
-    bequeath: (rootPath, member) => mirrors.sendRetained(rootPath, member),
+    traces: (rootPaths) => recordVersions(local, rootPaths),
+    bequeath: (keys, member) => mirrors.sendTo(member, keys),
   }
   return mirrors
 }

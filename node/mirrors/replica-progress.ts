@@ -1,6 +1,7 @@
 // Tracks one actor's replica on a peer and sends its missing records in order.
-import { resumePoint } from './resume-point.ts'
+import { isNewer, positionIn, resumePoint, versionOf } from './resume-point.ts'
 import { Fault } from '../../runtime/fault.ts'
+import type { ResumePoint } from './resume-point.ts'
 import type { Append, Journal, JournalHead, JournalRecord } from '../../runtime/contracts/journal.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { ReplicationClient } from './replication-client.ts'
@@ -20,8 +21,14 @@ export interface ReplicaProgressDeps {
   readonly client: ReplicationClient<Sent>
   /** The highest epoch of the actor's current home; undefined if this node no longer owns it. */
   ownerOf(id: string): number | undefined
-  /** Called before the replica is reset. */
-  onReset?(id: string): void
+  /** Resolves once the peer does not count as in sync, because a reset is not atomic. */
+  beforeReset?(id: string): Promise<void>
+  isInSync?(id: string): boolean
+  /** Whether a replica that is at least as new as the local records is left as it is. */
+  keepsNewer?(id: string): boolean
+  /** Whether the peer must save its records before a reset. @param isDiverged false if they are too old to compare */
+  setsAside?(isDiverged: boolean): boolean
+  setFailing(id: string, isFailing: boolean): void
   /** Called once when replication of the actor ends. */
   ended(id: string): void
 }
@@ -38,7 +45,7 @@ export interface ReplicateOptions {
   /** The record, if still in memory; otherwise it is read from disk. */
   readonly append?: Append | undefined
   readonly settle: Settle
-  /** Whether the wait is bound to this peer and cannot pass to a replacement mirror. */
+  /** Whether a transfer waits, as opposed to a write. */
   readonly isBound?: boolean
 }
 
@@ -113,17 +120,19 @@ export class ReplicaProgress {
 
   /** Whether acknowledgements from that opening are still valid. */
   isOpenSince(opening: number): boolean {
-    return this.#opening === opening && this.#owner !== 0
+    return this.#opening === opening && this.#owner !== 0 && !this.#isOver
   }
 
   /** All records after a rejected one fail too, so reopen the replica. */
   refused(): void {
+    this.#deps.setFailing(this.id, this.#waiting.length > 0)
     this.#owner = 0
     this.#scheduleCatchUp(copyRetryMs)
   }
 
   /** All records up to `seq` are durable on the peer. */
   acknowledge(seq: number): void {
+    if (seq > this.ackedSeq || seq >= this.#wanted) this.#deps.setFailing(this.id, false)
     this.ackedSeq = seq
     while ((this.#waiting[0]?.seq ?? Infinity) <= seq) this.#waiting.shift()?.settle(undefined)
   }
@@ -140,12 +149,19 @@ export class ReplicaProgress {
     return true
   }
 
+  /** Ends replication, unless a transfer waits for it. */
+  cancel(fault: Fault): void {
+    if (!this.#waiting.some(({ isBound }) => isBound)) this.#giveUp(fault)
+  }
+
   /**
    * Stops sending, so as not to interfere with a successor for the same actor.
    * @returns the remaining waiters
    */
   end(): readonly Waiting[] {
-    if (!this.#isOver) this.#deps.ended(this.id)
+    if (this.#isOver) return []
+    this.#deps.ended(this.id)
+    this.#deps.setFailing(this.id, false)
     this.#isOver = true
     return this.#waiting.splice(0)
   }
@@ -188,7 +204,7 @@ export class ReplicaProgress {
       while (this.#owner !== 0 && this.#sent < this.#wanted && !this.#isOver) await this.#sendPage()
       this.#isLive = this.#owner !== 0
       this.#isCatchingUp = false
-      if (!this.#isLive && this.#waiting.length > 0) this.#scheduleCatchUp(copyRetryMs)
+      if (!this.#isLive && this.#waiting.length > 0) this.refused()
     } catch (error) {
       this.#isCatchingUp = false
       this.#owner = 0
@@ -212,24 +228,50 @@ export class ReplicaProgress {
       found = await this.#ask(owner)
     }
     if (!found.isOpen) return
-    const epochAt = async (seq: number): Promise<number | undefined> => {
-      const [record] = await journal.read(id, seq, 1)
-      return record?.seq === seq && record.kind !== 'snapshot' ? record.epoch : undefined
-    }
-    const start = await resumePoint(found, { ...head, epochAt })
+    const start = await this.#prepare(head, found)
     if (this.#isOver) return
     this.#owner = owner
     this.#inCluster = inCluster
     this.#opening++
     this.#shift = start.shift
-    this.#sent = this.ackedSeq = start.sent
+    this.#sent = start.sent
+    this.ackedSeq = start.isAnew ? 0 : start.sent
     if (start.isAnew) await this.#resetReplica(head)
     this.acknowledge(this.ackedSeq)
   }
 
+  /** Finds where to resume and, if the replica must be reset, makes that safe. */
+  async #prepare(head: JournalHead, found: ReplicaStatus): Promise<ResumePoint> {
+    const { id } = this
+    const { journal, client, keepsNewer, isInSync, beforeReset, setsAside } = this.#deps
+    const recordAt = async (seq: number): Promise<JournalRecord | undefined> => {
+      const [record] = await journal.read(id, seq, 1)
+      return record?.seq === seq && record.kind !== 'snapshot' ? record : undefined
+    }
+    if (keepsNewer?.(id) === true && found.seq > 0) {
+      const last = await recordAt(head.seq)
+      if (last === undefined || !isNewer(versionOf(last), versionOf(found)))
+        return { shift: 0, sent: head.seq, isAnew: false }
+    }
+    const start = await resumePoint(found, { ...head, epochAt: async (seq) => (await recordAt(seq))?.epoch })
+    if (!start.isAnew || found.seq === 0) return start
+    const sent = positionIn(head, found)
+    // The one record that an in-sync replica lacks has replaced all earlier ones, so no reset is needed.
+    if (isInSync?.(id) === true && sent === head.firstSeq - 1) {
+      const { kind } = (await recordAt(head.firstSeq)) ?? {}
+      if (kind === 'whole' || kind === 'end') return { shift: found.seq - sent, sent, isAnew: false }
+    }
+    await beforeReset?.(id)
+    if (!this.#isOver && setsAside?.(sent >= head.firstSeq) === true && !(await client.setAside(id))) {
+      this.#deps.setFailing(id, !this.#isOver)
+      throw this.#lost()
+    }
+    return start
+  }
+
   /** Reports the replica as closed if replication ended meanwhile. */
   async #ask(epoch: number): Promise<ReplicaStatus> {
-    const [found] = this.#isOver ? [] : await this.#deps.client.open([{ id: this.id, epoch }])
+    const found = this.#isOver ? undefined : await this.#deps.client.open({ id: this.id, epoch })
     return found !== undefined && !this.#isOver ? found : { isOpen: false, seq: 0, epoch: 0, fence: 0 }
   }
 
@@ -242,7 +284,6 @@ export class ReplicaProgress {
     const base = records.find(isBase)
     if (base === undefined) throw this.#lost()
     const first = appendOf(base)
-    this.#deps.onReset?.(this.id)
     this.#send({ ...first, seq: first.seq - 1, kind: 'end', body: new Uint8Array(0), tags: [] })
     this.#send({ ...first, kind: first.kind === 'snapshot' ? 'whole' : first.kind })
   }

@@ -1,7 +1,7 @@
 // Sends replication requests to one peer, with batching and a bounded in-flight window.
 import { Fault } from '../../runtime/fault.ts'
 import { Group, recordLength, tagsLength } from '../journal/log/group.ts'
-import { encodeReplicationMessage } from './replication-protocol.ts'
+import { encodeReplicationMessage, namesPerMessageMax } from './replication-protocol.ts'
 import type { HomeMark } from '../../runtime/cluster/commands/command.ts'
 import type { Append } from '../../runtime/contracts/journal.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
@@ -32,7 +32,12 @@ export class ReplicationClient<M> {
   readonly #deps: ReplicationClientDeps
   /** Called per batch with the indexes of rejected records, or undefined if the outcome is unknown. */
   readonly #answered: (marks: readonly M[], refused: readonly number[] | undefined) => void
-  readonly #open = new Map<number, { readonly atMs: number; readonly run: Waiting }>()
+  readonly #open = new Map<number, { readonly type: string; readonly atMs: number; readonly run: Waiting }>()
+  /** Time of the last response, by request type. */
+  readonly #answeredMs = new Map<string, number>()
+  #nextOpen:
+    | { readonly actors: OpenReplica[]; readonly found: Promise<readonly ReplicaStatus[]> }
+    | undefined = undefined
   readonly #unsent: Uint8Array[] = []
   readonly #whenRoom: (() => void)[] = []
   #group = new Group()
@@ -49,10 +54,12 @@ export class ReplicationClient<M> {
     this.#answered = answered
   }
 
-  /** Start time of the oldest pending request, if any. */
-  get waitingSinceMs(): number | undefined {
-    const [oldest] = this.#open.values()
-    return oldest?.atMs
+  /** Since when requests of some type have had no response, or Infinity. A long queue that moves is no stall. */
+  get stalledSinceMs(): number {
+    let sinceMs = Infinity
+    for (const { type, atMs } of this.#open.values())
+      sinceMs = Math.min(sinceMs, Math.max(atMs, this.#answeredMs.get(type) ?? atMs))
+    return sinceMs
   }
 
   get isFull(): boolean {
@@ -74,11 +81,29 @@ export class ReplicationClient<M> {
   }
 
   /**
-   * Opens replicas, ordered after all records added so far.
+   * Opens a replica, ordered after all records added so far. Calls in the same turn share a request.
    * @throws {Fault} `node-lost`
    */
-  async open(actors: readonly OpenReplica[]): Promise<readonly ReplicaStatus[]> {
-    if (this.#marks.length > 0) await new Promise<void>((resolve) => this.#whenRoom.push(resolve))
+  async open(actor: OpenReplica): Promise<ReplicaStatus | undefined> {
+    if (this.#nextOpen === undefined || this.#nextOpen.actors.length >= namesPerMessageMax) {
+      const actors: OpenReplica[] = []
+      this.#nextOpen = { actors, found: this.#openAll(actors) }
+    }
+    const index = this.#nextOpen.actors.push(actor) - 1
+    return (await this.#nextOpen.found)[index]
+  }
+
+  /** @returns whether the peer has saved its records of the actor @throws {Fault} `node-lost` */
+  async setAside(id: string): Promise<boolean> {
+    const answer = await this.#ask({ type: 'set-aside', number: this.#deps.nextNumber(), id })
+    return answer.type === 'saved' && answer.isSaved
+  }
+
+  async #openAll(actors: readonly OpenReplica[]): Promise<readonly ReplicaStatus[]> {
+    await new Promise<void>((resolve) => this.#deps.clock.later(resolve))
+    if (this.#nextOpen?.actors === actors) this.#nextOpen = undefined
+    if (this.#marks.length > 0 && !this.#isClosed)
+      await new Promise<void>((resolve) => this.#whenRoom.push(resolve))
     const answer = await this.#ask({ type: 'open', number: this.#deps.nextNumber(), actors })
     return answer.type === 'opened' ? answer.found : []
   }
@@ -95,6 +120,7 @@ export class ReplicationClient<M> {
   take(answer: ReplicationResponse): void {
     const waiting = this.#open.get(answer.number)
     this.#open.delete(answer.number)
+    if (waiting !== undefined) this.#answeredMs.set(waiting.type, this.#deps.clock.now())
     waiting?.run(answer)
   }
 
@@ -115,7 +141,7 @@ export class ReplicationClient<M> {
   }
 
   #post(request: ReplicationRequest, run: Waiting): void {
-    this.#open.set(request.number, { atMs: this.#deps.clock.now(), run })
+    this.#open.set(request.number, { type: request.type, atMs: this.#deps.clock.now(), run })
     this.#unsent.push(encodeReplicationMessage(request))
     if (this.#unsent.length === 1) this.#sendAll()
   }

@@ -16,8 +16,6 @@ import type { HomeMark } from '../../runtime/cluster/commands/command.ts'
 import type { BinarySchema } from '../../runtime/bytes/schema.ts'
 
 const format = 1
-/** No home has this epoch; a `hold` with it marks the root as out of sync. */
-export const noEpoch = 0
 /** Actors or roots per message. */
 export const namesPerMessageMax = 1_024
 
@@ -42,7 +40,9 @@ export type ReplicationRequest =
   | { readonly type: 'open'; readonly number: number; readonly actors: readonly OpenReplica[] }
   /** Records as a frame of the log, in order. */
   | { readonly type: 'copy'; readonly number: number; readonly frame: Uint8Array }
-  /** Declares these roots fully replicated as of the given home epochs. @see Member.mirrorsSince */
+  /** Asks the peer to save its diverging records before they are reset. */
+  | { readonly type: 'set-aside'; readonly number: number; readonly id: string }
+  /** Cluster version 1 only. Declares these roots fully replicated as of the given home epochs. @see Member.mirrorsSince */
   | {
       readonly type: 'hold'
       readonly number: number
@@ -55,6 +55,7 @@ export type ReplicationResponse =
   /** Lists rejected records by their index in the frame. */
   | { readonly type: 'copied'; readonly number: number; readonly refused: readonly number[] }
   | { readonly type: 'held'; readonly number: number; readonly isMirror: boolean }
+  | { readonly type: 'saved'; readonly number: number; readonly isSaved: boolean }
 
 export type ReplicationMessage = ReplicationRequest | ReplicationResponse
 
@@ -95,6 +96,8 @@ const messageSchema: BinarySchema<ReplicationMessage> = variants<ReplicationMess
     record<Of<'copied'>>({ type: constant('copied'), number: uint(), refused: list(uint(), Infinity) }),
   ],
   held: [6, record<Of<'held'>>({ type: constant('held'), number: uint(), isMirror: flag })],
+  'set-aside': [7, record<Of<'set-aside'>>({ type: constant('set-aside'), number: uint(), id: path })],
+  saved: [8, record<Of<'saved'>>({ type: constant('saved'), number: uint(), isSaved: flag })],
 })
 
 export function encodeReplicationMessage(message: ReplicationMessage): Uint8Array {
@@ -108,4 +111,8 @@ export function decodeReplicationMessage(message: Uint8Array): ReplicationMessag
   } catch {
     return undefined
   }
+}
+
+export function isResponse(message: ReplicationMessage): message is ReplicationResponse {
+  return ['opened', 'copied', 'held', 'saved'].includes(message.type)
 }

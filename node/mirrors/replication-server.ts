@@ -1,7 +1,6 @@
 // Stores replicated records in the local journal, accepting them only from the actor's owner in the cluster state.
 import { checkFrame, frameHeadAt, readRecords } from '../journal/log/frame.ts'
 import { Fault } from '../../runtime/fault.ts'
-import type { HomeMark } from '../../runtime/cluster/commands/command.ts'
 import type {
   ReplicationResponse,
   ReplicationRequest,
@@ -10,24 +9,26 @@ import type {
 } from './replication-protocol.ts'
 import type { Journal } from '../../runtime/contracts/journal.ts'
 
-/** Open replicas per peer. */
-export const copiesOpenedMax = 1_000_000
+/** Open replicas per peer. Beyond it the oldest is closed, and its next record reopens it. */
+export const copiesOpenedMax = 100_000
 
 export interface ReplicationServerDeps {
   readonly journal: Journal
-  /** The actor's root path; undefined if the member does not own it. */
-  topOf(member: number, id: string): string | undefined
-  /** A member reports that a root is fully replicated here. Returns whether the report is accepted. */
-  holds(member: number, since: number, root: HomeMark): boolean
+  /** The actor's unit, if the member may send its records. */
+  keyOf(member: number, id: string): string | undefined
+  /** Whether a merge must leave the actor alone, because it is running here. */
+  isRunning(id: string): boolean
+  setAside(id: string): Promise<void>
   /** Counts protocol violations. */
   refused(reason: string): void
 }
 
 export class ReplicationServer {
   readonly #deps: ReplicationServerDeps
-  /** By member, the epoch at which each replica was opened. */
-  readonly #open = new Map<number, Map<string, number>>()
-  readonly #below = new Map<string, Set<string>>()
+  /** By member and actor, the open replicas. */
+  readonly #open = new Map<number, Map<string, { readonly key: string; readonly epoch: number }>>()
+  /** The ids of open replicas, by `member key`. */
+  readonly #byUnit = new Map<string, Set<string>>()
   /** Records stored. */
   records = 0
 
@@ -49,43 +50,60 @@ export class ReplicationServer {
         const refused = await this.#copy(from, request.frame)
         return refused === undefined ? undefined : { type: 'copied', number, refused }
       }
-      case 'hold': {
-        const taken = request.roots.map((root) => this.#deps.holds(from, request.since, root))
-        return { type: 'held', number, isMirror: taken.every(Boolean) }
-      }
+      case 'hold':
+        // An older primary waits for this response. Promotion is decided by replica sets alone.
+        return { type: 'held', number, isMirror: true }
+      case 'set-aside':
+        return { type: 'saved', number, isSaved: await this.#setAside(from, request.id) }
     }
   }
 
-  /** Closes the replicas of a former member. */
-  forget(member: number): void {
-    const { journal } = this.#deps
-    for (const [id, epoch] of this.#open.get(member) ?? []) journal.release(id, epoch)
-    this.#open.delete(member)
+  /** Closes the replicas of former members. */
+  prune(isMember: (member: number) => boolean): void {
+    for (const [member, open] of this.#open) {
+      if (isMember(member)) continue
+      for (const id of open.keys()) this.#close(member, id)
+      this.#open.delete(member)
+    }
   }
 
-  /** Closes the replicas of a root and its descendants after it moved or terminated. */
-  release(member: number, rootPath: string): void {
-    const open = this.#open.get(member)
-    for (const id of [rootPath, ...(this.#below.get(rootPath) ?? [])]) {
-      const epoch = open?.get(id)
-      if (epoch === undefined) continue
-      open?.delete(id)
-      this.#deps.journal.release(id, epoch)
-    }
-    this.#below.delete(rootPath)
+  /** Closes the replicas of a unit that the member no longer sends. */
+  release(member: number, key: string): void {
+    for (const id of this.#byUnit.get(`${member} ${key}`) ?? []) this.#close(member, id)
+  }
+
+  #close(member: number, id: string): void {
+    const replica = this.#open.get(member)?.get(id)
+    if (replica === undefined) return
+    this.#open.get(member)?.delete(id)
+    const unit = `${member} ${replica.key}`
+    this.#byUnit.get(unit)?.delete(id)
+    if (this.#byUnit.get(unit)?.size === 0) this.#byUnit.delete(unit)
+    this.#deps.journal.release(id, replica.epoch)
+  }
+
+  async #setAside(from: number, id: string): Promise<boolean> {
+    if (this.#open.get(from)?.has(id) !== true) return false
+    return await this.#deps.setAside(id).then(
+      () => true,
+      () => false,
+    )
   }
 
   async #begin(from: number, { id, epoch }: OpenReplica): Promise<ReplicaStatus> {
-    const { topOf } = this.#deps
-    const open = this.#open.get(from) ?? new Map<string, number>()
-    this.#open.set(from, open)
-    const rootPath = topOf(from, id)
-    if (rootPath === undefined || (open.size >= copiesOpenedMax && !open.has(id))) return refusal(0)
-    open.delete(id)
-    if (rootPath !== id) this.#below.set(rootPath, (this.#below.get(rootPath) ?? new Set()).add(id))
+    const { keyOf, isRunning } = this.#deps
+    const key = keyOf(from, id)
+    if (key === undefined) return refusal(0)
+    if (isRunning(id)) return newerThanAny
+    this.#close(from, id)
     try {
       const found = await this.#follow(id, epoch)
-      open.set(id, epoch)
+      if (keyOf(from, id) !== key) return refusal(0)
+      const open = this.#open.get(from) ?? new Map<string, { key: string; epoch: number }>()
+      if (open.size >= copiesOpenedMax) this.#close(from, open.keys().next().value ?? '')
+      this.#open.set(from, open.set(id, { key, epoch }))
+      const unit = `${from} ${key}`
+      this.#byUnit.set(unit, (this.#byUnit.get(unit) ?? new Set<string>()).add(id))
       return { isOpen: true, ...found, fence: 0 }
     } catch (error) {
       return refusal(fenceIn(error))
@@ -123,7 +141,7 @@ export class ReplicationServer {
       for (const [place, record] of records.entries()) {
         const { position: _, isCopy: __, ...append } = record
         // Epoch 0 is never valid, so the append fails unless the replica is open.
-        this.#deps.journal.append({ ...append, owner: open?.get(record.id) ?? 0 }, (fault) => {
+        this.#deps.journal.append({ ...append, owner: open?.get(record.id)?.epoch ?? 0 }, (fault) => {
           if (fault === undefined) this.records++
           else refused.push(place)
           if (--left === 0) resolve(refused)
@@ -132,6 +150,8 @@ export class ReplicationServer {
     })
   }
 }
+
+const newerThanAny: ReplicaStatus = { isOpen: true, seq: 1, epoch: Number.MAX_SAFE_INTEGER, fence: 0 }
 
 function refusal(fence: number): ReplicaStatus {
   return { isOpen: false, seq: 0, epoch: 0, fence }

@@ -8,30 +8,33 @@ import type { ReplicaProgressDeps, ReplicateOptions, Sent, Settle } from './repl
 import type { ReplicationClientDeps } from './replication-client.ts'
 
 export interface ReplicatorDeps
-  extends ReplicationClientDeps, Omit<ReplicaProgressDeps, 'client' | 'ended'> {}
-
-/** A pending acknowledgement. */
-export interface PendingAck {
-  readonly id: string
-  readonly seq: number
-  readonly settle: Settle
-}
+  extends ReplicationClientDeps, Omit<ReplicaProgressDeps, 'client' | 'ended' | 'setFailing'> {}
 
 export class Replicator {
   readonly client: ReplicationClient<Sent>
   readonly #deps: ReplicaProgressDeps
   readonly #copies = new Map<string, ReplicaProgress>()
-  #refusedSinceMs = Infinity
+  /** Actors that the peer rejects, and since when, oldest first. */
+  readonly #failing = new Map<string, number>()
   #isClosed = false
 
   constructor(deps: ReplicatorDeps) {
     this.client = new ReplicationClient(deps, (sent, refused) => this.#answered(sent, refused))
-    this.#deps = { ...deps, client: this.client, ended: (id) => this.#copies.delete(id) }
+    this.#deps = {
+      ...deps,
+      client: this.client,
+      ended: (id) => this.#copies.delete(id),
+      setFailing: (id, isFailing) => {
+        if (isFailing) this.#failing.set(id, this.#failing.get(id) ?? deps.clock.now())
+        else this.#failing.delete(id)
+      },
+    }
   }
 
-  /** Time of the oldest unanswered request or unresolved rejection, or Infinity. */
+  /** Since when the peer has made no progress or has rejected an actor, or Infinity. */
   get laggingSinceMs(): number {
-    return Math.min(this.#refusedSinceMs, this.client.waitingSinceMs ?? Infinity)
+    const [failingSinceMs = Infinity] = this.#failing.values()
+    return Math.min(failingSinceMs, this.client.stalledSinceMs)
   }
 
   /** Number of actors whose replicas lag. */
@@ -73,11 +76,6 @@ export class Replicator {
     this.#copies.get(append.id)?.replicateSnapshot(append)
   }
 
-  /** Whether all records up to `seq` are durable on the peer. */
-  has(id: string, seq: number): boolean {
-    return this.ackedSeqOf(id) >= seq
-  }
-
   /** Resolves once all locally durable records are durable on the peer. @throws {Fault} if the outcome is unknown */
   async catchUp(id: string): Promise<void> {
     const head = await this.#deps.journal.head(id)
@@ -104,21 +102,20 @@ export class Replicator {
     if (copy?.isIdle === true) copy.end()
   }
 
+  /** Stops replicating an actor whose records the peer no longer needs. */
+  cancel(id: string): void {
+    this.#copies.get(id)?.cancel(nodeGone(id))
+  }
+
   take(answer: ReplicationResponse): void {
     this.client.take(answer)
   }
 
-  /** @returns the pending acknowledgements, for a replacement mirror */
-  close(): PendingAck[] {
+  /** Fails all waiters. */
+  close(): void {
     this.#isClosed = true
     this.client.close()
-    const left: PendingAck[] = []
-    for (const copy of this.#copies.values())
-      for (const { seq, settle, isBound } of copy.end()) {
-        if (isBound) settle(nodeGone(copy.id))
-        else left.push({ id: copy.id, seq, settle })
-      }
-    return left
+    for (const copy of this.#copies.values()) for (const { settle } of copy.end()) settle(nodeGone(copy.id))
   }
 
   #answered(sent: readonly Sent[], refused: readonly number[] | undefined): void {
@@ -126,13 +123,8 @@ export class Replicator {
     const isRefused = new Set(refused)
     for (const [place, { copy, opening, seq }] of sent.entries()) {
       if (!copy.isOpenSince(opening)) continue
-      if (refused === undefined || isRefused.has(place)) {
-        this.#refusedSinceMs = Math.min(this.#refusedSinceMs, this.#deps.clock.now())
-        copy.refused()
-      } else if (seq > copy.ackedSeq) {
-        this.#refusedSinceMs = Infinity
-        copy.acknowledge(seq)
-      }
+      if (refused === undefined || isRefused.has(place)) copy.refused()
+      else if (seq > copy.ackedSeq) copy.acknowledge(seq)
     }
   }
 }

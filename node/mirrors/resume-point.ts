@@ -30,11 +30,31 @@ export interface ResumePoint {
 export async function resumePoint(there: Mark, original: PrimaryLog): Promise<ResumePoint> {
   const { firstSeq, seq } = original
   if (there.seq === 0 && firstSeq <= 1) return { shift: 0, sent: 0, isAnew: false }
-  const same = seq - (seq % numberingSpan) + (there.seq % numberingSpan)
+  const same = positionIn(original, there)
   if (same >= firstSeq && same <= seq && (await original.epochAt(same)) === there.epoch)
     return { shift: there.seq - same, sent: same, isAnew: false }
   const sent = Math.max(0, firstSeq - 1)
   // The `end` record precedes the first record sent, and must be numbered above all existing ones.
   const spans = Math.floor(Math.max(0, there.seq - sent) / numberingSpan) + (there.seq >= sent ? 1 : 0)
   return { shift: spans * numberingSpan, sent, isAnew: true }
+}
+
+/** The replica's last sequence number in the primary's numbering. */
+export function positionIn({ seq }: Pick<PrimaryLog, 'seq'>, there: Mark): number {
+  return seq - (seq % numberingSpan) + (there.seq % numberingSpan)
+}
+
+/** How recent a copy is: the last writer's epoch and the record count. */
+export interface ReplicaVersion {
+  readonly epoch: number
+  readonly records: number
+}
+
+export function versionOf({ epoch, seq }: Mark): ReplicaVersion {
+  return { epoch, records: seq % numberingSpan }
+}
+
+/** As in Raft, the newer copy has all acknowledged records of the older: each writer starts with all of them. */
+export function isNewer(one: ReplicaVersion, other: ReplicaVersion): boolean {
+  return one.epoch > other.epoch || (one.epoch === other.epoch && one.records > other.records)
 }

@@ -5,6 +5,8 @@ import type { Replicator } from './replicator.ts'
 
 /** How long a transfer may make no progress, as on a full disk. A moving root may be paused meanwhile. */
 export const transferStallMsMax = 5_000
+/** Concurrent actor transfers of one bulk copy. Low enough that live writes do not queue behind it. */
+export const transfersAtOnceMax = 64
 
 /**
  * Resolves once all locally durable records are durable on the target.
@@ -24,6 +26,20 @@ export async function transferRecords(replicator: Replicator, id: string, clock:
     await replicator.catchUp(id)
   } finally {
     alarm.cancel()
+  }
+}
+
+/** Transfers many actors with bounded concurrency, and keeps no state about them. @throws {Fault} as `transferRecords` */
+export async function transferAll(
+  replicator: Replicator,
+  ids: readonly string[],
+  clock: Clock,
+): Promise<void> {
+  for (let from = 0; from < ids.length; from += transfersAtOnceMax) {
+    const batch = ids.slice(from, from + transfersAtOnceMax)
+    const untracked = batch.filter((id) => replicator.ackedSeqOf(id) === 0)
+    await Promise.all(batch.map((id) => transferRecords(replicator, id, clock)))
+    for (const id of untracked) replicator.forget(id)
   }
 }
 

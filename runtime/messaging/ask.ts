@@ -16,6 +16,8 @@ export class AskCounters {
   expired = 0
   /** Results dropped because the ask had already settled. */
   late = 0
+  /** Set by the cluster: why an actor cannot reply at present, if that is known. */
+  explainTimeout: ((path: string) => Fault | undefined) | undefined = undefined
 
   get waiting(): number {
     return this.opened - this.replied - this.faulted - this.expired
@@ -89,12 +91,19 @@ export class Ask implements Origin, TimerEntry {
     this.table?.delete(this.id)
     this.#counters.expired++
     const attempt = `Cannot ask "${this.#to.path}" for "${this.name}"`
+    const cause = this.#counters.explainTimeout?.(this.#to.path)
+    const why = cause === undefined ? '' : `. ${cause.message}`
     this.#reject?.(
-      new Fault('ask-expired', `${attempt}: no reply within ${this.#timeoutMs} ms, the outcome is unknown`, {
-        hint: 'Inspect the actor with "why"; retry only if the message is idempotent.',
-        outcome: 'unknown',
-        details: { timeoutMs: this.#timeoutMs },
-      }),
+      new Fault(
+        'ask-expired',
+        `${attempt}: no reply within ${this.#timeoutMs} ms, the outcome is unknown${why}`,
+        {
+          hint: 'Inspect the actor with "why"; retry only if the message is idempotent.',
+          outcome: 'unknown',
+          details: { timeoutMs: this.#timeoutMs },
+          ...(cause === undefined ? {} : { cause, hint: cause.hint }),
+        },
+      ),
     )
   }
 

@@ -55,7 +55,12 @@ export class Nemesis {
     const victim = names[injected.whom % names.length] ?? ''
     const undo = this.#inject(injected, victim)
     if (undo === undefined) return
-    const seen = { type: 'fault', number: ++this.#count, fault: injected.kind, on: this.#victims(injected) } as const
+    const seen = {
+      type: 'fault',
+      number: ++this.#count,
+      fault: injected.kind,
+      on: this.#victims(injected),
+    } as const
     recorder.add('run', { ...seen, phase: 'begin' })
     const heal = (): void => {
       if (!this.#open.delete(heal)) return
@@ -262,13 +267,11 @@ export class Nemesis {
   }
 }
 
-/** Whether all of the node's durable roots that can fail over are fully replicated. */
+/** Whether another node is in sync for every root and shard that this one is in sync for. */
 function isMirrored({ running }: TestCluster, name: string): boolean {
-  const own = running.find((one) => one.name === name)?.cluster
-  if (own === undefined) return false
-  const isHeld = (top: string): boolean =>
-    running.some(({ cluster }) => cluster.mirrors?.promotion.has(own.member, top) === true)
-  return [...own.facts.homesOf(own.member)].every(({ top, onLoss }) => onLoss !== 'follow' || isHeld(top))
+  return running.every(({ cluster }) =>
+    [...cluster.facts.replicaSets()].every(([, { inSync }]) => inSync.some((node) => node !== name)),
+  )
 }
 
 function healTogether(heals: readonly (Heal | undefined)[]): Heal {

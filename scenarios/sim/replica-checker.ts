@@ -20,6 +20,7 @@ export class ReplicaChecker {
         facts.view,
         [...facts.members()].map(({ number, status, uid }) => [number, status, uid]),
         [...facts.homes()].map(({ top, member, epoch, isSettled }) => [top, member, epoch, isSettled]),
+        [...facts.replicaSets()].map(([, { inSync }]) => inSync.join('+')).join(),
         this.#textOf(facts.shards()),
       ])
       const known = this.#known.get(index)

@@ -85,7 +85,12 @@ async function awaitShardHandoff(
 ): Promise<void> {
   const gone = Promise.withResolvers<void>()
   const look = (): void => {
-    if (facts.shards().every(({ from }) => from !== number)) gone.resolve()
+    if (
+      facts
+        .shards()
+        .every(({ from, owner, target }) => from !== number && (owner !== number || target === undefined))
+    )
+      gone.resolve()
   }
   const unwatch = agreement.directory.watch(look, look)
   try {

@@ -18,7 +18,7 @@ export interface MirrorsInput {
 export interface MirrorLine extends Located {
   /** Its name; null where the node has none. */
   readonly mirror: string | null
-  /** Durable roots and active entities to replicate, and how many are fully replicated. */
+  /** Durable roots and shards to replicate, and for how many it is in sync. */
   readonly roots: number
   readonly held: number
   /** Actors with writes waiting for replication. */
@@ -60,13 +60,22 @@ export const mirrors: MainThreadCommand<MirrorsInput, MirrorList> = {
 }
 
 /** This node's mirrors: a placeholder row if it has none, and no rows if it has no journal. */
-export function mirrorsOf({ facts, mirrors: own }: Cluster, nowMs: number): MirrorLine[] {
+export function mirrorsOf({ facts, member: self, mirrors: own }: Cluster, nowMs: number): MirrorLine[] {
   if (own === undefined) return []
-  if (own.all.length === 0) return [{ mirror: null, roots: 0, held: 0, behind: 0, lateMs: 0 }]
-  return own.all.map(({ member, counts, replicator: copier }) => ({
-    mirror: facts.member(member)?.name ?? `member ${member}`,
-    ...counts,
-    behind: copier.behind,
-    lateMs: Math.max(0, Math.round(nowMs - copier.laggingSinceMs)),
-  }))
+  const assigned = facts.member(self)?.mirrors ?? []
+  if (assigned.length === 0) return [{ mirror: null, roots: 0, held: 0, behind: 0, lateMs: 0 }]
+  const { ownership, sets, pool } = own
+  const keys = ownership
+    .keys()
+    .filter((key) => sets.has(key, self) && ownership.ofKey(key)?.isMirrored === true)
+  return assigned.map((member) => {
+    const { behind = 0, laggingSinceMs = Infinity } = pool.shared.get(member) ?? {}
+    return {
+      mirror: facts.member(member)?.name ?? `member ${member}`,
+      held: keys.filter((key) => sets.has(key, member)).length,
+      roots: keys.length,
+      behind,
+      lateMs: Math.max(0, Math.round(nowMs - laggingSinceMs)),
+    }
+  })
 }

@@ -31,8 +31,7 @@ export async function replicaStatus(
   const isMirror = facts.member(home)?.mirrors.includes(member) === true
   const part = home === member ? 'home' : isMirror ? 'mirror' : 'former'
   if (head === undefined && (top === undefined || part === 'former')) return undefined
-  // Entities fail over with their shard, which is assigned to a mirror.
-  const isHeir = isMirror && (top === undefined || mirrors?.promotion.has(home, top.top) === true)
+  const isHeir = part !== 'home' && mirrors?.sets.has(mirrors.ownership.keyOf(id) ?? '', member) === true
   return { part, seq: head?.seq ?? 0, behind: part === 'home' ? 0 : null, isHeir }
 }
 

@@ -63,6 +63,8 @@ function isAllowed(
       )
     case 'settle':
     case 'shed':
+    case 'journal':
+    case 'replicas':
     case 'lease':
     case 'unlease':
       return isOwn(command.member)
@@ -84,6 +86,7 @@ function isAllowed(
       )
     case 'revoke':
     case 'pardon':
+    case 'accept-loss':
       return isOperator
   }
 }

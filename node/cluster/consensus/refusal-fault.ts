@@ -19,6 +19,7 @@ export type RefusedCode =
   | 'revocations-full'
   | 'command-malformed'
   | 'member-outdated'
+  | 'journal-foreign'
 
 export interface RefusalDetails {
   readonly why: string

@@ -20,6 +20,8 @@ export interface ClusterResolverDeps {
   isAnnounced(path: string): boolean
   /** Whether this node can activate the entity. */
   isServed(path: string): boolean
+  /** Whether the entity is durable and this node is not an in-sync replica of its shard. */
+  lacksRecords?(path: string): boolean
   /** Read barrier; see `AppliedIndex.catchUp`. */
   catchUp(run: (isKnown: boolean) => void): void
   /**
@@ -172,6 +174,7 @@ export class ClusterResolver implements ClusterDirectory {
   }
 
   #isHeld(path: string): boolean {
+    if (this.#deps.lacksRecords?.(path) === true) return true
     return this.#heldShards.size > 0 && this.#heldShards.has(shardOf(path))
   }
 

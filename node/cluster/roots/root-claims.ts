@@ -9,7 +9,6 @@ import type { CouncilClient } from '../consensus/council-client.ts'
 import type { Claim } from '../../../runtime/cluster/commands/command.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { Home } from '../../../runtime/cluster/state/home.ts'
-import type { RejoinRecovery } from '../../mirrors/failover/rejoin-recovery.ts'
 import type { RootSpawnRequest } from '../../threads/directory/spawn-request.ts'
 
 /** Maximum abandoned claims tracked. They commit within seconds or never. */
@@ -21,7 +20,8 @@ export interface RootClaimDeps extends Pick<ClusterDeps, 'clock' | 'random' | 'r
   member(): number
   /** While leaving, stopped roots keep their names. */
   isLeaving(): boolean
-  readonly homecoming: Pick<RejoinRecovery, 'fetchMissing'>
+  /** Resolves once this node has the root's records or no longer owns it. */
+  awaitRecords(home: Home): Promise<void>
 }
 
 export class RootClaims {
@@ -44,7 +44,7 @@ export class RootClaims {
       member,
       home: (rootPath) => agreement.facts.home(rootPath),
       start: async (home) => {
-        await deps.homecoming.fetchMissing(home)
+        await deps.awaitRecords(home)
         // The root may have been reassigned, or this node removed, in the meantime.
         const { epoch } = agreement.facts.home(home.top) ?? {}
         if (epoch !== home.epoch || member() !== home.member) throw expelled(home.top)

@@ -22,8 +22,8 @@ export interface ShardHandoffDeps {
   entities(): Iterable<string>
   /** Passivates eligible entities and waits for the results. */
   passivate(shards: readonly number[]): Promise<void>
-  /** Replicates the shards' records to their new owners. @returns the fully replicated shards */
-  replicate(shards: readonly Shard[]): Promise<readonly Shard[]>
+  /** Runs after passivation; a rejection postpones the release. */
+  beforeRelease(shards: readonly Shard[]): Promise<void>
   /** Stops an entity that cannot be passivated. */
   stop(path: string): void
 }
@@ -99,8 +99,8 @@ export class ShardHandoff {
 
   async #shedTo(shards: readonly Shard[]): Promise<boolean> {
     try {
-      const marks = (await this.#deps.replicate(shards)).map(({ shard, epoch }) => ({ shard, epoch }))
-      if (marks.length === 0) return false
+      await this.#deps.beforeRelease(shards)
+      const marks = shards.map(({ shard, epoch }) => ({ shard, epoch }))
       const answer = await this.#deps.propose({ type: 'shed', member: this.#deps.member(), shards: marks })
       // The local replica may lag behind the response.
       return answer.type === 'counted' && this.#due().length === 0

@@ -4,6 +4,8 @@ import { entityNameIn } from '../../../runtime/cluster/state/entity-setting.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { isOpen } from '../../../runtime/cluster/state/member.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
+import { inSyncMembers, writerOf } from '../../../runtime/cluster/state/replica-set.ts'
+import type { Mirrors } from '../../mirrors/mirrors.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { DrainPlanOptions } from '../../../runtime/cluster/placement/drain-plan.ts'
@@ -13,6 +15,8 @@ import type { PeerConnection } from '../../cluster/peers/peer-connection.ts'
 
 /** Drain timeout at shutdown. Remaining roots follow their node-loss policy. */
 export const shutdownDrainMsMax = 4_000
+/** Upper bound on the drain timeout, which is extended while records are being copied. */
+export const shutdownCopyMsMax = 25_000
 /** How long to wait without reachable peers or a lease; long enough for a reconnect or an election. */
 export const shutdownDrainStuckMsMax = 500
 
@@ -31,6 +35,8 @@ export interface DrainContext {
   readonly member: number
   readonly mayAct: boolean
   readonly moves: Pick<NodeMoves, 'moveAll' | 'nameless'>
+  readonly mirrors: Pick<Mirrors, 'sets'> | undefined
+  warn(message: string): void
   drain(number: number): Promise<void>
   talk(member: number): Pick<PeerConnection, 'line'> | undefined
 }
@@ -95,7 +101,24 @@ export async function drainBeforeShutdown(
   clock: Clock,
   owes: () => boolean,
 ): Promise<void> {
-  if (cluster.member === 0 || !hasConnectedTarget(cluster)) return
+  if (cluster.member === 0) return
+  if (hasConnectedTarget(cluster)) await drainWithTimeout(cluster, clock, owes)
+  warnOfLastReplicas(cluster)
+}
+
+function warnOfLastReplicas(cluster: DrainContext): void {
+  const { facts, member } = cluster
+  const held = [...facts.replicaSets()].filter(([, set]) => {
+    const live = inSyncMembers(facts, set)
+    return live.length === 1 && live[0]?.number === member
+  })
+  if (held.length === 0 || eligibleTargets(cluster).length === 0) return
+  cluster.warn(
+    `Stopping with the last live replica of ${held.length} roots and shards. They are unavailable until this node returns; keep its journal.`,
+  )
+}
+
+async function drainWithTimeout(cluster: DrainContext, clock: Clock, owes: () => boolean): Promise<void> {
   const controller = new AbortController()
   const { signal } = controller
   const all = runDrain(cluster, clock, { owes, signal }).catch(() => undefined)
@@ -128,17 +151,21 @@ async function runDrain(cluster: DrainContext, clock: Clock, { owes, signal }: B
     if (!isAgain) break
     await pause(clock, retryMs)
   }
-  await until(() => cluster.facts.shards().every(({ from }) => from !== cluster.member))
+  await until(() => cluster.facts.shards().every((shard) => writerOf(shard) !== cluster.member))
   await pause(clock, lingerMs)
   await until(() => !owes())
 }
 
 /** Resolves when the drain times out or no target remains. */
 async function drainTimeout(cluster: DrainContext, clock: Clock, signal: AbortSignal): Promise<void> {
-  const untilMs = clock.now() + shutdownDrainMsMax
+  const latestMs = clock.now() + shutdownCopyMsMax
+  let untilMs = clock.now() + shutdownDrainMsMax
   let ableMs = clock.now()
   while (!signal.aborted && clock.now() < untilMs && clock.now() - ableMs < shutdownDrainStuckMsMax) {
+    const copied = cluster.mirrors?.sets.runner.copied
     await pause(clock, pollEveryMs)
+    if (cluster.mirrors?.sets.runner.copied !== copied)
+      untilMs = Math.min(latestMs, clock.now() + shutdownDrainMsMax)
     if (eligibleTargets(cluster).length === 0) return
     if (cluster.mayAct && hasConnectedTarget(cluster)) ableMs = clock.now()
   }

@@ -9,6 +9,6 @@ export interface JournalTransfer {
   bring(rootPath: string, member: number): Promise<void>
   /** Reports how recent the local records of the given roots are. */
   traces(rootPaths: readonly string[]): Promise<readonly unknown[]>
-  /** Sends retained records to the member that respawned the root. @throws {Fault} if the transfer fails */
-  bequeath(rootPath: string, member: number): Promise<void>
+  /** Sends the local records of roots or shards to their owner. @throws {Fault} if the transfer fails */
+  bequeath(keys: readonly string[], member: number): Promise<void>
 }

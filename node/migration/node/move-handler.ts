@@ -6,7 +6,7 @@ import {
   parseMoveRequest,
 } from './move-protocol.ts'
 import { checkDowngrade, lowerVersions } from './downgrade-check.ts'
-import { notOwnerFault } from '../../mirrors/mirror.ts'
+import { notOwnerFault } from '../../mirrors/ownership.ts'
 import { trafficSampleMsMax, sampleTraffic } from './traffic-sample.ts'
 import type { CouncilClient } from '../../cluster/consensus/council-client.ts'
 import type { ClusterDeps } from '../../cluster/cluster-deps.ts'
@@ -71,7 +71,8 @@ export class MoveHandler {
       case 'move-trace':
         return isStringArray(input) ? (freight()?.traces(input) ?? []) : undefined
       case 'move-bequeath':
-        return typeof input === 'string' ? this.#sendRetainedRecords(input, member) : undefined
+        if (typeof input === 'string') return this.#sendRecords([input], member)
+        return isStringArray(input) ? this.#sendRecords(input, member) : undefined
       case 'move-landed':
         return typeof input === 'string' ? this.#awaitHandoff(input) : undefined
       case 'move-root':
@@ -101,12 +102,13 @@ export class MoveHandler {
       }))
   }
 
-  /** Sends records only to the root's owner according to the council. */
-  async #sendRetainedRecords(rootPath: string, member: number): Promise<null> {
-    const { agreement } = this.#deps
-    await new Promise<void>((resolve) => agreement.applied.catchUp(() => resolve()))
-    if (agreement.facts.home(rootPath)?.member !== member) throw notOwnerFault(rootPath)
-    await this.#deps.freight()?.bequeath(rootPath, member)
+  /** Sends records only to their owner according to the council. */
+  async #sendRecords(keys: readonly string[], member: number): Promise<null> {
+    const { agreement, freight } = this.#deps
+    const isCurrent = await new Promise<boolean>((resolve) => agreement.applied.catchUp(resolve))
+    const transfer = freight()
+    if (!isCurrent || transfer === undefined) throw notOwnerFault(keys.join(', '))
+    await transfer.bequeath(keys, member)
     return null
   }
 

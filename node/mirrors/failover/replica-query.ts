@@ -1,74 +1,85 @@
-// Finds the node with a root's latest records. Concurrent queries are batched.
-import { isNewer, emptyVersion } from './retained-records.ts'
-import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
-import type { RetainedRecords, ReplicaVersion } from './retained-records.ts'
+// Finds the live node with the latest records of an actor that has no replica set. Concurrent queries are batched.
+import { emptyVersion, recordVersions } from './record-versions.ts'
+import { isNewer } from '../resume-point.ts'
+import { isTrusted, keepsJournal } from '../../../runtime/cluster/state/member.ts'
+import { recordsUnreachable } from './unavailable.ts'
+import type { Member } from '../../../runtime/cluster/state/member.ts'
+import type { ReplicaVersion } from '../resume-point.ts'
+import type { ReplicationContext } from '../replication-context.ts'
 
 /** Roots per query. */
 export const tracesAtOnceMax = 1_000
 
-export interface ReplicaQueryDeps {
-  readonly clock: Clock
-  readonly retained: RetainedRecords
-  facts(): ClusterFacts
-  /** This node's number. */
-  member(): number
-}
-
-/** Calls a member directly; rejects if its membership ends. */
-export type Call = (member: number, verb: string, input: unknown) => Promise<unknown>
-
-interface Wanted {
-  readonly top: string
-  readonly answer: (member: number | undefined) => void
+interface Query extends PromiseWithResolvers<Member | undefined> {
+  readonly path: string
 }
 
 export class ReplicaQuery {
-  readonly #deps: ReplicaQueryDeps
-  readonly #wanted: Wanted[] = []
+  readonly #context: ReplicationContext
+  readonly #queued: Query[] = []
 
-  constructor(deps: ReplicaQueryDeps) {
-    this.#deps = deps
+  constructor(context: ReplicationContext) {
+    this.#context = context
   }
 
-  /** The member with the latest records, if newer than the local ones. A failed query counts as no records. */
-  findLatest(rootPath: string, call: Call): Promise<number | undefined> {
-    return new Promise((resolve) => {
-      this.#wanted.push({ top: rootPath, answer: resolve })
-      if (this.#wanted.length === 1) this.#deps.clock.soon(() => void this.#ask(call))
-    })
+  /**
+   * The member with the latest records, if newer than the local ones.
+   * @throws {Fault} `records-unreachable` a member did not respond, so it may have newer ones
+   */
+  findLatest(path: string): Promise<Member | undefined> {
+    const query = { path, ...Promise.withResolvers<Member | undefined>() }
+    if (this.#queued.push(query) === 1) this.#context.clock.soon(() => void this.#flush())
+    return query.promise
   }
 
-  async #ask(call: Call): Promise<void> {
-    const { facts, member, retained, clock } = this.#deps
-    const wanted = this.#wanted.splice(0, tracesAtOnceMax)
-    if (this.#wanted.length > 0) clock.soon(() => void this.#ask(call))
-    const rootPaths = wanted.map(({ top: rootPath }) => rootPath)
+  async #flush(): Promise<void> {
+    const { facts, member, clock } = this.#context
+    const queries = this.#queued.splice(0, tracesAtOnceMax)
+    if (this.#queued.length > 0) clock.soon(() => void this.#flush())
     const self = facts().member(member())
-    const isOne = self !== undefined && isTrusted(self)
-    const others = isOne ? [...facts().members()].filter((one) => one !== self && isTrusted(one)) : []
-    const [own, ...traces] = await Promise.all([
-      retained.versions(rootPaths).catch(() => []),
-      ...others.map(async ({ number }) => {
-        const answer = await call(number, 'move-trace', rootPaths).catch(() => undefined)
-        return Array.isArray(answer) ? answer.map(parseVersion) : []
-      }),
+    const mayQuery = self !== undefined && isTrusted(self)
+    const others = [...facts().members()].filter(
+      (one) => mayQuery && one !== self && isTrusted(one) && keepsJournal(one),
+    )
+    const [own, ...remote] = await Promise.all([
+      // Unreadable local records lose against any other copy; without one, recovery reports the damage.
+      recordVersions(
+        this.#context,
+        queries.map(({ path }) => path),
+      ).catch(() => []),
+      ...others.map((other) => this.#versionsOn(other, queries)),
     ])
-    for (const [place, { answer }] of wanted.entries()) {
+    for (const [place, { resolve }] of queries.entries()) {
       let newest = own[place] ?? emptyVersion
-      let by: number | undefined
-      for (const [index, { number }] of others.entries()) {
-        const trace = traces[index]?.[place] ?? emptyVersion
-        if (isNewer(trace, newest)) [newest, by] = [trace, number]
+      let holder: Member | undefined
+      for (const [index, other] of others.entries()) {
+        const version = remote[index]?.[place] ?? emptyVersion
+        if (isNewer(version, newest)) [newest, holder] = [version, other]
       }
-      answer(by)
+      resolve(holder)
     }
+  }
+
+  /** Rejects the queries if the member gives no valid response. */
+  async #versionsOn({ number, name }: Member, queries: readonly Query[]): Promise<readonly ReplicaVersion[]> {
+    let cause: unknown
+    try {
+      const response = await this.#context.call(
+        number,
+        'move-trace',
+        queries.map(({ path }) => path),
+      )
+      if (Array.isArray(response) && response.length === queries.length && response.every(isVersion))
+        return response
+    } catch (error) {
+      cause = error
+    }
+    for (const { path, reject } of queries) reject(recordsUnreachable(path, name, cause))
+    return []
   }
 }
 
-/** Treats an invalid value as no records. */
-function parseVersion(value: unknown): ReplicaVersion {
+function isVersion(value: unknown): value is ReplicaVersion {
   const { epoch, records } = Object(value) as Partial<Record<keyof ReplicaVersion, unknown>>
-  return typeof epoch === 'number' && typeof records === 'number' ? { epoch, records } : emptyVersion
+  return typeof epoch === 'number' && typeof records === 'number'
 }

@@ -1,8 +1,9 @@
 // Binary schema of commands in the council's log. Never change the meaning of an existing tag or field.
-import { batchMax } from './command.ts'
+import { batchMax, replicaUpdatesMax } from './command.ts'
 import * as field from '../state/field-schemas.ts'
-import { constant, flag, list, optional, record, variants, uint } from '../../bytes/schema.ts'
+import { constant, enumOf, flag, list, optional, record, variants, uint } from '../../bytes/schema.ts'
 import { shardCount } from '../placement/shard-of.ts'
+import { membersMax } from '../state/member.ts'
 import type * as commands from './command.ts'
 import type { BinarySchema } from '../../bytes/schema.ts'
 
@@ -16,6 +17,13 @@ const claim = record<commands.Claim>({
 })
 const homes = list(record<commands.HomeMark>({ top: field.top, epoch: uint() }), batchMax)
 const shards = list(record<commands.ShardMark>({ shard: uint(shardCount - 1), epoch: uint() }), shardCount)
+const replicaUpdate = record<commands.ReplicaUpdate>({
+  key: field.replicaKey,
+  epoch: uint(),
+  version: uint(),
+  add: list(uint(), membersMax),
+  remove: field.nodeNames,
+})
 
 export const commandSchema: BinarySchema<commands.Command> = variants<commands.Command>({
   join: [
@@ -84,4 +92,23 @@ export const commandSchema: BinarySchema<commands.Command> = variants<commands.C
     }),
   ],
   mirror: [17, record<commands.Mirror>({ type: constant('mirror'), number: uint(), mirrors: field.mirrors })],
+  journal: [
+    18,
+    record<commands.RegisterJournal>({
+      type: constant('journal'),
+      member: uint(),
+      position: uint(),
+      condition: enumOf('intact', 'suspect', 'restored'),
+      importedTypes: field.importedTypes,
+    }),
+  ],
+  replicas: [
+    19,
+    record<commands.UpdateReplicas>({
+      type: constant('replicas'),
+      member: uint(),
+      updates: list(replicaUpdate, replicaUpdatesMax),
+    }),
+  ],
+  'accept-loss': [20, record<commands.AcceptLoss>({ type: constant('accept-loss'), node: field.nodeName })],
 })

@@ -154,6 +154,45 @@ export interface SetSetting {
   readonly value?: string
 }
 
+/** `suspect`: empty, or repaired when it was opened · `restored`: deliberately reset to a backup of the whole cluster. */
+export type JournalCondition = 'intact' | 'suspect' | 'restored'
+
+/** Registers a member's journal as a replica. Later commands of the same member only advance the position. */
+export interface RegisterJournal {
+  readonly type: 'journal'
+  readonly member: number
+  readonly position: number
+  readonly condition: JournalCondition
+  /** See `NodeJournal`. */
+  readonly importedTypes: readonly string[]
+}
+
+/** Replica sets changed by one command. */
+export const replicaUpdatesMax = 256
+
+/** Applies only at the given ownership epoch and set version. */
+export interface ReplicaUpdate {
+  readonly key: string
+  readonly epoch: number
+  readonly version: number
+  /** Members that have caught up. Not names, since a node may have restarted with another journal since. */
+  readonly add: readonly number[]
+  readonly remove: readonly string[]
+}
+
+/** An owner declares that it has all records, and changes the in-sync replicas. Unverified and lost ones are dropped. */
+export interface UpdateReplicas {
+  readonly type: 'replicas'
+  readonly member: number
+  readonly updates: readonly ReplicaUpdate[]
+}
+
+/** An operator gives up the records that only this node has. */
+export interface AcceptLoss {
+  readonly type: 'accept-loss'
+  readonly node: string
+}
+
 export type Command =
   | Join
   | Update
@@ -172,3 +211,6 @@ export type Command =
   | TakeLease
   | EndLease
   | SetSetting
+  | RegisterJournal
+  | UpdateReplicas
+  | AcceptLoss

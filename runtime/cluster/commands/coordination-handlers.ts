@@ -2,6 +2,7 @@
 import { entityNameIn } from '../state/entity-setting.ts'
 import { noteShards, rebalanceShards } from './member-end.ts'
 import { memberUnknown, refused } from './result.ts'
+import { adoptImportedEntities } from './replica-handlers.ts'
 import type { CommandResult } from './result.ts'
 import type { EndLease, SetSetting, Shed, TakeLease } from './command.ts'
 import type { StateTables } from '../state/state-tables.ts'
@@ -41,7 +42,10 @@ export function setSetting(tables: StateTables, { key, value }: SetSetting): Com
   else if (settings.has(key) || settings.size < settingsMax) settings.set(key, value)
   else return refused('settings-full', `there are ${settings.size} of ${settingsMax} settings`)
   tables.emit({ type: 'setting-changed', key, value })
-  if (entityNameIn(key) !== undefined) rebalanceShards(tables)
+  const entityType = entityNameIn(key)
+  if (entityType === undefined) return answer
+  adoptImportedEntities(tables, entityType)
+  rebalanceShards(tables)
   return answer
 }
 

@@ -1,5 +1,5 @@
 // Command handlers for claiming, releasing and moving roots. Each validates before it mutates.
-import { homeBytes, homesBytesMax, homesMax } from '../state/home.ts'
+import { homeBytes, homesBytesMax, homesMax, isMirrored } from '../state/home.ts'
 import { memberUnknown, refused, siteOf } from './result.ts'
 import type { CommandResult, ClaimResult, Refusal } from './result.ts'
 import type { HomeCause } from '../state/change.ts'
@@ -59,6 +59,7 @@ export function rehomeHomes(tables: StateTables, { homes: marks, to }: RehomeHom
     if (apart !== undefined) return apart
     homes.push(home)
   }
+  for (const home of homes) if (home.member !== 0) moveReplicas(tables, home, target)
   // An unassigned root carries no state, so its new member must start it.
   const moved = homes.map((home) =>
     assignHome(tables, home, { to: target, cause: home.member === 0 ? 'taken' : 'moved' }),
@@ -95,8 +96,18 @@ export function assignHome(
 
 export function releaseHome(tables: StateTables, home: Home, cause: 'released' | 'stopped'): void {
   tables.homes.remove(home)
+  tables.replicas.rootStopped(home.top)
   const { top: rootPath, member, epoch } = home
   tables.emit({ type: 'home-changed', top: rootPath, from: member, to: 0, epoch, cause, home })
+}
+
+/** A move transfers all records before it commits, so its target is in sync if its source was. */
+function moveReplicas(tables: StateTables, home: Home, target: Member): void {
+  const { replicas } = tables
+  const { inSync } = replicas.replicas(home.top)
+  if (!inSync.includes(home.node) || replicas.replicaMember(target.name) === undefined) return
+  const kept = isMirrored(home) ? inSync.filter((node) => replicas.journalOf(node)?.isTrusted === true) : []
+  tables.setReplicas(home.top, { inSync: [target.name, ...kept] })
 }
 
 function claimHome(tables: StateTables, member: Member, claim: Claim): ClaimResult {
@@ -118,6 +129,7 @@ function claimHome(tables: StateTables, member: Member, claim: Claim): ClaimResu
   }
   homes.nextEpoch()
   homes.put(home)
+  tables.replicas.stopped.delete(rootPath)
   tables.emit({
     type: 'home-changed',
     top: rootPath,

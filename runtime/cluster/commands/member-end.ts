@@ -6,6 +6,9 @@ import { decisionsMax } from '../state/decision.ts'
 import { assignHome, releaseHome } from './home-handlers.ts'
 import { planFailover, planAssignments } from '../state/failover-plan.ts'
 import { shardOwners } from '../state/entity-setting.ts'
+import { placeShards } from '../placement/shard-placement.ts'
+import { replicaSetsVersion, shardKey } from '../state/replica-set.ts'
+import type { AssignmentDeps } from '../state/failover-plan.ts'
 import type { Shard } from '../state/cluster-facts.ts'
 import type { Decision, Ended, MemberEnd } from '../state/decision.ts'
 import type { StateTables } from '../state/state-tables.ts'
@@ -19,7 +22,7 @@ export function endMember(
   const { members, homes } = tables
   const { number, name, peer, uid } = member
   members.remove(member)
-  const fates = planFailover(homes.of(number), spreadOf(tables))
+  const fates = planFailover(homes.of(number), assignmentDeps(tables))
   const count = (isSo: (to: number | 'stopped') => boolean): number =>
     fates.filter(({ to }) => isSo(to)).length
   const ended: Ended = {
@@ -42,8 +45,9 @@ export function endMember(
   }
   endLeases(tables, number)
   const successor = member.mirrors.find((one) => members.get(one)?.status === 'up')
-  // The mirror has the records; shards are rebalanced from there.
-  if (successor !== undefined) noteShards(tables, tables.shards.failOver(number, successor))
+  // Logs of cluster version 1 must replay with its rule.
+  if (tables.language < replicaSetsVersion && successor !== undefined)
+    noteShards(tables, tables.shards.failOver(number, successor))
   rebalanceShards(tables)
   return ended
 }
@@ -51,21 +55,37 @@ export function endMember(
 /** Assigns unassigned roots that now have an eligible member. */
 export function assignWaitingRoots(tables: StateTables): void {
   const { members, homes } = tables
+  const found = planAssignments(homes.of(0), assignmentDeps(tables))
+  for (const { home, to } of found) assignHome(tables, home, { to: members.get(to), cause: 'found' })
+}
+
+function assignmentDeps(tables: StateTables): AssignmentDeps {
+  const { members, replicas } = tables
   const named = (node: string, definitions: readonly string[]): number | undefined => {
     const member = members.byName(node)
     if (member?.status !== 'up') return undefined
     return definitions.every((one) => hosting(member.hosts, one) !== 'none') ? member.number : undefined
   }
-  const found = planAssignments(homes.of(0), { spread: spreadOf(tables), named })
-  for (const { home, to } of found) assignHome(tables, home, { to: members.get(to), cause: 'found' })
+  return { spread: spreadOf(tables), replicas, named }
 }
 
 /** Rebalances shards across eligible members. */
 export function rebalanceShards(tables: StateTables): void {
   const { members, shards, settings } = tables
   const owners = shardOwners(members.all(), settings.keys())
-  const changed = shards.rebalance(owners, (number) => members.get(number) !== undefined)
-  noteShards(tables, changed)
+  const isLiving = (number: number): boolean => members.get(number) !== undefined
+  if (tables.language < replicaSetsVersion) {
+    noteShards(tables, shards.rebalance(owners, isLiving))
+    return
+  }
+  const previous = shards.all()
+  const placed = placeShards(previous, { eligible: owners, replicas: tables.replicas, isLiving })
+  shards.restore(placed)
+  for (const shard of placed) {
+    const before = previous[shard.shard]
+    if (shard.owner !== before?.owner || shard.from !== before.from) noteShards(tables, [shard])
+    else if (shard !== before) tables.emit({ type: 'replicas-changed', key: shardKey(shard.shard) })
+  }
 }
 
 export function noteShards(tables: StateTables, changed: readonly Shard[]): void {

@@ -3,6 +3,7 @@ import { endMember, assignWaitingRoots, rebalanceShards } from './member-end.ts'
 import { membersMax } from '../state/member.ts'
 import { raiseClusterVersion } from '../state/cluster-version.ts'
 import { memberUnknown, refused } from './result.ts'
+import { migrateReplicas } from './replica-migration.ts'
 import type { CommandResult, Refusal } from './result.ts'
 import type { Drain, Join, Leave, Mirror, Unrevoke, Remove, Revoke, Up, Update } from './command.ts'
 import type { Decision } from '../state/decision.ts'
@@ -39,8 +40,10 @@ export function join(tables: StateTables, command: Join): CommandResult {
     mirrorsSince: 0,
     speaks,
   })
+  const previousVersion = tables.language
   raiseClusterVersion(tables)
   tables.emit({ type: 'member-joined', member, view: members.view })
+  migrateReplicas(tables, member, previousVersion)
   return { type: 'joined', number: member.number, view: members.view }
 }
 

@@ -5,7 +5,8 @@ import type { HomeSite, Home } from '../state/home.ts'
  * Rejection codes; their order defines the encoding. `member-unknown` no such member · `member-revoked` its keys
  * are revoked · `member-ended` the joining process was already removed · `member-draining` it accepts no new roots
  * · `member-outdated` it does not support the cluster version · `name-taken` another member has the name ·
- * `home-stale` the root has another epoch or is gone · `place-split` colocated roots would be split.
+ * `home-stale` the root has another epoch or is gone · `place-split` colocated roots would be split ·
+ * `journal-foreign` a new node's entity records would conflict with the cluster's.
  */
 export const refusalCodes = [
   'member-unknown',
@@ -23,6 +24,7 @@ export const refusalCodes = [
   'revocations-full',
   'command-malformed',
   'member-outdated',
+  'journal-foreign',
 ] as const
 
 export type RefusalCode = (typeof refusalCodes)[number]

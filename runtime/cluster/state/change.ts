@@ -58,6 +58,10 @@ export type ClusterChange =
       readonly to: number
       readonly epoch: number
     }
+  /** The replica set of a root or shard changed, or the shard's target did. */
+  | { readonly type: 'replicas-changed'; readonly key: string }
+  /** A member's journal now counts as a replica. */
+  | { readonly type: 'journal-registered'; readonly node: string }
   | { readonly type: 'setting-changed'; readonly key: string; readonly value: string | undefined }
   | { readonly type: 'peer-revoked'; readonly peer: string }
   | { readonly type: 'peer-pardoned'; readonly peer: string }

@@ -1,4 +1,5 @@
 // Read-only view of the cluster state. Returned values are immutable.
+import type { ReplicaFacts } from './replica-set.ts'
 import type { Ended } from './decision.ts'
 import type { Home } from './home.ts'
 import type { Member } from './member.ts'
@@ -19,9 +20,11 @@ export interface Shard {
   readonly epoch: number
   /** The member that must hand it off before the owner may start, or 0. */
   readonly from: number
+  /** The member that takes over once it is in sync. Absent if the shard is where it should be. */
+  readonly target?: number
 }
 
-export interface ClusterFacts {
+export interface ClusterFacts extends ReplicaFacts {
   /** Increases with every member change except load. */
   readonly view: number
   /** The cluster version: the command set that all members support. */

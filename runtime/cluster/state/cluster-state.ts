@@ -14,6 +14,8 @@ import {
   up,
   update,
 } from '../commands/member-handlers.ts'
+import { acceptLoss, registerJournal, updateReplicas } from '../commands/replica-handlers.ts'
+import type { NodeJournal, ReplicaSet } from './replica-set.ts'
 import type { CommandResult } from '../commands/result.ts'
 import type { ClusterChange } from './change.ts'
 import type { ClusterFacts, Lease, Shard } from './cluster-facts.ts'
@@ -134,6 +136,22 @@ export class ClusterState implements ClusterFacts {
     return this.#tables.shards.all()
   }
 
+  replicas(key: string): ReplicaSet {
+    return this.#tables.replicas.replicas(key)
+  }
+
+  replicaSets(): Iterable<readonly [key: string, set: ReplicaSet]> {
+    return this.#tables.replicas.replicaSets()
+  }
+
+  journalOf(node: string): NodeJournal | undefined {
+    return this.#tables.replicas.journalOf(node)
+  }
+
+  replicaMember(node: string): Member | undefined {
+    return this.#tables.replicas.replicaMember(node)
+  }
+
   isRevoked(peer: string): boolean {
     return this.#tables.revoked.has(peer)
   }
@@ -185,6 +203,12 @@ function perform(tables: StateTables, command: Command): CommandResult {
       return takeLease(tables, command)
     case 'unlease':
       return endLease(tables, command)
+    case 'journal':
+      return registerJournal(tables, command)
+    case 'replicas':
+      return updateReplicas(tables, command)
+    case 'accept-loss':
+      return acceptLoss(tables, command)
     case 'set':
       return setSetting(tables, command)
   }

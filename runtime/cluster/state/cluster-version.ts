@@ -6,10 +6,14 @@ import type { StateTables } from './state-tables.ts'
  * The highest version this build supports. Increment it for each new command or change in semantics; a changed
  * handler must keep its old behaviour while `StateTables.language` is lower.
  */
-export const supportedClusterVersion = 1
+export const supportedClusterVersion = 2
 
 /** The version that introduced each command; default 1. */
-const since: Readonly<Partial<Record<Command['type'], number>>> = {}
+const since: Readonly<Partial<Record<Command['type'], number>>> = {
+  journal: 2,
+  replicas: 2,
+  'accept-loss': 2,
+}
 
 /** The lowest version that supports a command. */
 export function requiredVersionOf({ type }: Pick<Command, 'type'>): number {

@@ -1,5 +1,9 @@
 // Plans failover for roots that lost their member. Colocated roots are assigned together.
 import { prefixesOf } from './home-table.ts'
+import { hosting } from '../placement/hosting.ts'
+import { inSyncMembers, missingHolders, noReplicas } from './replica-set.ts'
+import { isOpen } from './member.ts'
+import type { ReplicaFacts } from './replica-set.ts'
 import type { Spread } from '../placement/spread.ts'
 import type { Home } from './home.ts'
 
@@ -13,13 +17,13 @@ export interface FailoverOutcome {
  * Plans for all roots of an ended member. `stop` roots are released and impose no colocation. If one root of a
  * colocated group waits, the whole group does.
  */
-export function planFailover(homes: Iterable<Home>, spread: Spread): readonly FailoverOutcome[] {
+export function planFailover(homes: Iterable<Home>, deps: AssignmentDeps): readonly FailoverOutcome[] {
   const { stopped = [], kept = [] } = Object.groupBy(homes, ({ onLoss }) =>
     onLoss === 'stop' ? 'stopped' : 'kept',
   )
   const gone = inOrder(stopped).map((home) => ({ home, to: 'stopped' as const }))
   const fates = colocatedGroups(kept).flatMap((group) => {
-    const to = isWaiting(group) ? 0 : (spread.assign(definitionsOf(group)) ?? 0)
+    const to = chooseMember(group, deps) ?? 0
     return group.map((home) => ({ home, to }))
   })
   return [...gone, ...fates]
@@ -33,15 +37,14 @@ export function planFailover(homes: Iterable<Home>, spread: Spread): readonly Fa
  */
 export function planAssignments(homes: Iterable<Home>, deps: AssignmentDeps): readonly Assignment[] {
   return colocatedGroups(homes).flatMap((group) => {
-    const definitions = definitionsOf(group)
-    const waiting = group.find(waits)
-    const to = waiting === undefined ? deps.spread.assign(definitions) : deps.named(waiting.node, definitions)
+    const to = chooseMember(group, deps)
     return to === undefined ? [] : group.map((home) => ({ home, to }))
   })
 }
 
 export interface AssignmentDeps {
   readonly spread: Spread
+  readonly replicas: ReplicaFacts
   named(node: string, definitions: readonly string[]): number | undefined
 }
 
@@ -50,12 +53,27 @@ export interface Assignment {
   readonly to: number
 }
 
-function isWaiting(group: readonly Home[]): boolean {
-  return group.some(waits)
-}
-
-function waits({ onLoss }: Home): boolean {
-  return onLoss === 'wait' || onLoss === 'follow'
+/**
+ * Durable roots stay unassigned while their records are unavailable. If no in-sync replica can host them, another
+ * member gets them and copies the records before it starts them.
+ */
+function chooseMember(
+  group: readonly Home[],
+  { spread, replicas, named }: AssignmentDeps,
+): number | undefined {
+  const definitions = definitionsOf(group)
+  const sets = group.map(({ top }) => replicas.replicas(top)).filter((set) => set !== noReplicas)
+  if (sets.some((set) => missingHolders(replicas, set).length > 0)) return undefined
+  const pinned = group.find(
+    ({ top, onLoss }) => onLoss === 'wait' || (onLoss === 'follow' && replicas.replicas(top) === noReplicas),
+  )
+  if (pinned !== undefined) return named(pinned.node, definitions)
+  const hosts = inSyncMembers(replicas, sets[0] ?? noReplicas).filter((member) =>
+    definitions.every((one) => hosting(member.hosts, one) !== 'none'),
+  )
+  const replica = hosts.find(isOpen)
+  if (replica !== undefined) return replica.number
+  return hosts.some(({ status }) => status === 'joining') ? undefined : spread.assign(definitions)
 }
 
 function definitionsOf(group: readonly Home[]): string[] {

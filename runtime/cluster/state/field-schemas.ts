@@ -4,6 +4,7 @@ import { decisionFactsMax } from './decision.ts'
 import { specBytesMax, rootSegmentsMax } from './home.ts'
 import { addressesMax, hostsMax, labelsMax, mirrorsMax } from './member.ts'
 import { ascii, bytes, flag, list, optional, number, record, text, uint, enumOf } from '../../bytes/schema.ts'
+import { importedTypesMax } from './replica-set.ts'
 import type { Decision, DecisionFact, MemberEnd } from './decision.ts'
 import type { Home, HomeSite, OnLoss } from './home.ts'
 import type { MemberStatus } from './member.ts'
@@ -126,3 +127,11 @@ export const home: BinarySchema<Home> = record<Home>({
 
 export const setting: BinarySchema<string> = text(settingBytesMax)
 export const maybeSetting: BinarySchema<string | undefined> = optional(setting)
+
+export const nodeNames: BinarySchema<readonly string[]> = list(nodeName, Infinity)
+export const importedTypes: BinarySchema<readonly string[]> = list(nodeName, importedTypesMax)
+export const replicaKey: BinarySchema<string> = ascii(
+  pathBytesMax,
+  (value) => isPath(value) || /^#(?:0|[1-9]\d{0,2})$/.test(value),
+  'a path or a shard',
+)

@@ -10,8 +10,8 @@ export const homesBytesMax = 134_217_728
 export const rootSegmentsMax = 32
 
 /**
- * `rehome` another member takes it over · `wait` it waits for a member of the same node name · `stop` its name becomes free · `follow` it waits
- * likewise, but a member that has all its records may take it over with a `rehome` of its own.
+ * `rehome` another member takes it over · `wait` it waits for a member of the same node name · `stop` its name becomes free · `follow` an in-sync
+ * replica takes it over, and it waits while there is none.
  */
 export type OnLoss = 'rehome' | 'wait' | 'stop' | 'follow'
 /** The policies that a caller can request; `follow` is derived for durable roots. */
@@ -50,4 +50,9 @@ export interface Home extends HomeSite {
 /** Upper bound on a home's size in a snapshot. */
 export function homeBytes({ top: rootPath, definition, node, spec }: Home): number {
   return 64 + rootPath.length + definition.length + node.length + spec.byteLength
+}
+
+/** Whether the root fails over, so that its records and those of its descendants are mirrored. */
+export function isMirrored({ onLoss }: Pick<Home, 'onLoss'>): boolean {
+  return onLoss === 'follow' || onLoss === 'rehome'
 }

@@ -17,7 +17,7 @@ export class ShardTable {
   }
 
   /**
-   * Rebalances the shards.
+   * Rebalances the shards at cluster version 1; later versions use `placeShards`.
    * @param members eligible owners
    * @param isLiving whether a member could still hold its shards
    * @returns the changed shards
@@ -38,7 +38,7 @@ export class ShardTable {
     })
   }
 
-  /** Gives a lost member's shards to the mirror that has their records. @returns the changed shards */
+  /** Gives a lost member's shards to its mirror, at cluster version 1. @returns the changed shards */
   failOver(member: number, successor: number): Shard[] {
     return this.#replace((shard) => {
       const holder = shard.from === 0 ? shard.owner : shard.from

@@ -10,14 +10,21 @@ import { homesMax } from './home.ts'
 import { StateTables } from './state-tables.ts'
 import { membersMax } from './member.ts'
 import { revokedPeersMax } from '../commands/member-handlers.ts'
-import { fromBytes, list, record, toBytes, uint } from '../../bytes/schema.ts'
+import { constant, flag, fromBytes, list, optional, record, toBytes, uint } from '../../bytes/schema.ts'
 import { shardCount } from '../placement/shard-of.ts'
+import { ByteReader } from '../../bytes/byte-reader.ts'
+import { replicaSetsVersion } from './replica-set.ts'
+import { stoppedRootsMax } from './replica-table.ts'
+import type { Fields } from '../../bytes/schema.ts'
+import type { NodeJournal, ReplicaSet } from './replica-set.ts'
 import type { Lease, Shard } from './cluster-facts.ts'
 import type { Ended } from './decision.ts'
 import type { Home } from './home.ts'
 import type { Member } from './member.ts'
 
-const format = 3
+const format = 4
+/** Has no replica sets. Written at cluster version 1, when some members can read nothing newer. */
+const previousFormat = 3
 
 interface Snapshot {
   readonly view: number
@@ -32,6 +39,13 @@ interface Snapshot {
   readonly settings: readonly Setting[]
   readonly revoked: readonly string[]
   readonly ended: readonly Ended[]
+  readonly replicas: readonly KeyedSet[]
+  readonly stoppedRoots: readonly string[]
+  readonly journals: readonly NodeJournal[]
+}
+
+interface KeyedSet extends ReplicaSet {
+  readonly key: string
 }
 
 interface Setting {
@@ -41,7 +55,8 @@ interface Setting {
 
 export function snapshotState({ ledger: tables }: ClusterState): Uint8Array {
   const { members, homes, shards, leases, settings, revoked, ended } = tables
-  return toBytes(snapshotSchema, format, {
+  const written = tables.language < replicaSetsVersion ? previousFormat : format
+  return toBytes(schemas[written], written, {
     view: members.view,
     language: tables.language,
     lastNumber: members.lastNumber,
@@ -53,13 +68,17 @@ export function snapshotState({ ledger: tables }: ClusterState): Uint8Array {
     settings: [...settings].map(([key, value]) => ({ key, value })),
     revoked: [...revoked],
     ended,
+    replicas: Array.from(tables.replicas.replicaSets(), ([key, set]) => ({ key, ...set })),
+    stoppedRoots: [...tables.replicas.stopped],
+    journals: [...tables.replicas.journals.values()],
   })
 }
 
 /** @throws {Fault} `snapshot-malformed` */
 export function restoreState(bytes: Uint8Array): ClusterState {
   try {
-    return new ClusterState(tablesOf(fromBytes(snapshotSchema, format, bytes)))
+    const found = new ByteReader(bytes).number() === previousFormat ? previousFormat : format
+    return new ClusterState(tablesOf(fromBytes(schemas[found], found, bytes)))
   } catch (error) {
     const { message } = describeThrown(error)
     const attempted = `Cannot restore the cluster's state from ${bytes.byteLength} bytes`
@@ -92,6 +111,9 @@ function tablesOf(snapshot: Snapshot): StateTables {
   for (const { key, value } of snapshot.settings) settings.set(key, value)
   for (const peer of snapshot.revoked) revoked.add(peer)
   tables.ended = snapshot.ended
+  for (const { key, ...set } of snapshot.replicas) tables.replicas.put(key, set)
+  for (const rootPath of snapshot.stoppedRoots) tables.replicas.stopped.add(rootPath)
+  for (const journal of snapshot.journals) tables.replicas.journals.set(journal.node, journal)
   return tables
 }
 
@@ -125,16 +147,50 @@ const ended = record<Ended>({
   stopped: uint(),
 })
 
-const snapshotSchema = record<Snapshot>({
+const keyedSet = record<KeyedSet>({
+  key: field.replicaKey,
+  version: uint(),
+  inSync: field.nodeNames,
+  unverified: field.nodeNames,
+  lost: field.nodeNames,
+})
+
+const nodeJournal = record<NodeJournal>({
+  node: field.nodeName,
+  member: uint(),
+  isTrusted: flag,
+  position: uint(),
+  lostPosition: uint(),
+  isLossAccepted: flag,
+  importedTypes: field.importedTypes,
+})
+
+const shardFields = { shard: uint(), owner: uint(), epoch: uint(), from: uint() }
+
+const fields: Fields<Snapshot> = {
   view: uint(),
   language: uint(),
   lastNumber: uint(),
   lastEpoch: uint(),
   members: list(member, membersMax),
   homes: list(field.home, homesMax),
-  shards: list(record<Shard>({ shard: uint(), owner: uint(), epoch: uint(), from: uint() }), shardCount),
+  shards: list(record<Shard>({ ...shardFields, target: optional(uint()) }), shardCount),
   leases: list(record<Lease>({ name: field.path, member: uint(), epoch: uint() }), leasesMax),
   settings: list(record<Setting>({ key: field.nodeName, value: field.setting }), settingsMax),
   revoked: list(field.peer, revokedPeersMax),
   ended: list(ended, decisionsMax),
-})
+  replicas: list(keyedSet, homesMax + stoppedRootsMax + shardCount),
+  stoppedRoots: list(field.top, stoppedRootsMax),
+  journals: list(nodeJournal, Infinity),
+}
+
+const schemas = {
+  [format]: record<Snapshot>(fields),
+  [previousFormat]: record<Snapshot>({
+    ...fields,
+    shards: list(record<Shard>({ ...shardFields, target: constant(undefined) }), shardCount),
+    replicas: constant([]),
+    stoppedRoots: constant([]),
+    journals: constant([]),
+  }),
+}

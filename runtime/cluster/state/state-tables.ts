@@ -2,6 +2,8 @@
 import { HomeTable } from './home-table.ts'
 import { MemberTable } from './member-table.ts'
 import { ShardTable } from './shard-table.ts'
+import { ReplicaTable } from './replica-table.ts'
+import type { ReplicaSet } from './replica-set.ts'
 import type { ClusterChange } from './change.ts'
 import type { Lease } from './cluster-facts.ts'
 import type { Ended } from './decision.ts'
@@ -10,6 +12,7 @@ export class StateTables {
   readonly members: MemberTable = new MemberTable()
   readonly homes: HomeTable = new HomeTable()
   readonly shards: ShardTable = new ShardTable()
+  readonly replicas: ReplicaTable = new ReplicaTable(this.members)
   readonly leases: Map<string, Lease> = new Map()
   readonly settings: Map<string, string> = new Map()
   readonly revoked: Set<string> = new Set()
@@ -18,6 +21,18 @@ export class StateTables {
   /** The last members that have ended, the oldest first. */
   ended: readonly Ended[] = []
   #changes: ClusterChange[] = []
+
+  /** Replaces a replica set; omitted lists become empty. */
+  setReplicas(key: string, { inSync = [], unverified = [], lost = [] }: Partial<ReplicaSet>): void {
+    const version = this.replicas.replicas(key).version + 1
+    this.replicas.put(key, {
+      version,
+      inSync: [...new Set(inSync)],
+      unverified: [...new Set(unverified)],
+      lost,
+    })
+    this.emit({ type: 'replicas-changed', key })
+  }
 
   /** Records a change event. */
   emit(change: ClusterChange): void {

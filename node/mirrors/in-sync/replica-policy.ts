@@ -1,0 +1,42 @@
+// Decides which replicas an owner drops from a unit's in-sync set.
+
+export interface ReplicaState {
+  readonly node: string
+  /** Whether it is a member with a registered journal. */
+  readonly isLive: boolean
+  /** Whether it is up and not draining. */
+  readonly isOpen: boolean
+  readonly isLate: boolean
+  /** An assigned mirror: writes wait for it whether it is in the set or not. */
+  readonly isMirror: boolean
+  /** A mirror or the unit's next owner. */
+  readonly isWanted: boolean
+  /** One of its copies has diverged and must be reset. */
+  readonly isDiverged: boolean
+}
+
+export interface ReplicaNeeds {
+  /** Desired replicas besides the owner. */
+  readonly count: number
+  /** Whether a write is waiting for a replica that is down. */
+  readonly isBlocked: boolean
+}
+
+/**
+ * A replica that is down still has all records until the next write, and a former one keeps receiving them, so both
+ * stay until the mirrors have caught up.
+ * @param replicas the in-sync replicas except the owner
+ */
+export function replicasToDrop(
+  replicas: readonly ReplicaState[],
+  { count, isBlocked }: ReplicaNeeds,
+): string[] {
+  const healthy = replicas.filter(
+    ({ isMirror, isOpen, isLate, isDiverged }) => isMirror && isOpen && !isLate && !isDiverged,
+  )
+  const isDropped = ({ isLive, isLate, isMirror, isWanted, isDiverged }: ReplicaState): boolean => {
+    if (isDiverged || (isLate && !isMirror) || (!isLive && isBlocked)) return true
+    return !isWanted && healthy.length >= count
+  }
+  return replicas.filter(isDropped).map(({ node }) => node)
+}

@@ -1,0 +1,146 @@
+// Command handlers for replica sets. Invariant: a node is listed as in sync only while it has every acknowledged record.
+import { assignWaitingRoots, rebalanceShards } from './member-end.ts'
+import { entityKey } from '../state/entity-setting.ts'
+import { inSyncMembers, missingHolders, shardIn, shardKey, writerOf } from '../state/replica-set.ts'
+import { isTrusted } from '../state/member.ts'
+import { memberUnknown, refused } from './result.ts'
+import type { AcceptLoss, RegisterJournal, ReplicaUpdate, UpdateReplicas } from './command.ts'
+import type { CommandResult } from './result.ts'
+import type { Member } from '../state/member.ts'
+import type { NodeJournal } from '../state/replica-set.ts'
+import type { StateTables } from '../state/state-tables.ts'
+
+export function newJournal(node: string): NodeJournal {
+  return {
+    node,
+    member: 0,
+    isTrusted: false,
+    position: 0,
+    lostPosition: 0,
+    isLossAccepted: false,
+    importedTypes: [],
+  }
+}
+
+export function registerJournal(tables: StateTables, command: RegisterJournal): CommandResult {
+  const { members, replicas, settings } = tables
+  const member = members.get(command.member)
+  if (member === undefined) return memberUnknown(command.member)
+  const known = replicas.journalOf(member.name)
+  if (known?.isTrusted === true && !isTrusted(member))
+    return refused('name-taken', `"${member.name}" is the name of a trusted node with a journal`)
+  const importedTypes = known === undefined && isTrusted(member) ? command.importedTypes : []
+  const conflict = importedTypes.find((type) => settings.has(entityKey(type) ?? ''))
+  if (conflict !== undefined)
+    return refused(
+      'journal-foreign',
+      `its journal has "${conflict}" entities from outside this cluster, which has its own`,
+    )
+  if (known?.member === member.number)
+    replicas.journals.set(member.name, { ...known, position: Math.max(known.position, command.position) })
+  else admitJournal(tables, member, known ?? { ...newJournal(member.name), importedTypes }, command)
+  return { type: 'done', view: members.view }
+}
+
+function admitJournal(
+  tables: StateTables,
+  member: Member,
+  known: NodeJournal,
+  { position, condition }: RegisterJournal,
+): void {
+  const { name: node } = member
+  const isShorter = position < known.position && condition !== 'restored'
+  // The original journal may be back after a start with the wrong folder, without the records written meanwhile.
+  const mayBeOriginal = known.lostPosition > 0 && position >= known.lostPosition
+  const stillLost = mayBeOriginal ? 0 : known.lostPosition
+  const lostPosition = isShorter ? known.position : stillLost
+  tables.replicas.journals.set(node, {
+    ...known,
+    member: member.number,
+    isTrusted: isTrusted(member),
+    position,
+    lostPosition,
+  })
+  if (isShorter) demote(tables, node, 'lost')
+  else if (condition !== 'intact' || mayBeOriginal) demote(tables, node, 'unverified')
+  tables.emit({ type: 'journal-registered', node })
+  assignWaitingRoots(tables)
+  rebalanceShards(tables)
+}
+
+function demote(tables: StateTables, node: string, to: 'lost' | 'unverified'): void {
+  for (const [key, { inSync, unverified, lost }] of tables.replicas.replicaSets()) {
+    if (!inSync.includes(node) && !unverified.includes(node)) continue
+    const rest = { inSync: without(inSync, node), unverified: without(unverified, node), lost }
+    tables.setReplicas(key, { ...rest, [to]: [...rest[to], node] })
+  }
+}
+
+export function updateReplicas(tables: StateTables, { member, updates }: UpdateReplicas): CommandResult {
+  const { members, replicas } = tables
+  const registeredName = (number: number): string | undefined =>
+    replicas.replicaMember(members.get(number)?.name ?? '')?.name
+  const owner = registeredName(member)
+  if (owner === undefined) return memberUnknown(member)
+  const current = updates.filter((update) => isCurrent(tables, member, update))
+  for (const { key, add, remove } of current) {
+    const kept = replicas.replicas(key).inSync.filter((node) => !remove.includes(node))
+    const added = add.flatMap((number) => registeredName(number) ?? [])
+    tables.setReplicas(key, { inSync: [owner, ...kept, ...added] })
+  }
+  if (current.some(({ key }) => shardIn(key) !== undefined)) rebalanceShards(tables)
+  return { type: 'counted', count: current.length }
+}
+
+function isCurrent(
+  { homes, shards, replicas }: StateTables,
+  member: number,
+  { key, epoch, version }: ReplicaUpdate,
+): boolean {
+  if (replicas.replicas(key).version !== version) return false
+  const shard = shards.all()[shardIn(key) ?? -1]
+  if (shard !== undefined) return writerOf(shard) === member && shard.epoch === epoch
+  const home = homes.get(key)
+  return home?.member === member && home.epoch === epoch
+}
+
+/** Changes only the sets that are waiting for the node. Those with no other in-sync holder merge all live copies. */
+export function acceptLoss(tables: StateTables, { node }: AcceptLoss): CommandResult {
+  const { members, replicas } = tables
+  const live = [...members.all()]
+    .filter(isTrusted)
+    .flatMap(({ name }) => replicas.replicaMember(name)?.name ?? [])
+  const waiting = [...replicas.replicaSets()].filter(([, set]) =>
+    missingHolders(replicas, set).includes(node),
+  )
+  for (const [key, set] of waiting) {
+    const inSync = without(set.inSync, node)
+    if (inSync.length > 0) tables.setReplicas(key, { ...set, inSync })
+    else tables.setReplicas(key, { unverified: [...without(set.unverified, node), ...live] })
+  }
+  const journal = replicas.journalOf(node)
+  if (journal !== undefined && waiting.length > 0)
+    replicas.journals.set(node, { ...journal, isLossAccepted: true, importedTypes: [] })
+  assignWaitingRoots(tables)
+  rebalanceShards(tables)
+  return { type: 'counted', count: waiting.length }
+}
+
+/** When an entity type is announced, every shard must merge the records of it that nodes had before they joined. */
+export function adoptImportedEntities(tables: StateTables, type: string): void {
+  const { replicas, shards } = tables
+  const sources = [...replicas.journals.values()].filter(({ importedTypes }) => importedTypes.includes(type))
+  if (sources.length === 0) return
+  for (const { shard } of shards.all()) {
+    const set = replicas.replicas(shardKey(shard))
+    const [live] = inSyncMembers(replicas, set)
+    const holders = live === undefined ? [...set.inSync, ...set.unverified] : [live.name]
+    // A lost shard still needs the operator's decision, which merges all copies.
+    if (holders.length === 0 && set.lost.length > 0) continue
+    tables.setReplicas(shardKey(shard), { unverified: [...holders, ...sources.map(({ node }) => node)] })
+  }
+}
+
+function without(nodes: readonly string[], node: string): string[] {
+  return nodes.filter((one) => one !== node)
+}
