@@ -8,6 +8,7 @@ import { machineMs } from './members/machine-clock.ts'
 import { Namespaces } from './hosts/namespaces.ts'
 import { seededRandom } from '../../runtime/contracts/random.ts'
 import { broken, kept } from '../testing/checkers/verdict.ts'
+import type { Random } from '../../runtime/contracts/random.ts'
 import type { ChaosFault, Lane, Target, Undo } from './faults/chaos-fault.ts'
 import type { ChaosPlan, ChaosStep } from './plan/chaos-plan.ts'
 import type { Convergence } from './members/chaos-cluster.ts'
@@ -130,7 +131,7 @@ class ChaosRun {
 
   async #perform(fault: ChaosFault, step: ChaosStep, number: number, began: () => void): Promise<void> {
     const cluster = this.#cluster
-    const victims = victimsOf(step, cluster)
+    const victims = victimsOf(step, cluster, seededRandom(this.#options.seed).fork(`victims ${number}`))
     const line = { type: 'fault', number, fault: fault.name, on: victims } as const
     const random = seededRandom(this.#options.seed).fork(`step ${number}`)
     const target: Target = { cluster, victims, victim: victims[0] ?? '', random, lastsMs: step.lastsMs }
@@ -169,7 +170,8 @@ class ChaosRun {
 
   async #startAll(names: readonly string[]): Promise<void> {
     const cluster = this.#cluster
-    for (const name of names) if (!cluster.running.has(name)) await cluster.restart(name)
+    // Together, because none comes up without a majority.
+    await Promise.all(names.filter((name) => !cluster.running.has(name)).map((name) => cluster.restart(name)))
   }
 
   async #sleepUntil(startedMs: number, atMs: number): Promise<void> {
@@ -186,9 +188,13 @@ class ChaosRun {
   }
 }
 
-function victimsOf({ on }: ChaosStep, cluster: ChaosCluster): string[] {
+function victimsOf({ on }: ChaosStep, cluster: ChaosCluster, random: Random): string[] {
   const { names, leader = names[0] ?? '' } = cluster
   if (on === 'all') return names
+  if (on === 'some') {
+    const subset = 1 + random.integer(2 ** names.length - 1)
+    return names.filter((_, index) => (subset & (1 << index)) !== 0)
+  }
   if (on === 'leader') return [leader]
   return [on === 'follower' ? (names.findLast((name) => name !== leader) ?? leader) : on]
 }

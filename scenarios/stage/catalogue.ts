@@ -24,6 +24,7 @@ export const runtimeScenarios = [
   'partition',
   'moves',
   'rolling',
+  'restart',
   'bank',
   'journey',
   'hundred',

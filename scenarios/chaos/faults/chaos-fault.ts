@@ -7,7 +7,8 @@ import type { Random } from '../../../runtime/contracts/random.ts'
 /** Faults in one lane never overlap, because reverting one would revert the other. */
 export type Lane = 'nodes' | 'network' | 'load'
 
-export type TargetRole = 'leader' | 'follower' | 'all'
+/** `some` is a random non-empty subset of the nodes. */
+export type TargetRole = 'leader' | 'follower' | 'some' | 'all'
 
 export interface Target {
   readonly cluster: ChaosCluster

@@ -1,6 +1,6 @@
 // Process faults: kills, stops, pauses and rapid restarts.
 import { nothingToUndo } from './chaos-fault.ts'
-import type { ChaosFault, Target } from './chaos-fault.ts'
+import type { ChaosFault, Target, Undo } from './chaos-fault.ts'
 
 const one = ['leader', 'follower'] as const
 
@@ -24,8 +24,26 @@ export const nodeFaults: readonly ChaosFault[] = [
     aims: ['all'],
     lastsMs: [0, 1_000],
     needs: [],
+    begin: killTogether,
+  },
+  {
+    name: 'kill-many',
+    tells: 'kill -9 of a random subset of nodes, then restart',
+    lane: 'nodes',
+    aims: ['some'],
+    lastsMs: [0, 6_000],
+    needs: [],
+    begin: killTogether,
+  },
+  {
+    name: 'stop-many',
+    tells: 'graceful stop of some or all nodes at once, then restart',
+    lane: 'nodes',
+    aims: ['some', 'all'],
+    lastsMs: [0, 4_000],
+    needs: [],
     async begin({ cluster, victims }) {
-      await Promise.all(victims.map((name) => cluster.kill(name)))
+      await Promise.all(victims.map((victim) => stopped({ cluster, victim }, false)))
       return () => Promise.all(victims.map((name) => cluster.restart(name)))
     },
   },
@@ -88,6 +106,11 @@ export const nodeFaults: readonly ChaosFault[] = [
     },
   },
 ]
+
+async function killTogether({ cluster, victims }: Target): Promise<Undo> {
+  await Promise.all(victims.map((name) => cluster.kill(name)))
+  return () => Promise.all(victims.map((name) => cluster.restart(name)))
+}
 
 /** Resolves once the process is gone. */
 async function stopped(

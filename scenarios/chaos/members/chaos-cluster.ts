@@ -13,6 +13,8 @@ import type { RunEvent, RunLine, RunLog } from '../../testing/history/run-log.ts
 
 /** Allows for an overloaded machine. */
 const startMs = 90_000
+/** Enough that every node owns some. */
+const ledgerEntities = 16
 
 export interface Convergence {
   readonly isReached: boolean
@@ -34,7 +36,7 @@ export class ChaosCluster implements AsyncDisposable {
   readonly testbed: Testbed
   readonly waiter: ConditionWaiter = new ConditionWaiter()
   readonly roots: string[] = []
-  /** Durable roots that pay each other. */
+  /** Durable roots and entities that pay each other. */
   readonly ledgers: string[] = []
   readonly running: Map<string, MemberProcess> = new Map()
   readonly #options: ChaosClusterOptions
@@ -134,6 +136,7 @@ export class ChaosCluster implements AsyncDisposable {
   /** Spawns one ledger per node and starts the payment, name race and entity workloads. */
   async startLedgers(): Promise<void> {
     this.roots.push('sprite/one', 'sprite/two')
+    for (let key = 1; key <= ledgerEntities; key++) this.ledgers.push(`ledger/e${key}`)
     for (const [name, member] of this.running) {
       const root = `ledger-${member.host}`
       await member.ask({ do: 'spawn', root, on: name, isDurable: true })

@@ -7,7 +7,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { siblingModuleUrl } from './program-args.ts'
 import { ledger } from './ledger.ts'
 import { injectLoad } from './load-injection.ts'
-import { PaymentWorkload } from './payment-workload.ts'
+import { findLedger, PaymentWorkload } from './payment-workload.ts'
 import { NameRaceWorkload } from './name-race-workload.ts'
 import { setEpochSource, incarnationVariable, logEvent } from './member-log.ts'
 import { scryptPowerBounds } from '../../../node/trust/file-cipher.ts'
@@ -82,6 +82,7 @@ const node = await startNode({
   ...(plan.threads === undefined ? {} : { threads: plan.threads }),
 })
 node.entities(recordingEntity, { idleMs: 2_000 })
+node.entities(ledger, { idleMs: 2_000 })
 const cluster = node.cluster
 if (cluster === undefined) throw new Error('the node is not in a cluster')
 const driver = new MessageWorkload(node, clock)
@@ -167,7 +168,7 @@ async function handleRequest(request: MemberRequest, own: Node): Promise<unknown
     case 'rest':
       return await Promise.all([racer.stop().then(() => driver.stop()), payer.stop()])
     case 'letters':
-      return await own.find(request.ledger)?.ask('letters')
+      return await findLedger(own, request.ledger).ask('letters')
     case 'stop':
       if (request.hangs) await own.spawn(hangingActor)
       await own.stop()

@@ -1,5 +1,7 @@
 // Drives payments between ledgers and logs the acknowledged ones.
 import { logEvent } from './member-log.ts'
+import { refAt } from '../../../runtime/messaging/ref.ts'
+import type { LocalRef } from '../../../runtime/messaging/ref.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Node } from '../../../node/node.ts'
 
@@ -37,9 +39,8 @@ export class PaymentWorkload {
   #pay(ledgers: readonly string[]): void {
     const count = this.#count++
     const by = ledgers[count % ledgers.length] ?? ''
-    const payer = this.#node.find(by)
-    const to = this.#node.find(ledgers[Math.floor(count / ledgers.length) % ledgers.length] ?? '')
-    if (payer === undefined || to === undefined) return
+    const payer = findLedger(this.#node, by)
+    const to = findLedger(this.#node, ledgers[Math.floor(count / ledgers.length) % ledgers.length] ?? '')
     const id = `${this.#node.name}-${process.pid} ${count}`
     const paid = payer.ask('pay', { id, to }, { timeoutMs: payMsMax }).then(
       () => logEvent({ type: 'acknowledged', id, by }),
@@ -49,4 +50,9 @@ export class PaymentWorkload {
     this.#open.add(paid)
     void paid.finally(() => this.#open.delete(paid))
   }
+}
+
+/** Works for roots and for entities, active or not. */
+export function findLedger({ runtime }: Node, path: string): LocalRef {
+  return refAt(runtime.host, path)
 }
