@@ -122,6 +122,8 @@ export class ChangeHandlers {
       // After a graceful leave this node has no actors, but stays connected while peers still need it.
       if (isOwn && change.end !== 'left') this.#deps.expelled()
       else if (!isOwn) {
+        // A replica that takes over must know of the loss, or it would forward messages to the lost node.
+        bindings.requireIndex(directory.index)
         bindings.end(member.number, change.end === 'left')
         note('node-lost', member)
       }

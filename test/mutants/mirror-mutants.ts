@@ -17,47 +17,17 @@ export const mirrorMutants: readonly Mutant[] = [
     plant: '',
   },
   {
-    name: 'a former mirror takes over from a lost node',
-    file: 'node/mirrors/failover/promotion.ts',
-    find: 'if (!isMirror) this.#primaries.delete(number)\n    else if',
-    plant: 'if',
-  },
+ name: 'a write ignores a replica that is down', file: 'node/mirrors/in-sync/replica-sets.ts', find: 'hasAbsent || awaitsCopy', plant: 'awaitsCopy' },
   {
-    name: 'a mirror promotes an unconfirmed replica',
-    file: 'node/mirrors/failover/promotion.ts',
-    find: 'this.#justEnded.tops.has(rootPath)\n      ? this.#deps.member()\n      : this.#justEnded.came.get(rootPath)',
-    plant: 'this.#deps.member()',
-  },
+ name: 'a write ignores in-sync replicas that are no mirrors', file: 'node/mirrors/in-sync/replica-sets.ts', find: '[...inSync, ...mirrors,', plant: '[...mirrors,' },
   {
-    name: 'stale replica data is reused',
-    file: 'node/mirrors/failover/promotion.ts',
-    find: 'primary.since !== since || ',
-    plant: '',
-  },
+ name: 'a replica is reset while it counts as in sync', file: 'node/mirrors/replica-progress.ts', find: 'await beforeReset?.(id)', plant: '' },
   {
-    name: 'a mirror trusts stale state after skipping changes',
-    file: 'node/mirrors/failover/promotion.ts',
-    find: '!isMember || facts.member(number)?.mirrorsSince !== since',
-    plant: '!isMember',
-  },
+ name: 'a diverging copy is overwritten', file: 'node/mirrors/replica-progress.ts', find: 'setsAside?.(sent >= head.firstSeq)', plant: 'setsAside?.(false)' },
   {
-    name: 'a root counts as held before its records are there',
-    file: 'node/mirrors/mirror.ts',
-    find: 'await this.replicator.catchUp(id)',
-    plant: 'void this.replicator.catchUp(id)',
-  },
+ name: 'a replica counts before it has caught up', file: 'node/mirrors/in-sync/catch-up.ts', find: 'await transferAll(replicator, ids, clock)', plant: 'void transferAll(replicator, ids, clock)' },
   {
-    name: 'a record is acknowledged while its mirror lacks others of its root',
-    file: 'node/mirrors/mirror.ts',
-    find: 'if (fault !== undefined || root.isHeld || this.#isClosed) settle(fault)',
-    plant: 'if (fault !== undefined || root.top !== undefined) settle(fault)',
-  },
-  {
-    name: 'pending writes are acknowledged without replacing a lost mirror',
-    file: 'node/mirrors/mirrors.ts',
-    find: 'else to.replicate(rootPath, { id, seq }, { settle })',
-    plant: 'else settle(undefined)',
-  },
+ name: 'a replica is dropped before its replacement has caught up', file: 'node/mirrors/in-sync/replica-policy.ts', find: ' && healthy.length >= count', plant: '' },
   {
     name: 'copies are written with an epoch of the next home',
     file: 'node/mirrors/replica-progress.ts',
@@ -67,7 +37,7 @@ export const mirrorMutants: readonly Mutant[] = [
   {
     name: 'an incarnation in a new home uses the previous epoch',
     file: 'node/mirrors/mirrors.ts',
-    find: 'if (first <= 0) return',
-    plant: 'if (first <= Infinity) return',
+    find: 'first: unit.firstEpoch',
+    plant: 'first: 1',
   },
 ].map((mutant) => ({ ...mutant, tests }))

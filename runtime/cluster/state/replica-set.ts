@@ -1,5 +1,4 @@
 // Which nodes store the records of a root or shard. Nodes are listed by name, because a journal outlives its process.
-import type { Shard } from './cluster-facts.ts'
 import type { Member } from './member.ts'
 
 /** The cluster version that introduced replica sets. */
@@ -58,7 +57,7 @@ export function shardIn(key: string): number | undefined {
 }
 
 /** The member that may write to a shard: during a handoff, still the previous owner. */
-export function writerOf({ owner, from }: Pick<Shard, 'owner' | 'from'>): number {
+export function writerOf({ owner, from }: { readonly owner: number; readonly from: number }): number {
   return from === 0 ? owner : from
 }
 

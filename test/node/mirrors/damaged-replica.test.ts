@@ -37,8 +37,9 @@ test('a damaged replica reports epoch 0 and can be reset', async () => {
     const journal = await rotten(seed)
     const desk = new ReplicationServer({
       journal,
-      topOf: () => 'ada',
-      holds: () => true,
+      keyOf: () => 'ada',
+      isRunning: () => false,
+ setAside: async () => undefined,
       refused: () => undefined,
     })
     const answer = await during(

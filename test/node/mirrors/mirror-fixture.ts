@@ -4,6 +4,7 @@ import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { MirroredJournal } from '../../../node/mirrors/mirrored-journal.ts'
 import { Mirrors } from '../../../node/mirrors/mirrors.ts'
 import { StateFixture } from '../../runtime/cluster/state/state-fixture.ts'
+import { recordVersions } from '../../../node/mirrors/failover/record-versions.ts'
 import type { CommandResult } from '../../../runtime/cluster/commands/result.ts'
 import type { Claim } from '../../../runtime/contracts/journal.ts'
 import type { Command } from '../../../runtime/cluster/commands/command.ts'
@@ -19,12 +20,23 @@ export interface FixtureNode {
 
 export class MirrorFixture {
   readonly clock = new ManualClock()
-  readonly town = new StateFixture('a', 'b', 'c')
+  readonly town = new StateFixture()
+  /** `member actor` of the copies that were set aside. */
+  readonly setAside: string[] = []
+  /** RPC methods that fail. */
+  readonly failing = new Set<string>()
+  /** Delays the commit of replica set updates. */
+  council: Promise<void> = Promise.resolve()
   /** By member number. */
   readonly #nodes = new Map<number, FixtureNode>()
 
   constructor() {
-    for (const { number } of this.town.state.members()) this.#nodes.set(number, this.#open(number))
+    for (const name of ['a', 'b', 'c']) this.town.join(name, { speaks: 2 })
+    for (const { number } of this.town.state.members()) {
+      this.town.do({ type: 'journal', member: number, position: 1, condition: 'intact', importedTypes: [] })
+      this.town.do({ type: 'up', number })
+      this.#nodes.set(number, this.#open(number))
+    }
   }
 
   node(number: number): FixtureNode {
@@ -94,8 +106,17 @@ export class MirrorFixture {
       facts: () => fixture.state,
       member: () => number,
       // The test assigns the mirrors.
-      propose: async (command) =>
-        command.type === 'mirror' ? { type: 'done', view: fixture.state.view } : this.decide(command),
+      propose: async (command) => {
+        await this.council
+        return command.type === 'mirror' ? { type: 'done', view: fixture.state.view } : this.decide(command)
+      },
+      call: async (to, method, input) => {
+        if (this.failing.has(method)) throw new Error('its disk is broken')
+        if (method === 'move-bequeath') return await this.node(to).mirrors.sendTo(number, [input as string])
+        return await recordVersions({ journal: this.node(to).disk, facts: () => fixture.state }, input as string[])
+      },
+      setAside: async (id) => void this.setAside.push(`${number} ${id}`),
+      warn: () => undefined,
       send: (to, bytes) => {
         clock.alarm(clock.now() + 1, () => this.#nodes.get(to)?.mirrors.take(number, bytes))
         return true

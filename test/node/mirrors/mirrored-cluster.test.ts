@@ -142,7 +142,7 @@ test('a durable root moves with its records and survives the loss of the target'
   expect(await cluster.through(a!.node.find('bank/ada')!.ask('balance'))).toBe(7)
 })
 
-test('a root whose new node loses its journal recovers from the previous node', async () => {
+test('a root whose new node loses its journal recovers from the previous node once the loss is accepted', async () => {
   await using cluster = new TestCluster()
   const failpoint = (step: string): void => {
     if (step === 'activated') void Promise.resolve().then(() => cluster.kill('b'))
@@ -154,7 +154,8 @@ test('a root whose new node loses its journal recovers from the previous node', 
   await cluster.through(a!.cluster.moves.move('bank/ada', { node: 'b' }).catch(() => undefined))
   cluster.remainsOf('b')?.loseJournal()
   await cluster.start('b', { load })
-  expect(a!.cluster.facts.home('bank/ada')?.node).toBe('b')
+  expect(a!.cluster.facts.home('bank/ada')?.member).toBe(0)
+  await cluster.through(a!.cluster.agreement.proposals.order({ type: 'accept-loss', node: 'b' }))
   const balance = a!.node.find('bank/ada')!.ask('balance', undefined, { timeoutMs: 60_000 })
   expect(await cluster.through(balance)).toBe(50)
 })

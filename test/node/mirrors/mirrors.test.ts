@@ -29,7 +29,7 @@ test('a mirror acknowledges once the record is on its disk', async () => {
   expect(isAcked()).toBe(true)
 })
 
-test('a mirror discards records that the primary lost before the next incarnation starts', async () => {
+test('a mirror sets aside records that the primary lost', async () => {
   const nodes = await begin()
   await nodes.persist(a, ada)
   const [owner, mirror] = [nodes.node(a), nodes.node(b)]
@@ -52,6 +52,7 @@ test('a mirror discards records that the primary lost before the next incarnatio
   mirror.disk.letGo()
   await nodes.calm()
   expect(next?.seq).toBe(1)
+  expect(nodes.setAside).toEqual([`${b} ${ada}`])
   await nodes.lose(a)
   expect((await nodes.claim(b, ada)).seq % numberingSpan).toBe(1)
 })
@@ -75,18 +76,31 @@ test.each([
   expect([nodes.town.at(ada), how]).toEqual([heir, how])
 })
 
-test('a mirror takes over in-sync roots unless it has been replaced', async () => {
-  const kept = await begin()
-  await kept.persist(a, ada)
-  await kept.lose(a)
-  expect(kept.town.at(ada)).toBe('b')
+test('a replaced mirror keeps receiving records until its replacement has caught up', async () => {
+  const nodes = await begin()
+  await nodes.persist(a, ada)
+  nodes.node(c).disk.hold()
+  nodes.decide({ type: 'mirror', number: a, mirrors: [c] })
+  await nodes.persist(a, ada)
+  await nodes.lose(a)
+  expect(nodes.town.at(ada)).toBe('b')
+  expect((await nodes.node(b).disk.head(ada))?.seq).toBe(2)
+})
 
-  const replaced = await begin()
-  await replaced.persist(a, ada)
-  replaced.node(c).disk.hold()
-  replaced.decide({ type: 'mirror', number: a, mirrors: [c] })
-  await replaced.lose(a)
-  expect(replaced.town.at(ada)).toBe('nobody')
+test('a write waits until a replica that is down has left the set', async () => {
+  const nodes = await begin()
+  await nodes.persist(a, ada)
+  const claim = await nodes.claim(a, ada)
+  await nodes.lose(b)
+  nodes.decide({ type: 'mirror', number: a, mirrors: [] })
+  const council = Promise.withResolvers<void>()
+  nodes.council = council.promise
+  const isAcked = nodes.append(a, ada, claim)
+  await nodes.calm()
+  expect([isAcked(), nodes.town.state.replicas(ada).inSync]).toEqual([false, ['a', 'b']])
+  council.resolve()
+  await nodes.calm()
+  expect([isAcked(), nodes.town.state.replicas(ada).inSync]).toEqual([true, ['a']])
 })
 
 test('a transfer to a former member fails at once', async () => {
@@ -101,13 +115,9 @@ test('a transfer to a former member fails at once', async () => {
   expect(await outcome).toBe('node-lost')
 })
 
-test.each([
-  ['a', 'a mirror since before', [b]],
-  ['nobody', 'no mirror then, so that something may have been acknowledged', []],
-])('a root that is lost with its next home goes back to %s, if that had %s', async (heir, _, mirrors) => {
+test('a root that is lost right after a move returns to an in-sync replica', async () => {
   const nodes = await begin()
   await nodes.persist(a, ada)
-  nodes.decide({ type: 'mirror', number: c, mirrors })
   const brought = nodes.node(a).mirrors.transfer(ada, c)
   await nodes.calm()
   await brought
@@ -116,40 +126,7 @@ test.each([
   nodes.decide({ type: 'mirror', number: c, mirrors: [b] })
   await nodes.calm()
   await nodes.lose(c)
-  expect(nodes.town.at(ada)).toBe(heir)
-})
-
-test('a reassigned mirror ignores in-sync reports from before its replacement', async () => {
-  const nodes = await begin()
-  const { promotion: estate } = nodes.node(b).mirrors
-  const since = (): number => nodes.town.state.member(a)!.mirrorsSince
-  const before = since()
-  for (const mirror of [c, b]) nodes.decide({ type: 'mirror', number: a, mirrors: [mirror] })
-  const home = { top: ada, epoch: nodes.town.state.home(ada)!.epoch }
-  expect([estate.hold(a, before, home), estate.hold(a, since(), home)]).toEqual([false, true])
-})
-
-test('ignores in-sync reports for an earlier home', async () => {
-  const nodes = await begin()
-  const { promotion: estate } = nodes.node(b).mirrors
-  const { epoch } = nodes.town.state.home(ada)!
-  const since = nodes.town.state.member(a)!.mirrorsSince
-  expect([epoch - 1, epoch].map((one) => estate.hold(a, since, { top: ada, epoch: one }))).toEqual([
-    false,
-    true,
-  ])
-})
-
-test.each([
-  ['b', 'it has stayed one', []],
-  ['nobody', 'it was replaced meanwhile', [c, b]],
-])('after a mirror skips changes, its in-sync roots go to %s if %s', async (heir, _, between) => {
-  const nodes = await begin()
-  await nodes.persist(a, ada)
-  for (const mirror of between) nodes.decide({ type: 'mirror', number: a, mirrors: [mirror] }, b)
-  nodes.node(b).mirrors.renewed()
-  await nodes.lose(a)
-  expect(nodes.town.at(ada)).toBe(heir)
+  expect(nodes.town.at(ada)).toBe('b')
 })
 
 test('a mirror that skipped the end of another still stores records', async () => {
@@ -172,7 +149,7 @@ test.each(['is held', 'is acknowledged'])(
     nodes.decide({ type: 'mirror', number: a, mirrors: [b] })
     const isAcked = nodes.append(a, ada, claim)
     const { disk, mirrors } = nodes.node(b)
-    const isSo = what === 'is held' ? () => mirrors.promotion.counts.get(a) === 1 : isAcked
+    const isSo = what === 'is held' ? () => mirrors.sets.has(ada, b) : isAcked
     for (let ms = 0; ms < 50 && !isSo(); ms++) await nodes.clock.advance(1)
     expect(isSo()).toBe(true)
     expect((await disk.heads(undefined, 9)).map(({ id }) => id)).toEqual([ada, ...kids])

@@ -19,7 +19,7 @@ const codes: readonly RefusedCode[] = [
   'settings-full',
   'revocations-full',
   'command-malformed',
-  'member-outdated',
+  'member-outdated', 'journal-foreign',
 ]
 
 test('covers every rejection code', () => {
