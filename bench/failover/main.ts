@@ -75,8 +75,13 @@ async function append(node: Node, key: number, value: number): Promise<void> {
 async function awaitReplicated({ cluster }: Node): Promise<void> {
   invariant(cluster !== undefined, 'The benchmark node is not in a cluster')
   const deadlineMs = performance.now() + patienceMs
-  const copiesOf = (shard: number): number => inSyncMembers(cluster.facts, cluster.facts.replicas(shardKey(shard))).length
-  while (cluster.facts.shards().some(({ shard, from, target }) => from !== 0 || target !== undefined || copiesOf(shard) < 2)) {
+  const copiesOf = (shard: number): number =>
+    inSyncMembers(cluster.facts, cluster.facts.replicas(shardKey(shard))).length
+  while (
+    cluster.facts
+      .shards()
+      .some(({ shard, from, target }) => from !== 0 || target !== undefined || copiesOf(shard) < 2)
+  ) {
     invariant(performance.now() < deadlineMs, 'The cluster did not settle')
     await sleep(50)
   }

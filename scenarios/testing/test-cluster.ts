@@ -273,7 +273,7 @@ export class TestCluster implements AsyncDisposable {
   }
 
   async #boot(name: string, clock: ThreadClock, options: ClusterNodeOptions): Promise<Booted> {
-    const founds = this.#storage.size === 0
+    const founds = this.names.every((other) => other === name)
     const storage = this.#storageOf(name)
     const random = this.#random.fork(`${name} ${++this.#starts}`)
     const label = `${name}.${this.#starts}`

@@ -111,11 +111,9 @@ export class RecordFetcher {
     const { facts, ownership } = this.#deps
     const units = keys.flatMap((key) => ownership.ofKey(key) ?? [])
     const fetches = Array.from(units, (unit) => ({ ...unit, set: facts().replicas(unit.key) }))
-    const running = this.#fetch(fetches).finally(
-      () => {
-        for (const key of keys) this.#running.delete(key)
-      },
-    )
+    const running = this.#fetch(fetches).finally(() => {
+      for (const key of keys) this.#running.delete(key)
+    })
     for (const key of keys) this.#running.set(key, running)
     return running
   }

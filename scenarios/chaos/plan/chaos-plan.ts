@@ -68,7 +68,15 @@ export const builtInPlans: readonly ChaosPlan[] = [
     overlap: 0,
     healMs: 30_000,
   },
-  { ...defaultPlan, name: 'restarts', threads: 0, lastsMs: 30_000, faults: ['kill-all', 'kill-many', 'stop-many'], overlap: 0, healMs: 60_000 },
+  {
+    ...defaultPlan,
+    name: 'restarts',
+    threads: 0,
+    lastsMs: 30_000,
+    faults: ['kill-all', 'kill-many', 'stop-many'],
+    overlap: 0,
+    healMs: 60_000,
+  },
   defaultPlan,
   {
     name: 'long',

@@ -39,7 +39,7 @@ test('a damaged replica reports epoch 0 and can be reset', async () => {
       journal,
       keyOf: () => 'ada',
       isRunning: () => false,
- setAside: async () => undefined,
+      setAside: async () => undefined,
       refused: () => undefined,
     })
     const answer = await during(

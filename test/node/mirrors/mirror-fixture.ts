@@ -113,7 +113,10 @@ export class MirrorFixture {
       call: async (to, method, input) => {
         if (this.failing.has(method)) throw new Error('its disk is broken')
         if (method === 'move-bequeath') return await this.node(to).mirrors.sendTo(number, [input as string])
-        return await recordVersions({ journal: this.node(to).disk, facts: () => fixture.state }, input as string[])
+        return await recordVersions(
+          { journal: this.node(to).disk, facts: () => fixture.state },
+          input as string[],
+        )
       },
       setAside: async (id) => void this.setAside.push(`${number} ${id}`),
       warn: () => undefined,

@@ -19,7 +19,8 @@ const codes: readonly RefusedCode[] = [
   'settings-full',
   'revocations-full',
   'command-malformed',
-  'member-outdated', 'journal-foreign',
+  'member-outdated',
+  'journal-foreign',
 ]
 
 test('covers every rejection code', () => {

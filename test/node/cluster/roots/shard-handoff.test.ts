@@ -30,8 +30,8 @@ class Table {
           ),
       }) as unknown as ClusterFacts,
     member: () => 2,
-    replicate: (shards) =>
-      shards[0]?.owner === this.stuckOwner ? new Promise(() => undefined) : Promise.resolve(shards),
+    beforeRelease: (shards) =>
+      shards[0]?.owner === this.stuckOwner ? new Promise(() => undefined) : Promise.resolve(),
     propose: (command) => {
       this.proposed.push(command)
       this.from = 0

@@ -238,3 +238,29 @@ test('the log orders calls and returns, and leaves unknown outcomes open', async
   ])
   expect(checkLinearizable(registerModel, log.operations()).holds).toBe(true)
 })
+
+test('reports a violation on one key after another has used up the search budget', () => {
+  const model = {
+    start: '',
+    nameOf: (state) => state,
+    isLook: (call) => call === 'get',
+    step: (state, call, reply) => (call !== 'get' ? state + call : reply === state ? state : undefined),
+  }
+  const operation = (key, call, invoked, reply = '') => ({
+    client: key + call,
+    key,
+    call,
+    invoked,
+    returned: invoked + 1,
+    outcome: 'ok',
+    reply,
+  })
+  const hard = [
+    ...'abcdefgh'.split('').map((call) => operation('hard', call, 0)),
+    operation('hard', 'get', 5, 'gfabcdhe'),
+  ]
+  expect(checkLinearizable(model, hard, 100).holds).toBe('unknown')
+  expect(
+    checkLinearizable(model, [...hard, operation('lost', 'x', 0), operation('lost', 'get', 5)], 100).holds,
+  ).toBe(false)
+})

@@ -1,0 +1,155 @@
+// Durable entities through outages, scaling and lost journals: they respond with all their writes, or not at all.
+import { expect, test } from 'vitest'
+import { account } from './account.ts'
+import { ClusterDesks } from '../console/fixtures/cluster-console.ts'
+import { shardKey } from '../../../runtime/cluster/state/replica-set.ts'
+import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
+
+const load = [new URL('account.ts', import.meta.url).pathname]
+const names = ['a', 'b', 'c']
+const keys = Array.from({ length: 12 }, (_, index) => `k${index}`)
+const all = (balance) => keys.map(() => balance)
+
+/** Deposits 1 with every entity. Returns the balances or faults. */
+function deposit(cluster, via = 'a') {
+  const asks = keys.map((key) =>
+    cluster.node(via).node.entity(account, key).ask('deposit', 1, { timeoutMs: 20_000 }),
+  )
+  return cluster.through(Promise.all(asks.map((ask) => ask.catch((fault) => fault))))
+}
+
+async function open(members = names, options = {}) {
+  const cluster = new TestCluster()
+  await cluster.startAll(members, { load, ...options })
+  await cluster.advance(3_000)
+  expect(await deposit(cluster)).toEqual(all(1))
+  await cluster.advance(100)
+  return cluster
+}
+
+async function restart(cluster, members, options = {}) {
+  await cluster.through(Promise.all(members.map((name) => cluster.begin(name, { load, ...options }))))
+  await cluster.advance(15_000)
+}
+
+/** The faults of reading every entity. */
+async function readFaults(cluster) {
+  const asks = keys.map((key) => cluster.node('a').node.entity(account, key).ask('balance'))
+  const results = await cluster.through(Promise.allSettled(asks))
+  expect(results.filter(({ value }) => value === 0)).toEqual([])
+  return results.flatMap(({ reason }) => reason ?? [])
+}
+
+test.each([
+  ['kill', names],
+  ['stop', names],
+  ['kill', ['a', 'b']],
+])('keeps all writes after a %s of all nodes and a restart of %s', async (how, returning) => {
+  await using cluster = await open()
+  await cluster.through(Promise.all(names.map(async (name) => cluster[how](name))))
+  await restart(cluster, returning)
+  expect(await deposit(cluster)).toEqual(all(2))
+})
+
+test('keeps all writes when growing from one node and shrinking to another', async () => {
+  await using cluster = await open(['a'])
+  await restart(cluster, ['b', 'c'])
+  expect(await deposit(cluster)).toEqual(all(2))
+  await cluster.through(cluster.stop('a'))
+  await cluster.advance(10_000)
+  await cluster.through(cluster.stop('c'))
+  expect(await deposit(cluster, 'b')).toEqual(all(3))
+})
+
+test('entities without a live replica name their holder and wait for it', async () => {
+  await using cluster = await open(names, { mirrors: 0 })
+  cluster.kill('c')
+  await cluster.advance(10_000)
+  const [fault] = await readFaults(cluster)
+  expect(fault.message).toContain('held by c (down)')
+  expect(fault.cause).toMatchObject({ code: 'records-unavailable', details: { holders: ['c'] } })
+  await restart(cluster, ['c'])
+  expect(await deposit(cluster)).toEqual(all(2))
+})
+
+test.each([0, 1])('a wiped journal does not count as a replica, with %s mirrors', async (mirrors) => {
+  await using cluster = await open(names, { mirrors })
+  for (const name of names) cluster.kill(name)
+  cluster.remainsOf('c').loseJournal()
+  await restart(cluster, names, { mirrors })
+  const faults = await readFaults(cluster)
+  expect(faults.length > 0).toBe(mirrors === 0)
+  for (const { message } of faults) expect(message).toContain('held by c (journal now empty or outdated)')
+})
+
+test('accept-loss resumes the entities, and the old records are set aside if their node returns', async () => {
+  const cluster = await open(names, { mirrors: 0 })
+  await using desks = new ClusterDesks(cluster)
+  const desk = desks.desk('a')
+  cluster.kill('c')
+  await cluster.advance(10_000)
+  expect(await desk.run('accept-loss b --confirm')).toContain(
+    'Nothing is waiting for b.\nRecords are waiting for c.',
+  )
+  expect(await desk.run('accept-loss c')).toContain('Add --confirm')
+  const waiting = (await readFaults(cluster)).length
+  expect(await desk.run('accept-loss c --confirm')).toContain('Gave up the records on c')
+  const balances = await deposit(cluster)
+  expect(balances.filter((balance) => balance === 1)).toHaveLength(waiting)
+  await restart(cluster, ['c'])
+  for (const { cluster: own } of cluster.running.slice(0, 2)) await cluster.through(own.drain(own.member))
+  await cluster.advance(5_000)
+  expect(await deposit(cluster)).toEqual(balances.map((balance) => balance + 1))
+  const disk = cluster.diskOf('c')
+  const saved = disk.files().filter((path) => path.startsWith('/diverged/'))
+  expect(saved).toHaveLength(waiting)
+  expect(new TextDecoder().decode(disk.contents(saved[0]))).toContain('"seq":1')
+})
+
+test('a stopped root is not respawned while its records are unavailable', async () => {
+  await using cluster = await open(names, { mirrors: 0 })
+  const spawn = (name) => cluster.through(cluster.node(name).node.spawn(account, 'bank/ada', 'Ada'))
+  const ada = await spawn('c')
+  await cluster.through(ada.ask('deposit', 5))
+  ada.stop()
+  await cluster.advance(100)
+  cluster.kill('c')
+  await cluster.advance(10_000)
+  await expect(spawn('a')).rejects.toMatchObject({ code: 'records-unavailable', details: { holders: ['c'] } })
+  await restart(cluster, ['c'])
+  expect(await cluster.through((await spawn('a')).ask('balance'))).toBe(5)
+})
+
+test('a stop that cannot hand off its shards warns and remains their holder', async () => {
+  await using cluster = await open(names, { mirrors: 0 })
+  const warnings = []
+  cluster
+    .node('c')
+    .node.runtime.host.events.follow(({ kind, detail }) => kind === 'log' && warnings.push(detail.message))
+  const journals = ['a', 'b'].map((name) => cluster.node(name).node.runtime.host.durability.journal.own)
+  for (const journal of journals) journal.hold()
+  await cluster.through(cluster.stop('c'))
+  for (const journal of journals) journal.letGo()
+  expect(warnings.join()).toContain('Stopping with the last live replica')
+  expect((await readFaults(cluster))[0].cause.details.holders).toEqual(['c'])
+  await restart(cluster, ['c'])
+  expect(await deposit(cluster)).toEqual(all(2))
+})
+
+test('a replica serves a lost shard before any other node has a copy', async () => {
+  await using cluster = await open(['a', 'b', 'c', 'd'])
+  const { cluster: own } = cluster.node('a')
+  const before = own.facts.shards().map(({ shard }) => own.facts.replicas(shardKey(shard)).inSync)
+  const owners = []
+  own.agreement.directory.watch(
+    (change) =>
+      change.type === 'shard-changed' && (owners[change.shard] ??= own.facts.member(change.to).name),
+    () => undefined,
+  )
+  cluster.kill('d')
+  await cluster.until(() => owners.length > 0)
+  expect(owners.filter((owner, shard) => before[shard].length > 0 && !before[shard].includes(owner))).toEqual(
+    [],
+  )
+  expect(await deposit(cluster)).toEqual(all(2))
+})
