@@ -37,7 +37,9 @@ export interface Plan {
 }
 
 export interface PlanOptions {
-  /** Default: 1 to 5, at random. */
+  /** The smallest random cluster size, up to 5. Default 3. */
+  readonly nodesMin?: number | undefined
+  /** Default: `nodesMin` to 5, at random. */
   readonly nodes?: readonly string[] | undefined
   /** Default: 0 or 1, at random. */
   readonly threads?: number | undefined
@@ -59,7 +61,8 @@ interface Bounds {
 export function generatePlan(seed: number | string, overrides: PlanOptions = {}): Plan {
   const random = seededRandom(`plan ${seed}`)
   const { troubleMs = 30_000 } = overrides
-  const count = nodeCounts[random.fork('nodes').integer(nodeCounts.length)]
+  const counts = nodeCounts.filter((size) => size >= (overrides.nodesMin ?? 3))
+  const count = counts[random.fork('nodes').integer(counts.length)]
   const { nodes = nodesDefault.slice(0, count) } = overrides
   const { threads = random.fork('threads').next() < 0.3 ? 1 : 0 } = overrides
   const { kinds = drawKinds(random.fork('kinds')) } = overrides

@@ -49,7 +49,7 @@ export async function minimalFaults(
 }
 
 function planOf(seed: number, { wishes: overrides, only }: SeedOptions): Plan {
-  return selectFaults(generatePlan(seed, overrides), only)
+  return selectFaults(generatePlan(seed, { nodesMin: 1, ...overrides }), only)
 }
 
 function run(plan: Plan, { isBusy }: SeedOptions): Promise<Outcome> {

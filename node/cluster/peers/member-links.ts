@@ -126,7 +126,8 @@ export class MemberLinks {
     const { station, office, clock } = this.#deps
     const connection = this.#links.get(member)?.connection
     this.#links.delete(member)
-    if (hasLeft) connection?.wire.detachLink()
+    // Closes the link at once, so that no message released by this change follows a route to the former member.
+    connection?.wire.detachLink()
     station.threadLost(-member)
     if (hasLeft) clock.alarm(clock.now() + leaveLingerMs, () => connection?.end())
     else connection?.end()
