@@ -6,6 +6,8 @@ import type { ReplicatorPool } from './replicator-pool.ts'
 
 /** How long a mirror may lag before it is replaced. */
 export const mirrorLateMs = 3_000
+/** How long writes wait for a stalled in-sync replica whose replacement has not caught up, before it is dropped. */
+export const replicaStallMsMax = 10_000
 /** Check interval. */
 export const mirrorsEveryMs = 500
 
@@ -17,7 +19,7 @@ export interface MirrorMonitorDeps extends ReplicationContext {
 
 export class MirrorMonitor {
   readonly #deps: MirrorMonitorDeps
-  /** Members whose replication has stalled. */
+  /** Members whose replication has stalled for `replicaStallMsMax`. */
   late: ReadonlySet<number> = new Set()
   /** When this process last resumed after a pause, which must not count against its peers. */
   #resumedMs = -Infinity
@@ -35,7 +37,7 @@ export class MirrorMonitor {
     const { count, facts, member, propose } = this.#deps
     const self = facts().member(member())
     if (self === undefined || this.#isAsking || this.#isClosed) return
-    const next = nextMirrors([...facts().members()], { of: self, count, late: this.late })
+    const next = nextMirrors([...facts().members()], { of: self, count, late: new Set(this.#stalledFor(mirrorLateMs)) })
     if (isSame(next, self.mirrors)) return
     this.#isAsking = true
     const end = (): void => {
@@ -49,13 +51,16 @@ export class MirrorMonitor {
     this.#alarm?.cancel()
   }
 
-  #tick(): void {
-    const { clock, pool, latenessChanged } = this.#deps
-    const late = [...pool.shared]
-      .filter(
-        ([, { laggingSinceMs }]) => clock.now() - Math.max(laggingSinceMs, this.#resumedMs) >= mirrorLateMs,
-      )
+  #stalledFor(ms: number): number[] {
+    const { clock, pool } = this.#deps
+    return [...pool.shared]
+      .filter(([, { laggingSinceMs }]) => clock.now() - Math.max(laggingSinceMs, this.#resumedMs) >= ms)
       .map(([member]) => member)
+  }
+
+  #tick(): void {
+    const { clock, latenessChanged } = this.#deps
+    const late = this.#stalledFor(replicaStallMsMax)
     if (!isSame(late, [...this.late])) {
       this.late = new Set(late)
       latenessChanged()

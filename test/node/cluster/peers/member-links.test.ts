@@ -32,6 +32,7 @@ class Switchboard {
         ({
           wire: {
             wire: {},
+            detachLink: () => undefined,
             requireIndex: (index: number) => this.heard.push(`${number} refers to ${index}`),
           },
           end: () => this.heard.push(`end ${number}`),
