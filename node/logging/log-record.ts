@@ -41,7 +41,7 @@ const logged: Partial<Record<EventKind, readonly [LogRecord['level'], string]>> 
   'node-frozen': ['warn', 'Lease expired; actors are paused'],
   'certificate-ending': ['warn', 'Certificate renewal failed'],
   'file-unkept': ['warn', 'File could not be saved'],
-  'node-thawed': ['info', 'Lease renewed; actors resume'],
+  'node-thawed': ['info', 'Lease acquired; actors may run'],
   'node-joined': ['info', 'Node joined'],
   restarted: ['debug', 'Actor restarted'],
 }

@@ -8,7 +8,7 @@ import type { OldEvent } from '../../runtime/actor.ts'
 import type { JournalRecord } from '../../runtime/contracts/journal.ts'
 
 /** Path characters and `*`. */
-const globCharacters = /^[\w.:@+=,~$*/-]+$/
+const globCharacters = /^[\w.:@+=,~%$*/-]+$/
 /** Prefix of the journal ids that hold projection checkpoints. */
 export const checkpointPrefix = '$projection/'
 

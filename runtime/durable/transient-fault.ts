@@ -5,7 +5,6 @@ const transientCodes: ReadonlySet<string> = new Set([
   'actor-failed',
   'actor-killed',
   'actor-stopped',
-  'actor-unavailable',
   'actor-unknown',
   'ask-expired',
   'council-unreachable',
@@ -20,6 +19,7 @@ const transientCodes: ReadonlySet<string> = new Set([
   'offer-expired',
   'offers-full',
   'outbox-full',
+  'records-unavailable',
   'thread-lost',
   'wire-full',
 ])

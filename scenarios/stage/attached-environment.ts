@@ -39,7 +39,7 @@ export class AttachedEnvironment implements Environment {
       throw missing(`${requiredKind[0]} has to be of the kind ${requiredKind[1]}`)
     const folder = await ScratchFolder.open()
     try {
-      const node = await startNode(ownOptions(options, cluster, folder.path))
+      const node = await startNode({ log: false, ...ownOptions(options, cluster, folder.path) })
       const environment = new AttachedEnvironment(node, folder, signal)
       if (environment.names.length >= count) return environment
       await node.stop()

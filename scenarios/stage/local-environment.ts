@@ -38,7 +38,11 @@ export class LocalEnvironment implements Environment {
     let nodes: LocalNodes | undefined
     try {
       if (options.count > 0) nodes = await openNodes(options, folder.path, clock)
-      const node = await startNode({ ...ownOptions(options, folder.path), ...(await entry(nodes)) })
+      const node = await startNode({
+        log: false,
+        ...ownOptions(options, folder.path),
+        ...(await entry(nodes)),
+      })
       return new LocalEnvironment({ node, clock, nodes, folder, signal: options.signal })
     } catch (fault) {
       await close(nodes, folder)

@@ -1,6 +1,8 @@
 // Tests activation by the reminder poller.
+import { mkdtempDisposableSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { expect, test } from 'vitest'
-import { defineActor, Fault } from '../../../index.ts'
+import { defineActor, Fault, startNode } from '../../../index.ts'
 import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 
@@ -82,4 +84,22 @@ test.each([
   await node.entity(invoice, 'i', { idleMs: 1_000 }).ask('set')
   await node.advance(120_000)
   expect(attempts).toBe(expected)
+})
+
+test('an entity whose recovery outlasts idleMs handles its timer before it is passivated', async () => {
+  let hasFired = false
+  const device = defineActor('device', {
+    events: { seen: () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200) },
+    on: {
+      seen(self) {
+        self.after(900, 'silent', null, { durable: true })
+        return self.persist('seen')
+      },
+      silent: () => void (hasFired = true),
+    },
+  })
+  using folder = mkdtempDisposableSync(`${tmpdir()}/troupe-`)
+  await using node = await startNode({ journal: folder.path })
+  await node.entity(device, 'd', { idleMs: 100 }).ask('seen', undefined, { timeoutMs: 20_000 })
+  await expect.poll(() => hasFired, { timeout: 30_000 }).toBe(true)
 })

@@ -79,3 +79,13 @@ test('a failed projection resumes in the middle of a record', async () => {
   expect(fixed.state).toEqual({ 'logbook/a': [1, 2, 3, 4] })
   expect(() => node.events({ scope: 'cluster', from: 2 })).toThrow('has no position')
 })
+
+test('a filter accepts the path of an entity with a Unicode key', async () => {
+  await using node = await startTestNode()
+  const ref = node.entity(logbook, 'josé')
+  await ref.ask('add', 1)
+  await node.entity(logbook, 'other').ask('add', 2)
+  expect(await Array.fromAsync(node.events({ scope: 'cluster', actor: ref.path }))).toMatchObject([
+    { payload: 1 },
+  ])
+})

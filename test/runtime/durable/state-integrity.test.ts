@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { defineActor } from '../../../index.ts'
 import { BodyCodec } from '../../../node/journal/commit-codec.ts'
+import { fromExactJson, toExactJson } from '../../../node/journal/backup/exact-json.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
 import { game } from './game.ts'
@@ -19,14 +20,20 @@ test.each(['snapshot', 'move'])('an object in two places is one object after a %
   expect(await ref.ask('total')).toBe(7)
 })
 
-test('stored states keep identity in arrays, objects, maps and sets', () => {
+test('stored and exported states keep identity in arrays, objects, maps and sets', () => {
   const codec = new BodyCodec(() => undefined)
   const property = fc.property(fc.array(fc.nat(4), { maxLength: 12 }), (picks) => {
     const inner = { n: 1 }
     const pool = [inner, { inner }, [inner], new Date(5), new Uint8Array(2)]
     const list = picks.map((pick) => pool[pick])
     const data = { set: new Set(list), list, map: new Map(list.map((one) => [one, one])), pool }
-    const copy = codec.decode(codec.encode({ state: { version: 1, data } }, 'test')).state!.data as any
+    const exported = toExactJson(codec.decode(codec.encode({ state: { version: 1, data } }, 'test')))
+    const copy = codec.decode(
+      codec.encode(
+        fromExactJson(exported, () => undefined),
+        'import',
+      ),
+    ).state!.data as any
     expect(copy).toEqual(data)
     expect(copy.list.map((one) => copy.pool.indexOf(one))).toEqual(picks)
     expect(copy.list.every((one) => copy.set.has(one) && copy.map.get(one) === one)).toBe(true)
