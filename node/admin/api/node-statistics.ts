@@ -22,7 +22,7 @@ export const countersProbe: Probe<null, Omit<ThreadStatistics, 'slot' | 'id'>> =
   run({ runtime }) {
     const { totals, deadLetters } = runtime.host
     const definitions = new Map<string, DefinitionStatistics>()
-    let { handled } = totals
+    let handled = totals.handled - totals.handledElsewhere
     let waiting = 0
     const visit = (parent: Cell): void => {
       for (let cell = parent.firstChild; cell !== undefined; cell = cell.next) {
@@ -101,8 +101,8 @@ function clusterStatistics({
     peers: [...cluster.facts.members()]
       .filter(({ number }) => number !== cluster.member && cluster.talk(number)?.line.isAttached === true)
       .map(({ name }) => name),
-    replicas: mirrorsOf(cluster, runtime.host.clock.now()).flatMap(({ mirror, behind, lateMs }) =>
-      mirror === null ? [] : [{ node: mirror, behind, lateMs }],
+    replicas: mirrorsOf(cluster, runtime.host.clock.now()).flatMap(({ mirror, roots, held, behind, lateMs }) =>
+      mirror === null ? [] : [{ node: mirror, assigned: roots, inSync: held, behind, lateMs }],
     ),
   }
 }

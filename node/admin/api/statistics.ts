@@ -58,8 +58,19 @@ export interface NodeStatistics extends MessageCounters {
   readonly view: number
   /** The members that it is connected to. */
   readonly peers: readonly string[]
-  /** Its journal's replicas. `behind` counts the actors with unreplicated writes. */
-  readonly replicas: readonly { readonly node: string; readonly behind: number; readonly lateMs: number }[]
+  readonly replicas: readonly ReplicaStatistics[]
+}
+
+/** One replica of a node's journal. */
+export interface ReplicaStatistics {
+  readonly node: string
+  /** Roots and shards that it should hold, and how many of them it does. */
+  readonly assigned: number
+  readonly inSync: number
+  /** Actors with unreplicated writes. */
+  readonly behind: number
+  /** How long a response has been outstanding. */
+  readonly lateMs: number
 }
 
 export interface NodeReport {

@@ -1,0 +1,33 @@
+// How the states of actors, nodes and the cluster are worded and coloured.
+import { Badge, Notice } from '../index.ts'
+import { plural } from '../data/format.ts'
+import type { ActorStatus } from '../../../../runtime/diagnostics/inspect.ts'
+import type { ClusterView } from '../../cluster-monitor.ts'
+import type { NodeReport } from '../../../admin/api/statistics.ts'
+import type { ReactNode } from 'react'
+import type { Tone } from '../index.ts'
+
+const actorTones: Record<ActorStatus, Tone> = { running: 'good', busy: 'info', starting: 'info', suspended: 'warn', stopping: 'warn', failed: 'bad', ended: 'neutral' }
+
+export function StatusBadge({ status }: { status: ActorStatus }): ReactNode {
+  return <Badge tone={actorTones[status]}>{status}</Badge>
+}
+
+export function nodeState({ status, statistics }: NodeReport): { text: string; tone: Tone } {
+  if (statistics === null) return { text: 'unreachable', tone: 'bad' }
+  if (statistics.isFrozen) return { text: 'frozen', tone: 'bad' }
+  if (statistics.silentThreads.length > 0) return { text: 'partly blocked', tone: 'warn' }
+  return { text: status, tone: status === 'up' ? 'good' : 'warn' }
+}
+
+export function HealthNotice({ view: { nodes, council, lost } }: { view: ClusterView }): ReactNode {
+  if (council?.hasLease === false)
+    return <Notice tone="bad"><strong>No quorum.</strong> This node has no lease from a majority of the voters, so its actors are paused.</Notice>
+  const problems = [
+    ...nodes.filter((node) => nodeState(node).tone !== 'good').map((node) => `${node.name} is ${nodeState(node).text}`),
+    ...lost.map(({ name }) => `${name} was lost`),
+    ...(council?.recovering ? [`${plural(council.recovering, 'root actor')} not yet recovered`] : []),
+  ]
+  if (problems.length > 0) return <Notice tone="warn"><strong>Degraded:</strong> {problems.join(', ')}.</Notice>
+  return <Notice tone="good"><strong>{plural(nodes.length, 'node')} up.</strong> {council === null ? 'Running without a cluster.' : `The cluster has quorum, led by ${council.leader ?? 'a node yet to be elected'}.`}</Notice>
+}

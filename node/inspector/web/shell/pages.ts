@@ -1,0 +1,61 @@
+// The pages that a session may see, and how each is loaded.
+import * as React from 'react'
+import type { IconName } from './icon.tsx'
+import type { Session } from '../data/session.ts'
+
+export interface PageEntry {
+  readonly id: string
+  readonly title: string
+  readonly role: string
+  readonly icon: IconName
+  /** A page without a group is not in the navigation. */
+  readonly group?: string
+  /** The key that follows `g`. */
+  readonly shortcut?: string
+  /** The app that it needs. */
+  readonly app?: string
+}
+
+const builtIn: readonly PageEntry[] = [
+  { id: 'overview', title: 'Overview', role: 'view', icon: 'overview', group: 'Monitor', shortcut: 'o' },
+  { id: 'cluster', title: 'Cluster', role: 'view', icon: 'cluster', group: 'Monitor', shortcut: 'c' },
+  { id: 'actors', title: 'Actors', role: 'view', icon: 'actors', group: 'Monitor', shortcut: 'a' },
+  { id: 'actor', title: 'Actor', role: 'view', icon: 'actors' },
+  { id: 'timeline', title: 'Timeline', role: 'view', icon: 'timeline', group: 'Monitor', shortcut: 't' },
+  { id: 'trace', title: 'Trace', role: 'trace', icon: 'trace', group: 'Operate', shortcut: 'r' },
+  { id: 'journal', title: 'Journal', role: 'view', icon: 'journal', group: 'Operate', shortcut: 'j' },
+  { id: 'dead-letters', title: 'Dead letters', role: 'operate', icon: 'letters', group: 'Operate', shortcut: 'd' },
+  { id: 'console', title: 'Console', role: 'view', icon: 'console', group: 'Operate', shortcut: 'k' },
+  { id: 'access', title: 'Users and tokens', role: 'admin', icon: 'user', group: 'Operate', shortcut: 'u', app: 'identity' },
+]
+
+const signIn: PageEntry = { id: 'sign-in', title: 'Sign in', role: 'public', icon: 'user', group: 'Account' }
+
+export function pagesOf({ pages, apps, caller, can }: Session): PageEntry[] {
+  return [
+    ...(caller.kind === 'anonymous' ? [signIn] : []),
+    ...builtIn.filter(({ role, app }) => can(role) && (app === undefined || apps.includes(app))),
+    ...pages.map(({ id, title, role }): PageEntry => ({ id, title, role, icon: 'app', group: 'Apps' })),
+  ]
+}
+
+interface PageModule {
+  readonly default: React.ComponentType
+}
+
+const bundled = import.meta.glob<PageModule>(['../pages/*.page.tsx', '../../../../actors/*/web/*.page.tsx'])
+const components = new Map<string, React.ComponentType>()
+
+export function componentOf(id: string): React.ComponentType {
+  const load = Object.entries(bundled).find(([file]) => file.endsWith(`/${id}.page.tsx`))?.[1]
+  const component = components.get(id) ?? React.lazy(load ?? (() => loadAppModule(id)))
+  components.set(id, component)
+  return component
+}
+
+/** A user's module receives React and the components as an argument, so it needs no build. */
+async function loadAppModule(id: string): Promise<PageModule> {
+  const url = `/inspector/pages/${encodeURIComponent(id)}.js`
+  const module = (await import(/* @vite-ignore */ url)) as { default: (kit: object) => React.ComponentType }
+  return { default: module.default({ ...(await import('../index.ts')), React, h: React.createElement }) }
+}

@@ -1,0 +1,49 @@
+// Navigation, connection state and the account controls.
+import { Fragment } from 'react'
+import logo from '../logo.svg'
+import { Badge } from '../components/display.tsx'
+import { href } from '../data/router.ts'
+import { Icon } from './icon.tsx'
+import { isConnected } from '../data/connection.ts'
+import { Shortcuts } from './shortcuts.tsx'
+import { signOut, useSession } from '../data/session.ts'
+import { toast } from '../components/toasts.tsx'
+import { toggleTheme } from '../data/theme.ts'
+import { useStore } from '../data/store.ts'
+import type { PageEntry } from './pages.ts'
+import type { ReactNode } from 'react'
+
+export function Sidebar({ pages, current }: { pages: readonly PageEntry[]; current: string | undefined }): ReactNode {
+  const { caller, node } = useSession()
+  const isLive = useStore(isConnected)
+  const isSignedIn = caller.kind !== 'anonymous'
+  const groups = Map.groupBy(pages, ({ group }) => group)
+  groups.delete(undefined)
+  return (
+    <header className="sidebar">
+      <button className="visually-hidden" onClick={() => document.querySelector('main')?.focus()}>Skip to content</button>
+      <div className="brand">
+        <img src={logo} alt="" width="26" height="26" />
+        Troupe
+        <Badge tone={isLive ? 'good' : 'warn'}>{isLive ? 'Live' : 'Offline'}</Badge>
+      </div>
+      <nav aria-label="Pages">
+        {[...groups].map(([group, members]) => (
+          <Fragment key={group}>
+            <div className="nav-group">{group}</div>
+            {members.map(({ id, title, icon }) => <a key={id} href={href(id)} aria-current={id === current ? 'page' : undefined}><Icon name={icon} />{title}</a>)}
+          </Fragment>
+        ))}
+      </nav>
+      <div className="account">
+        <div>
+          <strong>{isSignedIn ? caller.id : 'Guest'}</strong>
+          {node && <small className="muted">on {node}</small>}
+        </div>
+        <Shortcuts pages={pages} />
+        <button className="icon-button" aria-label="Switch theme" title="Switch theme" onClick={toggleTheme}><Icon name="theme" /></button>
+        {isSignedIn && <button className="icon-button" aria-label="Sign out" title="Sign out" onClick={() => void signOut().catch(() => toast('Cannot sign out: the node is unreachable', 'bad'))}><Icon name="exit" /></button>}
+      </div>
+    </header>
+  )
+}

@@ -1,0 +1,79 @@
+// A time-series line chart, with a legend that shows the latest or hovered values.
+import 'uplot/dist/uPlot.min.css'
+import Plot from 'uplot'
+import { useEffect, useRef, useState } from 'react'
+import { formatNumber, formatTime } from '../data/format.ts'
+import { isDark, themeValue } from '../data/theme.ts'
+import { useStore } from '../data/store.ts'
+import type { ReactNode } from 'react'
+
+export interface ChartProps {
+  readonly label: string
+  /** Milliseconds since the epoch, ascending. */
+  readonly times: readonly number[]
+  /** Null leaves a gap. */
+  readonly series: readonly { readonly label: string; readonly values: readonly (number | null)[] }[]
+  readonly format?: (value: number) => string
+  readonly height?: number
+}
+
+const colors = ['#7268f0', '#0ea5a0', '#e08a1e', '#e0559b', '#3b96e8', '#7da52b', '#8b93a3']
+const colorOf = (index: number): string => colors[index % colors.length] as string
+const spanSeconds = 30
+
+export default function Chart({ label, times, series, format = formatNumber, height = 170 }: ChartProps): ReactNode {
+  const element = useRef<HTMLDivElement>(null)
+  const plot = useRef<Plot>(undefined)
+  const [hovered, setHovered] = useState<number>()
+  const dark = useStore(isDark)
+
+  useEffect(() => {
+    const parent = element.current as HTMLElement
+    const axis = { stroke: themeValue('muted'), font: `11px ${themeValue('sans')}`, ticks: { show: false } }
+    const options: Plot.Options = {
+      width: parent.clientWidth,
+      height,
+      legend: { show: false },
+      cursor: { y: false, drag: { x: false } },
+      hooks: { setCursor: [({ cursor }) => setHovered(cursor.idx ?? undefined)] },
+      scales: {
+        x: { range: ({ data: [seconds] }) => timeRange(seconds) },
+        y: { range: (_, min, max) => [Math.min(0, min), max > 0 ? max * 1.15 : 1] },
+      },
+      axes: [
+        { ...axis, size: 24, space: 110, grid: { show: false }, values: (_, ticks) => ticks.map((tick) => formatTime(tick * 1_000)) },
+        { ...axis, size: 56, grid: { stroke: themeValue('border'), width: 1 }, values: (_, ticks) => ticks.map((tick) => format(tick)) },
+      ],
+      series: [{}, ...series.map((_, index) => ({ stroke: colorOf(index), fill: `${colorOf(index)}12`, width: 1.75, points: { show: ({ data }: Plot) => data[0].length === 1 } }))],
+    }
+    const created = new Plot(options, undefined, parent)
+    const observer = new ResizeObserver(() => created.setSize({ width: parent.clientWidth, height }))
+    observer.observe(parent)
+    plot.current = created
+    return () => {
+      observer.disconnect()
+      created.destroy()
+    }
+  }, [dark, height, series.length])
+
+  useEffect(() => {
+    plot.current?.setData([times.map((ms) => ms / 1_000), ...series.map(({ values }) => [...values])])
+  }, [dark, height, times, series])
+
+  return (
+    <div>
+      <div ref={element} className="chart" style={{ height }} role="img" aria-label={label} />
+      <div className="legend">
+        {series.map(({ label: name, values }, index) => {
+          const value = values.at(hovered ?? -1)
+          return <span key={name}><i style={{ background: colorOf(index) }} />{name} <b>{typeof value === 'number' ? format(value) : '–'}</b></span>
+        })}
+      </div>
+    </div>
+  )
+}
+
+function timeRange(seconds: ArrayLike<number>): [number, number] {
+  const end = seconds[seconds.length - 1] ?? Date.now() / 1_000
+  return [Math.min(seconds[0] ?? end, end - spanSeconds), end]
+}
