@@ -5,6 +5,9 @@ import { actorStatuses } from '../../runtime/diagnostics/inspect.ts'
 import { actorWindow } from './actor-window.ts'
 import { defineApp } from '../apps/app.ts'
 import { defineCommand } from '../apps/app-command.ts'
+import { actorUnknown } from '../admin/dispatch/actor-lookup.ts'
+import { durableActors, replayRange } from './journal.ts'
+import { recordTraces } from './trace-recording.ts'
 import { feed } from './feed.ts'
 import { monitorCluster } from './cluster-monitor.ts'
 import { Timeline } from './timeline.ts'
@@ -23,7 +26,10 @@ interface State {
 
 type Context = AppCommandContext<unknown, State>
 
-const liveFeed = { role: 'view', answers: 'stream', isHidden: true } as const
+const read = { role: 'view', risk: 'low', isHidden: true } as const
+const liveFeed = { ...read, answers: 'stream' } as const
+const actor = param.path('actor path')
+const seq = param.count('record number', { min: 1, max: Number.MAX_SAFE_INTEGER })
 
 const commands = [
   defineCommand({
@@ -52,6 +58,39 @@ const commands = [
       limit: param.optionOr(param.count('rows', { min: 1, max: actorRowsMax }), 100),
     },
     run: (query, { node, signal }) => feed(actorWindow(node, query), signal),
+  }),
+  defineCommand({
+    ...liveFeed,
+    name: 'inspector trace',
+    summary: "Record an actor's next messages and all that they cause.",
+    role: 'trace',
+    parameters: { actor },
+    run: (input, { node, signal }) => recordTraces(node, input.actor, signal),
+  }),
+  defineCommand({
+    ...read,
+    name: 'inspector actor',
+    summary: "Show an actor's root, location and counters.",
+    parameters: { actor },
+    async run(input, { node }) {
+      const found = await node.admin.actor(input.actor)
+      if (found === undefined) throw actorUnknown(node, input.actor)
+      return found
+    },
+  }),
+  defineCommand({
+    ...read,
+    name: 'inspector journal',
+    summary: 'List the durable actors of all nodes.',
+    parameters: { glob: param.option(param.text('path pattern')) },
+    run: ({ glob }, { node }) => durableActors(node, glob),
+  }),
+  defineCommand({
+    ...read,
+    name: 'inspector replay',
+    summary: "Show an actor's state after each record of a range.",
+    parameters: { actor, from: seq, to: seq },
+    run: (input, { node, signal }) => replayRange(node, input, signal),
   }),
 ]
 

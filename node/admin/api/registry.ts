@@ -2,9 +2,11 @@
 import { actorsProbe, nodeActors } from './actor-scan.ts'
 import { countersProbe, nodeStatistics } from './node-statistics.ts'
 import { nodeRecentEvents, recentEventsProbe } from './recent-events.ts'
+import { nodeJournalActors, nodeReplay, replayProbe } from './journal-actors.ts'
+import { nodeSpans, spansProbe } from './spans.ts'
 import type { AnyProbe } from '../probes/probe.ts'
 import type { NodeQuery } from './node-query.ts'
 
-export const statisticsProbes: readonly AnyProbe[] = [actorsProbe, countersProbe, recentEventsProbe]
+export const statisticsProbes: readonly AnyProbe[] = [actorsProbe, countersProbe, recentEventsProbe, replayProbe, spansProbe]
 
-export const nodeQueries: readonly NodeQuery<unknown>[] = [nodeActors, nodeStatistics, nodeRecentEvents]
+export const nodeQueries: readonly NodeQuery<unknown>[] = [nodeActors, nodeStatistics, nodeRecentEvents, nodeJournalActors, nodeReplay, nodeSpans]

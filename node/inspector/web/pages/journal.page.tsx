@@ -1,8 +1,8 @@
 // A durable actor's events, and its state after any of them.
-import { Button, Card, Empty, ErrorNotice, Field, formatTime, Grid, JsonView, Link, Loaded, Loading, Page, Table, useCommand, useStream, useUrlState } from '../index.ts'
+import { Button, Card, Empty, ErrorNotice, Field, formatTime, Grid, JsonView, Link, Loaded, Loading, Page, Table, useCommand, useUrlState } from '../index.ts'
 import { shorten } from '../data/format.ts'
 import { useThrottled } from '../data/throttle.ts'
-import type { JournalEntry } from '../../../admin/api/journal-actors.ts'
+import type { JournalActor } from '../../../admin/journal/ls.ts'
 import type { ReactNode } from 'react'
 import type { ReplayStep } from '../../../admin/journal/replay.ts'
 
@@ -14,11 +14,11 @@ export default function Journal(): ReactNode {
 }
 
 function DurableActors(): ReactNode {
-  const [prefix, setPrefix] = useUrlState('prefix')
-  const query = useCommand<JournalEntry[]>('inspector journal', { prefix: useThrottled(prefix, 200) || undefined })
+  const [glob, setGlob] = useUrlState('glob')
+  const query = useCommand<JournalActor[]>('inspector journal', { glob: useThrottled(glob, 200) || undefined })
   return (
     <Page title="Journal" description="Choose a durable actor to see its state at any point">
-      <Field label="Path begins with" type="search" value={prefix} onChange={setPrefix} hint="The first 200 matches are listed" />
+      <Field label="Path pattern" placeholder="customer/*" type="search" value={glob} onChange={setGlob} hint="* matches within a segment and ** across segments. The first 200 matches are listed." />
       <Card flush>
         <Loaded query={query}>
           {(actors) => (
@@ -36,7 +36,7 @@ function DurableActors(): ReactNode {
 }
 
 function History({ actor }: { actor: string }): ReactNode {
-  const query = useCommand<JournalEntry[]>('inspector journal', { prefix: actor })
+  const query = useCommand<JournalActor[]>('inspector journal', { glob: actor })
   return (
     <Page title={`Journal of ${actor}`} description="State is rebuilt in a copy; the actor is not affected" actions={<><Link page="actor" params={{ path: actor }}>Open actor</Link><Button onClick={query.refresh}>Refresh</Button></>}>
       <Loaded query={query}>{([head]) => (head?.path === actor ? <Records {...head} /> : <Empty title="This actor has no records" />)}</Loaded>
@@ -44,17 +44,17 @@ function History({ actor }: { actor: string }): ReactNode {
   )
 }
 
-function Records({ path: actor, firstSeq, seq: lastSeq }: JournalEntry): ReactNode {
+function Records({ path: actor, firstSeq, seq: lastSeq }: JournalActor): ReactNode {
   const [wanted, select] = useUrlState('at')
   const at = Math.max(firstSeq, Math.min(lastSeq, Math.trunc(Number(wanted)) || lastSeq))
   const to = useThrottled(lastSeq - Math.floor((lastSeq - at) / pageRecords) * pageRecords, 200)
-  const { records, error, isDone } = useStream<ReplayStep>('inspector replay', { actor, from: Math.max(firstSeq, to - pageRecords + 1), to }, { keep: 10_000 })
+  const { data: records = [], error, isLoading } = useCommand<ReplayStep[]>('inspector replay', { actor, from: Math.max(firstSeq, to - pageRecords + 1), to })
   const step = records.findLast(({ seq }) => seq <= at)
   return (
     <>
       <Card><Field label={`Record ${at} of ${lastSeq}`} type="range" min={firstSeq} max={lastSeq} value={at} onChange={select} /></Card>
       <ErrorNotice error={error} />
-      {isDone ? (
+      {isLoading ? <Loading /> : (
         <Grid>
           <Card title="Events" flush>
             <Table label="Events" rows={records} isSelected={({ seq }) => seq === step?.seq} empty="No events in this range"
@@ -70,7 +70,7 @@ function Records({ path: actor, firstSeq, seq: lastSeq }: JournalEntry): ReactNo
             {step?.payload !== undefined && <><h3>Event “{step.event}”</h3><JsonView value={step.payload} /></>}
           </Card>
         </Grid>
-      ) : <Loading />}
+      )}
     </>
   )
 }

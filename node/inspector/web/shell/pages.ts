@@ -12,8 +12,6 @@ export interface PageEntry {
   readonly group?: string
   /** The key that follows `g`. */
   readonly shortcut?: string
-  /** The app that it needs. */
-  readonly app?: string
 }
 
 const builtIn: readonly PageEntry[] = [
@@ -26,15 +24,14 @@ const builtIn: readonly PageEntry[] = [
   { id: 'journal', title: 'Journal', role: 'view', icon: 'journal', group: 'Operate', shortcut: 'j' },
   { id: 'dead-letters', title: 'Dead letters', role: 'operate', icon: 'letters', group: 'Operate', shortcut: 'd' },
   { id: 'console', title: 'Console', role: 'view', icon: 'console', group: 'Operate', shortcut: 'k' },
-  { id: 'access', title: 'Users and tokens', role: 'admin', icon: 'user', group: 'Operate', shortcut: 'u', app: 'identity' },
 ]
 
 const signIn: PageEntry = { id: 'sign-in', title: 'Sign in', role: 'public', icon: 'user', group: 'Account' }
 
-export function pagesOf({ pages, apps, caller, can }: Session): PageEntry[] {
+export function pagesOf({ pages, caller, can }: Session): PageEntry[] {
   return [
     ...(caller.kind === 'anonymous' ? [signIn] : []),
-    ...builtIn.filter(({ role, app }) => can(role) && (app === undefined || apps.includes(app))),
+    ...builtIn.filter(({ role }) => can(role)),
     ...pages.map(({ id, title, role }): PageEntry => ({ id, title, role, icon: 'app', group: 'Apps' })),
   ]
 }

@@ -1,0 +1,46 @@
+# Run with: promtool test rules alerts.test.yml
+rule_files: [alerts.yml]
+tests:
+  - name: a healthy cluster raises no alert
+    interval: 1m
+    input_series:
+      - { series: 'up{job="troupe"}', values: '1x90' }
+      - { series: 'troupe_cluster_quorum{job="troupe"}', values: '1x90' }
+      - { series: 'troupe_cluster_roots_recovering{job="troupe"}', values: '0x88 3 0' }
+      - { series: 'troupe_replica_out_of_sync{job="troupe"}', values: '0x90' }
+      - { series: 'troupe_actor_restarts_total{job="troupe"}', values: '0+1x90' }
+      - { series: 'troupe_mailbox_depth_max{job="troupe"}', values: '10x90' }
+      - { series: 'troupe_dead_letters_total{job="troupe"}', values: '0+1x90' }
+      - { series: 'troupe_thread_replacements_total{job="troupe"}', values: '1x90' }
+      - { series: 'troupe_build_info{instance="a",version="1"}', values: '1x90' }
+      - { series: 'troupe_build_info{instance="b",version="1"}', values: '1x90' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 89m
+        exp_samples: []
+  - name: each problem raises its alert
+    interval: 1m
+    input_series:
+      - { series: 'up{job="troupe"}', values: '0x90' }
+      - { series: 'troupe_cluster_quorum{job="troupe"}', values: '0x90' }
+      - { series: 'troupe_cluster_roots_recovering{job="troupe"}', values: '3x90' }
+      - { series: 'troupe_replica_out_of_sync{job="troupe"}', values: '2x90' }
+      - { series: 'troupe_actor_restarts_total{job="troupe"}', values: '0+30x90' }
+      - { series: 'troupe_mailbox_depth_max{job="troupe"}', values: '5000x90' }
+      - { series: 'troupe_dead_letters_total{job="troupe"}', values: '0+600x90' }
+      - { series: 'troupe_thread_replacements_total{job="troupe"}', values: '0x85 1x4' }
+      - { series: 'troupe_build_info{instance="a",version="1"}', values: '1x90' }
+      - { series: 'troupe_build_info{instance="b",version="2"}', values: '1x90' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 89m
+        exp_samples:
+          - { labels: '{alertname="TroupeNodeDown"}', value: 1 }
+          - { labels: '{alertname="TroupeNoQuorum"}', value: 1 }
+          - { labels: '{alertname="TroupeRootsNotRecovered"}', value: 1 }
+          - { labels: '{alertname="TroupeReplicaBehind"}', value: 1 }
+          - { labels: '{alertname="TroupeCrashLoop"}', value: 1 }
+          - { labels: '{alertname="TroupeMailboxBacklog"}', value: 1 }
+          - { labels: '{alertname="TroupeDeadLetterBurst"}', value: 1 }
+          - { labels: '{alertname="TroupeThreadReplaced"}', value: 1 }
+          - { labels: '{alertname="TroupeVersionSkew"}', value: 1 }

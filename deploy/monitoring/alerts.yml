@@ -1,0 +1,67 @@
+# Prometheus alert rules. They assume one scrape job per cluster; TroupeNodeDown expects it to be named "troupe".
+groups:
+  - name: troupe
+    rules:
+      - alert: TroupeNodeDown
+        expr: up{job="troupe"} == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} cannot be scraped'
+          description: 'Check the process and the scrape token, then run "why NODE" on another node.'
+      - alert: TroupeNoQuorum
+        expr: troupe_cluster_quorum == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has no lease and runs no actors'
+          description: 'Restore a majority of the voters or the network between them. "cluster" lists the voters.'
+      - alert: TroupeRootsNotRecovered
+        expr: max by (job) (troupe_cluster_roots_recovering) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} root actors have not recovered'
+          description: 'Run "homes" to see which node they are waiting for.'
+      - alert: TroupeReplicaBehind
+        expr: troupe_replica_out_of_sync > 0 or troupe_replica_lag_seconds > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A journal replica of {{ $labels.instance }} is behind'
+          description: 'Run "mirrors", and check the disk and network of the replica.'
+      - alert: TroupeCrashLoop
+        expr: sum by (job, instance) (rate(troupe_actor_restarts_total[5m])) > 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Actors on {{ $labels.instance }} keep restarting'
+          description: 'Sort the actors by restarts in the inspector and read the last fault.'
+      - alert: TroupeMailboxBacklog
+        expr: troupe_mailbox_depth_max > 1000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A {{ $labels.definition }} actor has {{ $value }} queued messages'
+          description: 'Find it with "top", and see what it is doing with "why".'
+      - alert: TroupeDeadLetterBurst
+        expr: sum by (job, reason) (rate(troupe_dead_letters_total[5m])) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Messages are not being handled ({{ $labels.reason }})'
+          description: 'List them with "dead", fix the cause and replay them.'
+      - alert: TroupeThreadReplaced
+        expr: increase(troupe_thread_replacements_total[10m]) > 0
+        for: 0m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} lost a worker thread'
+          description: 'The timeline in the inspector says whether it stalled, crashed or ran out of memory.'
+      - alert: TroupeVersionSkew
+        expr: count by (job) (count by (job, version) (troupe_build_info)) > 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: 'The nodes run {{ $value }} versions of Troupe'
+          description: 'Finish or roll back the upgrade.'

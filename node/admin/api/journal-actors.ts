@@ -1,0 +1,50 @@
+// Lists and replays durable actors on the node that owns their records, whether they are running or not.
+import { askThread } from '../dispatch/gather.ts'
+import { inputOf } from '../input.ts'
+import { journalLs } from '../journal/ls.ts'
+import { replay } from '../journal/replay.ts'
+import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
+import { threadOf } from '../dispatch/actor-home.ts'
+import type { JournalActor, JournalLsInput } from '../journal/ls.ts'
+import type { Node } from '../../node.ts'
+import type { NodeQuery } from './node-query.ts'
+import type { Probe } from '../probes/probe.ts'
+import type { ReplayInput, ReplayStep } from '../journal/replay.ts'
+
+/** Records that the inspector replays in one request. */
+const replayedRecordsMax = 100
+
+/** The member that owns a path's records; undefined without a cluster or an owner. */
+export function ownerOf({ cluster }: Node, path: string): number | undefined {
+  const shard = cluster?.facts.shards()[shardOf(path)]
+  return [cluster?.facts.under(path)?.member, shard?.from, shard?.owner].find(Boolean)
+}
+
+export const nodeJournalActors: NodeQuery<JournalActor[]> = {
+  name: 'node-journal',
+  async run(node, given, signal) {
+    if (node.runtime.host.durability === undefined) return []
+    const input = inputOf(journalLs, { ...(given as object) }) as unknown as JournalLsInput
+    const { actors } = await journalLs.run(node, input, { signal })
+    return actors.filter(({ path }) => ownerOf(node, path) === node.cluster?.member)
+  },
+}
+
+export const replayProbe: Probe<ReplayInput, Promise<ReplayStep[]>> = {
+  name: 'thread-replay',
+  run(local, input) {
+    const to = Math.min(input.to ?? Infinity, (input.from ?? 1) + replayedRecordsMax - 1)
+    return Array.fromAsync(replay.run(local, { ...input, to }, new AbortController()))
+  },
+}
+
+/** Runs in the actor's thread, which knows its definition and the arguments of its state factory. */
+export const nodeReplay: NodeQuery<ReplayStep[]> = {
+  name: 'node-replay',
+  async run(node, given, signal) {
+    const input = inputOf(replay, { ...(given as object) }) as unknown as ReplayInput
+    const home = node.fleet?.office.homes.under(input.actor)
+    if (node.fleet === undefined || home === undefined) return await replayProbe.run(node, input)
+    return (await askThread(node, { spot: threadOf(node.fleet, home), question: replayProbe, input }, signal)).data
+  },
+}

@@ -1,0 +1,101 @@
+// Collects the threads' spans and exports them over OTLP. Only the main thread loads the OpenTelemetry SDK.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ROOT_CONTEXT, SpanKind, SpanStatusCode, trace, TraceFlags } from '@opentelemetry/api'
+import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto'
+import { resourceFromAttributes } from '@opentelemetry/resources'
+import { AlwaysOnSampler, TracerProvider } from '@opentelemetry/sdk-trace'
+import { gather } from '../admin/dispatch/gather.ts'
+import { spansProbe } from '../admin/api/spans.ts'
+import type { Tracer } from '@opentelemetry/api'
+import type { ReadableSpan } from '@opentelemetry/sdk-trace'
+import type { AppContext } from '../apps/app-context.ts'
+import type { MessageSpan } from './span-recorder.ts'
+
+export interface TraceOptions {
+  readonly url: string
+  readonly sampleRatio: number
+  readonly serviceName: string
+}
+
+const intervalMs = 1_000
+const exportTimeoutMs = 5_000
+/** Outlasts a slow export. Renewing it also starts recording in a replacement thread. */
+const leaseMs = 60_000
+
+export class TraceExport {
+  readonly counts: Record<'exported' | 'dropped', number> = { exported: 0, dropped: 0 }
+  readonly #app: Pick<AppContext, 'node' | 'log'>
+  readonly #options: TraceOptions
+  readonly #exporter: OTLPTraceExporter
+  readonly #tracer: Tracer
+  readonly #stopping = new AbortController()
+  /** The SDK asks for ids, but the threads have already chosen and propagated them. */
+  #ids = { traceId: '', id: '' }
+  #loop: Promise<void> | undefined
+  #isFailing = false
+
+  constructor(app: Pick<AppContext, 'node' | 'log'>, options: TraceOptions) {
+    this.#app = app
+    this.#options = options
+    this.#exporter = new OTLPTraceExporter({ url: options.url, timeoutMillis: exportTimeoutMs })
+    this.#tracer = new TracerProvider({
+      sampler: new AlwaysOnSampler(),
+      idGenerator: { generateTraceId: () => this.#ids.traceId, generateSpanId: () => this.#ids.id },
+      resource: resourceFromAttributes({ 'service.name': options.serviceName, 'service.instance.id': app.node.name }),
+    }).getTracer('troupe')
+  }
+
+  async start(): Promise<void> {
+    await this.#flush(leaseMs)
+    this.#loop = this.#run()
+  }
+
+  /** Exports the remaining spans. */
+  async stop(): Promise<void> {
+    this.#stopping.abort()
+    await this.#loop
+    await this.#flush(0)
+    await this.#exporter.shutdown()
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#stopping
+    while (await sleep(intervalMs, true, { signal, ref: false }).catch(() => false)) await this.#flush(leaseMs)
+  }
+
+  async #flush(lease: number): Promise<void> {
+    const input = { key: 'traceparent', prefix: '', ratio: this.#options.sampleRatio, leaseMs: lease }
+    try {
+      const { parts } = await gather(this.#app.node, spansProbe, { input, signal: new AbortController().signal, ms: exportTimeoutMs })
+      for (const { data } of parts) this.counts.dropped += data.dropped
+      const spans = parts.flatMap(({ slot, data }) => data.spans.map((span) => this.#convert(span, slot)))
+      if (spans.length === 0) return
+      const { error } = await new Promise<{ error?: Error }>((resolve) => this.#exporter.export(spans, resolve))
+      this.counts[error === undefined ? 'exported' : 'dropped'] += spans.length
+      if (error !== undefined) throw error
+      this.#isFailing = false
+    } catch (error) {
+      if (!this.#isFailing) this.#app.log.warn(`Cannot export traces: ${(error as Error).message}`)
+      this.#isFailing = true
+    }
+  }
+
+  #convert(recorded: MessageSpan, thread: number): ReadableSpan {
+    const { traceId, parentId, definition, message, startMs, tookMs, error } = recorded
+    this.#ids = recorded
+    const parent = parentId === '' ? ROOT_CONTEXT : trace.setSpanContext(ROOT_CONTEXT, { traceId, spanId: parentId, traceFlags: TraceFlags.SAMPLED })
+    const attributes = {
+      'messaging.system': 'troupe',
+      'messaging.operation.type': 'process',
+      'messaging.operation.name': message,
+      'messaging.destination.name': definition,
+      'troupe.actor.path': recorded.to,
+      'troupe.thread': thread,
+    }
+    const span = this.#tracer.startSpan(`${message} ${definition}`, { kind: SpanKind.CONSUMER, startTime: startMs, attributes }, parent)
+    if (error !== '') span.setAttribute('error.type', error).setStatus({ code: SpanStatusCode.ERROR })
+    span.end(startMs + tookMs)
+    // The SDK's sampled spans are readable.
+    return span as unknown as ReadableSpan
+  }
+}
