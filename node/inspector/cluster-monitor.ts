@@ -46,29 +46,48 @@ export function monitorCluster(node: Node): () => Promise<ClusterView> {
     const lastMs = Date.parse([...history.keys()].at(-1) ?? '')
     // An empty sample breaks the lines where nobody was watching.
     if (nowMs - lastMs > gapMs) history.set(new Date(lastMs + 1).toISOString(), {})
-    history.set(new Date(nowMs).toISOString(), Object.fromEntries(readings.map((now) => [now.node, sampleOf(now, previous.get(now.node))])))
+    history.set(
+      new Date(nowMs).toISOString(),
+      Object.fromEntries(readings.map((now) => [now.node, sampleOf(now, previous.get(now.node))])),
+    )
     for (const at of history.keys()) {
       if (Date.parse(at) > nowMs - chartHistoryMsMax) break
       history.delete(at)
     }
     previous = new Map(readings.map((reading) => [reading.node, reading]))
-    return { nodes, council: await councilOf(node), lost: lostNodes(node, nodes), history: Object.fromEntries(history) }
+    return {
+      nodes,
+      council: await councilOf(node),
+      lost: lostNodes(node, nodes),
+      history: Object.fromEntries(history),
+    }
   })
 }
 
 export function sampleOf(now: NodeStatistics, before: NodeStatistics = now): NodeSample {
   const { waiting, rssBytes } = now
   const elapsedMs = now.atMs - before.atMs
-  if (elapsedMs <= 0 || elapsedMs > gapMs || now.uptimeMs < elapsedMs) return { rate: null, cpu: null, waiting, rssBytes }
+  if (elapsedMs <= 0 || elapsedMs > gapMs || now.uptimeMs < elapsedMs)
+    return { rate: null, cpu: null, waiting, rssBytes }
   // Compared by thread, because one that was silent or replaced has no matching reading.
   let handled = 0
-  for (const thread of now.threads) handled += thread.handled - (before.threads.find(({ id }) => id === thread.id) ?? thread).handled
-  return { rate: Math.round((handled * 10_000) / elapsedMs) / 10, cpu: (now.cpuMs - before.cpuMs) / elapsedMs, waiting, rssBytes }
+  for (const thread of now.threads)
+    handled += thread.handled - (before.threads.find(({ id }) => id === thread.id) ?? thread).handled
+  return {
+    rate: Math.round((handled * 10_000) / elapsedMs) / 10,
+    cpu: (now.cpuMs - before.cpuMs) / elapsedMs,
+    waiting,
+    rssBytes,
+  }
 }
 
 async function councilOf(node: Node): Promise<ClusterView['council']> {
   if (node.cluster === undefined) return null
-  const { leader, voters, term, view, mayAct, homeless, unsettled } = await clusterStatus.run(node, {}, new AbortController())
+  const { leader, voters, term, view, mayAct, homeless, unsettled } = await clusterStatus.run(
+    node,
+    {},
+    new AbortController(),
+  )
   return { leader, voters, term, view, hasLease: mayAct, recovering: homeless + unsettled }
 }
 

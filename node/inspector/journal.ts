@@ -11,12 +11,20 @@ const journalRowsMax = 200
 
 export async function durableActors(node: Node, glob: string | undefined): Promise<JournalActor[]> {
   const answers = await queryNodes(node, nodeJournalActors, { glob, limit: journalRowsMax })
-  return answers.flatMap(({ data }) => data ?? []).toSorted((a, b) => (a.path < b.path ? -1 : 1)).slice(0, journalRowsMax)
+  return answers
+    .flatMap(({ data }) => data ?? [])
+    .toSorted((a, b) => (a.path < b.path ? -1 : 1))
+    .slice(0, journalRowsMax)
 }
 
-export async function replayRange(node: Node, input: { actor: string; from: number; to: number }, signal: AbortSignal): Promise<ReplayStep[]> {
+export async function replayRange(
+  node: Node,
+  input: { actor: string; from: number; to: number },
+  signal: AbortSignal,
+): Promise<ReplayStep[]> {
   const { fleet, cluster } = node
   const owner = ownerOf(node, input.actor)
-  if (fleet === undefined || owner === undefined || owner === cluster?.member) return await nodeReplay.run(node, input, signal)
+  if (fleet === undefined || owner === undefined || owner === cluster?.member)
+    return await nodeReplay.run(node, input, signal)
   return (await runRemote({ fleet, thread: -owner, name: nodeReplay.name, input }, signal)) as ReplayStep[]
 }

@@ -24,7 +24,10 @@ export class Timeline {
 
   constructor(node: Node) {
     this.#node = node
-    this.#unwatch = node.cluster?.agreement.directory.watch((change) => this.#onChange(change), () => {})
+    this.#unwatch = node.cluster?.agreement.directory.watch(
+      (change) => this.#onChange(change),
+      () => {},
+    )
   }
 
   /** The entries by id. */
@@ -35,7 +38,14 @@ export class Timeline {
     for (const { number, name, end, decision } of this.#node.cluster?.facts.ended() ?? []) {
       const id = `member:${number}`
       const at = new Date(decision.atMs).toISOString()
-      this.#entries.set(id, { id, at, kind: end === 'left' ? 'node-left' : 'node-lost', node: name, path: '', text: decision.why })
+      this.#entries.set(id, {
+        id,
+        at,
+        kind: end === 'left' ? 'node-left' : 'node-lost',
+        node: name,
+        path: '',
+        text: decision.why,
+      })
     }
     this.#trim()
     return Object.fromEntries(this.#entries)
@@ -46,7 +56,8 @@ export class Timeline {
   }
 
   #onChange(change: ClusterChange): void {
-    if (change.type === 'member-joined') this.#add('node-joined', change.member.name, '', `view ${change.view}`)
+    if (change.type === 'member-joined')
+      this.#add('node-joined', change.member.name, '', `view ${change.view}`)
     if (change.type === 'home-settled') {
       const name = this.#nameOf(change.home.member)
       this.#add('recovered', name, change.home.top, `running on ${name}`)
@@ -71,7 +82,9 @@ export class Timeline {
 
   #trim(): void {
     for (const entries of Map.groupBy(this.#entries.values(), ({ kind }) => kind).values()) {
-      const oldest = entries.toSorted((a, b) => (a.at < b.at ? -1 : Number(a.at > b.at))).slice(0, -timelineEntriesMax)
+      const oldest = entries
+        .toSorted((a, b) => (a.at < b.at ? -1 : Number(a.at > b.at)))
+        .slice(0, -timelineEntriesMax)
       for (const { id } of oldest) this.#entries.delete(id)
     }
   }

@@ -18,7 +18,11 @@ const pollMs = 400
 const quietMs = 3_000
 
 /** Yields batches of spans. The first batch, which is empty, says that recording has begun. */
-export async function* recordTraces(node: Node, actor: string, signal: AbortSignal): AsyncGenerator<MessageSpan[]> {
+export async function* recordTraces(
+  node: Node,
+  actor: string,
+  signal: AbortSignal,
+): AsyncGenerator<MessageSpan[]> {
   const id = randomInt(2 ** 32)
   const collect = async (options: { count: number; leaseMs: number }): Promise<MessageSpan[]> =>
     (await queryNodes(node, nodeSpans, { id, actor, ...options })).flatMap(({ data }) => data ?? [])

@@ -19,7 +19,7 @@ const config: UserConfig = {
     reportCompressedSize: false,
     chunkSizeWarningLimit: 1_000,
     // The package's `sideEffects` list describes dist/ and would drop style sheets.
-    rolldownOptions: { treeshake: { moduleSideEffects: true } },
+    rolldownOptions: { treeshake: { moduleSideEffects: true }, checks: { moduleLevelDirective: false } },
   },
 }
 

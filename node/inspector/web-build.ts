@@ -9,7 +9,12 @@ import { promisify } from 'node:util'
 import { Fault } from '../../runtime/fault.ts'
 
 /** Pages may import any module of their family. */
-const sources = ['node/{inspector,client}/**/*.*', 'actors/**/*.{ts,tsx,css,svg}', 'runtime/*.ts', 'package-lock.json']
+const sources = [
+  'node/{inspector,client}/**/*.*',
+  'actors/**/*.{ts,tsx,css,svg}',
+  'runtime/*.ts',
+  'package-lock.json',
+]
 
 let building: Promise<string> | undefined
 
@@ -29,14 +34,26 @@ async function build(): Promise<string> {
 
   // A child process keeps the node responsive, and the rename lets several nodes build at once.
   const draft = `${folder}.${process.pid}`
-  const args = ['node_modules/vite/bin/vite.js', 'build', '--config', 'node/inspector/vite.config.ts', '--outDir', draft]
+  const args = [
+    'node_modules/vite/bin/vite.js',
+    'build',
+    '--config',
+    'node/inspector/vite.config.ts',
+    '--outDir',
+    draft,
+  ]
   try {
-    await promisify(execFile)(process.execPath, args, { cwd: root, env: { ...process.env, NODE_ENV: 'production', NO_COLOR: '1' } })
+    await promisify(execFile)(process.execPath, args, {
+      cwd: root,
+      env: { ...process.env, NODE_ENV: 'production', NO_COLOR: '1' },
+    })
     await rename(draft, folder)
   } catch (error) {
     await rm(draft, { recursive: true, force: true })
     if (!existsSync(folder))
-      throw new Fault('inspector-unavailable', `Cannot build the inspector: ${(error as Error).message}`, { hint: 'Run "npm ci", or fix the error and reload the page.' })
+      throw new Fault('inspector-unavailable', `Cannot build the inspector: ${(error as Error).message}`, {
+        hint: 'Run "npm ci", or fix the error and reload the page.',
+      })
   }
   return folder
 }

@@ -44,15 +44,21 @@ export function webRoutes(http: FastifyInstance, app: AppContext): void {
   }
 
   http.get('/', open, (_request, reply) => send(reply, 'index.html', 'no-cache'))
-  http.get<{ Params: { file: string } }>('/inspector/:file', open, ({ params }, reply) => send(reply, params.file, 'public, max-age=31536000, immutable'))
-  http.get<{ Params: { file: string } }>('/inspector/pages/:file', { config: { role: 'public' } }, async ({ params, caller }, reply) => {
-    const page = app.node.apps.pages().find(({ id }) => `${id}.js` === params.file)
-    if (page?.module === undefined) throw fileUnknown()
-    await app.authorize(caller, { action: `page ${page.id}`, role: page.role })
-    const source = await readFile(new URL(page.module))
-    reply.type('text/javascript; charset=utf-8').header('cache-control', 'no-store')
-    return source
-  })
+  http.get<{ Params: { file: string } }>('/inspector/:file', open, ({ params }, reply) =>
+    send(reply, params.file, 'public, max-age=31536000, immutable'),
+  )
+  http.get<{ Params: { file: string } }>(
+    '/inspector/pages/:file',
+    { config: { role: 'public' } },
+    async ({ params, caller }, reply) => {
+      const page = app.node.apps.pages().find(({ id }) => `${id}.js` === params.file)
+      if (page?.module === undefined) throw fileUnknown()
+      await app.authorize(caller, { action: `page ${page.id}`, role: page.role })
+      const source = await readFile(new URL(page.module))
+      reply.type('text/javascript; charset=utf-8').header('cache-control', 'no-store')
+      return source
+    },
+  )
 }
 
 async function readFiles(): Promise<Map<string, WebFile>> {
@@ -63,5 +69,7 @@ async function readFiles(): Promise<Map<string, WebFile>> {
 }
 
 function fileUnknown(): Fault {
-  return new Fault('file-unknown', 'The inspector has no such file', { hint: 'Reload the page: the node may have been upgraded.' })
+  return new Fault('file-unknown', 'The inspector has no such file', {
+    hint: 'Reload the page: the node may have been upgraded.',
+  })
 }

@@ -1,4 +1,5 @@
 // Reads this process's event-loop utilization and memory use.
+import { performance } from 'node:perf_hooks'
 import { totalmem } from 'node:os'
 import type { NodeUsage } from '../../runtime/contracts/usage.ts'
 

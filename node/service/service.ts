@@ -5,8 +5,10 @@ import { familyModule } from '../apps/families.ts'
 import { Authenticator, randomToken } from '../http/authenticator.ts'
 import { openHttpServer } from '../http/http-server.ts'
 import { Listener } from '../http/listener.ts'
+import { inspectorApp } from '../inspector/app.ts'
 import { SystemDisk } from '../platform/system-disk.ts'
 import { startNode } from '../start-node.ts'
+import { telemetryApp } from '../telemetry/app.ts'
 import { packageVersion } from '../version.ts'
 import { serviceApp } from './service-app.ts'
 import { removeServiceFile, writeServiceFile } from './service-file.ts'
@@ -42,6 +44,8 @@ export async function openService(options: ServiceOptions): Promise<Service> {
   const createLoginUrl = (): string => `${url}/login?code=${authenticator.createLoginCode()}`
   let server: HttpServer | undefined = undefined
   await node.apps.add(serviceApp({ listener, version, createLoginUrl, sockets: () => server?.sockets }))
+  await node.apps.add(inspectorApp)
+  await node.apps.add(telemetryApp)
   checkConfiguredApps(node, options)
   server = cleanup.adopt(
     await openHttpServer({ node, options: http, version, listener, authenticator }),

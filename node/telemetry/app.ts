@@ -23,7 +23,10 @@ export const telemetryApp: App = defineApp({
     return traces
   },
   stop: ({ state }) => state?.stop(),
-  metrics: ({ state }) => (state === undefined ? [] : [metric('spans_total', 'Recorded trace spans.', labelled('outcome', state.counts))]),
+  metrics: ({ state }) =>
+    state === undefined
+      ? []
+      : [metric('spans_total', 'Recorded trace spans.', labelled('outcome', state.counts))],
   routes(http, { node, config, log }) {
     const reported = new Set<string>()
     const warnOnce = (problem: string): void => {
@@ -43,7 +46,9 @@ export const telemetryApp: App = defineApp({
 function tracesUrl(endpoint: string): string {
   const url = URL.parse(endpoint)
   if (url === null || !/^https?:$/.test(url.protocol))
-    throw new Fault('config-invalid', 'Cannot export traces: telemetry.otlpEndpoint is not an HTTP URL', { hint: 'Use the OTLP/HTTP address of a collector, such as http://127.0.0.1:4318.' })
+    throw new Fault('config-invalid', 'Cannot export traces: telemetry.otlpEndpoint is not an HTTP URL', {
+      hint: 'Use the OTLP/HTTP address of a collector, such as http://127.0.0.1:4318.',
+    })
   url.pathname = url.pathname.replace(/(\/v1\/traces)?\/?$/, '/v1/traces')
   return url.href
 }

@@ -13,7 +13,8 @@ export function exposition(metrics: readonly AppMetric[], warn: (problem: string
   for (const metric of metrics) {
     try {
       registry.registerMetric(convert(metric))
-      if (metric.values.length > metricSeriesMax) warn(`The metric "${metric.name}" is cut to ${metricSeriesMax} series`)
+      if (metric.values.length > metricSeriesMax)
+        warn(`The metric "${metric.name}" is cut to ${metricSeriesMax} series`)
     } catch (error) {
       warn(`The metric "${metric.name}" is left out: ${(error as Error).message}`)
     }

@@ -1,9 +1,15 @@
 // The node's metrics, computed from its counters at each scrape. No label holds an actor path or key.
 import { cluster as clusterStatus } from '../admin/cluster/status.ts'
-import { version } from '../version.ts'
+import { SystemDisk } from '../platform/system-disk.ts'
+import { packageVersion } from '../version.ts'
 import type { AppMetric } from '../apps/app.ts'
 import type { ClusterStatus } from '../admin/cluster/status.ts'
-import type { DefinitionStatistics, NodeStatistics, ReplicaStatistics, ThreadStatistics } from '../admin/api/statistics.ts'
+import type {
+  DefinitionStatistics,
+  NodeStatistics,
+  ReplicaStatistics,
+  ThreadStatistics,
+} from '../admin/api/statistics.ts'
 import type { Node } from '../node.ts'
 
 /** Definitions with their own metric label; the rest are reported as "(other)". */
@@ -11,11 +17,17 @@ const labelledDefinitionsMax = 200
 
 type Values = AppMetric['values']
 
+/** Read once: the files on disk may be upgraded while the process runs. */
+let version: string | undefined
+
 export async function nodeMetrics(node: Node): Promise<AppMetric[]> {
+  version ??= await packageVersion(new SystemDisk())
   const statistics = await node.admin.statistics()
   const status = node.cluster && (await clusterStatus.run(node, {}, new AbortController()))
   return [
-    metric('build_info', 'The version and the node name.', [{ labels: { version, node: node.name }, value: 1 }]),
+    metric('build_info', 'The version and the node name.', [
+      { labels: { version, node: node.name }, value: 1 },
+    ]),
     metric('process_cpu_seconds_total', 'CPU time of the process.', statistics.cpuMs / 1_000),
     metric('process_resident_memory_bytes', 'Resident memory of the process.', statistics.rssBytes),
     metric('uptime_seconds', 'Time since the node started.', statistics.uptimeMs / 1_000),
@@ -27,24 +39,52 @@ export async function nodeMetrics(node: Node): Promise<AppMetric[]> {
 
 /** A name that ends in `_total` is a counter. */
 export function metric(name: string, help: string, values: Values | number): AppMetric {
-  return { name: `troupe_${name}`, help, type: name.endsWith('_total') ? 'counter' : 'gauge', values: typeof values === 'number' ? [{ value: values }] : values }
+  return {
+    name: `troupe_${name}`,
+    help,
+    type: name.endsWith('_total') ? 'counter' : 'gauge',
+    values: typeof values === 'number' ? [{ value: values }] : values,
+  }
 }
 
-export function labelled(label: string, counts: Readonly<Record<string, number>>, others: Record<string, string> = {}): Values {
+export function labelled(
+  label: string,
+  counts: Readonly<Record<string, number>>,
+  others: Record<string, string> = {},
+): Values {
   return Object.entries(counts).map(([key, value]) => ({ labels: { ...others, [label]: key }, value }))
 }
 
 /** Counters are per thread, so that a replaced thread is an ordinary counter reset. */
 function threadMetrics({ threads, silentThreads, threadsReplaced }: NodeStatistics): AppMetric[] {
-  const each = (read: (thread: ThreadStatistics) => number): Values => threads.map((thread) => ({ labels: { thread: String(thread.slot) }, value: read(thread) }))
+  const each = (read: (thread: ThreadStatistics) => number): Values =>
+    threads.map((thread) => ({ labels: { thread: String(thread.slot) }, value: read(thread) }))
   // The commonest reason starts at zero, so that a rate exists before the first dead letter.
-  const deadLetters = threads.flatMap(({ slot, deadReasons }) => labelled('reason', { 'handler-failed': 0, ...deadReasons }, { thread: String(slot) }))
+  const deadLetters = threads.flatMap(({ slot, deadReasons }) =>
+    labelled('reason', { 'handler-failed': 0, ...deadReasons }, { thread: String(slot) }),
+  )
   return [
-    metric('messages_handled_total', 'Messages that actors have handled.', each(({ handled }) => handled)),
-    metric('actor_restarts_total', 'Actor restarts.', each(({ restarts }) => restarts)),
+    metric(
+      'messages_handled_total',
+      'Messages that actors have handled.',
+      each(({ handled }) => handled),
+    ),
+    metric(
+      'actor_restarts_total',
+      'Actor restarts.',
+      each(({ restarts }) => restarts),
+    ),
     metric('dead_letters_total', 'Messages that were not handled.', deadLetters),
-    metric('thread_busy_seconds_total', 'Time that the event loop spent working.', each(({ activeMs }) => activeMs / 1_000)),
-    metric('thread_heap_bytes', 'JavaScript heap in use.', each(({ heapBytes }) => heapBytes)),
+    metric(
+      'thread_busy_seconds_total',
+      'Time that the event loop spent working.',
+      each(({ activeMs }) => activeMs / 1_000),
+    ),
+    metric(
+      'thread_heap_bytes',
+      'JavaScript heap in use.',
+      each(({ heapBytes }) => heapBytes),
+    ),
     metric('threads_unresponsive', 'Threads that did not respond to this scrape.', silentThreads.length),
     metric('thread_replacements_total', 'Threads that were lost and replaced.', threadsReplaced),
   ]
@@ -52,10 +92,18 @@ function threadMetrics({ threads, silentThreads, threadsReplaced }: NodeStatisti
 
 function definitionMetrics({ threads }: NodeStatistics): AppMetric[] {
   const rows = threads.flatMap(({ definitions }) => definitions)
-  const named = new Set([...new Set(rows.map(({ definition }) => definition))].toSorted().slice(0, labelledDefinitionsMax))
+  const named = new Set(
+    [...new Set(rows.map(({ definition }) => definition))].toSorted().slice(0, labelledDefinitionsMax),
+  )
   const groups = [...Map.groupBy(rows, ({ definition }) => (named.has(definition) ? definition : '(other)'))]
-  const each = (key: Exclude<keyof DefinitionStatistics, 'definition'>, combine = (a: number, b: number) => a + b): Values =>
-    groups.map(([definition, group]) => ({ labels: { definition }, value: group.reduce((total, row) => combine(total, row[key]), 0) }))
+  const each = (
+    key: Exclude<keyof DefinitionStatistics, 'definition'>,
+    combine = (a: number, b: number) => a + b,
+  ): Values =>
+    groups.map(([definition, group]) => ({
+      labels: { definition },
+      value: group.reduce((total, row) => combine(total, row[key]), 0),
+    }))
   return [
     metric('actors', 'Live actors.', each('actors')),
     metric('actors_failed', 'Actors that are waiting for a restart.', each('failed')),
@@ -67,14 +115,34 @@ function definitionMetrics({ threads }: NodeStatistics): AppMetric[] {
 function clusterMetrics(status: ClusterStatus, { peers, replicas }: NodeStatistics): AppMetric[] {
   const worst = (read: (replica: ReplicaStatistics) => number): number => Math.max(0, ...replicas.map(read))
   return [
-    metric('cluster_quorum', '1 if the node holds a lease from a majority of the voters.', Number(status.mayAct)),
+    metric(
+      'cluster_quorum',
+      '1 if the node holds a lease from a majority of the voters.',
+      Number(status.mayAct),
+    ),
     metric('cluster_leader', '1 if the node leads the council.', Number(status.leader === status.node)),
     metric('cluster_members', 'Members as this node sees them.', labelled('status', status.members)),
     metric('cluster_links', 'Members that this node is connected to.', peers.length),
     metric('cluster_view', 'Number of the membership view.', status.view),
-    metric('cluster_roots_recovering', 'Roots that wait for a node or are starting on one.', status.homeless + status.unsettled),
-    metric('cluster_rejections_total', 'Rejected connections, calls and messages.', labelled('reason', status.refused)),
-    metric('replica_lag_seconds', 'Longest outstanding response from a journal replica.', worst(({ lateMs }) => lateMs / 1_000)),
-    metric('replica_out_of_sync', 'Roots and shards that the least complete replica lacks.', worst(({ assigned, inSync }) => assigned - inSync)),
+    metric(
+      'cluster_roots_recovering',
+      'Roots that wait for a node or are starting on one.',
+      status.homeless + status.unsettled,
+    ),
+    metric(
+      'cluster_rejections_total',
+      'Rejected connections, calls and messages.',
+      labelled('reason', status.refused),
+    ),
+    metric(
+      'replica_lag_seconds',
+      'Longest outstanding response from a journal replica.',
+      worst(({ lateMs }) => lateMs / 1_000),
+    ),
+    metric(
+      'replica_out_of_sync',
+      'Roots and shards that the least complete replica lacks.',
+      worst(({ assigned, inSync }) => assigned - inSync),
+    ),
   ]
 }

@@ -77,14 +77,32 @@ export class SpanRecorder {
     return { spans: this.#spans.splice(0), dropped }
   }
 
-  #record({ self: { path: to }, name: message, sender: from = '' }: InterceptedCall, next: Next, traceId: string, parentId: string): unknown {
+  #record(
+    { self: { path: to }, name: message, sender: from = '' }: InterceptedCall,
+    next: Next,
+    traceId: string,
+    parentId: string,
+  ): unknown {
     const id = randomHex(16)
     const node = this.#runtime.host.name
     const definition = this.#runtime.cellAt(to)?.definition.name ?? ''
     const startMs = preciseNow()
     const end = (error: string): void => {
       if (this.#spans.length >= bufferedSpansMax) this.#dropped++
-      else this.#spans.push({ traceId, id, parentId, node, from, to, definition, message, startMs, tookMs: preciseNow() - startMs, error })
+      else
+        this.#spans.push({
+          traceId,
+          id,
+          parentId,
+          node,
+          from,
+          to,
+          definition,
+          message,
+          startMs,
+          tookMs: preciseNow() - startMs,
+          error,
+        })
     }
     const fail = (error: unknown): void => end(Fault.is(error) ? error.code : describeThrown(error).name)
     try {

@@ -41,7 +41,10 @@ export class TraceExport {
     this.#tracer = new TracerProvider({
       sampler: new AlwaysOnSampler(),
       idGenerator: { generateTraceId: () => this.#ids.traceId, generateSpanId: () => this.#ids.id },
-      resource: resourceFromAttributes({ 'service.name': options.serviceName, 'service.instance.id': app.node.name }),
+      resource: resourceFromAttributes({
+        'service.name': options.serviceName,
+        'service.instance.id': app.node.name,
+      }),
     }).getTracer('troupe')
   }
 
@@ -60,17 +63,24 @@ export class TraceExport {
 
   async #run(): Promise<void> {
     const { signal } = this.#stopping
-    while (await sleep(intervalMs, true, { signal, ref: false }).catch(() => false)) await this.#flush(leaseMs)
+    while (await sleep(intervalMs, true, { signal, ref: false }).catch(() => false))
+      await this.#flush(leaseMs)
   }
 
   async #flush(lease: number): Promise<void> {
     const input = { key: 'traceparent', prefix: '', ratio: this.#options.sampleRatio, leaseMs: lease }
     try {
-      const { parts } = await gather(this.#app.node, spansProbe, { input, signal: new AbortController().signal, ms: exportTimeoutMs })
+      const { parts } = await gather(this.#app.node, spansProbe, {
+        input,
+        signal: new AbortController().signal,
+        ms: exportTimeoutMs,
+      })
       for (const { data } of parts) this.counts.dropped += data.dropped
       const spans = parts.flatMap(({ slot, data }) => data.spans.map((span) => this.#convert(span, slot)))
       if (spans.length === 0) return
-      const { error } = await new Promise<{ error?: Error }>((resolve) => this.#exporter.export(spans, resolve))
+      const { error } = await new Promise<{ error?: Error }>((resolve) =>
+        this.#exporter.export(spans, resolve),
+      )
       this.counts[error === undefined ? 'exported' : 'dropped'] += spans.length
       if (error !== undefined) throw error
       this.#isFailing = false
@@ -83,7 +93,10 @@ export class TraceExport {
   #convert(recorded: MessageSpan, thread: number): ReadableSpan {
     const { traceId, parentId, definition, message, startMs, tookMs, error } = recorded
     this.#ids = recorded
-    const parent = parentId === '' ? ROOT_CONTEXT : trace.setSpanContext(ROOT_CONTEXT, { traceId, spanId: parentId, traceFlags: TraceFlags.SAMPLED })
+    const parent =
+      parentId === ''
+        ? ROOT_CONTEXT
+        : trace.setSpanContext(ROOT_CONTEXT, { traceId, spanId: parentId, traceFlags: TraceFlags.SAMPLED })
     const attributes = {
       'messaging.system': 'troupe',
       'messaging.operation.type': 'process',
@@ -92,7 +105,11 @@ export class TraceExport {
       'troupe.actor.path': recorded.to,
       'troupe.thread': thread,
     }
-    const span = this.#tracer.startSpan(`${message} ${definition}`, { kind: SpanKind.CONSUMER, startTime: startMs, attributes }, parent)
+    const span = this.#tracer.startSpan(
+      `${message} ${definition}`,
+      { kind: SpanKind.CONSUMER, startTime: startMs, attributes },
+      parent,
+    )
     if (error !== '') span.setAttribute('error.type', error).setStatus({ code: SpanStatusCode.ERROR })
     span.end(startMs + tookMs)
     // The SDK's sampled spans are readable.

@@ -18,7 +18,9 @@ export const app = defineApp({
   actors: [shop, payments, inventory, ...departments],
   entities: [customer],
   perNode: { 'demo/kill-switch': killSwitch },
-  pages: [{ id: 'tour', title: 'Demo tour', role: 'view', module: new URL('./assets/tour.js', import.meta.url) }],
+  pages: [
+    { id: 'tour', title: 'Demo tour', role: 'view', module: new URL('./assets/tour.js', import.meta.url) },
+  ],
   commands: [
     defineCommand({
       name: 'demo open',
@@ -27,7 +29,8 @@ export const app = defineApp({
       async run(_input, { node }) {
         await node.spawn(payments, on('n2', 'payments'))
         await node.spawn(inventory, on('n3', 'inventory'))
-        for (const [index, region] of ['europe', 'americas', 'asia'].entries()) await node.spawn(shop, on(`n${index + 1}`, `shop/${region}`))
+        for (const [index, region] of ['europe', 'americas', 'asia'].entries())
+          await node.spawn(shop, on(`n${index + 1}`, `shop/${region}`))
       },
     }),
     defineCommand({

@@ -91,7 +91,9 @@ const checkout = defineActor('checkout', {
       }
       self.state.completed++
       self.entity(customer, order.customer).tell('record', order)
-      self.lookup(mailer, sibling(self.path, 'mailer')).tell('send', { to: order.customer, subject: 'Your receipt' })
+      self
+        .lookup(mailer, sibling(self.path, 'mailer'))
+        .tell('send', { to: order.customer, subject: 'Your receipt' })
     },
   },
 })
@@ -116,18 +118,24 @@ const visitors = defineActor('visitors', {
       const [item, amount] = offers[Math.floor(self.random() * offers.length)] as [string, number]
       const isSwiss = self.path.startsWith('shop/europe') && ++self.state.orders % 8 === 2
       const buyer = String(1_001 + Math.floor(self.random() * customers))
-      self.lookup(checkout, sibling(self.path, 'checkout')).tell('order', { customer: buyer, item, amount, currency: isSwiss ? 'CHF' : 'EUR' })
+      self
+        .lookup(checkout, sibling(self.path, 'checkout'))
+        .tell('order', { customer: buyer, item, amount, currency: isSwiss ? 'CHF' : 'EUR' })
     },
     advertise(self) {
       for (let index = 0; index < customers; index++)
-        self.lookup(mailer, sibling(self.path, 'mailer')).tell('send', { to: String(1_001 + index), subject: 'New offers' })
+        self
+          .lookup(mailer, sibling(self.path, 'mailer'))
+          .tell('send', { to: String(1_001 + index), subject: 'New offers' })
     },
   },
 })
 
 export const departments = [catalog, mailer, checkout, visitors]
 
-export const shop = defineSupervisor('shop', { children: departments.map((actor) => ({ name: actor.name, actor })) })
+export const shop = defineSupervisor('shop', {
+  children: departments.map((actor) => ({ name: actor.name, actor })),
+})
 
 function sibling(path: string, name: string): string {
   return path.replace(/[^/]+$/, name)

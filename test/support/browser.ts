@@ -30,7 +30,10 @@ export interface InspectorBrowser extends AsyncDisposable {
 }
 
 /** Without a token the visitor is anonymous. */
-export async function openInspector({ url, token }: { readonly url: string; readonly token?: string | undefined }, route: string = ''): Promise<InspectorBrowser> {
+export async function openInspector(
+  { url, token }: { readonly url: string; readonly token?: string | undefined },
+  route: string = '',
+): Promise<InspectorBrowser> {
   await webFolder()
   const { origin } = new URL(url)
   const browser = await chromium.launch({ executablePath: executablePath!, args })
@@ -38,7 +41,12 @@ export async function openInspector({ url, token }: { readonly url: string; read
     const page = await browser.newPage({ viewport: { width: 1_360, height: 860 }, reducedMotion: 'reduce' })
     page.setDefaultTimeout(60_000)
     const errors = collectErrors(page, origin)
-    if (token !== undefined) await page.request.post(`${origin}/api/v1/session`, { data: { token }, headers: { origin }, failOnStatusCode: true })
+    if (token !== undefined)
+      await page.request.post(`${origin}/api/v1/session`, {
+        data: { token },
+        headers: { origin },
+        failOnStatusCode: true,
+      })
     const goto = async (to: string): Promise<void> => {
       await page.goto(`${origin}/#/${to}`)
       await loaded(page)
@@ -66,10 +74,12 @@ function collectErrors(page: Page, origin: string): string[] {
   page.on('pageerror', (error) => errors.push(error.stack ?? error.message))
   page.on('console', (message) => {
     // Failed requests are expected while a test kills a node or uses a wrong password.
-    if (message.type() === 'error' && !/^(Failed to load resource|WebSocket)/.test(message.text())) errors.push(message.text())
+    if (message.type() === 'error' && !/^(Failed to load resource|WebSocket)/.test(message.text()))
+      errors.push(message.text())
   })
   page.on('request', (request) => {
-    if (request.url().startsWith('http') && !request.url().startsWith(`${origin}/`)) errors.push(`request to ${request.url()}`)
+    if (request.url().startsWith('http') && !request.url().startsWith(`${origin}/`))
+      errors.push(`request to ${request.url()}`)
   })
   return errors
 }
@@ -89,7 +99,9 @@ async function violations(page: Page): Promise<string[]> {
     // Only colours differ between the themes.
     const runOnly = colorScheme === 'dark' ? ['color-contrast', 'link-in-text-block'] : undefined
     const options = JSON.stringify({ runOnly, resultTypes: ['violations'] })
-    for (const { id, nodes } of await page.evaluate<axeCore.Result[]>(`axe.run(${options}).then((result) => result.violations)`))
+    for (const { id, nodes } of await page.evaluate<axeCore.Result[]>(
+      `axe.run(${options}).then((result) => result.violations)`,
+    ))
       found.push(`${colorScheme} ${id}: ${nodes[0]?.html} ${nodes[0]?.failureSummary}`)
   }
   return found

@@ -45,6 +45,7 @@ export const nodeReplay: NodeQuery<ReplayStep[]> = {
     const input = inputOf(replay, { ...(given as object) }) as unknown as ReplayInput
     const home = node.fleet?.office.homes.under(input.actor)
     if (node.fleet === undefined || home === undefined) return await replayProbe.run(node, input)
-    return (await askThread(node, { spot: threadOf(node.fleet, home), question: replayProbe, input }, signal)).data
+    return (await askThread(node, { spot: threadOf(node.fleet, home), question: replayProbe, input }, signal))
+      .data
   },
 }

@@ -33,7 +33,7 @@ export const countersProbe: Probe<null, Omit<ThreadStatistics, 'slot' | 'id'>> =
       }
     }
     visit(runtime.guardian)
-    const { active, idle } = performance.eventLoopUtilization()
+    const { activeMs, idleMs } = systemUsage()
     return {
       actors: totals.actors,
       handled,
@@ -42,8 +42,8 @@ export const countersProbe: Probe<null, Omit<ThreadStatistics, 'slot' | 'id'>> =
       deadLetters: deadLetters.total,
       deadReasons: deadLetters.counts(),
       heapBytes: getHeapStatistics().used_heap_size,
-      activeMs: active,
-      idleMs: idle,
+      activeMs,
+      idleMs,
       definitions: [...definitions.values()],
     }
   },
@@ -101,8 +101,9 @@ function clusterStatistics({
     peers: [...cluster.facts.members()]
       .filter(({ number }) => number !== cluster.member && cluster.talk(number)?.line.isAttached === true)
       .map(({ name }) => name),
-    replicas: mirrorsOf(cluster, runtime.host.clock.now()).flatMap(({ mirror, roots, held, behind, lateMs }) =>
-      mirror === null ? [] : [{ node: mirror, assigned: roots, inSync: held, behind, lateMs }],
+    replicas: mirrorsOf(cluster, runtime.host.clock.now()).flatMap(
+      ({ mirror, roots, held, behind, lateMs }) =>
+        mirror === null ? [] : [{ node: mirror, assigned: roots, inSync: held, behind, lateMs }],
     ),
   }
 }

@@ -7,6 +7,19 @@ import { nodeSpans, spansProbe } from './spans.ts'
 import type { AnyProbe } from '../probes/probe.ts'
 import type { NodeQuery } from './node-query.ts'
 
-export const statisticsProbes: readonly AnyProbe[] = [actorsProbe, countersProbe, recentEventsProbe, replayProbe, spansProbe]
+export const statisticsProbes: readonly AnyProbe[] = [
+  actorsProbe,
+  countersProbe,
+  recentEventsProbe,
+  replayProbe,
+  spansProbe,
+]
 
-export const nodeQueries: readonly NodeQuery<unknown>[] = [nodeActors, nodeStatistics, nodeRecentEvents, nodeJournalActors, nodeReplay, nodeSpans]
+export const nodeQueries: readonly NodeQuery<unknown>[] = [
+  nodeActors,
+  nodeStatistics,
+  nodeRecentEvents,
+  nodeJournalActors,
+  nodeReplay,
+  nodeSpans,
+]

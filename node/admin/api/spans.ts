@@ -43,7 +43,9 @@ function install(runtime: Runtime, sampling: Sampling): Installed {
   const entries = installed.get(runtime) ?? new Map<string, Installed>()
   installed.set(runtime, entries)
   if (entries.size >= recordingsMax)
-    throw new Fault('traces-full', `Cannot record a trace: ${recordingsMax} recordings are running`, { hint: 'Wait for one to end.' })
+    throw new Fault('traces-full', `Cannot record a trace: ${recordingsMax} recordings are running`, {
+      hint: 'Wait for one to end.',
+    })
   const recorder = new SpanRecorder(runtime, sampling)
   const detach = runtime.intercept(recorder.intercept)
   const entry = {
@@ -75,7 +77,12 @@ const signature: AnySignature = {
 export const nodeSpans: NodeQuery<MessageSpan[]> = {
   name: 'node-spans',
   async run(node, given, signal) {
-    const { id, leaseMs, ...only } = inputOf(signature, { ...(given as object) }) as { id: number; leaseMs: number; actor: string; count: number }
+    const { id, leaseMs, ...only } = inputOf(signature, { ...(given as object) }) as {
+      id: number
+      leaseMs: number
+      actor: string
+      count: number
+    }
     const input = { key: 'troupe-trace', prefix: id.toString(16).padStart(8, '0'), ratio: 1, only, leaseMs }
     const { parts } = await gather(node, spansProbe, { input, signal, ms: threadTimeoutMs })
     return parts.flatMap(({ data }) => data.spans)

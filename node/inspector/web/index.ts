@@ -1,6 +1,13 @@
 // `troupe/inspector`: the hooks and components that inspector pages are built from.
 export { call, client } from './data/connection.ts'
-export { formatBytes, formatDuration, formatNumber, formatPercent, formatTime, plainText } from './data/format.ts'
+export {
+  formatBytes,
+  formatDuration,
+  formatNumber,
+  formatPercent,
+  formatTime,
+  plainText,
+} from './data/format.ts'
 export { download, parseJson } from './data/io.ts'
 export { useCommand, useStream, useTopic } from './data/queries.ts'
 export { href, navigate, useUrlState } from './data/router.ts'

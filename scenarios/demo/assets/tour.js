@@ -1,33 +1,95 @@
 // The tour page. Like any page of a user's app, it receives the components and needs no build.
-export default function createTour({ h, Page, Card, Grid, Row, Link, Button, Loaded, Table, Badge, ActorLink, call, useCommand }) {
+export default function createTour({
+  h,
+  Page,
+  Card,
+  Grid,
+  Row,
+  Link,
+  Button,
+  Loaded,
+  Table,
+  Badge,
+  ActorLink,
+  call,
+  useCommand,
+}) {
   const live = { refreshMs: 1000 }
   const step = (title, text, action) => h(Card, { title }, h('p', null, text), h(Row, null, action))
   const link = (text, page, params) => h(Link, { page, params }, text)
 
   const killButton = ({ name }, _index, all) =>
-    h(Button, { key: name, danger: true, requires: 'admin', disabled: all.length < 3, success: `Killed ${name}`, onClick: () => call('demo kill', { name }) }, `Kill ${name}`)
+    h(
+      Button,
+      {
+        key: name,
+        danger: true,
+        requires: 'admin',
+        disabled: all.length < 3,
+        success: `Killed ${name}`,
+        onClick: () => call('demo kill', { name }),
+      },
+      `Kill ${name}`,
+    )
 
   const columns = [
     { title: 'Actor', cell: ({ path }) => h(ActorLink, { path }) },
     { title: 'Node', cell: ({ node }) => node },
-    { title: 'State', cell: ({ isSettled }) => h(Badge, { tone: isSettled ? 'good' : 'warn' }, isSettled ? 'placed' : 'recovering') },
+    {
+      title: 'State',
+      cell: ({ isSettled }) =>
+        h(Badge, { tone: isSettled ? 'good' : 'warn' }, isSettled ? 'placed' : 'recovering'),
+    },
   ]
-  const placement = ({ homes }) => h(Table, { label: 'Placement', columns, rows: homes.filter(({ path }) => /^(shop|payments|inventory)/.test(path)) })
+  const placement = ({ homes }) =>
+    h(Table, {
+      label: 'Placement',
+      columns,
+      rows: homes.filter(({ path }) => /^(shop|payments|inventory)/.test(path)),
+    })
 
   return function Tour() {
     const nodes = useCommand('nodes', {}, live).data?.nodes ?? []
     const homes = useCommand('homes', { limit: 1000 }, live)
-    const reachable = nodes.filter(({ link: state }) => state !== 'down').toSorted((a, b) => a.name.localeCompare(b.name))
+    const reachable = nodes
+      .filter(({ link: state }) => state !== 'down')
+      .toSorted((a, b) => a.name.localeCompare(b.name))
     return h(
       Page,
       { title: 'Demo tour', description: 'Three processes on this machine run a shop with live traffic' },
-      h(Grid, null,
-        step('1. Find the crashing actor', 'One actor fails every few seconds. Open it to read why.', link('Show actors by restarts', 'actors', { sort: 'restarts' })),
-        step('2. Move it', 'Move it to another node. Its state and mailbox go with it.', link('Open the payment service', 'actor', { path: 'payments' })),
-        step('3. Kill a node', 'Its actors recover on the others, and it restarts after 20 seconds.', reachable.map(killButton)),
-        step('4. Follow an order', 'See the messages that one order causes on all three nodes.', link('Trace the checkout', 'trace', { actor: 'shop/europe/checkout' })),
+      h(
+        Grid,
+        null,
+        step(
+          '1. Find the crashing actor',
+          'One actor fails every few seconds. Open it to read why.',
+          link('Show actors by restarts', 'actors', { sort: 'restarts' }),
+        ),
+        step(
+          '2. Move it',
+          'Move it to another node. Its state and mailbox go with it.',
+          link('Open the payment service', 'actor', { path: 'payments' }),
+        ),
+        step(
+          '3. Kill a node',
+          'Its actors recover on the others, and it restarts after 20 seconds.',
+          reachable.map(killButton),
+        ),
+        step(
+          '4. Follow an order',
+          'See the messages that one order causes on all three nodes.',
+          link('Trace the checkout', 'trace', { actor: 'shop/europe/checkout' }),
+        ),
       ),
-      h(Card, { title: 'Where the shop runs', flush: true, actions: link('Show failovers', 'timeline', { show: 'failovers' }) }, h(Loaded, { query: homes }, placement)),
+      h(
+        Card,
+        {
+          title: 'Where the shop runs',
+          flush: true,
+          actions: link('Show failovers', 'timeline', { show: 'failovers' }),
+        },
+        h(Loaded, { query: homes }, placement),
+      ),
     )
   }
 }

@@ -22,7 +22,11 @@ export function useAction({ requires = 'public', success, disabled = false }: Ac
   const isAllowed = useSession().can(requires)
   return {
     // A busy button is not `disabled`, because it would lose the focus.
-    buttonProps: { disabled: disabled || !isAllowed, title: isAllowed ? undefined : `Needs the role "${requires}"`, 'aria-disabled': isBusy },
+    buttonProps: {
+      disabled: disabled || !isAllowed,
+      title: isAllowed ? undefined : `Needs the role "${requires}"`,
+      'aria-disabled': isBusy,
+    },
     async run(action, onError) {
       if (isBusy) return
       try {

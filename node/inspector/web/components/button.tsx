@@ -29,13 +29,24 @@ export function Button({ onClick, primary, danger, confirm, children, ...options
   const variant = danger ? 'danger' : primary ? 'primary' : ''
   return (
     <>
-      <button type="button" className={`button ${variant}`} {...action.buttonProps} onClick={confirm === undefined ? run : () => setConfirming(true)}>{children}</button>
+      <button
+        type="button"
+        className={`button ${variant}`}
+        {...action.buttonProps}
+        onClick={confirm === undefined ? run : () => setConfirming(true)}
+      >
+        {children}
+      </button>
       {isConfirming && (
         <Dialog title="Are you sure?" onClose={close}>
           <p>{confirm}</p>
           <div className="row end">
-            <button type="button" className="button" onClick={close}>Cancel</button>
-            <button type="button" className={`button ${variant || 'primary'}`} onClick={run}>{children}</button>
+            <button type="button" className="button" onClick={close}>
+              Cancel
+            </button>
+            <button type="button" className={`button ${variant || 'primary'}`} onClick={run}>
+              {children}
+            </button>
           </div>
         </Dialog>
       )}

@@ -2,7 +2,11 @@
 import { useId, useLayoutEffect, useRef } from 'react'
 import type { PropsWithChildren, ReactNode } from 'react'
 
-export function Dialog({ title, onClose, children }: PropsWithChildren<{ title: string; onClose: () => void }>): ReactNode {
+export function Dialog({
+  title,
+  onClose,
+  children,
+}: PropsWithChildren<{ title: string; onClose: () => void }>): ReactNode {
   const element = useRef<HTMLDialogElement>(null)
   const id = useId()
   useLayoutEffect(() => {
@@ -12,12 +16,20 @@ export function Dialog({ title, onClose, children }: PropsWithChildren<{ title: 
     return () => dialog?.close()
   }, [])
   return (
-    <dialog ref={element} aria-labelledby={id} onCancel={(event) => { if (event.target === element.current) onClose() }}>
+    <dialog
+      ref={element}
+      aria-labelledby={id}
+      onCancel={(event) => {
+        if (event.target === element.current) onClose()
+      }}
+    >
       <div className="stack">
         <h2 id={id}>{title}</h2>
         {children}
       </div>
-      <button type="button" className="icon-button" aria-label="Close" onClick={onClose}>×</button>
+      <button type="button" className="icon-button" aria-label="Close" onClick={onClose}>
+        ×
+      </button>
     </dialog>
   )
 }

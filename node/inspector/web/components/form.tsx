@@ -16,7 +16,14 @@ interface FormProps<V> extends ActionProps {
   readonly children?: ReactNode
 }
 
-export function Form<V = Record<string, string>>({ onSubmit, submit, inline, reset, children, ...options }: FormProps<V>): ReactNode {
+export function Form<V = Record<string, string>>({
+  onSubmit,
+  submit,
+  inline,
+  reset,
+  children,
+  ...options
+}: FormProps<V>): ReactNode {
   const [error, setError] = useState<unknown>()
   const action = useAction(options)
   const send = async (form: HTMLFormElement): Promise<void> => {
@@ -26,13 +33,18 @@ export function Form<V = Record<string, string>>({ onSubmit, submit, inline, res
     if (reset) form.reset()
   }
   return (
-    <form className="stack" onSubmit={(event) => {
-      event.preventDefault()
-      void action.run(() => send(event.currentTarget), setError)
-    }}>
+    <form
+      className="stack"
+      onSubmit={(event) => {
+        event.preventDefault()
+        void action.run(() => send(event.currentTarget), setError)
+      }}
+    >
       <div className={inline ? 'toolbar' : 'stack'}>
         {children}
-        <button className="button primary" {...action.buttonProps}>{submit}</button>
+        <button className="button primary" {...action.buttonProps}>
+          {submit}
+        </button>
       </div>
       <ErrorNotice error={error} />
     </form>
@@ -64,16 +76,33 @@ export function Field({ label, hint, options, rows, onChange, ...attributes }: F
     ...attributes,
     id,
     'aria-describedby': hint === undefined ? undefined : `${id}-hint`,
-    onChange: ({ target }: { target: { value: string; checked?: boolean } }) => onChange?.(isCheckbox ? String(target.checked) : target.value),
+    onChange: ({ target }: { target: { value: string; checked?: boolean } }) =>
+      onChange?.(isCheckbox ? String(target.checked) : target.value),
   }
-  const choices = options?.map((option) => (typeof option === 'string' ? { value: option, label: option } : option))
+  const choices = options?.map((option) =>
+    typeof option === 'string' ? { value: option, label: option } : option,
+  )
   return (
     <div className={isCheckbox ? 'field checkbox' : 'field'}>
       <label htmlFor={id}>{label}</label>
       {choices ? (
-        <select {...props}>{choices.map((choice) => <option key={choice.value} value={choice.value}>{choice.label}</option>)}</select>
-      ) : rows ? <textarea rows={rows} spellCheck={false} {...props} /> : <input step={attributes.type === 'number' ? 'any' : undefined} {...props} />}
-      {hint !== undefined && <small id={`${id}-hint`} className="muted">{hint}</small>}
+        <select {...props}>
+          {choices.map((choice) => (
+            <option key={choice.value} value={choice.value}>
+              {choice.label}
+            </option>
+          ))}
+        </select>
+      ) : rows ? (
+        <textarea rows={rows} spellCheck={false} {...props} />
+      ) : (
+        <input step={attributes.type === 'number' ? 'any' : undefined} {...props} />
+      )}
+      {hint !== undefined && (
+        <small id={`${id}-hint`} className="muted">
+          {hint}
+        </small>
+      )}
     </div>
   )
 }

@@ -2,7 +2,12 @@
 import { useEffect } from 'react'
 import type { PropsWithChildren, ReactNode } from 'react'
 
-export function Page({ title, description, actions, children }: PropsWithChildren<{ title: string; description?: ReactNode; actions?: ReactNode }>): ReactNode {
+export function Page({
+  title,
+  description,
+  actions,
+  children,
+}: PropsWithChildren<{ title: string; description?: ReactNode; actions?: ReactNode }>): ReactNode {
   useEffect(() => {
     document.title = `${title} · Troupe`
   }, [title])
@@ -21,7 +26,12 @@ export function Page({ title, description, actions, children }: PropsWithChildre
 }
 
 /** `flush` removes the padding, for tables and graphs. */
-export function Card({ title, actions, flush, children }: PropsWithChildren<{ title?: ReactNode; actions?: ReactNode; flush?: boolean }>): ReactNode {
+export function Card({
+  title,
+  actions,
+  flush,
+  children,
+}: PropsWithChildren<{ title?: ReactNode; actions?: ReactNode; flush?: boolean }>): ReactNode {
   return (
     <section className="card">
       {(title ?? actions) !== undefined && (
@@ -37,7 +47,14 @@ export function Card({ title, actions, flush, children }: PropsWithChildren<{ ti
 
 /** As many columns of at least `min` pixels as fit. */
 export function Grid({ min = 380, children }: PropsWithChildren<{ min?: number }>): ReactNode {
-  return <div className="grid" style={{ gridTemplateColumns: `repeat(auto-fit, minmax(min(${min}px, 100%), 1fr))` }}>{children}</div>
+  return (
+    <div
+      className="grid"
+      style={{ gridTemplateColumns: `repeat(auto-fit, minmax(min(${min}px, 100%), 1fr))` }}
+    >
+      {children}
+    </div>
+  )
 }
 
 export function Row({ children }: PropsWithChildren): ReactNode {

@@ -4,11 +4,21 @@ import type { Result } from '../data/queries.ts'
 import type { Toned } from './display.tsx'
 
 export function Loading(): ReactNode {
-  return <div className="empty" role="status" data-loading><span className="spinner" />Loading…</div>
+  return (
+    <div className="empty" role="status" data-loading>
+      <span className="spinner" />
+      Loading…
+    </div>
+  )
 }
 
 export function Empty({ title, children }: PropsWithChildren<{ title: ReactNode }>): ReactNode {
-  return <div className="empty"><strong>{title}</strong><div>{children}</div></div>
+  return (
+    <div className="empty">
+      <strong>{title}</strong>
+      <div>{children}</div>
+    </div>
+  )
 }
 
 export function Notice({ tone = 'info', children }: PropsWithChildren<Toned>): ReactNode {
@@ -18,17 +28,32 @@ export function Notice({ tone = 'info', children }: PropsWithChildren<Toned>): R
 /** Shows a fault's message, hint and code. Renders nothing without an error. */
 export function ErrorNotice({ error }: { error: unknown }): ReactNode {
   if (error === undefined || error === null) return null
-  const { message, hint, code } = (typeof error === 'string' ? { message: error } : error) as Partial<Record<string, string>>
+  const { message, hint, code } = (typeof error === 'string' ? { message: error } : error) as Partial<
+    Record<string, string>
+  >
   return (
     <div className="notice tone-bad" role="alert">
       <strong>{message}</strong>
-      <div>{hint} {code !== undefined && <code>{code}</code>}</div>
+      <div>
+        {hint} {code !== undefined && <code>{code}</code>}
+      </div>
     </div>
   )
 }
 
 /** Renders a query's data once it is there, with its error if the last request failed. */
-export function Loaded<T>({ query: { data, error }, children }: { query: Result<T>; children: (data: T) => ReactNode }): ReactNode {
+export function Loaded<T>({
+  query: { data, error },
+  children,
+}: {
+  query: Result<T>
+  children: (data: T) => ReactNode
+}): ReactNode {
   if (data === undefined && error === undefined) return <Loading />
-  return <><ErrorNotice error={error} />{data !== undefined && children(data)}</>
+  return (
+    <>
+      <ErrorNotice error={error} />
+      {data !== undefined && children(data)}
+    </>
+  )
 }

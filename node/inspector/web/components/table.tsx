@@ -24,7 +24,14 @@ interface TableProps<R> {
 
 const pageSize = 50
 
-export function Table<R>({ label, rows, columns, rowKey, empty = 'Nothing to show', isSelected }: TableProps<R>): ReactNode {
+export function Table<R>({
+  label,
+  rows,
+  columns,
+  rowKey,
+  empty = 'Nothing to show',
+  isSelected,
+}: TableProps<R>): ReactNode {
   const [order, setOrder] = useState({ column: -1, sign: 1 })
   const [wantedPage, setPage] = useState(0)
   if (rows.length === 0) return <Empty title={empty} />
@@ -40,8 +47,21 @@ export function Table<R>({ label, rows, columns, rowKey, empty = 'Nothing to sho
           <thead>
             <tr>
               {columns.map(({ title, numeric, sortBy }, column) => (
-                <th key={column} className={numeric ? 'numeric' : undefined} aria-sort={column === order.column ? direction : undefined}>
-                  {sortBy ? <button type="button" onClick={() => setOrder({ column, sign: column === order.column ? -order.sign : 1 })}>{title}</button> : title || <span className="visually-hidden">Actions</span>}
+                <th
+                  key={column}
+                  className={numeric ? 'numeric' : undefined}
+                  aria-sort={column === order.column ? direction : undefined}
+                >
+                  {sortBy ? (
+                    <button
+                      type="button"
+                      onClick={() => setOrder({ column, sign: column === order.column ? -order.sign : 1 })}
+                    >
+                      {title}
+                    </button>
+                  ) : (
+                    title || <span className="visually-hidden">Actions</span>
+                  )}
                 </th>
               ))}
             </tr>
@@ -51,7 +71,11 @@ export function Table<R>({ label, rows, columns, rowKey, empty = 'Nothing to sho
               <tr key={rowKey?.(row) ?? index} aria-current={isSelected?.(row)}>
                 {columns.map(({ cell, numeric }, column) => {
                   const value = cell(row)
-                  return <td key={column} className={numeric ? 'numeric' : undefined}>{numeric && Number.isInteger(value) ? formatNumber(value as number) : value}</td>
+                  return (
+                    <td key={column} className={numeric ? 'numeric' : undefined}>
+                      {numeric && Number.isInteger(value) ? formatNumber(value as number) : value}
+                    </td>
+                  )
                 })}
               </tr>
             ))}
@@ -60,9 +84,15 @@ export function Table<R>({ label, rows, columns, rowKey, empty = 'Nothing to sho
       </div>
       {lastPage > 0 && (
         <div className="row end pager">
-          <span className="muted">Page {page + 1} of {lastPage + 1}</span>
-          <Button disabled={page === 0} onClick={() => setPage(page - 1)}>Previous</Button>
-          <Button disabled={page === lastPage} onClick={() => setPage(page + 1)}>Next</Button>
+          <span className="muted">
+            Page {page + 1} of {lastPage + 1}
+          </span>
+          <Button disabled={page === 0} onClick={() => setPage(page - 1)}>
+            Previous
+          </Button>
+          <Button disabled={page === lastPage} onClick={() => setPage(page + 1)}>
+            Next
+          </Button>
         </div>
       )}
     </div>

@@ -12,7 +12,10 @@ interface Tab {
 export function Tabs({ tabs, param = 'tab' }: { tabs: readonly Tab[]; param?: string }): ReactNode {
   const [wanted, select] = useUrlState(param, tabs[0]?.id)
   const prefix = useId()
-  const selected = Math.max(0, tabs.findIndex(({ id }) => id === wanted))
+  const selected = Math.max(
+    0,
+    tabs.findIndex(({ id }) => id === wanted),
+  )
   const onKeyDown = (event: KeyboardEvent): void => {
     const target = { ArrowLeft: selected - 1, ArrowRight: selected + 1, Home: 0, End: -1 }[event.key]
     if (target === undefined) return
@@ -25,10 +28,27 @@ export function Tabs({ tabs, param = 'tab' }: { tabs: readonly Tab[]; param?: st
     <div className="stack">
       <div className="tabs" role="tablist" onKeyDown={onKeyDown}>
         {tabs.map(({ id, title }, index) => (
-          <button key={id} id={`${prefix}${index}`} type="button" role="tab" aria-selected={index === selected} tabIndex={index === selected ? 0 : -1} onClick={() => select(id)}>{title}</button>
+          <button
+            key={id}
+            id={`${prefix}${index}`}
+            type="button"
+            role="tab"
+            aria-selected={index === selected}
+            tabIndex={index === selected ? 0 : -1}
+            onClick={() => select(id)}
+          >
+            {title}
+          </button>
         ))}
       </div>
-      <div key={tabs[selected]?.id} className="stack" role="tabpanel" aria-labelledby={`${prefix}${selected}`}>{tabs[selected]?.content}</div>
+      <div
+        key={tabs[selected]?.id}
+        className="stack"
+        role="tabpanel"
+        aria-labelledby={`${prefix}${selected}`}
+      >
+        {tabs[selected]?.content}
+      </div>
     </div>
   )
 }

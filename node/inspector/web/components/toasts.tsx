@@ -15,7 +15,11 @@ export function toast(text: string, tone: Tone = 'good'): void {
 export function Toasts(): ReactNode {
   return (
     <div className="toasts" aria-live="polite">
-      {useStore(toasts).map(({ id, text, tone }) => <div key={id} className={`notice tone-${tone}`}>{text}</div>)}
+      {useStore(toasts).map(({ id, text, tone }) => (
+        <div key={id} className={`notice tone-${tone}`}>
+          {text}
+        </div>
+      ))}
     </div>
   )
 }

@@ -18,7 +18,12 @@ export function formatBytes(bytes: number): string {
 }
 
 export function formatDuration(ms: number): string {
-  const units = [['d', 86_400_000], ['h', 3_600_000], ['min', 60_000], ['s', 1_000]] as const
+  const units = [
+    ['d', 86_400_000],
+    ['h', 3_600_000],
+    ['min', 60_000],
+    ['s', 1_000],
+  ] as const
   const [unit, size] = units.find(([, unitMs]) => ms >= unitMs) ?? ['ms', 1]
   return `${formatNumber(Number((ms / size).toFixed(ms < 1 ? 3 : 1)))} ${unit}`
 }

@@ -47,48 +47,68 @@ export function useCommand<T>(
   const [result, update] = useKeyedState<Result<T>>(key, pending)
   const [refreshes, setRefreshes] = useState(0)
   const isEnabled = useStore(isVisible) && input !== null
-  useRequest([key, refreshes, useStore(revision)].join(), { isEnabled, repeatMs: refreshMs }, {
-    async run(signal) {
-      const data = (await client().call(name, { ...input }, { signal })) as T
-      if (!signal.aborted) update(() => ({ data, error: undefined }))
+  useRequest(
+    [key, refreshes, useStore(revision)].join(),
+    { isEnabled, repeatMs: refreshMs },
+    {
+      async run(signal) {
+        const data = (await client().call(name, { ...input }, { signal })) as T
+        if (!signal.aborted) update(() => ({ data, error: undefined }))
+      },
+      fail: (error) => update(({ data }) => ({ data, error })),
     },
-    fail: (error) => update(({ data }) => ({ data, error })),
-  })
-  return { ...result, isLoading: input !== null && result === pending, refresh: () => setRefreshes((count) => count + 1) }
+  )
+  return {
+    ...result,
+    isLoading: input !== null && result === pending,
+    refresh: () => setRefreshes((count) => count + 1),
+  }
 }
 
 /** Collects the last `keep` records of a streaming command. It starts again after a reconnection. */
-export function useStream<T>(name: string, input: object | null = {}, { keep = 500 }: { readonly keep?: number } = {}): StreamState<T> {
+export function useStream<T>(
+  name: string,
+  input: object | null = {},
+  { keep = 500 }: { readonly keep?: number } = {},
+): StreamState<T> {
   const key = JSON.stringify([name, input])
   const [state, update] = useKeyedState<StreamState<T>>(key, noRecords)
-  useRequest(key, { isEnabled: input !== null }, {
-    async run(signal) {
-      update(() => noRecords)
-      for await (const latest of client().stream(name, { ...input }, { signal }) as AsyncIterable<T>) {
-        if (signal.aborted) return
-        update((last) => ({ ...last, latest, records: [...last.records, latest].slice(-keep) }))
-      }
-      if (!signal.aborted) update((last) => ({ ...last, isDone: true }))
+  useRequest(
+    key,
+    { isEnabled: input !== null },
+    {
+      async run(signal) {
+        update(() => noRecords)
+        for await (const latest of client().stream(name, { ...input }, { signal }) as AsyncIterable<T>) {
+          if (signal.aborted) return
+          update((last) => ({ ...last, latest, records: [...last.records, latest].slice(-keep) }))
+        }
+        if (!signal.aborted) update((last) => ({ ...last, isDone: true }))
+      },
+      fail: (error) => update((last) => ({ ...last, error, isDone: true })),
     },
-    fail: (error) => update((last) => ({ ...last, error, isDone: true })),
-  })
+  )
   return state
 }
 
 /** Follows a feed of a snapshot and deltas while the tab is visible. Old data stays until new data arrives. */
 export function useFeed<T>(name: string, input: object = {}): Result<T> {
   const [result, setResult] = useState<Result<T>>(pending)
-  useRequest(JSON.stringify([name, input]), { isEnabled: useStore(isVisible), repeatMs: retryMs }, {
-    async run(signal) {
-      let data: unknown
-      for await (const changes of client().stream(name, { ...input }, { signal })) {
-        if (signal.aborted) return
-        data = applyChanges(data, changes as Change[])
-        setResult({ data: data as T, error: undefined })
-      }
+  useRequest(
+    JSON.stringify([name, input]),
+    { isEnabled: useStore(isVisible), repeatMs: retryMs },
+    {
+      async run(signal) {
+        let data: unknown
+        for await (const changes of client().stream(name, { ...input }, { signal })) {
+          if (signal.aborted) return
+          data = applyChanges(data, changes as Change[])
+          setResult({ data: data as T, error: undefined })
+        }
+      },
+      fail: (error) => setResult(({ data }) => ({ data, error })),
     },
-    fail: (error) => setResult(({ data }) => ({ data, error })),
-  })
+  )
   return result
 }
 

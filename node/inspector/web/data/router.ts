@@ -29,7 +29,11 @@ export function navigate(page: string, params?: Params): void {
 export function useUrlState(key: string, fallback: string = ''): [string, (value: string) => void] {
   const set = (value: string): void => {
     const { page, params } = parse(location.hash)
-    history.replaceState(null, '', href(page, { ...Object.fromEntries(params), [key]: value === fallback ? undefined : value }))
+    history.replaceState(
+      null,
+      '',
+      href(page, { ...Object.fromEntries(params), [key]: value === fallback ? undefined : value }),
+    )
     hash.set(location.hash)
   }
   return [parse(useStore(hash)).params.get(key) ?? fallback, set]

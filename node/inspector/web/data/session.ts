@@ -1,5 +1,5 @@
 // The signed-in user, with the roles and pages that the server grants.
-import { isConnected, reconnect } from './connection.ts'
+import { call, isConnected, reconnect } from './connection.ts'
 import { Store, useStore } from './store.ts'
 import type { Caller } from '../../../apps/access.ts'
 
@@ -8,7 +8,13 @@ export interface Session {
   readonly roles: readonly string[]
   readonly node: string
   readonly apps: readonly string[]
-  readonly pages: readonly { readonly id: string; readonly title: string; readonly role: string }[]
+  readonly pages: readonly {
+    readonly id: string
+    readonly title: string
+    readonly role: string
+    readonly app: string
+    readonly hasModule: boolean
+  }[]
   /** Only decides what is shown: the server checks every request. */
   can(role: string): boolean
 }
@@ -39,11 +45,17 @@ export async function loadSession(): Promise<void> {
 
 /** Exchanges a token for the session cookie. */
 export async function signIn(token: string): Promise<void> {
-  await request({ method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ token }) })
+  await request({
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ token }),
+  })
   await loadSession()
 }
 
 export async function signOut(): Promise<void> {
+  // Revokes a password login. The cookie is removed even if that fails.
+  if (session.get()?.caller.kind === 'user') await call('logout').catch(() => undefined)
   await request({ method: 'DELETE' })
   await loadSession()
 }

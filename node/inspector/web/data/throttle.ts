@@ -6,10 +6,13 @@ export function useThrottled<T extends string | number>(value: T, intervalMs: nu
   const [current, setCurrent] = useState(value)
   const changedMs = useRef(0)
   useEffect(() => {
-    const timer = setTimeout(() => {
-      changedMs.current = performance.now()
-      setCurrent(value)
-    }, changedMs.current + intervalMs - performance.now())
+    const timer = setTimeout(
+      () => {
+        changedMs.current = performance.now()
+        setCurrent(value)
+      },
+      changedMs.current + intervalMs - performance.now(),
+    )
     return () => clearTimeout(timer)
   }, [value, intervalMs])
   return current

@@ -1,6 +1,20 @@
 // Operator actions on one actor: send, suspend, restart and move.
 import { useState } from 'react'
-import { Button, call, Card, Dialog, Field, Form, formatDuration, JsonView, Loaded, Notice, parseJson, toast, useCommand } from '../index.ts'
+import {
+  Button,
+  call,
+  Card,
+  Dialog,
+  Field,
+  Form,
+  formatDuration,
+  JsonView,
+  Loaded,
+  Notice,
+  parseJson,
+  toast,
+  useCommand,
+} from '../index.ts'
 import { plural } from '../data/format.ts'
 import { useFeed } from '../data/queries.ts'
 import type { ActorStatistics } from '../../../admin/api/statistics.ts'
@@ -15,10 +29,20 @@ export function ActorActions({ info: { path: actor, status, journal } }: { info:
   const isSuspended = status === 'suspended'
   return (
     <>
-      <Button requires="operate" onClick={() => call(isSuspended ? 'resume' : 'suspend', { actor })}>{isSuspended ? 'Resume' : 'Suspend'}</Button>
-      <Button requires="operate" success={`Restarted ${actor}`} onClick={() => call('restart', { actor })}
-        confirm={`${actor} keeps its mailbox and ${journal ? 'recovers its state from the journal' : 'loses any state that is not in the journal'}.`}>Restart</Button>
-      <Button primary requires="operate" onClick={() => setMoving(true)}>Move</Button>
+      <Button requires="operate" onClick={() => call(isSuspended ? 'resume' : 'suspend', { actor })}>
+        {isSuspended ? 'Resume' : 'Suspend'}
+      </Button>
+      <Button
+        requires="operate"
+        success={`Restarted ${actor}`}
+        onClick={() => call('restart', { actor })}
+        confirm={`${actor} keeps its mailbox and ${journal ? 'recovers its state from the journal' : 'loses any state that is not in the journal'}.`}
+      >
+        Restart
+      </Button>
+      <Button primary requires="operate" onClick={() => setMoving(true)}>
+        Move
+      </Button>
       {isMoving && <MoveDialog actor={actor} onClose={() => setMoving(false)} />}
     </>
   )
@@ -32,34 +56,51 @@ function MoveDialog({ actor, onClose }: { actor: string; onClose: () => void }):
     if (options.length === 0) return <Notice>There is no other node or thread to move to.</Notice>
     const move = async ({ to }: { to: string }): Promise<void> => {
       const moved = await call<Moved>('move', { actor: current.root, to })
-      toast(`Moved ${plural(moved.actors, 'actor')} to ${moved.toNode ?? `thread ${to}`}, paused for ${formatDuration(moved.pausedMs ?? 0)}`)
+      toast(
+        `Moved ${plural(moved.actors, 'actor')} to ${moved.toNode ?? `thread ${to}`}, paused for ${formatDuration(moved.pausedMs ?? 0)}`,
+      )
       onClose()
     }
     return (
       <Form submit="Move" onSubmit={move}>
-        <p>The root <strong>{current.root}</strong> moves with its descendants, state, mailboxes and timers.</p>
+        <p>
+          The root <strong>{current.root}</strong> moves with its descendants, state, mailboxes and timers.
+        </p>
         <Field label="Destination" name="to" options={options} />
       </Form>
     )
   }
   return (
     <Dialog title="Move actor" onClose={onClose}>
-      <Loaded query={place}>{(current) => <Loaded query={cluster}>{(view) => form(current, view)}</Loaded>}</Loaded>
+      <Loaded query={place}>
+        {(current) => <Loaded query={cluster}>{(view) => form(current, view)}</Loaded>}
+      </Loaded>
     </Dialog>
   )
 }
 
-function destinations({ node, thread }: ActorStatistics, { nodes }: ClusterView): { value: string; label: string }[] {
+function destinations(
+  { node, thread }: ActorStatistics,
+  { nodes }: ClusterView,
+): { value: string; label: string }[] {
   const threads = nodes.find(({ name }) => name === node)?.statistics?.threads ?? []
   return [
-    ...nodes.filter(({ name, status }) => name !== node && status === 'up').map(({ name }) => ({ value: name, label: `Node ${name}` })),
-    ...threads.filter(({ slot }) => slot !== thread).map(({ slot }) => ({ value: String(slot), label: `Thread ${slot} of ${node}` })),
+    ...nodes
+      .filter(({ name, status }) => name !== node && status === 'up')
+      .map(({ name }) => ({ value: name, label: `Node ${name}` })),
+    ...threads
+      .filter(({ slot }) => slot !== thread)
+      .map(({ slot }) => ({ value: String(slot), label: `Thread ${slot} of ${node}` })),
   ]
 }
 
 export function SendMessage({ info }: { info: Info }): ReactNode {
   const [result, setResult] = useState<AskResult>()
-  const send = async ({ mode, message, payload }: Record<'mode' | 'message' | 'payload', string>): Promise<void> => {
+  const send = async ({
+    mode,
+    message,
+    payload,
+  }: Record<'mode' | 'message' | 'payload', string>): Promise<void> => {
     setResult(undefined)
     const response = await call<AskResult>(mode, { actor: info.path, message, payload: parseJson(payload) })
     if (mode === 'ask') setResult(response)
@@ -70,11 +111,25 @@ export function SendMessage({ info }: { info: Info }): ReactNode {
       <Form submit="Send" requires="operate" disabled={info.messages.length === 0} onSubmit={send}>
         <div className="toolbar">
           <Field label="Message" name="message" options={info.messages} />
-          <Field label="Delivery" name="mode" options={[{ value: 'ask', label: 'Ask and wait for the reply' }, { value: 'tell', label: 'Tell' }]} />
+          <Field
+            label="Delivery"
+            name="mode"
+            options={[
+              { value: 'ask', label: 'Ask and wait for the reply' },
+              { value: 'tell', label: 'Tell' },
+            ]}
+          />
         </div>
         <Field label="Payload" name="payload" rows={2} hint="JSON5, or empty for none" />
       </Form>
-      {result && <><span className="muted" role="status">Replied in {formatDuration(result.tookMs)}</span><JsonView value={result.reply} /></>}
+      {result && (
+        <>
+          <span className="muted" role="status">
+            Replied in {formatDuration(result.tookMs)}
+          </span>
+          <JsonView value={result.reply} />
+        </>
+      )}
     </Card>
   )
 }

@@ -1,6 +1,27 @@
 // One actor: its last fault, state, mailbox, supervision and recent events.
 import { ActorActions, SendMessage } from './actor-actions.tsx'
-import { ActorLink, Card, Code, ErrorNotice, Facts, formatDuration, Grid, JsonView, Link, Loaded, Notice, Page, Row, Stat, Stats, Table, Tabs, useCommand, useSession, useUrlState } from '../index.ts'
+import {
+  ActorLink,
+  Card,
+  Code,
+  ErrorNotice,
+  Facts,
+  formatDuration,
+  Grid,
+  JsonView,
+  Link,
+  Loaded,
+  Notice,
+  Page,
+  Row,
+  Stat,
+  Stats,
+  Table,
+  Tabs,
+  useCommand,
+  useSession,
+  useUrlState,
+} from '../index.ts'
 import { EventTable } from './event-table.tsx'
 import { StatusBadge } from './status.tsx'
 import type { Diagnosis, Why } from '../../../admin/inspect/why.ts'
@@ -14,12 +35,27 @@ const live = { refreshMs: 1_000 }
 export default function Actor(): ReactNode {
   const [actor] = useUrlState('path')
   const { data, error } = useCommand<Diagnosis>('why', { actor }, live)
-  const why = data && 'status' in data ? data : undefined
+  const why = data && 'care' in data ? data : undefined
   const info = useCommand<Info>('info', why?.status === 'ended' ? null : { actor }, live)
   return (
-    <Page key={actor} title={actor || 'Actor'} description={why && <Summary why={why} />} actions={info.data && <ActorActions info={info.data} />}>
-      <Loaded query={{ data: why, error: error ?? (why ? undefined : info.error) }}>{(loaded) => <Details why={loaded} info={info.data} />}</Loaded>
-      {(error !== undefined || why?.status === 'ended') && <Notice>A durable actor that is not running still has its <Link page="journal" params={{ actor }}>journal</Link>.</Notice>}
+    <Page
+      key={actor}
+      title={actor || 'Actor'}
+      description={why && <Summary why={why} />}
+      actions={info.data && <ActorActions info={info.data} />}
+    >
+      <Loaded query={{ data: why, error: error ?? (why ? undefined : info.error) }}>
+        {(loaded) => <Details why={loaded} info={info.data} />}
+      </Loaded>
+      {(error !== undefined || why?.status === 'ended') && (
+        <Notice>
+          A durable actor that is not running still has its{' '}
+          <Link page="journal" params={{ actor }}>
+            journal
+          </Link>
+          .
+        </Notice>
+      )}
     </Page>
   )
 }
@@ -29,18 +65,41 @@ function Summary({ why }: { why: Why }): ReactNode {
   return (
     <Row>
       <StatusBadge status={why.status} />
-      <span>{why.definition} v{why.version} on {why.node ?? node}, thread {why.thread ?? 0}</span>
+      <span>
+        {why.definition} v{why.version} on {why.node ?? node}, thread {why.thread ?? 0}
+      </span>
       {why.startsInMs !== null && <span>· restarts in {formatDuration(why.startsInMs)}</span>}
-      {can('trace') && <Link page="trace" params={{ actor: why.path }}>Trace messages</Link>}
+      {can('trace') && (
+        <Link page="trace" params={{ actor: why.path }}>
+          Trace messages
+        </Link>
+      )}
     </Row>
   )
 }
 
 function Details({ why, info }: { why: Why; info: Info | undefined }): ReactNode {
   const { fault, path } = why
-  const events = { id: 'events', title: 'Events', content: <Card flush><EventTable events={why.events.toReversed()} /></Card> }
+  const events = {
+    id: 'events',
+    title: 'Events',
+    content: (
+      <Card flush>
+        <EventTable events={why.events.toReversed()} />
+      </Card>
+    ),
+  }
   const running = info && [
-    { id: 'state', title: 'State', content: <Grid><State info={info} /><SendMessage info={info} /></Grid> },
+    {
+      id: 'state',
+      title: 'State',
+      content: (
+        <Grid>
+          <State info={info} />
+          <SendMessage info={info} />
+        </Grid>
+      ),
+    },
     { id: 'mailbox', title: 'Mailbox', content: <Mailbox actor={path} /> },
     { id: 'supervision', title: 'Supervision', content: <Supervision why={why} info={info} /> },
   ]
@@ -53,7 +112,12 @@ function Details({ why, info }: { why: Why; info: Info | undefined }): ReactNode
         <Stat label="Dead letters" value={why.dead + why.refused} />
         <Stat label="CPU time" value={formatDuration(why.cpuMs)} />
       </Stats>
-      {fault && <Card title="Last fault"><ErrorNotice error={fault} />{fault.stack.length > 0 && <Code>{fault.stack.join('\n')}</Code>}</Card>}
+      {fault && (
+        <Card title="Last fault">
+          <ErrorNotice error={fault} />
+          {fault.stack.length > 0 && <Code>{fault.stack.join('\n')}</Code>}
+        </Card>
+      )}
       <Tabs tabs={[...(running ?? []), events]} />
     </>
   )
@@ -62,7 +126,16 @@ function Details({ why, info }: { why: Why; info: Info | undefined }): ReactNode
 function State({ info: { path: actor, journal } }: { info: Info }): ReactNode {
   const query = useCommand<StateResult>('state', { actor }, live)
   return (
-    <Card title="Current state" actions={journal && <Link page="journal" params={{ actor }}>History</Link>}>
+    <Card
+      title="Current state"
+      actions={
+        journal && (
+          <Link page="journal" params={{ actor }}>
+            History
+          </Link>
+        )
+      }
+    >
       <Loaded query={query}>{({ state }) => <JsonView value={state} />}</Loaded>
     </Card>
   )
@@ -74,13 +147,24 @@ function Mailbox({ actor }: { actor: string }): ReactNode {
     <Card flush>
       <Loaded query={query}>
         {({ messages }) => (
-          <Table label="Next messages" rows={messages} empty="The mailbox is empty"
+          <Table
+            label="Next messages"
+            rows={messages}
+            empty="The mailbox is empty"
             columns={[
               { title: 'Position', cell: ({ position }) => position },
-              { title: 'Message', cell: ({ message, kind }) => <>{message} <span className="muted">{kind}</span></> },
+              {
+                title: 'Message',
+                cell: ({ message, kind }) => (
+                  <>
+                    {message} <span className="muted">{kind}</span>
+                  </>
+                ),
+              },
               { title: 'From', cell: ({ from }) => from && <ActorLink path={from} /> },
               { title: 'Payload', cell: ({ payload }) => <code>{JSON.stringify(payload)}</code> },
-            ]} />
+            ]}
+          />
         )}
       </Loaded>
     </Card>
@@ -90,16 +174,28 @@ function Mailbox({ actor }: { actor: string }): ReactNode {
 function Supervision({ why: { care }, info }: { why: Why; info: Info }): ReactNode {
   return (
     <Card>
-      <Facts items={{
-        Supervisor: info.parent === '' ? 'the node' : <ActorLink path={info.parent} />,
-        Strategy: care?.strategy,
-        'Restart type': info.restart,
-        'Restart budget': care && `${care.left} of ${care.intensity} left per ${formatDuration(care.periodMs)}`,
-        Backoff: care?.backoff ? `${formatDuration(care.backoff.minMs)} to ${formatDuration(care.backoff.maxMs)}` : 'none',
-        Children: info.children > 0 ? <Link page="actors" params={{ search: `${info.path}/` }}>{info.children}</Link> : 0,
-        Timers: info.timers,
-        Watchers: info.watchers,
-      }} />
+      <Facts
+        items={{
+          Supervisor: info.parent === '' ? 'the node' : <ActorLink path={info.parent} />,
+          Strategy: care?.strategy,
+          'Restart type': info.restart,
+          'Restart budget':
+            care && `${care.left} of ${care.intensity} left per ${formatDuration(care.periodMs)}`,
+          Backoff: care?.backoff
+            ? `${formatDuration(care.backoff.minMs)} to ${formatDuration(care.backoff.maxMs)}`
+            : 'none',
+          Children:
+            info.children > 0 ? (
+              <Link page="actors" params={{ search: `${info.path}/` }}>
+                {info.children}
+              </Link>
+            ) : (
+              0
+            ),
+          Timers: info.timers,
+          Watchers: info.watchers,
+        }}
+      />
     </Card>
   )
 }

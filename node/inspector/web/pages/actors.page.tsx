@@ -20,13 +20,31 @@ export default function Actors(): ReactNode {
   const [status, setStatus] = useUrlState('status')
   const [sort, setSort] = useUrlState('sort')
   const members = useFeed<ClusterView>('inspector cluster').data?.nodes.map(({ name }) => name) ?? []
-  const filters = Object.fromEntries(Object.entries({ search, node, status, sort }).filter(([, value]) => value !== ''))
+  const filters = Object.fromEntries(
+    Object.entries({ search, node, status, sort }).filter(([, value]) => value !== ''),
+  )
   return (
     <Page title="Actors">
       <div className="toolbar">
-        <Field label="Search" type="search" placeholder="Path or definition" value={search} onChange={setSearch} />
-        <Field label="Node" options={[all, ...new Set([...members, node].filter(Boolean))]} value={node} onChange={setNode} />
-        <Field label="Status" options={[all, 'running', 'busy', 'failed', 'suspended', 'starting', 'stopping']} value={status} onChange={setStatus} />
+        <Field
+          label="Search"
+          type="search"
+          placeholder="Path or definition"
+          value={search}
+          onChange={setSearch}
+        />
+        <Field
+          label="Node"
+          options={[all, ...new Set([...members, node].filter(Boolean))]}
+          value={node}
+          onChange={setNode}
+        />
+        <Field
+          label="Status"
+          options={[all, 'running', 'busy', 'failed', 'suspended', 'starting', 'stopping']}
+          value={status}
+          onChange={setStatus}
+        />
         <Field label="Order" options={orders} value={sort} onChange={setSort} />
       </div>
       <ActorTree filters={filters} isFlat={Boolean(search || status || sort)} />

@@ -1,5 +1,21 @@
 // The cluster map: members, links, quorum and replicas.
-import { Badge, Button, call, Card, formatBytes, formatDuration, Graph, Link, Loaded, navigate, Page, Stat, Stats, Table, toast } from '../index.ts'
+import {
+  Badge,
+  Button,
+  call,
+  Card,
+  formatBytes,
+  formatDuration,
+  Graph,
+  Link,
+  Loaded,
+  navigate,
+  Page,
+  Stat,
+  Stats,
+  Table,
+  toast,
+} from '../index.ts'
 import { HealthNotice, nodeState } from './status.tsx'
 import { plural } from '../data/format.ts'
 import { useFeed } from '../data/queries.ts'
@@ -18,8 +34,19 @@ export default function Cluster(): ReactNode {
           <>
             <HealthNotice view={view} />
             <Quorum {...view} />
-            <Card title="Map" flush actions={<small className="muted">Each arrow is a link as its source node sees it</small>}>
-              <Graph label="Cluster map" layout="circle" height={340} nodes={boxesOf(view)} edges={linksOf(view)} onSelect={(node) => navigate('actors', { node })} />
+            <Card
+              title="Map"
+              flush
+              actions={<small className="muted">Each arrow is a link as its source node sees it</small>}
+            >
+              <Graph
+                label="Cluster map"
+                layout="circle"
+                height={340}
+                nodes={boxesOf(view)}
+                edges={linksOf(view)}
+                onSelect={(node) => navigate('actors', { node })}
+              />
             </Card>
             <Members {...view} />
             <Replicas {...view} />
@@ -33,15 +60,31 @@ export default function Cluster(): ReactNode {
 function Quorum({ council, nodes }: ClusterView): ReactNode {
   if (council === null) return null
   const { voters, leader, term, view, recovering } = council
-  const reachable = nodes.filter(({ name, statistics }) => statistics !== null && voters.includes(name)).length
+  const reachable = nodes.filter(
+    ({ name, statistics }) => statistics !== null && voters.includes(name),
+  ).length
   const needed = Math.floor(voters.length / 2) + 1
   const differing = nodes.filter(({ statistics }) => statistics !== null && statistics.view !== view).length
   return (
     <Stats>
-      <Stat label="Voters reachable" value={`${reachable} of ${voters.length}`} hint={`quorum needs ${needed}`} tone={reachable < needed ? 'bad' : undefined} />
+      <Stat
+        label="Voters reachable"
+        value={`${reachable} of ${voters.length}`}
+        hint={`quorum needs ${needed}`}
+        tone={reachable < needed ? 'bad' : undefined}
+      />
       <Stat label="Leader" value={leader ?? 'none'} hint={`term ${term}`} />
-      <Stat label="Membership view" value={view} hint={differing === 0 ? 'reachable nodes agree' : `differs on ${plural(differing, 'node')}`} />
-      <Stat label="Recovering" value={recovering} hint="root actors" tone={recovering > 0 ? 'warn' : undefined} />
+      <Stat
+        label="Membership view"
+        value={view}
+        hint={differing === 0 ? 'reachable nodes agree' : `differs on ${plural(differing, 'node')}`}
+      />
+      <Stat
+        label="Recovering"
+        value={recovering}
+        hint="root actors"
+        tone={recovering > 0 ? 'warn' : undefined}
+      />
     </Stats>
   )
 }
@@ -50,7 +93,12 @@ function boxesOf({ nodes, lost, council }: ClusterView): GraphNode[] {
   const members = nodes.map((node): GraphNode => {
     const { text, tone } = nodeState(node)
     const { name, statistics } = node
-    return { id: name, label: name === council?.leader ? `${name} · leader` : name, tone, detail: statistics ? `${text} · ${plural(statistics.actors, 'actor')}` : text }
+    return {
+      id: name,
+      label: name === council?.leader ? `${name} · leader` : name,
+      tone,
+      detail: statistics ? `${text} · ${plural(statistics.actors, 'actor')}` : text,
+    }
   })
   const former = lost.map(({ name }): GraphNode => ({ id: name, label: name, tone: 'bad', detail: 'lost' }))
   return [...members, ...former].toSorted((a, b) => a.id.localeCompare(b.id))
@@ -65,8 +113,13 @@ function linksOf({ nodes }: ClusterView): GraphEdge[] {
       if (statistics === null || from === to) return []
       const replica = statistics.replicas.find(({ node }) => node === to)
       if (replica === undefined && nodes.length > meshNodes) return []
-      if (!statistics.peers.includes(to)) return [{ from, to, label: 'not connected', tone: 'bad', dashed: true }]
-      return [replica ? { from, to, label: 'replicates', tone: replica.inSync < replica.assigned ? 'warn' : 'info' } : { from, to }]
+      if (!statistics.peers.includes(to))
+        return [{ from, to, label: 'not connected', tone: 'bad', dashed: true }]
+      return [
+        replica
+          ? { from, to, label: 'replicates', tone: replica.inSync < replica.assigned ? 'warn' : 'info' }
+          : { from, to },
+      ]
     }),
   )
 }
@@ -74,44 +127,97 @@ function linksOf({ nodes }: ClusterView): GraphEdge[] {
 function Members({ nodes, council }: ClusterView): ReactNode {
   return (
     <Card title="Nodes" flush>
-      <Table label="Nodes" rows={nodes} rowKey={({ name }) => name}
+      <Table
+        label="Nodes"
+        rows={nodes}
+        rowKey={({ name }) => name}
         columns={[
-          { title: 'Node', cell: ({ name }) => <Link page="actors" params={{ node: name }}>{name}</Link> },
-          { title: 'Status', cell: (node) => <Badge tone={nodeState(node).tone}>{nodeState(node).text}</Badge> },
+          {
+            title: 'Node',
+            cell: ({ name }) => (
+              <Link page="actors" params={{ node: name }}>
+                {name}
+              </Link>
+            ),
+          },
+          {
+            title: 'Status',
+            cell: (node) => <Badge tone={nodeState(node).tone}>{nodeState(node).text}</Badge>,
+          },
           { title: 'Links', numeric: true, cell: ({ statistics }) => statistics?.peers.length },
           { title: 'Actors', numeric: true, cell: ({ statistics }) => statistics?.actors },
           { title: 'Threads', numeric: true, cell: ({ statistics }) => statistics?.threads.length },
-          { title: 'Memory', numeric: true, cell: ({ statistics }) => statistics && formatBytes(statistics.rssBytes) },
+          {
+            title: 'Memory',
+            numeric: true,
+            cell: ({ statistics }) => statistics && formatBytes(statistics.rssBytes),
+          },
           { title: 'Response', numeric: true, cell: ({ rttMs }) => rttMs !== null && formatDuration(rttMs) },
-          { title: 'Uptime', numeric: true, cell: ({ statistics }) => statistics && formatDuration(statistics.uptimeMs) },
+          {
+            title: 'Uptime',
+            numeric: true,
+            cell: ({ statistics }) => statistics && formatDuration(statistics.uptimeMs),
+          },
           { title: '', numeric: true, cell: (node) => council && <Drain {...node} /> },
-        ]} />
+        ]}
+      />
     </Card>
   )
 }
 
 function Drain({ name, status }: NodeReport): ReactNode {
-  if (status === 'draining') return <Button requires="operate" onClick={() => call('drain', { node: name, undo: true })}>Undo drain</Button>
+  if (status === 'draining')
+    return (
+      <Button requires="operate" onClick={() => call('drain', { node: name, undo: true })}>
+        Undo drain
+      </Button>
+    )
   const drain = async (): Promise<void> => {
     const { moved, roots } = await call<DrainOutcome>('drain', { node: name })
     toast(`Moved ${plural(moved, 'root')} off ${name}; ${roots} left`, roots > 0 ? 'warn' : 'good')
   }
-  return <Button requires="operate" confirm={`All actors move off ${name}, and no new ones are placed there.`} onClick={drain}>Drain</Button>
+  return (
+    <Button
+      requires="operate"
+      confirm={`All actors move off ${name}, and no new ones are placed there.`}
+      onClick={drain}
+    >
+      Drain
+    </Button>
+  )
 }
 
 function Replicas({ nodes }: ClusterView): ReactNode {
-  const rows = nodes.flatMap(({ name, statistics }) => (statistics?.replicas ?? []).map((replica) => ({ name, replica })))
+  const rows = nodes.flatMap(({ name, statistics }) =>
+    (statistics?.replicas ?? []).map((replica) => ({ name, replica })),
+  )
   return (
     <Card title="Journal replicas" flush>
-      <Table label="Journal replicas" rows={rows} empty="No journal is replicated"
+      <Table
+        label="Journal replicas"
+        rows={rows}
+        empty="No journal is replicated"
         columns={[
           { title: 'Journal of', cell: ({ name }) => name },
           { title: 'Replica on', cell: ({ replica }) => replica.node },
-          { title: 'State', cell: ({ replica }) => replica.inSync < replica.assigned ? <Badge tone="warn">catching up</Badge> : <Badge tone="good">in sync</Badge> },
-          { title: 'Roots and shards in sync', numeric: true, cell: ({ replica }) => `${replica.inSync} of ${replica.assigned}` },
+          {
+            title: 'State',
+            cell: ({ replica }) =>
+              replica.inSync < replica.assigned ? (
+                <Badge tone="warn">catching up</Badge>
+              ) : (
+                <Badge tone="good">in sync</Badge>
+              ),
+          },
+          {
+            title: 'Roots and shards in sync',
+            numeric: true,
+            cell: ({ replica }) => `${replica.inSync} of ${replica.assigned}`,
+          },
           { title: 'Actors with pending writes', numeric: true, cell: ({ replica }) => replica.behind },
           { title: 'Lag', numeric: true, cell: ({ replica }) => formatDuration(replica.lateMs) },
-        ]} />
+        ]}
+      />
     </Card>
   )
 }

@@ -4,14 +4,22 @@ import type { LineContext } from '../index.ts'
 import type { ReactNode } from 'react'
 
 async function run(line: string, { write, signal, columns }: LineContext): Promise<void> {
-  for await (const output of client().stream('console', { line, columns, color: true }, { signal })) write((output as { text: string }).text)
+  for await (const output of client().stream('console', { line, columns, color: true }, { signal }))
+    write((output as { text: string }).text)
 }
 
 export default function Console(): ReactNode {
   const { node } = useSession()
   return (
     <Page title="Console" description="Tab completes, Ctrl-C cancels and Shift-Tab leaves the terminal">
-      <Terminal label="Console" prompt={`${node}> `} greeting='Type "help" to list the commands.' height="max(320px, 100vh - 150px)" onLine={run} complete={(line) => call('complete', { line })} />
+      <Terminal
+        label="Console"
+        prompt={`${node}> `}
+        greeting='Type "help" to list the commands.'
+        height="max(320px, 100vh - 150px)"
+        onLine={run}
+        complete={(line) => call('complete', { line })}
+      />
     </Page>
   )
 }

@@ -1,6 +1,24 @@
 // Messages that were not handled, and their replay.
 import { useState } from 'react'
-import { ActorLink, Badge, Button, call, Card, Dialog, Facts, Field, formatNumber, formatTime, JsonView, Loaded, Page, Table, toast, useCommand, useUrlState } from '../index.ts'
+import {
+  ActorLink,
+  Badge,
+  Button,
+  call,
+  Card,
+  Dialog,
+  Facts,
+  Field,
+  formatNumber,
+  formatTime,
+  JsonView,
+  Loaded,
+  Page,
+  Table,
+  toast,
+  useCommand,
+  useUrlState,
+} from '../index.ts'
 import { plural, shorten } from '../data/format.ts'
 import type { DeadLetterList } from '../../../admin/inspect/dead.ts'
 import type { DeadLetterView } from '../../../admin/inspect/dead-letter-view.ts'
@@ -19,30 +37,81 @@ export default function DeadLetters(): ReactNode {
   const query = useCommand<DeadLetterList>('dead', filter, { refreshMs: 3_000 })
   const { kept = 0, total = 0, reasons = {} } = query.data ?? {}
   return (
-    <Page title="Dead letters" description={`Messages that were not handled: ${formatNumber(kept)} retained of ${formatNumber(total)}`}
-      actions={<Button disabled={kept === 0} confirm={`Up to ${plural(kept, 'matching message')} will be sent again. Quarantined messages and missing actors are skipped.`} onClick={() => replay({ ...filter, replay: 'all' })}>Replay all</Button>}>
+    <Page
+      title="Dead letters"
+      description={`Messages that were not handled: ${formatNumber(kept)} retained of ${formatNumber(total)}`}
+      actions={
+        <Button
+          disabled={kept === 0}
+          confirm={`Up to ${plural(kept, 'matching message')} will be sent again. Quarantined messages and missing actors are skipped.`}
+          onClick={() => replay({ ...filter, replay: 'all' })}
+        >
+          Replay all
+        </Button>
+      }
+    >
       <div className="toolbar">
-        <Field label="Actor" type="search" placeholder="A path, with its descendants" value={path} onChange={setPath} />
-        <Field label="Reason" options={[{ value: '', label: 'All' }, ...Object.keys(reasons)]} value={reason} onChange={setReason} />
+        <Field
+          label="Actor"
+          type="search"
+          placeholder="A path, with its descendants"
+          value={path}
+          onChange={setPath}
+        />
+        <Field
+          label="Reason"
+          options={[{ value: '', label: 'All' }, ...Object.keys(reasons)]}
+          value={reason}
+          onChange={setReason}
+        />
       </div>
       <Card flush>
         <Loaded query={query}>
           {({ letters }) => (
-            <Table label="Dead letters" rows={letters.toReversed()} rowKey={({ node, id }) => `${node} ${id}`} empty="No dead letters"
+            <Table
+              label="Dead letters"
+              rows={letters.toReversed()}
+              rowKey={({ node, id }) => `${node} ${id}`}
+              empty="No dead letters"
               columns={[
                 { title: 'Time', cell: ({ at }) => <time>{formatTime(at)}</time> },
                 { title: 'Actor', cell: (letter) => <ActorLink path={letter.path} /> },
                 { title: 'Message', cell: ({ message }) => message },
                 { title: 'Reason', cell: (letter) => <Badge tone="bad">{letter.reason}</Badge> },
-                { title: 'Payload', cell: ({ payload }) => <code>{shorten(JSON.stringify(payload), 60)}</code> },
-                { title: '', numeric: true, cell: (letter) => <><Button onClick={() => open(letter)}>Details</Button> <Button confirm={`"${letter.message}" will be sent to ${letter.path} again.`} onClick={() => replay({ replay: String(letter.id), node: letter.node })}>Replay</Button></> },
-              ]} />
+                {
+                  title: 'Payload',
+                  cell: ({ payload }) => <code>{shorten(JSON.stringify(payload), 60)}</code>,
+                },
+                {
+                  title: '',
+                  numeric: true,
+                  cell: (letter) => (
+                    <>
+                      <Button onClick={() => open(letter)}>Details</Button>{' '}
+                      <Button
+                        confirm={`"${letter.message}" will be sent to ${letter.path} again.`}
+                        onClick={() => replay({ replay: String(letter.id), node: letter.node })}
+                      >
+                        Replay
+                      </Button>
+                    </>
+                  ),
+                },
+              ]}
+            />
           )}
         </Loaded>
       </Card>
       {opened && (
         <Dialog title={`Message "${opened.message}"`} onClose={() => open(undefined)}>
-          <Facts items={{ To: opened.path, From: opened.from || undefined, Node: opened.node, Reason: opened.fault || opened.reason }} />
+          <Facts
+            items={{
+              To: opened.path,
+              From: opened.from || undefined,
+              Node: opened.node,
+              Reason: opened.fault || opened.reason,
+            }}
+          />
           <JsonView value={opened.payload} />
         </Dialog>
       )}

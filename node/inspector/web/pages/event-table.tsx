@@ -4,7 +4,10 @@ import type { Column, Tone } from '../index.ts'
 import type { ReactNode } from 'react'
 import type { TimelineEntry } from '../../timeline.ts'
 
-type Entry = Pick<TimelineEntry, 'at' | 'kind' | 'path' | 'text'> & { readonly id?: string; readonly node?: string }
+type Entry = Pick<TimelineEntry, 'at' | 'kind' | 'path' | 'text'> & {
+  readonly id?: string
+  readonly node?: string
+}
 
 function toneOf({ kind }: Entry): Tone {
   if (/failed|lost|killed|escalated|frozen|expelled|council-stopped/.test(kind)) return 'bad'
@@ -22,14 +25,28 @@ const subjectColumns: Column<Entry>[] = [
   { title: 'Subject', cell: (event) => (isAboutNode(event) ? event.path : <ActorLink path={event.path} />) },
 ]
 
-export function EventTable({ events, hasSubjects }: { events: readonly Entry[]; hasSubjects?: boolean }): ReactNode {
+export function EventTable({
+  events,
+  hasSubjects,
+}: {
+  events: readonly Entry[]
+  hasSubjects?: boolean
+}): ReactNode {
   return (
-    <Table<Entry> label="Events" rows={events} rowKey={(event) => event.id ?? events.indexOf(event)} empty="No recent events"
+    <Table<Entry>
+      label="Events"
+      rows={events}
+      rowKey={(event) => event.id ?? events.indexOf(event)}
+      empty="No recent events"
       columns={[
         { title: 'Time', cell: ({ at }) => <time title={at}>{formatTime(at)}</time> },
-        { title: 'Event', cell: (event) => <Badge tone={toneOf(event)}>{event.kind.replaceAll('-', ' ')}</Badge> },
+        {
+          title: 'Event',
+          cell: (event) => <Badge tone={toneOf(event)}>{event.kind.replaceAll('-', ' ')}</Badge>,
+        },
         ...(hasSubjects ? subjectColumns : []),
         { title: 'Detail', cell: ({ text }) => text },
-      ]} />
+      ]}
+    />
   )
 }

@@ -1,5 +1,19 @@
 // Cluster health, charts, and the actors that need attention.
-import { ActorLink, Card, Chart, formatBytes, formatNumber, formatPercent, Grid, Link, Loaded, Page, Stat, Stats, Table } from '../index.ts'
+import {
+  ActorLink,
+  Card,
+  Chart,
+  formatBytes,
+  formatNumber,
+  formatPercent,
+  Grid,
+  Link,
+  Loaded,
+  Page,
+  Stat,
+  Stats,
+  Table,
+} from '../index.ts'
 import { HealthNotice, StatusBadge } from './status.tsx'
 import { plural } from '../data/format.ts'
 import { useFeed } from '../data/queries.ts'
@@ -35,14 +49,28 @@ export default function Overview(): ReactNode {
 
 function Totals({ view }: { view: ClusterView }): ReactNode {
   const readings = view.nodes.flatMap(({ statistics }) => statistics ?? [])
-  const sum = (key: keyof MessageCounters): number => readings.reduce((total, reading) => total + reading[key], 0)
+  const sum = (key: keyof MessageCounters): number =>
+    readings.reduce((total, reading) => total + reading[key], 0)
   const rates = Object.values(Object.values(view.history).at(-1) ?? {}).flatMap(({ rate }) => rate ?? [])
   return (
     <Stats>
-      <Stat label="Actors" value={sum('actors')} hint={`in ${plural(readings.flatMap(({ threads }) => threads).length, 'thread')}`} />
-      <Stat label="Messages per second" value={rates.length === 0 ? '–' : rates.reduce((a, b) => a + b)} hint={`${formatNumber(sum('handled'))} handled`} />
+      <Stat
+        label="Actors"
+        value={sum('actors')}
+        hint={`in ${plural(readings.flatMap(({ threads }) => threads).length, 'thread')}`}
+      />
+      <Stat
+        label="Messages per second"
+        value={rates.length === 0 ? '–' : rates.reduce((a, b) => a + b)}
+        hint={`${formatNumber(sum('handled'))} handled`}
+      />
       <Stat label="Queued" value={sum('waiting')} hint="in all mailboxes" />
-      <Stat label="Restarts" value={sum('restarts')} tone={sum('restarts') > 0 ? 'warn' : undefined} hint="since the nodes started" />
+      <Stat
+        label="Restarts"
+        value={sum('restarts')}
+        tone={sum('restarts') > 0 ? 'warn' : undefined}
+        hint="since the nodes started"
+      />
       <Stat label="Dead letters" value={sum('deadLetters')} hint="since the nodes started" />
     </Stats>
   )
@@ -58,24 +86,49 @@ interface NodeChartProps {
 function NodeChart({ view: { history }, title, field, format }: NodeChartProps): ReactNode {
   const samples = Object.values(history)
   const names = [...new Set(samples.flatMap((sample) => Object.keys(sample)))].toSorted()
-  const series = names.map((label) => ({ label, values: samples.map((sample) => sample[label]?.[field] ?? null) }))
-  return <Card title={title}><Chart label={`${title} by node`} times={Object.keys(history).map(Date.parse)} series={series} format={format} /></Card>
+  const series = names.map((label) => ({
+    label,
+    values: samples.map((sample) => sample[label]?.[field] ?? null),
+  }))
+  return (
+    <Card title={title}>
+      <Chart
+        label={`${title} by node`}
+        times={Object.keys(history).map(Date.parse)}
+        series={series}
+        format={format}
+      />
+    </Card>
+  )
 }
 
 function Restarts(): ReactNode {
   const top = useFeed<ActorWindow>('inspector actors', { sort: 'restarts', limit: 5 })
   return (
-    <Card title="Most restarted actors" flush actions={<Link page="actors" params={{ sort: 'restarts' }}>View all</Link>}>
+    <Card
+      title="Most restarted actors"
+      flush
+      actions={
+        <Link page="actors" params={{ sort: 'restarts' }}>
+          View all
+        </Link>
+      }
+    >
       <Loaded query={top}>
         {({ actors }) => (
-          <Table label="Most restarted actors" rows={actors.filter(({ restarts }) => restarts > 0)} rowKey={({ path }) => path} empty="No running actor has restarted"
+          <Table
+            label="Most restarted actors"
+            rows={actors.filter(({ restarts }) => restarts > 0)}
+            rowKey={({ path }) => path}
+            empty="No running actor has restarted"
             columns={[
               { title: 'Actor', cell: ({ path }) => <ActorLink path={path} /> },
               { title: 'Status', cell: ({ status }) => <StatusBadge status={status} /> },
               { title: 'Node', cell: ({ node }) => node },
               { title: 'Restarts', cell: ({ restarts }) => restarts, numeric: true },
               { title: 'Last fault', cell: ({ lastFault }) => lastFault?.message },
-            ]} />
+            ]}
+          />
         )}
       </Loaded>
     </Card>

@@ -15,21 +15,36 @@ export function SequenceDiagram({ spans }: { spans: readonly MessageSpan[] }): R
   const originMs = spans[0]?.startMs ?? 0
   return (
     <div className="sequence" tabIndex={0}>
-      <svg width={margin.left + lanes.length * laneWidth + 60} height={height} role="img" aria-label={`Sequence diagram of ${plural(spans.length, 'message')}`}>
+      <svg
+        width={margin.left + lanes.length * laneWidth + 60}
+        height={height}
+        role="img"
+        aria-label={`Sequence diagram of ${plural(spans.length, 'message')}`}
+      >
         {lanes.map((path) => (
           <g key={path} transform={`translate(${xOf(path)})`}>
             <title>{path}</title>
             <line y1={44} y2={height} />
             <rect x={8 - laneWidth / 2} y={1} width={laneWidth - 16} height={44} rx={8} />
-            <text y={nodes.has(path) ? 20 : 27} fontWeight={600}>{shorten(path || 'caller', 22)}</text>
+            <text y={nodes.has(path) ? 20 : 27} fontWeight={600}>
+              {shorten(path || 'caller', 22)}
+            </text>
             <text y={36}>{nodes.get(path)}</text>
           </g>
         ))}
         {spans.map(({ id, from, to, message, startMs, tookMs, error }, row) => (
-          <g key={id} className={error ? 'tone-bad' : 'tone-info'} transform={`translate(0 ${margin.top + row * rowHeight})`}>
-            <text className="elapsed" x={margin.left} y={4}>+{formatDuration(Math.max(0, startMs - originMs))}</text>
+          <g
+            key={id}
+            className={error ? 'tone-bad' : 'tone-info'}
+            transform={`translate(0 ${margin.top + row * rowHeight})`}
+          >
+            <text className="elapsed" x={margin.left} y={4}>
+              +{formatDuration(Math.max(0, startMs - originMs))}
+            </text>
             <path d={arrow(xOf(from), xOf(to))} />
-            <text x={xOf(to) + (xOf(from) < xOf(to) ? -laneWidth : laneWidth) / 2} y={-7}>{shorten(message, 16)} · {error || formatDuration(tookMs)}</text>
+            <text x={xOf(to) + (xOf(from) < xOf(to) ? -laneWidth : laneWidth) / 2} y={-7}>
+              {shorten(message, 16)} · {error || formatDuration(tookMs)}
+            </text>
           </g>
         ))}
       </svg>

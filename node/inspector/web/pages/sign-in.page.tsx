@@ -16,10 +16,20 @@ export default function SignIn(): ReactNode {
   )
   const token = (
     <Form<{ token: string }> submit="Sign in" onSubmit={(values) => signIn(values.token.trim())}>
-      <Field label="API or admin token" name="token" type="password" autoComplete="off" required hint="You can also open the login URL that the node printed at start." />
+      <Field
+        label="API or admin token"
+        name="token"
+        type="password"
+        autoComplete="off"
+        required
+        hint="You can also open the login URL that the node printed at start."
+      />
     </Form>
   )
-  const tabs = [{ id: 'password', title: 'Account', content: password }, { id: 'token', title: 'Token', content: token }]
+  const tabs = [
+    { id: 'password', title: 'Account', content: password },
+    { id: 'token', title: 'Token', content: token },
+  ]
   return (
     <div className="sign-in">
       <Page title="Sign in to Troupe">

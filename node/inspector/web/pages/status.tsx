@@ -7,7 +7,15 @@ import type { NodeReport } from '../../../admin/api/statistics.ts'
 import type { ReactNode } from 'react'
 import type { Tone } from '../index.ts'
 
-const actorTones: Record<ActorStatus, Tone> = { running: 'good', busy: 'info', starting: 'info', suspended: 'warn', stopping: 'warn', failed: 'bad', ended: 'neutral' }
+const actorTones: Record<ActorStatus, Tone> = {
+  running: 'good',
+  busy: 'info',
+  starting: 'info',
+  suspended: 'warn',
+  stopping: 'warn',
+  failed: 'bad',
+  ended: 'neutral',
+}
 
 export function StatusBadge({ status }: { status: ActorStatus }): ReactNode {
   return <Badge tone={actorTones[status]}>{status}</Badge>
@@ -22,12 +30,31 @@ export function nodeState({ status, statistics }: NodeReport): { text: string; t
 
 export function HealthNotice({ view: { nodes, council, lost } }: { view: ClusterView }): ReactNode {
   if (council?.hasLease === false)
-    return <Notice tone="bad"><strong>No quorum.</strong> This node has no lease from a majority of the voters, so its actors are paused.</Notice>
+    return (
+      <Notice tone="bad">
+        <strong>No quorum.</strong> This node has no lease from a majority of the voters, so its actors are
+        paused.
+      </Notice>
+    )
   const problems = [
-    ...nodes.filter((node) => nodeState(node).tone !== 'good').map((node) => `${node.name} is ${nodeState(node).text}`),
+    ...nodes
+      .filter((node) => nodeState(node).tone !== 'good')
+      .map((node) => `${node.name} is ${nodeState(node).text}`),
     ...lost.map(({ name }) => `${name} was lost`),
     ...(council?.recovering ? [`${plural(council.recovering, 'root actor')} not yet recovered`] : []),
   ]
-  if (problems.length > 0) return <Notice tone="warn"><strong>Degraded:</strong> {problems.join(', ')}.</Notice>
-  return <Notice tone="good"><strong>{plural(nodes.length, 'node')} up.</strong> {council === null ? 'Running without a cluster.' : `The cluster has quorum, led by ${council.leader ?? 'a node yet to be elected'}.`}</Notice>
+  if (problems.length > 0)
+    return (
+      <Notice tone="warn">
+        <strong>Degraded:</strong> {problems.join(', ')}.
+      </Notice>
+    )
+  return (
+    <Notice tone="good">
+      <strong>{plural(nodes.length, 'node')} up.</strong>{' '}
+      {council === null
+        ? 'Running without a cluster.'
+        : `The cluster has quorum, led by ${council.leader ?? 'a node yet to be elected'}.`}
+    </Notice>
+  )
 }

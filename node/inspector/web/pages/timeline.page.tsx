@@ -28,15 +28,35 @@ export default function Timeline(): ReactNode {
   const select = (entries: Entries): TimelineEntry[] =>
     Object.values(entries)
       .filter((entry) => category === '' || categoryOf(entry) === category)
-      .filter(({ node, path, kind, text }) => `${node} ${path} ${kind} ${text}`.toLowerCase().includes(search.toLowerCase()))
+      .filter(({ node, path, kind, text }) =>
+        `${node} ${path} ${kind} ${text}`.toLowerCase().includes(search.toLowerCase()),
+      )
       .toSorted((a, b) => b.at.localeCompare(a.at) || b.id.localeCompare(a.id, 'en', { numeric: true }))
   return (
-    <Page title="Timeline" description="Failures, failovers and moves, newest first" actions={<Button onClick={() => setPaused(paused ? undefined : feed.data)}>{paused ? 'Resume' : 'Pause'}</Button>}>
+    <Page
+      title="Timeline"
+      description="Failures, failovers and moves, newest first"
+      actions={
+        <Button onClick={() => setPaused(paused ? undefined : feed.data)}>
+          {paused ? 'Resume' : 'Pause'}
+        </Button>
+      }
+    >
       <div className="toolbar">
-        <Field label="Search" type="search" placeholder="Actor, node or fault" value={search} onChange={setSearch} />
+        <Field
+          label="Search"
+          type="search"
+          placeholder="Actor, node or fault"
+          value={search}
+          onChange={setSearch}
+        />
         <Field label="Show" options={categories} value={category} onChange={setCategory} />
       </div>
-      <Card flush><Loaded query={feed}>{(entries) => <EventTable hasSubjects events={select(paused ?? entries)} />}</Loaded></Card>
+      <Card flush>
+        <Loaded query={feed}>
+          {(entries) => <EventTable hasSubjects events={select(paused ?? entries)} />}
+        </Loaded>
+      </Card>
     </Page>
   )
 }

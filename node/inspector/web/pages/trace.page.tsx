@@ -1,6 +1,22 @@
 // Records the messages that an actor causes, and shows each trace as a sequence diagram.
 import { useState } from 'react'
-import { ActorLink, Badge, Button, Card, download, Empty, ErrorNotice, Field, Form, formatDuration, formatTime, Page, Table, useStream, useUrlState } from '../index.ts'
+import {
+  ActorLink,
+  Badge,
+  Button,
+  Card,
+  download,
+  Empty,
+  ErrorNotice,
+  Field,
+  Form,
+  formatDuration,
+  formatTime,
+  Page,
+  Table,
+  useStream,
+  useUrlState,
+} from '../index.ts'
 import { plural } from '../data/format.ts'
 import { SequenceDiagram } from './sequence-diagram.tsx'
 import type { MessageSpan } from '../../../telemetry/span-recorder.ts'
@@ -14,9 +30,20 @@ export default function Trace(): ReactNode {
     setAttempt(attempt + 1)
   }
   return (
-    <Page title="Trace" description="Follow an actor’s next messages, and all that they cause, across threads and nodes">
-      <Form inline submit="Record" onSubmit={record}><Field key={actor} label="Actor" name="actor" placeholder="Path" defaultValue={actor} required /></Form>
-      {actor === '' ? <Card><Empty title="Enter the path of an actor to start" /></Card> : <Recording key={`${attempt} ${actor}`} actor={actor} />}
+    <Page
+      title="Trace"
+      description="Follow an actor’s next messages, and all that they cause, across threads and nodes"
+    >
+      <Form inline submit="Record" onSubmit={record}>
+        <Field key={actor} label="Actor" name="actor" placeholder="Path" defaultValue={actor} required />
+      </Form>
+      {actor === '' ? (
+        <Card>
+          <Empty title="Enter the path of an actor to start" />
+        </Card>
+      ) : (
+        <Recording key={`${attempt} ${actor}`} actor={actor} />
+      )}
     </Page>
   )
 }
@@ -27,24 +54,55 @@ function Recording({ actor }: { actor: string }): ReactNode {
   const traces = Map.groupBy(causalOrder(records.flat()), ({ traceId }) => traceId)
   const spans = traces.get(wanted) ?? [...traces.values()][0]
   if (error !== undefined) return <ErrorNotice error={error} />
-  if (spans === undefined) return <Card><Empty title={isDone ? `${actor} handled no messages during the recording` : `Waiting for ${actor} to handle a message…`} /></Card>
+  if (spans === undefined)
+    return (
+      <Card>
+        <Empty
+          title={
+            isDone
+              ? `${actor} handled no messages during the recording`
+              : `Waiting for ${actor} to handle a message…`
+          }
+        />
+      </Card>
+    )
   const options = [...traces].map(([value, trace]) => ({ value, label: summaryOf(trace) }))
   return (
     <>
-      <Card title="Sequence" actions={<><Badge tone={isDone ? 'neutral' : 'info'}>{isDone ? 'finished' : 'recording'}</Badge><Button onClick={() => download('trace.json', JSON.stringify(spans, null, 2))}>Download</Button></>}>
+      <Card
+        title="Sequence"
+        actions={
+          <>
+            <Badge tone={isDone ? 'neutral' : 'info'}>{isDone ? 'finished' : 'recording'}</Badge>
+            <Button onClick={() => download('trace.json', JSON.stringify(spans, null, 2))}>Download</Button>
+          </>
+        }
+      >
         <Field label="Recorded trace" options={options} value={spans[0]?.traceId} onChange={select} />
         <SequenceDiagram spans={spans} />
       </Card>
       <Card title="Messages" flush>
-        <Table label="Messages" rows={spans} rowKey={({ id }) => id}
+        <Table
+          label="Messages"
+          rows={spans}
+          rowKey={({ id }) => id}
           columns={[
             { title: 'Message', cell: ({ message }) => message },
             { title: 'From', cell: ({ from }) => from || 'caller' },
             { title: 'To', cell: ({ to }) => <ActorLink path={to} /> },
             { title: 'Node', cell: ({ node }) => node },
-            { title: 'Outcome', cell: (span) => <Badge tone={span.error ? 'bad' : 'good'}>{span.error || 'handled'}</Badge> },
-            { title: 'Handler time', numeric: true, cell: ({ tookMs }) => formatDuration(tookMs), sortBy: ({ tookMs }) => tookMs },
-          ]} />
+            {
+              title: 'Outcome',
+              cell: (span) => <Badge tone={span.error ? 'bad' : 'good'}>{span.error || 'handled'}</Badge>,
+            },
+            {
+              title: 'Handler time',
+              numeric: true,
+              cell: ({ tookMs }) => formatDuration(tookMs),
+              sortBy: ({ tookMs }) => tookMs,
+            },
+          ]}
+        />
       </Card>
     </>
   )

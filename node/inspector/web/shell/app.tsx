@@ -21,21 +21,33 @@ export function App(): ReactNode {
   useEffect(() => {
     scrollTo(0, 0)
   }, [wanted])
-  if (current === undefined) return <main><Loading /></main>
+  if (current === undefined)
+    return (
+      <main>
+        <Loading />
+      </main>
+    )
   const pages = pagesOf(current)
   const isAnonymous = current.caller.kind === 'anonymous'
   const home = pages.find(({ role }) => role !== 'public') ?? pages[0]
   // Signing in leaves the URL unchanged, so a shared link opens afterwards.
   const fallback = isAnonymous || wanted === '' || wanted === 'sign-in' ? home : undefined
-  const id = (pages.find((page) => page.id === wanted) ?? fallback)?.id
+  const page = pages.find(({ id }) => id === wanted) ?? fallback
   return (
     <div className="shell">
-      <Sidebar pages={pages} current={id === 'actor' ? 'actors' : id} />
+      <Sidebar pages={pages} current={page?.id === 'actor' ? 'actors' : page?.id} />
       <main tabIndex={-1}>
         <ConnectionBanner />
-        <PageBoundary key={`${id} ${current.caller.id}`}>
+        <PageBoundary key={`${page?.id} ${current.caller.id}`}>
           <Suspense fallback={<Loading />}>
-            {id === undefined ? <Page title="Page not available" description="It does not exist, or your roles do not allow it." /> : createElement(componentOf(id))}
+            {page === undefined ? (
+              <Page
+                title="Page not available"
+                description="It does not exist, or your roles do not allow it."
+              />
+            ) : (
+              createElement(componentOf(page))
+            )}
           </Suspense>
         </PageBoundary>
         <Toasts />
@@ -53,7 +65,13 @@ function ConnectionBanner(): ReactNode {
     const timer = setTimeout(() => setShown(!isLive), isLive ? 0 : bannerDelayMs)
     return () => clearTimeout(timer)
   }, [isLive])
-  return isShown && <div className="notice tone-warn banner" role="alert"><strong>Disconnected.</strong> Showing the last data received while reconnecting…</div>
+  return (
+    isShown && (
+      <div className="notice tone-warn banner" role="alert">
+        <strong>Disconnected.</strong> Showing the last data received while reconnecting…
+      </div>
+    )
+  )
 }
 
 class PageBoundary extends Component<PropsWithChildren, { error: unknown }> {
@@ -65,6 +83,10 @@ class PageBoundary extends Component<PropsWithChildren, { error: unknown }> {
 
   override render(): ReactNode {
     if (this.state.error === undefined) return this.props.children
-    return <Page title="This page failed" actions={<Button onClick={() => location.reload()}>Reload</Button>}><ErrorNotice error={this.state.error} /></Page>
+    return (
+      <Page title="This page failed" actions={<Button onClick={() => location.reload()}>Reload</Button>}>
+        <ErrorNotice error={this.state.error} />
+      </Page>
+    )
   }
 }

@@ -12,6 +12,8 @@ export interface PageEntry {
   readonly group?: string
   /** The key that follows `g`. */
   readonly shortcut?: string
+  /** It comes from a user's app instead of the build. */
+  readonly hasModule?: boolean
 }
 
 const builtIn: readonly PageEntry[] = [
@@ -22,18 +24,30 @@ const builtIn: readonly PageEntry[] = [
   { id: 'timeline', title: 'Timeline', role: 'view', icon: 'timeline', group: 'Monitor', shortcut: 't' },
   { id: 'trace', title: 'Trace', role: 'trace', icon: 'trace', group: 'Operate', shortcut: 'r' },
   { id: 'journal', title: 'Journal', role: 'view', icon: 'journal', group: 'Operate', shortcut: 'j' },
-  { id: 'dead-letters', title: 'Dead letters', role: 'operate', icon: 'letters', group: 'Operate', shortcut: 'd' },
+  {
+    id: 'dead-letters',
+    title: 'Dead letters',
+    role: 'operate',
+    icon: 'letters',
+    group: 'Operate',
+    shortcut: 'd',
+  },
   { id: 'console', title: 'Console', role: 'view', icon: 'console', group: 'Operate', shortcut: 'k' },
 ]
 
-const signIn: PageEntry = { id: 'sign-in', title: 'Sign in', role: 'public', icon: 'user', group: 'Account' }
+const signIn: PageEntry = { id: 'sign-in', title: 'Sign in', role: 'public', icon: 'user', group: 'Access' }
 
 export function pagesOf({ pages, caller, can }: Session): PageEntry[] {
   return [
     ...(caller.kind === 'anonymous' ? [signIn] : []),
     ...builtIn.filter(({ role }) => can(role)),
-    ...pages.map(({ id, title, role }): PageEntry => ({ id, title, role, icon: 'app', group: 'Apps' })),
+    ...pages.filter(({ app }) => app !== 'identity').map((page) => inGroup(page, 'Apps', 'app')),
+    ...pages.filter(({ app }) => app === 'identity').map((page) => inGroup(page, 'Access', 'user')),
   ]
+}
+
+function inGroup(page: Session['pages'][number], group: string, icon: IconName): PageEntry {
+  return { ...page, group, icon }
 }
 
 interface PageModule {
@@ -43,8 +57,8 @@ interface PageModule {
 const bundled = import.meta.glob<PageModule>(['../pages/*.page.tsx', '../../../../actors/*/web/*.page.tsx'])
 const components = new Map<string, React.ComponentType>()
 
-export function componentOf(id: string): React.ComponentType {
-  const load = Object.entries(bundled).find(([file]) => file.endsWith(`/${id}.page.tsx`))?.[1]
+export function componentOf({ id, hasModule }: PageEntry): React.ComponentType {
+  const load = Object.entries(bundled).find(([file]) => !hasModule && file.endsWith(`/${id}.page.tsx`))?.[1]
   const component = components.get(id) ?? React.lazy(load ?? (() => loadAppModule(id)))
   components.set(id, component)
   return component

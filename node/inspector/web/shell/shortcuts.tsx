@@ -26,11 +26,27 @@ export function Shortcuts({ pages }: { pages: readonly PageEntry[] }): ReactNode
     return () => removeEventListener('keydown', onKeyDown)
   }, [])
   const items: Record<string, ReactNode> = { Search: <kbd>/</kbd> }
-  for (const { title, shortcut } of pages) items[title] = shortcut && <><kbd>g</kbd> <kbd>{shortcut}</kbd></>
+  for (const { title, shortcut } of pages)
+    items[title] = shortcut && (
+      <>
+        <kbd>g</kbd> <kbd>{shortcut}</kbd>
+      </>
+    )
   return (
     <>
-      <button className="icon-button" aria-label="Keyboard shortcuts" title="Keyboard shortcuts" onClick={() => setOpen(true)}><Icon name="keyboard" /></button>
-      {isOpen && <Dialog title="Keyboard shortcuts" onClose={() => setOpen(false)}><Facts items={items} /></Dialog>}
+      <button
+        className="icon-button"
+        aria-label="Keyboard shortcuts"
+        title="Keyboard shortcuts"
+        onClick={() => setOpen(true)}
+      >
+        <Icon name="keyboard" />
+      </button>
+      {isOpen && (
+        <Dialog title="Keyboard shortcuts" onClose={() => setOpen(false)}>
+          <Facts items={items} />
+        </Dialog>
+      )}
     </>
   )
 }

@@ -13,7 +13,13 @@ import { useStore } from '../data/store.ts'
 import type { PageEntry } from './pages.ts'
 import type { ReactNode } from 'react'
 
-export function Sidebar({ pages, current }: { pages: readonly PageEntry[]; current: string | undefined }): ReactNode {
+export function Sidebar({
+  pages,
+  current,
+}: {
+  pages: readonly PageEntry[]
+  current: string | undefined
+}): ReactNode {
   const { caller, node } = useSession()
   const isLive = useStore(isConnected)
   const isSignedIn = caller.kind !== 'anonymous'
@@ -21,7 +27,9 @@ export function Sidebar({ pages, current }: { pages: readonly PageEntry[]; curre
   groups.delete(undefined)
   return (
     <header className="sidebar">
-      <button className="visually-hidden" onClick={() => document.querySelector('main')?.focus()}>Skip to content</button>
+      <button className="visually-hidden" onClick={() => document.querySelector('main')?.focus()}>
+        Skip to content
+      </button>
       <div className="brand">
         <img src={logo} alt="" width="26" height="26" />
         Troupe
@@ -31,7 +39,12 @@ export function Sidebar({ pages, current }: { pages: readonly PageEntry[]; curre
         {[...groups].map(([group, members]) => (
           <Fragment key={group}>
             <div className="nav-group">{group}</div>
-            {members.map(({ id, title, icon }) => <a key={id} href={href(id)} aria-current={id === current ? 'page' : undefined}><Icon name={icon} />{title}</a>)}
+            {members.map(({ id, title, icon }) => (
+              <a key={id} href={href(id)} aria-current={id === current ? 'page' : undefined}>
+                <Icon name={icon} />
+                {title}
+              </a>
+            ))}
           </Fragment>
         ))}
       </nav>
@@ -41,8 +54,21 @@ export function Sidebar({ pages, current }: { pages: readonly PageEntry[]; curre
           {node && <small className="muted">on {node}</small>}
         </div>
         <Shortcuts pages={pages} />
-        <button className="icon-button" aria-label="Switch theme" title="Switch theme" onClick={toggleTheme}><Icon name="theme" /></button>
-        {isSignedIn && <button className="icon-button" aria-label="Sign out" title="Sign out" onClick={() => void signOut().catch(() => toast('Cannot sign out: the node is unreachable', 'bad'))}><Icon name="exit" /></button>}
+        <button className="icon-button" aria-label="Switch theme" title="Switch theme" onClick={toggleTheme}>
+          <Icon name="theme" />
+        </button>
+        {isSignedIn && (
+          <button
+            className="icon-button"
+            aria-label="Sign out"
+            title="Sign out"
+            onClick={() =>
+              void signOut().catch(() => toast('Cannot sign out: the node is unreachable', 'bad'))
+            }
+          >
+            <Icon name="exit" />
+          </button>
+        )}
       </div>
     </header>
   )

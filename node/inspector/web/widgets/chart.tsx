@@ -21,7 +21,13 @@ const colors = ['#7268f0', '#0ea5a0', '#e08a1e', '#e0559b', '#3b96e8', '#7da52b'
 const colorOf = (index: number): string => colors[index % colors.length] as string
 const spanSeconds = 30
 
-export default function Chart({ label, times, series, format = formatNumber, height = 170 }: ChartProps): ReactNode {
+export default function Chart({
+  label,
+  times,
+  series,
+  format = formatNumber,
+  height = 170,
+}: ChartProps): ReactNode {
   const element = useRef<HTMLDivElement>(null)
   const plot = useRef<Plot>(undefined)
   const [hovered, setHovered] = useState<number>()
@@ -41,10 +47,29 @@ export default function Chart({ label, times, series, format = formatNumber, hei
         y: { range: (_, min, max) => [Math.min(0, min), max > 0 ? max * 1.15 : 1] },
       },
       axes: [
-        { ...axis, size: 24, space: 110, grid: { show: false }, values: (_, ticks) => ticks.map((tick) => formatTime(tick * 1_000)) },
-        { ...axis, size: 56, grid: { stroke: themeValue('border'), width: 1 }, values: (_, ticks) => ticks.map((tick) => format(tick)) },
+        {
+          ...axis,
+          size: 24,
+          space: 110,
+          grid: { show: false },
+          values: (_, ticks) => ticks.map((tick) => formatTime(tick * 1_000)),
+        },
+        {
+          ...axis,
+          size: 56,
+          grid: { stroke: themeValue('border'), width: 1 },
+          values: (_, ticks) => ticks.map((tick) => format(tick)),
+        },
       ],
-      series: [{}, ...series.map((_, index) => ({ stroke: colorOf(index), fill: `${colorOf(index)}12`, width: 1.75, points: { show: ({ data }: Plot) => data[0].length === 1 } }))],
+      series: [
+        {},
+        ...series.map((_, index) => ({
+          stroke: colorOf(index),
+          fill: `${colorOf(index)}12`,
+          width: 1.75,
+          points: { show: ({ data }: Plot) => data[0].length === 1 },
+        })),
+      ],
     }
     const created = new Plot(options, undefined, parent)
     const observer = new ResizeObserver(() => created.setSize({ width: parent.clientWidth, height }))
@@ -66,14 +91,19 @@ export default function Chart({ label, times, series, format = formatNumber, hei
       <div className="legend">
         {series.map(({ label: name, values }, index) => {
           const value = values.at(hovered ?? -1)
-          return <span key={name}><i style={{ background: colorOf(index) }} />{name} <b>{typeof value === 'number' ? format(value) : '–'}</b></span>
+          return (
+            <span key={name}>
+              <i style={{ background: colorOf(index) }} />
+              {name} <b>{typeof value === 'number' ? format(value) : '–'}</b>
+            </span>
+          )
         })}
       </div>
     </div>
   )
 }
 
-function timeRange(seconds: ArrayLike<number>): [number, number] {
-  const end = seconds[seconds.length - 1] ?? Date.now() / 1_000
+function timeRange(seconds: Plot.AlignedData[0]): [number, number] {
+  const end = seconds.at(-1) ?? Date.now() / 1_000
   return [Math.min(seconds[0] ?? end, end - spanSeconds), end]
 }

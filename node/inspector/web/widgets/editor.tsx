@@ -17,7 +17,13 @@ export interface EditorProps {
   readonly height?: number
 }
 
-export default function Editor({ label, value, onChange, language = 'javascript', height = 320 }: EditorProps): ReactNode {
+export default function Editor({
+  label,
+  value,
+  onChange,
+  language = 'javascript',
+  height = 320,
+}: EditorProps): ReactNode {
   const element = useRef<HTMLDivElement>(null)
   const view = useRef<EditorView>(undefined)
   /** Edits that were reported and have not come back as `value` yet. */
@@ -50,7 +56,8 @@ export default function Editor({ label, value, onChange, language = 'javascript'
   useLayoutEffect(() => {
     const echo = reported.current.lastIndexOf(value)
     reported.current = echo < 0 ? [] : reported.current.slice(echo + 1)
-    if (echo < 0) view.current?.dispatch({ changes: { from: 0, to: view.current.state.doc.length, insert: value } })
+    if (echo < 0)
+      view.current?.dispatch({ changes: { from: 0, to: view.current.state.doc.length, insert: value } })
   }, [value])
 
   return <div ref={element} className="editor" style={{ height }} />

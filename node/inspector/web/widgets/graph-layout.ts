@@ -25,7 +25,8 @@ function layers(count: number, pairs: readonly Pair[]): Point[] {
     return ranks.get(node) as number
   }
   const points: Point[] = []
-  const meanSourceY = (node: number): number => sourcesOf(node).reduce((sum, from, _, all) => sum + (points[from]?.y ?? 0) / all.length, 0)
+  const meanSourceY = (node: number): number =>
+    sourcesOf(node).reduce((sum, from, _, all) => sum + (points[from]?.y ?? 0) / all.length, 0)
   const columns = Map.groupBy(Array.from({ length: count }).keys(), rankOf)
   for (const [rank, nodes] of [...columns].toSorted(([a], [b]) => a - b)) {
     // Placing a node level with its sources avoids most crossings.
@@ -61,7 +62,8 @@ function force(count: number, pairs: readonly Pair[]): Point[] {
       // Gravity keeps unconnected parts together.
       body.dx = -body.x
       body.dy = -body.y
-      for (const other of bodies) push(body, other, spacing ** 2 / (1 + (body.x - other.x) ** 2 + (body.y - other.y) ** 2))
+      for (const other of bodies)
+        push(body, other, spacing ** 2 / (1 + (body.x - other.x) ** 2 + (body.y - other.y) ** 2))
     }
     for (const pair of pairs) {
       const [a, b] = pair.map((index) => bodies[index]) as [Body, Body]

@@ -38,7 +38,15 @@ const nodeTypes = { box: Box }
 const edgeTypes = { arrow: Arrow }
 const edgeColors = { neutral: '#8b93a3', info: '#7268f0', good: '#1f9d63', warn: '#d08514', bad: '#e5484d' }
 
-export default function Graph({ label, nodes, edges, layout = 'layers', selected, onSelect, height = 380 }: GraphProps): ReactNode {
+export default function Graph({
+  label,
+  nodes,
+  edges,
+  layout = 'layers',
+  selected,
+  onSelect,
+  height = 380,
+}: GraphProps): ReactNode {
   const indexes = new Map(nodes.map(({ id }, index) => [id, index]))
   const drawn = edges.filter(({ from, to }) => from !== to && indexes.has(from) && indexes.has(to))
   const pairs = drawn.map(({ from, to }) => [indexes.get(from), indexes.get(to)] as Pair)
@@ -70,8 +78,23 @@ export default function Graph({ label, nodes, edges, layout = 'layers', selected
   })
   return (
     <div className="graph" style={{ height }}>
-      <ReactFlow key={`${layout} ${nodes.length}`} aria-label={label} nodes={boxes} edges={arrows} nodeTypes={nodeTypes} edgeTypes={edgeTypes}
-        fitView fitViewOptions={{ maxZoom: 1.1 }} minZoom={0.1} nodesDraggable={false} nodesConnectable={false} nodesFocusable={false} edgesFocusable={false} zoomOnScroll={false} preventScrolling={false}>
+      <ReactFlow
+        key={`${layout} ${nodes.length}`}
+        aria-label={label}
+        nodes={boxes}
+        edges={arrows}
+        nodeTypes={nodeTypes}
+        edgeTypes={edgeTypes}
+        fitView
+        fitViewOptions={{ maxZoom: 1.1 }}
+        minZoom={0.1}
+        nodesDraggable={false}
+        nodesConnectable={false}
+        nodesFocusable={false}
+        edgesFocusable={false}
+        zoomOnScroll={false}
+        preventScrolling={false}
+      >
         <Background />
         <Controls showInteractive={false} />
       </ReactFlow>
@@ -80,25 +103,59 @@ export default function Graph({ label, nodes, edges, layout = 'layers', selected
 }
 
 function Box({ data: { node, isSelected, onSelect } }: NodeProps<BoxNode>): ReactNode {
-  const props = { className: `graph-node tone-${node.tone ?? 'neutral'}`, style: nodeSize, title: node.label, 'aria-current': isSelected }
-  const content = <><strong>{node.label}</strong><small>{node.detail}</small></>
+  const props = {
+    className: `graph-node tone-${node.tone ?? 'neutral'}`,
+    style: nodeSize,
+    title: node.label,
+    'aria-current': isSelected,
+  }
+  const content = (
+    <>
+      <strong>{node.label}</strong>
+      <small>{node.detail}</small>
+    </>
+  )
   return (
     <>
       <Handle type="target" position={Position.Top} />
       <Handle type="source" position={Position.Top} />
-      {onSelect ? <button type="button" {...props} onClick={() => onSelect(node.id)}>{content}</button> : <div {...props}>{content}</div>}
+      {onSelect ? (
+        <button type="button" {...props} onClick={() => onSelect(node.id)}>
+          {content}
+        </button>
+      ) : (
+        <div {...props}>{content}</div>
+      )}
     </>
   )
 }
 
 /** The handles are at the centres of the boxes. Edges in both directions bend away from each other. */
-function Arrow({ sourceX, sourceY, targetX, targetY, data, label, style, markerEnd = '' }: EdgeProps<ArrowEdge>): ReactNode {
+function Arrow({
+  sourceX,
+  sourceY,
+  targetX,
+  targetY,
+  data,
+  label,
+  style,
+  markerEnd = '',
+}: EdgeProps<ArrowEdge>): ReactNode {
   const [dx, dy] = [targetX - sourceX, targetY - sourceY]
   const bend = (data?.bend ?? 0) / (Math.hypot(dx, dy) || 1)
   const control = { x: sourceX + dx / 2 + dy * bend, y: sourceY + dy / 2 - dx * bend }
   const from = borderPoint({ x: sourceX, y: sourceY }, control)
   const to = borderPoint({ x: targetX, y: targetY }, control)
-  return <BaseEdge path={`M${from.x},${from.y} Q${control.x},${control.y} ${to.x},${to.y}`} label={label} labelX={(from.x + 2 * control.x + to.x) / 4} labelY={(from.y + 2 * control.y + to.y) / 4} style={style} markerEnd={markerEnd} />
+  return (
+    <BaseEdge
+      path={`M${from.x},${from.y} Q${control.x},${control.y} ${to.x},${to.y}`}
+      label={label}
+      labelX={(from.x + 2 * control.x + to.x) / 4}
+      labelY={(from.y + 2 * control.y + to.y) / 4}
+      style={style}
+      markerEnd={markerEnd}
+    />
+  )
 }
 
 function borderPoint(centre: Point, towards: Point): Point {

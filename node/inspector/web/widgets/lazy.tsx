@@ -8,7 +8,13 @@ export const Editor = onDemand(() => import('./editor.tsx'))
 export const Graph = onDemand(() => import('./graph.tsx'))
 export const Terminal = onDemand(() => import('./terminal.tsx'))
 
-function onDemand<P extends object>(load: () => Promise<{ default: ComponentType<P> }>): (props: P) => ReactNode {
+function onDemand<P extends object>(
+  load: () => Promise<{ default: ComponentType<P> }>,
+): (props: P) => ReactNode {
   const Component = lazy(load)
-  return (props) => <Suspense fallback={<Loading />}><Component {...props} /></Suspense>
+  return (props) => (
+    <Suspense fallback={<Loading />}>
+      <Component {...props} />
+    </Suspense>
+  )
 }

@@ -30,8 +30,21 @@ const escape = '\u001B'
 const clearLine = `\r${escape}[K`
 const keyPattern = new RegExp(`${escape}[[O][\\d;]*[A-Z~]|.`, 'gsu')
 const keyNames: Readonly<Record<string, string>> = {
-  '\r': 'enter', '\t': 'tab', '\u007F': 'backspace', '\u0001': 'home', '\u0003': 'cancel', '\u0005': 'end', '\u000C': 'clear', '\u0015': 'erase',
-  '\u001B[A': 'up', '\u001B[B': 'down', '\u001B[C': 'right', '\u001B[D': 'left', '\u001B[H': 'home', '\u001B[F': 'end', '\u001B[3~': 'delete',
+  '\r': 'enter',
+  '\t': 'tab',
+  '\u007F': 'backspace',
+  '\u0001': 'home',
+  '\u0003': 'cancel',
+  '\u0005': 'end',
+  '\u000C': 'clear',
+  '\u0015': 'erase',
+  '\u001B[A': 'up',
+  '\u001B[B': 'down',
+  '\u001B[C': 'right',
+  '\u001B[D': 'left',
+  '\u001B[H': 'home',
+  '\u001B[F': 'end',
+  '\u001B[3~': 'delete',
 }
 
 export class LineEditor {
@@ -87,20 +100,33 @@ export class LineEditor {
 
   #press(key: string): void {
     switch (keyNames[key]) {
-      case 'enter': return this.#submit()
-      case 'tab': return void this.#run(() => this.#complete())
-      case 'backspace': return void this.#before.pop()
-      case 'delete': return void this.#after.shift()
-      case 'left': return void this.#after.unshift(...this.#before.splice(-1))
-      case 'right': return void this.#before.push(...this.#after.splice(0, 1))
-      case 'home': return void this.#after.unshift(...this.#before.splice(0))
-      case 'end': return this.#setLine(this.line)
-      case 'up': return this.#recall(-1)
-      case 'down': return this.#recall(1)
+      case 'enter':
+        return this.#submit()
+      case 'tab':
+        return void this.#run(() => this.#complete())
+      case 'backspace':
+        return void this.#before.pop()
+      case 'delete':
+        return void this.#after.shift()
+      case 'left':
+        return void this.#after.unshift(...this.#before.splice(-1))
+      case 'right':
+        return void this.#before.push(...this.#after.splice(0, 1))
+      case 'home':
+        return void this.#after.unshift(...this.#before.splice(0))
+      case 'end':
+        return this.#setLine(this.line)
+      case 'up':
+        return this.#recall(-1)
+      case 'down':
+        return this.#recall(1)
       case 'cancel':
-      case 'erase': return this.#setLine('')
-      case 'clear': return this.#screen.write(`${escape}[2J${escape}[H`)
-      default: if (!/\p{Cc}/u.test(key)) this.#before.push(key)
+      case 'erase':
+        return this.#setLine('')
+      case 'clear':
+        return this.#screen.write(`${escape}[2J${escape}[H`)
+      default:
+        if (!/\p{Cc}/u.test(key)) this.#before.push(key)
     }
   }
 
@@ -133,7 +159,8 @@ export class LineEditor {
     for (const candidate of candidates) while (!candidate.startsWith(common)) common = common.slice(0, -1)
     if (candidates.length > 1) this.write(plainText(candidates.join('  ')))
     else if (!/[ /]$/.test(common)) common += ' '
-    if (common.length >= word.length) this.#before = Array.from(start.slice(0, start.length - word.length) + plainText(common))
+    if (common.length >= word.length)
+      this.#before = Array.from(start.slice(0, start.length - word.length) + plainText(common))
   }
 
   async #run(task: (signal: AbortSignal) => unknown): Promise<void> {

@@ -16,7 +16,17 @@ export interface TerminalProps extends LineHandlers {
   readonly height?: number | string
 }
 
-const theme = { background: '#101219', foreground: '#e4e7ee', red: '#ff8f8f', green: '#5fd6a0', yellow: '#f0c068', blue: '#82b4ff', magenta: '#b3adff', brightMagenta: '#b3adff', cyan: '#62d4dc' }
+const theme = {
+  background: '#101219',
+  foreground: '#e4e7ee',
+  red: '#ff8f8f',
+  green: '#5fd6a0',
+  yellow: '#f0c068',
+  blue: '#82b4ff',
+  magenta: '#b3adff',
+  brightMagenta: '#b3adff',
+  cyan: '#62d4dc',
+}
 
 export default function Terminal(props: TerminalProps): ReactNode {
   const element = useRef<HTMLDivElement>(null)
@@ -26,7 +36,15 @@ export default function Terminal(props: TerminalProps): ReactNode {
   useEffect(() => {
     const parent = element.current as HTMLElement
     // Dim text gets half of the minimum contrast.
-    const screen = new Xterm({ theme, convertEol: true, fontFamily: themeValue('mono'), fontSize: 13, lineHeight: 1.25, minimumContrastRatio: 9.5, scrollback: 5_000 })
+    const screen = new Xterm({
+      theme,
+      convertEol: true,
+      fontFamily: themeValue('mono'),
+      fontSize: 13,
+      lineHeight: 1.25,
+      minimumContrastRatio: 9.5,
+      scrollback: 5_000,
+    })
     const fit = new FitAddon()
     screen.loadAddon(fit)
     screen.open(parent)
@@ -36,7 +54,9 @@ export default function Terminal(props: TerminalProps): ReactNode {
     editor.current = lines
     screen.onData((data) => lines.input(data))
     // Shift-Tab, and Tab on an empty line, move the focus out of the terminal.
-    screen.attachCustomKeyEventHandler(({ key, shiftKey }) => key !== 'Tab' || (!shiftKey && lines.line !== ''))
+    screen.attachCustomKeyEventHandler(
+      ({ key, shiftKey }) => key !== 'Tab' || (!shiftKey && lines.line !== ''),
+    )
     if (props.greeting !== undefined) lines.write(props.greeting)
     screen.focus()
     const observer = new ResizeObserver(() => fit.fit())
@@ -51,5 +71,9 @@ export default function Terminal(props: TerminalProps): ReactNode {
   }, [])
   useEffect(() => editor.current?.draw(), [props.prompt])
 
-  return <div className="terminal-frame" style={{ background: theme.background }}><div ref={element} style={{ height: props.height ?? 420 }} /></div>
+  return (
+    <div className="terminal-frame" style={{ background: theme.background }}>
+      <div ref={element} style={{ height: props.height ?? 420 }} />
+    </div>
+  )
 }
