@@ -79,4 +79,11 @@ export * from './node/apps/index.ts'
 export * from './node/patterns/index.ts'
 export type { DemoContext } from './node/inspector/demo-context.ts'
 export type { NodeAdmin } from './node/admin/api/node-admin.ts'
-export type { ActorPage, ActorQuery, ActorStatistics, NodeReport, NodeStatistics, ThreadStatistics } from './node/admin/api/statistics.ts'
+export type {
+  ActorPage,
+  ActorQuery,
+  ActorStatistics,
+  NodeReport,
+  NodeStatistics,
+  ThreadStatistics,
+} from './node/admin/api/statistics.ts'

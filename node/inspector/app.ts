@@ -65,7 +65,10 @@ const commands = [
     summary: "Record an actor's next messages and all that they cause.",
     role: 'trace',
     parameters: { actor },
-    run: (input, { node, signal }) => recordTraces(node, input.actor, signal),
+    async *run(input, { app, caller, node, signal }) {
+      await app.authorize(caller, { action: 'trace', role: 'trace', resource: input.actor, input })
+      yield* recordTraces(node, input.actor, signal)
+    },
   }),
   defineCommand({
     ...read,
@@ -90,7 +93,11 @@ const commands = [
     name: 'inspector replay',
     summary: "Show an actor's state after each record of a range.",
     parameters: { actor, from: seq, to: seq },
-    run: (input, { node, signal }) => replayRange(node, input, signal),
+    async run(input, { app, caller, node, signal }) {
+      // A policy that hides an actor's history from the console hides it here too.
+      await app.authorize(caller, { action: 'replay', role: 'view', resource: input.actor, input })
+      return await replayRange(node, input, signal)
+    },
   }),
 ]
 

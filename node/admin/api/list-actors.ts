@@ -5,7 +5,7 @@ import type { ActorPage, ActorQuery, ActorStatistics } from './statistics.ts'
 import type { Node } from '../../node.ts'
 import type { Scan } from './actor-scan.ts'
 
-/** Actors up to which a list is ordered by root path. A longer list is ordered by node, thread and start. */
+/** Actors up to which a list is ordered by root path, supervisors first. A longer list is ordered by node, thread and start. */
 const alphabeticalActorsMax = 500
 
 interface Scanned extends ActorPage {
@@ -34,7 +34,10 @@ export async function listActors(node: Node, query: ActorQuery): Promise<ActorPa
   const counted = await scanNodes(node, { ...scan, limit: 0 })
   if (counted.total <= alphabeticalActorsMax) {
     const { compare } = new Intl.Collator('en', { numeric: true })
-    return await sorted(alphabeticalActorsMax, (a, b) => compare(a.root, b.root))
+    return await sorted(
+      alphabeticalActorsMax,
+      (a, b) => Number(isInTree(b)) - Number(isInTree(a)) || compare(a.root, b.root),
+    )
   }
   const requests: Promise<Scanned>[] = []
   let start = 0
@@ -51,6 +54,10 @@ export async function listActors(node: Node, query: ActorQuery): Promise<ActorPa
     total: counted.total,
     incomplete: [...new Set([counted, ...pages].flatMap(({ incomplete }) => incomplete))],
   }
+}
+
+function isInTree({ depth, children }: ActorStatistics): boolean {
+  return depth > 0 || children > 0
 }
 
 async function scanNodes(node: Node, scan: Scan): Promise<Scanned> {

@@ -11,13 +11,14 @@ export function SequenceDiagram({ spans }: { spans: readonly MessageSpan[] }): R
   const lanes = [...new Set(spans.flatMap(({ from, to }) => [from, to]))]
   const nodes = new Map(spans.map(({ to, node }) => [to, node]))
   const xOf = (path: string): number => margin.left + (lanes.indexOf(path) + 0.5) * laneWidth
+  const width = margin.left + lanes.length * laneWidth + 60
   const height = margin.top + spans.length * rowHeight - 10
   const originMs = spans[0]?.startMs ?? 0
   return (
     <div className="sequence" tabIndex={0}>
       <svg
-        width={margin.left + lanes.length * laneWidth + 60}
-        height={height}
+        viewBox={`0 0 ${width} ${height}`}
+        style={{ minWidth: 0.8 * width, maxWidth: width }}
         role="img"
         aria-label={`Sequence diagram of ${plural(spans.length, 'message')}`}
       >

@@ -2,7 +2,7 @@
 import 'uplot/dist/uPlot.min.css'
 import Plot from 'uplot'
 import { useEffect, useRef, useState } from 'react'
-import { formatNumber, formatTime } from '../data/format.ts'
+import { formatBytes, formatNumber, formatTime } from '../data/format.ts'
 import { isDark, themeValue } from '../data/theme.ts'
 import { useStore } from '../data/store.ts'
 import type { ReactNode } from 'react'
@@ -19,6 +19,7 @@ export interface ChartProps {
 
 const colors = ['#7268f0', '#0ea5a0', '#e08a1e', '#e0559b', '#3b96e8', '#7da52b', '#8b93a3']
 const colorOf = (index: number): string => colors[index % colors.length] as string
+const powersOfTwo = Array.from({ length: 50 }, (_, power) => 2 ** power)
 const spanSeconds = 30
 
 export default function Chart({
@@ -57,6 +58,7 @@ export default function Chart({
         {
           ...axis,
           size: 56,
+          ...(format === formatBytes ? { incrs: powersOfTwo } : {}),
           grid: { stroke: themeValue('border'), width: 1 },
           values: (_, ticks) => ticks.map((tick) => format(tick)),
         },
@@ -65,7 +67,7 @@ export default function Chart({
         {},
         ...series.map((_, index) => ({
           stroke: colorOf(index),
-          fill: `${colorOf(index)}12`,
+          fill: series.length === 1 ? `${colorOf(index)}18` : 'transparent',
           width: 1.75,
           points: { show: ({ data }: Plot) => data[0].length === 1 },
         })),

@@ -35,14 +35,13 @@ export default function Terminal(props: TerminalProps): ReactNode {
 
   useEffect(() => {
     const parent = element.current as HTMLElement
-    // Dim text gets half of the minimum contrast.
     const screen = new Xterm({
       theme,
       convertEol: true,
       fontFamily: themeValue('mono'),
       fontSize: 13,
       lineHeight: 1.25,
-      minimumContrastRatio: 9.5,
+      minimumContrastRatio: 4.5,
       scrollback: 5_000,
     })
     const fit = new FitAddon()
