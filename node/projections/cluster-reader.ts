@@ -1,5 +1,5 @@
 // Reads each record of a cluster once. Every journal reports which actors changed; records come only from their owner.
-import { eventsUnavailable, ownerOf, serveEvents } from './cluster-server.ts'
+import { eventsUnavailable, isReadable, ownerOf, serveEvents } from './cluster-server.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isTransientFault } from '../../runtime/durable/transient-fault.ts'
 import { isTrusted } from '../../runtime/cluster/state/member.ts'
@@ -203,8 +203,8 @@ function checkComplete({ facts, mayAct }: EventCluster, view: number | undefined
   if (facts.view !== view) throw eventsUnavailable('the membership is changing')
   const root = [...facts.homesOf(0)].find(({ onLoss }) => onLoss === 'follow')
   if (root !== undefined) throw eventsUnavailable(`"${root.top}" has no owner`)
-  const shard = facts.shards().find(({ owner, epoch }) => owner === 0 && epoch > 0)
-  if (shard !== undefined) throw eventsUnavailable(`shard ${shard.shard} has no owner`)
+  const shard = facts.shards().find((one) => !isReadable(facts, one))
+  if (shard !== undefined) throw eventsUnavailable(`shard ${shard.shard} has no owner with all its records`)
 }
 
 function isOutage(error: unknown): error is Fault {

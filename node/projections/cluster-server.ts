@@ -1,9 +1,10 @@
 // Serves a node's journal to cluster-wide event readers. Sequence numbers are sent without a replica's offset.
 import { Fault } from '../../runtime/fault.ts'
+import { holdersOf, shardKey, writerOf } from '../../runtime/cluster/state/replica-set.ts'
 import { numberingSpan } from '../../runtime/contracts/journal.ts'
 import { pageBytesMax } from './journal-reader.ts'
 import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
-import type { ClusterFacts } from '../../runtime/cluster/state/cluster-facts.ts'
+import type { ClusterFacts, Shard } from '../../runtime/cluster/state/cluster-facts.ts'
 import type { Journal, JournalRecord } from '../../runtime/contracts/journal.ts'
 
 /** Actors per request of a cluster-wide event reader. */
@@ -43,7 +44,15 @@ export function ownerOf(cluster: EventCluster, id: string): number | undefined {
   const home = cluster.facts.under(id)
   if (home !== undefined) return home.member
   const shard = cluster.isEntity(id) ? cluster.facts.shards()[shardOf(id)] : undefined
-  return shard?.from === 0 ? shard.owner : shard?.from
+  if (shard === undefined) return undefined
+  return isReadable(cluster.facts, shard) ? writerOf(shard) : 0
+}
+
+/** Whether a shard's writer has all its acknowledged records. */
+export function isReadable(facts: ClusterFacts, shard: Shard): boolean {
+  const replicas = facts.replicas(shardKey(shard.shard))
+  const writer = facts.member(writerOf(shard))
+  return holdersOf(replicas).length === 0 || (writer !== undefined && replicas.inSync.includes(writer.name))
 }
 
 /** Handles `{ cursor }` with `Changes` and `{ read }` with `ActorRecords`; undefined if the request is malformed. */

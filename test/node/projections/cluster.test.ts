@@ -13,8 +13,8 @@ const spec = {
   on: { added: (state, { actor, payload }) => void (state[actor] ??= []).push(payload) },
 }
 
-async function start(cluster: TestCluster) {
-  const [{ node }] = await cluster.startAll(['a', 'b', 'c'], { load })
+async function start(cluster: TestCluster, mirrors = 1) {
+  const [{ node }] = await cluster.startAll(['a', 'b', 'c'], { load, mirrors })
   node.entities(logbook)
   await cluster.advance(5_000)
   const askAll = (name, payload?) =>
@@ -88,4 +88,15 @@ test('a filter accepts the path of an entity with a Unicode key', async () => {
   expect(await Array.fromAsync(node.events({ scope: 'cluster', actor: ref.path }))).toMatchObject([
     { payload: 1 },
   ])
+})
+
+test('a stream fails while the only copy of some events is down', async () => {
+  await using cluster = new TestCluster()
+  const { node, askAll } = await start(cluster, 0)
+  await cluster.through(askAll('add', 1))
+  cluster.kill('c')
+  const read = () => cluster.through(Array.fromAsync(node.events({ scope: 'cluster' })))
+  await expect(read()).rejects.toMatchObject({ code: 'events-unavailable' })
+  await cluster.start('c', { load, mirrors: 0 })
+  expect(await read()).toHaveLength(keys.length)
 })
