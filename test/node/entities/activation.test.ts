@@ -105,8 +105,8 @@ test('child paths and invalid keys do not activate', async () => {
   expect(host.activator?.activate('clerk/$7')).toBeUndefined()
   expect(host.activator?.activate('clerk')).toBeUndefined()
   expect(host.activator?.activate('other/ada')).toBeUndefined()
-  expect(() => node.entity(clerk, 'a/b')).toThrow(expect.objectContaining({ code: 'name-invalid' }))
-  expect(() => node.entity(clerk, '')).toThrow(expect.objectContaining({ code: 'name-invalid' }))
+  expect(() => node.entity(clerk, '\uD800')).toThrow(expect.objectContaining({ code: 'name-invalid' }))
+  expect(() => node.entity(clerk, 'a'.repeat(600))).toThrow(expect.objectContaining({ code: 'name-invalid' }))
   expect(ada.path).toBe('clerk/ada')
 })
 
