@@ -3,7 +3,7 @@ import { Fault } from '../runtime/fault.ts'
 import { readArguments } from './console/parser/arguments.ts'
 import { envelope, envelopeSchema } from './console/format/envelope.ts'
 import { faultText } from './console/format/fault-text.ts'
-import { program, programHelp } from './console/cli/program.ts'
+import { optionsHelp, program, programCommands, programHelp } from './console/cli/program.ts'
 import { Style } from './console/format/style.ts'
 import { tokensFrom } from './console/parser/tokens.ts'
 import { inputOf } from './admin/input.ts'
@@ -32,9 +32,11 @@ let printNotice = (line: string): void => void stderr.write(`${line}\n`)
 
 /** Runs `troupe` with the given arguments, then exits the process. */
 export async function runCommandLine(
-  args: readonly string[],
+  given: readonly string[],
   subcommands: readonly ExtensionProgram[],
 ): Promise<void> {
+  const [word, topic = ''] = given
+  const args = word === 'help' && Object.hasOwn(programCommands, topic) ? [topic, '--help'] : given
   stdout.on('error', () => onOutputClosed())
   stderr.on('error', () => {})
   try {
@@ -60,9 +62,10 @@ async function optionsFrom(
     await printVersion(isJson)
     return undefined
   }
-  if (!isHelp) return { input, isJson, words: rest }
+  const topic = rest[0]?.text === 'help' && rest.length === 2 ? (rest[1]?.text ?? '') : ''
+  if (!isHelp && topic !== 'options') return { input, isJson, words: rest }
   const style = new Style({ env, isTerminal: stdout.isTTY, columns: stdout.columns })
-  stdout.write(`${programHelp(style, subcommands)}\n`)
+  stdout.write(`${isHelp ? programHelp(style, subcommands) : optionsHelp(style)}\n`)
   return undefined
 }
 
@@ -84,6 +87,19 @@ async function run(
     // A service outlives the reader of its output.
     onOutputClosed = () => {}
     return await (await import('./service/cli/serve.ts')).runServe(flags, signal)
+  }
+  if (first === 'doctor' || first === 'init') {
+    const { runWithoutNode } = await import('./service/cli/local.ts')
+    const command =
+      first === 'init'
+        ? (await import('./service/cli/init.ts')).init
+        : (await import('./service/doctor/doctor.ts')).doctor
+    const own = flags.filter(({ text }) => text !== '--color' && text !== '--no-color')
+    return await runWithoutNode(
+      { ...options, words: [...tokensFrom([first]), ...own] },
+      command,
+      shutdownSignal(),
+    )
   }
   const hasTarget = args.some((arg) => /^--(url|data|app|config)(=|$)/.test(arg))
   if (first === 'journal' && input.journal === undefined && !hasTarget)

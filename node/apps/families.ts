@@ -11,8 +11,7 @@ export function familyModule(name: string, module: 'index' | 'cli' = 'index'): s
   return existsSync(url) ? url.href : undefined
 }
 
-/** The families that have the given module. */
-export function familyNames(module: 'index' | 'cli' = 'index'): string[] {
+export function familyNames(): string[] {
   const names = existsSync(root) ? readdirSync(root) : []
-  return names.filter((name) => familyModule(name, module) !== undefined).toSorted()
+  return names.filter((name) => familyModule(name) !== undefined).toSorted()
 }

@@ -28,12 +28,12 @@ type Arguments<F> = F extends (...payload: infer P) => unknown
     ? [payload?: undefined, options?: MessageOptions]
     : [...P, options?: MessageOptions]
   : never
+type ProtocolIn<R> = R extends Ref<infer P> ? P : R
 type Reply<F> = F extends (...payload: never) => infer R ? R : never
 type Item<F> = Reply<F> extends AsyncIterable<infer T> ? T : unknown
 
 /** An actor behind the API. Payloads and replies travel as JSON. */
 export interface RemoteActor<P = AnyProtocol> {
-  readonly path: string
   /** Resolves once the node has accepted the message. */
   tell<K extends keyof P & string>(name: K, ...rest: Arguments<P[K]>): Promise<void>
   ask<K extends keyof P & string>(name: K, ...rest: Arguments<P[K]>): Promise<Reply<P[K]>>
@@ -80,16 +80,25 @@ export class Client {
   }
 
   /** `R` is a ref type, such as `RefOf<typeof room>`, or a protocol. */
-  actor<R = AnyProtocol>(path: string): RemoteActor<R extends Ref<infer P> ? P : R> {
+  actor<R = AnyProtocol>(path: string): RemoteActor<ProtocolIn<R>> {
+    return this.#actor(path, undefined) as never
+  }
+
+  /** An entity by the name of its definition and its key, which may be any string. */
+  entity<R = AnyProtocol>(type: string, key: string): RemoteActor<ProtocolIn<R>> {
+    return this.#actor(type, key) as never
+  }
+
+  #actor(path: string, key: string | undefined): RemoteActor {
     const inputOf = (message: string, payload: unknown, options?: MessageOptions): MessageRequest => ({
       path,
+      key,
       message,
       payload,
       timeout: options?.timeoutMs,
       idempotencyKey: options?.idempotencyKey,
     })
-    const actor: RemoteActor = {
-      path,
+    return {
       tell: async (name, payload, options) => {
         await this.#request({ type: 'tell', input: inputOf(name, payload, options) }, options)
       },
@@ -98,7 +107,6 @@ export class Client {
       stream: (name, payload, options) =>
         this.#stream({ type: 'ask-stream', input: inputOf(name, payload, options) }, options),
     }
-    return actor as never
   }
 
   /** Subscribes to a topic, again after each reconnection. Messages published while disconnected are not delivered. */

@@ -9,6 +9,8 @@ export const heartbeatMs = 5_000
 
 export interface MessageRequest {
   readonly path: string
+  /** The key of an entity, whose type is the path. */
+  readonly key?: string | undefined
   readonly message: string
   readonly payload?: unknown
   /** In milliseconds; for a stream, per item. */

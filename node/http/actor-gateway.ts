@@ -1,10 +1,14 @@
 // Authorizes and validates clients' messages and subscriptions against what the apps expose.
 import { Fault } from '../../runtime/fault.ts'
 import { timeoutMsDefault } from '../../runtime/messaging/ask.ts'
+import { entityPath } from '../../runtime/entity-key.ts'
+import { escapeText } from '../../runtime/escape.ts'
+import { isPath } from '../../runtime/path.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
 import { validateMessage } from '../admin/actors/validate-message.ts'
 import { plain, wholeBounds } from '../plain.ts'
 import { requestInvalid } from './fault-status.ts'
+import { topic } from '../patterns/topic.ts'
 import type { Ref } from '../../runtime/actor.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Caller } from '../apps/access.ts'
@@ -18,7 +22,7 @@ export const clientAskMsMax = 3_600_000
 /** Characters of a path, message name or topic in a request. */
 export const requestNameLengthMax = 4_096
 
-/** A message that has passed authorization and validation. */
+/** A message that has passed authorization. Its receiver applies the `accepts` schema. */
 export interface AcceptedMessage extends MessageRequest {
   readonly ref: Ref
   readonly metadata: Readonly<Record<string, string>>
@@ -41,13 +45,13 @@ export class ActorGateway {
   ): Promise<AcceptedMessage> {
     const { apps, runtime } = this.#node
     const request = readMessage(body)
-    const { path, message, timeout, idempotencyKey } = request
+    const { path, message, payload, timeout, idempotencyKey } = request
     const isExposed = caller.kind !== 'system' && (await this.#authorizeMessage(action, request, caller))
-    const definition = this.#knownDefinition(path) ?? (await this.#fetchDefinition(path, signal))
-    const payload = await validateMessage(
-      { actor: path, definition, message, payload: request.payload },
-      signal,
-    )
+    // A tell has no reply that could carry the receiver's refusal, so it is also checked here.
+    if (action === 'tell') {
+      const definition = this.#knownDefinition(path) ?? (await this.#fetchDefinition(path, signal))
+      await validateMessage({ actor: path, definition, message, payload }, signal)
+    }
     if (!isExposed)
       apps.access.audit({ caller, action, resource: path, details: { input: { actor: path, message } } })
     const ref = refAt(runtime.host, path)
@@ -55,10 +59,10 @@ export class ActorGateway {
   }
 
   tell({ ref, message, payload, metadata }: AcceptedMessage): void {
-    ref.tell(message, payload, { metadata })
+    ref.tell(message, payload, { metadata, isExternal: true })
   }
 
-  async ask(accepted: AcceptedMessage, signal: AbortSignal): Promise<unknown> {
+  async ask(accepted: AcceptedMessage, signal: AbortSignal | undefined): Promise<unknown> {
     const {
       ref,
       message,
@@ -69,24 +73,31 @@ export class ActorGateway {
     } = accepted
     // A client that sends a key will retry, so its disconnection does not cancel the handler.
     const options =
-      idempotencyKey === undefined ? { timeoutMs, metadata, signal } : { timeoutMs, metadata, idempotencyKey }
+      idempotencyKey === undefined
+        ? { timeoutMs, metadata, isExternal: true, signal }
+        : { timeoutMs, metadata, isExternal: true, idempotencyKey }
     return plain(await ref.ask(message, payload, options), wholeBounds)
   }
 
   async *stream(accepted: AcceptedMessage, signal: AbortSignal): AsyncGenerator {
     const { ref, message, payload, metadata, timeout: timeoutMs = timeoutMsDefault } = accepted
-    for await (const item of ref.stream(message, payload, { timeoutMs, metadata, signal }))
+    for await (const item of ref.stream(message, payload, { timeoutMs, metadata, signal, isExternal: true }))
       yield plain(item, wholeBounds)
   }
 
-  /** @throws {Fault} `auth-required` `access-denied` */
-  async authorizeTopic(name: string, caller: Caller): Promise<void> {
+  /** Returns a function that unsubscribes. @throws {Fault} `auth-required` `access-denied` */
+  async subscribe(
+    name: string,
+    caller: Caller,
+    listener: (message: unknown) => void,
+  ): Promise<() => Promise<void>> {
     const { running, access } = this.#node.apps
     const rules = running
       .flatMap(({ spec }) => spec.topics ?? [])
       .filter((rule) => this.#matches(rule.topic, name))
     const role = (await this.#grantingRole(rules, caller, name)) ?? 'operate'
     await access.authorize(caller, { action: 'subscribe', role, resource: name })
+    return await topic(name).listen(this.#node, (message) => listener(plain(message, wholeBounds)))
   }
 
   /** Returns whether the message is exposed to the caller. Any other is checked like the `ask` or `tell` command. */
@@ -154,7 +165,7 @@ export class ActorGateway {
   }
 }
 
-const messageFields = new Set(['path', 'actor', 'message', 'payload', 'timeout', 'idempotencyKey'])
+const messageFields = new Set(['path', 'key', 'actor', 'message', 'payload', 'timeout', 'idempotencyKey'])
 
 function readMessage(body: JsonObject): MessageRequest {
   const { actor, path = actor, message, payload, timeout, idempotencyKey } = body
@@ -163,12 +174,34 @@ function readMessage(body: JsonObject): MessageRequest {
   if (timeout !== undefined && (typeof timeout !== 'number' || timeout < 1 || timeout > clientAskMsMax))
     throw requestInvalid(`"timeout" must be 1 to ${clientAskMsMax} milliseconds`)
   return {
-    path: readName('path', path),
-    message: readName('message', message),
+    path: actorPath(readName('path', path), body['key']),
+    message: messageName(readName('message', message)),
     payload,
     timeout,
     idempotencyKey: idempotencyKey === undefined ? undefined : readName('idempotencyKey', idempotencyKey),
   }
+}
+
+/** An entity's key may be given separately, or unencoded as in `cart/josé`. @throws {Fault} `name-invalid` */
+function actorPath(path: string, key: unknown): string {
+  if (isPath(path)) return key === undefined ? path : entityPath({ name: path }, key)
+  const [name = '', ...rest] = path.split('/')
+  if (key === undefined && isPath(name) && rest.length === 1) return entityPath({ name }, rest[0])
+  throw new Fault('name-invalid', `Cannot send to "${escapeText(path, 100)}": it is not an actor path`, {
+    hint: 'For an entity, pass its type as "path" and any string as "key".',
+  })
+}
+
+/** The runtime's own messages could otherwise be used to forge metadata. */
+function messageName(name: string): string {
+  if (!name.startsWith('$')) return name
+  throw new Fault(
+    'message-unknown',
+    `Cannot send "${escapeText(name, 60)}": names that begin with "$" are reserved`,
+    {
+      hint: "Send one of the actor's own messages.",
+    },
+  )
 }
 
 /** @throws {Fault} `request-invalid` */

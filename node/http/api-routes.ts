@@ -63,7 +63,9 @@ async function sendMessage(
   const signal = connectionSignal(request.raw.socket)
   const accepted = await gateway.accept(action, bodyOf(request), request.caller, signal)
   const { path, message } = accepted
-  if (action === 'ask') return { path, message, reply: await gateway.ask(accepted, signal) }
+  // Cancellation has a cost for each message, so only asks that set their own timeout support it.
+  const cancellation = accepted.timeout === undefined ? undefined : signal
+  if (action === 'ask') return { path, message, reply: await gateway.ask(accepted, cancellation) }
   gateway.tell(accepted)
   return { path, message }
 }

@@ -28,6 +28,7 @@ const messageSchema = {
   additionalProperties: false,
   properties: {
     path: name,
+    key: { ...text, description: 'the key of an entity, whose type is the path' },
     message: name,
     payload: {},
     timeout: {

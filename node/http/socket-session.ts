@@ -1,4 +1,5 @@
 // Serves one client of the WebSocket API: calls, messages, streams with flow control, and subscriptions.
+import { once } from 'node:events'
 import { Fault } from '../../runtime/fault.ts'
 import { cancelledFault } from '../../runtime/scheduling/timeout.ts'
 import { renderOutput } from '../apps/command-output.ts'
@@ -120,6 +121,8 @@ export class SocketSession {
       case 'tell':
       case 'ask-stream':
         return this.#sendMessage(operation, type, asObject(input))
+      case 'subscribe':
+        return this.#subscribe(operation, readName('topic', frame['topic']))
       default:
         throw requestInvalid('"type" is not a known frame type')
     }
@@ -162,6 +165,23 @@ export class SocketSession {
     if (type === 'tell') return gateway.tell(message)
     if (type === 'ask') return await gateway.ask(message, signal)
     return await this.#sendStream(operation, caller, gateway.stream(message, signal))
+  }
+
+  /** A topic cannot be paused, so a client that falls behind is dropped by `send`. */
+  async #subscribe(operation: OpenOperation, topic: string): Promise<void> {
+    const { id, token, controller } = operation
+    const { gateway, authenticator } = this.#context
+    const ended = once(controller.signal, 'abort')
+    const caller = await this.#admit(operation)
+    const unsubscribe = await gateway.subscribe(topic, caller, (value) =>
+      this.send({ type: 'data', id, value }),
+    )
+    const unwatch = authenticator.watch(token, caller, (fault) => controller.abort(fault))
+    this.send({ type: 'subscribed', id })
+    await ended
+    unwatch()
+    await unsubscribe()
+    controller.signal.throwIfAborted()
   }
 
   async #sendStream(

@@ -4,6 +4,7 @@ import { defineCommand } from '../apps/app-command.ts'
 import { defineApp } from '../apps/app.ts'
 import { healthOf } from '../http/health-routes.ts'
 import { completeLine, runLine } from './remote-console.ts'
+import { serviceCheck } from './doctor/cluster-checks.ts'
 import type { App, AppMetric } from '../apps/app.ts'
 import type { Listener } from '../http/listener.ts'
 import type { SocketServer } from '../http/socket-server.ts'
@@ -45,7 +46,7 @@ export function serviceApp(deps: ServiceAppDeps): App {
   return defineApp({
     name: 'service',
     summary: 'Serve the HTTP and WebSocket API.',
-    commands: [status, login, runLine, completeLine],
+    commands: [status, serviceCheck, login, runLine, completeLine],
     metrics: () => httpMetrics(deps.listener, deps.sockets()),
   })
 }

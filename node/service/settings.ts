@@ -32,7 +32,7 @@ export const settingTable = {
   requestsPerSecondMax: param.option(
     param.count('rate limit per caller; default 2000', { min: 1, max: 1e9 }),
   ),
-  threads: param.optionOr(param.text('worker threads; default auto, one fewer than the CPU cores'), 'auto'),
+  threads: param.option(param.text('worker threads; default auto, one fewer than the CPU cores')),
   threadStall: param.option(
     param.duration('blocking time after which a worker is replaced; default 30s', {
       min: 100,
@@ -40,6 +40,9 @@ export const settingTable = {
     }),
   ),
   threadHeap: param.option(param.count('heap limit of a worker in MiB', { min: 64, max: 1_048_576 })),
+  logLevel: param.option(
+    param.choice('default TROUPE_LOG, or info', ['debug', 'info', 'warn', 'error', 'silent']),
+  ),
   strict: param.flag('freeze payloads and check that they are serializable'),
   noStrict: param.flag('override --strict'),
   load: { ...load, summary: 'load a module of definitions; repeatable' },
@@ -64,7 +67,7 @@ export function serviceOptionsOf(
   env: Environment,
 ): ServiceOptions & { readonly data: string } {
   const {
-    threads,
+    threads = 'auto',
     threadStall,
     threadHeap,
     mirrors,
@@ -94,6 +97,7 @@ export function serviceOptionsOf(
       bodyBytesMax,
       requestsPerSecondMax,
     },
+    ...(settings.logLevel !== undefined && { log: { level: settings.logLevel } }),
     ...(nodeName !== undefined && { name: nodeName }),
     ...(settings.journal !== undefined && { journal: settings.journal }),
     ...(threadStall !== undefined && { threadStallMs: threadStall }),

@@ -86,10 +86,11 @@ export class AttachedEnvironment implements Environment {
 }
 
 function ownOptions(options: EnvironmentOptions, cluster: string, scratch: string): NodeOptions {
-  const { passphraseFile, address = [], load, threads, isDurable } = options
+  const { passphraseFile, address = [], load, config = {}, threads, isDurable } = options
   return {
     name: 'stage',
     load,
+    config,
     threads,
     ...(isDurable ? { journal: `${scratch}/journal` } : {}),
     cluster: {

@@ -24,6 +24,8 @@ export interface EnvironmentOptions {
   readonly isDurable: boolean
   /** File URLs of the modules that every node loads. */
   readonly load: readonly string[]
+  /** The configuration of each loaded app, by its name. */
+  readonly config?: Readonly<Record<string, unknown>>
   /** The simulator's random seed. */
   readonly seed: number
   /** The key folder and passphrase file for attach mode. */

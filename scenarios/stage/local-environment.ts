@@ -100,13 +100,25 @@ export class LocalEnvironment implements Environment {
   }
 }
 
-function ownOptions({ threads, load, isDurable }: EnvironmentOptions, folder: string): NodeOptions {
-  return { name: 'stage', threads, load, strict: true, ...(isDurable ? { journal: `${folder}/stage` } : {}) }
+function ownOptions(
+  { threads, load, config = {}, isDurable }: EnvironmentOptions,
+  folder: string,
+): NodeOptions {
+  return {
+    name: 'stage',
+    threads,
+    load,
+    config,
+    strict: true,
+    ...(isDurable ? { journal: `${folder}/stage` } : {}),
+  }
 }
 
 async function openNodes(options: EnvironmentOptions, folder: string, clock: Clock): Promise<LocalNodes> {
   const { count, kinds, threads, load, isDurable, signal } = options
   const words = [...load.flatMap((file) => ['--load', file]), '--threads', String(threads)]
+  for (const [app, config] of Object.entries(options.config ?? {}))
+    words.push('--set', `${app}=${JSON.stringify(config)}`)
   return await startLocalNodes(count, {
     clock,
     signal,

@@ -49,7 +49,7 @@ export async function runScenario(loaded: LoadedScenario, options: PlayOrder): P
   const { mode, seed } = options
   checkActs(mode, loaded.acts ?? [])
   const count = countOf(loaded, options.nodes)
-  const { threads = 0, isDurable = false, kinds = {}, load } = loaded
+  const { threads = 0, isDurable = false, kinds = {}, load, config = {} } = loaded
   await using environment = await openEnvironment(mode, {
     ...options,
     count,
@@ -57,6 +57,7 @@ export async function runScenario(loaded: LoadedScenario, options: PlayOrder): P
     threads,
     isDurable,
     load,
+    config,
   })
   const stage = new Stage(environment, {
     mode,

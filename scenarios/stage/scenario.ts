@@ -19,6 +19,8 @@ export interface ScenarioSpec {
   readonly isDurable?: boolean
   /** Actor modules that every node loads, relative to the script. Actors exported by the script are loaded too. */
   readonly load?: readonly string[]
+  /** The configuration of each loaded app, by its name. */
+  readonly config?: Readonly<Record<string, unknown>>
   /** The node operations that the script uses. Modes without them reject the scenario. */
   readonly acts?: readonly Act[]
   /** The expected last line; `…` matches any text. */

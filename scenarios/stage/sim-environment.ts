@@ -17,9 +17,9 @@ export class SimEnvironment implements Environment {
   #own: ClusterNode | undefined
   #heal: () => void = () => undefined
 
-  private constructor({ seed, count, kinds, threads, load, signal }: EnvironmentOptions) {
+  private constructor({ seed, count, kinds, threads, load, config = {}, signal }: EnvironmentOptions) {
     this.#cluster = new TestCluster({ seed })
-    this.#options = { load, threads }
+    this.#options = { load, config, threads }
     this.#kinds = kinds
     this.#signal = signal
     this.names = Array.from({ length: count }, (_, index) => `n${index + 1}`)

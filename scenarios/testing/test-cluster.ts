@@ -54,6 +54,8 @@ export interface ClusterProcess {
 export interface ClusterNodeOptions {
   /** Modules that the node loads. */
   readonly load?: readonly string[]
+  /** The configuration of each loaded app, by its name. */
+  readonly config?: Readonly<Record<string, unknown>>
   /** Default `trusted`; the first node is `initial`. */
   readonly kind?: NodeKind
   /** Seed node names. Default: all other nodes started so far. */
@@ -281,8 +283,8 @@ export class TestCluster implements AsyncDisposable {
     const epochOf = (path: string): number =>
       Math.floor((node.fleet?.office.homes.under(path)?.epoch ?? 0) / threadEpochs)
     const process = { label, cluster: () => own()?.cluster, epochOf }
-    const { load = [], strict = true, threads: count = 0 } = options
-    const settings = { name, load, strict, threads: count, cluster: { folder: name } }
+    const { load = [], config = {}, strict = true, threads: count = 0 } = options
+    const settings = { name, load, config, strict, threads: count, cluster: { folder: name } }
     const threads = new MemoryThreads({
       clock,
       random: random.fork('threads'),

@@ -1,6 +1,6 @@
 // An app that uses every part of the app contract.
 import { threadId } from 'node:worker_threads'
-import { appSettings, defineActor, defineApp, defineCommand, Fault, param } from 'troupe'
+import { appSettings, defineActor, defineApp, defineCommand, Fault, param, topic } from 'troupe'
 import { z } from 'zod'
 import type { AppCommandContext, AuditEvent } from 'troupe'
 
@@ -24,7 +24,10 @@ export const cart = defineActor('cart', {
 
 const clerk = defineActor('clerk', {
   state: () => 0,
+  accepts: { measure: z.string().transform((text) => text.length) },
   on: {
+    measure: (_, length: number) => length,
+    announce: (self, offer: string) => topic('offers/all').publish(self, offer),
     settings: (self) => ({ ...appSettings(self, 'shop'), threadId }),
     next: (self) => ++self.state,
     block(_, ms: number) {

@@ -1,13 +1,8 @@
 // The options and help text of `troupe`.
 import { flag, option, repeated, text, file } from '../../admin/parameter.ts'
-import { exit } from '../shell/exit.ts'
-import { help } from '../shell/help.ts'
-import { commandLines, parameterLines } from '../format/help-page.ts'
+import { familyNames } from '../../apps/families.ts'
+import { parameterLines, wrap } from '../format/help-page.ts'
 import { exitCodes } from '../shell/outcome.ts'
-import { journalExport } from '../views/journal/export.ts'
-import { journalImport } from '../views/journal/import.ts'
-import { run } from '../shell/run.ts'
-import { adminCommands } from '../../admin/registry.ts'
 import type { Signature } from '../../admin/command.ts'
 import type { Style } from '../format/style.ts'
 
@@ -81,29 +76,74 @@ export const program: Signature<ProgramInput> = {
 
 const json = flag('print each result as one line of JSON')
 
-/** What `troupe --help` prints; made without loading the kernel. */
+/** The commands that are programs of their own, with their arguments and summaries. */
+export const programCommands: Readonly<Record<string, readonly [usage: string, summary: string]>> = {
+  init: ['DIR', 'Create a small app with a test'],
+  serve: ['--app APP', 'Run a service with the HTTP API and the inspector'],
+  attach: ['URL', 'Open the console on a running service'],
+  up: ['--nodes N', 'Start a cluster on this machine'],
+  doctor: ['', 'Check the configuration, the machine and a service'],
+}
+
+/** The console's main commands by purpose. `troupe help` lists all. */
+export const commandGroups: Readonly<Record<string, string>> = {
+  'spawn tell ask stop kill restart suspend resume': 'Control actors',
+  'tree ls info state mailbox why entities dead': 'Inspect actors',
+  'top tail trace watch events': 'Follow activity',
+  'threads move spread rebalance drain': 'Place actors',
+  'cluster nodes homes mirrors views': 'Manage a cluster',
+  'journal replay projections': 'Manage stored data',
+}
+
+/** What `troupe --help` prints: one screen, made without loading the kernel. */
 export function programHelp(
   style: Style,
   further: readonly { readonly name: string; readonly tells: string }[] = [],
 ): string {
-  const { summary, examples } = program
+  const heading = (title: string): string => `\n${style.paint('strong', title)}`
+  const row = (left: string, width: number, right: string): string =>
+    `  ${style.paint('active', left.padEnd(width))}  ${right}`
+  const { url, data, load, exec } = program.parameters
+  const parameters = {
+    url,
+    data,
+    load: { ...load, summary: 'load actors and apps into the console' },
+    exec,
+    json,
+  }
+  const notes = [
+    '"troupe help" lists every command; "troupe COMMAND --help" describes one.',
+    'Exit codes and all options: "troupe help options".',
+    '"troupe journal --help" covers offline journal maintenance.',
+    '"troupe cluster --help" covers creating and joining a cluster.',
+    ...further.map(({ name, tells }) => `"troupe ${name} --help" ${tells}.`),
+  ]
   return [
-    summary,
+    'Start a node and open a console on it, or run a command.',
+    `${heading('Usage')}  troupe [OPTIONS] [COMMAND …]`,
+    ...parameterLines({ ...program, parameters }, style),
+    heading('Run'),
+    ...Object.entries(programCommands).map(([name, [usage, summary]]) =>
+      row(`${name} ${usage}`, 15, summary),
+    ),
+    heading('Commands'),
+    ...Object.entries(commandGroups).map(([names, purpose]) => row(names, 47, purpose)),
+    `${heading('Built-in families')}  "troupe help NAME" lists their commands`,
+    ...wrap(familyNames().join(' '), 78).map((line) => `  ${style.paint('active', line)}`),
     '',
-    ...examples.map((example) => `  ${style.paint('active', example)}`),
+    ...notes.map((note) => style.paint('faint', note)),
+  ].join('\n')
+}
+
+/** What `troupe help options` prints. */
+export function optionsHelp(style: Style): string {
+  return [
+    ...program.examples.map((example) => `  ${style.paint('active', example)}`),
     '',
     `${style.paint('strong', 'Usage')}  troupe [OPTIONS] [COMMAND …]`,
     ...parameterLines({ ...program, parameters: { ...program.parameters, json } }, style),
     '',
-    style.paint('strong', 'Commands'),
-    ...commandLines([...adminCommands, journalExport, journalImport, run, help, exit], style),
-    '',
     style.paint('strong', 'Exit codes'),
     ...exitCodes.map(([code, meaning]) => `  ${String(code).padStart(3)}  ${meaning}`),
-    '',
-    style.paint('faint', 'Commands can also be piped in. "troupe COMMAND --help" describes a command.'),
-    style.paint('faint', '"troupe journal --help" covers offline journal maintenance.'),
-    style.paint('faint', '"troupe cluster --help" covers creating and joining a cluster.'),
-    ...further.map(({ name, tells }) => style.paint('faint', `"troupe ${name} --help" ${tells}.`)),
   ].join('\n')
 }

@@ -98,7 +98,7 @@ function rangeText({ kind, min, max }: AnyParameter): string {
 }
 
 /** Breaks a text into lines at spaces. */
-function wrap(text: string, width: number = columnsMax): string[] {
+export function wrap(text: string, width: number = columnsMax): string[] {
   const lines: string[] = []
   let line = ''
   for (const word of text.split(' ')) {

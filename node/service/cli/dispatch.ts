@@ -2,6 +2,9 @@
 import { existsSync } from 'node:fs'
 import { Fault } from '../../../runtime/fault.ts'
 import { invariant } from '../../../runtime/invariant.ts'
+import { familyNames } from '../../apps/families.ts'
+import { commandLines } from '../../console/format/help-page.ts'
+import { styleOf } from '../../console/session.ts'
 import { program } from '../../console/cli/program.ts'
 import { readArguments } from '../../console/parser/arguments.ts'
 import { firstWords } from '../../console/parser/command-group.ts'
@@ -13,7 +16,7 @@ import { loadConfiguration } from '../configuration.ts'
 import { runningService } from '../service-file.ts'
 import { defaultDataFolder, settingTable } from '../settings.ts'
 import { runAttach } from './attach.ts'
-import { allFamilyCommands, cliCommands, findAppCommand, matchCommand } from './family-commands.ts'
+import { cliCommands, familyCommands, findAppCommand, matchCommand } from './family-commands.ts'
 import { runOnTemporaryNode, runWithoutNode } from './local.ts'
 import { endpointAt, runRemote } from './remote.ts'
 import { runShell } from './shell.ts'
@@ -56,6 +59,9 @@ export async function serviceRunner(given: SessionOptions): Promise<Runner | und
   if (url !== '') return async (signal) => await runRemote(options, await endpointAt(url, input), signal)
   if (found !== undefined) await parseInvocation([declared(found.command)], options.words)
   if (found !== undefined || hasLocalTarget) return (signal) => runOnData(options, found?.family, signal)
+  // A user's app has commands that only its service knows.
+  const service = searchesFamilies && !isHelp ? await runningService(defaultDataFolder) : undefined
+  if (service !== undefined) return (signal) => runOnData(options, undefined, signal)
   if (searchesFamilies || (first === 'help' && !hasOwnNode)) return (signal) => explain(options, signal)
   return undefined
 }
@@ -105,9 +111,16 @@ async function runOnData(
 
 /** Prints help or reports an unknown command, taking every family's commands into account. */
 async function explain(options: SessionOptions, signal: AbortSignal): Promise<number> {
+  const [group = '', second, third] = options.words.map((word) => word.text)
+  const topic = group === 'help' ? second : (second ?? '--help') === '--help' && group
+  const family = familyNames().find((name) => name === topic && third === undefined && !options.isJson)
+  if (family !== undefined) {
+    const lines = commandLines(await familyCommands([family]), styleOf(process, options.input))
+    process.stdout.write(`${lines.join('\n') || `troupe/${family} is a library without commands.`}\n`)
+    return 0
+  }
   const onNode = builtIns.filter(({ name }) => !['run', 'help', 'exit'].includes(name))
-  const commands = [...onNode, ...(await allFamilyCommands()).map(declared)]
-  const [group = '', second] = options.words.map((word) => word.text)
+  const commands = [...onNode, ...(await familyCommands(familyNames())).map(declared)]
   const isBareGroup = second === undefined && firstWords(commands).includes(group)
   return await runShell(
     isBareGroup ? { ...options, words: tokensFrom(['help', group]) } : options,

@@ -16,9 +16,10 @@ export function matchCommand<C extends { readonly name: string }>(
   return matching.toSorted((a, b) => b.name.length - a.name.length)[0]
 }
 
-/** The commands of every family that need no node. */
-export async function cliCommands(): Promise<CliCommand[]> {
-  const modules = await Promise.all(familyNames('cli').map((family) => importFamily(family, 'cli')))
+/** The commands that need no node. */
+export async function cliCommands(families: readonly string[] = familyNames()): Promise<CliCommand[]> {
+  const withCli = families.filter((family) => familyModule(family, 'cli') !== undefined)
+  const modules = await Promise.all(withCli.map((family) => importFamily(family, 'cli')))
   return modules.flatMap(({ commands = [] }) => commands as CliCommand[])
 }
 
@@ -33,9 +34,9 @@ export async function findAppCommand(
   return undefined
 }
 
-/** All families' commands, for help and for suggestions. */
-export async function allFamilyCommands(): Promise<(CliCommand | AppCommand)[]> {
-  const commands = [await cliCommands(), ...(await Promise.all(familyNames().map(appCommands)))].flat()
+/** The commands of the given families, for help and for suggestions. */
+export async function familyCommands(families: readonly string[]): Promise<(CliCommand | AppCommand)[]> {
+  const commands = [await cliCommands(families), ...(await Promise.all(families.map(appCommands)))].flat()
   return commands.filter((command) => commands.find(({ name }) => name === command.name) === command)
 }
 

@@ -23,7 +23,8 @@ export async function runOnTemporaryNode(
   const { http: _http, adminToken: _token, ...nodeOptions } = serviceOptionsOf(settings, process.env)
   const data = settings.data ?? settings.cluster ?? (await temporaryFolder(cleanup))
   const threads = options.input.threads === undefined ? { threads: 0 } : {}
-  const node = cleanup.use(await startNode({ ...nodeOptions, ...appConfig, ...threads, data }))
+  const quiet = 'TROUPE_LOG' in process.env ? {} : ({ log: { level: 'warn' } } as const)
+  const node = cleanup.use(await startNode({ ...quiet, ...nodeOptions, ...appConfig, ...threads, data }))
   const { runner } = node.apps
   const commands = (await runner.all())
     .filter(({ isHidden }) => isHidden !== true)

@@ -1,0 +1,81 @@
+// An authenticated HTTP ask against a bare Fastify route with the same request and response, at 256 connections.
+import { fork } from 'node:child_process'
+import { once } from 'node:events'
+import { createRequire } from 'node:module'
+import type { Workloads } from '../standalone.ts'
+
+interface LoadResult {
+  readonly duration: number
+  readonly errors: number
+  readonly non2xx: number
+  readonly '2xx': number
+  readonly latency: { readonly p99: number }
+}
+
+interface Sample {
+  readonly rate: number
+  readonly p99Ms: number
+  readonly cpuMicros: number
+  readonly errors: number
+}
+
+const autocannon = createRequire(import.meta.url)('autocannon') as (options: object) => Promise<LoadResult>
+const peers = { fastify: [], troupe: ['1'], 'troupe, no worker': ['0'] }
+const runs = 3
+
+export const workloads: Workloads = {
+  async ask(report) {
+    using cleanup = new DisposableStack()
+    const servers = []
+    for (const [peer, args] of Object.entries(peers))
+      servers.push({ peer, measure: await startServer(args, cleanup), samples: [] as Sample[] })
+    for (const { measure } of servers) await measure()
+    // Interleaved, so that a change in the machine's load affects every server.
+    for (let run = 0; run < runs; run++)
+      for (const { measure, samples } of servers) samples.push(await measure())
+    const baseline = median(servers[0]?.samples ?? [], 'rate')
+    for (const { peer, samples } of servers) {
+      const errors = samples.reduce((sum, sample) => sum + sample.errors, 0)
+      report({ peer, runs, metric: 'rate', value: median(samples, 'rate'), unit: 'requests/s' })
+      report({ peer, runs, metric: 'share', value: (100 * median(samples, 'rate')) / baseline, unit: '%' })
+      report({ peer, runs, metric: 'p99', value: median(samples, 'p99Ms'), unit: 'ms' })
+      report({ peer, runs, metric: 'cpu', value: median(samples, 'cpuMicros'), unit: 'µs/request' })
+      report({ peer, runs, metric: 'errors', value: errors, unit: 'requests' })
+    }
+  },
+}
+
+/** Returns a function that loads the server for three seconds. */
+async function startServer(
+  args: readonly string[],
+  cleanup: DisposableStack,
+): Promise<() => Promise<Sample>> {
+  const child = cleanup.adopt(fork(new URL('server.ts', import.meta.url), args), (one) => one.disconnect())
+  const [{ url, token }] = (await once(child, 'message')) as [{ url: string; token: string }]
+  const cpuMicros = async (): Promise<number> => {
+    child.send('cpu')
+    const [{ user, system }] = (await once(child, 'message')) as [NodeJS.CpuUsage]
+    return user + system
+  }
+  return async () => {
+    const before = await cpuMicros()
+    const result = await autocannon({
+      url: `${url}/api/v1/actors/ask`,
+      method: 'POST',
+      headers: { 'content-type': 'application/json', authorization: `Bearer ${token}` },
+      body: JSON.stringify({ path: 'echo', message: 'echo', payload: { amount: 5, note: 'thanks' } }),
+      connections: 256,
+      duration: 3,
+    })
+    return {
+      rate: result['2xx'] / result.duration,
+      p99Ms: result.latency.p99,
+      cpuMicros: ((await cpuMicros()) - before) / result['2xx'],
+      errors: result.errors + result.non2xx,
+    }
+  }
+}
+
+function median(samples: readonly Sample[], key: keyof Sample): number {
+  return samples.map((sample) => sample[key]).toSorted((a, b) => a - b)[samples.length >> 1] ?? 0
+}

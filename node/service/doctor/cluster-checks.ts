@@ -1,0 +1,132 @@
+// Diagnoses a running cluster from its statistics.
+import { defineCommand } from '../../apps/app-command.ts'
+import { findingsExitCode, findingsText } from './finding.ts'
+import type { ActorStatistics, NodeReport } from '../../admin/api/statistics.ts'
+import type { AppCommand } from '../../apps/app-command.ts'
+import type { Finding } from './finding.ts'
+
+const thresholds = { clockSkewMs: 5_000, replicaLagMs: 5_000, memoryShare: 0.9, restarts: 3, waiting: 1_000 }
+
+export interface ClusterSample {
+  /** Wall time before the nodes were asked. */
+  readonly atMs: number
+  readonly nodes: readonly NodeReport[]
+  readonly mostRestarted: readonly ActorStatistics[]
+  readonly mostWaiting: readonly ActorStatistics[]
+  /** Roots that no node hosts; undefined without a cluster. */
+  readonly unplacedRoots: number | undefined
+}
+
+export const serviceCheck: AppCommand = defineCommand({
+  name: 'service check',
+  summary: 'Look for problems in the running nodes and their actors.',
+  role: 'view',
+  async run(_, { node: { admin, cluster } }) {
+    const atMs = Date.now()
+    const [nodes, restarted, waiting] = await Promise.all([
+      admin.nodes(),
+      admin.actors({ sort: 'restarts', limit: 5 }),
+      admin.actors({ sort: 'waiting', limit: 5 }),
+    ])
+    const unplacedRoots = cluster?.facts.homeCountOf(0)
+    return diagnose({
+      atMs,
+      nodes,
+      mostRestarted: restarted.actors,
+      mostWaiting: waiting.actors,
+      unplacedRoots,
+    })
+  },
+  render: findingsText,
+  exitCode: findingsExitCode,
+})
+
+export function diagnose({
+  atMs,
+  nodes,
+  mostRestarted,
+  mostWaiting,
+  unplacedRoots,
+}: ClusterSample): Finding[] {
+  const findings = nodes.flatMap((report) => [...nodeFindings(report, atMs)])
+  if (unplacedRoots !== undefined && nodes.length < 3)
+    findings.push(
+      warning(
+        'quorum',
+        `${nodes.length} of the 3 nodes needed to survive a failure are up`,
+        'Start or add nodes.',
+      ),
+    )
+  if (unplacedRoots !== undefined && unplacedRoots > 0)
+    findings.push(
+      problem('placement', `${unplacedRoots} roots have no node`, 'Run "homes" to see what they wait for.'),
+    )
+  for (const { path, restarts, lastFault } of mostRestarted.filter(
+    (one) => one.restarts >= thresholds.restarts,
+  )) {
+    const reason = lastFault === null ? '' : `: ${lastFault.message}`
+    findings.push(warning('restarts', `${path} restarted ${restarts} times${reason}`, `Run "why ${path}".`))
+  }
+  for (const { path, waiting } of mostWaiting.filter((one) => one.waiting >= thresholds.waiting))
+    findings.push(
+      warning(
+        'mailbox',
+        `${path} has ${waiting} waiting messages`,
+        `Run "why ${path}" to see what holds it up.`,
+      ),
+    )
+  return findings
+}
+
+function* nodeFindings({ name, status, statistics, rttMs }: NodeReport, askedMs: number): Generator<Finding> {
+  if (statistics === null) {
+    yield problem('node', `${name} does not respond`, 'Check its process and the network between the nodes.')
+    return
+  }
+  const { isFrozen, actors, silentThreads, threadsReplaced, memoryShare, deadLetters, replicas, atMs } =
+    statistics
+  if (isFrozen)
+    yield problem(
+      'node',
+      `${name} has no lease and runs no actors`,
+      'It must reach a majority: start the other nodes.',
+    )
+  else if (status === 'up') yield { check: 'node', level: 'ok', message: `${name} runs ${actors} actors` }
+  else yield warning('node', `${name} is ${status}`, 'It takes no new actors; see "nodes".')
+  for (const slot of silentThreads)
+    yield problem(
+      'threads',
+      `thread ${slot} of ${name} is blocked`,
+      'Split long synchronous work, or give its actor a dedicated thread.',
+    )
+  if (threadsReplaced > 0)
+    yield warning('threads', `${name} has replaced ${threadsReplaced} threads`, 'Its log gives the reasons.')
+  if (memoryShare > thresholds.memoryShare)
+    yield warning(
+      'memory',
+      `${name} has ${Math.round(memoryShare * 100)} % of its memory in use`,
+      'Add memory, or lower residentMax.',
+    )
+  if (deadLetters > 0)
+    yield warning('dead letters', `${name} could not deliver ${deadLetters} messages`, 'Run "dead".')
+  for (const { node, lateMs } of replicas.filter((replica) => replica.lateMs > thresholds.replicaLagMs))
+    yield problem(
+      'replicas',
+      `${node} is ${Math.round(lateMs)} ms behind ${name}`,
+      'Run "mirrors", and check its disk.',
+    )
+  if (Math.abs(atMs - askedMs) > thresholds.clockSkewMs + (rttMs ?? 0))
+    yield warning(
+      'clock',
+      `the clock of ${name} is off by ${Math.round((atMs - askedMs) / 1_000)} s`,
+      'Synchronize the clocks: timers and tokens use them.',
+    )
+}
+
+function warning(check: string, message: string, hint: string): Finding {
+  return { check, level: 'warning', message, hint }
+}
+
+function problem(check: string, message: string, hint: string): Finding {
+  return { check, level: 'problem', message, hint }
+}

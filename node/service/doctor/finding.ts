@@ -1,0 +1,22 @@
+// The result of one of the doctor's checks.
+
+export interface Finding {
+  readonly check: string
+  readonly level: 'ok' | 'warning' | 'problem'
+  readonly message: string
+  /** What to do about it. */
+  readonly hint?: string
+}
+
+export function findingsText(findings: readonly Finding[]): string {
+  const lines = findings.map(({ check, level, message, hint }) => {
+    const head = `${level.padEnd(8)} ${check.padEnd(13)} `
+    return hint === undefined ? `${head}${message}` : `${head}${message}\n${' '.repeat(head.length)}${hint}`
+  })
+  return lines.join('\n')
+}
+
+/** Warnings do not fail. */
+export function findingsExitCode(findings: readonly Finding[]): number {
+  return Number(findings.some(({ level }) => level === 'problem'))
+}

@@ -1,0 +1,132 @@
+// Checks whether a service could start on this machine with the given options.
+import { X509Certificate } from 'node:crypto'
+import { constants, existsSync } from 'node:fs'
+import { access, readFile, stat, statfs } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
+import { Fault } from '../../../runtime/fault.ts'
+import { validateConfig } from '../../apps/app-config.ts'
+import { appModule } from '../../apps/apps.ts'
+import { Definitions } from '../../definitions.ts'
+import { Listener } from '../../http/listener.ts'
+import { SystemDisk } from '../../platform/system-disk.ts'
+import { SystemDurableDisk } from '../../platform/system-durable-disk.ts'
+import { passphraseFrom } from '../../trust/passphrase.ts'
+import { SystemPathGuard } from '../../trust/path-guard.ts'
+import { TrustFolder } from '../../trust/trust-folder.ts'
+import type { ClusterOptions } from '../../cluster/cluster-options.ts'
+import type { HttpOptions } from '../../http/http-options.ts'
+import type { ServiceOptions } from '../service-options.ts'
+import type { Finding } from './finding.ts'
+
+/** A string describes a passed check. */
+type Outcome = string | Omit<Finding, 'check'>
+
+/** A check that throws has found a problem. */
+export async function runCheck(check: string, run: () => Promise<Outcome>): Promise<Finding> {
+  try {
+    const outcome = await run()
+    return typeof outcome === 'string' ? { check, level: 'ok', message: outcome } : { check, ...outcome }
+  } catch (error) {
+    return failedCheck(check, error)
+  }
+}
+
+export function failedCheck(check: string, error: unknown): Finding {
+  if (Fault.is(error)) return { check, level: 'problem', message: error.message, hint: error.hint }
+  return { check, level: 'problem', message: String(error) }
+}
+
+/** @param isRunning a service already holds the address and the keys */
+export async function startupChecks(
+  options: ServiceOptions & { data: string },
+  isRunning: boolean,
+): Promise<Finding[]> {
+  const { data, cluster, http = {} } = options
+  const { tlsCert } = http
+  const checks = [runCheck('runtime', checkRuntime), runCheck('data', () => checkFolder(data))]
+  if (tlsCert !== undefined) checks.push(runCheck('certificate', () => checkCertificate(tlsCert)))
+  if (!isRunning) {
+    checks.push(
+      runCheck('apps', () => checkApps(options)),
+      runCheck('address', () => checkAddress(http)),
+    )
+    if (cluster !== undefined) checks.push(runCheck('cluster keys', () => checkKeys(cluster)))
+  }
+  return await Promise.all(checks)
+}
+
+async function checkRuntime(): Promise<Outcome> {
+  try {
+    await import('classic-level')
+  } catch (error) {
+    const message = `the journal's native module does not load: ${String(error)}`
+    return { level: 'problem', message, hint: 'Run "npm rebuild classic-level" on this machine.' }
+  }
+  const limits = await readFile('/proc/self/limits', 'utf8').catch(() => '')
+  const openFiles = Number(/Max open files\s+(\d+)/.exec(limits)?.[1] ?? Infinity)
+  if (openFiles < 4_096)
+    return {
+      level: 'warning',
+      message: `only ${openFiles} files and sockets can be open`,
+      hint: 'Raise "ulimit -n" or LimitNOFILE.',
+    }
+  return `Node.js ${process.versions.node} on ${process.platform} ${process.arch}`
+}
+
+async function checkFolder(data: string): Promise<Outcome> {
+  let existing = resolve(data)
+  while (!existsSync(existing) && dirname(existing) !== existing) existing = dirname(existing)
+  const isWritable = await access(existing, constants.W_OK).then(
+    () => true,
+    () => false,
+  )
+  if (!isWritable || !(await stat(existing)).isDirectory())
+    return {
+      level: 'problem',
+      message: `${existing} is not a writable folder`,
+      hint: 'Fix its permissions, or choose another --data.',
+    }
+  const { bavail, bsize } = await statfs(existing)
+  const freeGiB = (bavail * bsize) / 2 ** 30
+  const message = `${data} has ${freeGiB.toFixed(1)} GiB free`
+  return freeGiB >= 1
+    ? message
+    : { level: 'warning', message, hint: 'Free some space: writes fail on a full disk.' }
+}
+
+async function checkCertificate(file: string): Promise<Outcome> {
+  const { validToDate } = new X509Certificate(await readFile(file))
+  const daysLeft = (validToDate.getTime() - Date.now()) / 86_400_000
+  const message = `${file} is valid until ${validToDate.toISOString()}`
+  if (daysLeft > 14) return message
+  return { level: daysLeft > 0 ? 'warning' : 'problem', message, hint: 'Renew it, and restart the service.' }
+}
+
+async function checkApps({
+  apps = [],
+  load = [],
+  config = {},
+  configSources = {},
+}: ServiceOptions): Promise<Outcome> {
+  const definitions = new Definitions()
+  for (const file of [...load, ...apps.filter((app) => typeof app === 'string').map(appModule)])
+    await definitions.load(file)
+  for (const [name, app] of definitions.apps) await validateConfig(app, config[name] ?? {}, configSources)
+  return definitions.apps.size === 0
+    ? 'none given'
+    : `loaded and configured: ${[...definitions.apps.keys()].join(', ')}`
+}
+
+async function checkAddress(http: HttpOptions): Promise<Outcome> {
+  const listener = await Listener.open(http)
+  const { url } = listener
+  listener.close()
+  return `${url} is free`
+}
+
+async function checkKeys(cluster: ClusterOptions): Promise<Outcome> {
+  const guard = new SystemPathGuard()
+  const passphrase = await passphraseFrom(cluster, new SystemDisk(), guard)
+  await TrustFolder.open(join(cluster.folder, 'trust'), { disk: new SystemDurableDisk(), guard, passphrase })
+  return `the passphrase opens ${cluster.folder}`
+}
