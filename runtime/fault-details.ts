@@ -1,6 +1,8 @@
 // Sanitizes fault details into bounded plain data that is safe to print and serialize.
-import { types } from 'node:util'
 import { escapeText } from './escape.ts'
+
+// Not imported, because faults are also used in browsers, which cannot detect a proxy.
+const types = 'process' in globalThis ? process.getBuiltinModule?.('node:util').types : undefined
 
 /** Levels of lists and records below the details themselves. */
 const depthMax = 4
@@ -36,7 +38,7 @@ function detail(value: unknown, depth: number): FaultDetail {
       return value
     case 'object':
       if (value === null) return null
-      return depth > depthMax || types.isProxy(value) ? '[object]' : members(value, depth)
+      return depth > depthMax || types?.isProxy(value) === true ? '[object]' : members(value, depth)
     case 'bigint':
       return BigInt.asIntN(64, value) === value ? String(value) : '[bigint]'
     default:

@@ -160,7 +160,7 @@ export function duration(summary: string, bounds: NumberBounds): Parameter<numbe
   return { kind: 'duration', summary, place: 'position', isRequired: true, ...bounds }
 }
 
-export function choice<T extends string>(summary: string, choices: readonly T[]): Parameter<T> {
+export function choice<const T extends string>(summary: string, choices: readonly T[]): Parameter<T> {
   return { kind: 'choice', summary, place: 'position', isRequired: true, choices }
 }
 

@@ -12,6 +12,7 @@ import { pump } from './pump.ts'
 import type { Socket } from 'node:net'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { BoundCommand } from '../apps/app-command.ts'
+import type { AcceptedMessage } from './actor-gateway.ts'
 import type { HttpContext } from './http-context.ts'
 import type { JsonObject } from './json.ts'
 
@@ -50,7 +51,10 @@ export async function addApiRoutes(http: FastifyInstance, context: HttpContext):
   http.post('/actors/tell', publicRoute, (request) => sendMessage(context, 'tell', request))
   http.post('/actors/stream', publicRoute, (request, reply) =>
     streamResponse(context, reply, async (signal) =>
-      gateway.stream(await gateway.accept('ask', bodyOf(request), request.caller, signal), signal),
+      gateway.stream(
+        withTrace(await gateway.accept('ask', bodyOf(request), request.caller, signal), request),
+        signal,
+      ),
     ),
   )
 }
@@ -61,13 +65,19 @@ async function sendMessage(
   request: FastifyRequest,
 ): Promise<object> {
   const signal = connectionSignal(request.raw.socket)
-  const accepted = await gateway.accept(action, bodyOf(request), request.caller, signal)
+  const accepted = withTrace(await gateway.accept(action, bodyOf(request), request.caller, signal), request)
   const { path, message } = accepted
   // Cancellation has a cost for each message, so only asks that set their own timeout support it.
   const cancellation = accepted.timeout === undefined ? undefined : signal
   if (action === 'ask') return { path, message, reply: await gateway.ask(accepted, cancellation) }
   gateway.tell(accepted)
   return { path, message }
+}
+
+/** Continues the caller's W3C trace. */
+function withTrace(accepted: AcceptedMessage, { headers: { traceparent } }: FastifyRequest): AcceptedMessage {
+  if (typeof traceparent !== 'string' || !/^[\da-f-]{55}$/.test(traceparent)) return accepted
+  return { ...accepted, metadata: { ...accepted.metadata, traceparent } }
 }
 
 /** @throws {Fault} `request-invalid` */

@@ -28,20 +28,20 @@ export class Listener {
   readonly responses: number[] = [0, 0, 0, 0, 0, 0]
   /** HTTP requests and WebSocket calls in progress. */
   active = 0
-  readonly #scheme: string
+  readonly #options: HttpOptions
   readonly #stopping = new AbortController()
   #handler: RequestListener | undefined
 
-  private constructor(server: Server, scheme: string) {
+  private constructor(server: Server, options: HttpOptions) {
     this.server = server
-    this.#scheme = scheme
+    this.#options = options
     server.on('request', (request, response) => this.#handle(request, response))
   }
 
   /** @throws {Fault} `address-invalid` `address-unusable` `tls-required` `tls-invalid` */
   static async open(options: HttpOptions): Promise<Listener> {
     const { host, port } = listenAddress(options)
-    const listener = new Listener(await serverFor(options), options.tlsCert === undefined ? 'http' : 'https')
+    const listener = new Listener(await serverFor(options), options)
     try {
       await bind(listener.server, host, port)
     } catch (error) {
@@ -51,11 +51,15 @@ export class Listener {
     return listener
   }
 
-  /** A wildcard address is shown as loopback. */
+  /** A wildcard address is shown as loopback. With TLS the first allowed host is used, which the certificate names. */
   get url(): string {
     const { address, port } = this.server.address() as AddressInfo
     const host = { '0.0.0.0': '127.0.0.1', '::': '::1' }[address] ?? address
-    return `${this.#scheme}://${host.includes(':') ? `[${host}]` : host}:${port}`
+    const literal = host.includes(':') ? `[${host}]` : host
+    const { tlsCert, allowedHosts = [] } = this.#options
+    return tlsCert === undefined
+      ? `http://${literal}:${port}`
+      : `https://${allowedHosts[0] ?? literal}:${port}`
   }
 
   /** Aborts when the shutdown begins. */

@@ -22,6 +22,10 @@ export async function runOnTemporaryNode(
   await using cleanup = new AsyncDisposableStack()
   const { http: _http, adminToken: _token, ...nodeOptions } = serviceOptionsOf(settings, process.env)
   const data = settings.data ?? settings.cluster ?? (await temporaryFolder(cleanup))
+  if ((settings.data ?? settings.cluster ?? settings.journal) === undefined && process.stderr.isTTY)
+    process.stderr.write(
+      'Using a temporary node. Pass --data DIR to keep its state, or --url to use a service.\n',
+    )
   const threads = options.input.threads === undefined ? { threads: 0 } : {}
   const quiet = 'TROUPE_LOG' in process.env ? {} : ({ log: { level: 'warn' } } as const)
   const node = cleanup.use(await startNode({ ...quiet, ...nodeOptions, ...appConfig, ...threads, data }))

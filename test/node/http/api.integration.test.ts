@@ -235,6 +235,7 @@ describe('client', () => {
       accepts: { who: z.number().transform((n) => n + 1) },
       on: {
         who: (self, n: number) => [self.metadata['caller'], n],
+        trace: (self) => self.metadata['traceparent'],
         async wait({ signal }) {
           signals.push(signal)
           await once(signal, 'abort')
@@ -244,6 +245,10 @@ describe('client', () => {
     await service.node.spawn(definition, 'waiter')
     const waiter = service.client('as-operate').actor('waiter')
     expect(await waiter.ask('who', 1)).toEqual(['as-operate', 2])
+    const traceparent = `00-${'a'.repeat(32)}-${'b'.repeat(16)}-00`
+    expect(
+      (await send('POST /api/v1/actors/ask', { path: 'waiter', message: 'trace' }, { traceparent }))[1].reply,
+    ).toBe(traceparent)
     const body = JSON.stringify({ path: 'waiter', message: 'wait', timeout: 120_000 })
     const transports = [
       (signal) => waiter.ask('wait', undefined, { signal, timeoutMs: 120_000 }),
