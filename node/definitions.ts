@@ -7,7 +7,7 @@ import { escapeText } from '../runtime/escape.ts'
 import { Fault } from '../runtime/fault.ts'
 import { suggestName } from '../runtime/suggest-name.ts'
 import { describeThrown } from '../runtime/thrown.ts'
-import { App, appInvalid } from './apps/app.ts'
+import { LoadableApp, appInvalid } from './apps/loadable-app.ts'
 import { familyModule } from './apps/families.ts'
 import { ownModule, resolveOwnName } from './module-hooks.ts'
 
@@ -44,7 +44,7 @@ export class Definitions {
   /** Set by the test kit: a test runner such as Vitest evaluates its own copy of each module that a test imports. */
   acceptsCopies = false
   /** The loaded apps, by name. */
-  readonly apps: Map<string, App> = new Map()
+  readonly apps: Map<string, LoadableApp> = new Map()
   readonly #byName = new Map<string, LoadedDefinition>()
   /** How often each module failed to load. */
   readonly #failed = new Map<string, number>()
@@ -133,33 +133,35 @@ export class Definitions {
     const url = file.startsWith('file:') ? file : (ownModule(file) ?? pathToFileURL(resolve(file)).href)
     const exported = await this.#import(file, url)
     const values = Object.values(exported).filter(
-      (value) => value instanceof ActorDefinition || value instanceof App,
+      (value) => value instanceof ActorDefinition || value instanceof LoadableApp,
     )
     if (values.length === 0) throw emptyFault(file, exported)
     return await this.#prepareValues(values, file, url)
   }
 
   /** Registers an app that was passed as an object, on this thread only. @throws {Fault} as `load` */
-  async addApp(app: App): Promise<void> {
+  async addApp(app: LoadableApp): Promise<void> {
     const prepared = await this.#prepareValues([app], app.name, programSource)
     prepared.keep()
   }
 
   /** Adds the built-in apps that the given ones require, directly or not. */
-  async #withRequired(given: readonly App[]): Promise<App[]> {
+  async #withRequired(given: readonly LoadableApp[]): Promise<LoadableApp[]> {
     const apps = [...given]
     for (const { spec } of apps) {
       for (const name of spec.requires ?? []) {
         const url = familyModule(name)
         if (url === undefined || this.apps.has(name) || apps.some((app) => app.name === name)) continue
-        apps.push(...Object.values(await this.#import(name, url)).filter((value) => value instanceof App))
+        apps.push(
+          ...Object.values(await this.#import(name, url)).filter((value) => value instanceof LoadableApp),
+        )
       }
     }
     return apps
   }
 
   async #prepareValues(values: readonly unknown[], file: string, url: string): Promise<PreparedModule> {
-    const apps = await this.#withRequired(values.filter((value) => value instanceof App))
+    const apps = await this.#withRequired(values.filter((value) => value instanceof LoadableApp))
     const exported = values.filter((value) => value instanceof ActorDefinition)
     const found = [...new Set([...exported, ...apps.flatMap((app) => app.definitions)])]
     const check = (): void => {

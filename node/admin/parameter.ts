@@ -37,6 +37,8 @@ export interface AnyParameter {
   readonly isRepeated?: boolean
   /** One letter for `-x`. */
   readonly short?: string
+  /** Names an option's value in help; default its kind. */
+  readonly placeholder?: string
   /** Validates a JSON value. */
   readonly schema?: StandardSchemaV1
   /** Keeps the value out of audit events. */

@@ -27,7 +27,7 @@ function partOf(name: string, parameter: AnyParameter): string {
 /** `--timeout TIME`, `--once`. */
 export function optionOf(name: string, parameter: AnyParameter): string {
   const flag = `--${optionName(name)}`
-  return parameter.kind === 'flag' ? flag : `${flag} ${valueName(parameter)}`
+  return parameter.kind === 'flag' ? flag : `${flag} ${parameter.placeholder ?? valueName(parameter)}`
 }
 
 /** Characters of choices that a usage shows. */

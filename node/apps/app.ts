@@ -1,7 +1,7 @@
 // Declares an app: its actors, configuration, commands, routes, metrics and pages.
 import { compiled } from '../../runtime/definition.ts'
-import { Fault } from '../../runtime/fault.ts'
 import { checkPath } from '../../runtime/path.ts'
+import { appInvalid, LoadableApp } from './loadable-app.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { FastifyInstance } from 'fastify'
 import type { WebSocket } from 'ws'
@@ -146,17 +146,17 @@ const specKeys: readonly string[] = [
   'auth',
 ] satisfies (keyof AppSpec)[]
 
-/** A class, so that the loader can find it among a module's exports. */
-export class App {
+/** The result of `defineApp`. */
+export class App extends LoadableApp {
   readonly name: string
   readonly spec: AppSpec
   readonly entities: readonly EntityDeclaration[]
   readonly singletons: ReadonlyMap<string, RootDeclaration>
   readonly perNode: ReadonlyMap<string, RootDeclaration>
-  /** Every definition that the app names. */
   readonly definitions: readonly ActorDefinition[]
 
   constructor(spec: AppSpec) {
+    super()
     this.name = spec.name
     this.spec = spec
     this.entities = (spec.entities ?? []).map((one) => ('definition' in one ? one : { definition: one }))
@@ -194,6 +194,7 @@ function rootsOf(table: AppSpec['singletons'] = {}): Map<string, RootDeclaration
   return roots
 }
 
-export function appInvalid(name: string, problem: string, hint: string = 'See docs/guides/apps.md.'): Fault {
-  return new Fault('app-invalid', `Cannot use the app "${name}": ${problem}`, { hint })
+/** Restores the type of the loader's apps. */
+export function loadedApps({ apps }: { readonly apps: ReadonlyMap<string, LoadableApp> }): App[] {
+  return [...apps.values()].filter((app) => app instanceof App)
 }

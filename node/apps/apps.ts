@@ -9,9 +9,10 @@ import { Access } from './access.ts'
 import { validateConfig } from './app-config.ts'
 import { startRoots } from './app-roots.ts'
 import { appNotLoaded, settingsTable } from './app-settings.ts'
-import { App, appInvalid } from './app.ts'
+import { App, loadedApps } from './app.ts'
 import { CommandRunner } from './command-runner.ts'
 import { familyModule, familyNames } from './families.ts'
+import { appInvalid } from './loadable-app.ts'
 import type { Log } from '../../runtime/actor.ts'
 import type { Node } from '../node.ts'
 import type { NodeOptions } from '../node-options.ts'
@@ -145,7 +146,7 @@ export class Apps {
 
   async #configure(): Promise<void> {
     const { definitions, fleet, name: nodeName } = this.#node
-    const added = [...definitions.apps.values()].filter(({ name }) => !(name in this.#settings))
+    const added = loadedApps(definitions).filter(({ name }) => !(name in this.#settings))
     for (const app of added) {
       const config = await validateConfig(
         app,
@@ -172,7 +173,7 @@ export class Apps {
 
   async #startPending(): Promise<void> {
     const { apps } = this.#node.definitions
-    const pending = [...apps.values()].filter(({ name }) => !this.has(name))
+    const pending = loadedApps({ apps }).filter(({ name }) => !this.has(name))
     try {
       await this.#configure()
       for (const { definition, ...options } of pending.flatMap(({ entities }) => entities))
@@ -191,7 +192,7 @@ export class Apps {
     if (trail.includes(app.name)) throw appInvalid(app.name, `it requires itself: ${path.join(' → ')}`)
     for (const name of app.spec.requires ?? []) {
       const required = this.#node.definitions.apps.get(name)
-      if (required === undefined) throw appInvalid(app.name, `it requires "${name}", which is not loaded`)
+      if (!(required instanceof App)) throw appInvalid(app.name, `it requires "${name}", which is not loaded`)
       await this.#startWithRequired(required, path)
     }
     await this.#startApp(app)

@@ -15,11 +15,10 @@ const { app, load, name, journal, cluster, listen, announce, seed, label, relay,
 
 export const settingTable = {
   app,
-  data: param.option(
-    param.file(
-      `folder for the journal and the apps' files; default the cluster folder, or ./${defaultDataFolder}`,
-    ),
-  ),
+  data: {
+    ...program.parameters.data,
+    summary: `folder for the journal and the apps' files; default the cluster folder, or ./${defaultDataFolder}`,
+  },
   http: param.option(
     param.text('HOST:PORT of the API; default 127.0.0.1:7400, or a free port if that is in use'),
   ),

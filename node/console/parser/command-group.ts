@@ -53,10 +53,7 @@ export function commandNamed<C extends Named>(commands: readonly C[], name: stri
       },
     )
   }
-  const near = suggestName(
-    name,
-    commands.map((command) => command.name),
-  )
+  const near = suggestName(name, [...commands.map((command) => command.name), ...firstWords(commands)])
   throw new Fault('command-unknown', `Cannot run "${shown}": there is no such command`, {
     hint:
       near === undefined

@@ -5,6 +5,7 @@ import { access, readFile, stat, statfs } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { Fault } from '../../../runtime/fault.ts'
 import { validateConfig } from '../../apps/app-config.ts'
+import { loadedApps } from '../../apps/app.ts'
 import { appModule } from '../../apps/apps.ts'
 import { Definitions } from '../../definitions.ts'
 import { Listener } from '../../http/listener.ts'
@@ -111,7 +112,7 @@ async function checkApps({
   const definitions = new Definitions()
   for (const file of [...load, ...apps.filter((app) => typeof app === 'string').map(appModule)])
     await definitions.load(file)
-  for (const [name, app] of definitions.apps) await validateConfig(app, config[name] ?? {}, configSources)
+  for (const app of loadedApps(definitions)) await validateConfig(app, config[app.name] ?? {}, configSources)
   return definitions.apps.size === 0
     ? 'none given'
     : `loaded and configured: ${[...definitions.apps.keys()].join(', ')}`

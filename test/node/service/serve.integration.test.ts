@@ -107,6 +107,12 @@ test(
   },
 )
 
+test("a built-in app's commands are found without naming the app", async () => {
+  expect(await runCli(['role', 'list'], { cwd: folder })).toMatchObject(output(/operate/))
+  expect(await runCli(['ledger', 'verify', '--help'])).toMatchObject(output(/Usage {2}ledger verify/))
+  expect(await runCli(['ledgr'], { cwd: folder })).toMatchObject(failure(/Did you mean "ledger"/, 2))
+})
+
 test('an app starts under --load, with its commands in the console', async () => {
   const args = [
     '--load',

@@ -1,0 +1,15 @@
+// The part of an app that the module loader needs, in every thread.
+import { Fault } from '../../runtime/fault.ts'
+import type { ActorDefinition } from '../../runtime/definition.ts'
+
+/** A class, so that the loader can find it among a module's exports. */
+export abstract class LoadableApp {
+  abstract readonly name: string
+  abstract readonly spec: { readonly requires?: readonly string[] }
+  /** Every definition that the app names. */
+  abstract readonly definitions: readonly ActorDefinition[]
+}
+
+export function appInvalid(name: string, problem: string, hint: string = 'See docs/guides/apps.md.'): Fault {
+  return new Fault('app-invalid', `Cannot use the app "${name}": ${problem}`, { hint })
+}
