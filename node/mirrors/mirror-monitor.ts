@@ -37,7 +37,11 @@ export class MirrorMonitor {
     const { count, facts, member, propose } = this.#deps
     const self = facts().member(member())
     if (self === undefined || this.#isAsking || this.#isClosed) return
-    const next = nextMirrors([...facts().members()], { of: self, count, late: new Set(this.#stalledFor(mirrorLateMs)) })
+    const next = nextMirrors([...facts().members()], {
+      of: self,
+      count,
+      late: new Set(this.#stalledFor(mirrorLateMs)),
+    })
     if (isSame(next, self.mirrors)) return
     this.#isAsking = true
     const end = (): void => {
@@ -59,8 +63,10 @@ export class MirrorMonitor {
   }
 
   #tick(): void {
-    const { clock, latenessChanged } = this.#deps
+    const { clock, pool, latenessChanged } = this.#deps
     const late = this.#stalledFor(replicaStallMsMax)
+    // Requests may have been lost with a session. Once the stall has been acted on, start over with a new replicator.
+    for (const member of late) if (this.late.has(member)) pool.close(pool.to(member))
     if (!isSame(late, [...this.late])) {
       this.late = new Set(late)
       latenessChanged()

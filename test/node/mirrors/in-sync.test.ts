@@ -3,9 +3,10 @@ import { expect, test } from 'vitest'
 import { account } from './account.ts'
 import { ClusterDesks } from '../console/fixtures/cluster-console.ts'
 import { shardKey } from '../../../runtime/cluster/state/replica-set.ts'
+import { teller } from './teller.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
-const load = [new URL('account.ts', import.meta.url).pathname]
+const load = ['account.ts', 'teller.ts'].map((file) => new URL(file, import.meta.url).pathname)
 const names = ['a', 'b', 'c']
 const keys = Array.from({ length: 12 }, (_, index) => `k${index}`)
 const all = (balance) => keys.map(() => balance)
@@ -152,4 +153,16 @@ test('a replica serves a lost shard before any other node has a copy', async () 
     [],
   )
   expect(await deposit(cluster)).toEqual(all(2))
+})
+
+test('durable children of volatile roots and entities survive the loss of their node', async () => {
+  await using cluster = await open()
+  const { node } = cluster.node('a')
+  const root = await cluster.through(node.spawn(teller, { name: 'front', place: { node: 'c' } }))
+  const refs = [root, ...keys.map((key) => node.entity(teller, key))]
+  const depositAll = () => cluster.through(Promise.all(refs.map((ref) => ref.ask('deposit', 1))))
+  await depositAll()
+  cluster.kill('c')
+  await cluster.advance(10_000)
+  expect(await depositAll()).toEqual(refs.map(() => 2))
 })

@@ -23,6 +23,7 @@ export class MirrorFixture {
   readonly town = new StateFixture()
   /** `member actor` of the copies that were set aside. */
   readonly setAside: string[] = []
+  isDroppingMessages = false
   /** RPC methods that fail. */
   readonly failing = new Set<string>()
   /** Delays the commit of replica set updates. */
@@ -121,6 +122,7 @@ export class MirrorFixture {
       setAside: async (id) => void this.setAside.push(`${number} ${id}`),
       warn: () => undefined,
       send: (to, bytes) => {
+        if (this.isDroppingMessages) return true
         clock.alarm(clock.now() + 1, () => this.#nodes.get(to)?.mirrors.take(number, bytes))
         return true
       },

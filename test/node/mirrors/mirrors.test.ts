@@ -190,3 +190,26 @@ test('records and their copies have epochs of the home in which they were writte
     await nodes.lose(owner)
   }
 })
+
+test('replication resumes after its requests were lost', async () => {
+  const nodes = await begin()
+  const claim = await nodes.claim(a, ada)
+  nodes.isDroppingMessages = true
+  const isAcked = nodes.append(a, ada, claim)
+  await nodes.calm()
+  nodes.isDroppingMessages = false
+  await nodes.clock.advance(12_000)
+  expect([isAcked(), (await nodes.node(b).disk.head(ada))?.seq]).toEqual([true, 1])
+})
+
+test('a stalled replica is dropped only after a grace period if its replacement is not in sync', async () => {
+  const nodes = await begin()
+  const claim = await nodes.claim(a, ada)
+  nodes.node(b).disk.hold()
+  const isAcked = nodes.append(a, ada, claim)
+  nodes.decide({ type: 'mirror', number: a, mirrors: [] })
+  await nodes.clock.advance(5_000)
+  expect([isAcked(), nodes.town.state.replicas(ada).inSync]).toEqual([false, ['a', 'b']])
+  await nodes.clock.advance(6_000)
+  expect([isAcked(), nodes.town.state.replicas(ada).inSync]).toEqual([true, ['a']])
+})
